@@ -70,8 +70,14 @@ impl Runner for Committee {
             operators: Vec::new(),
             validators: vec![validator],
         };
-        let membership =
-            Membership { me: operator(0), operators: 4, nickname: "Maya".into(), facts, signer_in_node: None };
+        let membership = Membership {
+            me: operator(0),
+            operators: 4,
+            nickname: "Maya".into(),
+            facts,
+            features: &[],
+            signer_in_node: None,
+        };
         Clusters::One(Box::new(membership), GENESIS_FORK_VERSION.parse().expect("a fork version"))
     }
 

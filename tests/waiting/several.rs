@@ -108,7 +108,7 @@ async fn two_clusters_attest_in_one_node_and_a_copy_does_not_run() {
     }
     let refused = window.slashing(SlashingRequest { cluster: None }).await.expect_err("there are two");
     assert_eq!(refused.code, ErrorCode::ValueRefused);
-    assert!(refused.remedy.contains("family and office"), "{refused:?}");
+    assert!(refused.remedy.contains(r#""family" and "office""#), "{refused:?}");
     let at = home(0).display().to_string();
     let shows = |arguments: &[&str], wanted: &[&str]| {
         let output = run(&[arguments, &["--data-dir", &at]].concat());
@@ -118,6 +118,7 @@ async fn two_clusters_attest_in_one_node_and_a_copy_does_not_run() {
     shows(&["slashing", "show", "--cluster", "office"], &["Signing history"]);
     shows(&["slashing", "show"], &["Name the cluster"]);
     shows(&["duties", "--cluster", "family"], &["sent", "on the chain in the next block"]);
+    shows(&["validators"], &["Cluster \"family\"", "Cluster \"office\""]);
     shows(&["duties"], &["  family  slot", "  office  slot"]);
     shows(&["status"], &["Cluster \"family\"", "Cluster \"office\"", "office-old does not run"]);
 

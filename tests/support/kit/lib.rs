@@ -217,6 +217,8 @@ pub fn cluster_view() -> ClusterView {
         leaving: None,
         fee_wish: None,
         absences: Default::default(),
+        features: None,
+        ignores_builder_urls: false,
         is_committee: false,
         asks_disclosure: false,
         budget: None,

@@ -4,6 +4,7 @@ import type { KeysReply } from "$api";
 
 import type { Backend } from "../backend/backend";
 import type { App } from "./app.svelte";
+import { has } from "./features";
 
 /** Facts for the verdict that the view does not have: key shares with their backups, and an open question. */
 export class Custody {
@@ -41,8 +42,9 @@ export class Custody {
 /** Loads the facts again each minute, on each screen, and when a cluster comes or changes its stage. */
 export function followCustody({ node, custody, router }: App): void {
   const clusters = $derived((node.view?.clusters ?? []).map(({ id, stage }) => `${id} ${stage}`).join());
+  const withKeys = $derived((node.view?.clusters ?? []).filter((cluster) => has(cluster, "key_shares")));
   $effect(() => {
     void [clusters, node.minuteMs, router.route];
-    if (!node.stale) void untrack(() => custody.load((node.view?.clusters ?? []).map(({ id }) => id)));
+    if (!node.stale) void untrack(() => custody.load(withKeys.map(({ id }) => id)));
   });
 }

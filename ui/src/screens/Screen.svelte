@@ -3,6 +3,7 @@
   import { t } from "../lib/messages";
   import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
+  import { has, hasPage } from "../model/features";
   import { clusterOf, needsCluster } from "../shell/places";
   import About from "./About.svelte";
   import RestoreBackup from "./import/RestoreBackup.svelte";
@@ -53,14 +54,20 @@
   const cluster = $derived(needsCluster(route) || isSingle ? node.chosen(asked) : null);
 </script>
 
-{#if route.name === "compared" && !node.isAwaited(asked)}
+{#snippet operatorLink()}
+  {#if cluster !== null && has(cluster, "operator_key")}
+    <p><a href={href({ name: "ssv-operator" })}>{t("ssvSeat.own")}</a></p>
+  {/if}
+{/snippet}
+
+{#if cluster !== null && !hasPage(cluster, route.name)}
+  <Head title={cluster.name} sentence={t("cluster.lacksPage")} />
+  {@render operatorLink()}
+{:else if route.name === "compared" && !node.isAwaited(asked)}
   <Compared cluster={cluster?.id ?? null} />
 {:else if (route.name === "keys" || route.name === "shares") && (!node.isAwaited(asked) || node.leftOut(asked) !== null)}
   <!-- A cluster that cannot start still has key shares. -->
   {#key cluster?.id ?? asked}<Keys cluster={cluster?.id ?? asked} page={route.name} />{/key}
-{:else if cluster?.is_committee === true && !["home", "cluster", "duties", "earnings", "operators"].includes(route.name)}
-  <!-- Only the owners of its validators can change them. -->
-  <SsvOperator />
 {:else if cluster !== null}
   {#key cluster.id}
     {#if route.name === "duties"}
@@ -93,7 +100,8 @@
       <Drills {cluster} />
     {:else}
       <Cluster {cluster} />
-      {#if cluster.is_committee}<p><a href={href({ name: "ssv-operator" })}>{t("ssvSeat.own")}</a></p>{/if}
+      {#if cluster.ignores_builder_urls}<p>{t("cluster.ignoresBuilders")}</p>{/if}
+      {@render operatorLink()}
     {/if}
   {/key}
 {:else if needsCluster(route)}

@@ -7,6 +7,7 @@
   import Skeleton from "../components/Skeleton.svelte";
   import { t } from "../lib/messages";
   import { useApp } from "../model/app.svelte";
+  import { has } from "../model/features";
   import { Query } from "../model/query.svelte";
   import Away from "./Away.svelte";
 
@@ -66,7 +67,7 @@
       </div>
       <p id="restart-effect" class="small muted">{t("restart.effect")} {reply.consequence}</p>
     {/if}
-    <Away />
+    {#if app.node.view?.clusters.some((cluster) => has(cluster, "absences"))}<Away />{/if}
     <p><Button kind="quiet" onclick={() => (app.dialog = "stop")}>{t("stop.open")}</Button></p>
   </div>
 </Dialog>

@@ -282,7 +282,7 @@ async fn ask(node: &mut Client, which: &ClusterArguments) -> anyhow::Result<Know
     let reply = node.deposit(DepositRequest { cluster }).await?;
     let keys = node.keys(KeysRequest { cluster }).await?;
     let view = node.status(StatusRequest {}).await?;
-    let found = view.clusters.into_iter().find(|known| cluster.is_none_or(|wanted| known.id == wanted));
+    let found = view.cluster(cluster)?.cloned();
     let Some(cluster) = found else { bail!("this node has no cluster") };
     let open =
         view.node.stake.requests.iter().filter(|it| it.kind == StakeKind::Deposit && it.stage.blocks_another());

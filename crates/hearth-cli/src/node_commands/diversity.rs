@@ -60,12 +60,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let mut node = arguments.node.connect().await?;
         let wanted = arguments.which.of(&mut node).await?;
         let view = node.status(StatusRequest {}).await?;
-        let is_wanted = |cluster: &&ClusterView| wanted.is_none_or(|wanted| cluster.id == wanted);
-        let cluster = match view.clusters.iter().filter(is_wanted).collect::<Vec<_>>().as_slice() {
-            [only] => *only,
-            [] => bail!("this node has no cluster"),
-            _ => bail!("this node has several clusters: choose one with --cluster"),
-        };
+        let Some(cluster) = view.cluster(wanted)? else { bail!("this node has no cluster") };
         if let Some(NamedPart { on, name }) = arguments.describe.clone() {
             let me = cluster.seats.iter().find(|seat| seat.me).map(|seat| seat.number);
             let operator = arguments.operator.or(me).unwrap_or_default();

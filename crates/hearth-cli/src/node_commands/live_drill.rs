@@ -77,7 +77,7 @@ impl Command {
 /// Number of this operator.
 async fn own_number(node: &mut Client, cluster: Option<ClusterId>) -> Result<Option<u8>, UiError> {
     let view = node.status(StatusRequest {}).await?;
-    let clusters = view.clusters.iter().filter(|known| cluster.is_none_or(|wanted| known.id == wanted));
+    let clusters = view.cluster(cluster)?.into_iter();
     Ok(clusters.flat_map(|cluster| &cluster.seats).find(|seat| seat.me).map(|seat| seat.number))
 }
 

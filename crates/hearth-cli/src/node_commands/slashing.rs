@@ -9,6 +9,7 @@ use clap::{Args, Subcommand};
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::feature::Feature;
 use hearth_api::slashing::{
     ImportedValidator, RecordKeys, RecordReach, SlashingExportReply, SlashingExportRequest,
     SlashingImportReply, SlashingImportRequest, SlashingReply, SlashingRequest,
@@ -193,7 +194,7 @@ impl Source {
             Ok(mut client) => {
                 let cluster = arguments.which.of(&mut client).await?;
                 let view = client.status(StatusRequest {}).await?;
-                let committee = view.clusters.iter().find(|cluster| cluster.is_committee);
+                let committee = view.clusters.iter().find(|cluster| cluster.has(Feature::OperatorKey));
                 if let Some(committee) =
                     committee.filter(|_| cluster.is_none() && view.own_clusters().count() > 0)
                 {

@@ -170,6 +170,9 @@ fn cluster_lines(cluster: &ClusterView, has_several: bool, now_ms: u64) -> Vec<S
     }
     lines.extend(cluster.seats.iter().map(|seat| operator_line(seat, now_ms)));
     lines.extend(absence_lines(cluster, now_ms));
+    if cluster.ignores_builder_urls {
+        lines.push(format!("  {}", hearth_text::text!("feature.ignoresBuilderUrls")));
+    }
     lines.extend(deposit_line(&cluster.deposit.step));
     lines.extend(cluster.needed_until_ms.filter(|until_ms| *until_ms > now_ms).map(|until_ms| {
         let until = moment(until_ms, now_ms);

@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use clap::Args;
-use hearth_api::cluster::{ClusterRequest, ValidatorDetail, ValidatorStage};
+use hearth_api::client::Client;
+use hearth_api::cluster::{ClusterReply, ClusterRequest, ValidatorDetail, ValidatorStage};
 use hearth_api::commands::StatusRequest;
 use hearth_api::earnings::Coin;
-use hearth_api::trends::{TrendsRequest, ValidatorFigures};
-use serde_json::json;
+use hearth_api::trends::{TrendsReply, TrendsRequest, ValidatorFigures};
+use hearth_types::ClusterId;
+use serde_json::{Value, json};
 
 use super::which::ClusterArguments;
 use super::words::moment;
@@ -27,32 +29,77 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
         let mut node = arguments.node.connect().await?;
-        let cluster = arguments.which.of(&mut node).await?;
-        let trends = node.trends(TrendsRequest { cluster, validators: true }).await?;
-        let validators = node.cluster(ClusterRequest { cluster }).await?.validators;
-        let figures: BTreeMap<_, _> = trends.validators.iter().map(|it| (Some(it.index), it)).collect();
-        let rows = validators.iter().map(|validator| (validator, figures.get(&validator.index).copied()));
-        if arguments.node.json {
-            let rows: Vec<_> = rows
-                .map(|(validator, figures)| json!({ "validator": validator, "figures": figures }))
-                .collect();
-            print_json(
-                &json!({ "validators": rows, "earned_since_ms": trends.validators_since_ms, "days": trends.days }),
-            );
+        let wanted = arguments.which.of(&mut node).await?;
+        let view = node.status(StatusRequest {}).await?;
+        let coin = view.network.as_ref().map(|network| network.coin.clone()).unwrap_or_default();
+        let labels = arguments.node.labels();
+
+        if wanted.is_some() || view.cluster(None).is_ok() {
+            let table = Table::read(&mut node, wanted).await?;
+            if arguments.node.json {
+                print_json(&table.json());
+            } else {
+                table.print(&coin, &labels);
+            }
             return Ok(ExitCode::SUCCESS);
         }
-        let coin = node.status(StatusRequest {}).await?.network.map(|network| network.coin).unwrap_or_default();
-        let labels = arguments.node.labels();
-        output::line(columns(["Index", "Key", "State", "Balance", "Earned", "Success"]));
-        rows.for_each(|(validator, figures)| output::line(line(validator, figures, &coin, &labels)));
-        if let Some(since_ms) = trends.validators_since_ms {
-            output::line(format!(
-                "\nEarned: since {}. Success: attestations of 30 days.",
-                moment(since_ms, now_ms())
-            ));
+
+        // No cluster is the default, so all are listed.
+        let mut tables = Vec::new();
+        for cluster in &view.clusters {
+            tables.push(Table::read(&mut node, Some(cluster.id)).await?);
+        }
+        if arguments.node.json {
+            print_json(&json!({ "clusters": tables.iter().map(Table::json).collect::<Vec<_>>() }));
+        } else {
+            for table in &tables {
+                output::line(format!("Cluster {:?}", table.facts.name));
+                table.print(&coin, &labels);
+                output::line("");
+            }
         }
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// Validators of one cluster, with their figures.
+struct Table {
+    facts: ClusterReply,
+    trends: TrendsReply,
+}
+
+impl Table {
+    async fn read(node: &mut Client, cluster: Option<ClusterId>) -> anyhow::Result<Self> {
+        let trends = node.trends(TrendsRequest { cluster, validators: true }).await?;
+        let facts = node.cluster(ClusterRequest { cluster }).await?;
+        Ok(Self { facts, trends })
+    }
+
+    fn rows(&self) -> impl Iterator<Item = (&ValidatorDetail, Option<&ValidatorFigures>)> {
+        let figures: BTreeMap<_, _> = self.trends.validators.iter().map(|it| (Some(it.index), it)).collect();
+        self.facts.validators.iter().map(move |validator| (validator, figures.get(&validator.index).copied()))
+    }
+
+    fn json(&self) -> Value {
+        let rows =
+            self.rows().map(|(validator, figures)| json!({ "validator": validator, "figures": figures }));
+        json!({
+            "cluster": self.facts.cluster,
+            "name": self.facts.name,
+            "validators": rows.collect::<Vec<_>>(),
+            "earned_since_ms": self.trends.validators_since_ms,
+            "days": self.trends.days,
+        })
+    }
+
+    fn print(&self, coin: &Coin, labels: &Labels) {
+        output::line(columns(["Index", "Key", "State", "Balance", "Earned", "Success"]));
+        self.rows().for_each(|(validator, figures)| output::line(line(validator, figures, coin, labels)));
+        if let Some(since_ms) = self.trends.validators_since_ms {
+            let since = moment(since_ms, now_ms());
+            output::line(format!("\nEarned: since {since}. Success: attestations of 30 days."));
+        }
+    }
 }
 
 fn columns([index, key, state, balance, earned, success]: [&str; 6]) -> String {

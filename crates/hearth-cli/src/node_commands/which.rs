@@ -33,12 +33,10 @@ impl ClusterArguments {
 pub(super) struct Names(BTreeMap<u8, String>);
 
 impl Names {
-    /// Reads the names of a cluster, or of the node's only one.
+    /// Reads the names of a cluster, or of the default one.
     pub(super) async fn read(node: &mut Client, cluster: Option<ClusterId>) -> Result<Self, UiError> {
         let view = node.status(StatusRequest {}).await?;
-        let mut clusters = view.clusters.iter();
-        let found = clusters.find(|known| cluster.is_none_or(|wanted| known.id == wanted));
-        let seats = found.into_iter().flat_map(|cluster| &cluster.seats);
+        let seats = view.cluster(cluster)?.into_iter().flat_map(|cluster| &cluster.seats);
         Ok(Self(seats.map(|seat| (seat.number, seat.called())).collect()))
     }
 

@@ -151,7 +151,14 @@ impl OpenCluster {
         let Cluster { me, operators, .. } = self.member.cluster;
         let nickname = self.settings.nickname.clone();
         let signer_in_node = self.signing.in_node.get().cloned();
-        Membership { me, operators, nickname, facts: self.member.facts.clone(), signer_in_node }
+        Membership {
+            me,
+            operators,
+            nickname,
+            facts: self.member.facts.clone(),
+            features: features::FEATURES,
+            signer_in_node,
+        }
     }
 
     /// Handle for requests about key shares.

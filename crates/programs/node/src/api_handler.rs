@@ -11,7 +11,9 @@ use hearth_api::commands::*;
 use hearth_api::deposit::DepositProgress;
 use hearth_api::duty::Mark;
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::feature::Feature;
 use hearth_api::lido::Lido;
+use hearth_api::selection::unknown_cluster;
 use hearth_clients::{ClientsHandle, client_log};
 use hearth_history::DutyHistory;
 use hearth_home::clock;
@@ -80,7 +82,7 @@ impl ApiHandler {
 
     /// Times of the live drills of a cluster. None are known while it starts.
     async fn drill_times(&self, cluster: Option<ClusterId>) -> Result<Vec<Range<u64>>, UiError> {
-        match self.clusters.running(cluster) {
+        match self.clusters.running(cluster, Feature::LiveDrills) {
             Ok(handles) => handles.absence.drill_times().await,
             Err(_) => Ok(Vec::new()),
         }
@@ -126,7 +128,7 @@ impl Handler for ApiHandler {
     }
 
     async fn explain_duty(&self, request: ExplainDutyRequest) -> Result<ExplainDutyReply, UiError> {
-        let cluster = self.clusters.running(Some(request.cluster))?;
+        let cluster = self.clusters.running(Some(request.cluster), Feature::DutyExplanations)?;
         explain(request, &cluster.peer_protocols, &self.past_duties, &self.publisher).await
     }
 
@@ -158,21 +160,21 @@ impl Handler for ApiHandler {
     }
 
     async fn charter(&self, request: CharterRequest) -> Result<CharterReply, UiError> {
-        self.clusters.running(request.cluster)?.charter.show(&self.publisher.current()).await
+        self.clusters.running(request.cluster, Feature::Charter)?.charter.show(&self.publisher.current()).await
     }
 
     async fn change_charter(&self, request: ChangeCharterRequest) -> Result<CharterReply, UiError> {
-        let handles = self.clusters.running(request.cluster)?;
+        let handles = self.clusters.running(request.cluster, Feature::Charter)?;
         handles.charter.change(request.change, &self.publisher.current()).await
     }
 
     async fn monthly_report(&self, request: ReportRequest) -> Result<ReportReply, UiError> {
-        self.clusters.running(request.cluster)?.charter.report(request).await
+        self.clusters.running(request.cluster, Feature::Charter)?.charter.report(request).await
     }
 
     async fn cluster(&self, request: ClusterRequest) -> Result<ClusterReply, UiError> {
-        let cluster = self.questions.request(|reply| Question::Cluster(request, reply)).await?;
-        cluster.ok_or_else(|| UiError::because(ErrorCode::NotReady, text!("node.unknownCluster")))
+        let cluster = self.clusters.id(request.cluster)?.ok_or_else(unknown_cluster)?;
+        self.questions.request(|reply| Question::Cluster(cluster, reply)).await?.ok_or_else(unknown_cluster)
     }
 
     async fn diversity(&self, request: DiversityRequest) -> Result<DiversityReply, UiError> {
@@ -205,7 +207,7 @@ impl Handler for ApiHandler {
         &self,
         request: DescribeOperatorRequest,
     ) -> Result<DescribeOperatorReply, UiError> {
-        self.clusters.running(request.cluster)?.descriptions.describe(request).await
+        self.clusters.running(request.cluster, Feature::Descriptions)?.descriptions.describe(request).await
     }
 
     async fn alerts(&self, request: AlertsRequest) -> Result<AlertsReply, UiError> {
@@ -272,11 +274,15 @@ impl Handler for ApiHandler {
     }
 
     async fn disclosure(&self, request: DisclosureRequest) -> Result<DisclosureReply, UiError> {
-        self.clusters.running(request.cluster)?.disclosure.show(&self.publisher.current()).await
+        self.clusters
+            .running(request.cluster, Feature::Disclosure)?
+            .disclosure
+            .show(&self.publisher.current())
+            .await
     }
 
     async fn disclose(&self, request: DiscloseRequest) -> Result<DisclosureReply, UiError> {
-        let handles = self.clusters.running(request.cluster)?;
+        let handles = self.clusters.running(request.cluster, Feature::Disclosure)?;
         let view = self.publisher.current();
         handles.disclosure.change(request, &handles.descriptions, &view).await
     }
@@ -325,18 +331,18 @@ impl Handler for ApiHandler {
         if let Some(left_out) = self.clusters.kept(request.cluster) {
             return left_out.show().await;
         }
-        let keys = self.clusters.keys(request.cluster)?.show().await?;
+        let keys = self.clusters.keys(request.cluster, Feature::KeyShares)?.show().await?;
         self.complete_keys(keys, request.cluster).await
     }
 
     async fn confirm_client(&self, request: ConfirmClientRequest) -> Result<KeysReply, UiError> {
-        let keys = self.clusters.keys(request.cluster)?.confirm_client().await?;
+        let keys = self.clusters.keys(request.cluster, Feature::KeyChanges)?.confirm_client().await?;
         self.complete_keys(keys, request.cluster).await
     }
 
     async fn confirm_lost_share(&self, request: ConfirmLostShareRequest) -> Result<KeysReply, UiError> {
         let cluster = request.cluster;
-        let keys = self.clusters.keys(cluster)?.confirm_lost(request).await?;
+        let keys = self.clusters.keys(cluster, Feature::KeyChanges)?.confirm_lost(request).await?;
         self.complete_keys(keys, cluster).await
     }
 
@@ -344,7 +350,7 @@ impl Handler for ApiHandler {
         &self,
         request: DestroyOldSharesRequest,
     ) -> Result<DestroyOldSharesReply, UiError> {
-        let keys = self.clusters.keys(request.cluster)?;
+        let keys = self.clusters.keys(request.cluster, Feature::KeyChanges)?;
         let known = self.complete_keys(keys.show().await?, request.cluster).await?;
         let duties = known.earlier.first().map_or(0, |latest| latest.duties);
         keys.destroy_old(request, duties).await
@@ -368,7 +374,7 @@ impl Handler for ApiHandler {
 
     async fn deposit(&self, request: DepositRequest) -> Result<DepositReply, UiError> {
         // Without a running cluster there is no chain to query, but the files can still be checked.
-        let mut reply = self.clusters.keys(request.cluster)?.deposit().await?;
+        let mut reply = self.clusters.keys(request.cluster, Feature::Deposits)?.deposit().await?;
         // Lido's page takes the files without an announcement.
         if reply.lido.is_some()
             && let Err(refusal) = Box::pin(self.check_copies_for_deposit(request.cluster, &[])).await
@@ -376,7 +382,7 @@ impl Handler for ApiHandler {
             reply.files.clear();
             reply.withheld = Some(refusal.remedy);
         }
-        let Ok(handles) = self.clusters.running(request.cluster) else { return Ok(reply) };
+        let Ok(handles) = self.clusters.running(request.cluster, Feature::Deposits) else { return Ok(reply) };
         handles.deposits.refresh();
         handles.deposits.only_needed(reply).await
     }
@@ -385,29 +391,28 @@ impl Handler for ApiHandler {
         if request.progress == DepositProgress::Making {
             Box::pin(self.check_copies_for_deposit(request.cluster, &[])).await?;
         }
-        let handles = self.clusters.running(request.cluster)?;
+        let handles = self.clusters.running(request.cluster, Feature::Deposits)?;
         let view = self.publisher.current();
-        let mut clusters = view.clusters.iter();
-        let cluster = clusters.find(|cluster| request.cluster.is_none_or(|wanted| cluster.id == wanted));
+        let cluster = view.cluster(request.cluster).ok().flatten();
         let stake = cluster.map_or(Gwei::default(), |cluster| cluster.deposit.stake);
         handles.deposits.announce(request, stake).await
     }
 
     async fn confirm_operator(&self, request: ConfirmOperatorRequest) -> Result<ConfirmOperatorReply, UiError> {
-        self.clusters.running(request.cluster)?.deposits.confirm(request).await
+        self.clusters.running(request.cluster, Feature::Deposits)?.deposits.confirm(request).await
     }
 
     async fn plan_deposits(&self, request: PlanDepositsRequest) -> Result<PlanDepositsReply, UiError> {
-        self.clusters.running(request.cluster)?.obol_api.plan_deposits(&request)
+        self.clusters.running(request.cluster, Feature::Deposits)?.obol_api.plan_deposits(&request)
     }
 
     async fn sign_deposits(&self, request: SignDepositsRequest) -> Result<SignDepositsReply, UiError> {
         Box::pin(self.check_copies_for_deposit(request.cluster, &request.validators)).await?;
-        self.clusters.running(request.cluster)?.obol_api.sign_deposits(request).await
+        self.clusters.running(request.cluster, Feature::Deposits)?.obol_api.sign_deposits(request).await
     }
 
     async fn fetch_deposits(&self, request: FetchDepositsRequest) -> Result<FetchDepositsReply, UiError> {
-        self.clusters.running(request.cluster)?.obol_api.fetch_deposits().await
+        self.clusters.running(request.cluster, Feature::Deposits)?.obol_api.fetch_deposits().await
     }
 
     async fn stake(&self, request: StakeRequest) -> Result<StakeReply, UiError> {
@@ -460,9 +465,9 @@ impl Handler for ApiHandler {
     }
 
     async fn plan_change(&self, request: PlanChangeRequest) -> Result<FormingReply, UiError> {
+        self.clusters.require(request.cluster, Feature::KeyChanges)?;
         let view = self.publisher.current();
-        let mut clusters = view.clusters.iter();
-        let cluster = clusters.find(|cluster| request.cluster.is_none_or(|wanted| cluster.id == wanted));
+        let cluster = view.cluster(request.cluster).ok().flatten();
         let operators = cluster.into_iter().flat_map(|cluster| &cluster.seats);
         let names = operators.filter_map(|operator| Some((operator.number, operator.nickname.clone()?)));
         let names = names.collect();
@@ -478,8 +483,12 @@ impl Handler for ApiHandler {
     }
 
     async fn read_change(&self, request: ReadChangeRequest) -> Result<InviteReply, UiError> {
-        let link =
-            self.clusters.running(request.cluster)?.peer_protocols.change_request(request.operator).await?;
+        let link = self
+            .clusters
+            .running(request.cluster, Feature::KeyChanges)?
+            .peer_protocols
+            .change_request(request.operator)
+            .await?;
         self.forming.read(ReadInviteRequest { link, file: None }).await
     }
 
@@ -587,14 +596,14 @@ impl Handler for ApiHandler {
     }
 
     async fn exit(&self, request: ExitRequest) -> Result<ExitReply, UiError> {
-        self.clusters.running(request.cluster)?.exits.exit(request).await
+        self.clusters.running(request.cluster, Feature::Exits)?.exits.exit(request).await
     }
 
     async fn set_fee_recipient(
         &self,
         request: SetFeeRecipientRequest,
     ) -> Result<SetFeeRecipientReply, UiError> {
-        let handles = self.clusters.running(request.cluster)?;
+        let handles = self.clusters.running(request.cluster, Feature::FeeRecipient)?;
         if request.withdraw {
             handles.obol_api.allow_withdrawal()?;
             return handles.peer_protocols.set_fee_recipient(None).await;
@@ -614,6 +623,7 @@ impl Handler for ApiHandler {
     }
 
     async fn away(&self, request: AwayRequest) -> Result<AwayReply, UiError> {
+        self.clusters.require(None, Feature::Absences)?;
         self.clusters.absences.announce(request.until_ms).await
     }
 
@@ -622,7 +632,7 @@ impl Handler for ApiHandler {
     }
 
     async fn drill(&self, request: DrillRequest) -> Result<DrillReply, UiError> {
-        self.clusters.running(request.cluster)?.absence.drill(request.choice).await
+        self.clusters.running(request.cluster, Feature::LiveDrills)?.absence.drill(request.choice).await
     }
 
     async fn restart(&self, request: RestartRequest) -> Result<RestartReply, UiError> {

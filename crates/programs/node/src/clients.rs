@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hearth_api::absence::{AbsenceReason, RestartChoice};
 use hearth_api::clients::{ClientLayer, ClientsView};
-use hearth_api::cluster::ClusterRequest;
+use hearth_api::feature::Feature;
 use hearth_api::settings::ChangeSettingsRequest;
 use hearth_api::view::NodeView;
 use hearth_beacon::{NodeUrl, connect_within};
@@ -78,13 +78,13 @@ impl Host for ClientsHost {
             });
             return place.unwrap_or_default();
         };
-        let request = ClusterRequest { cluster: Some(cluster.id) };
-        let facts = self.node.questions.request(|reply| Question::Cluster(request, reply)).await.ok().flatten();
+        let facts =
+            self.node.questions.request(|reply| Question::Cluster(cluster.id, reply)).await.ok().flatten();
         ClusterPlace {
             seat: cluster.seats.iter().find(|seat| seat.me).map(|seat| seat.number),
             fee_recipient: facts
                 .as_ref()
-                .filter(|_| !cluster.is_committee)
+                .filter(|_| cluster.has(Feature::OwnValidators))
                 .and_then(|facts| Some(facts.validators.first()?.fee_recipient.clone())),
             network: view.network.as_ref().map(|network| network.name.clone()).or_else(|| facts?.network),
         }
@@ -92,7 +92,7 @@ impl Host for ClientsHost {
 
     async fn roots_of_operators(&self, slot: Slot) -> Vec<Option<Root>> {
         let first = self.view().clusters.first().map(|cluster| cluster.id);
-        let Ok(cluster) = self.clusters.running(first) else { return Vec::new() };
+        let Ok(cluster) = self.clusters.running(first, Feature::PeerChecks) else { return Vec::new() };
         cluster.peer_protocols.block_roots(slot).await.unwrap_or_default()
     }
 

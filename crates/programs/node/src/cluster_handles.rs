@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::feature::Feature;
+use hearth_api::selection::{Selectable, select};
 use hearth_monitor::absences::NodeAbsences;
 use hearth_obol_node::RunningHandles;
 use hearth_settings::SettingsHandle;
 use hearth_setup::KeysHandle;
 use hearth_slashing_data::RunningHistory;
-use hearth_text::{listed, text};
+use hearth_text::text;
 use hearth_types::ClusterId;
 
 /// Handles of all clusters. Cheap to clone.
@@ -29,13 +31,27 @@ pub(crate) struct ClusterHandles {
 struct ClusterHandle {
     id: ClusterId,
     name: String,
-    is_committee: bool,
+    features: &'static [Feature],
     /// `None`: its runner has no such commands.
     keys: Option<KeysHandle>,
     /// `None`: it has those of the node.
     settings: Option<SettingsHandle>,
     /// `None`: the cluster is not running yet.
     running: Option<Arc<RunningHandles>>,
+}
+
+impl Selectable for ClusterHandle {
+    fn id(&self) -> ClusterId {
+        self.id
+    }
+
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn has(&self, feature: Feature) -> bool {
+        self.features.contains(&feature)
+    }
 }
 
 impl ClusterHandles {
@@ -49,20 +65,12 @@ impl ClusterHandles {
         }
     }
 
-    pub(crate) fn add(&self, id: ClusterId, name: &str) {
-        self.push(id, name, false);
-    }
-
-    pub(crate) fn add_committee(&self, id: ClusterId, name: &str) {
-        self.push(id, name, true);
-    }
-
-    fn push(&self, id: ClusterId, name: &str, is_committee: bool) {
+    pub(crate) fn add(&self, id: ClusterId, name: &str, features: &'static [Feature]) {
         self.left_out().remove(&id);
         self.each().push(ClusterHandle {
             id,
             name: name.to_owned(),
-            is_committee,
+            features,
             keys: None,
             settings: None,
             running: None,
@@ -87,7 +95,7 @@ impl ClusterHandles {
 
     /// Handle for the backup of any cluster.
     pub(crate) fn backups(&self, wanted: Option<ClusterId>) -> Result<KeysHandle, UiError> {
-        self.kept(wanted).map_or_else(|| self.keys(wanted), Ok)
+        self.kept(wanted).map_or_else(|| self.keys(wanted, Feature::KeyShares), Ok)
     }
 
     /// Accepts requests about the files of a cluster.
@@ -106,16 +114,37 @@ impl ClusterHandles {
         }
     }
 
-    /// Lock hash of a cluster, or of the only one. `None`: there is no cluster.
+    /// Id of a cluster, or of the default one. `None`: there is no cluster.
     pub(crate) fn id(&self, wanted: Option<ClusterId>) -> Result<Option<ClusterId>, UiError> {
         let each = self.each();
-        Ok(which(&each, wanted)?.map(|handle| handle.id))
+        Ok(select(&each, wanted)?.map(|handle| handle.id))
     }
 
-    /// Handle for the key shares of a cluster.
-    pub(crate) fn keys(&self, wanted: Option<ClusterId>) -> Result<KeysHandle, UiError> {
+    /// Refuses a command if the named cluster lacks its feature. Without a name, one cluster must have it.
+    ///
+    /// A cluster that is not open yet may have any feature.
+    pub(crate) fn require(&self, wanted: Option<ClusterId>, feature: Feature) -> Result<(), UiError> {
+        let is_operator = self.operator().is_some();
         let each = self.each();
-        Ok(which(&each, wanted)?
+        let meant: Vec<_> = each.iter().filter(|handle| wanted.is_none_or(|id| handle.id == id)).collect();
+        if meant.iter().any(|handle| handle.has(feature)) {
+            return Ok(());
+        }
+
+        match meant.as_slice() {
+            // An operator without committees has finished its start.
+            [] if wanted.is_none() && is_operator => Err(feature.refusal(None)),
+            [] => Ok(()),
+            [only] => Err(feature.refusal(Some(&only.name))),
+            _ => Err(feature.refusal(None)),
+        }
+    }
+
+    /// Handle for the key shares of a cluster, for a command that needs this feature.
+    pub(crate) fn keys(&self, wanted: Option<ClusterId>, feature: Feature) -> Result<KeysHandle, UiError> {
+        self.require(wanted, feature)?;
+        let each = self.each();
+        Ok(select(&each, wanted)?
             .and_then(|handle| handle.keys.clone())
             .unwrap_or_else(|| self.no_cluster.clone()))
     }
@@ -123,18 +152,19 @@ impl ClusterHandles {
     /// Handle for the settings of a cluster. `None`: no cluster was requested.
     pub(crate) fn settings(&self, wanted: Option<ClusterId>) -> Result<Option<SettingsHandle>, UiError> {
         let each = self.each();
-        let handle = wanted.map(|_| which(&each, wanted)).transpose()?.flatten();
+        let handle = wanted.map(|_| select(&each, wanted)).transpose()?.flatten();
         Ok(handle.and_then(|handle| handle.settings.clone()))
     }
 
-    /// Handles of a running cluster.
-    pub(crate) fn running(&self, wanted: Option<ClusterId>) -> Result<Arc<RunningHandles>, UiError> {
-        let closed = || UiError::because(ErrorCode::NotReady, text!("node.clusterStarts"));
-        let each = self.each();
-        match which(&each, wanted)? {
-            Some(handle) if handle.is_committee => Err(UiError::value_refused(text!("node.ofCommittee"))),
-            handle => handle.and_then(|handle| handle.running.clone()).ok_or_else(closed),
-        }
+    /// Handles of a running cluster, for a command that needs this feature.
+    pub(crate) fn running(
+        &self,
+        wanted: Option<ClusterId>,
+        feature: Feature,
+    ) -> Result<Arc<RunningHandles>, UiError> {
+        self.require(wanted, feature)?;
+        let running = select(&self.each(), wanted)?.and_then(|handle| handle.running.clone());
+        running.ok_or_else(|| UiError::because(ErrorCode::NotReady, text!("node.clusterStarts")))
     }
 
     /// Accepts requests about the signing history of the operator of SSV Network.
@@ -147,15 +177,18 @@ impl ClusterHandles {
         self.operator.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Handle for the signing history of a cluster. All committees have the same one.
+    /// Handle for the signing history of a cluster. An operator key has one, with any number of clusters.
     pub(crate) fn history(&self, wanted: Option<ClusterId>) -> Result<RunningHistory, UiError> {
+        let has_operator_key = |handle: &ClusterHandle| handle.has(Feature::OperatorKey);
         let is_of_operator = match wanted {
-            Some(_) => which(&self.each(), wanted)?.is_some_and(|handle| handle.is_committee),
-            None => self.each().iter().all(|handle| handle.is_committee),
+            Some(_) => select(&self.each(), wanted)?.is_some_and(has_operator_key),
+            None => self.each().iter().all(has_operator_key),
         };
         match self.operator().filter(|_| is_of_operator) {
             Some(operator) => Ok(operator),
-            None => self.running(wanted).map(|handles| handles.signing_history.clone()),
+            None => {
+                self.running(wanted, Feature::SigningHistory).map(|handles| handles.signing_history.clone())
+            }
         }
     }
 
@@ -165,25 +198,6 @@ impl ClusterHandles {
 
     fn each(&self) -> MutexGuard<'_, Vec<ClusterHandle>> {
         self.each.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// Cluster with this id, or else the only one. Committees count only without own clusters. `None`: there is no cluster.
-fn which(each: &[ClusterHandle], wanted: Option<ClusterId>) -> Result<Option<&ClusterHandle>, UiError> {
-    let own: Vec<_> = each.iter().filter(|handle| !handle.is_committee).collect();
-    match (wanted, each) {
-        (Some(wanted), _) => {
-            let absent = || UiError::because(ErrorCode::NotReady, text!("node.unknownCluster"));
-            each.iter().find(|handle| handle.id == wanted).map(Some).ok_or_else(absent)
-        }
-        (None, _) if own.len() == 1 => Ok(own.first().copied()),
-        (None, []) => Ok(None),
-        (None, [only]) => Ok(Some(only)),
-        (None, several) => {
-            let names: Vec<_> = several.iter().map(|handle| handle.name.as_str()).collect();
-            let remedy = text!("node.nameCluster", names = listed(&names));
-            Err(UiError::value_refused(remedy))
-        }
     }
 }
 
@@ -197,6 +211,8 @@ mod tests {
 
     use super::*;
 
+    const OWN: &[Feature] = &[Feature::OwnValidators, Feature::KeyShares, Feature::Exits];
+
     #[test]
     fn cluster_must_be_named_only_if_there_are_several() {
         let folder = tempfile::tempdir().unwrap();
@@ -205,24 +221,28 @@ mod tests {
         let settings = || SettingsHandle::new(Path::new(""), Settings::default());
         let handles = ClusterHandles::new(keys());
         let id = |id| ClusterId::new([id; 32]);
-        let code = |wanted| handles.keys(wanted).err().map(|error| error.code);
+        let code = |wanted| handles.keys(wanted, Feature::KeyShares).err().map(|error| error.code);
         assert_eq!((code(None), code(Some(id(1)))), (None, Some(ErrorCode::NotReady)));
-        handles.add(id(1), "one");
+        handles.add(id(1), "one", OWN);
         handles.set_opened(id(1), keys(), settings());
         assert_eq!((code(None), code(Some(id(1))), code(Some(id(2)))), (None, None, Some(ErrorCode::NotReady)));
         assert_eq!(
-            handles.running(None).err().map(|error| error.code),
+            handles.running(None, Feature::Exits).err().map(|error| error.code),
             Some(ErrorCode::NotReady),
             "not open yet"
         );
-        handles.add(id(2), "two");
+        handles.add(id(2), "two", OWN);
         handles.set_opened(id(2), keys(), settings());
         assert_eq!((code(None), code(Some(id(2)))), (Some(ErrorCode::ValueRefused), None));
-        assert!(handles.keys(None).unwrap_err().remedy.contains("one and two"));
+        assert!(handles.keys(None, Feature::KeyShares).unwrap_err().remedy.contains(r#""one" and "two""#));
         handles.remove(id(1));
         assert_eq!((code(None), code(Some(id(1)))), (None, Some(ErrorCode::NotReady)));
-        handles.add_committee(id(3), "SSV 1, 2, 3 and 4");
+        handles.add(id(3), "SSV 1, 2, 3 and 4", &[]);
         assert_eq!(handles.id(None).unwrap(), Some(id(2)), "a committee changes no command");
-        assert!(handles.running(Some(id(3))).is_err_and(|error| error.remedy.contains("SSV Network")));
+        let refusal = |wanted| handles.running(wanted, Feature::Exits).err().unwrap().message;
+        assert_eq!(refusal(Some(id(3))), r#"Hearth offers no exits for "SSV 1, 2, 3 and 4"."#);
+        handles.remove(id(2));
+        handles.add(id(4), "SSV 1, 2, 3 and 5", &[]);
+        assert_eq!(refusal(None), "Hearth offers no exits for the clusters that this node runs.");
     }
 }

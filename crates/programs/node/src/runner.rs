@@ -57,7 +57,7 @@ pub enum Clusters {
 
 /// Opened cluster of any protocol.
 pub trait Runner: Send + Sync {
-    /// Its operators and validators.
+    /// Its operators, validators and features.
     fn clusters(&self) -> Clusters;
 
     /// Called once the host has admitted it, before the view shows it.

@@ -2,8 +2,9 @@
 
 use std::sync::{Arc, Weak};
 
-use hearth_api::cluster::{ClusterReply, ClusterRequest};
+use hearth_api::cluster::ClusterReply;
 use hearth_api::deposit::{AnnounceDepositRequest, DepositProgress};
+use hearth_api::feature::Feature;
 use hearth_api::stake::{StakeAnnouncement, StakeView};
 use hearth_api::view::{ClusterView, NodeView};
 use hearth_beacon::BeaconNodes;
@@ -63,14 +64,15 @@ impl Host for StakeHost {
         let view = self.view();
         let mut all = Vec::new();
         for cluster in view.own_clusters() {
-            let request = ClusterRequest { cluster: Some(cluster.id) };
-            all.extend(self.questions.request(|reply| Question::Cluster(request, reply)).await.ok().flatten());
+            all.extend(
+                self.questions.request(|reply| Question::Cluster(cluster.id, reply)).await.ok().flatten(),
+            );
         }
         all
     }
 
     fn plan(&self, cluster: ClusterId) -> Option<StakePlan> {
-        Some(self.clusters.running(Some(cluster)).ok()?.stake_plan.clone())
+        Some(self.clusters.running(Some(cluster), Feature::Deposits).ok()?.stake_plan.clone())
     }
 
     async fn check_copies(&self, key: ValidatorPubkey, is_own: bool) -> Result<Option<String>, String> {
@@ -81,7 +83,7 @@ impl Host for StakeHost {
 
     async fn announce_deposit(&self, cluster: ClusterId, progress: DepositProgress) {
         let stake = self.of_cluster(cluster, |cluster| cluster.deposit.stake).unwrap_or_default();
-        if let Ok(handles) = self.clusters.running(Some(cluster)) {
+        if let Ok(handles) = self.clusters.running(Some(cluster), Feature::Deposits) {
             let _stopping =
                 handles.deposits.announce(AnnounceDepositRequest { cluster: None, progress }, stake).await;
         }
@@ -94,7 +96,7 @@ impl Host for StakeHost {
     ) -> Option<Vec<StakeAnnouncement>> {
         let me =
             self.of_cluster(cluster, |it| it.seats.iter().find(|seat| seat.me).map(|seat| seat.number))??;
-        let handles = self.clusters.running(Some(cluster)).ok()?;
+        let handles = self.clusters.running(Some(cluster), Feature::OwnValidators).ok()?;
         handles.stake_notes.announce(requests).await.ok()?;
         let all = handles.stake_notes.announced().into_iter();
         Some(all.filter_map(|(author, request)| (author != me).then_some(request)).collect())

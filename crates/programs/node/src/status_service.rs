@@ -186,7 +186,7 @@ impl StatusService {
     /// Adds an opened cluster.
     pub(crate) fn add_cluster(&self, runner: &dyn Runner) {
         let Clusters::One(membership, _) = runner.clusters() else { return };
-        self.clusters.add(membership.facts.cluster, &membership.facts.name);
+        self.clusters.add(membership.facts.cluster, &membership.facts.name, membership.features);
         runner.admitted();
         self.events.send(StatusEvent::ClusterOpened(membership));
     }

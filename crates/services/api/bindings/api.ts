@@ -978,7 +978,11 @@ export type ClusterView = {
   fee_wish: FeeRecipientProposal | null,
   /** Absences of its operators. */
   absences: AbsencesView,
-  /** Whether it is a committee of SSV Network, whose validators belong to others. */
+  /** Features of its runner; `None` from a node of an earlier version. */
+  features: Array<Feature> | null,
+  /** Whether the settings list builders that its runner does not ask. */
+  ignores_builder_urls: boolean,
+  /** Whether its validators belong to others. For programs of earlier versions, which know no features. */
   is_committee: boolean,
   /** Whether to ask the owner which facts about this node the other operators may see. */
   asks_disclosure: boolean,
@@ -1553,6 +1557,8 @@ export type FailedCluster = {
   cluster: string | null, };
 
 export type FailureEffect = "continues" | "stops" | "wrong_chain";
+
+export type Feature = "own_validators" | "operator_key" | "signing_history" | "peer_checks" | "peer_addresses" | "key_shares" | "key_changes" | "deposits" | "exits" | "fee_recipient" | "builder_urls" | "absences" | "live_drills" | "duty_explanations" | "charter" | "descriptions" | "disclosure" | "unknown";
 
 export type FeeRecipientProposal = {
   /** The address, with its checksum. */

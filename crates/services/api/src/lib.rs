@@ -24,6 +24,8 @@
 //! drill.rs          live drills
 //! contact.rs        messages to operators whose nodes are offline
 //! cluster.rs        details of a cluster
+//! feature.rs        features of its runner
+//! selection.rs      the cluster that a request is about
 //! forming.rs        a cluster that is being formed
 //! split.rs          keystores of existing validators for it
 //! lido.rs           addresses of Lido's staking module
@@ -94,6 +96,7 @@ pub mod earnings;
 pub mod error;
 pub mod exit;
 pub mod explain;
+pub mod feature;
 pub mod fee_recipient;
 pub mod follow;
 pub mod forming;
@@ -114,6 +117,7 @@ pub mod reach;
 pub mod restart;
 pub mod runbook;
 pub mod secret;
+pub mod selection;
 pub mod server;
 pub mod settings;
 mod severity;

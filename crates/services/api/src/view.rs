@@ -22,11 +22,14 @@ use crate::disclosure::NodeCondition;
 use crate::diversity::{DiversityView, KnownDependency};
 use crate::duty::DutyMark;
 use crate::earnings::{Coin, EarningsView, UpcomingDuties};
+use crate::error::UiError;
+use crate::feature::Feature;
 use crate::fee_recipient::FeeRecipientProposal;
 use crate::health::Health;
 use crate::history::Effectiveness;
 use crate::incidents::{Downtime, NodeIncidents};
 use crate::restart::RestartTime;
+use crate::selection::{Selectable, select};
 use crate::stake::StakeView;
 use crate::text::plain;
 use crate::updates::UpdatesView;
@@ -259,7 +262,13 @@ pub struct ClusterView {
     /// Absences of its operators.
     #[serde(default)]
     pub absences: AbsencesView,
-    /// Whether it is a committee of SSV Network, whose validators belong to others.
+    /// Features of its runner; `None` from a node of an earlier version.
+    #[serde(default)]
+    pub features: Option<Vec<Feature>>,
+    /// Whether the settings list builders that its runner does not ask.
+    #[serde(default)]
+    pub ignores_builder_urls: bool,
+    /// Whether its validators belong to others. For programs of earlier versions, which know no features.
     #[serde(default)]
     pub is_committee: bool,
     /// Whether to ask the owner which facts about this node the other operators may see.
@@ -302,6 +311,30 @@ pub struct ClusterView {
     pub needed_until_ms: Option<u64>,
 }
 
+impl ClusterView {
+    /// Whether its runner has a feature.
+    pub fn has(&self, feature: Feature) -> bool {
+        match &self.features {
+            Some(features) => features.contains(&feature),
+            None => feature.is_in_earlier_node(self.is_committee),
+        }
+    }
+}
+
+impl Selectable for ClusterView {
+    fn id(&self) -> ClusterId {
+        self.id
+    }
+
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn has(&self, feature: Feature) -> bool {
+        Self::has(self, feature)
+    }
+}
+
 /// A cluster from the network upgrade Gloas on.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
@@ -337,6 +370,8 @@ pub(crate) fn cluster_view() -> ClusterView {
         leaving: None,
         fee_wish: None,
         absences: Default::default(),
+        features: None,
+        ignores_builder_urls: false,
         is_committee: false,
         asks_disclosure: false,
         gloas: GloasView::default(),
@@ -518,9 +553,14 @@ const TEXT_BYTES: usize = 300;
 const LATEST_AWAY_ALERT_MS: u64 = 2 * 3_600_000;
 
 impl NodeView {
-    /// Clusters without the committees of SSV Network. Any account can form one, so it must not hold back the node.
+    /// Clusters with own validators. Any account can form another one, which must not hold back the node.
     pub fn own_clusters(&self) -> impl Iterator<Item = &ClusterView> {
-        self.clusters.iter().filter(|cluster| !cluster.is_committee)
+        self.clusters.iter().filter(|cluster| cluster.has(Feature::OwnValidators))
+    }
+
+    /// Cluster that a request is about, by the rule of [`select`].
+    pub fn cluster(&self, wanted: Option<ClusterId>) -> Result<Option<&ClusterView>, UiError> {
+        select(&self.clusters, wanted)
     }
 
     /// Whether `other` differs only in constantly changing numbers, such as round trip times.

@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use hearth_api::diversity::{DiversityReply, DiversityRequest, OfflineTogether, WhatIfReply, WhatIfRequest};
-use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::error::UiError;
 use hearth_api::history::Period;
+use hearth_api::selection::unknown_cluster;
 use hearth_api::view::{ClusterView, NodeView};
 use hearth_history::DutyHistory;
 use hearth_home::clock::day;
 use hearth_status::{offline_together, offline_without, typed_parts, what_if, with_other_part};
 use hearth_text::text;
-use hearth_types::{ClusterId, UnixMillis};
+use hearth_types::UnixMillis;
 
 /// Knowledge of a node about the past of its clusters.
 #[derive(Clone, Copy)]
@@ -29,7 +30,7 @@ pub async fn diversity(
     known @ Known { view, .. }: Known<'_>,
     DiversityRequest { cluster, what_if }: DiversityRequest,
 ) -> Result<DiversityReply, UiError> {
-    let cluster = find(view, cluster)?;
+    let cluster = view.cluster(cluster)?.ok_or_else(unknown_cluster)?;
     // The verdict does not depend on the history.
     let together = together(known, cluster).await.unwrap_or_default();
     let Some(part) = what_if else {
@@ -52,7 +53,7 @@ pub async fn drill(
     known @ Known { view, .. }: Known<'_>,
     WhatIfRequest { cluster, operators, client }: WhatIfRequest,
 ) -> Result<WhatIfReply, UiError> {
-    let cluster = find(view, cluster)?;
+    let cluster = view.cluster(cluster)?.ok_or_else(unknown_cluster)?;
     check_operators(cluster, &operators)?;
     let of_client = client.map(|client| offline_without(cluster, None, &client)).unwrap_or_default();
     let gone: BTreeSet<u8> = operators.into_iter().chain(of_client).collect();
@@ -109,15 +110,6 @@ async fn together(
 
 fn since(view: &NodeView) -> u64 {
     view.at_ms.saturating_sub(Period::Month.length_ms())
-}
-
-/// Cluster with this id, or the only one if no id is given.
-fn find(view: &NodeView, wanted: Option<ClusterId>) -> Result<&ClusterView, UiError> {
-    let mut clusters = view.clusters.iter().filter(|cluster| wanted.is_none_or(|wanted| cluster.id == wanted));
-    match (clusters.next(), clusters.next()) {
-        (Some(only), None) => Ok(only),
-        _ => Err(UiError::because(ErrorCode::NotReady, text!("node.unknownCluster"))),
-    }
 }
 
 #[cfg(test)]

@@ -28,6 +28,7 @@ use hearth_api::commands::DutiesRequest;
 use hearth_api::deposit::ChainCheck;
 use hearth_api::duty::DutyRecord;
 use hearth_api::earnings::Coin;
+use hearth_api::feature::Feature;
 use hearth_api::incidents::NodeIncidents;
 use hearth_api::view::{Mode, NetworkView, NodeInfo, NodeState, NodeView, StartStep};
 use hearth_beacon::{NodeStatus, Progress};
@@ -220,8 +221,7 @@ impl StatusTask {
             }
             StatusEvent::Running => self.view.node.state = NodeState::Running,
             StatusEvent::Stopping => self.view.node.state = NodeState::Stopping,
-            StatusEvent::ClusterOpened(membership) => self.open(*membership, false),
-            StatusEvent::CommitteeOpened(membership) => self.open(*membership, true),
+            StatusEvent::ClusterOpened(membership) => self.open(*membership),
             StatusEvent::ClusterClosed(id) => {
                 // Its last events may still have to raise an alert.
                 self.show(now);
@@ -395,14 +395,12 @@ impl StatusTask {
     }
 
     /// Adds a cluster to the view. The owner's clusters come first.
-    fn open(&mut self, membership: Membership, is_committee: bool) {
-        let cluster = hearth_api::view::ClusterView { is_committee, ..membership.view() };
+    fn open(&mut self, membership: Membership) {
+        let cluster = membership.view();
         self.load_history(cluster.id);
-        let mut state = ClusterState::new(membership);
-        state.is_committee = is_committee;
-        self.states.insert(cluster.id, state);
+        self.states.insert(cluster.id, ClusterState::new(membership));
         self.view.clusters.push(cluster);
-        self.view.clusters.sort_by_key(|cluster| cluster.is_committee);
+        self.view.clusters.sort_by_key(|cluster| !cluster.has(Feature::OwnValidators));
     }
 
     /// Loads duties, nicknames and balances from before this start.

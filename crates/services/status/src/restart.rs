@@ -1,5 +1,6 @@
 //! Finds a time at which a restart of this node disturbs no duty.
 
+use hearth_api::feature::Feature;
 use hearth_api::restart::RestartTime;
 use hearth_api::view::{ClusterStage, ClusterView, NetworkView, NodeState, NodeView, OperatorState};
 use hearth_text::text;
@@ -61,7 +62,7 @@ fn busy(cluster: &ClusterView, network: &NetworkView, now_ms: u64) -> Option<Bus
     if cluster.refuses.is_some() {
         return None;
     }
-    if cluster.is_committee || others_suffice(cluster) {
+    if !cluster.has(Feature::OwnValidators) || others_suffice(cluster) {
         // The others are enough for every duty. Only for a block it is better to be complete.
         return cluster.upcoming.block_ms.map(slot);
     }
@@ -233,7 +234,8 @@ mod tests {
 
     #[test]
     fn committee_without_an_operator_to_spare_holds_back_a_restart_only_for_a_block() {
-        let of = |block| view(vec![ClusterView { is_committee: true, ..cluster(2, Some(1), block) }], NOW);
+        let of =
+            |block| view(vec![ClusterView { features: Some(Vec::new()), ..cluster(2, Some(1), block) }], NOW);
         assert!(can_spare_this_node(&of(None)));
         assert_eq!(
             [None, Some(1)].map(|block| next(&of(block)).map(|(good, _)| good)),

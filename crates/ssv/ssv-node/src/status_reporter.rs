@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_api::cluster::{ClusterReply, OperatorDetail, ValidatorDetail, ValidatorStage};
+use hearth_api::feature::Feature;
 use hearth_api::ssv_operator::{OperatorTerms, SsvOperatorView};
 use hearth_duties::DutyEvent;
 use hearth_home::clock;
@@ -19,6 +20,9 @@ use hearth_types::OperatorIndex;
 use hearth_types::typed::checksum_address;
 
 use crate::operator::{Operator, Reading, Standing};
+
+/// Features of this runner.
+const FEATURES: &[Feature] = &[Feature::OperatorKey, Feature::SigningHistory];
 
 /// Committee in the view.
 struct Open {
@@ -127,6 +131,7 @@ impl StatusReporter {
             operators: seats.count(),
             nickname: String::new(),
             facts,
+            features: FEATURES,
             signer_in_node,
         })
     }

@@ -252,6 +252,8 @@ export class World {
       leaving: null,
       fee_wish: cluster.feeProposal ?? null,
       absences: cluster.absences,
+      features: cluster.isCommittee === true ? ["operator_key", "signing_history"] : null,
+      ignores_builder_urls: false,
       is_committee: cluster.isCommittee ?? false,
       asks_disclosure: cluster.asksDisclosure ?? false,
       gloas: { from_ms: null, outdated: [], other_blocks: [], lacks_builders: false },

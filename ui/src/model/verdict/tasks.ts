@@ -7,6 +7,7 @@ import type { ClusterRoute } from "../../lib/router";
 import { isAwaited } from "../../screens/exit/exit";
 import { isOpen } from "../alerts";
 import { CLIENTS_TAB, clientsOf, isOnTheWay } from "../clients";
+import { has } from "../features";
 import { earlierIn, leftToDestroy, switchIn } from "../key-shares";
 import { lostSince } from "../outage";
 import { missingNote, missingOperators } from "../share";
@@ -73,13 +74,13 @@ export function tasksIn(known: Known): Task[] {
   }
   tasks.push(
     ...view.clusters
-      .filter((cluster) => !cluster.is_committee)
+      .filter((cluster) => has(cluster, "own_validators"))
       .flatMap((cluster) => [...(asks ? custody(cluster, known.keys[cluster.id]) : []), ...nextStep(cluster, known)]),
     ...asked.slice(1),
   );
   if (asks && asksAwake && view.node.awake.kind === "held")
     tasks.push(own("question", t("awake.question"), { label: t("verdict.decide"), dialog: "awake" }));
-  if (asks && view.clusters.some((cluster) => cluster.asks_disclosure && !cluster.is_committee)) {
+  if (asks && view.clusters.some((cluster) => cluster.asks_disclosure && has(cluster, "disclosure"))) {
     tasks.push(own("question", t("disclosure.askClients"), { label: t("verdict.decide"), dialog: "disclosure" }));
   }
   return tasks;

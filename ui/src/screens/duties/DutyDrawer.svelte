@@ -10,6 +10,7 @@
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import { has } from "../../model/features";
   import { markOf, worstDelay } from "../../model/chain";
   import { signaturesNeeded } from "../../model/share";
   import { operatorName, operatorTitle, dutyKind, markWord } from "../../model/words";
@@ -91,7 +92,7 @@
       <h3>{t("drawer.stages")}</h3>
       <Stages {duty} />
     </section>
-    {#if markOf(duty) === "missed"}<Explained {duty} {cluster} />{/if}
+    {#if markOf(duty) === "missed" && has(cluster, "duty_explanations")}<Explained {duty} {cluster} />{/if}
     <section>
       <h3>{t("drawer.signatures")}</h3>
       <p class="muted small">

@@ -13,6 +13,7 @@
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import { has } from "../../model/features";
   import { percent, permille } from "../../model/chart";
   import { followTrends, lastDays } from "../../model/trends.svelte";
   import { operatorStateWord, operatorTitle, pathWord } from "../../model/words";
@@ -51,14 +52,16 @@
     ? undefined
     : t("operators.summary", { operators: seats.length, here: cluster.health.here, needed })}
 >
-  <Button
-    small
-    onclick={() => {
-      router.go({ name: "change-keys", cluster: id });
-    }}
-  >
-    {t("operators.change")}
-  </Button>
+  {#if has(cluster, "key_changes")}
+    <Button
+      small
+      onclick={() => {
+        router.go({ name: "change-keys", cluster: id });
+      }}
+    >
+      {t("operators.change")}
+    </Button>
+  {/if}
 </Head>
 <div class="stack gap-4">
   <Card>
@@ -78,7 +81,9 @@
           <td>{seat.me || seat.rtt_ms === null ? "–" : `${pathWord(seat.path)} · ${seat.rtt_ms} ms`}</td>
           <td class="number">{percent(uptime(days.filter(({ number }) => number === seat.number)))}</td>
           <td>
-            {#if !seat.me}<a href={href({ name: "change-keys", cluster: id, operator: seat.number })}>
+            {#if !seat.me && has(cluster, "key_changes")}<a
+                href={href({ name: "change-keys", cluster: id, operator: seat.number })}
+              >
                 {t("operators.replace")}<span class="aside"> {name}</span>
               </a>{/if}
           </td>

@@ -8,6 +8,7 @@
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import { has } from "../../model/features";
   import { followSettings } from "../../model/settings.svelte";
   import ExecutionClient from "../node/ExecutionClient.svelte";
   import ListSetting from "../node/ListSetting.svelte";
@@ -21,7 +22,7 @@
   const [settings, plan] = [followSettings(app), new SsvPlan(app)];
   const operator = $derived(operatorOf(app.node.view));
   const failed = $derived(app.node.view?.left_out.find(({ folder }) => folder.endsWith("ssv-operator")));
-  const committees = $derived(app.node.view?.clusters.filter((cluster) => cluster.is_committee) ?? []);
+  const committees = $derived(app.node.view?.clusters.filter((cluster) => has(cluster, "operator_key")) ?? []);
   const ceremonies = $derived(settings.reply?.settings.ssv_ceremonies ?? null);
 
   const facts = $derived.by((): Fact[] => {

@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use hearth_api::feature::Feature;
 use hearth_cluster::{ClusterMember, RegistrationFile, StakePlan, VerifyOptions};
 use hearth_duties::PartialSet;
 use hearth_home::folder::DataFolder;
@@ -30,6 +31,26 @@ use crate::signing_history::SigningHistoryHandle;
 use crate::ssv_watch::{REMOVAL, SsvWatch};
 use crate::stake_notes::StakeNotes;
 use crate::task_result::TaskResult;
+
+/// Features of this runner.
+pub(super) const FEATURES: &[Feature] = &[
+    Feature::OwnValidators,
+    Feature::SigningHistory,
+    Feature::PeerChecks,
+    Feature::PeerAddresses,
+    Feature::KeyShares,
+    Feature::KeyChanges,
+    Feature::Deposits,
+    Feature::Exits,
+    Feature::FeeRecipient,
+    Feature::BuilderUrls,
+    Feature::Absences,
+    Feature::LiveDrills,
+    Feature::DutyExplanations,
+    Feature::Charter,
+    Feature::Descriptions,
+    Feature::Disclosure,
+];
 
 /// Handles of a running cluster.
 pub struct RunningHandles {

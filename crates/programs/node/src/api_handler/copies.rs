@@ -1,9 +1,10 @@
 //! Refuses deposit files and splits for keys whose key shares were copied in SSV Network.
 
 use hearth_api::cluster::ClusterRequest;
+use hearth_api::commands::Handler;
 use hearth_api::error::UiError;
+use hearth_api::feature::Feature;
 use hearth_api::split::OpenKeystoresReply;
-use hearth_monitor::status::Question;
 use hearth_ssv_owner::CopyVerdict;
 use hearth_text::text;
 use hearth_types::{ClusterId, ValidatorPubkey};
@@ -17,9 +18,9 @@ impl ApiHandler {
         cluster: Option<ClusterId>,
         chosen: &[ValidatorPubkey],
     ) -> Result<(), UiError> {
-        let details =
-            self.questions.request(|reply| Question::Cluster(ClusterRequest { cluster }, reply)).await?;
-        let all = details.iter().flat_map(|details| &details.validators).map(|validator| validator.pubkey);
+        self.clusters.require(cluster, Feature::Deposits)?;
+        let details = self.cluster(ClusterRequest { cluster }).await?;
+        let all = details.validators.iter().map(|validator| validator.pubkey);
         let keys = Vec::from_iter(all.filter(|key| chosen.is_empty() || chosen.contains(key)));
         self.copies.check_own(&keys).await.for_deposit_file().map_err(refused)
     }

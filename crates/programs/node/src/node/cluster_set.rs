@@ -141,6 +141,7 @@ impl Shared {
                 handles: status.clusters.clone(),
                 registered: self.registered.clone(),
                 receivers: self.receivers.clone(),
+                lists_builders: !status.settings.in_effect().builder_urls.is_empty(),
             });
             let services = status.services(id, metrics.clone(), &self.beacon, &self.spec, host);
             let Duties { listener, work } = runner.start(services, stop).await?;

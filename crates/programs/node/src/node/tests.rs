@@ -1,3 +1,5 @@
+mod features;
+
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use axum::Router;
@@ -9,7 +11,7 @@ use hearth_api::client::Client;
 use hearth_api::message::Role;
 use hearth_cluster::{Creation, Keys, create_cluster};
 use hearth_monitor::status::StatusSender;
-use hearth_monitor::{NodeEvent, Services};
+use hearth_monitor::{ClusterHost, NodeEvent, Services};
 use hearth_testkit::chain_spec;
 use hearth_types::{ClusterId, ForkName, ForkVersion};
 use serde_json::{Value, json};
@@ -179,6 +181,7 @@ struct Run {
     /// Ends the run with this error. Dropping it makes the run panic.
     fail: tokio::sync::oneshot::Sender<DriverError>,
     stop: CancellationToken,
+    host: Arc<dyn ClusterHost>,
 }
 
 impl RunnerKind for Controlled {
@@ -198,11 +201,11 @@ impl Runner for Controlled {
 
     fn start(
         self: Box<Self>,
-        _: Services,
+        services: Services,
         stop: CancellationToken,
     ) -> BoxFuture<'static, Result<Duties, RunError>> {
         let (fail, failed) = tokio::sync::oneshot::channel();
-        let _unheard = self.0.send(Run { fail, stop: stop.clone() });
+        let _unheard = self.0.send(Run { fail, stop: stop.clone(), host: services.host });
         let work =
             async move { stop.run_until_cancelled(failed).await.map_or(Ok(()), |error| Err(error.unwrap())) };
         Box::pin(async { Ok(Duties { listener: Arc::new(drop), work: Box::pin(work) }) })

@@ -11,6 +11,7 @@ use hearth_api::cluster::{ClusterReply, ValidatorDetail};
 use hearth_api::deposit::ChainCheck;
 use hearth_api::duty::{DutyMark, DutyRecord, Mark};
 use hearth_api::earnings::UpcomingDuties;
+use hearth_api::feature::Feature;
 use hearth_api::view::{ClusterView, NextDuty};
 use hearth_crypto::k1::checksum_address;
 use hearth_duties::DutyEvent;
@@ -38,7 +39,7 @@ use super::view_part::ViewPart;
 /// Data of a cluster that its view does not contain.
 pub(super) struct ClusterState {
     pub(super) signer_in_node: Option<String>,
-    pub(super) is_committee: bool,
+    features: &'static [Feature],
     duty_log: DutyLog,
     facts: ClusterReply,
     /// Progress of the signing gate, and its time.
@@ -79,7 +80,7 @@ impl ClusterState {
             duty_log: DutyLog::new(&membership),
             me: membership.me,
             signer_in_node: membership.signer_in_node,
-            is_committee: false,
+            features: membership.features,
             facts: membership.facts,
             readiness: None,
             watch_failure: None,
@@ -183,7 +184,8 @@ impl ClusterState {
     /// first duty.
     pub(super) fn asks_disclosure(&self, cluster: &ClusterView) -> bool {
         let is_done = |duty: &DutyMark| matches!(duty.mark, Mark::Done | Mark::Late);
-        !self.disclosure_decided && (cluster.asks_disclosure || cluster.strip.iter().any(is_done))
+        let is_open = cluster.has(Feature::Disclosure) && !self.disclosure_decided;
+        is_open && (cluster.asks_disclosure || cluster.strip.iter().any(is_done))
     }
 
     /// Applies an event to the view of the cluster.
@@ -319,6 +321,7 @@ impl ClusterState {
     fn show(&mut self, cluster: &mut ClusterView, part: ViewPart) {
         match part {
             ViewPart::LacksBuilders => cluster.gloas.lacks_builders = true,
+            ViewPart::IgnoresBuilderUrls => cluster.ignores_builder_urls = true,
             ViewPart::Router(router) => cluster.router = router,
             ViewPart::FeeProposal(proposal) => cluster.fee_wish = proposal,
             ViewPart::Stake(step, stake, queue, validators) => {
@@ -404,7 +407,7 @@ mod tests {
     use hearth_testkit::chain_spec;
     use hearth_types::{Epoch, ForkName, Slot};
 
-    use super::super::membership::tests::{cluster, facts, operator};
+    use super::super::membership::tests::{FEATURES, cluster, facts, operator};
     use super::*;
 
     pub(super) fn spec() -> ChainSpec {
@@ -421,6 +424,7 @@ mod tests {
             operators: 4,
             nickname: "Tomás".into(),
             facts: facts(),
+            features: FEATURES,
             signer_in_node: None,
         };
         let mut state = ClusterState::new(membership);
@@ -457,6 +461,7 @@ mod tests {
             operators: 4,
             nickname: "Maya".into(),
             facts: facts(),
+            features: FEATURES,
             signer_in_node: None,
         };
         let mut state = ClusterState::new(membership);
@@ -480,6 +485,7 @@ mod tests {
             operators: 4,
             nickname: "Maya".into(),
             facts: facts(),
+            features: FEATURES,
             signer_in_node: None,
         };
         let mut state = ClusterState::new(membership);
@@ -528,6 +534,7 @@ mod tests {
             operators: 4,
             nickname: "Maya".into(),
             facts,
+            features: FEATURES,
             signer_in_node: None,
         });
         for stopped in [&[2][..], &[]] {
@@ -549,6 +556,7 @@ mod tests {
             operators: 4,
             nickname: "Maya".into(),
             facts: facts(),
+            features: FEATURES,
             signer_in_node: None,
         };
         let mut state = ClusterState::new(membership);

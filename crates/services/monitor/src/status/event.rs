@@ -35,8 +35,6 @@ pub enum StatusEvent {
     Starting(StartStep),
     /// A cluster was opened.
     ClusterOpened(Box<Membership>),
-    /// The same for a committee of SSV Network.
-    CommitteeOpened(Box<Membership>),
     /// A cluster was closed.
     ClusterClosed(ClusterId),
     /// All clusters that failed to start.

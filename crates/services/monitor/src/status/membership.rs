@@ -4,6 +4,7 @@ use hearth_api::absence::AbsencesView;
 use hearth_api::checks::RouterState;
 use hearth_api::cluster::ClusterReply;
 use hearth_api::earnings::{EarningsView, UpcomingDuties};
+use hearth_api::feature::Feature;
 use hearth_api::history::Effectiveness;
 use hearth_api::view::{ClusterStage, ClusterView, OperatorState, OperatorStatus};
 use hearth_types::{OperatorIndex, operators_needed};
@@ -22,6 +23,8 @@ pub struct Membership {
     pub nickname: String,
     /// Details of the cluster from its lock.
     pub facts: ClusterReply,
+    /// Features of its runner.
+    pub features: &'static [Feature],
     /// Reason why its signer is no process of its own.
     pub signer_in_node: Option<String>,
 }
@@ -61,7 +64,9 @@ impl Membership {
             leaving: None,
             fee_wish: None,
             absences: AbsencesView::default(),
-            is_committee: false,
+            features: Some(self.features.to_vec()),
+            ignores_builder_urls: false,
+            is_committee: !self.features.contains(&Feature::OwnValidators),
             asks_disclosure: false,
             gloas: hearth_api::view::GloasView::default(),
             budget: None,
@@ -83,12 +88,16 @@ pub(super) mod tests {
 
     use super::*;
 
+    pub(in crate::status) const FEATURES: &[Feature] =
+        &[Feature::OwnValidators, Feature::PeerChecks, Feature::Disclosure];
+
     pub(in crate::status) fn cluster() -> ClusterView {
         Membership {
             me: operator(0),
             operators: 4,
             nickname: "Maya".into(),
             facts: facts(),
+            features: FEATURES,
             signer_in_node: None,
         }
         .view()
@@ -120,9 +129,15 @@ pub(super) mod tests {
         use hearth_api::view::NodeState;
         use hearth_status::{HealthInputs, health_state};
         let facts = ClusterReply { needed: 3, ..facts() };
-        let mut cluster =
-            Membership { me: operator(0), operators: 7, nickname: "Maya".into(), facts, signer_in_node: None }
-                .view();
+        let mut cluster = Membership {
+            me: operator(0),
+            operators: 7,
+            nickname: "Maya".into(),
+            facts,
+            features: FEATURES,
+            signer_in_node: None,
+        }
+        .view();
         assert_eq!((cluster.needed, cluster.threshold), (5, 3));
         for (here, expected) in [(4, HealthState::Dark), (5, HealthState::Low), (7, HealthState::Lit)] {
             for (position, seat) in cluster.seats.iter_mut().enumerate() {

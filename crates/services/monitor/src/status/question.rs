@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hearth_api::alerts::{SetCauseRequest, SnoozeRequest};
-use hearth_api::cluster::{ClusterReply, ClusterRequest};
+use hearth_api::cluster::ClusterReply;
 use hearth_api::commands::{AlertsReply, AlertsRequest, DutiesReply, DutiesRequest};
 use hearth_api::duty::DutyRecord;
 use hearth_api::error::UiError;
@@ -24,7 +24,7 @@ pub enum Question {
     /// Duties without a result.
     Pending(DutiesRequest, oneshot::Sender<Vec<DutyRecord>>),
     /// Details of a cluster.
-    Cluster(ClusterRequest, oneshot::Sender<Option<ClusterReply>>),
+    Cluster(ClusterId, oneshot::Sender<Option<ClusterReply>>),
     /// Current and past alerts.
     Alerts(AlertsRequest, oneshot::Sender<AlertsReply>),
     /// Snoozes an alert.
@@ -47,12 +47,8 @@ impl Question {
                 let wanted = pending.into_iter().filter(|duty| request.wants(duty));
                 let _unheard = reply.send(wanted.cloned().collect());
             }
-            Self::Cluster(request, reply) => {
-                let mut all = states.values().map(ClusterState::facts);
-                let _unheard = reply.send(match request.cluster {
-                    Some(wanted) => all.find(|facts| facts.cluster == wanted).cloned(),
-                    None => all.next().filter(|_| states.len() == 1).cloned(),
-                });
+            Self::Cluster(cluster, reply) => {
+                let _unheard = reply.send(states.get(&cluster).map(ClusterState::facts).cloned());
             }
             Self::Alerts(request, reply) => {
                 let _unheard = reply.send(alerts.reply(request.past));

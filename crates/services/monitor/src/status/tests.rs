@@ -15,6 +15,7 @@ use hearth_types::{Duty, ForkName, Gwei, ShareIndex, Slot, ValidatorIndex, Valid
 
 use hearth_api::duty::{Mark, OnChain};
 
+use super::membership::tests::FEATURES;
 use super::*;
 
 const SLOT_MS: u64 = 12_000;
@@ -89,7 +90,14 @@ impl TestNode {
         };
         let facts = membership::tests::facts();
         let me = hearth_types::OperatorIndex::new(0).unwrap();
-        let membership = Membership { me, operators: 4, nickname: "Maya".into(), facts, signer_in_node: None };
+        let membership = Membership {
+            me,
+            operators: 4,
+            nickname: "Maya".into(),
+            facts,
+            features: FEATURES,
+            signer_in_node: None,
+        };
         task.view.clusters.push(membership.view());
         task.states.insert(ID, ClusterState::new(membership));
         let followed =
@@ -375,7 +383,14 @@ fn hindrance_is_shown_until_it_ends() {
     ] {
         let facts = membership::tests::facts();
         let me = hearth_types::OperatorIndex::new(0).unwrap();
-        let membership = Membership { me, operators: 4, nickname: String::new(), facts, signer_in_node: None };
+        let membership = Membership {
+            me,
+            operators: 4,
+            nickname: String::new(),
+            facts,
+            features: FEATURES,
+            signer_in_node: None,
+        };
         let mut cluster = membership.view();
         let mut state = ClusterState::new(membership);
         let refuses =

@@ -17,6 +17,8 @@ use super::dependencies::Descriptions;
 pub enum ViewPart {
     /// The owner uses builders, but has listed none for the time from Gloas on.
     LacksBuilders,
+    /// The owner has listed builders, but the runner does not ask them.
+    IgnoresBuilderUrls,
     /// State of the port mapping.
     Router(RouterState),
     /// Proposal for a new fee recipient, if there is one.

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use hearth_api::feature::Feature;
 use hearth_monitor::ClusterHost;
 use hearth_monitor::inclusion::ClusterReceivers;
 use hearth_monitor::metrics::{Metrics, Registered};
-use hearth_monitor::status::{ClusterStatusSender, Membership, StatusEvent, StatusSender};
+use hearth_monitor::status::{ClusterStatusSender, Membership, StatusEvent, StatusSender, ViewPart};
 use hearth_types::{ClusterId, ValidatorPubkey};
 
 use crate::cluster_handles::ClusterHandles;
@@ -42,6 +43,8 @@ pub(super) struct Admission {
     pub(super) handles: ClusterHandles,
     pub(super) registered: Registered,
     pub(super) receivers: ClusterReceivers,
+    /// Whether the settings have `builder-urls`.
+    pub(super) lists_builders: bool,
 }
 
 impl ClusterHost for Admission {
@@ -53,10 +56,16 @@ impl ClusterHost for Admission {
         let id = membership.facts.cluster;
         let name = &membership.facts.name;
         let metrics = self.registered.clone().cluster(id, name);
-        self.handles.add_committee(id, name);
+        self.handles.add(id, name, membership.features);
         self.receivers.add(id, Arc::new(drop), metrics.clone());
-        self.events.send(StatusEvent::CommitteeOpened(Box::new(membership)));
-        (self.events.of(id), metrics)
+        let asks_builders = membership.features.contains(&Feature::BuilderUrls);
+        self.events.send(StatusEvent::ClusterOpened(Box::new(membership)));
+
+        let events = self.events.of(id);
+        if self.lists_builders && !asks_builders {
+            events.show(ViewPart::IgnoresBuilderUrls);
+        }
+        (events, metrics)
     }
 
     fn close(&self, cluster: ClusterId) {

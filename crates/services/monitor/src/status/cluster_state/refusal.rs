@@ -1,5 +1,6 @@
 //! Reason why this node does not sign for a cluster.
 
+use hearth_api::feature::Feature;
 use hearth_api::view::ClusterStage;
 use hearth_slashing::{HistoryGap, SigningReadiness};
 use hearth_text::{listed, text};
@@ -45,7 +46,9 @@ impl ClusterState {
                 let operators: Vec<String> = self.awaited_operators.iter().map(u8::to_string).collect();
                 Some(text!("refuses.awaited", operators = listed(&operators)))
             }
-            (SigningReadiness::Waiting { gap: HistoryGap::Paused, last }, _) if self.is_committee => {
+            (SigningReadiness::Waiting { gap: HistoryGap::Paused, last }, _)
+                if self.features.contains(&Feature::OperatorKey) =>
+            {
                 Some(text!("refuses.historyGap", gap = text!("historyGap.paused"), minutes = minutes(last)?))
             }
             (SigningReadiness::Waiting { gap, last }, _) => {
@@ -54,7 +57,7 @@ impl ClusterState {
             (SigningReadiness::Halted { .. }, _) => Some(text!("refuses.slashed")),
             (SigningReadiness::Watching { attested: true }, _) => Some(text!("refuses.attested")),
             (SigningReadiness::SourceBehind, _) => Some(text!("refuses.sourceBehind")),
-            (SigningReadiness::SourceUnconfirmed, _) if self.is_committee => {
+            (SigningReadiness::SourceUnconfirmed, _) if !self.features.contains(&Feature::PeerChecks) => {
                 Some(text!("refuses.sourceInCommittee"))
             }
             (SigningReadiness::SourceUnconfirmed, _) => Some(text!("refuses.source")),

@@ -1,0 +1,120 @@
+//! Features of a runner. Programs ask for these, and never for its protocol.
+
+use hearth_text::text;
+use serde::{Deserialize, Serialize};
+
+use crate::error::UiError;
+
+/// Ability of a runner in addition to duties, status, alerts and history, which all runners have.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum Feature {
+    /// The operators chose the validators and each other. Without this, any account can form such a cluster, so it
+    /// is never preferred and holds back no update.
+    OwnValidators,
+    /// One operator key and one signing history serve all clusters of the runner.
+    OperatorKey,
+    /// Summary, export and import of the signing history, and resuming stopped validators.
+    SigningHistory,
+    /// The other operators confirm the signing history and the roots of blocks.
+    PeerChecks,
+    /// Settings of the cluster for the addresses of its operators.
+    PeerAddresses,
+    /// List and backup of the key shares.
+    KeyShares,
+    /// New key shares and other operators.
+    KeyChanges,
+    /// Deposits for its validators.
+    Deposits,
+    /// Voluntary exits.
+    Exits,
+    /// Proposals of a fee recipient.
+    FeeRecipient,
+    /// Requests to the builders of the setting `builder-urls`.
+    BuilderUrls,
+    /// Agreed absences of operators.
+    Absences,
+    /// Live drills.
+    LiveDrills,
+    /// Accounts of a missed duty from the other operators.
+    DutyExplanations,
+    /// Charter and monthly reports.
+    Charter,
+    /// The owner's descriptions of the operators' nodes.
+    Descriptions,
+    /// Facts about this node for the other operators.
+    Disclosure,
+    /// A feature of a later version.
+    #[serde(other)]
+    Unknown,
+}
+
+impl Feature {
+    /// Error of every command that needs this feature. `cluster`: the name of the cluster that lacks it. `None`: all do.
+    pub fn refusal(self, cluster: Option<&str>) -> UiError {
+        let cluster = cluster.map_or_else(|| text!("feature.anyCluster"), |name| format!("\"{name}\""));
+        let message = text!("feature.missing", feature = self.title(), cluster);
+        UiError { message, ..UiError::value_refused(text!("feature.remedy")) }
+    }
+
+    /// Whether a cluster has it in a node of an earlier version, which states no features.
+    pub(crate) const fn is_in_earlier_node(self, is_committee: bool) -> bool {
+        match self {
+            Self::SigningHistory => true,
+            Self::OperatorKey => is_committee,
+            Self::Unknown => false,
+            _ => !is_committee,
+        }
+    }
+
+    fn title(self) -> String {
+        match self {
+            Self::OwnValidators => text!("feature.ownValidators"),
+            Self::OperatorKey => text!("feature.operatorKey"),
+            Self::SigningHistory => text!("feature.signingHistory"),
+            Self::PeerChecks => text!("feature.peerChecks"),
+            Self::PeerAddresses => text!("feature.peerAddresses"),
+            Self::KeyShares => text!("feature.keyShares"),
+            Self::KeyChanges => text!("feature.keyChanges"),
+            Self::Deposits => text!("feature.deposits"),
+            Self::Exits => text!("feature.exits"),
+            Self::FeeRecipient => text!("feature.feeRecipient"),
+            Self::BuilderUrls => text!("feature.builderUrls"),
+            Self::Absences => text!("feature.absences"),
+            Self::LiveDrills => text!("feature.liveDrills"),
+            Self::DutyExplanations => text!("feature.dutyExplanations"),
+            Self::Charter => text!("feature.charter"),
+            Self::Descriptions => text!("feature.descriptions"),
+            Self::Disclosure => text!("feature.disclosure"),
+            Self::Unknown => text!("feature.unknown"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::view::{ClusterView, cluster_view};
+
+    #[test]
+    fn features_of_earlier_and_later_nodes_are_known() {
+        let asked = [Feature::Exits, Feature::SigningHistory, Feature::OperatorKey];
+        for (name, features, is_committee, expected) in [
+            ("earlier cluster", None, false, [true, true, false]),
+            ("earlier committee", None, true, [false, true, true]),
+            ("no features", Some(json!([])), false, [false, false, false]),
+            ("later committee", Some(json!(["exits", "of_a_later_version"])), true, [true, false, false]),
+        ] {
+            let mut sent = json!(ClusterView { is_committee, ..cluster_view() });
+            let fields = sent.as_object_mut().unwrap();
+            fields.remove("features");
+            fields.extend(features.map(|features| ("features".to_owned(), features)));
+
+            let cluster: ClusterView = serde_json::from_value(sent).unwrap();
+            assert_eq!(asked.map(|feature| cluster.has(feature)), expected, "{name}");
+        }
+    }
+}

@@ -1,0 +1,36 @@
+import type { ClusterView, Feature } from "$api";
+
+import type { Route } from "../lib/router";
+
+/** Whether the runner of a cluster has a feature. */
+export function has(cluster: Partial<Pick<ClusterView, "features" | "is_committee">>, feature: Feature): boolean {
+  return cluster.features?.includes(feature) ?? isInEarlierNode(feature, cluster.is_committee ?? false);
+}
+
+/** A node of an earlier version states no features. */
+function isInEarlierNode(feature: Feature, isCommittee: boolean): boolean {
+  if (feature === "signing_history") return true;
+  return feature === "operator_key" ? isCommittee : !isCommittee;
+}
+
+/** Feature that a page needs. Every cluster has the other pages. */
+const NEEDS: Partial<Record<Route["name"], Feature>> = {
+  addresses: "peer_addresses",
+  "change-keys": "key_changes",
+  charter: "charter",
+  deposit: "deposits",
+  diversity: "descriptions",
+  drills: "live_drills",
+  exit: "exits",
+  keys: "key_shares",
+  manage: "fee_recipient",
+  request: "key_changes",
+  shares: "key_shares",
+  slashing: "signing_history",
+};
+
+/** Whether a cluster has the feature that a page needs. */
+export function hasPage(cluster: Parameters<typeof has>[0], page: Route["name"]): boolean {
+  const feature = NEEDS[page];
+  return feature === undefined || has(cluster, feature);
+}
