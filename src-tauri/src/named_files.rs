@@ -21,6 +21,7 @@ impl NamedFiles {
                 let files = reply.get("files").and_then(Value::as_array);
                 files.into_iter().flatten().filter_map(|file| file.get("path")).collect()
             }
+            "prepare_stake" => reply.pointer("/file/file/path").into_iter().collect(),
             "back_up" | "slashing_export" => reply.get("path").into_iter().collect(),
             "ssv" => {
                 let made = ["/made/file", "/made/ceremony/folder", "/made/ceremony/deposit"];

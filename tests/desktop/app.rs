@@ -207,7 +207,6 @@ impl AppSession {
         self.press("Start a cluster").await;
         self.fill("Name of the cluster", "Sunday hearth").await;
         self.fill("Withdrawal address", "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed").await;
-        self.fill("Type the last 6 characters again", "1BeAed").await;
     }
 
     /// Link in the invitation to a seat.

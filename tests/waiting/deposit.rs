@@ -170,9 +170,27 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
     }
     let backed_up = |view: &NodeView| only(view).seats.iter().all(|seat| seat.me || seat.backup.is_done());
     wait_for_view(&mut maya, "the backups of the others are confirmed", backed_up).await;
+    let other = format!("0x{}00dead", "11".repeat(17));
+    for command in [["deposit", "start"], ["stake", "deposit"]] {
+        for (options, reason) in
+            [(&[][..], "needs a confirmation"), (&["--yes", "--withdrawal-address", &other], "you pasted")]
+        {
+            let refused = output_text(&run(&[&command[..], options, &["--data-dir", &home]].concat()));
+            assert!(refused.contains(reason) && !refused.contains(hearth_tests::BURN_ADDRESS), "{refused}");
+        }
+    }
+    for command in [&["deposit", "start", "--yes"][..], &["deposit", "undo"]] {
+        let output = run(&[command, &["--data-dir", &home]].concat());
+        assert!(output.status.success(), "{}", output_text(&output));
+        let is_announced = command.contains(&"start");
+        wait_for_view(&mut maya, "the announcement", |view| only(view).deposit.said.is_empty() != is_announced)
+            .await;
+    }
     let started = run(&["deposit", "start", "--yes", "--json", "--data-dir", &home]);
     let file: DepositFile = serde_json::from_slice(&started.stdout).expect("the file as JSON");
     assert!(file.path.ends_with("deposit-data.json"), "it is not the file for the rest: {}", file.path);
+    let refused = output_text(&run(&["stake", "deposit", "--yes", "--data-dir", &home]));
+    assert!(refused.contains("on their way"), "{refused}");
 
     let head = friends.chain.lock().head();
     friends.chain.deposits().top_up(friends.validator, Gwei::new(31 * ETH), head);

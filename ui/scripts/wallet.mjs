@@ -14,7 +14,7 @@ import { chromium } from "playwright-core";
 
 /** @typedef {{ method: string, params?: unknown[] }} WalletRequest */
 /** @typedef {{ result?: unknown, error?: { code: number, message?: string } }} Answer */
-/** @typedef {{ chain: bigint, account: string, switches?: boolean, answer(request: WalletRequest): Promise<Answer> }} Wallet */
+/** @typedef {{ chain: bigint, account: string, switches?: boolean, lacksChain?: boolean, answer(request: WalletRequest): Promise<Answer> }} Wallet */
 
 /**
  * Announces a wallet to all later documents of a page (EIP-6963).
@@ -31,6 +31,7 @@ export async function install(page, wallet) {
       case "eth_requestAccounts":
         return { result: [wallet.account] };
       case "wallet_switchEthereumChain":
+        if (wallet.lacksChain === true) return { error: { code: 4902, message: "Unrecognized chain ID" } };
         // Some wallets report success and stay on their chain.
         if (wallet.switches === true) chain = BigInt(/** @type {{ chainId: string }} */ (params[0]).chainId);
         return { result: null };

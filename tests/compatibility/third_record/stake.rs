@@ -4,7 +4,9 @@ use std::fs;
 use std::sync::Arc;
 
 use hearth_api::cluster::ClusterReply;
-use hearth_api::deposit::DepositProgress;
+use hearth_api::deposit::{DepositProgress, DepositReply};
+use hearth_api::error::UiError;
+use hearth_api::payment::Objection;
 use hearth_api::stake::{ReportStakeRequest, RequestStage, StakeAnnouncement, StakeKind, StakeView};
 use hearth_api::view::NodeView;
 use hearth_api::wallet::WalletResult;
@@ -46,7 +48,23 @@ impl Host for Alone {
         None
     }
 
-    async fn check_copies(&self, _key: ValidatorPubkey, _is_own: bool) -> Result<Option<String>, String> {
+    async fn deposit_files(&self, _cluster: LockHash) -> Result<DepositReply, UiError> {
+        Ok(DepositReply::default())
+    }
+
+    async fn check_registration(
+        &self,
+        _file: &std::path::Path,
+        _keys: &[ValidatorPubkey],
+    ) -> Result<(), Objection> {
+        Ok(())
+    }
+
+    async fn check_copies(
+        &self,
+        _keys: &[ValidatorPubkey],
+        _are_own: bool,
+    ) -> Result<Option<String>, Objection> {
         Ok(None)
     }
 

@@ -78,8 +78,16 @@ async fn deposit_to_activation() {
         (told.matches("has a tested backup").count() == OPERATORS - 1, told)
     })
     .await;
+    let told = life.ask(0, &format!("deposit start --yes --withdrawal-address 0x{}", "12".repeat(20)));
+    life.row(
+        "another pasted address gets no file",
+        told.contains("you pasted") && !told.contains(".json"),
+        &told,
+    );
     let told = life.ask(0, "deposit start --yes");
     life.row("the surplus of the file is named", told.contains("1 ETH more"), &told);
+    let told = life.ask(0, "stake deposit --yes");
+    life.row("the wallet gets nothing while the file is out", told.contains("on their way"), &told);
 
     let rest = offered(&mut life, 32).await;
     wallet::deposit(&rest[0]);
@@ -95,6 +103,11 @@ async fn deposit_to_activation() {
     life.expect("32 ETH by file and 31 ETH as a top-up complete the stake", last + 2 * SLOTS, async |life| {
         let step = step(life).await;
         (step == DepositStep::Complete, step)
+    })
+    .await;
+    life.expect("the node has found both deposits of its file", last + 4 * SLOTS, async |life| {
+        let stages = Vec::from_iter(life.view(0).await.node.stake.requests.iter().map(|request| request.stage));
+        (stages.len() == 2 && stages.iter().all(|stage| !stage.is_unseen()), stages)
     })
     .await;
 

@@ -78,6 +78,7 @@ async fn first_epoch(life: &mut Life) {
     )
     .await;
     sign(life, &format!("compound {TARGET}"), "Switch").await;
+    refuses(life, &format!("add {TARGET} 3 --withdrawal-address 0x{}", "12".repeat(20)), "you pasted");
     sign(life, &format!("add {TARGET} 3"), "Add 3 ETH").await;
     deposit::test_backups(life);
     life.expect("the first deposit may start", 3 * SLOTS, async |life| {
@@ -87,6 +88,8 @@ async fn first_epoch(life: &mut Life) {
     .await;
     sign(life, "deposit", "Deposit 1 ETH").await;
     refuses(life, "deposit", "");
+    let told = life.ask(0, "deposit start --yes");
+    life.row("the launchpad gets no file either", told.starts_with("exit status: 1"), &told);
 }
 
 async fn with_safe(life: &mut Life, address: &str) {

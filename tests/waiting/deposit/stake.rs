@@ -7,9 +7,10 @@ use std::time::Instant;
 
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::client::Client;
-use hearth_api::deposit::{AnnounceDepositRequest, DepositProgress};
+use hearth_api::deposit::{AnnounceDepositRequest, DepositProgress, SignDepositsRequest};
 use hearth_api::error::UiError;
 use hearth_api::forming::PlanClusterRequest;
+use hearth_api::payment::{AddressProof, CheckDepositRequest, DepositVerdict, FileReceiver};
 use hearth_api::split::OpenKeystoresRequest;
 use hearth_api::stake::{
     FollowedRequest, PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, RequestStage, StakeKind,
@@ -137,9 +138,7 @@ fn constants(withdrawability_delay: u64) -> Constants {
 }
 
 fn order(kind: StakeKind, validator: impl ToString, gwei: u64) -> PrepareStakeRequest {
-    let validator = validator.to_string();
-    let amount = (gwei > 0).then_some(Gwei::new(gwei));
-    PrepareStakeRequest { kind, validator, amount, target: None, anyway: false, seen: None }
+    PrepareStakeRequest::new(kind, &validator.to_string(), (gwei > 0).then_some(Gwei::new(gwei)))
 }
 
 async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
@@ -271,12 +270,19 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
         is_behind(&try_prepare(&mut window, &deposit).await.expect_err("a beacon node is behind"))
     })
     .await;
+    let proof = Some(AddressProof::Waived);
+    let by_file = PrepareStakeRequest { proof, file_for: Some(FileReceiver::Launchpad), ..deposit.clone() };
+    assert!(is_behind(&window.prepare_stake(by_file.clone()).await.expect_err("the same verdict").remedy));
+    let verdict = window.check_deposit(CheckDepositRequest::default()).await;
+    assert!(matches!(verdict, Ok(DepositVerdict::Unknown { .. })), "{verdict:?}");
     let (exited, exit) = prepare(&mut window, order(StakeKind::ForceExit, world.key(1), 0)).await;
     world.send(&exit);
     second.stall(false);
 
     let (_, small) = prepare_after(&mut window, &deposit, &["running cluster"]).await.expect("it is due");
     assert_refused(&mut window, deposit.clone(), "earlier transaction").await;
+    assert_refused(&mut window, by_file, "earlier transaction").await;
+    assert_eq!(small.from.as_deref(), Some(BURN_ADDRESS));
     let block = world.send(&small);
     let waits = ["earlier transaction", "Wait until that is final"];
     let (id, rest) = prepare_after(&mut window, &deposit, &waits).await.expect("the rest is due");
@@ -389,6 +395,11 @@ async fn copied_keys_get_no_stake_and_no_split(world: &World, mut command: Comma
 
     assert_refused(&mut window, order(StakeKind::Add, 1, ETH), COPIED).await;
     assert_refused(&mut window, order(StakeKind::Add, 4, ETH), COPIED).await;
+    assert_refused(&mut window, order(StakeKind::Deposit, world.key(1), 0), COPIED).await;
+    let moving = PrepareStakeRequest { target: Some("1".into()), ..order(StakeKind::Move, 0, 0) };
+    assert_refused(&mut window, moving, COPIED).await;
+    let signing = SignDepositsRequest { amounts: vec![Gwei::new(ETH)], ..SignDepositsRequest::default() };
+    assert!(window.sign_deposits(signing).await.expect_err(COPIED).remedy.contains(COPIED));
     let by_file = AnnounceDepositRequest { cluster: None, progress: DepositProgress::Making };
     assert!(window.announce_deposit(by_file).await.expect_err(COPIED).remedy.contains(COPIED));
 

@@ -78,11 +78,17 @@ describe("the owner of a validator", () => {
       await page.getByText("start it again for them").waitFor();
     }));
 
-  test("plans a compounding validator with the same address for a consolidation", () =>
+  test("plans a consolidation only with the pasted address, so a mistyped index plans nothing", () =>
     within({ at: "/existing/1234567", scenario: "empty" }, async (window) => {
       const { page } = window;
       await page.getByRole("button", { name: "Plan the cluster" }).click();
-      await page.getByLabel("Type the last 6 characters again").fill("1BeAed");
+      await page.getByLabel("Name of the cluster").fill("Family");
+      const address = page.getByLabel("Withdrawal address");
+      expect((await page.innerText("main")) + (await address.inputValue())).not.toContain("1BeAed");
+      await address.fill("0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359");
+      await page.getByText("This validator has another withdrawal address.").waitFor();
+      expect(await page.getByRole("button", { name: "Create invitations" }).getAttribute("aria-disabled")).toBe("true");
+      await address.fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
       await createInvitations(window);
       await page.getByText(/1 validator of Compounding/).waitFor();
     }));

@@ -784,9 +784,8 @@ describe("a user of the window", () => {
       await page.waitForSelector("h1:has-text('Start a cluster')");
       const make = page.locator("button:has-text('Create invitations')");
       await page.getByLabel("Name of the cluster").fill("Sunday hearth");
+      expect(await make.getAttribute("aria-disabled"), "the address is missing").toBe("true");
       await page.getByLabel("Withdrawal address").fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
-      expect(await make.getAttribute("aria-disabled"), "the address was not compared").toBe("true");
-      await page.getByLabel("Type the last 6 characters").fill("1beaed");
       await make.click();
       await page.waitForSelector("h1:has-text('Sunday hearth')");
       await page.getByRole("button", { name: "Invite an operator to seat 2" }).click();
@@ -1048,7 +1047,6 @@ describe("a user of the window", () => {
       const { page } = window;
       await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
       await page.waitForSelector("text=You can deposit when the checklist is done.");
-      await page.getByLabel("Type the last 6 characters").fill("1BeAed");
       const mine = page.locator("button:has-text('Use the launchpad')");
       expect(await mine.count(), "no backup was tested").toBe(0);
       await page.click("a:has-text('Back up and test')");
@@ -1064,33 +1062,33 @@ describe("a user of the window", () => {
         history.back();
       });
       await page.waitForSelector("h1:has-text('Make the deposit')");
-      const field = page.getByLabel("Type the last 6 characters");
-      await field.fill("1BeAed");
       expect(await mine.count(), "an operator runs a program that cannot prove its key share").toBe(0);
       await page.click("text=Tomás has the same hash");
       await window.advance(1_000);
       expect(await mine.count(), "that program reports no backup").toBe(0);
       await page.click("text=Tomás has tested a backup");
       await window.advance(1_000);
-      await mine.waitFor();
-      await field.fill("1BeAee");
-      expect(await mine.count(), "another address").toBe(0);
-      await field.fill("1BeAed");
       await mine.click();
-      await window.advance(1_000);
+      const field = page.getByLabel("Withdrawal address");
+      await field.fill("0x5aaeb611111111111111111111111111111beaed");
+      await field.press("Enter");
+      await page.getByText("another address than the one that you pasted").waitFor();
+      expect(await page.innerText("body"), "the page does not show the answer").not.toMatch(/5aAeb605|\.json/);
+      await field.fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
+      await field.press("Enter");
+      await page.getByRole("button", { name: "Get the file" }).click();
       await page.waitForSelector("text=Upload this one");
       await page.getByRole("link", { name: "Open the launchpad" }).click();
       await page.getByRole("button", { name: "Show file" }).click();
       expect(page.context().pages().length, "the app opens the system's browser").toBe(1);
       expect(await page.innerText("main")).toContain("hoodi.launchpad.ethereum.org");
       expect(await page.innerText("main"), "the small one comes first").toContain("/deposit-data-1eth.json");
-      // Another page was open meanwhile, so the address is compared again. The deposit is sent in any case.
-      await field.fill("");
-      await page.waitForSelector("text=You can deposit when the checklist is done.");
-      await page.click("text=I sent it");
-      await window.advance(1_000);
-      await page.waitForSelector("text=You sent this deposit");
+      await page.getByRole("dialog").getByRole("button", { name: "I have sent it" }).click();
+      await page.getByText("Do not send it again.").waitFor();
       expect(await page.locator("text=Upload this one").count()).toBe(0);
+      await page.keyboard.press("Escape");
+      await window.advance(1_000);
+      await page.getByText("Another one would pay twice.").waitFor();
     }));
 
   test.each(["/exit", "/manage"])("learns at %s that there is no cluster only from the node", (at) =>
@@ -1207,7 +1205,7 @@ describe("a user of the window", () => {
       await window.act("lose");
       for (let beat = 0; beat < 16; beat += 1) await window.advance(1_000);
       await page.waitForSelector("text=Hearth first checks whether there is already a deposit.");
-      expect(await page.getByLabel("Type the last 6 characters").count()).toBe(0);
+      expect(await page.getByText("Before anyone deposits").count()).toBe(0);
     }));
 
   test("types an amount with a decimal comma, and sees how it is read", () =>

@@ -91,7 +91,6 @@ describe("a user without experience", () => {
     within({ scenario: "empty", at: "/plan" }, async ({ page }) => {
       await page.getByLabel("Name of the cluster").fill("Family");
       await page.getByLabel("Withdrawal address").fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
-      await page.getByLabel("Type the last 6 characters").fill("1beaed");
       await page.getByLabel("Fee recipient").fill("Maya");
       await page.keyboard.press("Enter");
       await page

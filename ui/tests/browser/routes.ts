@@ -184,7 +184,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
     name: "deposit-ready",
     at: `/clusters/${CLUSTER}/deposit`,
     scenario: "deposit-ready",
-    answer: "text=You can deposit when",
+    answer: "text=Pay from the withdrawal address",
   },
   { name: "deposit-announced", at: `/clusters/${CLUSTER}/deposit`, scenario: "deposit-announced" },
   { name: "deposit-settling", at: `/clusters/${CLUSTER}/deposit`, scenario: "deposit-settling" },

@@ -41,7 +41,6 @@ describe("a staker without friends", () => {
       await field(page, "Account that registers the validators").fill(OWNER);
       await page.getByText("Here the full stake goes at once").waitFor();
       await field(page, "Withdrawal address").fill(OWNER);
-      await field(page, "Type the last 6 characters again").fill("1BeAed");
       for (const number of [12, 220, 221, 223])
         await field(page, `Address of operator ${number}`).fill(`dkg${number}.example.org`);
       await field(page, "Folder for the files").fill("/home/sam/ssv");
@@ -80,6 +79,21 @@ describe("a staker without friends", () => {
       await button("Save a file for a Safe").click();
       await button("I have sent it").click();
       await page.getByText("check the file again. That shows the result").waitFor();
+    }));
+
+  test("deposits only for registered validators, after the check of every deposit", () =>
+    within({ scenario: "ssv", at: "/ssv/register" }, async (window) => {
+      const { page } = window;
+      await page.getByText("64 ETH (deposit file)").waitFor();
+      expect(await window.asked("check_deposit")).toBe(0);
+      await field(page, "File with the key shares").fill("/home/sam/registered/keyshares.json");
+      await page.getByRole("button", { name: "Check the file" }).click();
+      await finishTask(window);
+      await page.getByRole("button", { name: "Use a Safe or another account" }).click();
+      await field(page, "Withdrawal address").fill(`hoe:${OWNER}`);
+      await page.keyboard.press("Enter");
+      await page.getByRole("button", { name: "Get the transaction" }).click();
+      await page.getByRole("button", { name: "Save a file for a Safe" }).waitFor();
     }));
 
   test("splits existing keys only after the old program was silent for long enough", () =>

@@ -107,10 +107,9 @@ describe("the owner of the stake", () => {
       await page.getByRole("link", { name: "Withdraw from the target validator" }).waitFor();
     }));
 
-  test("deposits by wallet for one validator after the other, and gets no file meanwhile", () =>
+  test("deposits from the withdrawal address for one validator after the other, and Home says that it is sent", () =>
     within({ scenario: "deposit-ready", at: "/deposit" }, async (window) => {
       const { page } = window;
-      await page.getByLabel("Type the last 6 characters").fill("1BeAed");
       for (const [button, validator] of [
         ["Deposit with your wallet", "1284310"],
         ["Deposit for the next validator", "1284311"],
@@ -118,15 +117,36 @@ describe("the owner of the stake", () => {
         await page.getByRole("button", { name: button }).click();
         await page.getByRole("heading", { name: `Deposit 1 ETH for validator ${validator}` }).waitFor();
         await page.getByRole("button", { name: "Get the transaction" }).click();
+        await page.getByText("Connect the wallet of the withdrawal address").waitFor();
+        expect(await page.innerText("dialog"), "any account could send those").not.toMatch(/Safe|values/);
         await page.getByRole("button", { name: "Sign in the browser" }).click();
         await window.advance(5_000);
         await page.getByText("Do not send it again.").waitFor();
         await closeDialog(window);
-        await page.getByText("It would pay twice.").waitFor();
-        expect(await page.innerText("main")).not.toMatch(/Use the launchpad|\.json/);
       }
+      await page.getByText("Another one would pay twice.").waitFor();
+      expect(await page.innerText("main")).not.toMatch(/Use the launchpad|\.json/);
       expect(await page.locator("main button.first").count(), "both are on their way").toBe(0);
       expect(await window.asked("announce_deposit"), "the node announces them").toBe(0);
+      await page.evaluate(() => {
+        location.hash = "#/";
+      });
+      await page.getByRole("main").getByText("Deposit sent.").waitFor();
+    }));
+
+  test("gets the values of a top-up only for a pasted address that the page does not show", () =>
+    within({ at: "/stake/1284310" }, async ({ page }) => {
+      await page.getByRole("button", { name: /^Add/ }).click();
+      await page.getByLabel("Amount in ETH").fill("2");
+      await page.getByRole("checkbox").check();
+      expect(await page.innerText("body")).not.toContain("1BeAed");
+      await page
+        .getByRole("dialog")
+        .getByLabel("Withdrawal address")
+        .fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
+      await page.keyboard.press("Enter");
+      await page.getByRole("button", { name: "Get the transaction" }).click();
+      await page.getByRole("button", { name: "Show the values" }).waitFor();
     }));
 
   test.each([

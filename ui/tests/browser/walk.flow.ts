@@ -147,7 +147,6 @@ test.runIf(program !== undefined)(
       await press(sam, "Start a cluster");
       await sam.page.getByLabel("Name of the cluster").fill("Family");
       await sam.page.getByLabel("Withdrawal address").fill(ADDRESS);
-      await sam.page.getByLabel("Type the last 6 characters").fill(ADDRESS.slice(-6));
       await fillSeat(sam, PEERS);
       await press(sam, "Create invitations");
       for (const friend of [maya, priya, tomas]) await invite(sam, friend.number, friend);
@@ -167,12 +166,15 @@ test.runIf(program !== undefined)(
       await each(four, (one) => go(one, "/").then(() => sees(one, "4 of 4 online")));
 
       await press(sam, "Make the deposit");
-      await sam.page.getByLabel("Type the last 6 characters").fill(ADDRESS.slice(-6));
       await sees(sam, "Maya has no tested backup.");
       await sees(sam, "You can deposit when the checklist is done.");
       await backUp(maya);
       await press(sam, "Use the launchpad");
+      await sam.page.getByLabel("Withdrawal address").fill(ADDRESS);
+      await sam.page.keyboard.press("Enter");
+      await press(sam, "Get the file");
       await sees(sam, "deposit-data-1eth.json");
+      await sam.page.keyboard.press("Escape");
       await sees(priya, "Sam is making this deposit");
 
       maya.node.kill("SIGKILL");

@@ -28,7 +28,7 @@ type Visit = {
   /** Exit code and output of the command. */
   ended: Promise<[unknown, string]>;
 };
-type Description = { call: { from: string | null }; fields: { title: string } };
+type Description = { call: { from: string | null }; fields: { title: string; withdrawal: string | null } };
 
 let browser: Promise<Browser> | undefined;
 
@@ -135,6 +135,17 @@ walletTest("the wallet page refuses another chain, another account and a bad fee
     expect(methods(visit)).toEqual(["eth_call", "eth_call", "eth_call"]);
     visit.interrupt();
     expect(await visit.ended).toEqual([1, "Nothing was sent.\n"]);
+  }),
+);
+
+walletTest("the wallet page folds the digits of a deposit, and tells a wallet without the network to add it", () =>
+  visiting(async (visit) => {
+    const page = await visit.tab([], { chain: 1n, lacksChain: true }, (data) => {
+      data.fields.withdrawal = ACCOUNT;
+    });
+    expect(await page.innerText("main")).toMatch(new RegExp(`Withdrawal address\\s+${ACCOUNT}`));
+    expect(await page.getByText(KEY, { exact: true }).isVisible()).toBe(false);
+    expect(await clickThrough(page)).toContain("does not have the network Hoodi");
   }),
 );
 

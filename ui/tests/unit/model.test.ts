@@ -17,7 +17,6 @@ import { steps } from "../../src/model/trace";
 import { visible } from "../../src/model/visible";
 import {
   fileFor,
-  hasOthers,
   isSame,
   lockWord,
   neededDeposits,
@@ -300,13 +299,6 @@ describe("before a deposit", () => {
     const named = (known: { validators?: string[] }) => neededDeposits(known, { deposits }).map(({ pubkey }) => pubkey);
     expect(named({ validators: ["0xb"] })).toEqual(["0xb"]);
     expect(named({}), "an earlier version of the node").toEqual(["0xa", "0xb"]);
-    const rest = (validators: number): DepositStep => ({
-      kind: "rest",
-      validators,
-      amount: "32000000000",
-      missing: "31000000000",
-    });
-    expect([hasOthers(rest(1), { deposits }), hasOthers(rest(2), { deposits })]).toEqual([true, false]);
   });
 
   test("amounts are exact in the currency of the network", () => {

@@ -3,9 +3,9 @@ import { expect, test } from "vitest";
 
 import type { Backend } from "../../src/backend/backend";
 import { followed } from "../../src/backend/fake/stake";
-import { pubkeyOf } from "../../src/backend/fake/world";
+import { pubkeyOf, World } from "../../src/backend/fake/world";
 import { dutiesEndMs, stakeOf } from "../../src/model/stake";
-import { walletDeposits } from "../../src/screens/deposit/deposit";
+import { pendingDeposits, waysOf } from "../../src/screens/deposit/deposit";
 import { StakeOrder } from "../../src/screens/stake/order.svelte";
 import { valueOf } from "../../src/screens/stake/transaction";
 
@@ -35,19 +35,28 @@ test("the source of a consolidation runs until its duties end, and also if the q
 });
 
 test("a deposit blocks its validator until it is queued, and only in its cluster", () => {
-  const validators = ["1", "2"].map(pubkeyOf);
-  const state = (validator: string, stage: "accepted" | "queued", announcedMs: number) => {
-    const request = followed(1, { kind: "deposit", validator, amount: null, target: null }, stage, 0);
-    const { blocking, next, areAnnounced } = walletDeposits({ validators }, { deposits: [] }, [request], {
-      seat: 1,
-      made: false,
-      at_ms: announcedMs,
-    });
-    return [blocking.length, next, areAnnounced];
+  const counts = (validator: string, stage: "accepted" | "queued") => {
+    const world = new World();
+    world.stake.requests = [followed(1, { kind: "deposit", validator, amount: null, target: null }, stage, 0)];
+    return ["a", null].map(
+      (id) => pendingDeposits(world.view(Date.UTC(2026, 0, 1)), [{ pubkey: pubkeyOf("1"), cluster: "a" }], id).length,
+    );
   };
-  expect(state("1", "accepted", 5)).toEqual([1, pubkeyOf("2"), true]);
-  expect(state("1", "queued", 3_600_000)).toEqual([0, pubkeyOf("1"), false]);
-  expect(state("3", "accepted", 5)).toEqual([0, pubkeyOf("1"), false]);
+  expect(counts("1", "accepted")).toEqual([1, 0]);
+  expect(counts("1", "queued")).toEqual([0, 0]);
+  expect(counts("3", "accepted")).toEqual([0, 1]);
+});
+
+test("only the verdict to pay offers a direct payment", () => {
+  const controller = { kind: "account" as const, summary: "", details: [], warning: false };
+  const next = { validator: "0x1", has_transaction: true, controller };
+  expect(waysOf({ kind: "pay", next })).toEqual(["sender", "pasted", "launchpad"]);
+  expect(waysOf({ kind: "pay", next: { ...next, controller: { ...controller, kind: "safe" } } })).not.toContain(
+    "sender",
+  );
+  expect(waysOf({ kind: "pay", next: { ...next, has_transaction: false } })).toEqual(["launchpad"]);
+  expect(waysOf({ kind: "manager", next, reason: "" })).toEqual(["manager"]);
+  for (const kind of ["lido", "refuse", "unknown"] as const) expect(waysOf({ kind, reason: "" })).toEqual([]);
 });
 
 test.each<[string, (order: StakeOrder, prepared: Promise<void>) => Promise<void>, string[]]>([

@@ -4,6 +4,7 @@ mod ceremony;
 mod chain;
 mod choice;
 mod copies;
+mod deposit;
 mod duties;
 mod follow;
 mod handover;
@@ -25,6 +26,8 @@ pub use chain::{
 pub(crate) use chain::{WHOLE_BY_NODE, possibly_registered};
 pub use choice::{TypedOperators, choice_warnings, parse_operators};
 pub use copies::Copies;
+pub use deposit::chain_id;
+pub(crate) use deposit::deposit_obstacle;
 pub use duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};
 pub use follow::{FollowedAccounts, FollowedCluster, FollowedOperator, follow};
 pub use handover::{EarlierHistory, Handover, HandoverError, check_handover, check_own_clusters};

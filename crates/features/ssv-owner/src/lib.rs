@@ -4,6 +4,7 @@
 //! commands          key shares, registrations and the state on the chain. All functions block
 //! splitter          process that splits whole keys
 //! tasks             these commands for the window
+//! deposit_check     the registration of validators, before their deposit
 //! following         alerts about the owner's accounts
 //! copy_watch        alert and refusals for key shares that appear under another key
 //! reader            long reads of the chain next to duties
@@ -14,6 +15,7 @@
 
 mod ceremony_server;
 mod copy_watch;
+mod deposit_check;
 mod following;
 mod reader;
 mod splitter;
@@ -30,6 +32,7 @@ mod ssv_world;
 
 pub use ceremony_server::{run_ssv_operator, serve_ceremonies};
 pub use copy_watch::{CopyVerdict, CopyWatch};
+pub use deposit_check::RegistrationCheck;
 pub use following::SsvFollow;
 pub use reader::{BACKOFF_FACTOR, read_chain};
 pub use splitter::{KeySplitter, run_splitter};

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use hearth_api::deposit::DepositProgress;
 use hearth_api::stake::{RequestStage, StakeKind};
 use hearth_api::wallet::WalletResult;
 use hearth_text::text;
-use hearth_types::{ValidatorIndex, ValidatorPubkey};
+use hearth_types::{Gwei, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::check::Refusal;
@@ -13,8 +14,6 @@ use crate::follow::Request;
 
 /// Time for which an ended request is shown.
 const KEPT_MS: u64 = 30 * 86_400_000;
-/// Longest time between a deposit by wallet and its announcement.
-const ANNOUNCED_WITHIN_MS: u64 = 60_000;
 /// Most requests. Each view has all of them.
 const MAX_REQUESTS: usize = 200;
 
@@ -39,27 +38,38 @@ pub(crate) struct Kinds {
 impl Book {
     /// Checks that no earlier transaction can still have the same effect.
     pub(crate) fn allows(&self, validator: ValidatorPubkey, kind: StakeKind) -> Result<(), Refusal> {
-        let pays = |kind| matches!(kind, StakeKind::Deposit | StakeKind::Add);
-        let is_alike = |other: StakeKind| other == kind || (pays(other) && pays(kind));
-        let mut open = self.requests.iter().filter(|it| it.validator == validator && it.stage.blocks_another());
-        match open.find(|it| is_alike(it.action.kind())) {
+        let needed = self.requests.iter().filter(|request| is_needed(request));
+        match self.earlier(validator, kind) {
             Some(earlier) => {
                 Err(text!("stake.refusal.duplicate", title = earlier.title, state = earlier.shown().text))
             }
-            None if kind != StakeKind::ForceExit && self.open().count() >= MAX_REQUESTS => {
+            None if kind != StakeKind::ForceExit && needed.count() >= MAX_REQUESTS => {
                 Err(text!("stake.refusal.tooMany", most = MAX_REQUESTS))
             }
             None => Ok(()),
         }
     }
 
-    /// Whether an announcement of this time is for a deposit by wallet. Otherwise it is for the launchpad.
-    pub(crate) fn has_announced(&self, validators: &[ValidatorPubkey], at_ms: u64) -> bool {
-        let deposits = self.requests.iter().filter(|it| it.action.kind() == StakeKind::Deposit);
-        let is_recent = |it: &Request| it.shown().at_ms.saturating_add(ANNOUNCED_WITHIN_MS) > at_ms;
-        deposits
-            .filter(|it| validators.contains(&it.validator))
-            .any(|it| it.stage.blocks_another() || is_recent(it))
+    /// Transaction that can still have the same effect.
+    pub(crate) fn earlier(&self, validator: ValidatorPubkey, kind: StakeKind) -> Option<&Request> {
+        let is_alike = |other: StakeKind| other == kind || (other.pays() && kind.pays());
+        let mut open = self.requests.iter().filter(|it| it.validator == validator && it.stage.blocks_another());
+        open.find(|it| is_alike(it.action.kind()))
+    }
+
+    /// Progress of the deposits for validators whose lowest stake is `stake`. `None`: this step has had none.
+    pub(crate) fn deposit_progress(
+        &self,
+        validators: &[ValidatorPubkey],
+        stake: Gwei,
+    ) -> Option<DepositProgress> {
+        let deposits =
+            self.requests.iter().filter(|it| it.deposits_onto(stake) && validators.contains(&it.validator));
+        Some(match deposits.map(|it| it.stage).min()? {
+            RequestStage::Prepared => DepositProgress::Making,
+            stage if stage.blocks_another() => DepositProgress::Made,
+            _ => DepositProgress::NotMade,
+        })
     }
 
     pub(crate) fn open(&self) -> impl Iterator<Item = &Request> {
@@ -68,43 +78,97 @@ impl Book {
 
     /// Adds the request that `make` creates for the next number.
     pub(crate) fn add(&mut self, make: impl FnOnce(u32) -> Request) -> u32 {
-        self.last_id = self.last_id.wrapping_add(1);
+        self.last_id = self.next_id();
         self.requests.push(make(self.last_id));
         self.last_id
     }
 
-    /// Takes the word of the owner, as long as the chain has not shown the transaction.
+    /// Number that the next request gets.
+    pub(crate) const fn next_id(&self) -> u32 {
+        self.last_id.wrapping_add(1)
+    }
+
+    /// Takes the word of the owner, as long as the chain has not shown the transaction. It counts for a whole file.
     pub(crate) fn report(&mut self, id: u32, result: WalletResult, now_ms: u64) -> Result<(), Refusal> {
         let request =
-            self.requests.iter_mut().find(|it| it.id == id).ok_or_else(|| text!("stake.refusal.noRequest"))?;
+            self.requests.iter().find(|it| it.id == id).ok_or_else(|| text!("stake.refusal.noRequest"))?;
+        if result == WalletResult::NotSent && !request.stage.is_unseen() {
+            return Err(text!("stake.refusal.onChain"));
+        }
+
+        let file = request.file;
+        self.report_each(|it| it.id == id || (file.is_some() && it.file == file), result, now_ms);
+        Ok(())
+    }
+
+    /// The same for the deposit files of these validators. Returns whether one of them is not final.
+    ///
+    /// Errors: it is unclear which deposit was not sent.
+    pub(crate) fn report_files(
+        &mut self,
+        validators: &[ValidatorPubkey],
+        result: WalletResult,
+        now_ms: u64,
+    ) -> Result<bool, Refusal> {
+        let is_open = |it: &Request| {
+            it.action.kind() == StakeKind::Deposit
+                && it.stage.blocks_another()
+                && validators.contains(&it.validator)
+        };
+        let unseen = self.requests.iter().filter(|it| is_open(it) && it.stage.is_unseen());
+        let files = BTreeSet::from_iter(unseen.map(|it| it.file.map(|file| file.first)));
+        if result == WalletResult::NotSent && (files.len() > 1 || files.contains(&None)) {
+            return Err(text!("payment.severalOpen"));
+        }
+
+        let is_meant = |it: &Request| is_open(it) && it.file.is_some();
+        let has_file = self.requests.iter().any(is_meant);
+        self.report_each(is_meant, result, now_ms);
+        Ok(has_file)
+    }
+
+    /// Whether the deposits of this step account for the own announcement. `is_made`: it reports all of them as sent.
+    pub(crate) fn explains(&self, validators: &[ValidatorPubkey], stake: Gwei, is_made: bool) -> bool {
+        self.deposit_progress(validators, stake).is_some_and(|it| !is_made || it != DepositProgress::NotMade)
+    }
+
+    fn report_each(&mut self, is_meant: impl Fn(&Request) -> bool, result: WalletResult, now_ms: u64) {
         match result {
             WalletResult::Unknown => {}
             WalletResult::Sent { hash } => {
-                request.stage = request.stage.max(RequestStage::Sent);
-                request.hash = hash.or(request.hash);
-                request.changed_ms = now_ms;
+                for request in self.requests.iter_mut().filter(|it| is_meant(it)) {
+                    request.stage = request.stage.max(RequestStage::Sent);
+                    request.hash = hash.or(request.hash);
+                    request.changed_ms = now_ms;
+                }
             }
-            WalletResult::NotSent if request.stage.is_unseen() => self.requests.retain(|it| it.id != id),
-            WalletResult::NotSent => return Err(text!("stake.refusal.onChain")),
+            WalletResult::NotSent => self.requests.retain(|it| !(is_meant(it) && it.stage.is_unseen())),
         }
-        Ok(())
     }
 
     /// Removes ended requests that are old, or too many.
     pub(crate) fn forget(&mut self, now_ms: u64) {
         let mut surplus = self.requests.len().saturating_sub(MAX_REQUESTS);
         self.requests.retain(|it| {
-            let stays = it.stage.is_open() || (surplus == 0 && now_ms.saturating_sub(it.changed_ms) < KEPT_MS);
+            let is_shown = it.stage.is_open() || now_ms.saturating_sub(it.changed_ms) < KEPT_MS;
+            let stays = is_needed(it) || (surplus == 0 && is_shown);
             surplus = surplus.saturating_sub(usize::from(!stays));
             stays
         });
     }
 }
 
+/// Whether a request must stay. The chain itself shows a final deposit of a plan, which can wait for weeks.
+fn is_needed(request: &Request) -> bool {
+    if request.action.kind() == StakeKind::Deposit {
+        request.stage.blocks_another()
+    } else {
+        request.stage.is_open()
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use hearth_types::Gwei;
-
     use super::*;
     use crate::check::blind_exit;
     use crate::testing::key;
@@ -114,10 +178,7 @@ mod tests {
     fn deposit_blocks_deposits_for_its_validator_until_it_is_final_or_the_owner_takes_it_back() {
         let checked = Checked { action: Action::Deposit(Gwei::new(1)), ..blind_exit(1, key(1), None).unwrap() };
         let mut book = Book::default();
-        let id = book.add(|id| Request::new(id, String::new(), &checked, None, 0));
-        assert!(book.has_announced(&[key(1)], u64::MAX) && !book.has_announced(&[key(2)], 0));
-        book.requests[0].stage = RequestStage::Done;
-        assert!(book.has_announced(&[key(1)], 5) && !book.has_announced(&[key(1)], ANNOUNCED_WITHIN_MS));
+        let id = book.add(|id| Request::new(id, String::new(), checked.subject(), None, 0));
         let allowed = |book: &Book| {
             [(1, StakeKind::Deposit), (1, StakeKind::Add), (1, StakeKind::ForceExit), (2, StakeKind::Deposit)]
                 .map(|(number, kind)| book.allows(key(number), kind).is_ok())

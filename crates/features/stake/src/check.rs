@@ -4,19 +4,15 @@
 
 use std::num::NonZeroU64;
 
-use hearth_api::deposit::DepositStep;
-use hearth_api::lido::Lido;
 use hearth_api::stake::StakeKind;
 use hearth_beacon::{ChainValidator, ValidatorName};
-use hearth_cluster::{ChainStake, Deposit, StakePlan};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{ExecutionAddress, Gwei, ValidatorIndex, ValidatorPubkey};
 
-use crate::limits::ETH;
 use crate::rules::{Rule, accepts};
 use crate::state::ChainState;
-use crate::transaction::{Action, Call, Checked};
+use crate::transaction::{Action, Checked};
 
 /// Epochs for which a cluster must have run a validator before it gets more stake: with real money, and without.
 const PROBATION: (u64, u64) = (225, 2);
@@ -44,7 +40,7 @@ pub(crate) struct OwnValidator {
 /// Reason against a transaction, in whole sentences.
 pub(crate) type Refusal = String;
 
-fn require(holds: bool, otherwise: impl FnOnce() -> Refusal) -> Result<(), Refusal> {
+pub(crate) fn require(holds: bool, otherwise: impl FnOnce() -> Refusal) -> Result<(), Refusal> {
     if holds { Ok(()) } else { Err(otherwise()) }
 }
 
@@ -81,17 +77,8 @@ pub(crate) fn all_refuse(
     !states.is_empty() && states.iter().all(|state| state.as_ref().is_ok_and(|state| check(state).is_err()))
 }
 
-/// Checks an order with the answers of one beacon node. `plan`: that of the validator's cluster.
-pub(crate) fn check(
-    order: &Order,
-    state: &ChainState,
-    own: &[OwnValidator],
-    plan: Option<&StakePlan>,
-) -> Result<Checked, Refusal> {
-    if let (StakeKind::Deposit, ValidatorName::Key(key), Some(plan)) = (order.kind, order.validator, plan) {
-        return next_deposit(key, state, plan);
-    }
-    require(order.kind != StakeKind::Deposit, || text!("stake.refusal.notInCluster"))?;
+/// Checks a request of the withdrawal address with the answers of one beacon node.
+pub(crate) fn check(order: &Order, state: &ChainState, own: &[OwnValidator]) -> Result<Checked, Refusal> {
     let validator = state.named(order.validator).ok_or_else(|| Rule::UnknownKey.words(state))?;
     let own_of = |validator: &ChainValidator| own.iter().find(|own| own.pubkey == validator.pubkey);
     let amount = || {
@@ -99,7 +86,7 @@ pub(crate) fn check(
         order.amount.ok_or_else(|| text!("stake.refusal.noAmount"))
     };
     let action = match order.kind {
-        StakeKind::Deposit | StakeKind::Add => return top_up(validator, amount()?, state, own_of(validator)),
+        StakeKind::Deposit | StakeKind::Add => return Err(text!("payment.noRequest")),
         StakeKind::Compound => Action::Compound,
         StakeKind::Withdraw => {
             Action::Withdraw(NonZeroU64::new(amount()?.get()).ok_or_else(|| text!("stake.refusal.zero"))?)
@@ -149,82 +136,6 @@ fn may_take(
     let wait = target.activation_epoch.saturating_add(probation).get().saturating_sub(state.epoch().get());
     require(wait == 0, || text!("stake.refusal.probation", wait = state.about(wait)))?;
     require(own.is_served, || text!("stake.refusal.notServed"))
-}
-
-/// Largest top-up that the chain does not pay out again, in Gwei.
-pub(crate) fn room_of(validator: &ChainValidator, state: &ChainState) -> u64 {
-    let most = if validator.compounds() { state.limits.max_balance } else { state.limits.min_balance };
-    let room = most.saturating_sub(state.stake_of(validator.pubkey));
-    // The smallest deposit restores an effective balance that penalties have lowered.
-    let restores =
-        validator.effective_balance.get() < most && state.deposits_of(validator.pubkey).next().is_none();
-    if restores && room > 0 { room.max(ETH) } else { room }
-}
-
-fn top_up(
-    validator: &ChainValidator,
-    amount: Gwei,
-    state: &ChainState,
-    own: Option<&OwnValidator>,
-) -> Result<Checked, Refusal> {
-    // For a key that the chain does not know, a deposit without a signature is lost.
-    require(state.is_settled(validator), || text!("stake.refusal.notFinal"))?;
-    let address = validator.address().ok_or_else(|| Rule::NoAddress.words(state))?;
-    let elsewhere = || text!("stake.refusal.elsewhere", found = checksum_address(&address));
-    require(own.is_none_or(|own| own.address == Some(address)), elsewhere)?;
-    require(!validator.is_leaving(), || Rule::Exiting.words(state))?;
-    // The operators tell each other only about the deposits of the plan.
-    let has_started = validator.activation_epoch <= state.epoch();
-    let is_funded = has_started || state.stake_of(validator.pubkey) >= state.limits.min_balance;
-    require(own.is_none() || is_funded, || text!("stake.refusal.depositFirst"))?;
-    let room = room_of(validator, state);
-    require(room >= ETH, || {
-        if validator.compounds() { text!("stake.refusal.full") } else { text!("stake.refusal.paidOut") }
-    })?;
-    let outside = || text!("stake.refusal.amount", most = state.money(room));
-    require((ETH..=room).contains(&amount.get()), outside)?;
-    let deposit = Deposit {
-        public_key: validator.pubkey.as_bytes().to_vec(),
-        withdrawal_credentials: validator.withdrawal_credentials.as_bytes().to_vec(),
-        amount,
-        signature: vec![0; 96],
-    };
-    // A mistyped index must not give the money to another person.
-    let sender = own.is_none().then_some(address);
-    paying(validator.pubkey, Action::Add(amount), &deposit, state).map(|checked| Checked { sender, ..checked })
-}
-
-fn next_deposit(key: ValidatorPubkey, state: &ChainState, plan: &StakePlan) -> Result<Checked, Refusal> {
-    let chain = ChainStake {
-        stakes: state.validators.iter().map(|validator| validator.stake(state.epoch())).collect(),
-        pending: Some(state.deposits.requested.clone()),
-        finalized: Some(state.finalized),
-        queue: None,
-    };
-    let deposit = plan.next_deposit(key, &chain).map_err(|step| match step {
-        DepositStep::Settling { .. } => text!("stake.refusal.settling"),
-        DepositStep::Complete => text!("stake.refusal.complete"),
-        DepositStep::Elsewhere { found, .. } => text!("stake.refusal.elsewhere", found),
-        DepositStep::Unknown | DepositStep::First { .. } | DepositStep::Rest { .. } => {
-            text!("stake.refusal.unsigned")
-        }
-    })?;
-    paying(key, Action::Deposit(deposit.amount), &deposit, state)
-}
-
-fn paying(
-    key: ValidatorPubkey,
-    action: Action,
-    deposit: &Deposit,
-    state: &ChainState,
-) -> Result<Checked, Refusal> {
-    let address = deposit.withdrawal_credentials.last_chunk().map(|address| ExecutionAddress::new(*address));
-    require(address.and_then(Lido::of_vault).is_none(), || text!("stake.refusal.lido"))?;
-    let contract = state.limits.deposit_contract.ok_or_else(|| text!("stake.refusal.noDeposits"))?;
-    let call = Call::deposit(contract, deposit).ok_or_else(|| text!("stake.refusal.unsigned"))?;
-    let chain_id = state.limits.chain_id;
-    let index = state.validator(key).map(|validator| validator.index);
-    Ok(Checked { chain_id, validator: key, index, action, sender: None, call })
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use hearth_api::lido::Lido;
 use hearth_types::ExecutionAddress;
 
 pub(crate) use form::Form;
-use manager::Manager;
+pub(crate) use manager::Manager;
 pub(crate) use reader::Reader;
 use reader::{Code, view};
 

@@ -9,7 +9,7 @@ use hearth_types::{Epoch, ValidatorPubkey};
 use crate::limits::ETH;
 use crate::rules::may_have_churn;
 use crate::state::ChainState;
-use crate::transaction::{Action, Checked};
+use crate::transaction::{Action, Checked, Subject};
 
 /// Stake above which a beacon node keeps more blobs. Source: consensus-specs, fulu/validator.md, "Validator custody".
 const MORE_CUSTODY: u64 = 256 * ETH;
@@ -28,7 +28,16 @@ fn called(state: &ChainState, key: ValidatorPubkey) -> String {
 }
 
 pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
-    let key = checked.validator;
+    let mut explanation = explain_effects(checked.subject(), state);
+    explanation.effects.push(sender(checked));
+    explanation
+}
+
+/// The same without the account that sends it.
+pub(crate) fn explain_effects(
+    Subject { validator: key, action, .. }: Subject,
+    state: &ChainState,
+) -> Explanation {
     let limits = &state.limits;
     let validator = called(state, key);
     let known = state.validator(key);
@@ -53,23 +62,20 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
                 .then(|| text!("stake.warning.above", most = state.money(limits.max_balance))),
         );
     };
-    let title = match checked.action {
+    let title = match action {
         Action::Deposit(gwei) | Action::Add(gwei) => {
             grows(key, gwei.get());
             let amount = state.money(gwei.get());
             let waiting = state.deposits_of(key).count();
             effects.push(text!("stake.effect.deposit", amount, validator));
             effects.extend(queue());
-            if let Action::Deposit(_) = checked.action {
+            if let Action::Deposit(_) = action {
                 let is_short = state.stake_of(key).saturating_add(gwei.get()) < limits.min_balance;
                 effects.extend(
                     is_short.then(|| text!("stake.effect.short", least = state.money(limits.min_balance))),
                 );
                 text!("stake.title.deposit", amount, validator)
             } else {
-                effects.push(text!("stake.effect.belongs", address));
-                // Only the page for the wallet can enforce the sender.
-                warnings.extend(checked.sender.map(|_| text!("stake.warning.notOwn", validator, address)));
                 warnings.extend((waiting > 0).then(|| text!("stake.warning.depositWaits", n = waiting)));
                 text!("stake.title.add", amount, validator)
             }
@@ -121,7 +127,6 @@ pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
             text!("stake.title.move", validator, target)
         }
     };
-    effects.push(sender(checked));
     Explanation { title, effects, warnings }
 }
 

@@ -4,12 +4,13 @@ use hearth_api::stake::{FollowedRequest, RequestStage, StakeAnnouncement};
 use hearth_beacon::{ChainValidator, PendingWithdrawal};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
-use hearth_types::{Epoch, ExecutionAddress, Root, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{Epoch, ExecutionAddress, Gwei, Root, Slot, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
+use crate::limits::ETH;
 use crate::rules::accepts;
 use crate::state::ChainState;
-use crate::transaction::{Action, Checked};
+use crate::transaction::{Action, Subject};
 
 /// Rewards of an epoch are less than this part of the stake.
 const REWARD_PART: u64 = 500_000;
@@ -39,6 +40,21 @@ pub(crate) struct Request {
     duties_left: bool,
     /// Reason why the chain has ignored it.
     reason: Option<String>,
+    /// `None`: the owner has received a transaction.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) file: Option<InFile>,
+    /// Whether the chain did not finalize at the last look.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    lacks_finality: bool,
+}
+
+/// Deposit file that has a deposit.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct InFile {
+    /// Number of the first request of the file.
+    pub(crate) first: u32,
+    /// Amount in the file. The launchpad's page for top-ups takes the exact rest instead.
+    pub(crate) amount: Gwei,
 }
 
 /// The validator without the effect.
@@ -76,18 +92,18 @@ impl Request {
     pub(crate) fn new(
         id: u32,
         title: String,
-        checked: &Checked,
+        subject: Subject,
         state: Option<&ChainState>,
         now_ms: u64,
     ) -> Self {
-        let key = checked.validator;
+        let key = subject.validator;
         let before = state.map(|state| Before {
             prepared: state.finalized,
             looked: state.now,
             stake: state.stake_of(key),
             deposits: state
                 .deposits_of(key)
-                .filter(|it| Some(it.amount) == checked.action.deposited())
+                .filter(|it| Some(it.amount) == subject.action.deposited())
                 .map(|it| it.slot)
                 .collect(),
             withdrawals: state
@@ -97,7 +113,7 @@ impl Request {
                 .copied()
                 .collect(),
         });
-        let target = match checked.action {
+        let target = match subject.action {
             Action::Move(target) => state.and_then(|state| state.validator(target)).map(|it| it.index),
             _ => None,
         };
@@ -106,28 +122,32 @@ impl Request {
             title,
             at_ms: now_ms,
             validator: key,
-            action: checked.action,
+            action: subject.action,
             stage: RequestStage::Prepared,
             hash: None,
             changed_ms: now_ms,
             from_block: None,
-            index: checked.index,
+            index: subject.index,
             target,
             before: before.unwrap_or_default(),
             seen: None,
             until_ms: None,
             duties_left: false,
             reason: None,
+            file: None,
+            lacks_finality: false,
         }
     }
 
     /// Adds what the other beacon nodes show at the preparation of a deposit. One that hides an earlier deposit must not
     /// make it look like this one.
     pub(crate) fn with_answers<'a>(mut self, states: impl Iterator<Item = &'a ChainState>) -> Self {
-        let Some(amount) = self.action.deposited() else { return self };
+        if self.action.deposited().is_none() {
+            return self;
+        }
         for state in states {
             let earlier =
-                state.deposits_of(self.validator).filter(|it| it.amount == amount && it.slot <= state.now);
+                state.deposits_of(self.validator).filter(|it| self.may_pay(it.amount) && it.slot <= state.now);
             let unknown =
                 Vec::from_iter(new_among(earlier.map(|it| it.slot), self.before.deposits.clone(), |it| *it));
             self.before.deposits.extend(unknown);
@@ -135,6 +155,15 @@ impl Request {
             self.before.stake = self.before.stake.max(state.stake_of(self.validator));
         }
         self
+    }
+
+    fn may_pay(&self, amount: Gwei) -> bool {
+        self.action.deposited() == Some(amount) || self.file.is_some_and(|file| file.amount == amount)
+    }
+
+    /// Whether it is a deposit of the plan for a validator that had at least this stake.
+    pub(crate) fn deposits_onto(&self, stake: Gwei) -> bool {
+        matches!(self.action, Action::Deposit(_)) && self.before.stake.saturating_add(ETH / 2) > stake.get()
     }
 
     /// The request after a look at these beacon nodes. `None`: they disagree.
@@ -172,6 +201,7 @@ impl Request {
                 || state.deposits_of(self.validator).any(|it| it.slot > state.finalized));
         let is_certain = self.stage == Queued || (self.stage == Accepted && is_final && !may_be_gone);
         next.index = validator.map(|validator| validator.index).or(self.index);
+        next.lacks_finality = !state.finalizes();
         next.duties_left = validator.is_some_and(|it| it.is_leaving() && it.exit_epoch > state.epoch());
         next.stage = match effect {
             Effect::Waiting(until) => {
@@ -188,7 +218,7 @@ impl Request {
                 next.reason = Some(text!("stake.ignored.slashed"));
                 Ignored
             }
-            _ if is_certain => Done,
+            _ if is_certain || self.was_paid_out(state) => Done,
             _ => {
                 next.before.looked = state.now;
                 next.before.stake = state.stake_of(self.validator);
@@ -209,14 +239,21 @@ impl Request {
         next
     }
 
+    /// Whether an accepted withdrawal is past its date. The chain pays it also without finality.
+    fn was_paid_out(&self, state: &ChainState) -> bool {
+        let is_past = self.until_ms.is_some_and(|until_ms| until_ms <= state.spec.slot_start(state.now).get());
+        matches!(self.action, Action::Withdraw(_)) && self.stage == RequestStage::Accepted && is_past
+    }
+
     fn effect(&self, state: &ChainState) -> Effect {
         let validator = state.validator(self.validator);
         let moves = |source: &ChainValidator| state.consolidation_of(source).map(|it| it.target_index);
         match (self.action, validator) {
             (Action::Deposit(amount) | Action::Add(amount), _) => {
                 let Before { prepared, looked, stake, deposits, .. } = &self.before;
-                let same =
-                    state.deposits_of(self.validator).filter(|it| it.amount == amount && it.slot > *prepared);
+                let same = state
+                    .deposits_of(self.validator)
+                    .filter(|it| self.may_pay(it.amount) && it.slot > *prepared);
 
                 if let Some(deposit) = new_among(same, deposits.clone(), |it| it.slot).next() {
                     return Effect::Waiting(
@@ -291,6 +328,7 @@ impl Request {
     pub(crate) fn shown(&self) -> FollowedRequest {
         let is_move = matches!(self.action, Action::Move(_));
         let text = match self.stage {
+            RequestStage::Prepared if self.file.is_some() => text!("stake.stage.inFile"),
             RequestStage::Prepared => text!("stake.stage.prepared"),
             RequestStage::Sent if self.from_block.is_none() && self.action.deposited().is_none() => {
                 text!("stake.stage.sentBlind")
@@ -300,6 +338,7 @@ impl Request {
             RequestStage::Accepted | RequestStage::Queued if is_move && self.duties_left => {
                 text!("stake.stage.keepRunning")
             }
+            RequestStage::Accepted if self.lacks_finality => text!("stake.stage.noFinality"),
             RequestStage::Accepted => text!("stake.stage.accepted"),
             RequestStage::Queued => text!("stake.stage.queued"),
             RequestStage::Done if is_move => text!("stake.stage.moved"),

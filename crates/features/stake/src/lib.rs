@@ -5,7 +5,8 @@
 //! ```text
 //! pure    state, limits   the chain as one beacon node shows it
 //!         rules           requests that the beacon chain ignores
-//!         check           an order becomes a transaction, or a refusal
+//!         check           a request becomes a transaction, or a refusal
+//!         deposit         the verdict about a deposit, and its payment
 //!         transaction     its data
 //!         abi             functions and events of contracts
 //!         explain         its effects, for people
@@ -21,7 +22,8 @@
 //!
 //! Invariants:
 //!
-//! - Only [`check`] makes a transaction. All beacon nodes must agree on it, except on a forced exit.
+//! - Only [`check`] makes a request, and only a verdict of [`deposit`] makes a payment.
+//! - All beacon nodes must agree on a transaction, except on a forced exit.
 //! - A consolidation stays with one withdrawal address, and a partial withdrawal is never 0.
 //! - A transaction is stored before the owner gets it, and blocks another one of its kind until it is final.
 
@@ -30,6 +32,7 @@ mod book;
 mod check;
 mod contracts;
 mod controller;
+mod deposit;
 mod explain;
 mod follow;
 mod lido;

@@ -1,17 +1,20 @@
 //! Commands about the stake, and the task that follows their transactions.
 
 mod address;
+mod pay;
 mod prepare;
 mod show;
 mod split;
 mod task;
+mod verdict;
 
 use std::path::Path;
 use std::sync::Arc;
 
 use hearth_api::cluster::ClusterReply;
-use hearth_api::deposit::DepositProgress;
+use hearth_api::deposit::{DepositProgress, DepositReply};
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::payment::Objection;
 use hearth_api::stake::{ReportStakeRequest, StakeAnnouncement, StakeKind, StakeView, UnannouncedRequest};
 use hearth_api::view::NodeView;
 use hearth_beacon::{BeaconNodes, ValidatorName};
@@ -48,13 +51,21 @@ pub trait Host: Send + Sync + 'static {
     fn clusters(&self) -> impl Future<Output = Vec<ClusterReply>> + Send;
     /// Planned stake of a running cluster.
     fn plan(&self, cluster: ClusterId) -> Option<StakePlan>;
-    /// Looks for copied key shares of a validator that gets stake. Returns a warning, or the refusal. `is_own`: it
-    /// belongs to a cluster of the node.
+    /// Checked deposit files of a cluster.
+    fn deposit_files(&self, cluster: ClusterId) -> impl Future<Output = Result<DepositReply, UiError>> + Send;
+    /// Looks for copied key shares of validators that get stake. Can return a warning. `are_own`: they belong to
+    /// clusters of the node.
     fn check_copies(
         &self,
-        key: ValidatorPubkey,
-        is_own: bool,
-    ) -> impl Future<Output = Result<Option<String>, String>> + Send;
+        keys: &[ValidatorPubkey],
+        are_own: bool,
+    ) -> impl Future<Output = Result<Option<String>, Objection>> + Send;
+    /// Checks that operators of SSV Network will run these validators, with the key shares in this file.
+    fn check_registration(
+        &self,
+        keyshares: &Path,
+        keys: &[ValidatorPubkey],
+    ) -> impl Future<Output = Result<(), Objection>> + Send;
     /// Tells the other operators about a deposit.
     fn announce_deposit(
         &self,
@@ -144,13 +155,11 @@ impl<H: Host> StakeService<H> {
         let reported =
             book.requests.iter().find(|it| it.id == request).map(|it| (it.validator, it.action.kind()));
         book.report(request, result, clock::now().get()).map_err(UiError::value_refused)?;
-        let is_deposit = |it: &Request| it.action.kind() == StakeKind::Deposit && it.stage.blocks_another();
-        let has_none = !book.requests.iter().any(is_deposit) && book.requests.iter().all(|it| it.id != request);
-        self.store(&mut memory, book).await?;
-        if let Some((key, StakeKind::Deposit)) = reported.filter(|_| has_none)
+        self.store(&mut memory, book.clone()).await?;
+        if let Some((key, StakeKind::Deposit)) = reported
             && let Some(cluster) = self.clusters().await.of(key)
         {
-            self.host.announce_deposit(cluster.cluster, DepositProgress::NotMade).await;
+            self.announce_progress(cluster.cluster, &book).await;
         }
         self.changed.notify_one();
         Ok(memory.view())

@@ -10,6 +10,9 @@ use hearth_types::{ChainSpec, Epoch, Slot, ValidatorPubkey};
 
 use crate::limits::Limits;
 
+/// Epochs without finality after which the inactivity leak is near. Two are normal.
+const MAX_FINALITY_DELAY: u64 = 4;
+
 /// Answers of one beacon node. Parts that were not requested are empty.
 #[derive(Clone, Debug)]
 pub(crate) struct ChainState {
@@ -32,6 +35,11 @@ pub(crate) struct ChainState {
 impl ChainState {
     pub(crate) const fn epoch(&self) -> Epoch {
         self.spec.epoch_of(self.now)
+    }
+
+    /// Whether the finalized epoch is as recent as on a healthy chain.
+    pub(crate) fn finalizes(&self) -> bool {
+        self.epoch() <= self.spec.epoch_of(self.finalized).saturating_add(MAX_FINALITY_DELAY)
     }
 
     pub(crate) const fn epoch_ms(&self) -> u64 {

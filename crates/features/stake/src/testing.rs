@@ -38,11 +38,16 @@ pub(crate) fn pending(validator: u8, gwei: u64) -> PendingWithdrawal {
     PendingWithdrawal { validator_index, amount: Gwei::new(gwei), withdrawable_epoch: NOW.saturating_add(261) }
 }
 
-pub(crate) fn chain() -> ChainState {
-    let version = ForkVersion::new([7; 4]);
+/// Chain with this fork version at genesis.
+pub(crate) fn spec(version: ForkVersion) -> ChainSpec {
     let fork = ScheduledFork { name: ForkName::Phase0, epoch: Epoch::new(0), version };
     let forks = ForkSchedule::new(vec![fork], Epoch::FAR_FUTURE).unwrap();
-    let spec = ChainSpec::new(UnixMillis::new(1_000), Root::new([1; 32]), 12_000, 32, forks).unwrap();
+    ChainSpec::new(UnixMillis::new(1_000), Root::new([1; 32]), 12_000, 32, forks).unwrap()
+}
+
+pub(crate) fn chain() -> ChainState {
+    let version = ForkVersion::new([7; 4]);
+    let spec = spec(version);
     let contract = ExecutionAddress::new([0x42; 20]).to_string();
     let config = [("DEPOSIT_CHAIN_ID", "77"), ("DEPOSIT_CONTRACT_ADDRESS", &contract)];
     let config = Config::from(config.map(|(key, value)| (key.to_owned(), value.into())));

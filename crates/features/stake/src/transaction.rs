@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::abi;
+use crate::state::ChainState;
 
 /// Size of a word in the arguments of a call.
 pub(crate) const WORD_BYTES: usize = 32;
@@ -51,15 +52,6 @@ impl Action {
         match self {
             Self::Deposit(amount) | Self::Add(amount) => Some(amount),
             _ => None,
-        }
-    }
-
-    /// Validator that gets stake by this action of the validator `key`.
-    pub(crate) const fn recipient(self, key: ValidatorPubkey) -> Option<ValidatorPubkey> {
-        match self {
-            Self::Deposit(_) | Self::Add(_) => Some(key),
-            Self::Move(target) => Some(target),
-            Self::Compound | Self::Withdraw(_) | Self::ForceExit => None,
         }
     }
 
@@ -138,6 +130,24 @@ impl Call {
     }
 }
 
+/// Validator with the change of its stake.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) struct Subject {
+    pub(crate) validator: ValidatorPubkey,
+    pub(crate) index: Option<ValidatorIndex>,
+    pub(crate) action: Action,
+}
+
+impl Subject {
+    pub(crate) fn new(validator: ValidatorPubkey, action: Action, state: &ChainState) -> Self {
+        Self { validator, index: state.validator(validator).map(|known| known.index), action }
+    }
+
+    pub(crate) const fn checked(self, chain_id: u64, sender: Option<ExecutionAddress>, call: Call) -> Checked {
+        Checked { chain_id, validator: self.validator, index: self.index, action: self.action, sender, call }
+    }
+}
+
 /// Transaction that has passed the checks, without its fee.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Checked {
@@ -158,6 +168,10 @@ pub(crate) fn request_value(fee_wei: u128) -> Option<u128> {
 }
 
 impl Checked {
+    pub(crate) const fn subject(&self) -> Subject {
+        Subject { validator: self.validator, index: self.index, action: self.action }
+    }
+
     /// Changes with everything but the fee.
     pub(crate) fn hash(&self) -> Root {
         Root::new(Sha256::digest(format!("{self:?}")).into())

@@ -2,13 +2,16 @@
 
 use hearth_api::wallet::Transaction;
 use hearth_text::{capitalized, text};
-use hearth_types::typed::PayeeAddress;
+use hearth_types::typed::{PayeeAddress, checksum_address};
 use hearth_types::{ExecutionAddress, Network};
 use serde_json::{Value, json};
 
 use crate::error::WalletError;
 
 const WEI_PER_ETH: u128 = 1_000_000_000_000_000_000;
+/// Selector of the deposit contract's `deposit`, and the place of the withdrawal address in the data of that call.
+const DEPOSIT: [u8; 4] = [0x22, 0x89, 0x51, 0x18];
+const ADDRESS_AT: usize = 272;
 
 /// [`Transaction`] with valid addresses, a number as its value, and whole bytes as its data.
 #[derive(Clone, Debug)]
@@ -48,6 +51,13 @@ impl Call {
             "value": format!("{:#x}", self.value_wei),
             "data": self.transaction.data(),
         })
+    }
+
+    /// Withdrawal address in the data of a deposit. `None`: it is another call.
+    pub fn withdrawal_address(&self) -> Option<String> {
+        let data = hex::decode(self.transaction.data().strip_prefix("0x")?).ok()?;
+        let address = data.get(ADDRESS_AT..)?.first_chunk().filter(|_| data.starts_with(&DEPOSIT))?;
+        Some(checksum_address(&ExecutionAddress::new(*address)))
     }
 
     /// The value in ETH, without rounding.

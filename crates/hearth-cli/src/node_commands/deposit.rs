@@ -1,5 +1,7 @@
 //! `hearth deposit`.
 
+pub(super) mod payer;
+pub(super) mod start;
 mod state;
 
 use std::io::IsTerminal as _;
@@ -9,25 +11,24 @@ use anyhow::bail;
 use clap::{Args, Subcommand};
 use hearth_api::alerts::AlertKind;
 use hearth_api::client::Client;
-use hearth_api::cluster::ClusterRequest;
 use hearth_api::commands::StatusRequest;
 use hearth_api::deposit::{
-    AnnounceDepositRequest, ConfirmOperatorRequest, DepositFile, DepositProgress, DepositReply, DepositRequest,
+    AnnounceDepositRequest, ConfirmOperatorRequest, DepositProgress, DepositReply, DepositRequest, DepositStep,
     FetchDepositsRequest, PlanDepositsRequest, SignDepositsRequest,
 };
 use hearth_api::keys::KeysRequest;
-use hearth_api::stake::StakeKind;
+use hearth_api::payment::{CheckDepositRequest, DepositVerdict};
 use hearth_api::view::ClusterView;
 use hearth_types::typed::items;
 use hearth_types::{Gwei, ValidatorPubkey};
 use serde_json::{Value, json};
 
-use super::stake::address::mention;
 use super::which::ClusterArguments;
 use super::words::now_ms;
 use super::{NodeArguments, agreed, asking, print_json};
 use crate::output;
-use state::{fetched, instructions, obstacles, others, signed, text};
+use start::StartArguments;
+use state::{fetched, signed, text};
 
 /// Options of `hearth deposit`.
 #[derive(Args)]
@@ -43,15 +44,15 @@ pub(crate) struct Arguments {
 /// Subcommands of `hearth deposit`. Without one, the command shows the state and the next step.
 #[derive(Subcommand)]
 enum Command {
-    /// Tell the other operators that you deposit, and show the file for the launchpad.
-    Start {
-        /// Do not ask to confirm the withdrawal address.
-        #[arg(long)]
-        yes: bool,
-        /// Continue even if another operator has announced this deposit.
-        #[arg(long)]
-        anyway: bool,
-    },
+    /// Check the next deposit, show its file for the launchpad, and tell the other operators.
+    Start(StartArguments),
+    #[command(flatten)]
+    Other(ClusterCommand),
+}
+
+/// Subcommands that need a cluster.
+#[derive(Subcommand)]
+enum ClusterCommand {
     /// Tell the other operators that you sent the deposit.
     Done,
     /// Tell the other operators that you did not send the deposit.
@@ -103,24 +104,23 @@ struct Known {
     cluster: ClusterView,
     reply: DepositReply,
     backup_tested: bool,
-    /// Validators whose deposit the owner has received for a wallet.
-    prepared: Vec<ValidatorPubkey>,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
         let mut node = arguments.node.connect().await?;
+        let command = match &arguments.command {
+            Some(Command::Start(options)) => {
+                start::run(options, &mut node, &arguments.node, &arguments.which).await?;
+                return Ok(ExitCode::SUCCESS);
+            }
+            Some(Command::Other(command)) => Some(command),
+            None => None,
+        };
+
         let known = ask(&mut node, &arguments.which).await?;
         warn_of_upgrade(&mut node).await?;
-        if matches!(arguments.command, None | Some(Command::Start { .. })) {
-            let deposits = known.reply.files.iter().flat_map(|file| &file.deposits);
-            let addresses = Vec::from_iter(deposits.map(|deposit| deposit.withdrawal_address.as_str()));
-            mention(&arguments.node, &addresses, None).await;
-        }
-        let Some((answer, text)) = perform(arguments.command.as_ref(), &known, &mut node).await? else {
-            output::stderr_line("Nothing was announced. If the address is wrong, call the other operators.");
-            return Ok(ExitCode::FAILURE);
-        };
+        let (answer, text) = perform(command, &known, &mut node).await?;
         if arguments.node.json {
             print_json(&answer);
         } else {
@@ -139,36 +139,30 @@ async fn warn_of_upgrade(node: &mut Client) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Performs a subcommand. Returns the result as JSON and as text, or `None` if the owner does not confirm the
-/// address.
+/// Performs a subcommand. Returns the result as JSON and as text.
 async fn perform(
-    command: Option<&Command>,
+    command: Option<&ClusterCommand>,
     known: &Known,
     node: &mut Client,
-) -> anyhow::Result<Option<(Value, String)>> {
+) -> anyhow::Result<(Value, String)> {
     let id = Some(known.cluster.id);
     let announce = |progress| AnnounceDepositRequest { cluster: id, progress };
-    Ok(Some(match command {
-        None => (state_json(known), text(known, now_ms())),
-        Some(Command::Start { yes, anyway }) => {
-            let (file, instructions) = next_file(known, *anyway)?;
-            if !yes && !is_right_address(destination(file)?) {
-                return Ok(None);
-            }
-            node.announce_deposit(announce(DepositProgress::Making)).await?;
-            (json!(file), instructions)
+    Ok(match command {
+        None => {
+            let verdict = verdict(known, node).await;
+            (state_json(known, verdict.as_ref()), text(known, verdict.as_ref(), now_ms()))
         }
-        Some(Command::Done) => {
+        Some(ClusterCommand::Done) => {
             let reply = node.announce_deposit(announce(DepositProgress::Made)).await?;
             let text =
                 "The other operators are notified. `hearth deposit` shows when the deposit is on the chain.";
             (json!(reply), text.into())
         }
-        Some(Command::Undo) => {
+        Some(ClusterCommand::Undo) => {
             let reply = node.announce_deposit(announce(DepositProgress::NotMade)).await?;
             (json!(reply), "The other operators are notified that you have not made a deposit.".into())
         }
-        Some(Command::Confirm { operator, backup, undo }) => {
+        Some(ClusterCommand::Confirm { operator, backup, undo }) => {
             let request = ConfirmOperatorRequest {
                 cluster: id,
                 seat: *operator,
@@ -179,7 +173,7 @@ async fn perform(
             let text = if *undo { "Removed the note." } else { "Noted on this computer." };
             (json!(reply), text.into())
         }
-        Some(Command::Sign { amounts, validators, yes }) => {
+        Some(ClusterCommand::Sign { amounts, validators, yes }) => {
             let amounts = items(amounts).iter().map(|text| gwei(text)).collect::<anyhow::Result<_>>()?;
             let planned = PlanDepositsRequest { cluster: id, validators: validators.clone(), amounts };
             let shown = node.plan_deposits(planned.clone()).await?;
@@ -195,67 +189,32 @@ async fn perform(
             let reply = node.sign_deposits(request).await?;
             (json!(reply), signed(&reply))
         }
-        Some(Command::Fetch) => {
+        Some(ClusterCommand::Fetch) => {
             let reply = node.fetch_deposits(FetchDepositsRequest { cluster: id }).await?;
             (json!(reply), fetched(&reply))
         }
+    })
+}
+
+/// `None`: no deposit by an operator is due.
+async fn verdict(Known { cluster, reply, .. }: &Known, node: &mut Client) -> Option<DepositVerdict> {
+    let is_due = matches!(cluster.deposit.step, DepositStep::First { .. } | DepositStep::Rest { .. });
+    if !is_due || reply.lido.is_some() {
+        return None;
+    }
+
+    let verdict = node.check_deposit(CheckDepositRequest { cluster: Some(cluster.id), keyshares: None }).await;
+    Some(verdict.unwrap_or_else(|error| DepositVerdict::Unknown {
+        reason: format!("{} {}", error.message, error.remedy),
     }))
 }
 
-/// Returns the file for the next deposit, with instructions, if the deposit can start. `anyway`: even if
-/// another operator has announced it.
-fn next_file(known: &Known, anyway: bool) -> anyhow::Result<(&DepositFile, String)> {
-    ready(known)?;
-    if known
-        .prepared
-        .iter()
-        .any(|key| known.reply.files.iter().flat_map(|file| &file.deposits).any(|it| it.pubkey == *key))
-    {
-        bail!(
-            "a deposit for your wallet is on its way, and the file would pay it again. To see it: hearth stake"
-        );
+fn state_json(Known { cluster, reply, backup_tested }: &Known, verdict: Option<&DepositVerdict>) -> Value {
+    let mut reply = reply.clone();
+    if let Some(verdict) = verdict {
+        verdict.clone().withhold(&mut reply);
     }
-    let announced = others(&known.cluster, now_ms());
-    if !announced.is_empty() && !anyway {
-        bail!(
-            "{} Call them first. A second deposit goes to the same withdrawal address and cannot be taken back. Then add --anyway.",
-            announced.join(" ")
-        );
-    }
-    instructions(known)
-}
 
-fn ready(known: &Known) -> anyhow::Result<()> {
-    let open = obstacles(known);
-    if !open.is_empty() {
-        bail!("not ready for a deposit:\n  {}", open.join("\n  "));
-    }
-    Ok(())
-}
-
-/// Returns the validator whose deposit is next, if the deposit can start. Without `yes`, the owner confirms its address.
-pub(super) async fn next_validator(
-    node: &mut Client,
-    arguments: &NodeArguments,
-    which: &ClusterArguments,
-    yes: bool,
-) -> anyhow::Result<ValidatorPubkey> {
-    let known = ask(node, which).await?;
-    warn_of_upgrade(node).await?;
-    ready(&known)?;
-    let details = node.cluster(ClusterRequest { cluster: Some(known.cluster.id) }).await?.validators;
-    let is_next = |key| known.cluster.deposit.validators.contains(key) && !known.prepared.contains(key);
-    let Some(next) = details.iter().find(|validator| is_next(&validator.pubkey)) else {
-        bail!("the next deposits are on their way. To see them: hearth stake");
-    };
-    mention(arguments, &[&next.withdrawal_address], None).await;
-    if !yes && !is_right_address(&next.withdrawal_address) {
-        bail!("nothing was prepared. If the address is wrong, call the other operators");
-    }
-    Ok(next.pubkey)
-}
-
-fn state_json(Known { cluster, reply, backup_tested, .. }: &Known) -> Value {
     json!({
         "deposit": cluster.deposit,
         "operators": cluster.seats.iter().map(|seat| (seat.number, seat.lock)).collect::<Vec<_>>(),
@@ -264,17 +223,8 @@ fn state_json(Known { cluster, reply, backup_tested, .. }: &Known) -> Value {
         "backups": cluster.seats.iter().filter(|seat| !seat.me).map(|seat| (seat.number, seat.backup)).collect::<Vec<_>>(),
         "files": reply.files,
         "withheld": reply.withheld,
+        "verdict": verdict,
     })
-}
-
-/// Asks for the end of the address, so that the owner compares it with another source.
-fn is_right_address(address: &str) -> bool {
-    let last_six = address.get(address.len().saturating_sub(6)..).unwrap_or(address);
-    let hidden = address.strip_suffix(last_six).unwrap_or_default();
-    agreed(
-        &format!("The withdrawal address is {hidden}… Type its last six characters from your plan:"),
-        last_six,
-    )
 }
 
 async fn ask(node: &mut Client, which: &ClusterArguments) -> anyhow::Result<Known> {
@@ -284,26 +234,7 @@ async fn ask(node: &mut Client, which: &ClusterArguments) -> anyhow::Result<Know
     let view = node.status(StatusRequest {}).await?;
     let found = view.cluster(cluster)?.cloned();
     let Some(cluster) = found else { bail!("this node has no cluster") };
-    let open =
-        view.node.stake.requests.iter().filter(|it| it.kind == StakeKind::Deposit && it.stage.blocks_another());
-    Ok(Known {
-        cluster,
-        reply,
-        backup_tested: keys.tested_ms.is_some(),
-        prepared: open.map(|it| it.validator).collect(),
-    })
-}
-
-/// Returns the withdrawal address, if all deposits of a file have the same.
-fn destination(file: &DepositFile) -> anyhow::Result<&str> {
-    let mut addresses = file.deposits.iter().map(|deposit| deposit.withdrawal_address.as_str());
-    let Some(address) = addresses.next() else { bail!("the deposit file is empty") };
-    if addresses.any(|other| other != address) {
-        bail!(
-            "the validators have different withdrawal addresses: compare each with your plan, then add --yes"
-        );
-    }
-    Ok(address)
+    Ok(Known { cluster, reply, backup_tested: keys.tested_ms.is_some() })
 }
 
 /// Amount from ETH.

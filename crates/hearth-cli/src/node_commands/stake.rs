@@ -1,7 +1,7 @@
 //! `hearth stake`.
 
 pub(super) mod address;
-mod text;
+pub(super) mod text;
 
 use std::process::ExitCode;
 
@@ -15,7 +15,9 @@ use hearth_api::stake::{PrepareStakeReply, PrepareStakeRequest, ReportStakeReque
 use hearth_api::wallet::WalletResult;
 use hearth_types::{Gwei, Network};
 
-use super::deposit::{gwei, next_validator};
+use super::deposit::gwei;
+use super::deposit::payer::PayerArguments;
+use super::deposit::start::NextArguments;
 use super::which::ClusterArguments;
 use super::words::now_ms;
 use super::{NodeArguments, agreed, asking, print_json};
@@ -54,9 +56,8 @@ enum Command {
     ///
     /// It has the conditions that hearth deposit shows. Run it again for each validator, and for the second step.
     Deposit {
-        /// Continue even if another operator has announced this deposit.
-        #[arg(long)]
-        anyway: bool,
+        #[command(flatten)]
+        next: NextArguments,
         #[command(flatten)]
         which: ClusterArguments,
         #[command(flatten)]
@@ -69,6 +70,8 @@ enum Command {
         /// Amount in ETH, at least 1.
         #[arg(value_parser = gwei)]
         amount: Gwei,
+        #[command(flatten)]
+        payer: PayerArguments,
         #[command(flatten)]
         signing: Signing,
     },
@@ -141,14 +144,7 @@ fn chain_id(name: &str) -> anyhow::Result<u64> {
 }
 
 pub(crate) fn run(Arguments { command, validator, node }: &Arguments) -> anyhow::Result<ExitCode> {
-    let order = |kind, validator: &str, amount| PrepareStakeRequest {
-        kind,
-        validator: validator.to_owned(),
-        amount,
-        target: None,
-        anyway: false,
-        seen: None,
-    };
+    let order = PrepareStakeRequest::new;
     asking(async {
         let mut client = match (node.connect().await, command) {
             (Err(error), Some(Command::ForceExit { subject, network, signing }))
@@ -175,15 +171,17 @@ pub(crate) fn run(Arguments { command, validator, node }: &Arguments) -> anyhow:
                 return address::show(&mut client, request, node.json).await;
             }
             Some(Command::Cancel { number, yes }) => return cancel(&mut client, *number, *yes).await,
-            Some(Command::Deposit { anyway, which, signing }) => {
-                let validator = next_validator(&mut client, node, which, signing.yes).await?.to_string();
+            Some(Command::Deposit { next, which, signing }) => {
+                let request = next.request(&mut client, which, None).await?;
+                let proof = Some(next.payer.proof(signing.wallet.browser, signing.yes)?);
+                (PrepareStakeRequest { proof, ..request }, signing)
+            }
+            Some(Command::Add { subject, amount, payer, signing }) => {
+                let proof = Some(payer.proof(signing.wallet.browser, signing.yes)?);
                 (
-                    PrepareStakeRequest { anyway: *anyway, ..order(StakeKind::Deposit, &validator, None) },
+                    PrepareStakeRequest { proof, ..order(StakeKind::Add, &subject.validator, Some(*amount)) },
                     signing,
                 )
-            }
-            Some(Command::Add { subject, amount, signing }) => {
-                (order(StakeKind::Add, &subject.validator, Some(*amount)), signing)
             }
             Some(Command::Compound { subject, signing }) => {
                 (order(StakeKind::Compound, &subject.validator, None), signing)

@@ -123,9 +123,7 @@ impl ChainArguments {
     pub(super) fn check(&self, file: &KeysharesFile, path: &std::path::Path) -> anyhow::Result<String> {
         let checked = self.ask(|source, progress| check_on_chain(file, source, progress))?;
         let stake = StakeSources { keyshares: Some(path), ..StakeSources::default() };
-        if checked.registered > 0
-            && let Some(amount) = self.ask(|source, progress| missing_funds(file, stake, source, progress))?
-        {
+        if let Some(amount) = self.ask(|source, progress| missing_funds(file, stake, source, progress))? {
             anyhow::bail!(
                 "the balance at SSV Network does not cover the stake of these validators, so the operators would stop. \
                  Add {amount} ETH in its web app before you deposit"

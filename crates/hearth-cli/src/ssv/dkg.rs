@@ -38,8 +38,9 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     match failure {
         None => {
             output::line(
-                "  3. Run hearth ssv check again, with an execution client. Only if it says that all are\n     \
-                 registered, make the deposit with deposit_data.json.",
+                "  3. When all are registered, let a running node check the deposit. In that folder, run:\n     \
+                 hearth stake deposit --keyshares keyshares.json --browser\n     \
+                 Or, for the launchpad: hearth deposit start --keyshares keyshares.json",
             );
             Ok(ExitCode::SUCCESS)
         }

@@ -2,19 +2,22 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::OnceLock;
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use clap::Args;
 use hearth_home::clock;
+use hearth_settings::Settings;
 use hearth_ssv_client::{Connections, FinishedCeremony, ServerUrl};
 use hearth_ssv_owner::commands::{
-    NewDeposit, Operator, OperatorId, Operators, Proofs, Registration, Terms, parse_server, read_servers,
-    save_ceremony,
+    NewDeposit, Operator, OperatorId, Operators, Proofs, Registration, Terms, chain_id, parse_server,
+    read_servers, save_ceremony,
 };
-use hearth_types::typed::{AddressError, PayeeAddress, Prefixed};
-use hearth_types::{Networks, OwnerAddress, OwnerNonce};
+use hearth_types::typed::{PayeeAddress, Prefixed};
+use hearth_types::{Network, OwnerAddress, OwnerNonce, SsvNetwork};
 
 use super::chain::ChainArguments;
+use crate::data_folder::data_folder;
 use crate::given::{path, payee};
 use crate::output;
 
@@ -56,9 +59,11 @@ pub(super) struct RegistrationArguments {
     /// Deposit of each validator in whole ETH. More than 32 needs --compounding.
     #[arg(long, default_value_t = 32, value_name = "ETH")]
     deposit_amount: u64,
-    /// Network: mainnet or hoodi.
-    #[arg(long, value_parser = ["mainnet", "hoodi"])]
-    network: String,
+    /// Network: mainnet, hoodi, or the test network of the settings. Default: that of the execution client
+    #[arg(long, required_unless_present = "execution_client_rpc_endpoint")]
+    network: Option<String>,
+    #[arg(skip)]
+    checked_network: OnceLock<Network>,
     /// Folder for the new folder with the files.
     #[arg(long, default_value = ".", value_name = "DIR", value_parser = path())]
     pub(super) output_dir: PathBuf,
@@ -90,8 +95,7 @@ impl RegistrationArguments {
 
     /// Content that the operators sign for each of `count` validators.
     pub(super) fn terms(&self, count: u64) -> anyhow::Result<Vec<Terms>> {
-        let networks = Networks::known();
-        let network = networks.by_name(&self.network).context("the network is unknown")?;
+        let network = self.network()?;
         let deposit = NewDeposit {
             withdrawal_address: self.withdrawal_address.on_chain(network.chain_id)?.owned()?,
             compounding: self.compounding,
@@ -131,14 +135,44 @@ impl RegistrationArguments {
         Ok(())
     }
 
-    fn owner(&self) -> Result<OwnerAddress, AddressError> {
-        self.owner_address.on_network(Some(&self.network))
+    fn owner(&self) -> anyhow::Result<OwnerAddress> {
+        Ok(self.owner_address.on_chain(self.network()?.chain_id)?)
+    }
+
+    /// Network of the deposit. Only the first call asks the execution client.
+    fn network(&self) -> anyhow::Result<&Network> {
+        if let Some(network) = self.checked_network.get() {
+            return Ok(network);
+        }
+
+        let private = Settings::load(&data_folder(None)).unwrap_or_default().testnet.map(|it| it.network());
+        let followed = self.chain.is_given().then(|| self.chain.ask(chain_id)).transpose()?;
+        let network = choose_network(self.network.as_deref(), followed, private)?;
+        Ok(self.checked_network.get_or_init(|| network))
     }
 
     /// Nonce after this number of further validators.
     pub(super) fn nonce_after(&self, validators: usize) -> u64 {
         self.owner_nonce.saturating_add(validators as u64)
     }
+}
+
+/// `followed`: chain id of the execution client. `private`: the test network of the settings.
+fn choose_network(
+    name: Option<&str>,
+    followed: Option<u64>,
+    private: Option<Network>,
+) -> anyhow::Result<Network> {
+    let mut all = Network::public().filter(|it| SsvNetwork::by_name(&it.name).is_some()).chain(private);
+    let network = all.find(|it| name.map_or(Some(it.chain_id) == followed, |name| it.name == name));
+    let network = network
+        .context("the network is unknown. It must be mainnet, hoodi, or the [testnet] of the settings")?;
+    ensure!(
+        followed.is_none_or(|id| id == network.chain_id),
+        "the execution client does not follow {}, so the deposit would be lost there",
+        network.name
+    );
+    Ok(network)
 }
 
 /// Operators with their addresses from options.
@@ -155,4 +189,26 @@ pub(super) fn add_servers(listed: Vec<(Operator, String)>, servers: &mut Servers
         operators.push(operator);
     }
     Ok(Operators::sorted(operators)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ceremony_signs_its_deposit_only_for_the_network_of_the_execution_client() {
+        let private = Network { name: "devnet".into(), chain_id: 77, ..Network::public().next().unwrap() };
+        for (name, followed, expected) in [
+            (Some("hoodi"), None, Some("hoodi")),
+            (Some("hoodi"), Some(560_048), Some("hoodi")),
+            (Some("hoodi"), Some(77), None),
+            (Some("gnosis"), None, None),
+            (None, Some(1), Some("mainnet")),
+            (None, Some(77), Some("devnet")),
+            (None, Some(78), None),
+        ] {
+            let chosen = choose_network(name, followed, Some(private.clone())).ok().map(|it| it.name);
+            assert_eq!(chosen.as_deref(), expected, "{name:?} {followed:?}");
+        }
+    }
 }

@@ -13,6 +13,7 @@ use hearth_files::{names, read_json};
 use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{Deposit, DepositFileError, deposit_files, file_name, read_deposit_file};
 use hearth_text::text;
+use hearth_types::typed::checksum_address;
 use hearth_types::{Gwei, Network, ValidatorPubkey};
 use sha2::{Digest, Sha256};
 use thiserror::Error;
@@ -52,6 +53,9 @@ pub enum DepositsError {
     /// The stake would go to another withdrawal address.
     #[error("{}", text!("depositsError.otherAddress", path = .0.display()))]
     OtherAddress(PathBuf),
+    /// The file is empty, has a validator twice, or lacks a withdrawal address.
+    #[error("{}", text!("depositsError.noPlan", path = .0.display()))]
+    NoPlan(PathBuf),
 }
 
 /// Content of a deposit file.
@@ -104,8 +108,30 @@ pub fn checked_deposits(folder: &Path, options: &VerifyOptions) -> Result<Deposi
         }
         files.retain(|file| file.deposits.iter().all(|deposit| deposit.amount.get() == ACTIVATES));
     }
+    Ok(with_pages(files, network, lido))
+}
+
+/// Reads and checks a deposit file that belongs to no cluster. Returns the plan that pays it.
+pub fn single_deposit_file(path: &Path, network: &Network) -> Result<(StakePlan, DepositReply), DepositsError> {
+    let Sheet { deposits, hash, .. } = read_signed(path, network)?;
+    let plan = StakePlan::of_deposits(&deposits, network.fork_version);
+    let detail = |deposit: &Deposit| {
+        let pubkey = ValidatorPubkey::new(deposit.public_key.as_slice().try_into().ok()?);
+        let withdrawal_address = checksum_address(&plan.withdrawal_address(&pubkey)?);
+        Some(DepositDetail { pubkey, amount: deposit.amount, withdrawal_address })
+    };
+    let details = Vec::from_iter(deposits.iter().filter_map(detail));
+    if details.is_empty() || details.len() != deposits.len() || details.len() != plan.validators().len() {
+        return Err(DepositsError::NoPlan(path.to_owned()));
+    }
+
+    let file = DepositFile { path: path.display().to_string(), hash: hex::encode(hash), deposits: details };
+    Ok((plan, with_pages(vec![file], network, None)))
+}
+
+fn with_pages(files: Vec<DepositFile>, network: &Network, lido: Option<Lido>) -> DepositReply {
     let launchpad = LAUNCHPADS.iter().find(|launchpad| launchpad.network == network.name && lido.is_none());
-    Ok(DepositReply {
+    DepositReply {
         network: network.name.clone(),
         real_money: network.holds_real_money(),
         launchpad: launchpad.map(|launchpad| launchpad.deposit.to_owned()),
@@ -113,7 +139,7 @@ pub fn checked_deposits(folder: &Path, options: &VerifyOptions) -> Result<Deposi
         lido: lido.map(|lido| lido.page.to_owned()),
         withheld: None,
         files,
-    })
+    }
 }
 
 /// Replaces the file of this amount by one with only the `needed` validators, if it has others too. The launchpad
@@ -138,14 +164,16 @@ pub fn leave_out_funded(
         }
         let kept = entries.into_iter().zip(&file.deposits).filter(|(_, deposit)| is_needed(deposit));
         let json = kept.map(|(entry, _)| entry).collect::<serde_json::Value>().to_string();
-        let folder = whole.with_file_name(NEEDED);
+        // A file that the payer has received never changes.
+        let hash = hex::encode(Sha256::digest(&json));
+        let folder = whole.with_file_name(NEEDED).join(hash.get(..8).unwrap_or_default());
         let path = folder.join(whole.file_name().unwrap_or_default());
         std::fs::create_dir_all(&folder)
             .and_then(|()| replace_private(&path, json.as_bytes()))
             .map_err(unwritable)?;
         file.deposits.retain(is_needed);
         file.path = path.display().to_string();
-        file.hash = hex::encode(Sha256::digest(&json));
+        file.hash = hash;
     }
     Ok(())
 }
@@ -207,17 +235,23 @@ pub(super) fn copies(folder: &Path) -> Vec<String> {
 
 /// Reads a deposit file. Checks each root, signature, validator key and withdrawal address.
 pub(super) fn read(path: &Path, network: &Network, credentials: &Credentials) -> Result<Sheet, DepositsError> {
-    let unreadable = |source| DepositsError::Unreadable { path: path.to_owned(), source };
-    let content = read_json(path, MAX_BYTES).map_err(|error| unreadable(error.into()))?;
-    let refused = |source| DepositsError::Refused { path: path.to_owned(), source };
-    let deposits = read_deposit_file(&content, network).map_err(refused)?;
-    for deposit in &deposits {
+    let sheet = read_signed(path, network)?;
+    for deposit in &sheet.deposits {
         let planned = credentials.get(deposit.public_key.as_slice());
         match planned.ok_or_else(|| DepositsError::Strange(path.to_owned()))? {
             Some(planned) if planned[..] == deposit.withdrawal_credentials[..] => {}
             _ => return Err(DepositsError::OtherAddress(path.to_owned())),
         }
     }
+    Ok(sheet)
+}
+
+/// Reads a deposit file. Checks its network, and each root and signature.
+fn read_signed(path: &Path, network: &Network) -> Result<Sheet, DepositsError> {
+    let unreadable = |source| DepositsError::Unreadable { path: path.to_owned(), source };
+    let content = read_json(path, MAX_BYTES).map_err(|error| unreadable(error.into()))?;
+    let refused = |source| DepositsError::Refused { path: path.to_owned(), source };
+    let deposits = read_deposit_file(&content, network).map_err(refused)?;
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     Ok(Sheet { name, deposits, hash: Sha256::digest(&*content).into() })
 }

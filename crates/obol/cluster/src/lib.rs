@@ -82,7 +82,7 @@ pub use cluster_member::{ClusterMember, ClusterMemberError};
 pub use combine::{Combination, CombineError, Combined, combine};
 pub use copied_history::HistoryError;
 pub use create::{Blueprint, CreateError, Created, Creation, Keys, create_cluster};
-pub use deposits::{DepositsError, add_deposits, checked_deposits, leave_out_funded};
+pub use deposits::{DepositsError, add_deposits, checked_deposits, leave_out_funded, single_deposit_file};
 pub use emergency_sheet::emergency_sheet;
 pub use exit_files::{ActiveValidator, ExitFileError, ExitOutcome, ExitSigner};
 pub use export::{ExportError, Exported, export_charon};

@@ -86,6 +86,28 @@ impl StakePlan {
         *self.credentials.get(validator)?
     }
 
+    /// Planned withdrawal address of a validator.
+    pub fn withdrawal_address(&self, validator: &ValidatorPubkey) -> Option<ExecutionAddress> {
+        address(&self.withdrawal_credentials(validator)?)
+    }
+
+    /// Plan that pays each of these deposits once. They have one amount.
+    pub(crate) fn of_deposits(deposits: &[Deposit], genesis: ForkVersion) -> Self {
+        let credentials = deposits.iter().filter_map(|deposit| {
+            let key = ValidatorPubkey::new(deposit.public_key.as_slice().try_into().ok()?);
+            Some((key, deposit.withdrawal_credentials.as_slice().try_into().ok().map(Root::new)))
+        });
+        let amount = deposits.first().map(|deposit| deposit.amount).unwrap_or_default();
+        Self {
+            credentials: credentials.collect(),
+            amounts: vec![amount],
+            signed: deposits.into(),
+            planned: amount.max(Gwei::new(ACTIVATES)),
+            compounding: deposits.iter().all(|deposit| deposit.withdrawal_credentials.starts_with(&[2])),
+            genesis,
+        }
+    }
+
     /// Reads the plan from the cluster lock.
     pub(crate) fn of(lock: &UsableLock) -> Self {
         let plan = &lock.lock().definition;
@@ -221,12 +243,18 @@ impl StakePlan {
         StakeState { step, least, validators, start }
     }
 
+    /// Next step of one validator.
+    pub fn step_of(&self, key: ValidatorPubkey, chain: &ChainStake) -> DepositStep {
+        let Some(planned) = self.withdrawal_credentials(&key) else { return DepositStep::Unknown };
+        Self { credentials: [(key, Some(planned))].into(), ..self.clone() }.judge(chain).step
+    }
+
     /// The deposit that this validator needs.
     ///
     /// Errors: its step, if it needs none or the lock has no signed one.
     pub fn next_deposit(&self, key: ValidatorPubkey, chain: &ChainStake) -> Result<Deposit, DepositStep> {
         let planned = self.withdrawal_credentials(&key).ok_or(DepositStep::Unknown)?;
-        let step = Self { credentials: [(key, Some(planned))].into(), ..self.clone() }.judge(chain).step;
+        let step = self.step_of(key, chain);
         let unsigned = |amount| Deposit {
             public_key: key.as_bytes().to_vec(),
             withdrawal_credentials: planned.as_bytes().to_vec(),

@@ -8,7 +8,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use hearth_api::commands::*;
-use hearth_api::deposit::DepositProgress;
 use hearth_api::duty::Mark;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::feature::Feature;
@@ -376,22 +375,30 @@ impl Handler for ApiHandler {
         // Without a running cluster there is no chain to query, but the files can still be checked.
         let mut reply = self.clusters.keys(request.cluster, Feature::Deposits)?.deposit().await?;
         // Lido's page takes the files without an announcement.
-        if reply.lido.is_some()
-            && let Err(refusal) = Box::pin(self.check_copies_for_deposit(request.cluster, &[])).await
-        {
-            reply.files.clear();
-            reply.withheld = Some(refusal.remedy);
+        if reply.lido.is_some() {
+            let check = CheckDepositRequest { cluster: request.cluster, keyshares: None };
+            self.check_deposit(check).await?.withhold(&mut reply);
         }
         let Ok(handles) = self.clusters.running(request.cluster, Feature::Deposits) else { return Ok(reply) };
         handles.deposits.refresh();
         handles.deposits.only_needed(reply).await
     }
 
-    async fn announce_deposit(&self, request: AnnounceDepositRequest) -> Result<AnnounceDepositReply, UiError> {
-        if request.progress == DepositProgress::Making {
-            Box::pin(self.check_copies_for_deposit(request.cluster, &[])).await?;
+    async fn check_deposit(&self, mut request: CheckDepositRequest) -> Result<DepositVerdict, UiError> {
+        if request.keyshares.is_none() {
+            self.clusters.require(request.cluster, Feature::Deposits)?;
+            request.cluster = self.clusters.id(request.cluster)?;
         }
+        Box::pin(self.stake.check_deposit(request)).await
+    }
+
+    async fn announce_deposit(&self, request: AnnounceDepositRequest) -> Result<AnnounceDepositReply, UiError> {
         let handles = self.clusters.running(request.cluster, Feature::Deposits)?;
+        if let Some(cluster) = self.clusters.id(request.cluster)?
+            && Box::pin(self.stake.report_files(cluster, request.progress)).await?
+        {
+            return Ok(AnnounceDepositReply {});
+        }
         let view = self.publisher.current();
         let cluster = view.cluster(request.cluster).ok().flatten();
         let stake = cluster.map_or(Gwei::default(), |cluster| cluster.deposit.stake);
@@ -407,8 +414,9 @@ impl Handler for ApiHandler {
     }
 
     async fn sign_deposits(&self, request: SignDepositsRequest) -> Result<SignDepositsReply, UiError> {
-        Box::pin(self.check_copies_for_deposit(request.cluster, &request.validators)).await?;
-        self.clusters.running(request.cluster, Feature::Deposits)?.obol_api.sign_deposits(request).await
+        let handles = self.clusters.running(request.cluster, Feature::Deposits)?;
+        Box::pin(self.stake.check_signing(&handles.stake_plan, &request.validators)).await?;
+        handles.obol_api.sign_deposits(request).await
     }
 
     async fn fetch_deposits(&self, request: FetchDepositsRequest) -> Result<FetchDepositsReply, UiError> {

@@ -1,10 +1,13 @@
 //! The node as the host of the transactions that change the stake.
 
+use std::path::Path;
 use std::sync::{Arc, Weak};
 
 use hearth_api::cluster::ClusterReply;
-use hearth_api::deposit::{AnnounceDepositRequest, DepositProgress};
+use hearth_api::deposit::{AnnounceDepositRequest, DepositProgress, DepositReply};
+use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
+use hearth_api::payment::Objection;
 use hearth_api::stake::{StakeAnnouncement, StakeView};
 use hearth_api::view::{ClusterView, NodeView};
 use hearth_beacon::BeaconNodes;
@@ -12,7 +15,7 @@ use hearth_cluster::StakePlan;
 use hearth_monitor::status::{Question, StatusEvent, StatusSender};
 use hearth_runtime::Mailbox;
 use hearth_settings::SettingsHandle;
-use hearth_ssv_owner::CopyWatch;
+use hearth_ssv_owner::{CopyWatch, RegistrationCheck};
 use hearth_stake::Host;
 use hearth_status::Publisher;
 use hearth_types::{ClusterId, Network, ValidatorPubkey};
@@ -28,6 +31,7 @@ pub(crate) struct StakeHost {
     pub(crate) settings: SettingsHandle,
     pub(crate) clusters: ClusterHandles,
     pub(crate) copies: Arc<CopyWatch>,
+    pub(crate) registration: RegistrationCheck,
     pub(crate) test_network: Option<Network>,
     /// They end with the clusters, or with the wait for one.
     pub(crate) beacons: watch::Receiver<Weak<BeaconNodes>>,
@@ -75,10 +79,17 @@ impl Host for StakeHost {
         Some(self.clusters.running(Some(cluster), Feature::Deposits).ok()?.stake_plan.clone())
     }
 
-    async fn check_copies(&self, key: ValidatorPubkey, is_own: bool) -> Result<Option<String>, String> {
-        let verdict =
-            if is_own { self.copies.check_own(&[key]).await } else { self.copies.check(&[key]).await };
+    async fn deposit_files(&self, cluster: ClusterId) -> Result<DepositReply, UiError> {
+        self.clusters.keys(Some(cluster), Feature::Deposits)?.deposit().await
+    }
+
+    async fn check_copies(&self, keys: &[ValidatorPubkey], are_own: bool) -> Result<Option<String>, Objection> {
+        let verdict = if are_own { self.copies.check_own(keys).await } else { self.copies.check(keys).await };
         verdict.for_deposit()
+    }
+
+    async fn check_registration(&self, keyshares: &Path, keys: &[ValidatorPubkey]) -> Result<(), Objection> {
+        self.registration.check(keyshares, keys).await
     }
 
     async fn announce_deposit(&self, cluster: ClusterId, progress: DepositProgress) {

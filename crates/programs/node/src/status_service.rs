@@ -21,7 +21,7 @@ use hearth_runtime::TaskMonitor;
 use hearth_settings::{DisplayHandle, SettingsHandle};
 use hearth_setup::forming::FormingHandle;
 use hearth_setup::{ClusterImporter, KeysHandle};
-use hearth_ssv_owner::{CopyWatch, SsvTasks};
+use hearth_ssv_owner::{CopyWatch, RegistrationCheck, SsvTasks};
 use hearth_stake::StakeService;
 use hearth_status::Publisher;
 use hearth_types::{ChainSpec, ClusterId};
@@ -126,6 +126,7 @@ impl StatusService {
         ));
         let host = StakeHost {
             copies: Arc::clone(&copies),
+            registration: RegistrationCheck::new(settings.clone(), Arc::clone(&installation)),
             publisher: view.publisher.clone(),
             events: events.clone(),
             questions: view.questions.clone(),

@@ -78,6 +78,7 @@ export type Commands = {
   bring_back: { request: RestoreBackupRequest; reply: NewClusterReply; acts: true };
   move_in: { request: ImportCharonRequest; reply: NewClusterReply; acts: true };
   deposit: { request: DepositRequest; reply: DepositReply; acts: false };
+  check_deposit: { request: CheckDepositRequest; reply: DepositVerdict; acts: true };
   announce_deposit: { request: AnnounceDepositRequest; reply: AnnounceDepositReply; acts: true };
   confirm_operator: { request: ConfirmOperatorRequest; reply: ConfirmOperatorReply; acts: true };
   plan_deposits: { request: PlanDepositsRequest; reply: PlanDepositsReply; acts: false };
@@ -151,6 +152,10 @@ export type Account = { "kind": "told",
   code: string | null,
   /** True time minus that of its computer, if the node knows it. */
   clock_offset_ms: number | null, } | { "kind": "unsupported" } | { "kind": "silent" } | { "kind": "offline" };
+
+export type AddressProof = { "kind": "sender" } | { "kind": "pasted",
+  /** The pasted text. */
+  address: string, } | { "kind": "waived" };
 
 export type AddressShare = {
   /** The address, with checksum. */
@@ -731,6 +736,12 @@ export type Check = {
   /** Suggested action; `None` if there is none. */
   remedy: string | null, };
 
+export type CheckDepositRequest = {
+  /** Cluster, by the hash of its lock. Default: the node's only one. */
+  cluster: string | null,
+  /** Instead of a cluster: the path of `keyshares.json` from a key ceremony in SSV Network. */
+  keyshares: string | null, };
+
 export type ChecksReply = {
   /** The list, in display order. */
   checks: Array<Check>, };
@@ -1148,6 +1159,20 @@ export type DepositStep = { "kind": "unknown" } | { "kind": "first",
   found: string,
   /** Address in the plan. */
   planned: string, };
+
+export type DepositVerdict = { "kind": "pay",
+  /** The deposit. */
+  next: NextDeposit, } | { "kind": "manager",
+  /** The deposit. */
+  next: NextDeposit,
+  /** The reason. */
+  reason: string, } | { "kind": "lido",
+  /** The reason. */
+  reason: string, } | { "kind": "refuse",
+  /** The reason. */
+  reason: string, } | { "kind": "unknown",
+  /** The reason. */
+  reason: string, };
 
 export type DepositView = {
   /** Next step, according to the chain. */
@@ -1577,6 +1602,8 @@ export type FetchDepositsReply = {
 export type FetchDepositsRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
   cluster: string | null, };
+
+export type FileReceiver = "launchpad" | "manager";
 
 export type FindBeaconsReply = {
   /** Beacon nodes that responded. For requested addresses, also those without a response. */
@@ -2123,6 +2150,14 @@ export type NewClusterReply = {
   /** Whether the node must restart before it performs the cluster's duties. */
   restart_needed: boolean, };
 
+export type NextDeposit = {
+  /** Its validator. */
+  validator: string,
+  /** Whether Hearth can make a transaction of it. Otherwise there is only the deposit file. */
+  has_transaction: boolean,
+  /** Controller of its withdrawal address. */
+  controller: StakeAddressReply, };
+
 export type NextDuty = {
   /** The slot. */
   slot: string,
@@ -2621,7 +2656,9 @@ export type PrepareStakeReply = {
   /** Number under which the node follows it. `None` in the first reply, and if a forced exit cannot be stored. */
   request: number | null,
   /** The transaction. `None` in the first reply. */
-  transaction: Transaction | null, };
+  transaction: Transaction | null,
+  /** The deposit file, if that was asked for instead. */
+  file?: PreparedFile, };
 
 export type PrepareStakeRequest = {
   /** Its kind. */
@@ -2635,7 +2672,21 @@ export type PrepareStakeRequest = {
   /** Whether to deposit although another operator has announced it. */
   anyway: boolean,
   /** Hash from the first reply. */
-  seen: string | null, };
+  seen: string | null,
+  /** For a deposit in SSV Network: the path of `keyshares.json` from its key ceremony. */
+  keyshares?: string,
+  /** For a deposit or a top-up. Without it, the withdrawal address must send the transaction. */
+  proof?: AddressProof,
+  /** Asks for a deposit file instead of a transaction. It has all validators that need the same deposit. */
+  file_for?: FileReceiver, };
+
+export type PreparedFile = {
+  /** The file, with only the validators that need it. */
+  file: DepositFile,
+  /** Steps for the payer, in whole sentences. */
+  instructions: Array<string>,
+  /** Web page for these steps, if known. */
+  page: string | null, };
 
 export type QuietHours = {
   /** Start in minutes after midnight. */

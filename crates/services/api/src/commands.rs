@@ -60,6 +60,7 @@ pub use crate::keys::{
     RestoreBackupRequest, TestBackupRequest,
 };
 pub use crate::logs::{LogsReply, LogsRequest};
+pub use crate::payment::{CheckDepositRequest, DepositVerdict};
 pub use crate::performance::{PerformanceReply, PerformanceRequest, WatchReply, WatchRequest};
 pub use crate::reach::SetReachRequest;
 pub use crate::settings::{ChangeSettingsRequest, SettingsReply, SettingsRequest};
@@ -248,6 +249,8 @@ commands! {
     ACTS move_in: MoveIn(ImportCharonRequest) -> NewClusterReply;
     /// Deposit files of a cluster, after a check.
     READS deposit: Deposit(DepositRequest) -> DepositReply;
+    /// Verdict about the next deposit. Asks all beacon nodes, and the execution client.
+    ACTS check_deposit: CheckDeposit(CheckDepositRequest) -> DepositVerdict;
     /// Tells the other operators who makes the deposit, and that it is made.
     ACTS announce_deposit: AnnounceDeposit(AnnounceDepositRequest) -> AnnounceDepositReply;
     /// Confirms that an operator has the same lock, if its node cannot prove it.

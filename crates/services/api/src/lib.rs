@@ -111,6 +111,7 @@ pub mod local;
 pub mod logs;
 pub mod message;
 mod older;
+pub mod payment;
 pub mod performance;
 pub mod publish;
 pub mod reach;

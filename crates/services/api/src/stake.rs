@@ -3,6 +3,7 @@
 use hearth_types::{ExecutionAddress, Gwei, Root, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
+use crate::payment::{AddressProof, FileReceiver, PreparedFile};
 use crate::severity::Severity;
 use crate::wallet::{Transaction, WalletResult};
 
@@ -30,6 +31,13 @@ pub enum StakeKind {
     ForceExit,
     /// Consolidation into a validator of a cluster.
     Move,
+}
+
+impl StakeKind {
+    /// Whether money goes to the deposit contract.
+    pub const fn pays(self) -> bool {
+        matches!(self, Self::Deposit | Self::Add)
+    }
 }
 
 /// Requests the stake of any validator.
@@ -112,6 +120,36 @@ pub struct PrepareStakeRequest {
     #[serde(default)]
     #[cfg_attr(test, ts(type = "string | null"))]
     pub seen: Option<Root>,
+    /// For a deposit in SSV Network: the path of `keyshares.json` from its key ceremony.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub keyshares: Option<String>,
+    /// For a deposit or a top-up. Without it, the withdrawal address must send the transaction.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub proof: Option<AddressProof>,
+    /// Asks for a deposit file instead of a transaction. It has all validators that need the same deposit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub file_for: Option<FileReceiver>,
+}
+
+impl PrepareStakeRequest {
+    /// First call for a transaction without further options.
+    pub fn new(kind: StakeKind, validator: &str, amount: Option<Gwei>) -> Self {
+        let validator = validator.to_owned();
+        Self {
+            kind,
+            validator,
+            amount,
+            target: None,
+            anyway: false,
+            seen: None,
+            keyshares: None,
+            proof: None,
+            file_for: None,
+        }
+    }
 }
 
 /// Explanation of a transaction.
@@ -131,6 +169,10 @@ pub struct PrepareStakeReply {
     pub request: Option<u32>,
     /// The transaction. `None` in the first reply.
     pub transaction: Option<Transaction>,
+    /// The deposit file, if that was asked for instead.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub file: Option<PreparedFile>,
 }
 
 /// Tells the node whether a transaction was sent. One that was not sent no longer blocks another one.

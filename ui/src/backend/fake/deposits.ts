@@ -9,7 +9,7 @@ import type {
 
 import type { FakeCluster } from "./world";
 
-const FOLDER = "/home/sam/.local/share/hearth/clusters/5f3a9c1e";
+export const FOLDER = "/home/sam/.local/share/hearth/clusters/5f3a9c1e";
 const ETH = 1_000_000_000;
 
 /** Deposit state of a fake cluster. A scenario can set it. */

@@ -118,6 +118,8 @@ export class FakeSsv {
       case "check": {
         const shares = this.#reply.made?.shares ?? sharesOf([12, 220, 221, 223], OWNER, 1);
         const chain = this.hasClient() ? registrationOf(shares, task.coverage) : null;
+        if (task.file.includes("registered"))
+          return { checked: { file: task.file, shares: { ...shares, validators: [] }, remaining: 0, chain: null } };
         return { checked: { file: task.file, shares, remaining: 0, chain } };
       }
       case "watch":

@@ -1,6 +1,8 @@
 import type {
+  DepositVerdict,
   FollowedRequest,
   PendingChange,
+  PreparedFile,
   PrepareStakeReply,
   PrepareStakeRequest,
   ReportStakeRequest,
@@ -16,7 +18,7 @@ import type { Clock } from "../../lib/clock";
 import { amountIn } from "../../model/currency";
 import { blocksAnother } from "../../model/stake";
 import { Failure } from "../backend";
-import { announce } from "./deposits";
+import { announce, FOLDER } from "./deposits";
 import { pubkeyOf, type World } from "./world";
 
 /** Index of the watched validator. */
@@ -44,11 +46,13 @@ const STAGE_TEXTS: Record<RequestStage, string> = {
 };
 
 /** Its validator is an index. */
-type Order = Pick<PrepareStakeRequest, "kind" | "validator" | "amount" | "target">;
+type Order = Pick<PrepareStakeRequest, "kind" | "validator" | "amount" | "target" | "proof">;
 
 /** Stake of the fake validators, with the node's texts; see hearth-stake. */
 export class FakeStake {
   #lastId = 100;
+  /** Requests of the latest deposit file. */
+  #inFile: number[] = [];
 
   constructor(
     readonly world: World,
@@ -78,6 +82,19 @@ export class FakeStake {
     };
   }
 
+  check(): DepositVerdict {
+    const [index] = this.#unpaid();
+    if (index === undefined)
+      return { kind: "refuse", reason: "The next deposits are on their way. Another one would pay twice." };
+    const controller = {
+      kind: this.world.hasSafe ? ("safe" as const) : ("account" as const),
+      summary: "",
+      details: [],
+      warning: false,
+    };
+    return { kind: "pay", next: { validator: pubkeyOf(index), has_transaction: true, controller } };
+  }
+
   prepare({ seen, anyway, ...request }: PrepareStakeRequest): PrepareStakeReply {
     const order = { ...request, validator: this.#indexOf(request.validator) };
     const cluster = order.kind === "deposit" ? this.world.clusters[0] : undefined;
@@ -87,6 +104,10 @@ export class FakeStake {
     );
     const refusal = this.#refusal(order.kind, order.validator) ?? (anyway ? undefined : warnings[0]);
     if (refusal !== undefined) throw refused(refusal);
+    if (order.proof?.kind === "pasted" && !order.proof.address.toLowerCase().endsWith(ADDRESS.toLowerCase()))
+      throw refused(
+        "Do not deposit. The stake would go to another address than the one that you pasted. If yours is right, the plan or the validator is wrong.",
+      );
     const reply = {
       title: titleOf(order),
       effects: effectsOf(order),
@@ -97,9 +118,16 @@ export class FakeStake {
     };
     if (seen === null) return reply;
     if (seen !== reply.hash) throw refused("The transaction has changed since you read its explanation. Start again.");
-    this.#lastId += 1;
     if (cluster !== undefined) announce(cluster, { cluster: cluster.id, progress: "making" }, this.clock.now());
-    this.#store([followed(this.#lastId, order, "prepared", this.clock.now()), ...this.world.stake.requests]);
+    const paid = order.file_for === undefined ? [order.validator] : this.#unpaid();
+    const added = paid.map((validator) =>
+      followed(++this.#lastId, { ...order, validator }, "prepared", this.clock.now()),
+    );
+    this.#store([...added, ...this.world.stake.requests]);
+    if (order.file_for !== undefined) {
+      this.#inFile = added.map(({ id }) => id);
+      return { ...reply, request: this.#lastId, file: fileOf(paid) };
+    }
     return { ...reply, request: this.#lastId, transaction: transactionOf(order, this.world.hasSafe) };
   }
 
@@ -110,10 +138,13 @@ export class FakeStake {
     } = this.world;
     const found = stake.requests.find((one) => one.id === id);
     if (found === undefined) throw refused("The node follows no transaction with this number.");
+    const meant = this.#inFile.includes(id) ? this.#inFile : [id];
     if (result.kind === "sent")
-      this.#store(stake.requests.map((one) => (one === found ? { ...at(one, "sent"), hash: result.hash } : one)));
+      this.#store(
+        stake.requests.map((one) => (meant.includes(one.id) ? { ...at(one, "sent"), hash: result.hash } : one)),
+      );
     if (result.kind === "not_sent") {
-      const left = stake.requests.filter((one) => one !== found);
+      const left = stake.requests.filter((one) => !meant.includes(one.id));
       if (cluster !== undefined && found.kind === "deposit" && !left.some(blocksAnother))
         announce(cluster, { cluster: cluster.id, progress: "not_made" }, 0);
       this.#store(left);
@@ -124,6 +155,12 @@ export class FakeStake {
   #store(requests: FollowedRequest[]): void {
     this.world.stake = { ...this.world.stake, requests };
     this.publish();
+  }
+
+  #unpaid(): string[] {
+    return (this.world.clusters[0]?.validators ?? [SOLO]).filter(
+      (index) => !this.#requestsOf(index).some(blocksAnother),
+    );
   }
 
   #indexOf(validator: string): string {
@@ -240,12 +277,13 @@ function titleOf({ kind, validator, amount, target }: Order): string {
   }[kind];
 }
 
-function effectsOf({ kind, validator, amount, target }: Order): string[] {
+function effectsOf({ kind, validator, amount, target, proof }: Order): string[] {
   const money = amountIn("hoodi", amount ?? ETH);
   const [sender, permanent] = [`The account ${ADDRESS} must send this transaction.`, "This is permanent."];
   const pays = [
     `${money} go from your wallet to validator ${validator}. You cannot take a deposit back.`,
-    "Any account can send this transaction.",
+    proof?.kind === "pasted" ? "Any account can send this transaction." : sender,
+    `The money then belongs to the withdrawal address ${ADDRESS}.`,
   ];
   return {
     deposit: pays,
@@ -285,12 +323,21 @@ function transactionOf(order: Order, hasSafe: boolean): Transaction {
   return {
     title: titleOf(order),
     chain_id: 560_048,
-    from: pays ? null : ADDRESS,
+    from: order.proof?.kind === "pasted" ? null : ADDRESS,
     from_safe: hasSafe && !pays,
     to: pays ? DEPOSITS : consolidates ? CONSOLIDATIONS : WITHDRAWALS,
     value_wei: pays ? `${amount ?? ETH}000000000` : "1000000000",
     fee_unread: false,
     parts: pays ? [{ digits: "22895118", meaning: "Function: deposit" }, key] : [key, last],
+  };
+}
+
+function fileOf(validators: readonly string[]): PreparedFile {
+  const deposits = validators.map((index) => ({ pubkey: pubkeyOf(index), amount: ETH, withdrawal_address: ADDRESS }));
+  return {
+    file: { path: `${FOLDER}/deposit-data-1eth.json`, hash: "", deposits },
+    instructions: ["Open the launchpad of your network, and choose to deposit with an existing file. Upload this one."],
+    page: "https://hoodi.launchpad.ethereum.org",
   };
 }
 

@@ -2,13 +2,13 @@ import type { ClusterView } from "$api";
 
 import { howLong, when } from "../../lib/format";
 import { t } from "../../lib/messages";
-import { announcements } from "../../screens/deposit/deposit";
+import { announcements, pendingDeposits } from "../../screens/deposit/deposit";
 import { queueProgress } from "../../screens/deposit/progress";
 import type { Task } from "../verdict";
 import type { Known } from "./tasks";
 
 /** Next step of a cluster before its first duty. */
-export function nextStep(cluster: ClusterView, { validators, nowMs }: Known): Task[] {
+export function nextStep(cluster: ClusterView, { view, validators, nowMs }: Known): Task[] {
   if (cluster.stage !== "queued") return [];
   const { step, queue } = cluster.deposit;
   const says = (text: string, label = t("activation.see")): Task => ({
@@ -33,7 +33,10 @@ export function nextStep(cluster: ClusterView, { validators, nowMs }: Known): Ta
   const taken = others.map(({ name, word }) =>
     t(word.made ? "deposit.otherMade" : "deposit.otherMakes", { name, at: when(word.at_ms, nowMs) }),
   );
-  if (mine?.made === true) taken.push(t("deposit.sent", { at: when(mine.at_ms, nowMs) }));
+  const sent = pendingDeposits(view, validators, cluster.id).filter(({ stage }) => stage !== "prepared");
+  // Without transactions of its own, the node has only the owner's word.
+  const isSent = sent.length === 0 ? mine?.made === true : sent.length >= step.validators;
+  if (isSent) taken.push(t("activation.sent"));
   if (taken.length > 0) return [says(taken.join(" "))];
   const due = says(step.kind === "rest" ? t("activation.rest") : t("activation.missing"), t("deposit.title"));
   return [step.kind === "first" && step.blind ? { ...due, more: t("activation.seen") } : due];

@@ -9,7 +9,6 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Head from "../../components/Head.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
-  import TextField from "../../components/TextField.svelte";
   import { short } from "../../lib/format";
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
@@ -18,9 +17,8 @@
   import { Query } from "../../model/query.svelte";
   import { operatorTitle } from "../../model/words";
   import RealMoney from "../RealMoney.svelte";
-  import Controller from "../controller/Controller.svelte";
-  import { lastSix } from "../forming/plan";
   import Words from "../forming/Words.svelte";
+  import type { DepositOrder } from "../stake/order.svelte";
   import StakeDialog from "../stake/StakeDialog.svelte";
   import { fileFor, hasBackup, isSame, needsConfirmation, neededDeposits, totalOf } from "./deposit";
   import ValidatorName from "../validators/ValidatorName.svelte";
@@ -33,7 +31,7 @@
 
   /**
    * Deposit by one of the operators. The chain takes the withdrawal address from the first deposit. So a small one comes first, and the
-   * rest only after the chain has the planned address.
+   * rest only after the chain has the planned address. The page does not show that address, which the payer must take from a wallet.
    */
   let { cluster }: { cluster: ClusterView } = $props();
   const app = useApp();
@@ -54,9 +52,8 @@
     if (due !== "" && !node.stale) ask();
   });
 
-  let typed = $state("");
-  /** Deposit by wallet. Its dialog stays open when the chain shows the deposit. */
-  let order = $state.raw<{ validator: string; anyway: boolean } | null>(null);
+  /** Its dialog stays open when the chain shows the deposit. */
+  let order = $state.raw<DepositOrder | null>(null);
   const reply = $derived(deposit.latest);
   const money = (gwei: string): string => amountIn(reply?.network ?? "", gwei);
   const step = $derived.by((): DepositStep => {
@@ -67,8 +64,6 @@
   const lido = $derived(reply?.lido ?? null);
   const file = $derived(lido === null ? fileFor(step, reply?.files ?? []) : (reply?.files[0] ?? null));
   const needed = $derived(file === null ? [] : neededDeposits(cluster.deposit, file));
-  const addresses = $derived([...new Set(file?.deposits.map((one) => one.withdrawal_address) ?? [])]);
-  const compared = $derived(addresses.length === 1 && typed.trim().toLowerCase() === lastSix(addresses[0] ?? ""));
   const backup = $derived((keys.latest?.practised_ms ?? null) !== null);
   const backups = $derived(backup && cluster.seats.every(hasBackup));
   const upgrade = $derived(node.view?.alerts.find(({ kind }) => kind.code === "new_rules") ?? null);
@@ -168,20 +163,6 @@
                 </p>{/each}
             </div>
           </li>
-          {#if lido === null}
-            <li>
-              {@render mark(compared)}
-              <div>
-                <strong>{t("deposit.address")}</strong>
-                {#if addresses.length === 1}
-                  <TextField mono label={t("plan.again")} hint={t("plan.againHint")} bind:value={typed} />
-                  <Controller address={addresses[0] ?? ""} network={reply.network} />
-                {:else}
-                  <p class="muted">{t("deposit.several")}</p>
-                {/if}
-              </div>
-            </li>
-          {/if}
         </ol>
       </Card>
       {#if lido !== null}
@@ -195,24 +176,18 @@
           >
             <div class="stack">
               <p><strong>{t("deposit.total", { amount: money(totalOf(step)) })}</strong></p>
-              <p>
-                {t("deposit.withdrawals")} <span class="number">{addresses.join(", ")}</span>. {t("deposit.notThere")}
-              </p>
-              {#if step.kind === "rest"}
-                <p>{t("deposit.restText")}</p>
-              {:else if step.whole}
+              {#if step.kind === "first" && step.whole}
                 <p><strong>{t("deposit.wholeText", { amount: money(step.amount) })}</strong></p>
               {/if}
               {#if step.kind === "first" && step.blind}<p>{t("deposit.blind")}</p>{/if}
               {#if step.validators < cluster.validators}<p>
                   <strong>{count(step.kind === "rest" ? "deposit.someRest" : "deposit.some", step.validators)}</strong>
                 </p>{/if}
-              <details open={step.validators < cluster.validators || addresses.length > 1}>
+              <details open={step.validators < cluster.validators}>
                 <summary>{count("validators", step.validators)}</summary>
-                {#each needed as { pubkey, withdrawal_address: address } (pubkey)}
+                {#each needed as { pubkey } (pubkey)}
                   <p>
-                    <ValidatorName {pubkey} />{#if addresses.length > 1}
-                      <span class="number">{address}</span>{/if}
+                    <ValidatorName {pubkey} />
                   </p>
                 {/each}
                 {#if step.validators > needed.length}<p class="muted">
@@ -226,18 +201,12 @@
               <RealMoney test={!reply.real_money} />
             </div>
           </Card>
-          <MakeDeposit
-            {cluster}
-            {reply}
-            {file}
-            ready={backups && same && able && compared}
-            onwallet={(validator, anyway) => (order = { validator, anyway })}
-          />
+          <MakeDeposit {cluster} ready={backups && same && able} onorder={(chosen) => (order = chosen)} />
         </div>
       {/if}
     </div>
   {/if}
-  {#if reply !== null && lido === null && step.kind === "first"}
+  {#if reply !== null && lido === null && step.kind === "first" && order === null}
     <MoreDeposits {cluster} network={reply.network} onstored={ask} />
   {/if}
 </div>

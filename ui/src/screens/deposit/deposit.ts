@@ -4,15 +4,19 @@ import type {
   DepositDetail,
   DepositFile,
   DepositStep,
+  DepositVerdict,
   DepositView,
   DepositWord,
   FollowedRequest,
+  NodeView,
   OperatorStatus,
 } from "$api";
 
 import { t } from "../../lib/messages";
-import { blocksAnother } from "../../model/stake";
+import { blocksAnother, stakeOf } from "../../model/stake";
+import type { KnownValidator } from "../../model/validator-names";
 import { operatorName, operatorTitle } from "../../model/words";
+import type { PaymentWay } from "../stake/order.svelte";
 
 /** Next deposit for each validator in Gwei; `null` if none is due. */
 export function nextAmount(step: DepositStep): string | null {
@@ -40,43 +44,26 @@ export function neededDeposits(
   return needed.slice(0, 10);
 }
 
-/** Whether a tool that uses the whole file would add stake to validators that need none. */
-export function hasOthers(step: DepositStep, { deposits }: Pick<DepositFile, "deposits">): boolean {
-  return step.kind === "rest" && step.validators < deposits.length;
+/** Deposits of a cluster that the chain can still drop or never get. `cluster`: `null` for validators of none. */
+export function pendingDeposits(
+  view: NodeView | null,
+  validators: readonly Pick<KnownValidator, "pubkey" | "cluster">[],
+  cluster: string | null,
+): FollowedRequest[] {
+  const clusterOf = (key: string): string | null => validators.find(({ pubkey }) => pubkey === key)?.cluster ?? null;
+  return stakeOf(view).requests.filter(
+    (one) => one.kind === "deposit" && blocksAnother(one) && clusterOf(one.validator) === cluster,
+  );
 }
 
-/** The node announces a deposit by wallet within this time after it has prepared it. */
-const ANNOUNCED_WITHIN_MS = 60_000;
+/** Ways to pay that a verdict allows, the best one first. */
+export function waysOf(verdict: DepositVerdict): PaymentWay[] {
+  if (verdict.kind === "manager") return ["manager"];
+  if (verdict.kind !== "pay") return [];
+  if (!verdict.next.has_transaction) return ["launchpad"];
 
-/** State of the deposits by wallet. */
-export type WalletDeposits = {
-  /** Those that the chain can still drop or never get. Another payment for their validators could be a duplicate. */
-  blocking: FollowedRequest[];
-  /** Public key of the validator for the next one. */
-  next: string | undefined;
-  /** Whether this operator's announcement is for one of them, and not for the launchpad. */
-  areAnnounced: boolean;
-};
-
-/** `file`: the deposit file, which has all validators of the cluster. `mine`: this operator's announcement. */
-export function walletDeposits(
-  { validators = [] }: Partial<Pick<DepositView, "validators">>,
-  file: Pick<DepositFile, "deposits">,
-  requests: readonly FollowedRequest[],
-  mine: DepositWord | null,
-): WalletDeposits {
-  const keys = new Set([...validators, ...file.deposits.map(({ pubkey }) => pubkey)]);
-  const payments = requests.filter(
-    ({ kind, validator }) => (kind === "deposit" || kind === "add") && keys.has(validator),
-  );
-  const blocking = payments.filter(blocksAnother);
-  return {
-    blocking,
-    next: validators.find((key) => !blocking.some(({ validator }) => validator === key)),
-    areAnnounced:
-      mine !== null &&
-      payments.some(({ kind, at_ms: atMs }) => kind === "deposit" && atMs > mine.at_ms - ANNOUNCED_WITHIN_MS),
-  };
+  const { kind } = verdict.next.controller;
+  return kind === "safe" || kind === "split" ? ["pasted", "launchpad"] : ["sender", "pasted", "launchpad"];
 }
 
 /** Whether an operator is known to have the same cluster. */

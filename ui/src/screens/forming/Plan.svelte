@@ -20,7 +20,7 @@
   import NetworkChoice from "./NetworkChoice.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { OwnSeatInput } from "./own-seat.svelte";
-  import { addressIn, lastSix, lidoOf, needed, type Existing } from "./plan";
+  import { addressIn, isSameAddress, lidoOf, needed, type Existing } from "./plan";
   import Requirements from "./Requirements.svelte";
 
   /** Form in which the organizer plans a cluster. */
@@ -40,15 +40,14 @@
   let validators = $state("1");
   let kind = $state<string>("plain");
   let withdrawal = $state("");
-  let again = $state("");
   let fees = $state("");
   let source = $state<string>("single");
   const forget = keepDraft(
     app,
     "plan",
-    () => ({ name, chosen, size, validators, kind, withdrawal, again, fees, source }),
+    () => ({ name, chosen, size, validators, kind, withdrawal, fees, source }),
     (draft) => {
-      ({ name, chosen, size, validators, kind, withdrawal, again, fees, source } = draft);
+      ({ name, chosen, size, validators, kind, withdrawal, fees, source } = draft);
     },
   );
 
@@ -59,12 +58,17 @@
     (["single", "safe", "lido"] as const).filter((one) => one !== "lido" || lidoHere !== undefined),
   );
   const brings = $derived(sources.find((one) => one === source) ?? "single");
-  const lido = $derived(existing === null ? (brings === "lido" ? lidoHere : undefined) : lidoOf(existing.address));
+  const lido = $derived.by(() => {
+    if (existing === null) return brings === "lido" ? lidoHere : undefined;
+    return split === null ? undefined : lidoOf(existing.address);
+  });
   const stakes = $derived(stakesIn(network));
   const operators = $derived(Number(size));
   const threshold = $derived(needed(operators));
   const many = $derived(split?.length ?? (/^\d{1,4}$/.test(validators.trim()) ? Number(validators) : 0));
-  const address = $derived(lido?.vault ?? existing?.address ?? addressIn(withdrawal));
+  /** Opened keystores prove a validator. An index can be mistyped, so its address is only compared. */
+  const fixed = $derived(lido?.vault ?? (split === null ? null : existing?.address) ?? null);
+  const address = $derived(fixed ?? addressIn(withdrawal));
   /** Whether one of the operators deposits to the address. */
   const deposits = $derived(split === null && lido === undefined);
   const missing = $derived(
@@ -74,8 +78,8 @@
         ? t("plan.needsValidators")
         : address === null
           ? t("plan.needsWithdrawal")
-          : deposits && again.trim().toLowerCase() !== lastSix(address)
-            ? t("plan.needsAgain")
+          : existing !== null && !isSameAddress(address, existing.address)
+            ? t("plan.otherAddress")
             : own.missing,
   );
 
@@ -193,13 +197,12 @@
               <p class="small">{t(`plan.takes.${brings}`)}</p>
             </div>
           {/if}
-          {#if existing === null && lido === undefined}
+          {#if fixed === null}
             <TextField mono label={t("forming.withdrawal")} hint={t("plan.withdrawalHint")} bind:value={withdrawal} />
           {:else}
             <p><span class="label">{t("forming.withdrawal")}</span><br /><span class="number">{address}</span></p>
           {/if}
           {@render problem("forming.withdrawal")}
-          {#if deposits}<TextField mono label={t("plan.again")} hint={t("plan.againHint")} bind:value={again} />{/if}
           {#if lido === undefined}
             <TextField mono label={t("forming.feeRecipient")} hint={t("plan.feesHint")} bind:value={fees} />
           {:else}

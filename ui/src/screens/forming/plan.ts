@@ -27,9 +27,9 @@ export function lidoOf(address: string | null): (typeof LIDO)[number] | undefine
 /** Facts of a validator that moves into the planned cluster. `split`: public keys to split; `null` for a consolidation. */
 export type Existing = { address: string; compounding: boolean; split: string[] | null };
 
-/** Characters to type as proof that the user compared the address. */
-export function lastSix(address: string): string {
-  return address.trim().slice(-6).toLowerCase();
+/** Whether a pasted address is the same as a known one. The node checks the prefix of its chain. */
+export function isSameAddress(pasted: string, known: string): boolean {
+  return pasted.toLowerCase().endsWith(known.toLowerCase());
 }
 
 /** Whether a text may contain an invitation, as a link or as the address of a page with one. */

@@ -7,7 +7,7 @@
   import { t } from "../../lib/messages";
   import { stakesIn } from "../../model/currency";
   import type { SsvModel } from "../../model/ssv.svelte";
-  import { addressIn, lastSix } from "../forming/plan";
+  import { addressIn } from "../forming/plan";
   import type { SsvPlan } from "./plan.svelte";
 
   /** Validators that the operators create in a key ceremony. */
@@ -21,13 +21,11 @@
         ? t("plan.needsValidators")
         : address === null
           ? t("plan.needsWithdrawal")
-          : plan.input.again.trim().toLowerCase() !== lastSix(address)
-            ? t("plan.needsAgain")
-            : plan.chosen.some((operator) => plan.server(operator).trim() === "")
-              ? t("ssv.needsServers")
-              : plan.input.folder.trim() === ""
-                ? t("ssv.needsFolder")
-                : null),
+          : plan.chosen.some((operator) => plan.server(operator).trim() === "")
+            ? t("ssv.needsServers")
+            : plan.input.folder.trim() === ""
+              ? t("ssv.needsFolder")
+              : null),
   );
 
   function create(): void {
@@ -68,7 +66,6 @@
       hint={t("plan.withdrawalHint")}
       bind:value={plan.input.withdrawal}
     />
-    <TextField mono label={t("plan.again")} hint={t("plan.againHint")} bind:value={plan.input.again} />
     {#if plan.chosen.length > 0}
       <h3>{t("ssv.servers")}</h3>
       <p>{t("ssv.serversText")}</p>

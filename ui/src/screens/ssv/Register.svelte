@@ -14,6 +14,7 @@
   import type { SsvModel } from "../../model/ssv.svelte";
   import SignTransaction from "../stake/SignTransaction.svelte";
   import type { SsvPlan } from "./plan.svelte";
+  import SsvDeposit from "./SsvDeposit.svelte";
   import TaskStatus from "./TaskStatus.svelte";
 
   /** Last check of the key shares, and their registration with a wallet or in the web app. */
@@ -105,6 +106,7 @@
 <TaskStatus {model} task="check" />
 {#if checked !== null && rest === 0}
   <p role="status" class="lead">{t("ssv.allRegistered")}</p>
+  <SsvDeposit keyshares={checked.file} />
 {:else if checked !== null}
   {#if checked.chain === null}
     <Notice tone="warning"><p>{t("ssv.notOnChain")}</p></Notice>

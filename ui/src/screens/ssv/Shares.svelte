@@ -84,7 +84,6 @@
           <ShowFile folder path={made.ceremony.folder} />
         </p>
         <p><strong>{t("ssv.deposit")}</strong> {t("ssv.depositText")}</p>
-        <p class="row"><span class="number">{made.ceremony.deposit}</span> <ShowFile path={made.ceremony.deposit} /></p>
       {/if}
     </div>
   </Card>

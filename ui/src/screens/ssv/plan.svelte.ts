@@ -21,7 +21,6 @@ const EMPTY = {
   validators: "1",
   kind: "plain",
   withdrawal: "",
-  again: "",
   folder: "",
   keystores: "",
   /** Where existing validators ran: `elsewhere`, or `ssv` for SSV Network. */

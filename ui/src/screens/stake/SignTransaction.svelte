@@ -16,10 +16,13 @@
   /** Hands one transaction to the owner's wallet. It leaves by one way only, so that it is not sent twice. */
   let {
     transaction,
+    onlyBrowser = false,
     onresult,
     onleave,
   }: {
     transaction: Transaction;
+    /** Whether its sender must be enforced, which a file or copied values cannot do. */
+    onlyBrowser?: boolean;
     /** Gets the word of the wallet or of the owner, also after this component is gone. Another result can follow `unknown`. */
     onresult: (result: WalletResult) => void;
     /** Gets `true` before the transaction leaves the window, and `false` if that has failed. */
@@ -30,7 +33,10 @@
   let stage = $state<"choosing" | "saving" | Way | "unknown" | "sent">("choosing");
   let path = $state<string | null>(null);
   let error = $state.raw<UiError | null>(null);
-  const ways: Way[] = $derived(transaction.from_safe ? ["safe", "browser", "values"] : ["browser", "safe", "values"]);
+  const ways = $derived.by((): Way[] => {
+    if (onlyBrowser) return ["browser"];
+    return transaction.from_safe ? ["safe", "browser", "values"] : ["browser", "safe", "values"];
+  });
 
   function finish(result: WalletResult, report = onresult): void {
     [stage, path] = [result.kind === "not_sent" ? "choosing" : result.kind, null];
@@ -70,7 +76,7 @@
 
 <div class="stack">
   {#if stage === "choosing" || stage === "saving"}
-    <p>{transaction.from_safe ? t("sign.chooseSafe") : t("sign.choose")}</p>
+    <p>{onlyBrowser ? t("sign.fromAddress") : transaction.from_safe ? t("sign.chooseSafe") : t("sign.choose")}</p>
     <div class="buttons">
       {#each ways as way, position (way)}
         <Button kind={position === 0 ? "first" : "plain"} disabled={stage === "saving"} onclick={() => void leave(way)}>
@@ -86,7 +92,9 @@
     {/if}
     {#if path !== null}<p><span class="number">{path}</span> <ShowFile {path} /></p>{/if}
     {#if stage === "browser" || stage === "safe"}
-      <Disclosure title={t("sign.compare")} open={stage === "browser"}><TransactionValues {transaction} /></Disclosure>
+      <Disclosure title={t("sign.compare")} open={stage === "browser" && !onlyBrowser}>
+        <TransactionValues {transaction} />
+      </Disclosure>
     {/if}
     {#if stage === "browser"}
       <div><Button onclick={cancel}>{t("sign.stop")}</Button></div>

@@ -118,7 +118,8 @@
       <div class="stack">
         {#if reply.withdrawal_address === null}
           <p>{t("stake.noAddress")}</p>
-        {:else}
+        {:else if chosen?.kind !== "add"}
+          <!-- The payer of a top-up takes the address from a wallet. -->
           <p class="number">
             {reply.withdrawal_address}<Copy text={reply.withdrawal_address} what={t("exit.address")} />
           </p>

@@ -3,6 +3,7 @@
   import { onDestroy, onMount } from "svelte";
 
   import Button from "../../components/Button.svelte";
+  import Confirmation from "../../components/Confirmation.svelte";
   import Dialog from "../../components/Dialog.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Form from "../../components/Form.svelte";
@@ -13,10 +14,12 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { amountIn, gweiIn, unitOf } from "../../model/currency";
+  import { addressIn } from "../forming/plan";
   import RealMoney from "../RealMoney.svelte";
   import { focused } from "./focus";
-  import { StakeOrder } from "./order.svelte";
+  import { StakeOrder, type OrderRequest, type PaymentWay } from "./order.svelte";
   import SignTransaction from "./SignTransaction.svelte";
+  import UseFile from "./UseFile.svelte";
 
   /** One transaction: its amount or target, its explanation, and its way to the wallet. */
   let {
@@ -25,6 +28,8 @@
     most = null,
     targets = [],
     anyway = false,
+    way = "sender",
+    keyshares,
     onclose,
   }: {
     kind: StakeKind;
@@ -36,6 +41,9 @@
     targets?: readonly string[];
     /** Whether the owner has called the operator who announced this deposit. */
     anyway?: boolean;
+    way?: PaymentWay;
+    /** File of the key ceremony, for a deposit in SSV Network. */
+    keyshares?: string;
     onclose: () => void;
   } = $props();
   /** Time for which a checked transaction waits for the choice of a way. */
@@ -49,17 +57,30 @@
   let typed = $state("");
   let target = $state<string | null>(null);
   const hasAmount = $derived(kind === "add" || kind === "withdraw");
-  const hasForm = $derived(hasAmount || kind === "move");
+  let pasted = $state("");
+  let paysOtherwise = $state(false);
+  const pays = $derived(kind === "deposit" || kind === "add");
+  const needsAddress = $derived(way !== "sender" || paysOtherwise);
+  const fileFor = $derived(way === "launchpad" || way === "manager" ? way : null);
+  const hasForm = $derived(hasAmount || kind === "move" || needsAddress);
+  const heading = $derived(kind === "deposit" ? t(`pay.way.${way}`) : t(`stake.action.${kind}`));
   const amount = $derived(hasAmount ? gweiIn(network, typed) : null);
   const missing = $derived.by(() => {
-    if (!hasAmount) return target === null ? t("stake.needsTarget") : null;
+    if (needsAddress && addressIn(pasted) === null) return t("pay.needsAddress");
+    if (!hasAmount) return kind === "move" && target === null ? t("stake.needsTarget") : null;
     if (amount === null) return t("stake.needsAmount");
     return most !== null && BigInt(amount) > BigInt(most)
       ? t("stake.tooMuch", { amount: amountIn(network, amount) })
       : null;
   });
 
-  const explain = (): void => void order.explain({ kind, validator, amount, target, anyway });
+  function explain(): void {
+    const request: OrderRequest = { kind, validator, amount, target, anyway };
+    if (pays) request.proof = needsAddress ? { kind: "pasted", address: addressIn(pasted) ?? "" } : { kind: "sender" };
+    if (fileFor !== null) request.file_for = fileFor;
+    if (keyshares !== undefined) request.keyshares = keyshares;
+    void order.explain(request);
+  }
   function restart(): void {
     order.restart();
     if (!hasForm) explain();
@@ -77,17 +98,20 @@
   });
 </script>
 
-<Dialog title={step.kind === "asking" ? t(`stake.action.${kind}`) : step.reply.title} {onclose}>
+<Dialog title={step.kind === "asking" ? heading : step.reply.title} {onclose}>
   <div class="stack">
     {#if step.kind === "signing"}
       <SignTransaction
         transaction={step.transaction}
+        onlyBrowser={step.request.proof?.kind === "sender"}
         onresult={(result) => void order.report(result)}
         onleave={(left) => {
           order.leave(left);
         }}
       />
       {#if step.reply.request === null}<p>{t("stake.notFollowed")}</p>{/if}
+    {:else if step.kind === "file"}
+      <UseFile prepared={step.file} onresult={(result) => void order.report(result)} />
     {:else if step.kind === "not_sent"}
       <p tabindex="-1" {@attach focused}><strong>{t("stake.notSent")}</strong></p>
       <div><Button disabled={order.busy} onclick={() => void order.confirm(step)}>{t("error.retry")}</Button></div>
@@ -96,9 +120,7 @@
         {#each step.reply.effects as effect, position (position)}<li>{effect}</li>{/each}
       </ul>
       {#each step.reply.warnings as warning, position (position)}<Notice tone="warning"><p>{warning}</p></Notice>{/each}
-      {#if kind === "deposit" || kind === "add" || kind === "move"}<RealMoney
-          test={node.view?.network?.test ?? false}
-        />{/if}
+      {#if pays || kind === "move"}<RealMoney test={node.view?.network?.test ?? false} />{/if}
       {#if kind === "compound" || kind === "force_exit" || kind === "move"}
         <TypedPhrase
           phrase={t(`stake.phrase.${kind}`)}
@@ -111,7 +133,7 @@
         <div class="buttons">
           {@render back()}
           <Button kind="first" disabled={order.busy} onclick={() => void order.confirm(step)}>
-            {t("stake.confirm")}
+            {fileFor === null ? t("stake.confirm") : t("pay.getFile")}
           </Button>
         </div>
       {/if}
@@ -123,12 +145,19 @@
             hint={most === null ? null : t("stake.most", { amount: amountIn(network, most) })}
             bind:value={typed}
           />
-        {:else}
+        {:else if kind === "move"}
           <select aria-label={t("stake.target")} bind:value={target}>
             <option value={null} disabled>{t("stake.target")}</option>
             {#each targets as index (index)}<option value={index}>{validators.nameOf(index)}</option>{/each}
           </select>
         {/if}
+        {#if kind === "add"}<Confirmation text={t("pay.otherwise")} bind:checked={paysOtherwise} />{/if}
+        {#if needsAddress}<TextField
+            mono
+            label={t("forming.withdrawal")}
+            hint={t("pay.addressHint")}
+            bind:value={pasted}
+          />{/if}
         <SubmitButton
           kind="first"
           busy={order.busy}
@@ -143,7 +172,7 @@
     {#if order.busy && (step.kind === "asking" || step.kind === "explained")}<p role="status">
         {t("stake.checking")}
       </p>{/if}
-    {#if step.kind === "signing" || step.kind === "not_sent" || (step.kind === "asking" && hasForm)}
+    {#if step.kind === "signing" || step.kind === "file" || step.kind === "not_sent" || (step.kind === "asking" && hasForm)}
       <ErrorCard error={order.error} />
     {:else}
       <ErrorCard error={order.error} onretry={restart} />

@@ -1,7 +1,20 @@
-import type { PrepareStakeReply, PrepareStakeRequest, Transaction, UiError, WalletResult } from "$api";
+import type {
+  FileReceiver,
+  PreparedFile,
+  PrepareStakeReply,
+  PrepareStakeRequest,
+  Transaction,
+  UiError,
+  WalletResult,
+} from "$api";
 
 import type { Backend } from "../../backend/backend";
 import { asUiError } from "../../backend/errors";
+
+/** Way to pay. `sender`: from the withdrawal address, in the browser. All others need that address pasted. */
+export type PaymentWay = "sender" | "pasted" | FileReceiver;
+/** Deposit that the owner has chosen. */
+export type DepositOrder = { validator: string; way: PaymentWay; anyway?: boolean; keyshares?: string };
 
 export type OrderRequest = Omit<PrepareStakeRequest, "seen">;
 type Explained = { request: OrderRequest; reply: PrepareStakeReply };
@@ -9,7 +22,12 @@ type Explained = { request: OrderRequest; reply: PrepareStakeReply };
 /** Progress of an order. `not_sent`: the node has dropped its transaction, so another try needs a new one. */
 export type OrderStep =
   | { kind: "asking" }
-  | (Explained & ({ kind: "explained" | "not_sent" } | { kind: "signing"; transaction: Transaction }));
+  | (Explained &
+      (
+        | { kind: "explained" | "not_sent" }
+        | { kind: "signing"; transaction: Transaction }
+        | { kind: "file"; file: PreparedFile }
+      ));
 
 /** One transaction on its way from the explanation to the wallet. The node learns of every one that did not leave the window. */
 export class StakeOrder {
@@ -44,6 +62,11 @@ export class StakeOrder {
   confirm({ request, reply: { hash } }: Explained): Promise<void> {
     return this.#run(async () => {
       const reply = await this.backend.call("prepare_stake", { ...request, seen: hash });
+      if (reply.file !== undefined) {
+        this.#step = { kind: "file", request, reply, file: reply.file };
+        if (this.#closed) await this.report({ kind: "not_sent" });
+        return;
+      }
       if (reply.transaction === null) throw new Error("the node has returned no transaction");
       [this.#step, this.#held] = [{ kind: "signing", request, reply, transaction: reply.transaction }, reply.request];
       if (this.#closed) this.close();
@@ -62,7 +85,7 @@ export class StakeOrder {
 
   async report(result: WalletResult): Promise<void> {
     const step = this.#step;
-    if (step.kind !== "signing" || result.kind === "unknown") return;
+    if ((step.kind !== "signing" && step.kind !== "file") || result.kind === "unknown") return;
     this.#held = null;
     if (result.kind === "not_sent") this.#step = { ...step, kind: "not_sent" };
     await this.#send(step.reply.request, result);

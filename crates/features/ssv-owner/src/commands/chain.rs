@@ -125,6 +125,9 @@ pub enum ChainError {
     /// The registration would have no effect.
     #[error(transparent)]
     Problem(#[from] RegistrationProblem),
+    /// The deposit file is not for this chain of the execution client.
+    #[error("{}", hearth_text::text!("payment.ssv.otherNetwork", chain = .0))]
+    DepositNetwork(u64),
     /// The fees of a validator are unknown.
     #[error(transparent)]
     Stake(#[from] UnknownStake),

@@ -110,7 +110,8 @@ pub(super) async fn connect(
     }
     let (nodes, spec) = connect_within(&urls, CONNECT).await?.ok_or(DutiesError::Silent)?;
     let genesis = spec.forks.forks().first().map(|genesis| genesis.version);
-    if genesis.and_then(ssv_network) != Some(network) {
+    // A private network fits every chain that has no public one.
+    if genesis.and_then(ssv_network) != SsvNetwork::by_name(network.name) {
         return Err(DutiesError::OtherChain(network.name));
     }
     Ok((nodes, spec))

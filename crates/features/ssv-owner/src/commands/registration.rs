@@ -18,6 +18,7 @@ use hearth_types::{ContractCall, OwnerAddress, ValidatorPubkey};
 use serde_json::json;
 
 use super::chain::{BY_COMMAND, Chain, ChainError, ChainSource, Progress, ask};
+use super::deposit::check_deposit_network;
 use super::stake::{AssumedStake, Members, StakeSources, Stakes};
 
 /// Comparison of a file with the chain.
@@ -142,6 +143,7 @@ impl Chain {
         missing: &[KeyShares],
         coverage: Coverage<'_>,
     ) -> Result<Option<RegistrationPlan>, ChainError> {
+        check_deposit_network(coverage.stake, self.network.chain_id)?;
         let Some((cluster, validators)) = first_transaction(missing) else { return Ok(None) };
         let snapshot = self.state.cluster(&cluster);
         let keys = |shares: &[KeyShares]| shares.iter().map(KeyShares::validator).collect::<Vec<_>>();

@@ -14,6 +14,7 @@ use hearth_types::typed::{AddressError, Prefixed, bare};
 use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey};
 
 use super::chain::{Chain, ChainError, ChainSource, Progress, ask};
+use super::deposit::check_deposit_network;
 use super::stake::{Members, StakeSources, Stakes};
 
 /// Maximum number of operators or clusters in a report. Each takes several requests.
@@ -219,6 +220,7 @@ pub fn missing_funds(
 ) -> Result<Option<String>, ChainError> {
     ask(async {
         let chain = Chain::open(source, progress).await?;
+        check_deposit_network(stake, chain.network.chain_id)?;
         let mut reports = Vec::<ClusterReport>::new();
         for known in file.validators().iter().filter_map(|one| chain.state.registration(&one.validator())) {
             if reports.iter().all(|report| report.cluster != known.cluster) {

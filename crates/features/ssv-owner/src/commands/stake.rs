@@ -25,7 +25,7 @@ const HYSTERESIS_GWEI: u64 = GWEI_PER_ETH / 4;
 /// First byte of compounding withdrawal credentials.
 const COMPOUNDING: u8 = 2;
 /// File that a key ceremony writes next to the key shares.
-const DEPOSIT_FILE: &str = "deposit_data.json";
+pub(super) const DEPOSIT_FILE: &str = "deposit_data.json";
 
 /// Sources of the stake of validators. The one with the most stake counts.
 #[derive(Clone, Copy, Debug, Default)]

@@ -26,7 +26,7 @@ async fn owner_is_told_of_each_copy_and_a_later_one_prevents_only_a_split() {
         assert_eq!(node.poll(false).await, Some(vec![SsvCopy { validator: home.key(), is_acute: is_first }]));
         let verdict = node.check(&[home.key()]).await;
         assert_eq!(verdict.for_deposit().is_ok_and(|warning| warning.is_some()), !is_first);
-        assert_eq!(verdict.for_deposit_file().is_ok(), !is_first);
+        assert_eq!(verdict.for_deposit().is_ok(), !is_first);
         assert!(verdict.for_split().is_err());
         assert_eq!(node.check(&[ValidatorPubkey::new([1; 48])]).await, CopyVerdict::Clear);
     }
@@ -64,7 +64,7 @@ async fn split_waits_for_a_failing_client_and_only_warns_without_a_usable_one() 
     home.contract.lock().unwrap().age_ms = 3_600_000;
     let verdict = home.verdict_after_read(&node).await;
     assert!(verdict.for_split().unwrap_err().contains("60 minutes old"));
-    assert!(verdict.for_deposit().unwrap().is_some() && verdict.for_deposit_file().is_err());
+    assert!(matches!(verdict.for_deposit(), Err(hearth_api::payment::Objection::Unknown(_))));
 
     home.contract.lock().unwrap().age_ms = 0;
     home.contract.lock().unwrap().pruned_before = 100_000;

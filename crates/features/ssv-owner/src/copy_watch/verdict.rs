@@ -1,5 +1,6 @@
 //! Consequences of copied key shares for a deposit and for a split. Refusals and warnings are whole sentences.
 
+use hearth_api::payment::Objection;
 use hearth_runtime::sentence;
 use hearth_ssv::contract::{CopyRisk, FoundCopy};
 use hearth_text::text;
@@ -19,33 +20,27 @@ pub enum CopyVerdict {
 
 impl CopyVerdict {
     /// Decides about more stake. Returns a warning for the owner, or the refusal.
-    pub fn for_deposit(&self) -> Result<Option<String>, String> {
+    pub fn for_deposit(&self) -> Result<Option<String>, Objection> {
         match self {
             Self::Clear => Ok(None),
             Self::Copied(FoundCopy { shares, risk: CopyRisk::Harmless, .. }) => {
                 Ok(Some(text!("ssv.copies.harmless", validator = shares.validator.abbreviated())))
             }
-            Self::Copied(copy) => Err(sentence(&copy.shares.to_string())),
-            Self::Pending(reason) | Self::Unavailable(reason) => Ok(Some(text!("ssv.copies.unknown", reason))),
-        }
-    }
-
-    /// The same for a deposit file, which shows no warning. So it waits for a pending search.
-    pub fn for_deposit_file(&self) -> Result<(), String> {
-        match self {
-            Self::Pending(reason) => Err(text!("ssv.copies.pending", reason)),
-            _ => self.for_deposit().map(drop),
+            Self::Copied(copy) => Err(Objection::Refuse(sentence(&copy.shares.to_string()))),
+            Self::Pending(reason) => Err(Objection::Unknown(text!("ssv.copies.pending", reason))),
+            Self::Unavailable(reason) => Ok(Some(text!("ssv.copies.unknown", reason))),
         }
     }
 
     /// Decides about new key shares. They are a second signer next to the copied ones, so no copy is harmless.
     pub fn for_split(&self) -> Result<Option<String>, String> {
         match self {
-            Self::Clear | Self::Unavailable(_) => self.for_deposit(),
+            Self::Clear | Self::Pending(_) | Self::Unavailable(_) => {
+                self.for_deposit().map_err(Objection::reason)
+            }
             Self::Copied(copy) => {
                 Err(text!("ssv.copies.noSplit", validator = copy.shares.validator.abbreviated()))
             }
-            Self::Pending(reason) => Err(text!("ssv.copies.pending", reason)),
         }
     }
 }

@@ -43,12 +43,14 @@ impl Form {
                 effects.push(text!("controller.request.safe"));
                 return Ok(Self::Safe);
             }
-            _ if checked.action.deposited().is_some() => {}
             (Controller::Manager(_), Some(manager)) => {
                 let address = checksum_address(&manager);
                 let role = if checked.call.to == WITHDRAWAL_CONTRACT { WITHDRAWAL } else { CONSOLIDATION };
                 effects.retain(|effect| *effect != text!("stake.effect.sender", address));
                 effects.push(text!("controller.request.manager", address, role = role_names(role)));
+                if let Action::Withdraw(_) = checked.action {
+                    warnings.push(text!("controller.request.threshold"));
+                }
                 return Ok(Self::Manager(manager));
             }
             (Controller::Lido, _) => return Err(text!("controller.request.lido")),

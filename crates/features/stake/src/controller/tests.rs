@@ -391,3 +391,11 @@ fn no_answer_of_a_client_refuses_or_changes_a_forced_exit() {
         assert_eq!(form.hash(&checked), checked.hash());
     }
 }
+
+#[test]
+fn partial_withdrawal_warns_that_a_manager_can_pay_it_to_its_reward_recipient() {
+    for (action, warns) in [(crate::testing::withdraw(1), true), (Action::ForceExit, false)] {
+        let (_, explanation) = choose(&Controller::Manager(Manager::Unread), &request(action)).unwrap();
+        assert_eq!(explanation.warnings.concat().contains("reward recipient"), warns, "{action:?}");
+    }
+}

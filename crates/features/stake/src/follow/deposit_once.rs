@@ -2,37 +2,22 @@
 
 use std::sync::LazyLock;
 
-use hearth_api::stake::StakeKind;
 use hearth_api::wallet::WalletResult;
-use hearth_beacon::{PendingDeposit, PendingDeposits, ValidatorName};
-use hearth_cluster::{Blueprint, ClusterMember, Creation, Keys, StakePlan, VerifyOptions, create_cluster};
-use hearth_home::folder::DataFolder;
+use hearth_beacon::{PendingDeposit, PendingDeposits};
+use hearth_cluster::StakePlan;
 use hearth_types::{Gwei, SignatureBytes};
 use proptest::prelude::*;
 
 use super::*;
 use crate::book::Book;
-use crate::check::{Order, by_all, check};
+use crate::controller::Controller;
+use crate::deposit::tests::{hoodi, plan, verdict};
+use crate::deposit::{Payment, Way, by_all, next_of_plan};
 use crate::limits::ETH;
 use crate::testing::chain;
 
 /// Plans with 1 and 31 ETH, and with 16 ETH twice.
-static PLANS: LazyLock<[StakePlan; 2]> = LazyLock::new(|| {
-    [vec![], vec![16, 16]].map(|amounts| {
-        let folder = tempfile::tempdir().unwrap();
-        let mut creation = Creation::for_tests(
-            folder.path(),
-            3,
-            hearth_types::Network::public().find(|it| it.name == "hoodi").unwrap().fork_version,
-        );
-        if let Blueprint::Options { options, .. } = &mut creation.blueprint {
-            options.deposit_amounts_eth = amounts;
-        }
-        let created = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap();
-        let folder = DataFolder::open(&created.folders[0]).unwrap();
-        ClusterMember::without_shares(&folder, &VerifyOptions::default(), |_| {}).unwrap().stake
-    })
-});
+static PLANS: LazyLock<[StakePlan; 2]> = LazyLock::new(|| [plan(1, vec![]), plan(1, vec![16, 16])]);
 
 /// Answer of the faulty beacon node.
 #[derive(Clone, Copy, Debug)]
@@ -111,7 +96,7 @@ impl World {
             finalized: finalized(head),
             validators: Vec::from_iter(validator),
             deposits: PendingDeposits { amounts: requested.iter().map(|it| it.amount).collect(), requested },
-            ..chain()
+            ..hoodi()
         }
     }
 
@@ -131,16 +116,13 @@ impl World {
 
     fn prepare(&mut self, answer: Answer) -> Result<(), String> {
         let key = self.plan.validators()[0];
-        let kind = StakeKind::Deposit;
-        self.book.allows(key, kind)?;
-        let order = Order { kind, validator: ValidatorName::Key(key), amount: None, target: None };
         let answers = self.answers(answer);
-        let (checked, state) = by_all(&answers, kind, |state| check(&order, state, &[], Some(self.plan)))?;
+        let due = by_all(&answers, |state| next_of_plan(self.plan, Some(key), &self.book, state));
+        let payment = Payment::new(verdict(due, Controller::Account, Ok(None)), None, None)?;
+        let Way::Transaction(checked, _) = payment.way() else { panic!("{payment:?}") };
         let is_final = |it: &Handed| it.block.is_some_and(|slot| slot <= finalized(self.now));
         assert!(self.handed.iter().all(is_final), "a deposit follows one that is not final");
-        let id = self.book.add(|id| {
-            Request::new(id, String::new(), &checked, Some(state), 0).with_answers(answers.iter().flatten())
-        });
+        let id = payment.record(&mut self.book, &Vec::from_iter(answers.into_iter().flatten()), 0).unwrap();
         let data = checked.call.data();
         let deposit = PendingDeposit {
             pubkey: key,

@@ -10,7 +10,7 @@ use crate::testing::*;
 
 fn prepared(number: u8, action: Action, state: &ChainState) -> Request {
     let checked = crate::check::blind_exit(77, key(number), None).unwrap();
-    Request::new(1, String::new(), &Checked { action, ..checked }, Some(state), 0)
+    Request::new(1, String::new(), Subject { action, ..checked.subject() }, Some(state), 0)
 }
 
 /// Looks once an epoch, with the stored form of the request. Returns its stages.
@@ -157,4 +157,30 @@ fn source_must_run_until_its_exit_and_moves_nothing_if_it_is_slashed() {
     state.consolidations = Vec::new();
     state.validators[1].slashed = true;
     assert_eq!(follow(&mut request, &state, 261..262, None), [Ignored]);
+}
+
+#[test]
+fn withdrawal_on_a_chain_without_finality_says_so_and_is_done_once_it_is_paid() {
+    let mut state = chain();
+    let request = prepared(SOURCE, withdraw(ETH), &state);
+    state.withdrawals.push(pending(SOURCE, ETH));
+    state.now = later(&state, 4).now;
+    let request = request.next(&state, None);
+    assert!(request.shown().text.contains("does not finalize"), "{request:?}");
+
+    state.withdrawals.clear();
+    assert_eq!(request.next(&state, None).stage, Sent, "before its date, its block has left the chain");
+    state.now = later(&state, 260).now;
+    assert_eq!(request.next(&state, None).stage, Done);
+}
+
+#[test]
+fn request_of_an_earlier_version_opens_and_is_stored_unchanged() {
+    let stored = serde_json::json!({
+        "id": 1, "title": "Deposit", "at_ms": 0, "validator": key(1), "action": {"deposit": "1"}, "stage": "sent",
+        "hash": null, "changed_ms": 0, "from_block": null, "index": null, "target": null, "seen": null,
+        "until_ms": null, "duties_left": false, "reason": null,
+        "before": {"prepared": "0", "looked": "0", "stake": 0, "deposits": [], "withdrawals": []},
+    });
+    assert_eq!(serde_json::json!(serde_json::from_value::<Request>(stored.clone()).unwrap()), stored);
 }

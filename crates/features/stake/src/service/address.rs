@@ -29,6 +29,10 @@ impl<H: Host> StakeService<H> {
         };
         let Some(chain_id) = chain_id else { return Ok(Controller::Unknown(Gap::Network).shown()) };
         let address = typed.on_chain(chain_id).and_then(PayeeAddress::owned).map_err(refused)?;
+        Ok(self.controller(address, chain_id).await.shown())
+    }
+
+    pub(super) async fn controller(&self, address: ExecutionAddress, chain_id: u64) -> Controller {
         let known = Controller::by_address(address, chain_id).await;
         let url = self.host.execution_client();
         let gap = if url.is_some() { Gap::Answer } else { Gap::Client };
@@ -40,7 +44,7 @@ impl<H: Host> StakeService<H> {
             })
         };
         let read = timeout(TIME, Box::pin(read)).await.ok().flatten();
-        Ok(read.or(known).unwrap_or(Controller::Unknown(gap)).shown())
+        read.or(known).unwrap_or(Controller::Unknown(gap))
     }
 }
 

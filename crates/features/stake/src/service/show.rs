@@ -1,6 +1,7 @@
 //! The stake of one validator, with the transactions that are possible.
 
 use hearth_api::error::UiError;
+use hearth_api::lido::Lido;
 use hearth_api::stake::{StakeKind, StakeOffer, StakeReply, StakeRequest};
 use hearth_beacon::{ChainValidator, ValidatorName};
 use hearth_cluster::emergency_sheet;
@@ -9,7 +10,8 @@ use hearth_types::Gwei;
 use hearth_types::typed::checksum_address;
 
 use super::{Host, StakeService, parse};
-use crate::check::{Order, OwnValidator, Refusal, check, room_of};
+use crate::check::{Order, OwnValidator, Refusal, check, require};
+use crate::deposit::{room_of, top_up};
 use crate::explain::{pending, summary};
 use crate::limits::ETH;
 use crate::read::{Wanted, of_first};
@@ -96,11 +98,14 @@ fn offer(
     state: &ChainState,
     own: &[OwnValidator],
 ) -> Result<Option<Gwei>, Refusal> {
+    if kind == StakeKind::Add {
+        let due = top_up(validator, Gwei::new(ETH), state, own)?;
+        require(Lido::of_vault(due.address).is_none(), || text!("stake.refusal.lido"))?;
+        return Ok(Some(Gwei::new(room_of(validator, state))));
+    }
+
     let order =
         Order { kind, validator: ValidatorName::Key(validator.pubkey), amount: Some(Gwei::new(ETH)), target };
-    check(&order, state, own, None).map(|_| match kind {
-        StakeKind::Add => Some(Gwei::new(room_of(validator, state))),
-        StakeKind::Withdraw => Some(Gwei::new(state.spare_of(validator))),
-        _ => None,
-    })
+    check(&order, state, own)
+        .map(|_| (kind == StakeKind::Withdraw).then(|| Gwei::new(state.spare_of(validator))))
 }

@@ -33,9 +33,15 @@ pub(super) fn description(call: &Call, is_open: bool) -> Value {
         "contract": transaction.to,
         "value-label": text!("wallet.page.value"),
         "value": if transaction.fee_unread { text!("wallet.page.feeUnread", value) } else { value },
+        "withdrawal-label": text!("wallet.page.withdrawal"),
+        "withdrawal": call.withdrawal_address(),
         "data-label": text!("wallet.page.data"),
         "compare": text!("wallet.page.compare"),
     });
+    let wrong_account = match call.withdrawal_address() {
+        Some(_) => text!("wallet.page.notWithdrawalAddress"),
+        None => text!("wallet.page.wrongAccount"),
+    };
     let texts = json!({
         "send": text!("wallet.page.send"),
         "unnamedWallet": text!("wallet.page.unnamedWallet"),
@@ -44,7 +50,8 @@ pub(super) fn description(call: &Call, is_open: bool) -> Value {
         "connecting": text!("wallet.page.connecting"),
         "notConnected": text!("wallet.page.notConnected"),
         "wrongChain": text!("wallet.page.wrongChain", network),
-        "wrongAccount": text!("wallet.page.wrongAccount"),
+        "unknownChain": text!("wallet.page.unknownChain", network),
+        "wrongAccount": wrong_account,
         "noFee": text!("wallet.page.noFee"),
         "highFee": text!("wallet.page.highFee"),
         "confirm": text!("wallet.page.confirm"),
@@ -61,4 +68,25 @@ pub(super) fn description(call: &Call, is_open: bool) -> Value {
         "fields": fields,
         "texts": texts,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::wallet::{DataPart, Transaction};
+
+    use super::*;
+    use crate::call::tests::withdrawal;
+
+    #[test]
+    fn summary_of_a_deposit_has_the_withdrawal_address_of_its_data() {
+        let address = "5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+        let head = format!("22895118{:064x}{:064x}{:064x}{}", 128, 224, 288, "cc".repeat(32));
+        let key = format!("{:064x}{:0<128}", 48, "ab".repeat(48));
+        let digits = format!("{head}{key}{:064x}01{address:0>62}{:064x}{}", 32, 96, "dd".repeat(96));
+        let deposit = Transaction { parts: vec![DataPart { digits, meaning: String::new() }], ..withdrawal() };
+
+        let shown =
+            |it: Transaction| description(&Call::new(&it).unwrap(), true)["fields"]["withdrawal"].take();
+        assert_eq!([shown(deposit), shown(withdrawal())], [json!(format!("0x{address}")), Value::Null]);
+    }
 }

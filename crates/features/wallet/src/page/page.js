@@ -4,6 +4,8 @@
 
 /** Error code of a wallet whose owner has rejected a request. */
 const REJECTED = 4001;
+/** Error code of a wallet that lacks the network. */
+const UNKNOWN_CHAIN = 4902;
 /** Text of 32 bytes. */
 const WORD = /^0x[0-9a-f]{64}$/i;
 const WEI_PER_ETH = 10n ** 18n;
@@ -86,7 +88,7 @@ async function prepare(provider) {
     try {
       await provider.request({ method: "wallet_switchEthereumChain", params: [{ chainId: call.chainId }] });
     } catch (error) {
-      throw new Refusal("wrongChain", messageOf(error));
+      throw new Refusal(error?.code === UNKNOWN_CHAIN ? "unknownChain" : "wrongChain", messageOf(error));
     }
     if (!(await isOnChain(provider))) throw new Refusal("wrongChain");
   }
@@ -152,6 +154,12 @@ function offerWallets() {
 }
 
 for (const [id, text] of Object.entries(fields)) element(id).textContent = text;
+// The summary has all that matters of a deposit. A request has few digits, and they are its whole meaning.
+if (fields.withdrawal === null) {
+  element("withdrawal-label").remove();
+  element("withdrawal").remove();
+  element("data").open = true;
+}
 element("account").classList.toggle("digits", call.from !== null);
 for (const { meaning, digits } of parts) element("parts").append(create("dt", meaning), create("dd", digits, "digits"));
 document.title = `${fields.title} · Hearth`;

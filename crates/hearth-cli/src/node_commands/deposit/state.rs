@@ -1,21 +1,24 @@
 //! State of a deposit and its next step, as text.
 
-use anyhow::bail;
 use hearth_api::deposit::{
-    BackupCheck, ChainCheck, DepositFile, DepositStep, DepositWord, FetchDepositsReply, LockCheck,
-    SignDepositsReply,
+    BackupCheck, ChainCheck, DepositStep, DepositWord, FetchDepositsReply, LockCheck, SignDepositsReply,
 };
 use hearth_api::earnings::Coin;
+use hearth_api::payment::DepositVerdict;
 use hearth_api::view::{ClusterView, OperatorStatus};
 use hearth_types::Gwei;
 
 use super::Known;
+use crate::node_commands::stake::address::summary;
 use crate::node_commands::words::{deposit_queue, moment};
 use crate::output;
 
 /// Advice to an operator who reported this deposit as sent. The chain may not have it yet.
 const SENT: &str =
     "You sent this deposit. Wait until the chain has it. If you did not send it, run: hearth deposit undo";
+/// The same before that report.
+const BEGUN: &str = "You announced this deposit. To see it: hearth stake. If you sent its file, run: hearth deposit \
+                     done. Otherwise, run: hearth deposit undo";
 
 /// Missing steps before the next deposit, one sentence each.
 pub(super) fn obstacles(known: &Known) -> Vec<String> {
@@ -25,9 +28,6 @@ pub(super) fn obstacles(known: &Known) -> Vec<String> {
         DepositStep::First { .. } | DepositStep::Rest { .. } if known.reply.lido.is_none() => {}
         // The other steps do not matter then.
         _ => return vec![step(known)],
-    }
-    if own(cluster).is_some_and(|word| word.made) {
-        open.push(SENT.into());
     }
     if !backup_tested {
         open.push(
@@ -178,7 +178,23 @@ fn step(Known { cluster, reply, .. }: &Known) -> String {
     }
 }
 
-pub(super) fn text(known: &Known, now_ms: u64) -> String {
+/// The view follows one beacon node, so the verdict of all of them comes first.
+fn checked_step(known: &Known, verdict: Option<&DepositVerdict>) -> String {
+    match verdict {
+        None => format!("{}.", step(known)),
+        Some(DepositVerdict::Pay { next }) => {
+            format!("{}.\n  Address    {}", step(known), summary("", &next.controller))
+        }
+        Some(DepositVerdict::Manager { reason, .. }) => format!("{}.\n  Address    {reason}", step(known)),
+        Some(
+            DepositVerdict::Lido { reason }
+            | DepositVerdict::Refuse { reason }
+            | DepositVerdict::Unknown { reason },
+        ) => reason.clone(),
+    }
+}
+
+pub(super) fn text(known: &Known, verdict: Option<&DepositVerdict>, now_ms: u64) -> String {
     let Known { cluster, reply, backup_tested, .. } = known;
     let mut lines = vec![
         format!(
@@ -187,7 +203,7 @@ pub(super) fn text(known: &Known, now_ms: u64) -> String {
             output::counted(usize::try_from(cluster.validators).unwrap_or(usize::MAX), "validator"),
             reply.network
         ),
-        format!("  Chain      {}.", step(known)),
+        format!("  Chain      {}", checked_step(known, verdict)),
         format!(
             "  Backup     {}.",
             if *backup_tested {
@@ -209,75 +225,24 @@ pub(super) fn text(known: &Known, now_ms: u64) -> String {
     lines.extend(others(cluster, now_ms).into_iter().map(|announced| format!("  Announced  {announced}")));
     match own(cluster) {
         Some(word) if word.made => lines.push(format!("  Announced  {SENT}")),
-        Some(_) if !known.prepared.is_empty() => lines.push("  Announced  You have a deposit for your wallet. To see it: hearth stake".into()),
-Some(_) => lines.push("  Announced  You announced this deposit. If you sent it, run: hearth deposit done. Otherwise, run: hearth deposit undo".into()),
-        None if obstacles(known).is_empty() && cluster.deposit.said.is_empty() => lines.push("Ready. One operator runs: hearth stake deposit --browser\nOr, for the launchpad: hearth deposit start".into()),
+        Some(_) => lines.push(format!("  Announced  {BEGUN}")),
+        None if obstacles(known).is_empty() && cluster.deposit.said.is_empty() => {
+            lines.extend(verdict.and_then(advice).map(str::to_owned))
+        }
         None => {}
     }
     lines.join("\n")
 }
 
-/// Names the validators that need the next deposit, if the cluster also has others. Those would be paid twice.
-fn only_some(cluster: &ClusterView) -> Option<String> {
-    let (DepositStep::First { validators, .. } | DepositStep::Rest { validators, .. }) = &cluster.deposit.step
-    else {
-        return None;
-    };
-    let needed = *validators;
-    let all = cluster.validators;
-    if needed >= all {
-        return None;
-    }
-    let named: Vec<String> = cluster.deposit.validators.iter().map(ToString::to_string).collect();
-    if named.is_empty() {
-        // A node of an earlier version does not name them.
-        return Some(format!(
-            "Only {needed} of the {all} validators still lack this deposit. Pay for no others.\n"
-        ));
-    }
-    let more = match usize::try_from(needed).unwrap_or(usize::MAX).saturating_sub(named.len()) {
-        0 => String::new(),
-        more => format!("\n  and {more} more"),
-    };
-    Some(format!(
-        "Only these validators need the deposit. Pay for no others:\n  {}{more}\n",
-        named.join("\n  ")
-    ))
-}
-
-/// Returns the file for the next deposit, with instructions.
-pub(super) fn instructions(Known { cluster, reply, .. }: &Known) -> anyhow::Result<(&DepositFile, String)> {
-    let (amount, rest) = match &cluster.deposit.step {
-        DepositStep::First { amount, .. } => (*amount, None),
-        DepositStep::Rest { amount, missing, .. } => (*amount, Some(*missing)),
-        _ => bail!("there is nothing to deposit now"),
-    };
-    let money = |amount: Gwei| Coin::of(&reply.network).exact(amount.get());
-    let of = |file: &&DepositFile| file.deposits.first().is_some_and(|deposit| deposit.amount == amount);
-    let Some(file) = reply.files.iter().find(of) else {
-        bail!("the data folder has no deposit file for {}. Another operator has it", money(amount));
-    };
-    let launchpad = reply.launchpad.as_deref().unwrap_or("the launchpad of your network");
-    let then = "When it is sent, run: hearth deposit done";
-    let text = match (rest, &reply.top_up) {
-        (None, _) => format!("Upload this file at {launchpad}\n  {}\n{then}", file.path),
-        (Some(missing), Some(top_up)) => format!(
-            "Add {} to each validator at {top_up}\nConnect the wallet that made the first deposit. The page lists a validator once the chain has \
-             processed that deposit.\nA tool that takes a file, without that wait: {} ({} each)\n{then}",
-            money(missing),
-            file.path,
-            money(amount)
+const fn advice(verdict: &DepositVerdict) -> Option<&'static str> {
+    match verdict {
+        DepositVerdict::Pay { .. } => Some(
+            "Ready. The owner of the withdrawal address runs: hearth stake deposit --browser\n\
+             Or, for the launchpad: hearth deposit start",
         ),
-        (Some(_), None) => format!("Deposit with this file ({} each):\n  {}\n{then}", money(amount), file.path),
-    };
-    let surplus = rest.filter(|missing| *missing < amount).map(|missing| {
-        let surplus = money(Gwei::new(amount.get() - missing.get()));
-        format!(
-            "\nThe file pays {surplus} more than each validator needs. That belongs to the withdrawal address \
-             afterwards, and does not return to the wallet."
-        )
-    });
-    Ok((file, only_some(cluster).unwrap_or_default() + &text + &surplus.unwrap_or_default()))
+        DepositVerdict::Manager { .. } => Some("For the data, run: hearth deposit start --manager"),
+        DepositVerdict::Lido { .. } | DepositVerdict::Refuse { .. } | DepositVerdict::Unknown { .. } => None,
+    }
 }
 
 pub(super) fn signed(SignDepositsReply { deposits }: &SignDepositsReply) -> String {
@@ -303,7 +268,9 @@ pub(super) fn fetched(FetchDepositsReply { files, incomplete, elsewhere }: &Fetc
 
 #[cfg(test)]
 mod tests {
-    use hearth_api::deposit::{DepositDetail, DepositReply, DepositView};
+    use hearth_api::controller::{ControllerKind, StakeAddressReply};
+    use hearth_api::deposit::{DepositDetail, DepositFile, DepositReply, DepositView};
+    use hearth_api::payment::NextDeposit;
     use hearth_api::view::ClusterStage;
     use hearth_testkit::cluster_view;
     use hearth_types::{ClusterId, ValidatorPubkey};
@@ -350,7 +317,19 @@ mod tests {
             deposit: DepositView { step, ..DepositView::default() },
             ..cluster_view()
         };
-        Known { cluster, reply, backup_tested: true, prepared: Vec::new() }
+        Known { cluster, reply, backup_tested: true }
+    }
+
+    /// Text with a verdict that allows the deposit.
+    fn payable(known: &Known) -> String {
+        let controller = StakeAddressReply {
+            kind: ControllerKind::Account,
+            summary: String::new(),
+            details: Vec::new(),
+            warning: false,
+        };
+        let next = NextDeposit { validator: ValidatorPubkey::new([1; 48]), has_transaction: true, controller };
+        text(known, Some(&DepositVerdict::Pay { next }), 0)
     }
 
     fn first() -> DepositStep {
@@ -359,24 +338,14 @@ mod tests {
 
     #[test]
     fn rest_follows_only_if_the_chain_has_the_planned_address() {
-        let file = |step| {
-            instructions(&known(step, LockCheck::Proven)).ok().map(|(file, text)| (file.path.clone(), text))
-        };
-        assert_eq!(file(first()).unwrap().0, "/data/1");
         let rest = DepositStep::Rest { validators: 1, amount: eths(32), missing: eths(31) };
-        let (path, text) = file(rest).unwrap();
-        assert_eq!(path, "/data/32");
-        assert!(text.contains("Add 31 ETH to each validator at https://launchpad/top-up"), "{text}");
-        assert!(
-            text.contains("wallet that made the first deposit"),
-            "the page lists only its validators: {text}"
-        );
+        assert!([first(), rest].into_iter().all(|step| obstacles(&known(step, LockCheck::Proven)).is_empty()));
         let elsewhere = DepositStep::Elsewhere { validators: 1, found: "0x1".into(), planned: "0x2".into() };
         for step in
             [DepositStep::Unknown, DepositStep::Settling { validators: 1 }, DepositStep::Complete, elsewhere]
         {
             let known = known(step.clone(), LockCheck::Proven);
-            assert!(instructions(&known).is_err() && !obstacles(&known).is_empty(), "{step:?}");
+            assert!(!obstacles(&known).is_empty(), "{step:?}");
         }
     }
 
@@ -386,29 +355,29 @@ mod tests {
         known.reply.lido = Some("https://csm".into());
         known.reply.files.remove(0);
         assert!(obstacles(&known).concat().contains("bond at https://csm and upload /data/32"));
-        assert!(!text(&known, 0).contains("hearth deposit start"));
+        assert!(!payable(&known).contains("hearth deposit start"));
 
         known.reply.files.clear();
         known.reply.withheld = Some("A key share was copied.".into());
-        let shown = text(&known, 0);
+        let shown = payable(&known);
         assert!(shown.contains("was copied") && !shown.contains("https://csm"), "{shown}");
     }
 
     #[test]
-    fn validators_that_need_the_deposit_are_named_if_others_do_not() {
-        let rest = DepositStep::Rest { validators: 1, amount: eths(32), missing: eths(31) };
-        let mut known = known(rest, LockCheck::Proven);
-        let paid = ValidatorPubkey::new([1; 48]);
-        let next = ValidatorPubkey::new([2; 48]);
-        known.cluster.deposit.validators = vec![next];
-        let said = |known: &Known| instructions(known).unwrap().1;
-        assert!(!said(&known).contains("Only these"), "it is the only one");
-        assert!(said(&known).contains("The file pays 1 ETH more"));
-        known.cluster.validators = 2;
-        let text = said(&known);
-        assert!(text.contains(&next.to_string()) && !text.contains(&paid.to_string()), "{text}");
-        known.cluster.deposit.validators.clear();
-        assert!(said(&known).contains("Only 1 of the 2 validators"), "an earlier version of the node");
+    fn terminal_is_not_ready_while_the_verdict_is_against_the_deposit() {
+        let known =
+            known(DepositStep::Rest { validators: 1, amount: eths(32), missing: eths(31) }, LockCheck::Proven);
+        assert!(payable(&known).contains("Ready."));
+
+        let reason = "The second beacon node differs.".to_owned();
+        for verdict in [
+            DepositVerdict::Refuse { reason: reason.clone() },
+            DepositVerdict::Unknown { reason: reason.clone() },
+        ] {
+            assert_eq!(super::super::state_json(&known, Some(&verdict))["files"], serde_json::json!([]));
+            let text = text(&known, Some(&verdict), 0);
+            assert!(text.contains(&reason) && !text.contains("Ready") && !text.contains("31 ETH"), "{text}");
+        }
     }
 
     #[test]
@@ -425,7 +394,7 @@ mod tests {
         ] {
             let known = known(first(), lock);
             assert_eq!(obstacles(&known).is_empty(), ready, "{lock:?}");
-            let text = text(&known, 0);
+            let text = payable(&known);
             assert!(text.contains(said) && text.contains("Sam"), "{lock:?}: {text}");
             assert_eq!(text.contains("hearth deposit start"), ready, "{lock:?}: {text}");
         }
@@ -460,7 +429,7 @@ mod tests {
                 let mut known = known(first(), LockCheck::Proven);
                 known.cluster.seats[position].chain = chain;
                 assert_eq!(obstacles(&known).is_empty(), ready, "{chain:?}");
-                let text = text(&known, 0);
+                let text = payable(&known);
                 let line = text.lines().find(|line| line.contains(&format!("Duties     {name}:"))).unwrap();
                 assert!(line.contains(said), "{chain:?}: {line}");
                 assert_eq!(text.contains("hearth deposit start"), ready, "{chain:?}: {text}");
@@ -475,22 +444,19 @@ mod tests {
         assert!(others(&known.cluster, 0)[0].starts_with("Sam made this deposit"));
         known.cluster.deposit.said = vec![DepositWord { seat: 1, made: false, at_ms: 0 }];
         assert!(others(&known.cluster, 0).is_empty());
-        assert!(text(&known, 0).contains("hearth deposit undo"));
-        assert!(obstacles(&known).is_empty(), "the file is shown again");
+        assert!(payable(&known).contains("hearth deposit undo"));
         known.cluster.deposit.said = vec![DepositWord { seat: 1, made: true, at_ms: 0 }];
-        assert_eq!(obstacles(&known), [SENT], "it would be paid twice");
-        assert!(text(&known, 0).contains(SENT));
+        assert!(!payable(&known).contains("Ready"), "it would be paid twice");
+        assert!(payable(&known).contains(SENT));
     }
 
     #[test]
     fn amounts_are_in_the_currency_of_the_network() {
         let rest = DepositStep::Rest { validators: 1, amount: eths(32), missing: eths(31) };
-        for (network, missing, amount) in [("hoodi", "31 ETH", "32 ETH"), ("gnosis", "0.96875 GNO", "1 GNO")] {
+        for (network, missing) in [("hoodi", "31 ETH"), ("gnosis", "0.96875 GNO")] {
             let mut known = known(rest.clone(), LockCheck::Proven);
             known.reply.network = network.into();
-            assert!(text(&known, 0).contains(missing), "{network}: {}", text(&known, 0));
-            let (_, instructions) = instructions(&known).unwrap();
-            assert!(instructions.contains(missing) && instructions.contains(amount), "{instructions}");
+            assert!(payable(&known).contains(missing), "{network}: {}", payable(&known));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! `hearth stake address`, and its summary before a plan, a seat or a deposit.
+//! `hearth stake address`, and its summary before a plan or a seat.
 
 use std::collections::BTreeSet;
 use std::process::ExitCode;
@@ -11,8 +11,8 @@ use tokio::time::timeout;
 use crate::node_commands::{NodeArguments, print_json};
 use crate::output;
 
-/// Time for which another command waits for the summaries.
-const TIMEOUT: Duration = Duration::from_secs(2);
+/// Time for which another command waits for the summaries. The node needs up to 17 s for one.
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// Addresses for which it shows one.
 const MAX_ADDRESSES: usize = 4;
 
@@ -33,7 +33,7 @@ pub(super) async fn show(
 
 /// Prints who controls these withdrawal addresses. It never fails, and has its own connection that it can abandon.
 ///
-/// It prints no complete address, because the owner may have to type its end from another source.
+/// It prints no complete address, because the owner may have to paste it from a wallet.
 pub(in crate::node_commands) async fn mention(node: &NodeArguments, addresses: &[&str], network: Option<&str>) {
     let addresses = BTreeSet::from_iter(addresses.iter().copied());
     let mut shown = 0;
@@ -58,6 +58,6 @@ pub(in crate::node_commands) async fn mention(node: &NodeArguments, addresses: &
     }
 }
 
-fn summary(subject: &str, reply: &StakeAddressReply) -> String {
+pub(in crate::node_commands) fn summary(subject: &str, reply: &StakeAddressReply) -> String {
     format!("{}{subject}{}", if reply.warning { "Warning: " } else { "" }, reply.summary)
 }

@@ -56,7 +56,9 @@ pub(super) fn stake(stake: &StakeReply, requests: &[FollowedRequest], now_ms: u6
     lines.join("\n")
 }
 
-pub(super) fn explanation(PrepareStakeReply { title, effects, warnings, .. }: &PrepareStakeReply) -> String {
+pub(in crate::node_commands) fn explanation(
+    PrepareStakeReply { title, effects, warnings, .. }: &PrepareStakeReply,
+) -> String {
     let effects = effects.iter().map(|effect| format!("\n  {effect}"));
     let warnings = warnings.iter().map(|warning| format!("\nWarning: {warning}"));
     std::iter::once(title.clone()).chain(effects).chain(warnings).collect()

@@ -89,6 +89,8 @@ impl StakeWatch {
             return Ok(state);
         }
         let pending = self.beacon.pending_deposits(&validators).await?;
+        // In this order, a deposit that leaves the queue meanwhile counts twice. It is never missed.
+        let stakes = self.beacon.stakes(&validators).await?;
         let finalized = self.beacon.finalized_slot().await;
         let (pending, amounts) =
             pending.map(|PendingDeposits { requested, amounts }| (requested, amounts)).unzip();

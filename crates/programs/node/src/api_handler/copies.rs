@@ -1,30 +1,14 @@
-//! Refuses deposit files and splits for keys whose key shares were copied in SSV Network.
+//! Refuses splits for keys whose key shares were copied in SSV Network.
 
-use hearth_api::cluster::ClusterRequest;
-use hearth_api::commands::Handler;
 use hearth_api::error::UiError;
-use hearth_api::feature::Feature;
 use hearth_api::split::OpenKeystoresReply;
 use hearth_ssv_owner::CopyVerdict;
 use hearth_text::text;
-use hearth_types::{ClusterId, ValidatorPubkey};
+use hearth_types::ValidatorPubkey;
 
 use super::ApiHandler;
 
 impl ApiHandler {
-    /// Checks validators of a cluster before a deposit with a file. `chosen` is empty for all of them.
-    pub(super) async fn check_copies_for_deposit(
-        &self,
-        cluster: Option<ClusterId>,
-        chosen: &[ValidatorPubkey],
-    ) -> Result<(), UiError> {
-        self.clusters.require(cluster, Feature::Deposits)?;
-        let details = self.cluster(ClusterRequest { cluster }).await?;
-        let all = details.validators.iter().map(|validator| validator.pubkey);
-        let keys = Vec::from_iter(all.filter(|key| chosen.is_empty() || chosen.contains(key)));
-        self.copies.check_own(&keys).await.for_deposit_file().map_err(refused)
-    }
-
     /// Checks the keys for a new plan, and again before its key ceremony. It waits for a read of the network.
     pub(super) async fn check_copies_for_split(&self, keys: &[ValidatorPubkey]) -> Result<(), UiError> {
         self.copies.check(keys).await.for_split().map(drop).map_err(refused)

@@ -29,6 +29,7 @@ fn commands() -> Vec<(&'static str, Option<Feature>, Value)> {
         ("change_charter", Some(Charter), json!({ "change": { "kind": "leave" } })),
         ("monthly_report", Some(Charter), json!({})),
         ("deposit", Some(Deposits), json!({})),
+        ("check_deposit", Some(Deposits), json!({})),
         ("announce_deposit", Some(Deposits), json!({ "progress": "making" })),
         ("confirm_operator", Some(Deposits), json!({ "seat": 2, "confirmed": true })),
         ("plan_deposits", Some(Deposits), json!({ "validators": [], "amounts": [] })),

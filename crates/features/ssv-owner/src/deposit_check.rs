@@ -1,0 +1,173 @@
+//! Checks before a deposit that operators of SSV Network will run its validators.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use hearth_api::payment::Objection;
+use hearth_home::Installation;
+use hearth_runtime::sentence;
+use hearth_settings::SettingsHandle;
+use hearth_text::text;
+use hearth_types::ValidatorPubkey;
+use tokio::sync::Mutex;
+use tokio::task::{JoinSet, spawn_blocking};
+use tokio::time::timeout;
+
+use crate::commands::{ChainError, ChainSource, KeysharesFile, Progress, deposit_obstacle, read_keyshares};
+use crate::read_chain;
+
+/// Time for which a check waits for a read. The read continues for the next check.
+const MAX_WAIT: Duration = Duration::from_secs(10);
+/// Age up to which a read answers a check.
+const MAX_AGE: Duration = Duration::from_secs(5 * 60);
+
+/// Reads the registration of one file of key shares at a time.
+pub struct RegistrationCheck {
+    settings: SettingsHandle,
+    installation: Arc<Installation>,
+    latest: Mutex<Option<Read>>,
+}
+
+struct Read {
+    file: KeysharesFile,
+    /// Gives the result with the time of its end.
+    running: JoinSet<(Result<(), Objection>, Instant)>,
+    /// End of the last read without an objection.
+    passed: Option<Instant>,
+}
+
+impl RegistrationCheck {
+    /// Reads nothing yet.
+    pub fn new(settings: SettingsHandle, installation: Arc<Installation>) -> Self {
+        Self { settings, installation, latest: Mutex::default() }
+    }
+
+    /// Checks that these validators are registered with the key shares in this file, and that their fees are covered.
+    ///
+    /// Dropping the future is safe.
+    pub async fn check(&self, keyshares: &Path, validators: &[ValidatorPubkey]) -> Result<(), Objection> {
+        let path = keyshares.to_owned();
+        let file = spawn_blocking(move || read_keyshares(&path)).await.map_err(|_| reading())?;
+        let file = file.map_err(|error| Objection::Refuse(sentence(&error.to_string())))?;
+        if !validators.iter().all(|key| file.validators().iter().any(|shares| shares.validator() == *key)) {
+            return Err(Objection::Refuse(text!("payment.ssv.otherKeys")));
+        }
+
+        timeout(MAX_WAIT, self.recent(file, keyshares)).await.unwrap_or_else(|_| Err(reading()))
+    }
+
+    async fn recent(&self, file: KeysharesFile, path: &Path) -> Result<(), Objection> {
+        let mut latest = self.latest.lock().await;
+        latest.take_if(|read| read.file != file);
+        let read = latest.get_or_insert_with(|| Read { file, running: JoinSet::new(), passed: None });
+
+        while read.passed.is_none_or(|ended| ended.elapsed() >= MAX_AGE) {
+            match read.running.join_next().await {
+                None => self.start(read, path.to_owned())?,
+                Some(joined) => {
+                    let (result, ended) = joined.map_err(|_| reading())?;
+                    result?;
+                    read.passed = Some(ended);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn start(&self, read: &mut Read, path: PathBuf) -> Result<(), Objection> {
+        let url = self
+            .settings
+            .execution_client()
+            .ok_or_else(|| Objection::Unknown(text!("payment.ssv.noClient")))?;
+        let ssv = self.settings.in_effect().ssv;
+        let private = ssv.network.and_then(|network| ssv.network_on(network.chain_id));
+        let installation = Arc::clone(&self.installation);
+        let file = read.file.clone();
+
+        let obstacle = read_chain(move |progress: Progress<'_>| {
+            let source = ChainSource { execution_client: &url, installation: &installation, private };
+            deposit_obstacle(&file, &path, source, progress)
+        });
+        read.running.spawn(async {
+            let result = match obstacle.await {
+                Ok(None) => Ok(()),
+                Ok(Some(reason)) => Err(Objection::Refuse(reason)),
+                Err(error @ (ChainError::Problem(_) | ChainError::DepositNetwork(_))) => {
+                    Err(Objection::Refuse(sentence(&error.to_string())))
+                }
+                Err(error) => Err(Objection::Unknown(sentence(&error.to_string()))),
+            };
+            (result, Instant::now())
+        });
+        Ok(())
+    }
+}
+
+fn reading() -> Objection {
+    Objection::Unknown(text!("payment.ssv.reading"))
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_settings::Settings;
+
+    use super::*;
+    use crate::commands::{Coverage, StakeSources, plan_registration};
+    use crate::ssv_world::{Contract, serve, split};
+
+    #[test]
+    fn deposit_needs_registered_key_shares_whose_fees_are_covered_on_the_network_of_its_file() {
+        let home = tempfile::tempdir().unwrap();
+        let path = home.path().join("keyshares.json");
+        let file = split(home.path(), "keyshares.json", (1, 0));
+        let key = file.validators()[0].validator();
+        let contract = Arc::new(std::sync::Mutex::new(Contract::new()));
+        let url = serve(&contract);
+        let installation = Arc::new(Installation::at(home.path().join("state")));
+
+        let node = |execution_client| {
+            let settings =
+                SettingsHandle::new(home.path(), Settings { execution_client, ..Settings::default() });
+            RegistrationCheck::new(settings, Arc::clone(&installation))
+        };
+        let check = |url| hearth_beacon::block_on(node(url).recent(file.clone(), &path)).unwrap();
+        let assert_refused = |reason| {
+            let result = check(Some(url.clone()));
+            assert!(
+                matches!(&result, Err(Objection::Refuse(text)) if text.contains(reason)),
+                "{reason}: {result:?}"
+            );
+        };
+        let write_deposit = |fork_version: &str, ether: u64| {
+            let entries = serde_json::json!([{ "pubkey": key, "withdrawal_credentials": "02".repeat(32),
+                "amount": ether * 1_000_000_000, "fork_version": fork_version }]);
+            std::fs::write(home.path().join("deposit_data.json"), entries.to_string()).unwrap();
+        };
+        let register = || {
+            let stake = StakeSources { keyshares: Some(&path), ..StakeSources::default() };
+            let source = ChainSource { execution_client: &url, installation: &installation, private: None };
+            plan_registration(&file, Coverage { days: 180, stake }, source, &mut |_, _| true)
+        };
+
+        write_deposit("00000000", 32);
+        assert!(matches!(register(), Err(ChainError::DepositNetwork(560_048))));
+        write_deposit("10000910", 32);
+        assert_refused("Register the validators");
+
+        let plan = register().unwrap().unwrap();
+        contract.lock().unwrap().send(&plan.transaction).unwrap();
+        assert_eq!(check(Some(url.clone())), Ok(()));
+        assert!(matches!(check(None), Err(Objection::Unknown(_))));
+        let other = hearth_beacon::block_on(node(None).check(&path, &[ValidatorPubkey::new([1; 48])])).unwrap();
+        assert!(matches!(other, Err(Objection::Refuse(_))));
+
+        write_deposit("00000000", 32);
+        assert_refused("another network");
+        write_deposit("10000910", 2_048);
+        assert_refused("does not cover");
+        contract.lock().unwrap().advance_days(200);
+        contract.lock().unwrap().liquidate();
+        assert_refused("liquidated");
+    }
+}

@@ -1,0 +1,20 @@
+//! The one check before money goes to the deposit contract. Does no IO.
+//!
+//! ```text
+//! due       the deposit on which all beacon nodes agree
+//! verdict   with the controller and other findings: pay, hand over, refuse or unknown
+//! payment   with the payer's proof of the address: a transaction, or a deposit file
+//! ```
+//!
+//! Invariant: the verdict does not know the way to pay, and only a verdict makes a [`Payment`].
+
+mod due;
+mod payment;
+mod verdict;
+
+pub(crate) use due::{Due, by_all, next_of_plan, room_of, top_up};
+pub(crate) use payment::{Payment, Way};
+pub(crate) use verdict::{Finding, Verdict};
+
+#[cfg(test)]
+pub(crate) mod tests;

@@ -1,0 +1,177 @@
+//! The deposit that the state of the chain allows.
+
+use hearth_api::deposit::DepositStep;
+use hearth_api::payment::Objection;
+use hearth_api::stake::StakeKind;
+use hearth_beacon::ChainValidator;
+use hearth_cluster::{ChainStake, Deposit, StakePlan, StakeState};
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+use hearth_types::{ExecutionAddress, Gwei, ValidatorPubkey};
+
+use crate::book::Book;
+use crate::check::{OwnValidator, Refusal, require};
+use crate::limits::ETH;
+use crate::rules::Rule;
+use crate::state::ChainState;
+use crate::transaction::{Action, Subject};
+
+/// Most validators in one deposit file. The node follows the deposit of each.
+const MAX_IN_FILE: usize = 100;
+
+/// Deposit that the chain would take as intended.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) struct Due {
+    pub(crate) chain_id: u64,
+    pub(crate) subject: Subject,
+    /// Withdrawal address that gets the money.
+    pub(crate) address: ExecutionAddress,
+    /// Whether a plan has that address. Otherwise it follows from an index that may be mistyped.
+    pub(super) is_planned: bool,
+    /// Contract and data of a transaction, or the reason why there is none.
+    pub(super) call: Result<(ExecutionAddress, Deposit), Refusal>,
+    /// `None` for a top-up, which has no file.
+    pub(super) batch: Option<Batch>,
+}
+
+/// Validators with the same withdrawal address that need the same deposit.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) struct Batch {
+    pub(crate) validators: Vec<ValidatorPubkey>,
+    /// Amount of each in the deposit file.
+    pub(crate) signed: Gwei,
+    /// Stake that each lacks. `None`: it is the first deposit.
+    pub(crate) rest: Option<Gwei>,
+}
+
+/// The deposit that the answers of all beacon nodes allow. One that is late or lies can prevent it, but cannot cause
+/// or change it.
+pub(crate) fn by_all(
+    states: &[Result<ChainState, Refusal>],
+    due: impl Fn(&ChainState) -> Result<Due, Refusal>,
+) -> Result<Due, Objection> {
+    let each: Vec<Due> =
+        states.iter().flatten().map(due).collect::<Result<_, _>>().map_err(Objection::Refuse)?;
+    if let Some(unread) = states.iter().find_map(|state| state.as_ref().err()) {
+        return Err(Objection::Unknown(unread.clone()));
+    }
+
+    match each.split_first() {
+        None => Err(Objection::Unknown(text!("stake.refusal.noBeaconNode"))),
+        Some((first, others)) if others.iter().all(|other| other == first) => Ok(first.clone()),
+        Some(_) => Err(Objection::Unknown(text!("stake.refusal.disagree"))),
+    }
+}
+
+/// Next deposit of a plan, for the `wanted` validator or else for the first one that needs it.
+pub(crate) fn next_of_plan(
+    plan: &StakePlan,
+    wanted: Option<ValidatorPubkey>,
+    book: &Book,
+    state: &ChainState,
+) -> Result<Due, Refusal> {
+    let genesis = state.spec.forks.forks().first().map(|fork| fork.version);
+    require(genesis == Some(plan.genesis()), || text!("payment.otherNetwork"))?;
+
+    let chain = ChainStake {
+        stakes: state.validators.iter().map(|validator| validator.stake(state.epoch())).collect(),
+        pending: Some(state.deposits.requested.clone()),
+        finalized: Some(state.finalized),
+        queue: None,
+    };
+    let StakeState { step, validators: needing, .. } = plan.judge(&chain);
+    amounts_of(step, state)?;
+
+    let free = || needing.iter().copied().filter(|key| book.earlier(*key, StakeKind::Deposit).is_none());
+    let key = wanted.or_else(|| free().next()).ok_or_else(|| text!("payment.onTheirWay"))?;
+    let step = plan.step_of(key, &chain);
+    let (signed, rest) = amounts_of(step.clone(), state)?;
+    book.allows(key, StakeKind::Deposit)?;
+    require(needing.contains(&key), || text!("payment.othersFirst"))?;
+
+    let address = plan.withdrawal_address(&key).ok_or_else(|| text!("payment.notInPlan"))?;
+    let is_alike = |other: &ValidatorPubkey| {
+        *other != key && plan.withdrawal_address(other) == Some(address) && plan.step_of(*other, &chain) == step
+    };
+    let validators = [key].into_iter().chain(free().filter(is_alike)).take(MAX_IN_FILE).collect();
+    let deposit = plan.next_deposit(key, &chain).map_err(|_| text!("stake.refusal.unsigned"));
+    let amount = deposit.as_ref().map_or(signed, |deposit| deposit.amount);
+    Ok(Due {
+        chain_id: state.limits.chain_id,
+        subject: Subject::new(key, Action::Deposit(amount), state),
+        address,
+        is_planned: true,
+        call: contract_of(state).and_then(|contract| Ok((contract, deposit?))),
+        batch: Some(Batch { validators, signed, rest: rest.map(|_| amount) }),
+    })
+}
+
+/// Signed amount of a step, and the missing stake after a first deposit.
+fn amounts_of(step: DepositStep, state: &ChainState) -> Result<(Gwei, Option<Gwei>), Refusal> {
+    match step {
+        DepositStep::First { amount, .. } => Ok((amount, None)),
+        DepositStep::Rest { amount, missing, .. } => Ok((amount, Some(missing))),
+        DepositStep::Settling { .. } if state.finalizes() => Err(text!("stake.refusal.settling")),
+        DepositStep::Settling { .. } => Err(text!("payment.noFinality")),
+        DepositStep::Complete => Err(text!("stake.refusal.complete")),
+        DepositStep::Elsewhere { found, .. } => Err(text!("stake.refusal.elsewhere", found)),
+        DepositStep::Unknown => Err(text!("payment.notInPlan")),
+    }
+}
+
+fn contract_of(state: &ChainState) -> Result<ExecutionAddress, Refusal> {
+    state.limits.deposit_contract.ok_or_else(|| text!("stake.refusal.noDeposits"))
+}
+
+/// Largest top-up that the chain does not pay out again, in Gwei.
+pub(crate) fn room_of(validator: &ChainValidator, state: &ChainState) -> u64 {
+    let most = if validator.compounds() { state.limits.max_balance } else { state.limits.min_balance };
+    let room = most.saturating_sub(state.stake_of(validator.pubkey));
+    // The smallest deposit restores an effective balance that penalties have lowered.
+    let restores =
+        validator.effective_balance.get() < most && state.deposits_of(validator.pubkey).next().is_none();
+    if restores && room > 0 { room.max(ETH) } else { room }
+}
+
+/// Top-up of any validator. `own`: the validators of the node's clusters.
+pub(crate) fn top_up(
+    validator: &ChainValidator,
+    amount: Gwei,
+    state: &ChainState,
+    own: &[OwnValidator],
+) -> Result<Due, Refusal> {
+    let own = own.iter().find(|own| own.pubkey == validator.pubkey);
+    require(state.limits.is_ether, || text!("stake.refusal.notEther"))?;
+    // For a key that the chain does not know, a deposit without a signature is lost.
+    require(state.is_settled(validator), || text!("stake.refusal.notFinal"))?;
+    let address = validator.address().ok_or_else(|| Rule::NoAddress.words(state))?;
+    let elsewhere = || text!("stake.refusal.elsewhere", found = checksum_address(&address));
+    require(own.is_none_or(|own| own.address == Some(address)), elsewhere)?;
+    require(!validator.is_leaving(), || Rule::Exiting.words(state))?;
+    // The operators tell each other only about the deposits of the plan.
+    let has_started = validator.activation_epoch <= state.epoch();
+    let is_funded = has_started || state.stake_of(validator.pubkey) >= state.limits.min_balance;
+    require(own.is_none() || is_funded, || text!("stake.refusal.depositFirst"))?;
+
+    let room = room_of(validator, state);
+    require(room >= ETH, || {
+        if validator.compounds() { text!("stake.refusal.full") } else { text!("stake.refusal.paidOut") }
+    })?;
+    let outside = || text!("stake.refusal.amount", most = state.money(room));
+    require((ETH..=room).contains(&amount.get()), outside)?;
+
+    let deposit = Deposit {
+        public_key: validator.pubkey.as_bytes().to_vec(),
+        withdrawal_credentials: validator.withdrawal_credentials.as_bytes().to_vec(),
+        amount,
+        signature: vec![0; 96],
+    };
+    Ok(Due {
+        chain_id: state.limits.chain_id,
+        subject: Subject::new(validator.pubkey, Action::Add(amount), state),
+        address,
+        is_planned: own.is_some(),
+        call: Ok((contract_of(state)?, deposit)),
+        batch: None,
+    })
+}

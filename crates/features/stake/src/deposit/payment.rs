@@ -1,0 +1,189 @@
+//! Turns a verdict and the payer's proof of the withdrawal address into a payment.
+
+use hearth_api::deposit::{DepositFile, DepositReply};
+use hearth_api::payment::{AddressProof, FileReceiver, PreparedFile};
+use hearth_text::text;
+use hearth_types::typed::{PayeeAddress, checksum_address};
+use hearth_types::{ExecutionAddress, Root};
+use sha2::{Digest, Sha256};
+
+use super::due::Batch;
+use super::{Due, Verdict};
+use crate::book::Book;
+use crate::check::{Refusal, require};
+use crate::controller::{Controller, Form};
+use crate::explain::{Explanation, explain, explain_effects};
+use crate::follow::{InFile, Request};
+use crate::state::ChainState;
+use crate::transaction::{Call, Checked, Subject};
+
+/// Deposit that may leave Hearth. Only [`Payment::new`] makes one.
+#[derive(Debug)]
+pub(crate) struct Payment {
+    due: Due,
+    controller: Controller,
+    warnings: Vec<String>,
+    way: Way,
+}
+
+/// Form in which the payer gets a deposit.
+#[derive(Debug)]
+pub(crate) enum Way {
+    Transaction(Checked, Form),
+    File(Batch, FileReceiver),
+}
+
+impl Payment {
+    /// `receiver`: `None` for a transaction. `proof`: `None` from a program of an earlier version.
+    pub(crate) fn new(
+        verdict: Verdict,
+        receiver: Option<FileReceiver>,
+        proof: Option<&AddressProof>,
+    ) -> Result<Self, Refusal> {
+        let (due, controller, warnings) = match (verdict, receiver) {
+            (Verdict::Pay(cleared), None | Some(FileReceiver::Launchpad))
+            | (Verdict::ToManager(cleared), Some(FileReceiver::Manager)) => cleared.into_parts(),
+            (Verdict::Pay(_), Some(FileReceiver::Manager)) => return Err(text!("payment.noManager")),
+            (Verdict::ToManager(_), _) => return Err(text!("payment.manager")),
+            (Verdict::ToLido(_), _) => return Err(text!("stake.refusal.lido")),
+            (Verdict::Objection(objection), _) => return Err(objection.reason()),
+        };
+        let sender = required_sender(&due, &controller, proof)?;
+
+        let way = if let Some(receiver) = receiver {
+            require(sender.is_none(), || text!("payment.paste"))?;
+            Way::File(due.batch.clone().ok_or_else(|| text!("payment.noFile"))?, receiver)
+        } else {
+            let (contract, deposit) = due.call.clone()?;
+            let call = Call::deposit(contract, &deposit).ok_or_else(|| text!("stake.refusal.unsigned"))?;
+            let is_from_safe = sender.is_some() && matches!(controller, Controller::Safe { .. });
+            let form = if is_from_safe { Form::Safe } else { Form::Direct };
+            Way::Transaction(due.subject.checked(due.chain_id, sender, call), form)
+        };
+        Ok(Self { due, controller, warnings, way })
+    }
+
+    pub(crate) const fn due(&self) -> &Due {
+        &self.due
+    }
+
+    pub(crate) const fn way(&self) -> &Way {
+        &self.way
+    }
+
+    /// Identifies the payment that the owner has read about.
+    pub(crate) fn hash(&self) -> Root {
+        Root::new(Sha256::digest(format!("{:?} {}", self.way, self.due.address)).into())
+    }
+
+    /// Adds a request for each of its validators. Returns the number of the first. `None`: `states` is empty.
+    pub(crate) fn record(&self, book: &mut Book, states: &[ChainState], now_ms: u64) -> Option<u32> {
+        let state = states.first()?;
+        let first = book.next_id();
+        let (validators, file) = match &self.way {
+            Way::Transaction(checked, _) => (vec![checked.validator], None),
+            Way::File(batch, _) => (batch.validators.clone(), Some(InFile { first, amount: batch.signed })),
+        };
+
+        for validator in validators {
+            let subject = Subject::new(validator, self.due.subject.action, state);
+            let title = explain_effects(subject, state).title;
+            book.add(|id| {
+                let mut request = Request::new(id, title, subject, Some(state), now_ms);
+                request.file = file;
+                request.with_answers(states.iter())
+            });
+        }
+        Some(first)
+    }
+
+    /// Its effects, with the withdrawal address and its controller.
+    pub(crate) fn explain(&self, state: &ChainState) -> Explanation {
+        let mut explanation = match &self.way {
+            Way::Transaction(checked, _) => explain(checked, state),
+            Way::File(..) => explain_effects(self.due.subject, state),
+        };
+        let Explanation { title, effects, warnings } = &mut explanation;
+        match &self.way {
+            Way::File(Batch { validators, signed, rest }, _) if validators.len() > 1 => {
+                let each = rest.unwrap_or(*signed).get();
+                let total = state.money(each.saturating_mul(validators.len() as u64));
+                *title = text!("payment.title", amount = state.money(each), validators = validators.len());
+                effects.insert(1, text!("payment.total", total));
+            }
+            Way::Transaction(_, Form::Safe) => effects.push(text!("controller.request.safe")),
+            _ => {}
+        }
+        if let Way::File(Batch { validators, signed, rest: Some(rest) }, _) = &self.way
+            && rest != signed
+        {
+            let total = state.money(signed.get().saturating_mul(validators.len() as u64));
+            warnings.push(text!("payment.inFile", amount = state.money(signed.get()), total));
+        }
+
+        let address = checksum_address(&self.due.address);
+        let controller = self.controller.shown();
+        effects.push(text!("stake.effect.belongs", address));
+        if controller.warning {
+            warnings.push(controller.summary);
+        } else {
+            effects.push(controller.summary);
+        }
+        if let Some(validator) = self.due.subject.index.filter(|_| !self.due.is_planned) {
+            warnings.push(text!("stake.warning.notOwn", validator, address));
+        }
+        warnings.extend(self.warnings.iter().cloned());
+        explanation
+    }
+}
+
+/// Account that must send the deposit. `None`: any, because the address is confirmed.
+///
+/// No refusal names the address, which the payer could then copy.
+fn required_sender(
+    due: &Due,
+    controller: &Controller,
+    proof: Option<&AddressProof>,
+) -> Result<Option<ExecutionAddress>, Refusal> {
+    match proof {
+        Some(AddressProof::Pasted { address }) => {
+            let pasted = PayeeAddress::on_chain(address, due.chain_id).and_then(PayeeAddress::owned);
+            let pasted = pasted.map_err(|error| text!("plan.withdrawalAddress", error))?;
+            require(pasted == due.address, || text!("payment.otherAddress"))?;
+            // The page of a mistyped index shows its address, ready to be copied.
+            Ok((!due.is_planned).then_some(due.address))
+        }
+        Some(AddressProof::Waived) if due.is_planned => Ok(None),
+        Some(AddressProof::Sender) if matches!(controller, Controller::Safe { .. } | Controller::Split(_)) => {
+            Err(text!("payment.cannotSend"))
+        }
+        Some(AddressProof::Sender | AddressProof::Waived) | None => Ok(Some(due.address)),
+    }
+}
+
+impl Batch {
+    /// Its file with the steps for the payer. `pages`: those of the network.
+    pub(crate) fn instruct(
+        &self,
+        file: DepositFile,
+        receiver: FileReceiver,
+        pages: &DepositReply,
+        state: &ChainState,
+    ) -> PreparedFile {
+        let amount = state.money(self.signed.get());
+        let (mut instructions, page) = match (receiver, self.rest) {
+            (FileReceiver::Manager, _) => (vec![text!("payment.file.manager", amount)], None),
+            (FileReceiver::Launchpad, None) => (vec![text!("payment.file.upload")], pages.launchpad.clone()),
+            (FileReceiver::Launchpad, Some(rest)) if pages.top_up.is_some() => {
+                let top_up = text!("payment.file.topUp", amount = state.money(rest.get()));
+                (vec![top_up, text!("payment.file.tool", amount)], pages.top_up.clone())
+            }
+            (FileReceiver::Launchpad, Some(_)) => (vec![text!("payment.file.tool", amount)], None),
+        };
+        if let Some(rest) = self.rest.filter(|rest| *rest < self.signed) {
+            instructions
+                .push(text!("payment.file.surplus", surplus = state.money(self.signed.get() - rest.get())));
+        }
+        PreparedFile { file, instructions, page }
+    }
+}

@@ -1,0 +1,480 @@
+use std::sync::LazyLock;
+
+use hearth_api::deposit::{DepositFile, DepositProgress, DepositReply};
+use hearth_api::lido::LIDO;
+use hearth_api::payment::{AddressProof, FileReceiver, Objection};
+use hearth_api::stake::RequestStage;
+use hearth_api::wallet::WalletResult;
+use hearth_beacon::{ChainValidator, PendingDeposit};
+use hearth_cluster::{
+    Blueprint, ClusterMember, Creation, Keys, StakePlan, VerifyOptions, create_cluster, single_deposit_file,
+};
+use hearth_home::folder::DataFolder;
+use hearth_types::typed::checksum_address;
+use hearth_types::{Epoch, ExecutionAddress, Gwei, Network, SignatureBytes};
+
+use super::*;
+use crate::book::Book;
+use crate::check::{OwnValidator, Refusal};
+use crate::controller::{Controller, Gap, Manager};
+use crate::limits::ETH;
+use crate::state::ChainState;
+use crate::testing::*;
+
+const THIEF: ExecutionAddress = ExecutionAddress::new([0xbb; 20]);
+const LAUNCHPAD: Option<FileReceiver> = Some(FileReceiver::Launchpad);
+const MANAGER: Option<FileReceiver> = Some(FileReceiver::Manager);
+
+/// Two validators with deposits of 1 and 32 ETH.
+static PLAN: LazyLock<StakePlan> = LazyLock::new(|| plan(2, Vec::new()));
+
+/// Answer of a beacon node about the validators of [`PLAN`].
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+enum Answer {
+    Nothing,
+    FirstIsNew,
+    FirstIsFinal,
+    RestIsQueued,
+    OtherAddress,
+    OtherNetwork,
+    Late,
+}
+
+// Shows: one-deposit-verdict
+#[test]
+fn all_ways_to_pay_get_the_same_verdict_and_pay_exactly_when_all_is_well() {
+    use Answer::*;
+    let answers = [Nothing, FirstIsNew, FirstIsFinal, RestIsQueued, OtherAddress, OtherNetwork, Late];
+    let controllers = [
+        (Controller::Account, "pay"),
+        (Controller::Delegated(THIEF), "pay"),
+        (safe(), "pay"),
+        (Controller::Split(None), "pay"),
+        (Controller::Contract, "pay"),
+        (Controller::Unknown(Gap::Client), "pay"),
+        (Controller::Unknown(Gap::Answer), "unknown"),
+        (Controller::Manager(Manager::Unread), "unknown"),
+        (manager(), "manager"),
+        (Controller::Manager(Manager::Missing), "refuse"),
+        (Controller::ManagerElsewhere, "refuse"),
+        (Controller::Lido, "lido"),
+        (Controller::LidoElsewhere, "refuse"),
+    ];
+    let findings = [Ok(None), Ok(Some("harmless".into())), copied(), Err(Objection::Unknown("reading".into()))];
+
+    let mut paid = 0;
+    for both in answers.iter().flat_map(|first| answers.map(|second| [*first, second])) {
+        let due = due(&both, &Book::default());
+        for ((controller, alone), finding) in
+            controllers.iter().flat_map(|it| findings.iter().map(move |f| (it, f)))
+        {
+            let chain_refuses = both.iter().any(|it| !matches!(it, Nothing | FirstIsFinal | Late));
+            let expected = match finding {
+                _ if chain_refuses || *finding == copied() => "refuse",
+                _ if both[0] != both[1] || both[0] == Late => "unknown",
+                Err(_) if *alone != "refuse" => "unknown",
+                _ => alone,
+            };
+            let verdict = verdict(due.clone(), controller.clone(), finding.clone());
+            let case = format!("{both:?} {controller:?} {finding:?}");
+            assert_eq!(serde_json::json!(verdict.clone().shown())["kind"], expected, "{case}");
+
+            let [first, others @ ..] = ways(&verdict);
+            assert!(others.iter().all(|other| *other == first), "{case}");
+            let amount = if both[0] == Nothing { 1 } else { 31 };
+            assert_eq!(first.clone().ok(), (expected == "pay").then_some(amount), "{case}");
+            assert_eq!(
+                Payment::new(verdict, MANAGER, Some(&pasted())).is_ok(),
+                expected == "manager",
+                "{case}"
+            );
+            paid += usize::from(first.is_ok());
+        }
+    }
+    assert_eq!(paid, 2 * 6 * 2, "two steps, six controllers, two findings");
+}
+
+#[test]
+fn deposit_that_a_manager_would_pay_out_as_a_reward_goes_only_through_the_manager() {
+    assert_refused(&rest(Controller::Manager(Manager::Unread)), "reward recipient");
+    assert_refused(&rest(manager()), "reward recipient");
+}
+
+#[test]
+fn stake_that_would_be_lost_on_this_network_is_not_prepared() {
+    assert_refused(&rest(Controller::ManagerElsewhere), "would be lost");
+    assert_refused(&rest(Controller::LidoElsewhere), "would be lost");
+}
+
+#[test]
+fn late_answer_about_the_controller_pays_nothing_and_a_missing_client_names_its_remedy() {
+    assert_refused(&rest(Controller::Unknown(Gap::Answer)), "does not respond");
+    assert!(explained(rest(Controller::Unknown(Gap::Client))).contains("Name one in the settings"));
+}
+
+#[test]
+fn launchpad_gets_no_file_if_the_second_beacon_node_shows_another_address_or_no_queue() {
+    for (second, reason) in [(Answer::OtherAddress, "Do not deposit"), (Answer::Late, "no queue")] {
+        let due = due(&[Answer::FirstIsFinal, second], &Book::default());
+        assert_refused(&verdict(due, Controller::Account, Ok(None)), reason);
+    }
+}
+
+// Shows: copied-key-shares
+#[test]
+fn copied_key_shares_stop_a_first_deposit_and_the_data_for_lido() {
+    let listed = |verdict: Verdict| {
+        let mut reply = DepositReply { files: vec![DepositFile::default()], ..DepositReply::default() };
+        verdict.shown().withhold(&mut reply);
+        (reply.files.len(), reply.withheld)
+    };
+    for controller in [Controller::Account, Controller::Lido] {
+        let verdict = verdict(due(&[Answer::Nothing], &Book::default()), controller, copied());
+        assert_refused(&verdict, "copied");
+        assert_eq!(listed(verdict), (0, Some("copied".into())));
+    }
+    assert_eq!(listed(rest(Controller::Lido)), (1, None));
+}
+
+// Shows: payer-proves-address
+#[test]
+fn only_the_whole_address_of_this_network_lets_another_account_pay() {
+    let whole = checksum_address(&address());
+    let alike = format!("{}{}{}", &whole[..8], "1".repeat(28), &whole[36..]).to_lowercase();
+    let verdict = rest(Controller::Account);
+    for (text, passes) in [
+        (whole.clone(), true),
+        (format!(" {}\n", whole.to_lowercase()), true),
+        (format!("hoe:{whole}"), true),
+        (format!("eth:{whole}"), false),
+        (alike, false),
+        (whole[36..].to_owned(), false),
+        (String::new(), false),
+    ] {
+        for receiver in [None, LAUNCHPAD] {
+            let proof = AddressProof::Pasted { address: text.clone() };
+            let refusal = Payment::new(verdict.clone(), receiver, Some(&proof)).err();
+            assert_eq!(refusal.is_none(), passes, "{text}: {refusal:?}");
+            assert!(!refusal.unwrap_or_default().contains(&whole), "it shows the answer");
+        }
+    }
+    assert!(!format!("{:?}", verdict.shown()).contains(&whole));
+}
+
+// Shows: payer-proves-address
+#[test]
+fn without_a_pasted_address_the_deposit_is_sent_from_it_and_there_is_no_file() {
+    for proof in [None, Some(&AddressProof::Sender)] {
+        assert_eq!(sender(rest(Controller::Account), proof), Ok(Some(address())));
+        assert!(Payment::new(rest(Controller::Account), LAUNCHPAD, proof).is_err());
+        assert!(Payment::new(rest(manager()), MANAGER, proof).is_err());
+    }
+    assert!(sender(rest(safe()), Some(&AddressProof::Sender)).unwrap_err().contains("another way"));
+    assert_eq!(sender(rest(Controller::Account), Some(&AddressProof::Waived)), Ok(None));
+}
+
+#[test]
+fn explanation_names_the_address_and_its_controller() {
+    let text = explained(rest(safe()));
+    assert!(text.contains(&checksum_address(&address())) && text.contains(&safe().shown().summary), "{text}");
+}
+
+#[test]
+fn deposit_on_its_way_is_left_out_of_every_way_to_pay() {
+    let keys = PLAN.validators();
+    let mut book = Book::default();
+    let by_wallet = hand_out(&mut book, None).unwrap();
+    hand_out(&mut book, LAUNCHPAD).unwrap();
+    assert_eq!(Vec::from_iter(book.requests.iter().map(|it| it.validator)), keys);
+    assert!(
+        [None, LAUNCHPAD].iter().all(|way| hand_out(&mut book, *way).unwrap_err().contains("on their way"))
+    );
+
+    assert!(book.report_files(&keys, WalletResult::NotSent, 0).is_err(), "a Safe may have the transaction");
+    book.report(by_wallet, WalletResult::NotSent, 0).unwrap();
+    assert_eq!(book.report_files(&keys, WalletResult::NotSent, 0), Ok(true));
+    assert_eq!(book.requests, []);
+}
+
+#[test]
+fn final_deposit_of_one_validator_does_not_explain_a_report_that_all_are_sent() {
+    let explains =
+        |book: &Book| [false, true].map(|made| book.explains(&PLAN.validators(), Gwei::new(ETH), made));
+    let mut book = Book::default();
+    assert_eq!(explains(&book), [false, false]);
+    hand_out(&mut book, None).unwrap();
+    assert_eq!(explains(&book), [true, true]);
+    book.requests[0].stage = RequestStage::Queued;
+    assert_eq!(explains(&book), [true, false]);
+}
+
+#[test]
+fn answer_about_a_file_counts_for_all_its_deposits_and_only_for_their_step() {
+    let progress = |book: &Book, ether: u64| book.deposit_progress(&PLAN.validators(), Gwei::new(ether * ETH));
+    let mut book = Book::default();
+    let id = hand_out(&mut book, LAUNCHPAD).unwrap();
+    assert_eq!((book.requests.len(), progress(&book, 1)), (2, Some(DepositProgress::Making)));
+
+    book.report(id, WalletResult::Sent { hash: None }, 0).unwrap();
+    assert_eq!([progress(&book, 1), progress(&book, 32)], [Some(DepositProgress::Made), None]);
+
+    book.report(id, WalletResult::NotSent, 0).unwrap();
+    assert_eq!(progress(&book, 1), None);
+}
+
+#[test]
+fn rest_by_the_launchpad_is_found_with_the_amount_of_the_file_or_of_the_top_up() {
+    let mut book = Book::default();
+    hand_out(&mut book, LAUNCHPAD).unwrap();
+    for (ether, stage) in
+        [(31, RequestStage::Accepted), (32, RequestStage::Accepted), (1, RequestStage::Prepared)]
+    {
+        let mut state = state(Answer::RestIsQueued).unwrap();
+        state.deposits.requested[0].amount = Gwei::new(ether * ETH);
+        assert_eq!(book.requests[0].next_by_all(&[&state], true, None).unwrap().stage, stage, "{ether}");
+    }
+}
+
+#[test]
+fn file_for_the_rest_names_the_top_up_page_and_its_surplus_in_the_currency_of_the_network() {
+    let payment = Payment::new(rest(Controller::Account), LAUNCHPAD, Some(&pasted())).unwrap();
+    let Way::File(batch, _) = payment.way() else { panic!("{payment:?}") };
+    assert!(payment.explain(&hoodi()).warnings.concat().contains("64 ETH in total"));
+    let pages = DepositReply { top_up: Some("https://top-up".into()), ..DepositReply::default() };
+    for (is_ether, expected) in
+        [(true, ["31 ETH", "32 ETH", "1 ETH more"]), (false, ["0.96875 GNO", "1 GNO", "more"])]
+    {
+        let mut state = hoodi();
+        state.limits.is_ether = is_ether;
+        let instruct = |receiver| batch.instruct(DepositFile::default(), receiver, &pages, &state);
+        let prepared = instruct(FileReceiver::Launchpad);
+        assert!(expected.iter().all(|it| prepared.instructions.concat().contains(it)), "{prepared:?}");
+        assert_eq!([prepared.page, instruct(FileReceiver::Manager).page], [pages.top_up.clone(), None]);
+    }
+}
+
+#[test]
+fn first_deposit_is_not_promised_to_be_final_soon_while_the_chain_does_not_finalize() {
+    let mut state = state(Answer::FirstIsNew).unwrap();
+    let refusal = |state: &ChainState| next_of_plan(&PLAN, None, &Book::default(), state).unwrap_err();
+    assert!(refusal(&state).contains("15 minutes"));
+    state.now = state.now.saturating_add(4 * 32);
+    assert!(refusal(&state).contains("does not finalize"));
+}
+
+#[test]
+fn deposit_file_of_a_ceremony_is_paid_on_its_network_and_refused_on_another() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = create(folder.path(), 1, Vec::new()).join("deposit-data.json");
+    assert!(single_deposit_file(&path, &network("mainnet")).unwrap_err().to_string().contains("fork version"));
+
+    let (plan, _) = single_deposit_file(&path, &network("hoodi")).unwrap();
+    let on = |state| {
+        let due = by_all(&[Ok(state)], |state| next_of_plan(&plan, None, &Book::default(), state));
+        verdict(due, Controller::Account, Ok(None))
+    };
+    assert!(ways(&on(hoodi())).iter().all(|paid| *paid == Ok(32)));
+    assert_refused(&on(chain()), "another network");
+}
+
+#[test]
+fn top_up_is_refused_if_it_would_be_lost_or_paid_out() {
+    let cases: [(u8, u64, Change, &str); 7] = [
+        (PLAIN, ETH, |_| {}, "pay it out"),
+        (TARGET, ETH - 1, |_| {}, "between 1 ETH and 2008 ETH"),
+        (TARGET, 2_008 * ETH + 1, |_| {}, "between 1 ETH and 2008 ETH"),
+        (TARGET, ETH, |it| it.settled.clear(), "not final"),
+        (TARGET, ETH, |it| it.validators[2].exit_epoch = NOW, "exits"),
+        (
+            TARGET,
+            ETH,
+            |it| {
+                it.validators[2].withdrawal_credentials = credentials(2, THIEF);
+                it.settled.clone_from(&it.validators);
+            },
+            "Do not deposit",
+        ),
+        (
+            TARGET,
+            31 * ETH,
+            |it| {
+                it.validators[2].balance = Gwei::new(ETH);
+                it.validators[2].activation_epoch = Epoch::FAR_FUTURE;
+            },
+            "hearth stake deposit",
+        ),
+    ];
+    for (number, gwei, change, reason) in cases {
+        assert_refused(&adding(number, gwei, change, Controller::Account), reason);
+    }
+    assert_refused(&adding(SOURCE, ETH, |_| {}, Controller::Lido), "Lido would keep");
+    assert_refused(&adding(SOURCE, ETH, |_| {}, manager()), "reward recipient");
+
+    let has_penalties: Change = |it| {
+        it.validators[0].balance = Gwei::new(31_700_000_000);
+        it.validators[0].effective_balance = Gwei::new(31 * ETH);
+    };
+    assert!(matches!(adding(PLAIN, ETH, has_penalties, Controller::Account), Verdict::Pay(_)));
+}
+
+#[test]
+fn top_up_of_a_mistyped_index_needs_its_withdrawal_address_even_in_a_script() {
+    let add = |number| adding(number, ETH, |_| {}, Controller::Account);
+    assert_eq!(
+        [TARGET, SOURCE].map(|it| sender(add(it), Some(&AddressProof::Waived))),
+        [Ok(None), Ok(Some(OWNER))]
+    );
+    assert!(sender(add(SOURCE), Some(&pasted())).unwrap_err().contains("Do not deposit"));
+    let copied = AddressProof::Pasted { address: checksum_address(&OWNER) };
+    assert_eq!(sender(add(SOURCE), Some(&copied)), Ok(Some(OWNER)));
+    assert!(explained(add(SOURCE)).contains("none of your clusters"));
+}
+
+fn network(name: &str) -> Network {
+    Network::public().find(|network| network.name == name).unwrap()
+}
+
+/// Creates a cluster on Hoodi. Returns the folder of an operator.
+fn create(folder: &std::path::Path, validators: u32, amounts_eth: Vec<u64>) -> std::path::PathBuf {
+    let mut creation = Creation::for_tests(folder, 3, network("hoodi").fork_version);
+    if let Blueprint::Options { options, .. } = &mut creation.blueprint {
+        options.deposit_amounts_eth = amounts_eth;
+    }
+    create_cluster(&creation, Keys::Fresh(validators), &mut |_, _| true).unwrap().folders.swap_remove(0)
+}
+
+pub(crate) fn plan(validators: u32, amounts_eth: Vec<u64>) -> StakePlan {
+    let folder = tempfile::tempdir().unwrap();
+    let home = DataFolder::open(&create(folder.path(), validators, amounts_eth)).unwrap();
+    ClusterMember::without_shares(&home, &VerifyOptions::default(), |_| {}).unwrap().stake
+}
+
+/// Chain for the plans.
+pub(crate) fn hoodi() -> ChainState {
+    let Network { fork_version, chain_id, .. } = network("hoodi");
+    let mut state = ChainState { spec: spec(fork_version), ..chain() };
+    state.limits.chain_id = chain_id;
+    state
+}
+
+fn address() -> ExecutionAddress {
+    PLAN.withdrawal_address(&PLAN.validators()[0]).unwrap()
+}
+
+fn pasted() -> AddressProof {
+    AddressProof::Pasted { address: checksum_address(&address()) }
+}
+
+fn copied() -> Finding {
+    Err(Objection::Refuse("copied".into()))
+}
+
+fn manager() -> Controller {
+    Controller::Manager(Manager::Read { owner: Some(OWNER), beneficiary: OWNER, rewards: THIEF, roles: None })
+}
+
+fn safe() -> Controller {
+    Controller::Safe { owners: vec![OWNER], threshold: 1, modules: Vec::new() }
+}
+
+fn state(answer: Answer) -> Result<ChainState, Refusal> {
+    let mut state = hoodi();
+    for pubkey in PLAN.validators() {
+        let first = PLAN.next_deposit(pubkey, &Default::default()).unwrap();
+        let pending = PendingDeposit {
+            pubkey,
+            withdrawal_credentials: credentials(1, address()),
+            amount: first.amount,
+            signature: SignatureBytes::new(first.signature.try_into().unwrap()),
+            slot: state.now,
+            place: 1,
+        };
+        let known = |address| ChainValidator {
+            pubkey,
+            withdrawal_credentials: credentials(1, address),
+            balance: first.amount,
+            activation_epoch: Epoch::FAR_FUTURE,
+            ..chain().validators[0]
+        };
+        match answer {
+            Answer::Nothing => {}
+            Answer::FirstIsNew => state.deposits.requested.push(pending),
+            Answer::FirstIsFinal => state.validators.push(known(address())),
+            Answer::RestIsQueued => {
+                state.validators.push(known(address()));
+                state.deposits.requested.push(PendingDeposit { amount: Gwei::new(31 * ETH), ..pending });
+            }
+            Answer::OtherAddress => state.validators.push(known(THIEF)),
+            Answer::OtherNetwork => return Ok(chain()),
+            Answer::Late => return Err("no queue".into()),
+        }
+    }
+    Ok(state)
+}
+
+fn due(answers: &[Answer], book: &Book) -> Result<Due, Objection> {
+    by_all(&Vec::from_iter(answers.iter().copied().map(state)), |state| next_of_plan(&PLAN, None, book, state))
+}
+
+pub(crate) fn verdict(mut due: Result<Due, Objection>, controller: Controller, finding: Finding) -> Verdict {
+    if let (Ok(due), Controller::Lido) = (&mut due, &controller) {
+        due.address = LIDO[1].vault.parse().unwrap();
+    }
+    Verdict::of(due.map(|due| (due, controller)), &[finding])
+}
+
+/// Verdict about the 31 ETH after the first deposit.
+fn rest(controller: Controller) -> Verdict {
+    verdict(due(&[Answer::FirstIsFinal], &Book::default()), controller, Ok(None))
+}
+
+fn adding(number: u8, gwei: u64, change: Change, controller: Controller) -> Verdict {
+    let own = [OwnValidator { pubkey: key(TARGET), index: None, address: Some(OWNER), is_served: true }];
+    let mut state = chain();
+    change(&mut state);
+    let due = by_all(&[Ok(state)], |it| top_up(&it.validators[usize::from(number)], Gwei::new(gwei), it, &own));
+    verdict(due, controller, Ok(None))
+}
+
+/// ETH that each way asks the payer for.
+fn ways(verdict: &Verdict) -> [Result<u64, Refusal>; 5] {
+    let script = Some(AddressProof::Waived);
+    let ways = [
+        (None, None),
+        (None, Some(pasted())),
+        (None, script.clone()),
+        (LAUNCHPAD, Some(pasted())),
+        (LAUNCHPAD, script),
+    ];
+    ways.map(|(receiver, proof)| {
+        Ok(match Payment::new(verdict.clone(), receiver, proof.as_ref())?.way() {
+            Way::Transaction(checked, _) => checked.action.deposited().unwrap().get() / ETH,
+            Way::File(batch, _) => batch.rest.unwrap_or(batch.signed).get() / ETH,
+        })
+    })
+}
+
+fn assert_refused(verdict: &Verdict, reason: &str) {
+    for paid in ways(verdict) {
+        assert!(paid.as_ref().is_err_and(|refusal| refusal.contains(reason)), "{reason}: {paid:?}");
+    }
+}
+
+fn sender(verdict: Verdict, proof: Option<&AddressProof>) -> Result<Option<ExecutionAddress>, Refusal> {
+    match Payment::new(verdict, None, proof)?.way() {
+        Way::Transaction(checked, _) => Ok(checked.sender),
+        file @ Way::File(..) => panic!("{file:?}"),
+    }
+}
+
+fn explained(verdict: Verdict) -> String {
+    let explanation = Payment::new(verdict, None, None).unwrap().explain(&hoodi());
+    [explanation.effects, explanation.warnings].concat().join(" ")
+}
+
+/// Prepares the next rest. Returns its number.
+fn hand_out(book: &mut Book, receiver: Option<FileReceiver>) -> Result<u32, Refusal> {
+    let verdict = verdict(due(&[Answer::FirstIsFinal], book), Controller::Account, Ok(None));
+    let payment = Payment::new(verdict, receiver, Some(&pasted()))?;
+    Ok(payment.record(book, &[state(Answer::FirstIsFinal)?], 0).unwrap())
+}

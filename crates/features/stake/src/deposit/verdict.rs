@@ -1,0 +1,98 @@
+//! Decides about a deposit.
+
+use hearth_api::lido::Lido;
+use hearth_api::payment::{DepositVerdict, NextDeposit, Objection};
+use hearth_text::text;
+
+use super::Due;
+use crate::controller::{Controller, Gap, Manager};
+
+/// Result of a check outside the beacon chain, such as that for copied key shares. It can pass with a warning.
+pub(crate) type Finding = Result<Option<String>, Objection>;
+
+/// Verdict about a deposit.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) enum Verdict {
+    Pay(Cleared),
+    /// A manager counts only the stake that passes through it.
+    ToManager(Cleared),
+    /// Lido brings the stake. With its web page.
+    ToLido(&'static str),
+    Objection(Objection),
+}
+
+/// Deposit without an objection. Only [`Verdict::of`] makes one.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) struct Cleared {
+    due: Due,
+    controller: Controller,
+    warnings: Vec<String>,
+}
+
+impl Verdict {
+    /// A refusal outweighs a missing answer, and that outweighs all else.
+    pub(crate) fn of(due: Result<(Due, Controller), Objection>, findings: &[Finding]) -> Self {
+        let warnings = findings.iter().flatten().flatten().cloned().collect();
+        let verdict = match due {
+            Ok((due, controller)) => Self::by_controller(Cleared { due, controller, warnings }),
+            Err(objection) => Self::Objection(objection),
+        };
+
+        let objections = || findings.iter().filter_map(|finding| finding.clone().err());
+        match objections().find(|objection| matches!(objection, Objection::Refuse(_))) {
+            Some(refusal) => Self::Objection(refusal),
+            None if matches!(verdict, Self::Objection(_)) => verdict,
+            None => objections().next().map_or(verdict, Self::Objection),
+        }
+    }
+
+    fn by_controller(cleared: Cleared) -> Self {
+        let reason = cleared.controller.shown().summary;
+        let refusal = Self::Objection(Objection::Refuse(text!("payment.lost", reason)));
+        match cleared.controller {
+            Controller::ManagerElsewhere
+            | Controller::LidoElsewhere
+            | Controller::Manager(Manager::Missing) => refusal,
+            // A call of a manager that does not exist succeeds, and leaves the money there.
+            Controller::Manager(Manager::Unread) => Self::Objection(Objection::Unknown(text!(
+                "payment.managerUnread",
+                reason = text!("payment.manager")
+            ))),
+            Controller::Manager(Manager::Read { .. }) => Self::ToManager(cleared),
+            Controller::Lido => {
+                Lido::of_vault(cleared.due.address).map_or(refusal, |lido| Self::ToLido(lido.page))
+            }
+            Controller::Unknown(Gap::Answer | Gap::Network) => Self::Objection(Objection::Unknown(reason)),
+            // The address alone shows each controller that forbids a payment, so an execution client is optional.
+            Controller::Unknown(Gap::Client)
+            | Controller::Account
+            | Controller::Delegated(_)
+            | Controller::Safe { .. }
+            | Controller::Split(_)
+            | Controller::Contract => Self::Pay(cleared),
+        }
+    }
+
+    pub(crate) fn shown(self) -> DepositVerdict {
+        let next = |Cleared { due, controller, .. }| NextDeposit {
+            validator: due.subject.validator,
+            has_transaction: due.call.is_ok(),
+            controller: controller.shown(),
+        };
+        match self {
+            Self::Pay(cleared) => DepositVerdict::Pay { next: next(cleared) },
+            Self::ToManager(cleared) => {
+                DepositVerdict::Manager { next: next(cleared), reason: text!("payment.manager") }
+            }
+            Self::ToLido(page) => DepositVerdict::Lido { reason: text!("payment.lido", page) },
+            Self::Objection(Objection::Refuse(reason)) => DepositVerdict::Refuse { reason },
+            Self::Objection(Objection::Unknown(reason)) => DepositVerdict::Unknown { reason },
+        }
+    }
+}
+
+impl Cleared {
+    pub(super) fn into_parts(self) -> (Due, Controller, Vec<String>) {
+        (self.due, self.controller, self.warnings)
+    }
+}

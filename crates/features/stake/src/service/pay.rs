@@ -1,0 +1,170 @@
+//! Hands a deposit to the payer, and tells the other operators about it.
+
+use std::collections::BTreeSet;
+
+use hearth_api::deposit::{DepositFile, DepositProgress};
+use hearth_api::error::UiError;
+use hearth_api::payment::{CheckDepositRequest, DepositVerdict, PreparedFile};
+use hearth_api::stake::{PrepareStakeReply, PrepareStakeRequest, StakeKind};
+use hearth_api::wallet::WalletResult;
+use hearth_beacon::ValidatorName;
+use hearth_cluster::leave_out_funded;
+use hearth_home::clock;
+use hearth_runtime::run_blocking;
+use hearth_text::text;
+use hearth_types::ClusterId;
+
+use super::verdict::{Judgment, Source};
+use super::{Host, StakeService, parse, refused};
+use crate::book::Book;
+use crate::deposit::{Payment, Way};
+use crate::explain::Explanation;
+use crate::state::ChainState;
+
+impl<H: Host> StakeService<H> {
+    /// [`Self::prepare`] for a deposit or a top-up.
+    pub(super) async fn pay(&self, request: PrepareStakeRequest) -> Result<PrepareStakeReply, UiError> {
+        let PrepareStakeRequest { kind, validator, amount, anyway, seen, keyshares, proof, file_for, .. } =
+            request;
+        let clusters = self.clusters().await;
+        let name = parse(&validator)?;
+        let key = clusters.key(name);
+        let source = if kind == StakeKind::Add {
+            // With the key, no beacon node can give the index to another validator.
+            let name = key.map_or(name, ValidatorName::Key);
+            Source::TopUp(name, amount.ok_or_else(|| refused(text!("stake.refusal.noAmount")))?)
+        } else {
+            let key = key.ok_or_else(|| refused(text!("stake.refusal.notInCluster")))?;
+            let request = CheckDepositRequest { cluster: clusters.of(key).map(|it| it.cluster), keyshares };
+            self.source(request).await.map_err(|objection| refused(objection.reason()))?
+        };
+
+        let mut memory = self.memory.lock().await;
+        let mut book = self.book(&mut memory).await?;
+        let Judgment { verdict, states } = self.judge(&source, key, &clusters, &book).await;
+        let payment = Payment::new(verdict, file_for, proof.as_ref()).map_err(refused)?;
+        let state = states.first().ok_or_else(|| refused(text!("stake.refusal.noBeaconNode")))?;
+        let announced = self.announced(&source, &book);
+        if !announced.is_empty() && !anyway {
+            return Err(refused(announced.join(" ")));
+        }
+
+        let Explanation { title, effects, mut warnings } = payment.explain(state);
+        warnings.extend(announced);
+        let hash = payment.hash();
+        let mut reply =
+            PrepareStakeReply { title, effects, warnings, hash, request: None, transaction: None, file: None };
+        match seen {
+            None => return Ok(reply),
+            Some(seen) if seen == hash => {}
+            Some(_) => return Err(refused(text!("stake.refusal.changed"))),
+        }
+
+        reply.file = self.file(&payment, &source, state).await?;
+        if let Way::Transaction(checked, form) = payment.way() {
+            reply.transaction = Some(form.transaction(checked, reply.title.clone(), None));
+        }
+        reply.request = payment.record(&mut book, &states, clock::now().get());
+        self.store(&mut memory, book).await?;
+
+        tracing::info!(?kind, validator = %payment.due().subject.validator, "prepared a transaction");
+        if let Source::Cluster(cluster, _) = source {
+            self.host.announce_deposit(cluster, DepositProgress::Making).await;
+        }
+        self.changed.notify_one();
+        Ok(reply)
+    }
+
+    /// Takes the owner's word about the deposit files of a cluster. Returns whether it follows one, and has told the
+    /// other operators.
+    ///
+    /// Errors: the owner begins a deposit against the verdict.
+    pub async fn report_files(&self, cluster: ClusterId, progress: DepositProgress) -> Result<bool, UiError> {
+        let result = match progress {
+            DepositProgress::Making => return self.require_payable(cluster).await.map(|()| false),
+            DepositProgress::Made => WalletResult::Sent { hash: None },
+            DepositProgress::NotMade => WalletResult::NotSent,
+        };
+        let keys = self.host.plan(cluster).map(|plan| plan.validators()).unwrap_or_default();
+
+        let mut memory = self.memory.lock().await;
+        let mut book = self.book(&mut memory).await?;
+        let is_followed =
+            book.report_files(&keys, result, clock::now().get()).map_err(UiError::value_refused)?;
+        self.store(&mut memory, book.clone()).await?;
+        if is_followed {
+            self.announce_progress(cluster, &book).await;
+        }
+        self.changed.notify_one();
+        Ok(is_followed)
+    }
+
+    /// A program of an earlier version shows the deposit file once it has announced the deposit.
+    async fn require_payable(&self, cluster: ClusterId) -> Result<(), UiError> {
+        match self.check_deposit(CheckDepositRequest { cluster: Some(cluster), keyshares: None }).await? {
+            DepositVerdict::Pay { .. } => Ok(()),
+            DepositVerdict::Manager { reason, .. }
+            | DepositVerdict::Lido { reason }
+            | DepositVerdict::Refuse { reason }
+            | DepositVerdict::Unknown { reason } => Err(refused(reason)),
+        }
+    }
+
+    /// Tells the other operators how far the deposits of this node are.
+    pub(super) async fn announce_progress(&self, cluster: ClusterId, book: &Book) {
+        let view = self.host.view();
+        let shown = view.clusters.iter().find(|it| it.id == cluster);
+        if let Some((shown, plan)) = shown.zip(self.host.plan(cluster)) {
+            let are_all =
+                shown.deposit.validators.iter().all(|key| book.earlier(*key, StakeKind::Deposit).is_some());
+            let progress = match book.deposit_progress(&plan.validators(), shown.deposit.stake) {
+                Some(DepositProgress::Made) if !are_all => DepositProgress::Making,
+                progress => progress.unwrap_or_default(),
+            };
+            self.host.announce_deposit(cluster, progress).await;
+        }
+    }
+
+    /// Warns of announced deposits that this node does not follow. No beacon node may have them yet.
+    fn announced(&self, source: &Source, book: &Book) -> Vec<String> {
+        let Source::Cluster(id, plan) = source else { return Vec::new() };
+        let view = self.host.view();
+        let Some(cluster) = view.clusters.iter().find(|it| it.id == *id) else { return Vec::new() };
+
+        let warnings = cluster.deposit.said.iter().filter_map(|word| {
+            let seat = cluster.seats.iter().find(|seat| seat.number == word.seat)?;
+            if seat.me {
+                let is_followed = book.explains(&plan.validators(), cluster.deposit.stake, word.made);
+                (!is_followed).then(|| text!("payment.announced"))
+            } else {
+                Some(text!("stake.warning.announced", name = seat.called_first()))
+            }
+        });
+        warnings.collect()
+    }
+
+    /// Deposit file with exactly the validators of a payment. `None`: the payment is a transaction.
+    async fn file(
+        &self,
+        payment: &Payment,
+        source: &Source,
+        state: &ChainState,
+    ) -> Result<Option<PreparedFile>, UiError> {
+        let Way::File(batch, receiver) = payment.way() else { return Ok(None) };
+        let mut all = match source {
+            Source::Cluster(cluster, _) => self.host.deposit_files(*cluster).await?,
+            Source::Ssv { files, .. } => files.clone(),
+            Source::TopUp(..) => return Err(refused(text!("payment.noFile"))),
+        };
+
+        let signed = batch.signed;
+        let needed = BTreeSet::from_iter(batch.validators.iter().copied());
+        let all = run_blocking(move || leave_out_funded(&mut all, signed, &needed).map(|()| all)).await?;
+        let is_exact = |file: &&DepositFile| {
+            let has = |key| file.deposits.iter().any(|it| it.pubkey == key && it.amount == signed);
+            file.deposits.len() == batch.validators.len() && batch.validators.iter().copied().all(has)
+        };
+        let file = all.files.iter().find(is_exact).ok_or_else(|| refused(text!("payment.noFile")))?;
+        Ok(Some(batch.instruct(file.clone(), *receiver, &all, state)))
+    }
+}

@@ -1,0 +1,162 @@
+//! Collects the facts for the verdict about a deposit.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use hearth_api::deposit::DepositReply;
+use hearth_api::error::UiError;
+use hearth_api::payment::{CheckDepositRequest, DepositVerdict, Objection};
+use hearth_api::stake::StakeKind;
+use hearth_beacon::ValidatorName;
+use hearth_cluster::{StakePlan, single_deposit_file};
+use hearth_runtime::{absolute, run_blocking};
+use hearth_text::text;
+use hearth_types::{ClusterId, Gwei, Network, ValidatorPubkey};
+use tokio::time::timeout;
+
+use super::{Clusters, Host, StakeService, refused};
+use crate::book::Book;
+use crate::check::Refusal;
+use crate::deposit::{Due, Finding, Verdict, by_all, next_of_plan, top_up};
+use crate::read::{Wanted, of_each};
+use crate::rules::Rule;
+use crate::state::ChainState;
+
+/// Time for all answers. A command must reply within 30 s.
+const TIME: Duration = Duration::from_secs(26);
+/// File that a key ceremony in SSV Network writes next to the key shares.
+const SSV_DEPOSITS: &str = "deposit_data.json";
+
+/// Origin of a deposit.
+pub(super) enum Source {
+    Cluster(ClusterId, StakePlan),
+    Ssv { keyshares: PathBuf, plan: StakePlan, files: DepositReply },
+    TopUp(ValidatorName, Gwei),
+}
+
+/// Verdict with the answers of the beacon nodes that led to it.
+pub(super) struct Judgment {
+    pub(super) verdict: Verdict,
+    pub(super) states: Vec<ChainState>,
+}
+
+impl<H: Host> StakeService<H> {
+    /// Verdict about the next deposit of a cluster, or of validators in SSV Network.
+    ///
+    /// Errors: the earlier transactions cannot be read.
+    pub async fn check_deposit(&self, request: CheckDepositRequest) -> Result<DepositVerdict, UiError> {
+        let source = match self.source(request).await {
+            Ok(source) => source,
+            Err(objection) => return Ok(Verdict::Objection(objection).shown()),
+        };
+        let clusters = self.clusters().await;
+        let book = self.book(&mut *self.memory.lock().await).await?;
+        Ok(self.judge(&source, None, &clusters, &book).await.verdict.shown())
+    }
+
+    /// Refuses new deposit signatures for validators with copied key shares. `chosen` is empty for all of the cluster.
+    pub async fn check_signing(&self, plan: &StakePlan, chosen: &[ValidatorPubkey]) -> Result<(), UiError> {
+        let mut keys = plan.validators();
+        keys.retain(|key| chosen.is_empty() || chosen.contains(key));
+        self.host.check_copies(&keys, true).await.map(drop).map_err(|objection| refused(objection.reason()))
+    }
+
+    pub(super) async fn source(&self, request: CheckDepositRequest) -> Result<Source, Objection> {
+        let Some(keyshares) = request.keyshares else {
+            let source = request.cluster.and_then(|id| Some(Source::Cluster(id, self.host.plan(id)?)));
+            return source.ok_or_else(|| Objection::Unknown(text!("stake.refusal.notInCluster")));
+        };
+
+        let beacons =
+            self.host.beacons().ok_or_else(|| Objection::Unknown(text!("stake.refusal.noBeaconNode")))?;
+        let genesis = beacons.spec().forks.forks().first().map(|fork| fork.version);
+        let network =
+            Network::public().chain(self.host.test_network()).find(|it| Some(it.fork_version) == genesis);
+        let network = network.ok_or_else(|| Objection::Unknown(text!("payment.unknownNetwork")))?;
+        let read = move || {
+            let keyshares = absolute(&keyshares)?;
+            let file = keyshares.with_file_name(SSV_DEPOSITS);
+            if !file.exists() {
+                return Err(refused(text!("payment.ssv.noFile", path = file.display())));
+            }
+            let read = single_deposit_file(&file, &network);
+            let (plan, files) = read.map_err(|error| refused(hearth_runtime::sentence(&error.to_string())))?;
+            Ok::<_, UiError>(Source::Ssv { keyshares, plan, files })
+        };
+        run_blocking(read).await.map_err(|error| Objection::Refuse(error.remedy))
+    }
+
+    /// `wanted`: the validator of a plan. Default: the first one that needs a deposit.
+    pub(super) async fn judge(
+        &self,
+        source: &Source,
+        wanted: Option<ValidatorPubkey>,
+        clusters: &Clusters,
+        book: &Book,
+    ) -> Judgment {
+        let judge = async {
+            let states = self.states(source).await;
+            let due = by_all(&states, |state| source.due(wanted, clusters, book, state));
+            let keys = match source {
+                Source::Cluster(_, plan) | Source::Ssv { plan, .. } => plan.validators(),
+                Source::TopUp(..) => Vec::from_iter(due.iter().map(|due| due.subject.validator)),
+            };
+
+            let with_controller = async {
+                let due = due?;
+                let controller = self.controller(due.address, due.chain_id).await;
+                Ok((due, controller))
+            };
+            let are_own = keys.iter().all(|key| clusters.of(*key).is_some());
+            let (due, copies, registration) = tokio::join!(
+                with_controller,
+                self.host.check_copies(&keys, are_own),
+                self.registration(source)
+            );
+            Judgment {
+                verdict: Verdict::of(due, &[copies, registration]),
+                states: states.into_iter().flatten().collect(),
+            }
+        };
+        timeout(TIME, Box::pin(judge)).await.unwrap_or_else(|_| Judgment {
+            verdict: Verdict::Objection(Objection::Unknown(text!("payment.late"))),
+            states: Vec::new(),
+        })
+    }
+
+    async fn states(&self, source: &Source) -> Vec<Result<ChainState, Refusal>> {
+        let Some(beacons) = self.host.beacons() else { return Vec::new() };
+        let names = match source {
+            Source::Cluster(_, plan) | Source::Ssv { plan, .. } => {
+                plan.validators().into_iter().map(ValidatorName::Key).collect()
+            }
+            Source::TopUp(name, _) => [*name].into(),
+        };
+        of_each(&beacons, &Wanted { names, deposits: true, checks: true }).await
+    }
+
+    async fn registration(&self, source: &Source) -> Finding {
+        let Source::Ssv { keyshares, plan, .. } = source else { return Ok(None) };
+        self.host.check_registration(keyshares, &plan.validators()).await?;
+        Ok(Some(text!("payment.wholeStake")))
+    }
+}
+
+impl Source {
+    fn due(
+        &self,
+        wanted: Option<ValidatorPubkey>,
+        clusters: &Clusters,
+        book: &Book,
+        state: &ChainState,
+    ) -> Result<Due, Refusal> {
+        match self {
+            Self::Cluster(_, plan) | Self::Ssv { plan, .. } => next_of_plan(plan, wanted, book, state),
+            Self::TopUp(name, amount) => {
+                let validator = state.named(*name).ok_or_else(|| Rule::UnknownKey.words(state))?;
+                let due = top_up(validator, *amount, state, &clusters.validators)?;
+                book.allows(validator.pubkey, StakeKind::Add).map(|()| due)
+            }
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! The payer's proof of the withdrawal address.
+
+use std::io::IsTerminal as _;
+
+use anyhow::ensure;
+use clap::Args;
+use hearth_api::payment::AddressProof;
+
+use crate::node_commands::answer;
+
+/// Option of the commands that pay.
+#[derive(Args)]
+pub(in crate::node_commands) struct PayerArguments {
+    /// The whole withdrawal address, copied from its wallet. Any account can then pay.
+    ///
+    /// Without it, the page in the browser pays only from that address, and the other ways ask for it.
+    #[arg(long, value_name = "ADDRESS")]
+    withdrawal_address: Option<String>,
+}
+
+impl PayerArguments {
+    /// Asks for the address if the options give no proof. Call it before anything prints that address.
+    pub(in crate::node_commands) fn proof(&self, in_browser: bool, yes: bool) -> anyhow::Result<AddressProof> {
+        if let Some(proof) = self.given(in_browser, yes) {
+            return Ok(proof);
+        }
+        ensure!(
+            std::io::stdin().is_terminal(),
+            "this command needs a confirmation. Without a terminal, add --yes"
+        );
+
+        let pasted =
+            answer("Copy the whole withdrawal address from its wallet, not from Hearth or a chat. Paste it:");
+        Ok(AddressProof::Pasted { address: pasted.unwrap_or_default() })
+    }
+
+    /// A file or copied values can be sent by any account, so only the browser proves the sender.
+    fn given(&self, in_browser: bool, yes: bool) -> Option<AddressProof> {
+        match self.withdrawal_address.clone() {
+            Some(address) => Some(AddressProof::Pasted { address }),
+            None if yes => Some(AddressProof::Waived),
+            None => in_browser.then_some(AddressProof::Sender),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // Shows: payer-proves-address
+    #[test]
+    fn without_yes_every_way_but_the_browser_asks_for_the_address() {
+        let bare = PayerArguments { withdrawal_address: None };
+        let named = PayerArguments { withdrawal_address: Some("0x1".into()) };
+        for (in_browser, yes, expected) in [
+            (false, false, None),
+            (false, true, Some(AddressProof::Waived)),
+            (true, false, Some(AddressProof::Sender)),
+            (true, true, Some(AddressProof::Waived)),
+        ] {
+            assert_eq!(bare.given(in_browser, yes), expected);
+            assert_eq!(named.given(in_browser, yes), Some(AddressProof::Pasted { address: "0x1".into() }));
+        }
+    }
+}

@@ -1,0 +1,133 @@
+//! The verdict about a deposit, and the proof of its withdrawal address.
+
+use hearth_types::{ClusterId, ValidatorPubkey};
+use serde::{Deserialize, Serialize};
+
+use crate::controller::StakeAddressReply;
+use crate::deposit::{DepositFile, DepositReply};
+
+/// Requests the verdict about the next deposit.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct CheckDepositRequest {
+    /// Cluster, by the hash of its lock. Default: the node's only one.
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub cluster: Option<ClusterId>,
+    /// Instead of a cluster: the path of `keyshares.json` from a key ceremony in SSV Network.
+    pub keyshares: Option<String>,
+}
+
+/// Verdict about the next deposit, for every way to pay it. Reasons are whole sentences.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum DepositVerdict {
+    /// The owner can pay it.
+    Pay {
+        /// The deposit.
+        next: NextDeposit,
+    },
+    /// The data goes to an Obol Validator Manager. No one may pay directly.
+    Manager {
+        /// The deposit.
+        next: NextDeposit,
+        /// The reason.
+        reason: String,
+    },
+    /// The data goes to Lido. No one may pay directly.
+    Lido {
+        /// The reason.
+        reason: String,
+    },
+    /// No one may pay.
+    Refuse {
+        /// The reason.
+        reason: String,
+    },
+    /// An answer is missing or late. No one may pay until it is there.
+    Unknown {
+        /// The reason.
+        reason: String,
+    },
+}
+
+impl DepositVerdict {
+    /// Takes the files out of a reply if no one may use them.
+    pub fn withhold(self, reply: &mut DepositReply) {
+        if let Self::Refuse { reason } | Self::Unknown { reason } = self {
+            reply.files.clear();
+            reply.withheld = Some(reason);
+        }
+    }
+}
+
+/// Deposit that is due. It lacks the withdrawal address, which the payer must take from a wallet.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct NextDeposit {
+    /// Its validator.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub validator: ValidatorPubkey,
+    /// Whether Hearth can make a transaction of it. Otherwise there is only the deposit file.
+    pub has_transaction: bool,
+    /// Controller of its withdrawal address.
+    pub controller: StakeAddressReply,
+}
+
+/// Reason against a payment, in whole sentences.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Objection {
+    /// It would do harm.
+    Refuse(String),
+    /// An answer is missing or late.
+    Unknown(String),
+}
+
+impl Objection {
+    /// Its text.
+    pub fn reason(self) -> String {
+        match self {
+            Self::Refuse(reason) | Self::Unknown(reason) => reason,
+        }
+    }
+}
+
+/// Proof that the payer means this withdrawal address.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum AddressProof {
+    /// The address sends the transaction. Only the page for the wallet can enforce that.
+    Sender,
+    /// The payer has pasted the whole address.
+    Pasted {
+        /// The pasted text.
+        address: String,
+    },
+    /// A script has confirmed the address of the plan.
+    Waived,
+}
+
+/// Receiver of a deposit file.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum FileReceiver {
+    /// The launchpad, or another tool that pays the deposit contract.
+    Launchpad,
+    /// The Obol Validator Manager that is the withdrawal address.
+    Manager,
+}
+
+/// Deposit file that has passed the check.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct PreparedFile {
+    /// The file, with only the validators that need it.
+    pub file: DepositFile,
+    /// Steps for the payer, in whole sentences.
+    pub instructions: Vec<String>,
+    /// Web page for these steps, if known.
+    pub page: Option<String>,
+}

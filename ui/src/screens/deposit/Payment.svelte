@@ -1,0 +1,76 @@
+<script lang="ts">
+  import type { FollowedRequest } from "$api";
+
+  import Button from "../../components/Button.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
+  import Notice from "../../components/Notice.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { Query } from "../../model/query.svelte";
+  import type { PaymentWay } from "../stake/order.svelte";
+  import Requests from "../stake/Requests.svelte";
+  import { waysOf } from "./deposit";
+
+  /** The node's verdict about the next deposit, and the ways to pay that it allows. It never shows the withdrawal address. */
+  let {
+    cluster = null,
+    keyshares = null,
+    pending,
+    disabled = false,
+    onchoose,
+  }: {
+    cluster?: string | null;
+    /** Instead of a cluster: the file of a key ceremony in SSV Network. */
+    keyshares?: string | null;
+    /** Earlier deposits that are not final. */
+    pending: readonly FollowedRequest[];
+    disabled?: boolean;
+    onchoose: (validator: string, way: PaymentWay) => void;
+  } = $props();
+  const check = new Query(useApp().backend, "check_deposit");
+  // A check loads the whole deposit queue, so a new view with the same values must not repeat it.
+  const id = $derived(cluster);
+  const file = $derived(keyshares);
+  const waiting = $derived(pending.length);
+  const ask = (): void => void check.ask({ cluster: id, keyshares: file });
+  $effect(() => {
+    if (waiting >= 0) ask();
+  });
+  const verdict = $derived(check.answer.kind === "done" ? check.answer.reply : null);
+</script>
+
+<div class="stack">
+  {#if pending.length > 0}<Requests requests={pending} />{/if}
+  {#if check.busy}<p role="status">{t("stake.checking")}</p>{/if}
+  <ErrorCard error={check.error} onretry={ask} />
+  {#if verdict !== null}
+    {#if verdict.kind !== "pay"}<Notice tone="warning"><p>{verdict.reason}</p></Notice>{/if}
+    {#if verdict.kind === "pay" || verdict.kind === "manager"}
+      {@const { validator } = verdict.next}
+      {@const ways = waysOf(verdict)}
+      <p>{ways.includes("sender") ? t("pay.fromAddress") : t("pay.pasteFirst")}</p>
+      <div class="buttons">
+        {#each ways as way, position (way)}
+          <Button
+            kind={position === 0 ? "first" : "plain"}
+            {disabled}
+            onclick={() => {
+              onchoose(validator, way);
+            }}
+          >
+            {way === "sender" && waiting > 0 ? t("deposit.next") : t(`pay.way.${way}`)}
+          </Button>
+        {/each}
+      </div>
+    {:else}
+      <div><Button onclick={ask}>{t("pay.checkAgain")}</Button></div>
+    {/if}
+  {/if}
+</div>
+
+<style>
+  p {
+    max-width: 46rem;
+    overflow-wrap: anywhere;
+  }
+</style>
