@@ -13,10 +13,11 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
+use hearth_ssv_node::OperatorKeyFile;
 use hearth_ssv_owner::KeySplitter;
 use hearth_ssv_owner::commands::{
-    KeysharesFile, OperatorKeyFile, OperatorPrivateKey, Operators, Registration, TypedOperators, check_output,
-    check_own_shares, parse_operators, read_keyshares,
+    KeysharesFile, OperatorPrivateKey, Operators, Registration, TypedOperators, check_output, check_own_shares,
+    parse_operators, read_keyshares,
 };
 use hearth_types::typed::Prefixed;
 use hearth_types::{OwnerAddress, OwnerNonce};

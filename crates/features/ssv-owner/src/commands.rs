@@ -31,13 +31,11 @@ pub(crate) use deposit::deposit_obstacle;
 pub use duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};
 pub use follow::{FollowedAccounts, FollowedCluster, FollowedOperator, follow};
 pub use handover::{EarlierHistory, Handover, HandoverError, check_handover, check_own_clusters};
-use hearth_api::secret::Secret;
 use hearth_crypto::SecretKey;
 use hearth_files::{ReadError, read, read_text};
 use hearth_home::draft::{Unwritable, put_whole};
 use hearth_home::{clock, resolve_path};
 use hearth_obol::cluster::AmountError;
-use hearth_signer::keystore::Password;
 pub use hearth_ssv::ceremony::{Change, Proofs, Terms};
 use hearth_ssv::ceremony::{InvalidTerms, ProofsError};
 pub use hearth_ssv::contract::{
@@ -46,7 +44,7 @@ pub use hearth_ssv::contract::{
 };
 pub use hearth_ssv::keyshares::Registration;
 use hearth_ssv::keyshares::{KeysharesError, MAX_BYTES, OwnShareError, SplitError, split_keys};
-use hearth_ssv::{InvalidOperatorKey, OperatorPublicKey, SealedKeyError};
+use hearth_ssv::{InvalidOperatorKey, OperatorPublicKey};
 pub use hearth_ssv::{
     InvalidOperators, KeyShares, KeysharesFile, Operator, OperatorId, OperatorPrivateKey, Operators,
 };
@@ -60,9 +58,8 @@ pub use report::{
 };
 pub use stake::{AssumedStake, StakeSources, UnknownStake};
 use thiserror::Error;
-use zeroize::Zeroizing;
 
-/// Size limit of a file with an operator key. A sealed one has 4 KiB.
+/// Size limit of a file with the public key of an operator.
 const MAX_KEY_BYTES: u64 = 64 << 10;
 
 /// Start of each operator key in base64.
@@ -112,14 +109,6 @@ pub enum SsvError {
         operator: OperatorId,
         /// The cause.
         source: InvalidOperatorKey,
-    },
-    /// The private key of an operator is not usable.
-    #[error("{}: {source}", path.display())]
-    PrivateKey {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: SealedKeyError,
     },
     /// A file of key shares is not usable.
     #[error("{} cannot be registered: {source}", path.display())]
@@ -215,35 +204,6 @@ pub fn split_for_ssv(
     Ok(file)
 }
 
-/// File with the private key of an operator. It may be sealed with a password.
-pub struct OperatorKeyFile {
-    path: PathBuf,
-    content: Zeroizing<String>,
-}
-
-impl OperatorKeyFile {
-    /// Reads a file such as `encrypted_private_key.json`, or one with the key in PEM or base64.
-    pub fn read(path: &Path) -> Result<Self, SsvError> {
-        let content = read_text(path, MAX_KEY_BYTES).map_err(unreadable(path))?;
-        Ok(Self { path: path.to_owned(), content })
-    }
-
-    /// Whether the key needs a password.
-    pub fn is_sealed(&self) -> bool {
-        self.content.trim_start().starts_with('{')
-    }
-
-    /// The key. `password` is used only if the key is sealed.
-    pub fn open(&self, password: &Secret) -> Result<OperatorPrivateKey, SsvError> {
-        let opened = if self.is_sealed() {
-            OperatorPrivateKey::open(self.content.as_bytes(), &Password::new(password.reveal()))
-        } else {
-            OperatorPrivateKey::parse(&self.content).map_err(SealedKeyError::from)
-        };
-        opened.map_err(|source| SsvError::PrivateKey { path: self.path.clone(), source })
-    }
-}
-
 /// Checks that the owner of this key can use its key share of each validator. Returns the operator's number.
 pub fn check_own_shares(file: &KeysharesFile, key: &OperatorPrivateKey) -> Result<OperatorId, SsvError> {
     let mut own = Err(OwnShareError::NotAnOperator);
@@ -262,7 +222,9 @@ fn unreadable(path: &Path) -> impl Fn(ReadError) -> SsvError {
 
 #[cfg(test)]
 mod tests {
-    use hearth_signer::keystore::Cost;
+    use hearth_api::secret::Secret;
+    use hearth_signer::keystore::{Cost, Password};
+    use hearth_ssv_node::{KeyFileError, OperatorKeyFile};
     use hearth_types::OwnerNonce;
 
     use super::*;
@@ -330,7 +292,7 @@ mod tests {
         std::fs::write(&path, sealed.unwrap()).unwrap();
         let sealed = OperatorKeyFile::read(&path).unwrap();
         assert!(sealed.is_sealed() && sealed.open(&Secret::from("horse")).is_ok());
-        assert!(matches!(sealed.open(&Secret::from("cow")), Err(SsvError::PrivateKey { .. })));
+        assert!(matches!(sealed.open(&Secret::from("cow")), Err(KeyFileError::PrivateKey { .. })));
     }
 
     #[test]

@@ -8,12 +8,10 @@
 //! following         alerts about the owner's accounts
 //! copy_watch        alert and refusals for key shares that appear under another key
 //! reader            long reads of the chain next to duties
-//! ceremony_server   server of an operator for key ceremonies
 //! ```
 //!
 //! This crate performs no duties.
 
-mod ceremony_server;
 mod copy_watch;
 mod deposit_check;
 mod following;
@@ -30,7 +28,6 @@ pub mod commands;
 #[path = "../tests/ssv_world/mod.rs"]
 mod ssv_world;
 
-pub use ceremony_server::{run_ssv_operator, serve_ceremonies};
 pub use copy_watch::{CopyVerdict, CopyWatch};
 pub use deposit_check::RegistrationCheck;
 pub use following::SsvFollow;

@@ -8,7 +8,7 @@ use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
 use hearth_api::ssv_operator::{OperatorChange, SsvOperatorRequest, SsvOperatorView};
 use hearth_api::wallet::WalletResult;
-use hearth_ssv_owner::commands::OperatorKeyFile;
+use hearth_ssv_node::OperatorKeyFile;
 use hearth_types::Gwei;
 
 use super::deposit::gwei;

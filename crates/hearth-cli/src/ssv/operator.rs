@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
+use hearth_ssv_node::run_ssv_operator;
 use hearth_ssv_owner::commands::OperatorId;
-use hearth_ssv_owner::run_ssv_operator;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 

@@ -12,6 +12,9 @@
 //! status_reporter
 //!               committees and the operator in the status view
 //! requests      commands of the owner: key, backup and transactions; signing_history has the others
+//! ceremony_server
+//!               answers the key ceremonies of owners
+//! key_file      operator key in the file of any program
 //! moving_in     key and settings in the file of an SSV node
 //! transactions  calls for the wallet of the operator's owner
 //! ```
@@ -22,11 +25,13 @@
 //! A key share is in the roster only for the validator that it is bound to.
 
 mod block_votes;
+mod ceremony_server;
 mod chain_facts;
 mod error;
 mod event;
 mod event_loop;
 pub mod folder;
+mod key_file;
 mod moving_in;
 pub mod operator;
 mod registry;
@@ -36,7 +41,9 @@ mod start;
 mod status_reporter;
 mod transactions;
 
+pub use ceremony_server::run_ssv_operator;
 pub use error::OperatorError;
+pub use key_file::{KeyFileError, OperatorKeyFile};
 pub use registry::select_roster;
 pub use requests::{Answer, answer};
 pub use signing_history::stopped_operator;

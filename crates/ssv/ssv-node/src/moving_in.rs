@@ -14,12 +14,12 @@ use hearth_files::read::read_text;
 use hearth_settings::{Settings, check_gas_limit};
 use hearth_ssv::OperatorPrivateKey;
 use hearth_ssv_gossip::{read_boot_node, read_peer};
-use hearth_ssv_owner::commands::OperatorKeyFile;
 use hearth_text::text;
 use toml::{Table, Value};
 use yaml_rust2::parser::{Event, Parser};
 
 use crate::error::{OperatorError, of_file, refused};
+use crate::key_file::OperatorKeyFile;
 
 const MAX_BYTES: u64 = 256 << 10;
 /// Most levels of a file. Real ones have three.

@@ -10,12 +10,12 @@ use hearth_home::folder::cluster_folders;
 use hearth_runtime::{DriverError, absolute};
 use hearth_settings::Settings;
 use hearth_ssv::{OperatorId, OperatorPrivateKey};
-use hearth_ssv_owner::commands::OperatorKeyFile;
 use hearth_text::text;
 use toml::Table;
 
 use crate::error::{OperatorError, refused};
 use crate::folder::{add_operator, operator_folder, private_key, public_key, write_backup};
+use crate::key_file::OperatorKeyFile;
 use crate::moving_in::NodeConfig;
 use crate::transactions::prepare;
 

@@ -18,13 +18,13 @@ use hearth_slashing_data::RunningHistory;
 use hearth_ssv::{OperatorId, OperatorPublicKey};
 use hearth_ssv_duties::{Input, MessageValidator, OperatorConfig, Verdict, wire};
 use hearth_ssv_gossip::{self as gossip, Gossip};
-use hearth_ssv_owner::serve_ceremonies;
 use hearth_types::{ChainSpec, ClusterId, OperatorIndex, SsvNetwork};
 use sha2::{Digest, Sha256};
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio_util::sync::CancellationToken;
 
+use crate::ceremony_server::serve_ceremonies;
 use crate::error::{OperatorError, refused};
 use crate::event::{Event, Events, Queue, queue};
 use crate::event_loop::EventLoop;

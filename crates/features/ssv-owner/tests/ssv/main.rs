@@ -2,7 +2,9 @@
 
 #![allow(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "a test may fail")]
 
+mod ceremony;
 #[allow(dead_code, reason = "other tests use the rest")]
+#[path = "../ssv_world/mod.rs"]
 mod ssv_world;
 
 use std::collections::BTreeSet;

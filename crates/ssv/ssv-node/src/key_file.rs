@@ -1,0 +1,65 @@
+//! File with the private key of an operator, as all programs of the network write it.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use hearth_api::secret::Secret;
+use hearth_files::read_text;
+use hearth_keystore::Password;
+use hearth_ssv::{OperatorPrivateKey, SealedKeyError};
+use thiserror::Error;
+use zeroize::Zeroizing;
+
+/// Size limit of a file with an operator key. A sealed one has 4 KiB.
+const MAX_KEY_BYTES: u64 = 64 << 10;
+
+/// Reason why a file gives no operator key.
+#[derive(Debug, Error)]
+pub enum KeyFileError {
+    /// A file is not readable.
+    #[error("cannot read {}: {source}", path.display())]
+    Unreadable {
+        /// The file.
+        path: PathBuf,
+        /// The cause.
+        source: io::Error,
+    },
+    /// The private key of an operator is not usable.
+    #[error("{}: {source}", path.display())]
+    PrivateKey {
+        /// The file.
+        path: PathBuf,
+        /// The cause.
+        source: SealedKeyError,
+    },
+}
+
+/// File with the private key of an operator. It may be sealed with a password.
+pub struct OperatorKeyFile {
+    path: PathBuf,
+    content: Zeroizing<String>,
+}
+
+impl OperatorKeyFile {
+    /// Reads a file such as `encrypted_private_key.json`, or one with the key in PEM or base64.
+    pub fn read(path: &Path) -> Result<Self, KeyFileError> {
+        let content = read_text(path, MAX_KEY_BYTES)
+            .map_err(|error| KeyFileError::Unreadable { path: path.to_owned(), source: error.into() })?;
+        Ok(Self { path: path.to_owned(), content })
+    }
+
+    /// Whether the key needs a password.
+    pub fn is_sealed(&self) -> bool {
+        self.content.trim_start().starts_with('{')
+    }
+
+    /// The key. `password` is used only if the key is sealed.
+    pub fn open(&self, password: &Secret) -> Result<OperatorPrivateKey, KeyFileError> {
+        let opened = if self.is_sealed() {
+            OperatorPrivateKey::open(self.content.as_bytes(), &Password::new(password.reveal()))
+        } else {
+            OperatorPrivateKey::parse(&self.content).map_err(SealedKeyError::from)
+        };
+        opened.map_err(|source| KeyFileError::PrivateKey { path: self.path.clone(), source })
+    }
+}
