@@ -17,7 +17,7 @@ mod separate_signer;
 mod setup;
 #[allow(dead_code, reason = "other tests use the rest")]
 #[allow(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "a test may fail")]
-#[path = "../../crates/features/ssv-owner/tests/ssv_world/mod.rs"]
+#[path = "../../crates/ssv/ssv-registry/tests/ssv_world/mod.rs"]
 mod ssv_world;
 #[cfg(unix)]
 mod updated_program;

@@ -31,7 +31,10 @@ const HOMES: &[(&str, &[&str])] = &[
     ("self_update", &["hearth-update"]),
     ("tough", &["hearth-update"]),
     ("lettre", &["hearth-channels"]),
-    ("rusqlite", &["hearth-slashing", "hearth-history", "hearth-ssv-registry", "hearth-cluster"]),
+    (
+        "rusqlite",
+        &["hearth-slashing", "hearth-history", "hearth-ssv-registry", "hearth-ssv-node", "hearth-cluster"],
+    ),
     ("landlock", &["hearth-clients", "hearth-signer-process"]),
     ("seccompiler", &["hearth-clients", "hearth-signer-process"]),
     ("clap", &["hearth-cli", "xtask", "xtask-tools"]),

@@ -8,11 +8,11 @@ use hearth_keystore::Password;
 use hearth_settings::Settings;
 use hearth_signer_process::open_operator_key;
 use hearth_slashing::{Form, Gap, HistoryGap, SlashingDb};
-use hearth_ssv::contract::NetworkState;
 use hearth_ssv::{OperatorId, OperatorPrivateKey};
 use hearth_ssv_node::folder::{network_key, operator_folder};
-use hearth_types::{BlockHash, BlockRef, Epoch, LockHash, OperatorIndex, SigningRoot, Slot, ValidatorPubkey};
-use rusqlite::Connection;
+use hearth_ssv_node::select_roster;
+use hearth_ssv_registry::{Pace, Part, Reader, Registry, Source};
+use hearth_types::{Epoch, LockHash, OperatorIndex, SigningRoot, Slot, ValidatorPubkey};
 use sha2::{Digest as _, Sha256};
 use tempfile::TempDir;
 
@@ -77,17 +77,23 @@ fn recorded_operator_has_its_keys_and_its_network() {
 fn recorded_registry_has_the_committee_and_a_key_share_that_the_operator_opens() {
     let operator = Operator::new();
     let key = operator.key();
-    let registry = Connection::open(operator.folder().join("registry.sqlite")).unwrap();
-    let mut entries = registry.prepare("SELECT value FROM entries").unwrap();
-    let values = entries.query_map([], |row| row.get::<_, String>(0)).unwrap().map(Result::ok);
-    let block = BlockRef { number: 1, hash: BlockHash::new([1; 32]) };
-    let state = NetworkState::from_rows(key.public_key(), block, values, false).unwrap();
+    let network = Settings::load(&operator.path("folder")).unwrap().ssv.network_on(3_735_928).unwrap();
+    // No request is sent.
+    let source = Source { url: "http://127.0.0.1:1".parse().unwrap(), network };
+    let part = Part::Operator { folder: operator.folder(), key: key.public_key().clone() };
+    let mut reader =
+        Reader::new(&Registry::in_folder(&operator.path("folder")), part, source, Pace::Node).unwrap();
+    reader.restore();
+    let state = &reader.chain().state;
     assert_eq!((state.own_operator().map(OperatorId::get), state.operators().len()), (Some(1), 4));
 
     let (validator, _, data) = state.own_registrations().next().unwrap();
     assert_eq!(*validator, history_in(&operator.folder()).1);
     let share = key.decrypt_share(&data.shares[0].encrypted, &mut rand::rng()).unwrap();
     assert_eq!(share.public_key().to_bytes(), data.shares[0].public_key);
+
+    let roster = select_roster(&operator.folder(), state, Epoch::new(50)).unwrap();
+    assert_eq!(roster.shares[validator].first, Epoch::new(1), "it keeps signing");
 }
 
 #[test]

@@ -22,8 +22,8 @@ pub fn ssv_contract(input: &[u8]) {
     check_answers(input, network);
     assert_is_a_line(&ContractRefusal::read(input));
     if let Some(state) = NetworkState::from_json(input, network) {
-        let written = state.to_json(network).expect("it has a position");
-        assert_eq!(NetworkState::from_json(written.as_bytes(), network), Some(state));
+        let values = state.all_rows().filter_map(|row| row.value).map(Some);
+        assert_eq!(NetworkState::restore(&state.header(), values).as_ref(), Some(&state));
     }
 }
 

@@ -8,7 +8,6 @@ mod deposit;
 mod duties;
 mod follow;
 mod handover;
-mod registered;
 mod registration;
 mod report;
 mod stake;
@@ -19,11 +18,7 @@ use std::path::{Path, PathBuf};
 pub use ceremony::{
     NewDeposit, folder_of_all, parse_server, parse_signature, read_proofs, read_servers, save_ceremony,
 };
-pub use chain::{
-    ChainError, ChainSource, Progress, WATCHED_BLOCKS, WATCHED_EVENTS, advance, check_client,
-    registered_validators, ssv_network,
-};
-pub(crate) use chain::{WHOLE_BY_NODE, possibly_registered};
+pub use chain::{ChainError, ChainSource, check_client};
 pub use choice::{TypedOperators, choice_warnings, parse_operators};
 pub use copies::Copies;
 pub use deposit::chain_id;
@@ -48,8 +43,8 @@ use hearth_ssv::{InvalidOperatorKey, OperatorPublicKey};
 pub use hearth_ssv::{
     InvalidOperators, KeyShares, KeysharesFile, Operator, OperatorId, OperatorPrivateKey, Operators,
 };
+pub use hearth_ssv_registry::{Progress, ssv_network};
 use hearth_types::typed::bare;
-pub use registered::RegisteredValidators;
 pub use registration::{
     ChainCheck, Coverage, RegistrationPlan, check_on_chain, check_terms, copy_warnings, plan_registration,
 };

@@ -15,6 +15,7 @@ use hearth_home::folder::cluster_folders;
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_ssv::contract::{CopyRisk, FoundCopy};
+use hearth_ssv_registry::{Pace, Registry, RegistryError, read_chain};
 use hearth_status::{Publisher, SsvCopy};
 use hearth_text::text;
 use hearth_types::{OwnerAddress, SsvNetwork, ValidatorPubkey};
@@ -22,9 +23,8 @@ use tokio::sync::{Notify, watch};
 use tokio::time::timeout;
 pub use verdict::CopyVerdict;
 
-use crate::commands::{ChainError, ChainSource, Copies, Progress, WHOLE_BY_NODE, possibly_registered};
+use crate::commands::{ChainSource, Copies, Progress};
 use crate::following::{PAUSE, accounts};
-use crate::reader::read_chain;
 
 /// Age up to which a read answers a check. A slow computer needs longer for a read than a check waits.
 const MAX_AGE: Duration = Duration::from_secs(10 * 60);
@@ -55,7 +55,7 @@ struct State {
 struct Attempt {
     execution_client: String,
     ended: Instant,
-    error: Option<ChainError>,
+    error: Option<RegistryError>,
 }
 
 /// Connections of this node with SSV Network.
@@ -135,7 +135,7 @@ impl CopyWatch {
             Some(error) if error.is_permanent() => CopyVerdict::Unavailable(error.to_string()),
             Some(error) => CopyVerdict::Pending(error.to_string()),
             None if found == expected => CopyVerdict::Clear,
-            None => CopyVerdict::Pending(ChainError::ClusterChain { expected, found }.to_string()),
+            None => CopyVerdict::Pending(RegistryError::ClusterChain { expected, found }.to_string()),
         }
     }
 
@@ -164,7 +164,7 @@ impl CopyWatch {
         let url = execution_client.clone();
         let read = read_chain(move |progress: Progress<'_>| {
             let source = ChainSource { execution_client: &url, installation: &installation, private };
-            Copies::read_for(&owners, source, WHOLE_BY_NODE, progress)
+            Copies::read_for(&owners, source, Pace::Node, progress)
         })
         .await;
 
@@ -184,7 +184,9 @@ impl CopyWatch {
         let read = move || {
             let (owners, execution_client) = accounts(&folder, &settings);
             let clusters = cluster_folders(&folder).unwrap_or_default();
-            let validators = clusters.iter().flat_map(|cluster| possibly_registered(cluster)).collect();
+            let registry = Registry::in_folder(&folder);
+            let validators =
+                clusters.iter().flat_map(|cluster| registry.possibly_registered(cluster)).collect();
             Interests { owners, validators, execution_client }
         };
         tokio::task::spawn_blocking(read).await.unwrap_or_default()

@@ -8,6 +8,7 @@ use hearth_api::payment::Objection;
 use hearth_home::Installation;
 use hearth_runtime::sentence;
 use hearth_settings::SettingsHandle;
+use hearth_ssv_registry::read_chain;
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 use tokio::sync::Mutex;
@@ -15,7 +16,6 @@ use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::timeout;
 
 use crate::commands::{ChainError, ChainSource, KeysharesFile, Progress, deposit_obstacle, read_keyshares};
-use crate::read_chain;
 
 /// Time for which a check waits for a read. The read continues for the next check.
 const MAX_WAIT: Duration = Duration::from_secs(10);

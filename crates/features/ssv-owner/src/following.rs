@@ -9,19 +9,16 @@ use hearth_home::folder::cluster_folders;
 use hearth_monitor::metrics::SsvRunway;
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_settings::{Settings, SettingsHandle};
+use hearth_ssv_registry::{RegisteredValidators, Registry, pause_after_gap, read_chain};
 use hearth_status::{SsvBalance, SsvCluster, SsvOperator, SsvStatus};
 use hearth_text::text;
 use hearth_types::{OwnerAddress, UnixMillis};
 use tokio::time::sleep;
 
 use crate::commands::{
-    ClusterReport, FollowedAccounts, FollowedCluster, FollowedOperator, Progress, RegisteredValidators, follow,
-    short_ether, yearly,
+    ClusterReport, FollowedAccounts, FollowedCluster, FollowedOperator, Progress, follow, short_ether, yearly,
 };
-use crate::reader::{BACKOFF_FACTOR, read_chain};
 
-/// File in the data folder of the node with the events so far.
-const EVENTS: &str = "ssv-accounts.json";
 /// Time between two polls. A balance lasts for days, and each poll takes some requests.
 pub(crate) const PAUSE: Duration = Duration::from_secs(30 * 60);
 /// Time between two blocks.
@@ -49,8 +46,8 @@ impl SsvFollow {
             self.runway.show(&status, clock::now());
             self.events.send(StatusEvent::Ssv(status.clone()));
             // With missing events, each poll reads the whole chain.
-            let patience = if status.unknown.is_some() { began.elapsed() * BACKOFF_FACTOR } else { PAUSE };
-            sleep(PAUSE.max(patience)).await;
+            let pause = if status.unknown.is_some() { pause_after_gap(PAUSE, began.elapsed()) } else { PAUSE };
+            sleep(pause).await;
         }
     }
 
@@ -68,8 +65,8 @@ impl SsvFollow {
         let Some(execution_client) = execution_client else {
             return SsvStatus { unknown: Some(text!("ssv.noExecutionClient")), ..before };
         };
-        let file = self.folder.join(EVENTS);
-        let read = move |progress: Progress<'_>| follow(&owners, &file, &execution_client, progress);
+        let registry = Registry::in_folder(&self.folder);
+        let read = move |progress: Progress<'_>| follow(&owners, &registry, &execution_client, progress);
         match read_chain(read).await {
             Ok(accounts) => status_of(accounts, clock::now()),
             Err(error) => {

@@ -7,30 +7,24 @@
 //! deposit_check     the registration of validators, before their deposit
 //! following         alerts about the owner's accounts
 //! copy_watch        alert and refusals for key shares that appear under another key
-//! reader            long reads of the chain next to duties
 //! ```
 //!
-//! This crate performs no duties.
+//! This crate performs no duties. `hearth-ssv-registry` reads the events for it.
 
 mod copy_watch;
 mod deposit_check;
 mod following;
-mod reader;
 mod splitter;
 mod tasks;
-// The contract of the tests names this crate.
-#[cfg(test)]
-extern crate self as hearth_ssv_owner;
 
 pub mod commands;
 #[cfg(test)]
 #[allow(dead_code, reason = "other tests use the rest")]
-#[path = "../tests/ssv_world/mod.rs"]
+#[path = "../../../ssv/ssv-registry/tests/ssv_world/mod.rs"]
 mod ssv_world;
 
 pub use copy_watch::{CopyVerdict, CopyWatch};
 pub use deposit_check::RegistrationCheck;
 pub use following::SsvFollow;
-pub use reader::{BACKOFF_FACTOR, read_chain};
 pub use splitter::{KeySplitter, run_splitter};
 pub use tasks::SsvTasks;

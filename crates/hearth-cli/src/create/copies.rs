@@ -3,7 +3,7 @@
 use anyhow::Context as _;
 use hearth_cluster::Blueprint;
 use hearth_ssv_owner::CopyVerdict;
-use hearth_ssv_owner::commands::{ChainSource, Copies, check_client, ssv_network};
+use hearth_ssv_owner::commands::{ChainError, ChainSource, Copies, check_client, ssv_network};
 use hearth_types::{ForkVersion, ValidatorPubkey};
 
 use crate::installation::installation;
@@ -36,7 +36,7 @@ impl CopyCheck {
             Copies::read(source, progress)
         })?;
         match read {
-            Err(error) if error.is_permanent() => Ok(Self(Err(error.to_string()))),
+            Err(ChainError::Registry(error)) if error.is_permanent() => Ok(Self(Err(error.to_string()))),
             read => Ok(Self(Ok(read.context(FAILED)?))),
         }
     }

@@ -36,10 +36,6 @@ mod signing;
 pub mod signing_gate;
 mod signing_history;
 mod ssv_watch;
-#[cfg(test)]
-#[allow(dead_code, reason = "other tests use the rest")]
-#[path = "../../../features/ssv-owner/tests/ssv_world/mod.rs"]
-mod ssv_world;
 mod stake_notes;
 mod task_result;
 mod validator_api;

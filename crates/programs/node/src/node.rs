@@ -177,8 +177,12 @@ async fn run_with(
         tasks.spawn(UpdateTask::new(updates, status.update_handles(forming), orders).run());
     }
 
-    let ssv =
-        SsvKind { signer: place.clone(), observer: Arc::clone(&observer), commands: status.clusters.clone() };
+    let ssv = SsvKind {
+        signer: place.clone(),
+        registry: status.ssv_registry.clone(),
+        observer: Arc::clone(&observer),
+        commands: status.clusters.clone(),
+    };
     runners.insert(0, Arc::new(ssv));
     let obol = ObolKind {
         signer: place,

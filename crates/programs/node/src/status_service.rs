@@ -22,6 +22,7 @@ use hearth_settings::{DisplayHandle, SettingsHandle};
 use hearth_setup::forming::FormingHandle;
 use hearth_setup::{ClusterImporter, KeysHandle};
 use hearth_ssv_owner::{CopyWatch, RegistrationCheck, SsvTasks};
+use hearth_ssv_registry::Registry;
 use hearth_stake::StakeService;
 use hearth_status::Publisher;
 use hearth_types::{ChainSpec, ClusterId};
@@ -64,6 +65,7 @@ pub(crate) struct StatusService {
     /// Task that keeps the computer awake.
     waking: JoinHandle<()>,
     pub(crate) settings: SettingsHandle,
+    pub(crate) ssv_registry: Registry,
     pub(crate) ssv_runway: SsvRunway,
     pub(crate) copies: Arc<CopyWatch>,
     pub(crate) metrics: StatusMetrics,
@@ -169,6 +171,7 @@ impl StatusService {
             battery,
             waking,
             settings,
+            ssv_registry: Registry::in_folder(folder),
             ssv_runway: SsvRunway::default(),
             copies,
             metrics: StatusMetrics::default(),
@@ -210,6 +213,7 @@ impl StatusService {
             view: self.watch(),
             history: self.history(),
             duties: self.view.duty_finder(),
+            registrations: Arc::new(self.ssv_registry.clone()),
             task_monitor: self.task_monitor.clone(),
         }
     }

@@ -4,6 +4,7 @@
 //! services      what the host lends to each runner
 //! observer      events of runners for programs that follow the node
 //! absences      absences of the node, in all clusters whose operators agree on them
+//! registrations validators of a cluster that other operators run, as the host finds them
 //! status        the task that owns the status view, and the facts that runners report to it
 //! inclusion     search for results and balances on the chain, also for watch_list
 //! checks        measurements of the computer
@@ -32,6 +33,7 @@ pub mod metrics;
 pub mod monitoring;
 mod observer;
 pub mod recent_log;
+pub mod registrations;
 mod services;
 pub mod status;
 pub mod watch_list;

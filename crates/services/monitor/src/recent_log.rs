@@ -19,11 +19,12 @@ use tracing_subscriber::layer::Context;
 use tracing_subscriber::registry::LookupSpan;
 
 /// Crates whose lines belong to the component of another one, in the log and in its filters.
-pub const PARTS_OF_COMPONENTS: [(&str, &str); 5] = [
+pub const PARTS_OF_COMPONENTS: [(&str, &str); 6] = [
     ("hearth_monitor", "hearth_node"),
     ("hearth_obol_node", "hearth_node"),
     ("hearth_runtime", "hearth_node"),
     ("hearth_ssv_owner", "hearth_node"),
+    ("hearth_ssv_registry", "hearth_node"),
     ("hearth_home", "hearth_cluster"),
 ];
 /// Memory for the lines. The oldest ones make room.

@@ -10,6 +10,7 @@ use hearth_runtime::TaskMonitor;
 use hearth_types::{ChainSpec, ClusterId, ValidatorPubkey};
 
 use crate::metrics::Metrics;
+use crate::registrations::RegistrationSource;
 use crate::status::{ClusterStatusSender, DutyFinder, Membership};
 
 /// Parts of the node for the runner of one cluster. The history stays open until the runner drops them.
@@ -28,6 +29,8 @@ pub struct Services {
     pub history: Option<DutyHistory>,
     /// Finds a past duty, also without the history.
     pub duties: DutyFinder,
+    /// Finds validators that their owner has handed to other operators.
+    pub registrations: Arc<dyn RegistrationSource>,
     /// Ends the node if a task of the runner ends or hangs.
     pub task_monitor: TaskMonitor,
     /// Shows clusters that come and go while the runner runs.

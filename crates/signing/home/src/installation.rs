@@ -133,11 +133,6 @@ impl Installation {
         self.folder.join(RECORDS)
     }
 
-    /// Saved state of SSV Network on this Ethereum network.
-    pub fn ssv_state(&self, network: &str) -> PathBuf {
-        self.folder.join(format!("ssv-{network}.json"))
-    }
-
     /// Creates a private folder.
     pub fn make(folder: Option<&Path>) -> std::io::Result<()> {
         folder.map_or(Ok(()), create_private_all)

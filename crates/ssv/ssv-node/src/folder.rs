@@ -16,7 +16,8 @@ const FOLDER: &str = "ssv-operator";
 const PUBLIC_KEY: &str = "operator-key.pub";
 /// Key of the node among its peers. It protects no stake, and a lost one is made again.
 const NETWORK_KEY: &str = "network-key";
-pub(crate) const REGISTRY: &str = "registry.sqlite";
+/// Database with the first epochs of the key shares.
+pub(crate) const REGISTRY: &str = hearth_ssv_registry::OPERATOR_DATABASE;
 
 /// Folder of the operator in a data folder. `None`: there is none.
 pub fn operator_folder(home: &Path) -> Option<PathBuf> {

@@ -3,8 +3,7 @@
 //! ```text
 //! folder        files of an operator, and its key
 //! start         opens the signer, and starts the parts below
-//! registry      reads the events of the contract; store has them in SQLite, roster selects the key shares,
-//!               and upgrade adds bindings to the database of an earlier version
+//! registry      acts on the events of the contract; roster selects the key shares, first_epochs stores their starts
 //! chain_facts   duties of other committees, for the validation of their messages
 //! operator      workflow, signing gate and signer; decisions and blocks enter the signing history there
 //! block_votes   attestations of its validators in blocks

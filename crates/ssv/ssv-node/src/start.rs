@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use hearth_beacon::{ChainEvent, ExecutionClient, NodeUrl, block_on};
+use hearth_beacon::{ChainEvent, NodeUrl, block_on};
 use hearth_home::{RollbackMarkerFile, clock};
 use hearth_monitor::inclusion::{ChainListener, ChainNews};
 use hearth_monitor::{Observer, Services};
@@ -18,6 +18,7 @@ use hearth_slashing_data::RunningHistory;
 use hearth_ssv::{OperatorId, OperatorPublicKey};
 use hearth_ssv_duties::{Input, MessageValidator, OperatorConfig, Verdict, wire};
 use hearth_ssv_gossip::{self as gossip, Gossip};
+use hearth_ssv_registry::{Pace, Part, Reader, Registry, Source};
 use hearth_types::{ChainSpec, ClusterId, OperatorIndex, SsvNetwork};
 use sha2::{Digest, Sha256};
 use tokio::sync::{mpsc, watch};
@@ -29,7 +30,7 @@ use crate::error::{OperatorError, refused};
 use crate::event::{Event, Events, Queue, queue};
 use crate::event_loop::EventLoop;
 use crate::operator::Operator;
-use crate::registry::Registry;
+use crate::registry::RegistrySubscriber;
 use crate::signing_history::running_operator;
 use crate::status_reporter::StatusReporter;
 use crate::{block_votes, chain_facts, folder};
@@ -39,6 +40,7 @@ pub struct OpenOperator {
     folder: PathBuf,
     settings: Settings,
     place: SignerPlace,
+    registry: Registry,
     key: OperatorPublicKey,
     /// Behind a lock only to be shared.
     parts: Mutex<Parts>,
@@ -78,7 +80,12 @@ fn open_signer(
 
 impl OpenOperator {
     /// Opens the operator in this folder.
-    pub async fn open(folder: PathBuf, settings: Settings, place: SignerPlace) -> Result<Self, OperatorError> {
+    pub async fn open(
+        folder: PathBuf,
+        settings: Settings,
+        place: SignerPlace,
+        registry: Registry,
+    ) -> Result<Self, OperatorError> {
         if settings.execution_client.is_none() {
             return Err(OperatorError::NoExecutionClient);
         }
@@ -93,6 +100,7 @@ impl OpenOperator {
                 folder,
                 settings,
                 place,
+                registry,
                 key,
                 parts: Mutex::new(Parts { signer, signer_in_node, marker, events, queue }),
             })
@@ -112,13 +120,14 @@ impl OpenOperator {
         observer: Arc<dyn Observer>,
         stop: CancellationToken,
     ) -> Result<RunningOperator, OperatorError> {
-        let Self { folder, settings, place, key, parts } = self;
+        let Self { folder, settings, place, registry, key, parts } = self;
         let Parts { mut signer, signer_in_node, mut marker, events, queue } =
             parts.into_inner().unwrap_or_else(PoisonError::into_inner);
         let Services { spec, beacon, host, events: status, .. } = services;
         let network = network_of(&spec, &settings).ok_or(OperatorError::NoNetwork)?;
         let url: NodeUrl = settings.execution_client.as_deref().unwrap_or_default().parse().map_err(refused)?;
-        let client = ExecutionClient::new(url).map_err(refused)?;
+        let part = Part::Operator { folder: folder.clone(), key: key.clone() };
+        let reader = Reader::new(&registry, part, Source { url, network }, Pace::Node).map_err(refused)?;
         let ceremonies = match settings.ssv.ceremonies {
             Some(address) => {
                 let taken = |error: std::io::Error| gossip::StartError::Listen(address, error.to_string());
@@ -172,17 +181,8 @@ impl OpenOperator {
         if let Some(listener) = ceremonies {
             tasks.spawn(hold_ceremonies(place, folder.clone(), numbers, listener, stop.clone()));
         }
-        let path = folder.join(folder::REGISTRY);
-        let registry = Registry {
-            path,
-            network,
-            key: key.clone(),
-            client,
-            spec: Arc::clone(&spec),
-            message_validator,
-            directory,
-            events: events.clone(),
-        };
+        let subscriber =
+            RegistrySubscriber::new(&folder, Arc::clone(&spec), message_validator, directory, events.clone());
         let (blocks, queries) = mpsc::channel(1);
         tasks.spawn(block_votes::serve(Arc::clone(&spec), Arc::clone(&beacon), queries, events.clone()));
         let history = running_operator(events.clone(), Arc::clone(&spec), &folder);
@@ -214,7 +214,7 @@ impl OpenOperator {
         let listener = listener(events.clone());
         let work = async move {
             let _kept = (tasks, mapping);
-            run(move || event_loop.run(operator, &queue), registry, &events, &stop).await
+            run(move || event_loop.run(operator, &queue), subscriber, reader, &events, &stop).await
         };
         Ok(RunningOperator { listener, history, work: work.boxed() })
     }
@@ -223,13 +223,15 @@ impl OpenOperator {
 /// Runs both threads until the stop, or until one of them ends.
 async fn run(
     duties: impl FnOnce() -> Result<(), DriverError> + Send + 'static,
-    registry: Registry,
+    subscriber: RegistrySubscriber,
+    reader: Reader,
     events: &Events,
     stop: &CancellationToken,
 ) -> Result<(), DriverError> {
     let reading = stop.child_token();
     let ends_reading = reading.clone().drop_guard();
-    let mut registry = spawn_blocking(move || block_on(reading.run_until_cancelled(Box::pin(registry.run()))));
+    let mut registry =
+        spawn_blocking(move || block_on(reading.run_until_cancelled(Box::pin(subscriber.run(reader)))));
     let mut duties = spawn_blocking(duties);
     let outcome = tokio::select! {
         biased;

@@ -10,7 +10,7 @@ use hearth_ssv::contract::{
     ContractRefusal, Contracts, FeeLimits, OperatorAction, View, fee_of_yearly, short_ether, yearly,
 };
 use hearth_ssv::{OperatorId, OperatorPublicKey};
-use hearth_ssv_owner::commands::ChainError;
+use hearth_ssv_registry::RegistryError;
 use hearth_text::text;
 use hearth_types::typed::{PayeeAddress, checksum_address};
 use hearth_types::{ContractCall, ExecutionAddress, SsvNetwork};
@@ -163,7 +163,7 @@ impl Contract {
 
     async fn answer<T>(&self, view: &View<T>) -> Result<T, OperatorError> {
         let bytes = self.client.call(&view.call.to, &view.call.data).await.map_err(unanswered)?;
-        view.read(&bytes).ok_or_else(|| refused(ChainError::NoAnswer))
+        view.read(&bytes).ok_or_else(|| refused(RegistryError::NoAnswer))
     }
 }
 
@@ -176,7 +176,7 @@ fn shown(fee: u128) -> String {
 }
 
 fn unanswered(error: BeaconError) -> OperatorError {
-    refused(ChainError::Client(error))
+    refused(RegistryError::Client(error))
 }
 
 #[cfg(test)]

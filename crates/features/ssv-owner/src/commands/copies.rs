@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use hearth_ssv::contract::FoundCopy;
+use hearth_ssv_registry::{Pace, Progress, RegistryError};
 use hearth_types::{OwnerAddress, ValidatorPubkey};
 
-use super::chain::{BY_COMMAND, Chain, ChainError, ChainSource, Pace, Progress, ask};
+use super::chain::{Chain, ChainError, ChainSource, ask};
 
 /// All validators whose key shares appear under another key.
 #[derive(Clone, Debug, Default)]
@@ -19,7 +20,7 @@ pub struct Copies {
 impl Copies {
     /// Reads the whole network. Blocks, and must not be called from a task of an async runtime.
     pub fn read(source: ChainSource<'_>, progress: Progress<'_>) -> Result<Self, ChainError> {
-        Self::read_for(&[], source, BY_COMMAND, progress)
+        Ok(Self::read_for(&[], source, Pace::Command, progress)?)
     }
 
     /// The same for an owner with these accounts.
@@ -28,7 +29,7 @@ impl Copies {
         source: ChainSource<'_>,
         pace: Pace,
         progress: Progress<'_>,
-    ) -> Result<Self, ChainError> {
+    ) -> Result<Self, RegistryError> {
         let chain = ask(Chain::open_with_copies(source, pace, progress))?;
         let found = chain.state.all_copies(owners).into_iter().map(|copy| (copy.shares.validator, copy));
         Ok(Self { chain_id: chain.network.chain_id, by_validator: found.collect() })

@@ -9,11 +9,10 @@ use hearth_beacon::{
 };
 use hearth_duties::BeaconFailure;
 use hearth_home::clock;
+use hearth_ssv_registry::ssv_network;
 use hearth_text::text;
 use hearth_types::{ChainSpec, Epoch, SsvNetwork, ValidatorIndex, ValidatorPubkey};
 use thiserror::Error;
-
-use super::chain::ssv_network;
 
 /// Reported epochs, about 50 minutes.
 const EPOCHS: u64 = 8;

@@ -1,16 +1,14 @@
 //! Accounts in SSV Network that a node follows for its owner.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
 use hearth_home::clock;
 use hearth_ssv::OperatorId;
-use hearth_ssv::contract::{
-    AnnouncedFee, Contracts, IgnoredBecause, NetworkState, OperatorFacts, SsvClusterId,
-};
+use hearth_ssv::contract::{AnnouncedFee, Contracts, IgnoredBecause, OperatorFacts, SsvClusterId};
+use hearth_ssv_registry::{Pace, Part, Progress, Reader, Registry, RegistryError, Source};
 use hearth_types::OwnerAddress;
 
-use super::chain::{BY_NODE, Chain, ChainError, Progress, ask, connect};
+use super::chain::{Chain, ChainError, ask};
 use super::report::ClusterReport;
 
 /// Maximum number of clusters in a report. Each takes several requests.
@@ -51,19 +49,18 @@ pub struct FollowedOperator {
     pub announced: Option<AnnouncedFee>,
 }
 
-/// Reads the state of accounts. The result is kept in `file` for the next time. Blocks, and must not be called
-/// from a task of an async runtime.
+/// Reads the state of accounts. Blocks, and must not be called from a task of an async runtime.
 pub fn follow(
     owners: &BTreeSet<OwnerAddress>,
-    file: &Path,
+    registry: &Registry,
     execution_client: &str,
     progress: Progress<'_>,
 ) -> Result<FollowedAccounts, ChainError> {
     ask(async {
-        let (client, network) = connect(execution_client, None).await?;
-        let empty = NetworkState::following(owners.iter().copied());
-        let chain = Chain::read_whole(client, network, file, empty, BY_NODE, progress).await?;
-        chain.follow(owners).await
+        let source = Source::detect(execution_client, None).await?;
+        let mut reader = Reader::new(registry, Part::Accounts(owners.clone()), source, Pace::Node)?;
+        reader.read(progress).await?;
+        Chain(reader.into_chain()).follow(owners).await
     })
 }
 
@@ -110,7 +107,7 @@ impl Chain {
     async fn announced_fee(&self, operator: OperatorId) -> Result<Option<AnnouncedFee>, ChainError> {
         let announced = match self.try_answer(&Contracts::of(&self.network).announced_fee(operator)).await {
             // A later version of the contract may answer in another form. The balance is more important.
-            Err(ChainError::NoAnswer) => None,
+            Err(RegistryError::NoAnswer) => None,
             answer => answer?.flatten(),
         };
         Ok(announced.filter(|announced| announced.expires > clock::now()))

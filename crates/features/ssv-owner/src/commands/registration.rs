@@ -12,12 +12,13 @@ use hearth_ssv::contract::{
 };
 use hearth_ssv::keyshares::Registration;
 use hearth_ssv::{KeyShares, KeysharesFile, OperatorId};
+use hearth_ssv_registry::{Pace, Progress, RegistryError};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{ContractCall, OwnerAddress, ValidatorPubkey};
 use serde_json::json;
 
-use super::chain::{BY_COMMAND, Chain, ChainError, ChainSource, Progress, ask};
+use super::chain::{Chain, ChainError, ChainSource, ask};
 use super::deposit::check_deposit_network;
 use super::stake::{AssumedStake, Members, StakeSources, Stakes};
 
@@ -69,7 +70,7 @@ pub fn check_terms(
         // A key ceremony has no validators yet.
         let chain = match validators {
             [] => Chain::open(source, progress).await?,
-            _ => Chain::open_with_copies(source, BY_COMMAND, progress).await?,
+            _ => Chain::open_with_copies(source, Pace::Command, progress).await?,
         };
         Ok(contract::check_terms(terms, validators, &chain.state)?)
     })
@@ -96,7 +97,7 @@ pub fn check_on_chain(
     progress: Progress<'_>,
 ) -> Result<ChainCheck, ChainError> {
     ask(async {
-        let chain = Chain::open_with_copies(source, BY_COMMAND, progress).await?;
+        let chain = Chain::open_with_copies(source, Pace::Command, progress).await?;
         chain.check(file).await
     })
 }
@@ -110,7 +111,7 @@ pub fn plan_registration(
     progress: Progress<'_>,
 ) -> Result<Option<RegistrationPlan>, ChainError> {
     ask(async {
-        let chain = Chain::open_with_copies(source, BY_COMMAND, progress).await?;
+        let chain = Chain::open_with_copies(source, Pace::Command, progress).await?;
         let ChainCheck { missing, .. } = chain.check(file).await?;
         chain.plan(file, &missing, coverage).await
     })
@@ -187,7 +188,7 @@ impl Chain {
             return Ok(0);
         }
         let stake = self.answer(&Contracts::of(&self.network).effective_balance(cluster)).await?;
-        u64::try_from(stake).map_err(|_| ChainError::NoAnswer)
+        u64::try_from(stake).map_err(|_| RegistryError::NoAnswer.into())
     }
 
     /// Balance of a cluster, and its costs with this stake in ETH.

@@ -9,11 +9,12 @@ use hearth_ssv::contract::{
     RegistrationProblem, SsvClusterId, USUAL_DAYS, ether,
 };
 use hearth_ssv::{KeysharesFile, Operator, OperatorId, OperatorPublicKey};
+use hearth_ssv_registry::Progress;
 use hearth_text::text;
 use hearth_types::typed::{AddressError, Prefixed, bare};
 use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey};
 
-use super::chain::{Chain, ChainError, ChainSource, Progress, ask};
+use super::chain::{Chain, ChainError, ChainSource, ask};
 use super::deposit::check_deposit_network;
 use super::stake::{Members, StakeSources, Stakes};
 

@@ -4,10 +4,11 @@ use std::sync::Mutex;
 
 use hearth_api::view::NodeView;
 use hearth_home::folder::LOCK;
+use hearth_ssv_registry::{Part, Reader, Source};
 use hearth_status::judge;
 
 use super::*;
-use crate::commands::{KeyShares, WATCHED_EVENTS, registered_validators};
+use crate::commands::KeyShares;
 use crate::ssv_world::logs::network;
 use crate::ssv_world::{Contract, owner, serve, split};
 
@@ -85,7 +86,7 @@ async fn refusal_of_the_events_only_warns_but_a_rate_limit_delays_a_split() {
             Err(refusal) => assert!(!is_permanent && refusal.contains("another execution client"), "{refusal}"),
         }
     }
-    assert!(ChainError::OtherVersion("v3.0.0".into()).is_permanent());
+    assert!(RegistryError::OtherVersion("v3.0.0".into()).is_permanent());
 }
 
 /// Data folder of an owner with key shares of one validator.
@@ -127,12 +128,11 @@ impl Home {
         let cluster = self.folder.path().join("clusters/family");
         std::fs::create_dir_all(&cluster).unwrap();
         std::fs::write(cluster.join(LOCK), "{}").unwrap();
-        let keys = [self.key()].into();
-        let url = self.url.clone();
-        let file = cluster.join(WATCHED_EVENTS);
-        read_chain(move |_| registered_validators(&keys, &file, network(), &url, &mut |_, _| true))
-            .await
-            .unwrap();
+        let part = Part::Cluster { folder: cluster, validators: [self.key()].into() };
+        let source = Source { url: self.url.parse().unwrap(), network: network() };
+        let mut reader =
+            Reader::new(&Registry::in_folder(self.folder.path()), part, source, Pace::Node).unwrap();
+        reader.read(&mut |_, _| true).await.unwrap();
     }
 
     async fn verdict_after_read(&self, node: &CopyWatch) -> CopyVerdict {

@@ -93,6 +93,7 @@ impl From<HandoverError> for Failure {
 
 #[cfg(test)]
 mod tests {
+    use hearth_ssv_registry::RegistryError;
     use hearth_types::OwnerNonce;
 
     use super::*;
@@ -103,7 +104,7 @@ mod tests {
         let stale = RegistrationProblem::Nonce { number: 1, stated: nonce(0), next: nonce(2) };
         for (failure, message, remedy) in [
             (
-                Failure::from(ChainError::OtherChain(5)),
+                Failure::from(ChainError::from(RegistryError::OtherChain(5))),
                 "The execution client follows chain 5.",
                 "Hearth knows SSV Network on mainnet (1) and Hoodi (560048).",
             ),

@@ -4,23 +4,23 @@
 
 mod ceremony;
 #[allow(dead_code, reason = "other tests use the rest")]
-#[path = "../ssv_world/mod.rs"]
+#[path = "../../../../ssv/ssv-registry/tests/ssv_world/mod.rs"]
 mod ssv_world;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
+use hearth_beacon::block_on;
 use hearth_home::Installation;
-use hearth_ssv::contract::{
-    ClusterSnapshot, Contracts, FollowError, OwnerAction, RegistrationProblem, SsvClusterId,
-};
+use hearth_ssv::contract::{Contracts, FollowError, OwnerAction, RegistrationProblem, SsvClusterId};
 use hearth_ssv_owner::commands::{
     ChainError, ChainSource, Coverage, Currency, FollowedOperator, KeyShares, KeysharesFile, Operators,
     StakeSources, StatusReport, Subject, check_on_chain, follow, look_up, operators, plan_registration,
-    registered_validators, ssv_network, status,
+    ssv_network, status,
 };
-use hearth_types::{ExecutionAddress, ForkVersion, OwnerNonce};
-use ssv_world::logs::{network, validator_added, validator_removed};
+use hearth_ssv_registry::{Pace, Part, Reader, Registry, RegistryError, Source};
+use hearth_types::{ForkVersion, OwnerNonce};
+use ssv_world::logs::network;
 use ssv_world::{BLOCKS_A_DAY, Contract, FEE, IDS, THRESHOLD_BLOCKS, beacon, owner, serve, split};
 
 fn entered(days: u32, eth: u32) -> Coverage<'static> {
@@ -167,48 +167,13 @@ fn file_that_would_be_ignored_is_not_registered() {
 }
 
 #[test]
-fn only_registrations_with_a_signature_of_the_validator_count() {
-    let folder = tempfile::tempdir().unwrap();
-    let contract = Arc::new(Mutex::new(Contract::new()));
-    let url = serve(&contract);
-    let file = split(folder.path(), "keyshares.json", (2, 0));
-    let validators: BTreeSet<_> = file.validators().iter().map(|shares| shares.validator()).collect();
-    let saved = folder.path().join("registrations.json");
-    let read = || registered_validators(&validators, &saved, network(), &url, &mut |_, _| true);
-    let registered = || read().unwrap().keys().collect::<BTreeSet<_>>();
-    let register = |by: &ExecutionAddress, shares: &KeyShares| {
-        let validator = shares.validator();
-        let data = shares.data().to_bytes();
-        let log = validator_added(by, (&IDS, validator.as_bytes(), &data), &ClusterSnapshot::NEW);
-        contract.lock().unwrap().emit(vec![log]);
-    };
-    // Any account can copy the key shares from the chain.
-    register(&ExecutionAddress::new([9; 20]), &file.validators()[0]);
-    assert!(registered().is_empty());
-    register(owner().account(), &file.validators()[0]);
-    assert_eq!(registered(), [file.validators()[0].validator()].into());
-    assert!(saved.exists(), "the next check continues from there");
-    register(owner().account(), &file.validators()[1]);
-    assert_eq!(registered(), validators);
-
-    contract.lock().unwrap().omits_removals = true;
-    let gone = file.validators()[0].validator();
-    let removal = validator_removed(owner().account(), (&IDS, gone.as_bytes()), &ClusterSnapshot::NEW);
-    contract.lock().unwrap().emit(vec![removal]);
-    assert_eq!(registered(), [file.validators()[1].validator()].into(), "the contract has the last word");
-    contract.lock().unwrap().chain_id = 1;
-    let other = read().unwrap_err();
-    assert!(matches!(other, ChainError::ClusterChain { expected: 560_048, found: 1 }), "{other}");
-}
-
-#[test]
 fn followed_account_has_its_runway_its_operators_and_recent_removals() {
     let folder = tempfile::tempdir().unwrap();
     let installation = Installation::at(folder.path().join("state"));
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
     let file = split(folder.path(), "keyshares.json", (2, 0));
-    let saved = folder.path().join("followed.json");
+    let saved = Registry::in_folder(folder.path());
     let followed = || follow(&[owner()].into(), &saved, &url, &mut |_, _| true).unwrap();
     let nothing = followed();
     assert_eq!((nothing.clusters.len(), nothing.operators.len()), (0, 0));
@@ -251,7 +216,7 @@ fn saved_state_follows_a_reorg_to_a_shorter_chain() {
     let folder = tempfile::tempdir().unwrap();
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
-    let saved = folder.path().join("followed.json");
+    let saved = Registry::in_folder(folder.path());
     let followed = || follow(&[owner()].into(), &saved, &url, &mut |_, _| true).map(drop);
     for _ in 0..3 {
         contract.lock().unwrap().advance_days(1);
@@ -289,23 +254,26 @@ fn unusable_execution_client_is_recognized() {
     contract.lock().unwrap().age_ms = 3_600_000;
     let behind = of(&url).unwrap_err();
     assert!(
-        matches!(behind, ChainError::Events { source: FollowError::Behind { minutes: 60 }, .. }),
+        matches!(
+            behind,
+            ChainError::Registry(RegistryError::Events { source: FollowError::Behind { minutes: 60 }, .. })
+        ),
         "{behind}"
     );
     contract.lock().unwrap().chain_id = 5;
-    assert!(matches!(of(&url).unwrap_err(), ChainError::OtherChain(5)));
-    assert!(matches!(of("ftp://127.0.0.1").unwrap_err(), ChainError::Url(_)));
+    assert!(matches!(of(&url).unwrap_err(), ChainError::Registry(RegistryError::OtherChain(5))));
+    assert!(matches!(of("ftp://127.0.0.1").unwrap_err(), ChainError::Registry(RegistryError::Url(_))));
     let source = ChainSource { execution_client: &url, installation: &installation, private: None };
     contract.lock().unwrap().chain_id = 560_048;
     contract.lock().unwrap().age_ms = 0;
     let stopped = status(Subject::Owner(owner()), &[], source, &mut |_, _| false).unwrap_err();
-    assert!(matches!(stopped, ChainError::Interrupted));
+    assert!(matches!(stopped, ChainError::Registry(RegistryError::Interrupted)));
 
     contract.lock().unwrap().logs.clear();
     let installation = Installation::at(folder.path().join("another state"));
     let source = ChainSource { execution_client: &url, installation: &installation, private: None };
     let pruned = status(Subject::Owner(owner()), &[], source, &mut |_, _| true).unwrap_err();
-    assert!(matches!(pruned, ChainError::NoHistory), "{pruned}");
+    assert!(matches!(pruned, ChainError::Registry(RegistryError::NoHistory)), "{pruned}");
 }
 
 #[test]
@@ -326,22 +294,28 @@ fn missing_events_are_noticed_until_the_client_has_them() {
             contract.lost.extend(blocks.into_iter().nth_back(lost));
         }
         let validators: BTreeSet<_> = file.validators().iter().map(KeyShares::validator).collect();
-        let saved = folder.path().join("registrations.json");
+        let part = Part::Cluster { folder: folder.path().to_owned(), validators };
+        let of_cluster = Source { url: url.parse().unwrap(), network: network() };
+        let registry = Registry::in_folder(folder.path());
         for check in 0..8 {
-            let guard = registered_validators(&validators, &saved, network(), &url, &mut |_, _| true);
-            assert!(guard.as_ref().is_err_and(ChainError::is_of_history), "{name}, check {check}: {guard:?}");
+            let mut reader = Reader::new(&registry, part.clone(), of_cluster.clone(), Pace::Node).unwrap();
+            let guard = block_on(reader.read(&mut |_, _| true)).unwrap();
+            assert!(
+                guard.as_ref().is_err_and(RegistryError::is_of_history),
+                "{name}, check {check}: {guard:?}"
+            );
         }
 
         let installation = Installation::at(folder.path().join("another state"));
         let source = ChainSource { execution_client: &url, installation: &installation, private: None };
         let of_owner = || status(Subject::Owner(owner()), &[], source, &mut |_, _| true).map(drop);
-        assert!(matches!(of_owner(), Err(ChainError::Gap(_))), "{name}");
+        assert!(matches!(of_owner(), Err(ChainError::Registry(RegistryError::Gap(_)))), "{name}");
         contract.lock().unwrap().lost.clear();
         of_owner().unwrap();
         let installation = Installation::at(folder.path().join("a third state"));
         contract.lock().unwrap().pruned_before = u64::MAX;
         let source = ChainSource { execution_client: &url, installation: &installation, private: None };
         let pruned = status(Subject::Owner(owner()), &[], source, &mut |_, _| true).unwrap_err();
-        assert!(matches!(pruned, ChainError::NoHistory), "{pruned}");
+        assert!(matches!(pruned, ChainError::Registry(RegistryError::NoHistory)), "{pruned}");
     }
 }

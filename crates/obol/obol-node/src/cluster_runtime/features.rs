@@ -1,6 +1,7 @@
 //! Tasks and commands of a cluster next to its duties.
 
-use std::sync::{Arc, Mutex};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_api::feature::Feature;
@@ -8,10 +9,10 @@ use hearth_cluster::{ClusterMember, RegistrationFile, StakePlan, VerifyOptions};
 use hearth_duties::PartialSet;
 use hearth_home::folder::DataFolder;
 use hearth_monitor::Services;
+use hearth_monitor::registrations::GuardedCluster;
 use hearth_settings::Settings;
 use hearth_slashing_data::RunningHistory;
-use hearth_ssv_owner::commands::ssv_network;
-use hearth_types::{SsvNetwork, operators_needed};
+use hearth_types::operators_needed;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
@@ -204,20 +205,23 @@ impl Features<'_> {
 
     /// Watches whether SSV Network runs one of the validators, if there is an execution client.
     fn watch_ssv(&mut self) {
-        let Some(source) = ssv_source(self.member, self.settings) else { return };
-        let watch = SsvWatch {
-            source,
+        let Some(execution_client) = ssv_source(self.member, self.settings, self.services) else { return };
+        let cluster = GuardedCluster {
             folder: self.folder.path().to_owned(),
             validators: self.member.cluster.validators.keys().copied().collect(),
+            genesis: self.member.fork_version,
+            execution_client,
+        };
+        let watch = SsvWatch {
             spec: Arc::clone(&self.services.spec),
             signing: self.signing.clone(),
             driver: self.driver.clone(),
             events: self.services.events.clone(),
             metrics: self.services.metrics.clone(),
             removal: REMOVAL,
-            found: Mutex::default(),
+            found: BTreeMap::new(),
         };
-        self.tasks.spawn(watch.run());
+        self.tasks.spawn(watch.run(Arc::clone(&self.services.registrations), cluster));
     }
 
     /// Exchanges exits and fee recipients with operators who run Charon.
@@ -246,7 +250,7 @@ impl Features<'_> {
     }
 }
 
-/// SSV Network on the chain of a cluster, and the execution client that shows it.
-pub(super) fn ssv_source(member: &ClusterMember, settings: &Settings) -> Option<(SsvNetwork, String)> {
-    ssv_network(member.fork_version).zip(settings.execution_client.clone())
+/// URL of the execution client that shows SSV Network to a cluster. `None`: there is no such client or network.
+pub(super) fn ssv_source(member: &ClusterMember, settings: &Settings, services: &Services) -> Option<String> {
+    settings.execution_client.clone().filter(|_| services.registrations.covers(member.fork_version))
 }

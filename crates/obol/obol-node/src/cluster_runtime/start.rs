@@ -195,8 +195,8 @@ impl OpenCluster {
             marker: marker.mark().cloned(),
             epoch: epoch_at(spec, clock::now()),
             now: clock::now(),
-            registered: match ssv_source(&self.member, &self.settings) {
-                Some(_) => recall_registered(self.path()),
+            registered: match ssv_source(&self.member, &self.settings, services) {
+                Some(_) => recall_registered(&*services.registrations, self.path()),
                 None => Registrations::Unwatched,
             },
             knows_previous: changed.is_some(),

@@ -9,6 +9,7 @@ use hearth_monitor::{Observer, Services};
 use hearth_signer_process::SignerPlace;
 use hearth_ssv_node::folder::operator_folder;
 use hearth_ssv_node::{OpenOperator, RunningOperator};
+use hearth_ssv_registry::Registry;
 use tokio_util::sync::CancellationToken;
 
 use super::{Clusters, Duties, Opening, Runner, RunnerKind};
@@ -19,6 +20,7 @@ use crate::run_error::RunError;
 #[derive(Clone)]
 pub(crate) struct SsvKind {
     pub(crate) signer: SignerPlace,
+    pub(crate) registry: Registry,
     pub(crate) observer: Arc<dyn Observer>,
     pub(crate) commands: ClusterHandles,
 }
@@ -31,8 +33,12 @@ impl RunnerKind for SsvKind {
     }
 
     fn open<'a>(&'a self, opening: Opening<'a>) -> BoxFuture<'a, Result<Box<dyn Runner>, RunError>> {
-        let operator =
-            OpenOperator::open(opening.path.to_owned(), opening.settings.clone(), self.signer.clone());
+        let operator = OpenOperator::open(
+            opening.path.to_owned(),
+            opening.settings.clone(),
+            self.signer.clone(),
+            self.registry.clone(),
+        );
         Box::pin(async { Ok(Box::new(SsvRunner(operator.await?, self.clone())) as _) })
     }
 }

@@ -22,7 +22,7 @@ use rand_chacha::ChaCha8Rng;
 use tempfile::TempDir;
 
 use crate::colluder::Colluder;
-use crate::contract::{Contract, Split, network};
+use crate::contract::{Contract, Split};
 use crate::keys::{RECIPIENT, id, key, operator_set};
 use crate::operator::{Effects, News, Operator};
 
@@ -257,8 +257,7 @@ impl World {
         let program = &mut self.programs[number];
         let Some(operator) = program.operator.as_mut().filter(|_| !program.is_asleep) else { return };
         let state = self.contract.state(program.position, &included);
-        let own_key = key(program.position).public_key();
-        let mut roster = select_roster(program.folder.path(), &network(), own_key, &state, next).unwrap();
+        let mut roster = select_roster(program.folder.path(), &state, next).unwrap();
         let members = roster.committees.iter_mut().flat_map(|committee| committee.validators.values_mut());
         members.for_each(|member| member.fee_recipient = RECIPIENT);
         program.read = Some(included);

@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use hearth_signer_process::{HeldShare, HexBytes};
-use hearth_ssv::OperatorPublicKey;
 use hearth_ssv::contract::{LeftOutBecause, NetworkState};
 use hearth_ssv_duties::Committee;
-use hearth_types::{Epoch, SsvNetwork, ValidatorPubkey};
+use hearth_types::{Epoch, ValidatorPubkey};
 
-use super::store::Store;
+use super::first_epochs::FirstEpochs;
 use crate::folder::REGISTRY;
 use crate::operator::Roster;
 
@@ -19,7 +18,7 @@ pub(super) type LeftOut = BTreeMap<ValidatorPubkey, LeftOutBecause>;
 /// Returns the roster of a state, and stores the first epoch of its key shares. New ones begin in the epoch `next`.
 pub(super) fn select(
     state: &NetworkState,
-    store: &mut Store,
+    store: &mut FirstEpochs,
     next: Epoch,
 ) -> rusqlite::Result<(Roster, LeftOut)> {
     let running = store.running()?;
@@ -42,14 +41,8 @@ pub(super) fn select(
     Ok((Roster { me, committees, shares: shares.collect(), owners: owners.collect() }, left_out))
 }
 
-/// Returns the roster of a state, as the operator with this folder and key selects it. For simulations.
-pub fn select_roster(
-    folder: &Path,
-    network: &SsvNetwork,
-    key: &OperatorPublicKey,
-    state: &NetworkState,
-    next: Epoch,
-) -> rusqlite::Result<Roster> {
-    let (mut store, _) = Store::open(&folder.join(REGISTRY), network, key)?;
+/// Returns the roster of a state, as the operator with this folder selects it. For simulations.
+pub fn select_roster(folder: &Path, state: &NetworkState, next: Epoch) -> rusqlite::Result<Roster> {
+    let mut store = FirstEpochs::open(&folder.join(REGISTRY))?;
     select(state, &mut store, next).map(|(roster, _)| roster)
 }

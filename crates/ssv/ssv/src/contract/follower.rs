@@ -137,11 +137,6 @@ impl Follower {
         }
     }
 
-    /// Continues from a state of [`NetworkState::from_json`]. Its block is older than any head that is accepted.
-    pub fn from_saved(network: SsvNetwork, state: NetworkState) -> Self {
-        Self::new(network, state).after(Some(UnixMillis::new(0)))
-    }
-
     /// Continues after a read that saw no block later than `time`. With that, a shorter chain is told from a client
     /// that is behind. `None`: each lower head counts as such a client.
     #[must_use]
@@ -185,7 +180,7 @@ impl Follower {
         self.newest_time
     }
 
-    /// Takes the rows that have changed in the state of an operator.
+    /// See [`NetworkState::take_rows`].
     pub fn take_rows(&mut self) -> Vec<Row> {
         self.state.take_rows()
     }

@@ -7,8 +7,8 @@
 //! state         operators, owners, clusters and validators after a block, with undo
 //! scope         part of the network that a state stores, and the events that it needs
 //! tables        entries of the state, and reasons why operators ignore a registration
-//! saved         the state as a file
-//! rows          the state of an operator as rows of a database
+//! saved         the state in the file of an earlier version
+//! rows          the state as rows of a database
 //! bindings      the one validator of each key share of an operator
 //! copies        key shares of an owner that appear under another validator key
 //! follower      reading logs from an execution client, step by step

@@ -1,6 +1,7 @@
-//! State of the network as an operator needs it, and its rows in a database.
+//! State of the network as a header and rows of a database, and as an operator needs it.
 
 use hearth_types::{BlockRef, ValidatorPubkey};
+use serde::{Deserialize, Serialize};
 
 use super::scope::Scope;
 use super::state::NetworkState;
@@ -16,10 +17,26 @@ pub struct Row {
     pub key: String,
     /// Its content. `None`: it is removed.
     pub value: Option<String>,
-    /// Whether it binds a key share. Earlier versions cannot read such a row.
-    pub is_binding: bool,
     /// Validators that it removes, and those of this operator that it liquidates. A later row may bring them back.
     pub interrupted: Vec<ValidatorPubkey>,
+}
+
+impl Row {
+    fn of(change: &Change) -> Option<Self> {
+        let removal = removal(change);
+        let value = if removal == *change { None } else { Some(serde_json::to_string(change).ok()?) };
+        Some(Self { key: serde_json::to_string(&removal).ok()?, value, interrupted: Vec::new() })
+    }
+}
+
+/// All of a saved state that is not in its rows.
+#[derive(Serialize, Deserialize)]
+struct Header {
+    scope: Scope,
+    position: Option<BlockRef>,
+    compared: Option<u64>,
+    lacks_bindings: bool,
+    lacks_published: bool,
 }
 
 impl NetworkState {
@@ -28,7 +45,7 @@ impl NetworkState {
         Self::with_scope(Scope::Operator(key.to_string()))
     }
 
-    /// State of that operator after a block, from the values of its rows. `None`: one of them is damaged.
+    /// State of that operator after a block, from the rows of an earlier version. `None`: one of them is damaged.
     ///
     /// `has_bindings`: whether the rows have the bindings of all events up to that block.
     pub fn from_rows(
@@ -52,21 +69,64 @@ impl NetworkState {
         Some(Self::restored(position, tables, Scope::Operator(key.to_string())))
     }
 
-    /// Takes the rows that have changed since the last call, in order. Only the state of an operator has rows.
-    pub fn take_rows(&mut self) -> Vec<Row> {
-        let changes = std::mem::take(&mut self.unsaved);
-        let row = |change: Change| {
-            let removal = removal(&change);
-            let value = if removal == change { None } else { Some(serde_json::to_string(&change).ok()?) };
-            let is_binding = matches!(change, Change::Binding(..));
-            Some(Row {
-                key: serde_json::to_string(&removal).ok()?,
-                value,
-                is_binding,
-                interrupted: self.interrupted_by(&change),
-            })
+    /// State with this header and these values of its rows. `None`: one of them is damaged.
+    pub fn restore(header: &str, values: impl Iterator<Item = Option<String>>) -> Option<Self> {
+        let Header { scope, position, compared, lacks_bindings, lacks_published } =
+            serde_json::from_str(header).ok()?;
+        let mut state = Self::with_scope(scope);
+        state.position = position;
+        state.compared = compared;
+        state.tables.lacks_bindings = lacks_bindings;
+        state.tables.lacks_published = lacks_published;
+
+        for value in values {
+            state.tables.change(serde_json::from_str(&value?).ok()?);
+        }
+        Some(state)
+    }
+
+    /// Text to save with the rows.
+    pub fn header(&self) -> String {
+        let header = Header {
+            scope: self.scope.clone(),
+            position: self.saved_position(),
+            compared: self.compared,
+            lacks_bindings: self.tables.lacks_bindings,
+            lacks_published: self.tables.lacks_published,
         };
-        changes.into_iter().filter_map(row).collect()
+        serde_json::to_string(&header).unwrap_or_default()
+    }
+
+    /// Block that header and rows describe. A restored state cannot revert it.
+    pub fn saved_position(&self) -> Option<BlockRef> {
+        if self.saves_newest_blocks() { self.position } else { self.settled_position() }
+    }
+
+    /// Whether blocks are saved before they are settled. An operator keeps a distance from the head, and must act on
+    /// each event only once.
+    pub(super) const fn saves_newest_blocks(&self) -> bool {
+        matches!(self.scope, Scope::Operator(_))
+    }
+
+    /// Reverts the blocks after [`Self::saved_position`].
+    pub fn rewind(&mut self) {
+        while self.position != self.saved_position() && self.undo() {}
+    }
+
+    /// Takes the rows that have changed since the last call, in order.
+    pub fn take_rows(&mut self) -> Vec<Row> {
+        let count = self.unsaved.len().saturating_sub(self.reverting_changes().count());
+        let later = self.unsaved.split_off(count);
+        let changes = std::mem::replace(&mut self.unsaved, later);
+
+        let row = |change: &Change| Some(Row { interrupted: self.interrupted_by(change), ..Row::of(change)? });
+        changes.iter().filter_map(row).collect()
+    }
+
+    /// Rows for an empty database, in order.
+    pub fn all_rows(&self) -> impl Iterator<Item = Row> {
+        let changes = self.tables.entries().chain(self.reverting_changes().cloned());
+        changes.filter_map(|change| Row::of(&change))
     }
 
     fn interrupted_by(&self, change: &Change) -> Vec<ValidatorPubkey> {

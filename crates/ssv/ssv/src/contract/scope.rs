@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 
 use hearth_types::{ContractLog, LogTopic, OwnerAddress, ValidatorPubkey};
+use serde::{Deserialize, Serialize};
 
 use super::event::{Event, Subject};
 use crate::abi;
 
 /// Part of the network that a state stores.
-#[derive(Clone, Debug, Default, Eq, PartialEq)]
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 pub(super) enum Scope {
     /// Everything.
     #[default]

@@ -2,7 +2,7 @@
 //!
 //! Source: ssv-network.md 2.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use hearth_crypto::k1::keccak256;
 use hearth_crypto::{PublicKey, Signature};
@@ -38,7 +38,7 @@ pub struct NetworkState {
     pub compared: Option<u64>,
     /// Latest blocks, the newest last.
     undo: VecDeque<Undo>,
-    /// Changes that the database of an operator lacks.
+    /// Changes that the database lacks, in order.
     pub(super) unsaved: Vec<Change>,
 }
 
@@ -132,22 +132,35 @@ impl NetworkState {
         let Some(Undo { before, changes }) = self.undo.pop_back() else { return false };
         self.position = before;
         for change in changes.into_iter().rev() {
-            self.change(change);
+            if self.saves_newest_blocks() {
+                self.change(change);
+            } else {
+                self.unsaved.pop();
+                self.tables.change(change);
+            }
         }
         true
     }
 
-    /// State after the newest block that the chain will not replace.
-    #[must_use]
-    pub fn settled(&self) -> Self {
-        let mut settled = self.clone();
-        while settled.undo() {}
-        settled
+    /// Newest block that the chain will not replace.
+    pub(super) fn settled_position(&self) -> Option<BlockRef> {
+        self.undo.front().map_or(self.position, |oldest| oldest.before)
     }
 
-    /// Position of [`Self::settled`].
-    pub fn settled_position(&self) -> Option<BlockRef> {
-        self.undo.front().map_or(self.position, |oldest| oldest.before)
+    /// Changes that lead back to [`Self::saved_position`], in order.
+    pub(super) fn reverting_changes(&self) -> impl Iterator<Item = &Change> {
+        let unsaved = self.undo.iter().filter(|_| !self.saves_newest_blocks());
+        unsaved.flat_map(|block| &block.changes).rev()
+    }
+
+    /// Validators of a state that watches some, if one of them ever had a registration with its signature, or with
+    /// key shares that give its key.
+    pub fn possibly_registered(&self) -> BTreeSet<ValidatorPubkey> {
+        // Such a state has only the clusters of these registrations, and keeps them after a removal.
+        match &self.scope {
+            Scope::Validators(watched) if !self.tables.clusters.is_empty() => watched.clone(),
+            _ => BTreeSet::new(),
+        }
     }
 
     /// Newest applied block.
@@ -219,9 +232,7 @@ impl NetworkState {
 
     /// Applies a change and returns the one that reverts it.
     fn change(&mut self, change: Change) -> Change {
-        if matches!(self.scope, Scope::Operator(_)) {
-            self.unsaved.push(change.clone());
-        }
+        self.unsaved.push(change.clone());
         self.tables.change(change)
     }
 

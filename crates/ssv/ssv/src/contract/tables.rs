@@ -189,6 +189,22 @@ impl Tables {
         }
     }
 
+    /// Changes that give these tables from empty ones.
+    pub(super) fn entries(&self) -> impl Iterator<Item = Change> {
+        std::iter::once(Change::OperatorCount(self.operator_count))
+            .chain(entries(&self.operators, Change::Operator))
+            .chain(entries(&self.owners, Change::Owner))
+            .chain(entries(&self.clusters, Change::Cluster))
+            .chain(entries(&self.validators, Change::Validator))
+            .chain(entries(&self.shares, Change::Shares))
+            .chain(entries(&self.payloads, Change::Payload))
+            .chain(entries(&self.bindings, Change::Binding))
+            .chain(entries(&self.published, Change::Published))
+            .chain(entries(&self.ignored, Change::Ignored))
+            .chain(entries(&self.removed, Change::Removed))
+            .chain(entries(&self.cluster_counts, Change::ClusterCount))
+    }
+
     /// Number of all entries.
     pub(super) fn len(&self) -> usize {
         let Self { operators, owners, clusters, validators, ignored, removed, cluster_counts, .. } = self;
@@ -196,6 +212,13 @@ impl Tables {
             validators.len() + ignored.len() + removed.len() + self.bindings.len() + self.published.len();
         operators.len() + owners.len() + clusters.len() + cluster_counts.len() + registrations
     }
+}
+
+fn entries<K: Clone, V: Clone>(
+    table: &BTreeMap<K, V>,
+    change: fn(K, Option<V>) -> Change,
+) -> impl Iterator<Item = Change> {
+    table.iter().map(move |(key, value)| change(key.clone(), Some(value.clone())))
 }
 
 /// Replaces an entry and returns the earlier one.

@@ -21,6 +21,7 @@ use crate::logs::{
     DEPOSITED, LIQUIDATED, Part, block, cluster_changed, encode, fields, log, network, operator_added,
     operator_removed, place, validator_added, validator_removed,
 };
+use crate::saved::{earlier_json, restored, settled};
 
 const SNAPSHOT: ClusterSnapshot =
     ClusterSnapshot { validators: 1, network_fee_index: 2, index: 3, is_active: true, balance: 4 };
@@ -335,8 +336,8 @@ fn only_recent_blocks_can_be_undone() {
     for number in 0..1_000 {
         state.apply(block(number, 0), &[]).unwrap();
     }
-    assert_eq!(state.settled().position(), Some(block(871, 0)));
-    assert_eq!(state.settled_position(), Some(block(871, 0)));
+    assert_eq!(settled(&state).position(), Some(block(871, 0)));
+    assert_eq!(state.saved_position(), Some(block(871, 0)));
     let undone = std::iter::repeat_with(|| state.undo()).take_while(|undone| *undone).count();
     assert_eq!(undone, 128);
 }
@@ -376,9 +377,10 @@ fn state_of_an_owner_has_its_removed_validators_until_they_return() {
     assert_eq!((before.removals().count(), before.registrations().count()), (0, 1), "it is reverted");
 
     state.apply(block(5_000, 0), &[]).unwrap();
-    let json = state.to_json(&network()).unwrap();
+    let json = earlier_json(&state).to_string();
     let read = NetworkState::from_json(json.as_bytes(), &network()).unwrap();
-    assert_eq!(read, state.settled());
+    assert_eq!(read, settled(&state));
+    assert_eq!(restored(&state), read);
     assert!(read.stores_like(&following()) && !read.stores_like(&NetworkState::new()));
 }
 
@@ -387,12 +389,13 @@ fn saved_state_is_read_again() {
     let mut logs = four_operators();
     logs.extend([added(&shares(1, 0), &snapshot(1)), added(&shares(2, 0), &snapshot(2))]);
     let mut state = after(logs);
-    assert_eq!(NetworkState::new().to_json(&network()), None);
+    assert_eq!(NetworkState::new().saved_position(), None);
     // Only settled blocks are saved.
     state.apply(block(5_000, 0), &[]).unwrap();
-    let json = state.to_json(&network()).unwrap();
+    let json = earlier_json(&state).to_string();
     let read = NetworkState::from_json(json.as_bytes(), &network()).unwrap();
-    assert_eq!(read, state.settled());
+    assert_eq!(read, settled(&state));
+    assert_eq!(restored(&state), read);
     assert_eq!((read.registrations().count(), read.ignored().count()), (1, 1));
     assert_eq!(read.next_nonce(&owner()), OwnerNonce::after(2));
     let mainnet = SsvNetwork::by_chain_id(1).unwrap();
@@ -628,7 +631,7 @@ fn saved_state_without_key_shares_is_kept_only_by_nodes() {
     ] {
         let mut state = continued(empty, four_operators().into_iter().chain([added(&shares, &SNAPSHOT)]));
         state.apply(block(5_000, 0), &[]).unwrap();
-        let mut json: Value = serde_json::from_str(&state.to_json(&network()).unwrap()).unwrap();
+        let mut json = earlier_json(&state);
         assert!(is_kept(&json));
         json["clusters"][0].as_object_mut().unwrap().remove("shares");
         assert_eq!(is_kept(&json), expected);
@@ -694,7 +697,7 @@ fn key_whose_shares_appear_under_another_key_gets_no_deposit_and_no_new_split() 
     ] {
         let mut state = after(four_operators().into_iter().chain(events));
         state.apply(block(5_000, 0), &[]).unwrap();
-        let state = NetworkState::from_json(state.to_json(&network()).unwrap().as_bytes(), &network()).unwrap();
+        let state = restored(&state);
         let copied = CopiedShares { validator, other };
         let refusal = Some(RegistrationProblem::Copied(copied));
         let by_file = check_registration(&file, &state).err() == refusal;
@@ -744,7 +747,7 @@ fn later_copy_is_harmless_only_while_the_validator_runs_with_its_only_key_shares
     ] {
         let mut state = after(four_operators().into_iter().chain(events.into_iter().cloned()));
         state.apply(block(5_000, 0), &[]).unwrap();
-        let mut json: Value = serde_json::from_str(&state.to_json(&network()).unwrap()).unwrap();
+        let mut json = earlier_json(&state);
         assert_eq!(risk(&json), expected, "{name}");
         json.as_object_mut().unwrap().remove("published_blocks").unwrap();
         assert_eq!(risk(&json), without_blocks, "{name}, saved by an earlier version");
@@ -764,8 +767,7 @@ fn registration_with_junk_does_not_count_for_a_watched_validator() {
     ] {
         let mut state = continued(NetworkState::watching([key]), four_operators().into_iter().chain([event]));
         state.apply(block(5_000, 0), &[]).unwrap();
-        let json = state.to_json(&network()).unwrap();
-        assert_eq!(NetworkState::possibly_registered(json.as_bytes()).contains(&key), counts, "{name}");
+        assert_eq!(restored(&state).possibly_registered().contains(&key), counts, "{name}");
     }
 }
 
@@ -773,11 +775,10 @@ fn registration_with_junk_does_not_count_for_a_watched_validator() {
 fn saved_state_without_the_published_key_shares_is_kept_and_never_knows_copies() {
     let mut state = after(four_operators());
     state.apply(block(5_000, 0), &[]).unwrap();
-    let mut json: Value = serde_json::from_str(&state.to_json(&network()).unwrap()).unwrap();
+    let mut json = earlier_json(&state);
     json.as_object_mut().unwrap().remove("published").unwrap();
     let earlier = NetworkState::from_json(json.to_string().as_bytes(), &network()).unwrap();
-    let saved_again =
-        NetworkState::from_json(earlier.to_json(&network()).unwrap().as_bytes(), &network()).unwrap();
+    let saved_again = restored(&earlier);
     assert_eq!([&state, &earlier, &saved_again].map(NetworkState::knows_copies), [true, false, false]);
     assert_eq!(earlier.operators(), state.operators());
 }

@@ -10,6 +10,7 @@ use hearth_types::{
 use crate::logs::{
     LIQUIDATED, account, block, cluster_changed, network, operator_added, operator_removed, place,
 };
+use crate::saved::restored;
 
 /// Time of the newest block.
 const NOW: UnixMillis = UnixMillis::new(1_780_000_000_000);
@@ -123,13 +124,10 @@ fn client_that_accepts_no_range_is_given_up() {
 
 #[test]
 fn reading_continues_where_it_stopped() {
-    let network = network();
     let first = Client::new(50_000).follow(NetworkState::new()).unwrap();
-    let saved = first.to_json(&network).unwrap();
-    let read = || NetworkState::from_json(saved.as_bytes(), &network).unwrap();
     for fork in [u64::MAX, 49_950] {
         let mut client = Client { fork, ..Client::new(60_000) };
-        let state = client.follow(read()).unwrap();
+        let state = client.follow(restored(&first)).unwrap();
         let expected = Client { fork, ..Client::new(60_000) }.follow(NetworkState::new()).unwrap();
         assert_eq!(keys(&state), keys(&expected));
         // Head, position, logs and the end of the range.

@@ -16,3 +16,4 @@ mod keys;
 mod keyshares;
 mod logs;
 mod published;
+mod saved;

@@ -82,7 +82,7 @@ fn binding_of_a_replaced_block_is_reverted() {
     let before = state.clone();
     state.apply(registration.block, std::slice::from_ref(registration)).unwrap();
     assert!(state.undo());
-    let bindings = state.take_rows().into_iter().filter(|row| row.is_binding);
+    let bindings = state.take_rows().into_iter().filter(|row| row.key.contains("Binding"));
     assert_eq!(Vec::from_iter(bindings.map(|row| row.value.is_some())), [true, false]);
     assert_eq!(state, before);
 }

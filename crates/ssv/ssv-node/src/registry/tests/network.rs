@@ -1,5 +1,6 @@
 //! Contract with four honest operators, three operators of a thief, and the accounts of an owner and that thief.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
@@ -17,8 +18,8 @@ use tempfile::TempDir;
 
 use crate::folder::REGISTRY;
 use crate::operator::Roster;
+use crate::registry::first_epochs::FirstEpochs;
 use crate::registry::roster::{LeftOut, select};
-use crate::registry::store::Store;
 
 pub(super) const OWNER: ExecutionAddress = ExecutionAddress::new([1; 20]);
 pub(super) const THIEF: ExecutionAddress = ExecutionAddress::new([2; 20]);
@@ -158,26 +159,34 @@ impl Network {
 pub(super) struct Folder {
     pub(super) number: u64,
     pub(super) place: TempDir,
+    state: RefCell<NetworkState>,
 }
 
 impl Folder {
     pub(super) fn new(number: u64) -> Self {
-        Self { number, place: tempfile::tempdir().unwrap() }
+        Self { number, place: tempfile::tempdir().unwrap(), state: RefCell::default() }
     }
 
-    pub(super) fn open(&self) -> (Store, NetworkState) {
-        Store::open(&self.place.path().join(REGISTRY), &ssv_network(), key(self.number).public_key()).unwrap()
+    /// State as the registry restores it. It is lost together with the first epochs.
+    pub(super) fn state(&self) -> NetworkState {
+        if !self.place.path().join(REGISTRY).exists() {
+            return NetworkState::of_operator(key(self.number).public_key());
+        }
+        let state = self.state.borrow();
+        NetworkState::restore(&state.header(), state.all_rows().filter_map(|row| row.value).map(Some)).unwrap()
     }
 
-    /// Opens the database, applies the new events, and selects the roster in this epoch.
+    /// Restarts, applies the new events, and selects the roster in this epoch.
     pub(super) fn read(&self, logs: &[ContractLog], epoch: u64) -> (Roster, LeftOut) {
-        let (mut store, mut state) = self.open();
+        let mut state = self.state();
+        let mut store = FirstEpochs::open(&self.place.path().join(REGISTRY)).unwrap();
         let known = state.position().map_or(0, |block| block.number);
         let new: Vec<_> = logs.iter().filter(|log| log.block.number > known).cloned().collect();
         if let Some(last) = new.last() {
             state.apply(last.block, &new).unwrap();
-            store.save(state.position(), &state.take_rows()).unwrap();
+            store.interrupt(&state.take_rows()).unwrap();
         }
-        select(&state, &mut store, Epoch::new(epoch + 1)).unwrap()
+        self.state.replace(state);
+        select(&self.state.borrow(), &mut store, Epoch::new(epoch + 1)).unwrap()
     }
 }

@@ -2,35 +2,49 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use axum::routing::post;
-use hearth_beacon::ExecutionClient;
 use hearth_home::clock;
 use hearth_ssv::contract::LeftOutBecause::{BoundTo, Mismatched, Unread};
 use hearth_ssv_duties::MessageValidator;
+use hearth_ssv_registry::{Pace, Part, Reader, Registry, Source};
 use hearth_testkit::chain_spec;
-use hearth_types::{ContractLog, Epoch, ForkName, ValidatorPubkey};
+use hearth_types::{ContractLog, Epoch, ForkName, UnixMillis, ValidatorPubkey};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
 use super::network::{Folder, HONEST, Network, OWNER, Split, THIEF, block, key, ssv_network};
 use crate::event::queue;
 use crate::folder::REGISTRY;
-use crate::registry::{Followed, Registry};
+use crate::registry::{RegistrySubscriber, running_shares};
 
 /// Newest block of the execution client. The events before it need three requests.
 const HEAD: u64 = 25_000;
 /// First epoch of the key shares that the earlier version has run.
 const FIRST: Epoch = Epoch::new(3);
 
-/// Leaves the database as an earlier version does after these events, with these validators running.
-fn earlier_folder(logs: &[ContractLog], running: &[&Split]) -> Folder {
+/// Leaves the database as the last earlier version does after these events, with these validators running.
+fn bound_folder(logs: &[ContractLog], running: &[&Split]) -> Folder {
     let folder = Folder::new(1);
     folder.read(logs, 0);
-    let connection = rusqlite::Connection::open(folder.place.path().join(REGISTRY)).unwrap();
-    let new_parts = r#"DROP TABLE bindings; DROP TABLE bound; DELETE FROM entries WHERE key LIKE '{"Shares"%'"#;
-    connection.execute_batch(&format!("{new_parts}; DELETE FROM running")).unwrap();
+    let connection = connect(&folder);
+    let tables = "
+        CREATE TABLE position (source TEXT, number INTEGER, hash BLOB); CREATE TABLE bound (hash BLOB);
+        CREATE TABLE entries (key TEXT, value TEXT); CREATE TABLE bindings (key TEXT, value TEXT);
+        CREATE TABLE newest (id INTEGER, hash BLOB, time_ms INTEGER); DELETE FROM running";
+    connection.execute_batch(tables).unwrap();
+
+    let source = format!("1 1 {} 0 {}", ssv_network().contract, key(1).public_key());
+    let last = logs.last().unwrap().block;
+    let position = (source, last.number.cast_signed(), last.hash.as_bytes());
+    connection.execute("INSERT INTO position VALUES (?1, ?2, ?3)", position).unwrap();
+    connection.execute("INSERT INTO bound SELECT hash FROM position", []).unwrap();
+    connection.execute("INSERT INTO newest SELECT 0, hash, 7 FROM position", []).unwrap();
+
+    for row in folder.state().all_rows() {
+        let table = if row.key.contains("Binding") { "bindings" } else { "entries" };
+        connection.execute(&format!("INSERT INTO {table} VALUES (?1, ?2)"), (row.key, row.value)).unwrap();
+    }
     for split in running {
         let name = [*split.validator().as_bytes(), split.shares[&1].public_key].concat();
         connection.execute("INSERT INTO running VALUES (?1, ?2)", (name, FIRST.get().cast_signed())).unwrap();
@@ -38,8 +52,20 @@ fn earlier_folder(logs: &[ContractLog], running: &[&Split]) -> Folder {
     folder
 }
 
-/// Reader for a folder, whose execution client has these events.
-async fn registry(folder: &Folder, logs: Vec<ContractLog>) -> Registry {
+/// The same for a version without bindings.
+fn earlier_folder(logs: &[ContractLog], running: &[&Split]) -> Folder {
+    let folder = bound_folder(logs, running);
+    let new_parts = r#"DROP TABLE bindings; DROP TABLE bound; DELETE FROM entries WHERE key LIKE '{"Shares"%'"#;
+    connect(&folder).execute_batch(new_parts).unwrap();
+    folder
+}
+
+fn connect(folder: &Folder) -> rusqlite::Connection {
+    rusqlite::Connection::open(folder.place.path().join(REGISTRY)).unwrap()
+}
+
+/// Starts an execution client with these events.
+async fn serve(logs: Vec<ContractLog>) -> Source {
     let answer = move |body: String| {
         let request: Value = serde_json::from_str(&body).unwrap();
         let number = |text: &Value| u64::from_str_radix(text.as_str()?.strip_prefix("0x")?, 16).ok();
@@ -62,18 +88,12 @@ async fn registry(folder: &Folder, logs: Vec<ContractLog>) -> Registry {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(axum::serve(listener, axum::Router::new().route("/", post(answer))).into_future());
-    let network = ssv_network();
-    let spec = Arc::new(chain_spec(ForkName::Fulu, 32));
-    Registry {
-        path: folder.place.path().join(REGISTRY),
-        network,
-        key: key(1).public_key().clone(),
-        client: ExecutionClient::new(url.parse().unwrap()).unwrap(),
-        message_validator: Arc::new(Mutex::new(MessageValidator::new(Arc::clone(&spec), network.domain))),
-        spec,
-        directory: watch::channel(Arc::default()).0,
-        events: queue().0,
-    }
+    Source { url: url.parse().unwrap(), network: ssv_network() }
+}
+
+fn reader(source: &Source, folder: &Folder) -> Reader {
+    let part = Part::Operator { folder: folder.place.path().to_owned(), key: key(1).public_key().clone() };
+    Reader::new(&Registry::in_folder(folder.place.path()), part, source.clone(), Pace::Node).unwrap()
 }
 
 fn to_json(log: &ContractLog) -> Value {
@@ -87,21 +107,24 @@ fn to_json(log: &ContractLog) -> Value {
     })
 }
 
-/// Starts, reads, and sends this number of requests for the upgrade, each followed by a read.
-async fn run(registry: &Registry, folder: &Folder, requests: usize) -> Followed {
-    let (store, state) = folder.open();
-    let mut followed = Followed::new(store, state);
-    assert!(registry.read(&mut followed).await.is_ok());
-    for _ in 0..requests {
-        registry.upgrade(&mut followed, Duration::ZERO).await;
-        assert!(registry.read(&mut followed).await.is_ok());
-    }
-    followed
+/// Starts, reads, sends at most this number of requests for the second read, and reads again.
+async fn run(source: &Source, folder: &Folder, requests: usize) -> RegistrySubscriber {
+    let spec = Arc::new(chain_spec(ForkName::Fulu, 32));
+    let validator = Arc::new(Mutex::new(MessageValidator::new(Arc::clone(&spec), source.network.domain)));
+    let directory = watch::channel(Arc::default()).0;
+    let mut subscriber = RegistrySubscriber::new(folder.place.path(), spec, validator, directory, queue().0);
+    let mut reader = reader(source, folder);
+
+    subscriber.read(&mut reader).await.unwrap();
+    let mut allowed = 0..requests;
+    let _may_be_cut_short = reader.read_again(&mut |_, _| allowed.next().is_some()).await;
+    subscriber.read(&mut reader).await.unwrap();
+    subscriber
 }
 
 /// Validators that sign, and whether each has kept its first epoch.
-fn signing(followed: &Followed) -> BTreeMap<ValidatorPubkey, bool> {
-    let running = followed.store.running().unwrap();
+fn signing(operator: &RegistrySubscriber) -> BTreeMap<ValidatorPubkey, bool> {
+    let running = running_shares(&operator.path).unwrap();
     running.into_iter().map(|((validator, _), first)| (validator, first == FIRST)).collect()
 }
 
@@ -117,24 +140,26 @@ async fn earlier_database_keeps_signing_and_ends_with_the_bindings_of_a_new_one(
     let folder = earlier_folder(network.logs(), &[&alone, &copied, &copy, &fitted_to, &fitted]);
     network.register(THIEF, &successor);
     network.register(OWNER, &new);
-    let registry = registry(&folder, network.logs().to_vec()).await;
+    let source = serve(network.logs().to_vec()).await;
 
     // Each start is too short for all events, so the last one must continue the others.
     for _ in 0..2 {
-        let followed = run(&registry, &folder, 5).await;
-        assert_eq!(signing(&followed), [(alone.validator(), true), (copied.validator(), false)].into());
+        let operator = run(&source, &folder, 5).await;
+        assert_eq!(signing(&operator), [(alone.validator(), true), (copied.validator(), false)].into());
         let mut left_out =
             BTreeMap::from([&fitted_to, &fitted, &successor, &new].map(|it| (it.validator(), Unread)));
         left_out.insert(copy.validator(), Mismatched);
-        assert_eq!(followed.left_out, left_out);
+        assert_eq!(operator.left_out, left_out);
     }
     for requests in [7, 0] {
-        let followed = run(&registry, &folder, requests).await;
+        let operator = run(&source, &folder, requests).await;
         let expected = [(&alone, true), (&copied, false), (&fitted_to, false), (&new, false)];
-        assert_eq!(signing(&followed), expected.map(|(split, has_kept)| (split.validator(), has_kept)).into());
-        assert_eq!(followed.left_out[&successor.validator()], BoundTo(removed.validator()));
-        assert_eq!(followed.left_out, Folder::new(1).read(network.logs(), 0).1);
-        assert!(!registry.path.with_extension("new.sqlite").exists());
+        assert_eq!(signing(&operator), expected.map(|(split, has_kept)| (split.validator(), has_kept)).into());
+        assert_eq!(operator.left_out[&successor.validator()], BoundTo(removed.validator()));
+        assert_eq!(operator.left_out, Folder::new(1).read(network.logs(), 0).1);
+        let database = rusqlite::Connection::open(Registry::in_folder(folder.place.path()).path()).unwrap();
+        let parts = database.query_row("SELECT count(*) FROM parts", [], |row| row.get(0));
+        assert_eq!(parts, Ok(1), "the second read leaves nothing");
     }
 }
 
@@ -152,18 +177,42 @@ async fn client_that_hides_a_removed_validator_ends_neither_the_upgrade_nor_a_du
     let mut logs = network.logs().to_vec();
     logs.drain(hidden..hidden + 2);
 
-    let followed = run(&registry(&folder, logs).await, &folder, 20).await;
-    assert_eq!(signing(&followed), [(running.validator(), true)].into());
-    assert_eq!(followed.left_out, [(successor.validator(), Unread)].into());
+    let operator = run(&serve(logs).await, &folder, 20).await;
+    assert_eq!(signing(&operator), [(running.validator(), true)].into());
+    assert_eq!(operator.left_out, [(successor.validator(), Unread)].into());
 }
 
-#[test]
-fn bindings_do_not_count_after_an_earlier_version_has_read_further_blocks() {
-    let network = Network::new(3);
-    let folder = Folder::new(1);
-    folder.read(network.logs(), 0);
-    assert!(folder.open().1.knows_bindings());
-    let connection = rusqlite::Connection::open(folder.place.path().join(REGISTRY)).unwrap();
-    connection.execute("UPDATE position SET number = 2, hash = ?1", [block(2).hash.as_bytes()]).unwrap();
-    assert!(!folder.open().1.knows_bindings());
+#[tokio::test]
+async fn earlier_database_keeps_its_bindings_and_first_epochs_without_its_events() {
+    let mut network = Network::new(4);
+    let [running, returning, removed] = [(); 3].map(|()| network.split());
+    let successor = network.fit(&removed, &HONEST);
+    [&running, &returning, &removed].into_iter().for_each(|split| network.register(OWNER, split));
+    network.remove(OWNER, &removed);
+    let folder = bound_folder(network.logs(), &[&running, &returning]);
+
+    let pruned = network.logs().len();
+    network.register(THIEF, &successor);
+    network.remove(OWNER, &returning);
+    network.register(OWNER, &returning);
+    let source = serve(network.logs()[pruned..].to_vec()).await;
+    for _ in 0..2 {
+        let operator = run(&source, &folder, 0).await;
+        assert_eq!(signing(&operator), [(running.validator(), true), (returning.validator(), false)].into());
+        assert_eq!(operator.left_out, [(successor.validator(), BoundTo(removed.validator()))].into());
+        connect(&folder).execute("DELETE FROM position", []).unwrap();
+    }
+}
+
+#[tokio::test]
+async fn bindings_and_time_do_not_count_after_an_earlier_version_has_read_further_blocks() {
+    let source = serve(Vec::new()).await;
+    for (number, counts) in [(1, true), (2, false)] {
+        let folder = bound_folder(Network::new(3).logs(), &[]);
+        connect(&folder).execute("UPDATE position SET hash = ?1", [block(number).hash.as_bytes()]).unwrap();
+        let mut reader = reader(&source, &folder);
+        reader.restore();
+        assert_eq!(reader.chain().state.knows_bindings(), counts);
+        assert_eq!(reader.newest_time(), counts.then_some(UnixMillis::new(7)));
+    }
 }

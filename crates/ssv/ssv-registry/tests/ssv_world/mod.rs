@@ -1,8 +1,10 @@
 //! SSV Network on a simulated chain: its contract, and an execution client that shows it.
 
 pub(crate) mod beacon;
-#[path = "../../../../ssv/ssv/tests/it/logs.rs"]
+#[path = "../../../ssv/tests/it/logs.rs"]
 pub(crate) mod logs;
+#[path = "../../../ssv/tests/it/saved.rs"]
+pub(crate) mod saved;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -13,9 +15,8 @@ use axum::routing::post;
 use hearth_crypto::SecretKey;
 use hearth_home::clock;
 use hearth_ssv::contract::ClusterSnapshot;
-use hearth_ssv_owner::commands::{
-    KeyShares, KeysharesFile, Operators, Registration, parse_operator, split_for_ssv,
-};
+use hearth_ssv::keyshares::{Registration, split_keys};
+use hearth_ssv::{KeyShares, KeysharesFile, Operator, OperatorId, Operators};
 use hearth_types::{
     BlockRef, ContractCall, ContractLog, ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey,
 };
@@ -442,7 +443,7 @@ fn listen(router: Router) -> String {
 }
 
 pub(crate) fn operator_key(position: usize) -> String {
-    let vectors = include_str!("../../../../ssv/ssv/tests/vectors/operators.json");
+    let vectors = include_str!("../../../ssv/tests/vectors/operators.json");
     let vectors: Value = serde_json::from_str(vectors).unwrap();
     vectors["operators"][position]["public"].as_str().unwrap().to_owned()
 }
@@ -453,13 +454,18 @@ pub(crate) fn owner() -> OwnerAddress {
 
 /// Splits new validator keys, and writes the file `name`.
 pub(crate) fn split(folder: &Path, name: &str, (validators, nonce): (usize, u64)) -> KeysharesFile {
-    let operator = |(position, id): (usize, &u64)| parse_operator(&format!("{id}={}", operator_key(position)));
-    let operators = IDS.iter().enumerate().map(operator).collect::<Result<_, _>>().unwrap();
+    let operator = |(position, id): (usize, &u64)| Operator {
+        id: OperatorId::new(*id).unwrap(),
+        key: operator_key(position).parse().unwrap(),
+    };
+    let operators = IDS.iter().enumerate().map(operator).collect();
     let registration = Registration {
         operators: Operators::new(operators).unwrap(),
         owner: owner(),
         first_nonce: OwnerNonce::after(nonce),
     };
     let keys: Vec<_> = (0..validators).map(|_| SecretKey::generate(&mut rand::rng())).collect();
-    split_for_ssv(&keys, &registration, &folder.join(name), &mut |_, _| true).unwrap()
+    let file = split_keys(&keys, &registration, &mut rand::rng(), &mut |_, _| true).unwrap();
+    std::fs::write(folder.join(name), file.to_json(clock::now())).unwrap();
+    file
 }

@@ -1,0 +1,130 @@
+//! First epoch of each key share that runs. It is no fact of the chain, so it stays with the signing history.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use hearth_ssv::contract::Row;
+use hearth_ssv_registry::is_damage;
+use hearth_types::{Epoch, ValidatorPubkey};
+use rusqlite::{Connection, OpenFlags, Result, params};
+
+/// An interruption must be on disk before the registry stores its event. Earlier versions have more tables.
+const SCHEMA: &str = "
+    PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
+    CREATE TABLE IF NOT EXISTS running (share BLOB PRIMARY KEY, first INTEGER NOT NULL) STRICT, WITHOUT ROWID";
+
+/// Validator and the public key of our share of it.
+pub(super) type Share = (ValidatorPubkey, ValidatorPubkey);
+
+/// Database of the first epochs. If it is lost, each key share begins again.
+pub(super) struct FirstEpochs {
+    connection: Connection,
+}
+
+impl FirstEpochs {
+    /// Opens the database. A damaged one is replaced.
+    pub(super) fn open(path: &Path) -> Result<Self> {
+        let open = || -> Result<Self> {
+            let connection = Connection::open(path)?;
+            connection.execute_batch(SCHEMA)?;
+            // A damaged table must be found here, where the file is replaced.
+            running(&connection)?;
+            Ok(Self { connection })
+        };
+        match open() {
+            Err(error) if is_damage(&error) => {
+                tracing::warn!(%error, path = %path.display(), "first epochs lost, key shares begin again");
+                for ending in ["sqlite-wal", "sqlite-shm", "sqlite"] {
+                    let _absent = std::fs::remove_file(path.with_extension(ending));
+                }
+                open()
+            }
+            opened => opened,
+        }
+    }
+
+    /// Forgets the validators that these rows interrupt. The owner may run one elsewhere, also if it is back before
+    /// the next roster.
+    pub(super) fn interrupt(&mut self, rows: &[Row]) -> Result<()> {
+        let transaction = self.connection.transaction()?;
+        for validator in rows.iter().flat_map(|row| &row.interrupted) {
+            let any_share = [[0; 48], [u8::MAX; 48]].map(|share| [*validator.as_bytes(), share].concat());
+            transaction
+                .prepare_cached("DELETE FROM running WHERE share BETWEEN ?1 AND ?2")?
+                .execute(any_share)?;
+        }
+        transaction.commit()
+    }
+
+    /// Key shares that run, each with its first epoch.
+    pub(super) fn running(&self) -> Result<BTreeMap<Share, Epoch>> {
+        running(&self.connection)
+    }
+
+    /// Replaces the key shares that run. Returns the first epoch of each: `first` for one that did not run.
+    pub(super) fn run(
+        &mut self,
+        shares: impl Iterator<Item = Share>,
+        first: Epoch,
+    ) -> Result<BTreeMap<ValidatorPubkey, Epoch>> {
+        let mut before = self.running()?;
+        // An earlier version may have run a key share for two validators. A new fence covers the votes of both.
+        let mut seen = BTreeSet::new();
+        let shared: BTreeSet<_> =
+            before.keys().map(|(_, share)| *share).filter(|it| !seen.insert(*it)).collect();
+
+        let name = |(validator, share): Share| [*validator.as_bytes(), *share.as_bytes()].concat();
+        let transaction = self.connection.transaction()?;
+        let mut firsts = BTreeMap::new();
+        for (validator, share) in shares {
+            let known = before.remove(&(validator, share)).filter(|_| !shared.contains(&share));
+            if known.is_none() {
+                transaction
+                    .prepare_cached("REPLACE INTO running VALUES (?1, ?2)")?
+                    .execute(params![name((validator, share)), first.get().cast_signed()])?;
+            }
+            firsts.insert(validator, known.unwrap_or(first));
+        }
+        for gone in before.into_keys() {
+            transaction.prepare_cached("DELETE FROM running WHERE share = ?1")?.execute([name(gone)])?;
+        }
+        transaction.commit().map(|()| firsts)
+    }
+}
+
+/// First epoch of each key share in the database of an operator that does not run.
+pub(crate) fn running_shares(path: &Path) -> Result<BTreeMap<Share, Epoch>> {
+    running(&Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_WRITE)?)
+}
+
+fn running(connection: &Connection) -> Result<BTreeMap<Share, Epoch>> {
+    let read = |row: &rusqlite::Row<'_>| {
+        let share = (ValidatorPubkey::new(row.get(0)?), ValidatorPubkey::new(row.get(1)?));
+        Ok((share, Epoch::new(row.get::<_, i64>(2)?.cast_unsigned())))
+    };
+    let mut select =
+        connection.prepare("SELECT substr(share, 1, 48), substr(share, 49), first FROM running")?;
+    select.query_map([], read)?.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn key_share_keeps_its_first_epoch_until_it_stops_running() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("registry.sqlite");
+        std::fs::write(&path, [7; 4_096]).unwrap();
+        let mut store = FirstEpochs::open(&path).expect("a damaged file is replaced");
+        let key = |byte| ValidatorPubkey::new([byte; 48]);
+        let mut run = |shares: &[(u8, u8)], epoch| {
+            let firsts = store
+                .run(shares.iter().map(|(validator, share)| (key(*validator), key(*share))), Epoch::new(epoch));
+            Vec::from_iter(firsts.unwrap().into_values().map(Epoch::get))
+        };
+        assert_eq!(run(&[(1, 11), (2, 12), (3, 13)], 5), [5, 5, 5]);
+        assert_eq!(run(&[(1, 11), (2, 22)], 7), [5, 7]);
+        assert_eq!(run(&[(1, 11), (2, 22), (3, 13)], 9), [5, 7, 9]);
+    }
+}

@@ -1,0 +1,141 @@
+//! Finds validators of a cluster that operators of SSV Network sign for.
+//!
+//! Any account can register any validator there. Only a registration that the validator key signed counts,
+//! because the operators ignore all others.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use hearth_beacon::block_on;
+use hearth_monitor::registrations::{Finding, GuardedCluster, RegistrationSource};
+use hearth_ssv::contract::Contracts;
+use hearth_types::{ForkVersion, ValidatorPubkey};
+use tokio::sync::mpsc;
+
+use crate::chain::{Chain, Source, ssv_network};
+use crate::error::RegistryError;
+use crate::follow::{Subscriber, follow};
+use crate::part::Part;
+use crate::reader::{Pace, Reader};
+use crate::registered::RegisteredValidators;
+use crate::registry::Registry;
+
+/// Time between two checks. Operators of SSV Network follow the chain eight blocks behind its head, and a check
+/// has to find a registration before they sign.
+///
+/// Source: docs/protocol/ssv-network.md 2.2.
+const PAUSE: Duration = Duration::from_secs(8 * 12 / 2);
+
+impl RegistrationSource for Registry {
+    fn covers(&self, genesis: ForkVersion) -> bool {
+        ssv_network(genesis).is_some()
+    }
+
+    fn recall(&self, folder: &Path) -> Option<BTreeSet<ValidatorPubkey>> {
+        RegisteredValidators::load(folder).map(|registered| registered.keys().collect())
+    }
+
+    fn watch(&self, cluster: GuardedCluster) -> mpsc::Receiver<Finding> {
+        let (findings, receiver) = mpsc::channel(1);
+        if let Err(error) = start(self, cluster, findings, PAUSE) {
+            tracing::warn!(%error, "cannot check registrations in SSV Network");
+        }
+        receiver
+    }
+}
+
+/// Starts a thread that checks until the findings have no receiver. A stop of the node does not wait for it.
+fn start(
+    registry: &Registry,
+    cluster: GuardedCluster,
+    findings: mpsc::Sender<Finding>,
+    pause: Duration,
+) -> Result<(), RegistryError> {
+    let GuardedCluster { folder, validators, genesis, execution_client } = cluster;
+    let Some(network) = ssv_network(genesis) else { return Ok(()) };
+    let source = Source { url: execution_client.parse()?, network };
+    let reader =
+        Reader::new(registry, Part::Cluster { folder: folder.clone(), validators }, source, Pace::Node)?;
+    let guard = Guard { folder, findings: findings.clone(), has_failed: false };
+
+    let work = move || {
+        block_on(async {
+            tokio::select! {
+                () = findings.closed() => {}
+                never = Box::pin(follow(reader, guard, pause)) => match never {},
+            }
+        })
+    };
+    std::thread::Builder::new().name("ssv".into()).spawn(work).map(drop).map_err(RegistryError::System)
+}
+
+/// Sender of the findings about one cluster.
+struct Guard {
+    folder: PathBuf,
+    findings: mpsc::Sender<Finding>,
+    has_failed: bool,
+}
+
+impl Subscriber for Guard {
+    async fn update(&mut self, reader: &mut Reader) -> Result<(), RegistryError> {
+        let checked = self.check(reader).await;
+        if let Err(error) = &checked {
+            if error.is_of_history() {
+                self.send(Finding::EventsMissing).await;
+            }
+            if !self.has_failed {
+                tracing::warn!(%error, "cannot check registrations in SSV Network");
+            }
+        }
+        self.has_failed = checked.is_err();
+        checked
+    }
+}
+
+impl Guard {
+    async fn check(&self, reader: &mut Reader) -> Result<(), RegistryError> {
+        reader.catch_up(&mut |_, _| true, |_| Ok(())).await?;
+        let found = registered(reader.chain()).await?;
+        let verified = reader.verify().await;
+
+        if verified.is_ok() {
+            self.send(Finding::Exactly(self.keep(&found))).await;
+        } else if found.keys().next().is_some() {
+            // Incomplete events can show that a validator is registered, but not that one is not.
+            let earlier = RegisteredValidators::load(&self.folder).unwrap_or_default();
+            self.send(Finding::AtLeast(self.keep(&found.with_earlier(earlier)))).await;
+        }
+        verified
+    }
+
+    /// Saves the registered validators for the next start, and returns them. This happens before they are stopped, so
+    /// that a crash in between loses nothing.
+    fn keep(&self, registered: &RegisteredValidators) -> BTreeSet<ValidatorPubkey> {
+        if RegisteredValidators::load(&self.folder).as_ref() != Some(registered)
+            && let Err(error) = registered.save(&self.folder)
+        {
+            tracing::warn!(%error, "cannot save registrations in SSV Network");
+        }
+        registered.keys().collect()
+    }
+
+    async fn send(&self, finding: Finding) {
+        let _has_stopped = self.findings.send(finding).await;
+    }
+}
+
+/// Registrations of the state that the contract confirms. Some clients leave out old events, such as a removal.
+async fn registered(chain: &Chain) -> Result<RegisteredValidators, RegistryError> {
+    let mut registered = Vec::new();
+    for (validator, registration) in chain.state.registrations() {
+        let question = Contracts::of(&chain.network).is_registered(&registration.cluster.owner, validator);
+        if chain.answer(&question).await? {
+            registered.push((*validator, registration.clone()));
+        }
+    }
+    Ok(registered.into_iter().collect())
+}
+
+#[cfg(test)]
+mod tests;

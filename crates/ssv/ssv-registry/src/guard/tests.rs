@@ -1,0 +1,151 @@
+//! Registrations of a cluster's validators, from the first check to their removal.
+
+use hearth_monitor::registrations::Finding::{AtLeast, EventsMissing, Exactly};
+use hearth_types::{ExecutionAddress, OwnerAddress};
+
+use super::*;
+use crate::earlier::CLUSTER_FILE;
+use crate::ssv_world::Contract;
+use crate::ssv_world::saved::earlier_json;
+use crate::test_home::Home;
+
+// Shows: ssv-registered
+#[tokio::test]
+async fn registered_validator_is_recalled_after_a_restart_until_it_is_removed() {
+    let home = Home::new();
+    let recalled = || home.registry().recall(home.folder.path());
+    let mut reader = home.reader(home.cluster());
+    assert_eq!(recalled(), None);
+    assert_eq!(check(&home, &mut reader).await, [Exactly([].into())]);
+    home.register(0);
+    assert_eq!(check(&home, &mut reader).await, [Exactly(home.validators(&[0]))]);
+
+    let mut reader = home.reader(home.cluster());
+    assert_eq!(recalled(), Some(home.validators(&[0])));
+    home.change(|contract| contract.requested.clear());
+    home.register(1);
+    home.remove(0);
+    assert_eq!(check(&home, &mut reader).await, [Exactly(home.validators(&[1]))]);
+    assert_eq!(recalled(), Some(home.validators(&[1])));
+    assert_eq!(home.change(|contract| contract.requested.len()), 1, "it continues from where it stopped");
+}
+
+// Shows: ssv-registered
+#[test]
+fn registration_is_found_before_operators_sign() {
+    let eight_blocks = Duration::from_secs(8 * 12);
+    assert!(PAUSE < eight_blocks, "{PAUSE:?}");
+}
+
+#[tokio::test]
+async fn only_registrations_with_a_signature_of_the_validator_count() {
+    let home = Home::new();
+    let mut reader = home.reader(home.cluster());
+    // Any account can copy the key shares from the chain.
+    let thief = OwnerAddress::new(ExecutionAddress::new([9; 20])).unwrap();
+    let shares = &home.file.validators()[0];
+    home.change(|contract| contract.add_for(thief, shares.validator(), &shares.data().to_bytes()));
+    home.change(|contract| contract.add_copy(shares));
+    assert_eq!(check(&home, &mut reader).await, [Exactly([].into())]);
+    assert_eq!(reader.chain().state.registrations().count(), 0, "other validators take no memory");
+
+    home.register(0);
+    home.register(1);
+    assert_eq!(check(&home, &mut reader).await, [Exactly(home.validators(&[0, 1]))]);
+    home.change(|contract| contract.omits_removals = true);
+    home.remove(0);
+    assert_eq!(check(&home, &mut reader).await, [Exactly(home.validators(&[1]))], "the contract decides");
+}
+
+#[tokio::test]
+async fn registration_counts_if_it_is_shown_late_and_not_in_a_replaced_block() {
+    let home = Home::new();
+    let mut reader = home.reader(home.cluster());
+    home.register(0);
+    home.change(|contract| contract.lost.insert(contract.head));
+    assert_eq!(check(&home, &mut reader).await, [Exactly([].into())]);
+    home.change(|contract| contract.lost.clear());
+    assert_eq!(check(&home, &mut reader).await, [Exactly(home.validators(&[0]))]);
+    home.change(|contract| contract.replace_blocks(1));
+    assert_eq!(check(&home, &mut reader).await, [Exactly([].into())]);
+}
+
+type Fault = fn(&mut Contract);
+
+#[tokio::test]
+async fn execution_client_that_is_behind_or_lies_changes_nothing() {
+    let home = Home::new();
+    let mut reader = home.reader(home.cluster());
+    home.register(0);
+    check(&home, &mut reader).await;
+    home.remove(0);
+    let faults: [(&str, Fault); 4] = [
+        ("an hour behind", |contract| contract.age_ms = 3_600_000),
+        ("events in the wrong order", |contract| contract.is_unordered = true),
+        ("another chain", |contract| contract.chain_id = 1),
+        ("no old events", |contract| contract.logs.clear()),
+    ];
+    let good = home.change(|contract| contract.clone());
+    for (name, fault) in faults {
+        home.change(fault);
+        assert!(matches!(check(&home, &mut reader).await[..], [] | [EventsMissing]), "{name}");
+        assert_eq!(home.registry().recall(home.folder.path()), Some(home.validators(&[0])), "{name}");
+        home.change(|contract| *contract = good.clone());
+    }
+    assert_eq!(check(&home, &mut reader).await, [Exactly([].into())], "the removal counts");
+}
+
+#[tokio::test]
+async fn events_without_counts_keep_guarding_until_a_new_read_is_complete() {
+    let home = Home::new();
+    home.register(0);
+    let mut reader = home.reader(home.cluster());
+    home.read_and_prune(&mut reader).await;
+    let mut json = earlier_json(&reader.into_chain().state);
+    let counts = ["operator_count", "cluster_counts", "compared"];
+    json.as_object_mut().unwrap().retain(|field, _| !counts.contains(&field.as_str()));
+    std::fs::write(home.folder.path().join(CLUSTER_FILE), json.to_string()).unwrap();
+    std::fs::remove_file(home.registry().path()).unwrap();
+    assert_eq!(home.registry().possibly_registered(home.folder.path()), home.validators(&[0, 1]));
+
+    home.register(1);
+    let unknown = [AtLeast(home.validators(&[0, 1])), EventsMissing];
+    let mut reader = home.reader(home.cluster());
+    assert_eq!(check(&home, &mut reader).await, unknown);
+    assert!(matches!(reader.read_again(&mut |_, _| true).await, Err(RegistryError::NoHistory)));
+    home.change(|contract| contract.pruned_before = 0);
+    home.change(|contract| contract.lost.insert(contract.logs[0].block.number));
+    assert!(matches!(reader.read_again(&mut |_, _| true).await, Err(RegistryError::Gap(_))));
+    home.remove(0);
+    assert_eq!(check(&home, &mut reader).await, unknown, "a read with a gap removes none");
+
+    home.change(|contract| contract.lost.clear());
+    let cluster = GuardedCluster {
+        folder: home.folder.path().to_owned(),
+        validators: home.validators(&[0, 1]),
+        genesis: ForkVersion::new([0x10, 0x00, 0x09, 0x10]),
+        execution_client: home.url.clone(),
+    };
+    let (sender, mut findings) = mpsc::channel(1);
+    start(&home.registry(), cluster, sender, Duration::from_millis(20)).unwrap();
+    let complete = Exactly(home.validators(&[1]));
+    let mut before = Vec::new();
+    while let Some(finding) = findings.recv().await.filter(|finding| *finding != complete) {
+        before.push(finding);
+        assert!(before.len() < 5_000, "the second read does not end");
+    }
+    assert!(before.len() > 2 && before.chunks(2).all(|check| check == unknown), "{before:?}");
+    assert_eq!(
+        check(&home, &mut home.reader(home.cluster())).await,
+        [complete],
+        "the old file no longer counts"
+    );
+}
+
+/// Findings of one check.
+async fn check(home: &Home, reader: &mut Reader) -> Vec<Finding> {
+    let (findings, mut received) = mpsc::channel(8);
+    let mut guard = Guard { folder: home.folder.path().to_owned(), findings, has_failed: false };
+    let _in_findings = guard.update(reader).await;
+    std::iter::from_fn(|| received.try_recv().ok()).collect()
+}

@@ -1,0 +1,265 @@
+//! Brings one part up to date.
+//!
+//! Its futures block while they check signatures and write, so they need a thread of their own. If one is dropped
+//! early, the reader must be dropped too.
+
+mod gaps;
+mod progress;
+mod requests;
+mod second_read;
+#[cfg(test)]
+mod tests;
+
+use std::time::Instant;
+
+use hearth_beacon::{ExecutionClient, NodeUrl};
+use hearth_ssv::contract::{Follower, Request, Row};
+use hearth_types::{ContractLog, UnixMillis};
+use tokio::time::sleep;
+
+use self::progress::ShownProgress;
+use self::requests::advance;
+use crate::chain::{Chain, Source};
+use crate::earlier;
+use crate::error::RegistryError;
+use crate::part::Part;
+use crate::registry::Registry;
+use crate::store::Store;
+
+/// Blocks in a request of a node, about a day. Its beacon node uses the same execution client, so no request
+/// may keep it busy for long.
+const WATCHED_BLOCKS: u64 = 10_000;
+/// Blocks behind the newest one at which operators read. All must start and stop a validator together.
+const OPERATOR_DISTANCE: u64 = 8;
+/// Missing blocks up to which a node reads without pauses.
+const FEW_BLOCKS: u64 = 32;
+
+/// Callback with the number of blocks that were read and of all blocks. Returns whether to continue.
+pub type Progress<'a> = &'a mut (dyn FnMut(u64, u64) -> bool + Send);
+
+/// Load that a reader puts on the execution client.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Pace {
+    /// Large requests without pauses, while a person waits.
+    Command,
+    /// Small requests in half of the time. The other half belongs to the beacon node.
+    Node,
+}
+
+/// Blocks that a reader has applied or reverted, and not stored yet.
+pub struct Applied<'a> {
+    /// Their changes.
+    pub rows: &'a [Row],
+    /// Their events.
+    pub logs: Vec<ContractLog>,
+    /// Number of the block that the state has reached.
+    pub block: u64,
+    /// Percentage of all blocks that is read. `None`: only a few are missing.
+    pub percent: Option<u64>,
+}
+
+/// Reader of one part.
+pub struct Reader {
+    registry: Registry,
+    part: Part,
+    role: Role,
+    pace: Pace,
+    url: NodeUrl,
+    chain: Chain,
+    store: Store,
+    newest_time: Option<UnixMillis>,
+    verdict: Verdict,
+}
+
+#[derive(Clone, Copy, Eq, PartialEq)]
+enum Role {
+    /// Its state is in use.
+    Current,
+    /// Its state will replace that one.
+    Second,
+}
+
+/// Result of the latest search for missing events.
+#[derive(Clone, Copy, Eq, PartialEq)]
+enum Verdict {
+    /// There was none for these entries.
+    Unchecked,
+    /// The contract agreed at this time.
+    Complete(Instant),
+    Gap,
+}
+
+impl Reader {
+    /// Reads nothing yet.
+    pub fn new(registry: &Registry, part: Part, source: Source, pace: Pace) -> Result<Self, RegistryError> {
+        let Source { url, network } = source;
+        Ok(Self {
+            registry: registry.clone(),
+            store: Store::new(registry.path(), registry.name(&part, &network), &network),
+            chain: Chain { network, state: part.empty(), client: ExecutionClient::new(url.clone())? },
+            part,
+            role: Role::Current,
+            pace,
+            url,
+            newest_time: None,
+            verdict: Verdict::Unchecked,
+        })
+    }
+
+    /// The network after the blocks that were read.
+    pub const fn chain(&self) -> &Chain {
+        &self.chain
+    }
+
+    /// The same as a value.
+    pub fn into_chain(self) -> Chain {
+        self.chain
+    }
+
+    /// Time of the client's newest block at the last read. `None`: it is unknown.
+    pub const fn newest_time(&self) -> Option<UnixMillis> {
+        self.newest_time
+    }
+
+    /// Reads all new events, and fails if some are missing. The first time takes minutes or hours.
+    pub async fn read(&mut self, progress: Progress<'_>) -> Result<(), RegistryError> {
+        self.restore();
+        // The gap of a stored state may come from an earlier client.
+        let mut may_retry = self.chain.state.position().is_some();
+        loop {
+            self.catch_up(progress, |_| Ok(())).await?;
+            match self.verify().await {
+                Err(RegistryError::Gap(_)) if may_retry => may_retry = false,
+                verified => return verified,
+            }
+        }
+    }
+
+    /// Reads all new events. Only [`Self::verify`] shows that none is missing.
+    ///
+    /// `accept` sees changes before they are stored. If it fails, the next call brings them again.
+    pub async fn catch_up(
+        &mut self,
+        progress: Progress<'_>,
+        accept: impl FnMut(Applied<'_>) -> Result<(), RegistryError>,
+    ) -> Result<(), RegistryError> {
+        let expected = self.chain.network.chain_id;
+        let found = self.chain.client.chain_id().await?;
+        if found != expected {
+            return Err(RegistryError::ClusterChain { expected, found });
+        }
+
+        self.restore();
+        let mut follower = self.follower();
+        let outcome = self.drive(&mut follower, progress, accept).await;
+        if !matches!(outcome, Err(RegistryError::Unstored(_))) {
+            self.newest_time = follower.newest_time();
+            self.chain.state = follower.into_state();
+        }
+        outcome?;
+
+        if self.has_state() { Ok(()) } else { Err(RegistryError::NoHistory) }
+    }
+
+    /// Whether the next read continues from memory. A state without operators lacks the oldest events.
+    pub(crate) fn has_state(&self) -> bool {
+        !self.chain.state.operators().is_empty()
+    }
+
+    /// Returns to the state from which a read continues: the stored one, or that of an earlier version.
+    pub fn restore(&mut self) {
+        if self.has_state() {
+            // A client may show a block before its events, so the newest blocks are read each time.
+            self.chain.state.rewind();
+            return;
+        }
+
+        let empty = self.part.empty();
+        let saved = self.store.load(&empty, || match self.role {
+            Role::Current => earlier::load(&self.registry.folder, &self.part, &self.chain.network),
+            Role::Second => None,
+        });
+        self.newest_time = saved.as_ref().and_then(|saved| saved.newest_time);
+        self.chain.state = saved.map_or(empty, |saved| saved.state);
+    }
+
+    /// Moves the state into a follower.
+    fn follower(&mut self) -> Follower {
+        let state = std::mem::replace(&mut self.chain.state, self.part.empty());
+        let follower = Follower::new(self.chain.network, state);
+        let follower = match self.part {
+            Part::Operator { .. } => follower.after(self.newest_time).at_distance(OPERATOR_DISTANCE),
+            // A settled block is older than any head that is accepted.
+            Part::Cluster { .. } | Part::Accounts(_) | Part::Network => {
+                follower.after(Some(UnixMillis::new(0)))
+            }
+        };
+        match self.pace {
+            Pace::Command => follower,
+            Pace::Node => follower.in_ranges_of(WATCHED_BLOCKS),
+        }
+    }
+
+    /// Sends all requests of the follower, and stores its changes.
+    async fn drive(
+        &mut self,
+        follower: &mut Follower,
+        progress: Progress<'_>,
+        mut accept: impl FnMut(Applied<'_>) -> Result<(), RegistryError>,
+    ) -> Result<(), RegistryError> {
+        let mut shown = ShownProgress::default();
+        let mut received = Vec::new();
+        while let Some(request) = follower.request() {
+            let (done, all) = follower.progress();
+            if !progress(done, all) {
+                return Err(RegistryError::Interrupted);
+            }
+
+            let began = Instant::now();
+            let before = follower.state().position();
+            let logs = advance(&self.chain.client, follower, request).await?;
+            if matches!(request, Request::Logs { .. }) {
+                received = logs;
+            }
+
+            let (done, all) = follower.progress();
+            let percent = (all.saturating_sub(done) > FEW_BLOCKS).then(|| done.saturating_mul(100) / all);
+            let position = follower.state().position();
+            if position != before {
+                // Without operators, old events are missing. The stored state or another client may have them.
+                let is_usable = !follower.state().operators().is_empty();
+                let rows = if is_usable { follower.take_rows() } else { Vec::new() };
+                let block = position.map_or(0, |block| block.number);
+                accept(Applied { rows: &rows, logs: std::mem::take(&mut received), block, percent })?;
+
+                if position.is_none() {
+                    self.store.begin_again();
+                } else if is_usable {
+                    self.save(follower, rows);
+                }
+            }
+
+            if self.pace == Pace::Node && percent.is_some() {
+                if let Some(percent) = shown.next(done, all) {
+                    tracing::info!(percent, "reading events of SSV Network");
+                }
+                sleep(began.elapsed()).await;
+            }
+        }
+        Ok(())
+    }
+
+    fn save(&mut self, follower: &Follower, rows: Vec<Row>) {
+        if !rows.is_empty() && self.verdict != Verdict::Gap {
+            self.verdict = Verdict::Unchecked;
+        }
+        self.store.append(follower.state(), follower.newest_time(), rows);
+    }
+
+    /// Forgets all events, so that the next read begins with the first one.
+    fn discard(&mut self) {
+        self.chain.state = self.part.empty();
+        self.verdict = Verdict::Unchecked;
+        self.store.replace(&self.chain.state, None);
+    }
+}

@@ -1,0 +1,101 @@
+//! Looks for events that an execution client has left out without an error.
+
+use std::time::{Duration, Instant};
+
+use hearth_ssv::contract::{Contracts, Gap};
+use rand::seq::SliceRandom;
+
+use super::{Reader, Role, Verdict, WATCHED_BLOCKS};
+use crate::chain::Chain;
+use crate::error::RegistryError;
+use crate::part::Part;
+
+/// Operators whose validators are compared with the contract at each read. All are once a day, and while there is a gap.
+const COMPARED_OPERATORS: usize = 32;
+/// Time between two comparisons for an operator whose entries do not change.
+const OPERATOR_PAUSE: Duration = Duration::from_mins(5);
+
+impl Reader {
+    /// Fails if events are missing after [`Self::catch_up`], or if that cannot be ruled out.
+    ///
+    /// A state with a gap is discarded. That of a cluster stays, because it still shows new registrations.
+    pub async fn verify(&mut self) -> Result<(), RegistryError> {
+        let gap = match self.part {
+            Part::Cluster { .. } => self.compare().await?,
+            Part::Accounts(_) | Part::Network => {
+                self.chain.check_version().await?;
+                self.compare().await?
+            }
+            Part::Operator { .. } => self.compare_for_operator().await,
+        };
+
+        let Some(gap) = gap else {
+            self.store.complete(&self.chain.state, self.newest_time);
+            return Ok(());
+        };
+        match (&self.part, self.role) {
+            (Part::Cluster { .. }, Role::Current) => self.verdict = Verdict::Gap,
+            _ => self.discard(),
+        }
+        Err(RegistryError::Gap(gap))
+    }
+
+    /// Compares the events with the counts of the contract. The state remembers when all agreed.
+    async fn compare(&mut self) -> Result<Option<Gap>, RegistryError> {
+        let block = self.chain.state.saved_position().map_or(0, |block| block.number);
+        let recent = self.chain.state.compared.filter(|compared| compared.abs_diff(block) <= WATCHED_BLOCKS);
+        let gap = self.chain.gap(if recent.is_some() { COMPARED_OPERATORS } else { usize::MAX }).await?;
+
+        self.chain.state.compared = gap.is_none().then(|| recent.unwrap_or(block));
+        let rows = self.chain.state.take_rows();
+        self.store.append(&self.chain.state, self.newest_time, rows);
+        if gap.is_none() {
+            self.verdict = Verdict::Complete(Instant::now());
+        }
+        Ok(gap)
+    }
+
+    /// An operator reads twice in a slot, so it asks the contract less. A missing answer stops no duty.
+    async fn compare_for_operator(&mut self) -> Option<Gap> {
+        let is_recent = matches!(self.verdict, Verdict::Complete(at) if at.elapsed() < OPERATOR_PAUSE);
+        if is_recent || !self.chain.network.has_all_numbers {
+            return self.chain.state.gap(&self.chain.network);
+        }
+
+        let gap = self.chain.gap(0).await.ok().flatten();
+        if gap.is_none() {
+            self.verdict = Verdict::Complete(Instant::now());
+        }
+        gap
+    }
+}
+
+impl Chain {
+    /// Looks for missing events. Asks the contract about this many operators, chosen at random.
+    async fn gap(&self, compared: usize) -> Result<Option<Gap>, RegistryError> {
+        if let Some(gap) = self.state.gap(&self.network) {
+            return Ok(Some(gap));
+        }
+        if let Some((next, gap)) = self.state.next_operator()
+            && self.try_answer(&Contracts::of(&self.network).validators_of(next)).await?.flatten().is_some()
+        {
+            return Ok(Some(gap));
+        }
+        let mut operators: Vec<_> = self.state.validators_by_operator().into_iter().collect();
+        operators.shuffle(&mut rand::rng());
+        for (operator, seen) in operators.into_iter().take(compared) {
+            let counted =
+                self.try_answer(&Contracts::of(&self.network).validators_of(operator)).await?.flatten();
+            if let Some(counted) = counted.filter(|counted| *counted > seen) {
+                return Ok(Some(Gap::Validators { counted, seen }));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Fails if the contract has a version whose answers may have another meaning.
+    async fn check_version(&self) -> Result<(), RegistryError> {
+        let version = self.answer(&Contracts::of(&self.network).version()).await?;
+        if version.starts_with("v2.") { Ok(()) } else { Err(RegistryError::OtherVersion(version)) }
+    }
+}

@@ -1,0 +1,68 @@
+//! Reads all events a second time, for a state that has a gap or is from an earlier version.
+//!
+//! That takes hours, and the execution client may have pruned the events. So the first state stays in use until the
+//! second one is complete. Both are stored, and continue after a restart.
+
+use hearth_ssv::contract::{Gap, NetworkState};
+
+use super::{Progress, Reader, Role, Verdict};
+use crate::chain::Source;
+use crate::error::RegistryError;
+use crate::part::Part;
+use crate::store::Store;
+
+impl Reader {
+    /// Whether only a read from the start makes the state complete.
+    pub fn needs_second_read(&self) -> bool {
+        self.verdict == Verdict::Gap || self.part.is_outdated(&self.chain.state)
+    }
+
+    /// Performs that read if it is needed, and waits for it.
+    pub async fn read_again(&mut self, progress: Progress<'_>) -> Result<(), RegistryError> {
+        if self.needs_second_read() {
+            let mut second = self.second()?;
+            second.read(progress).await?;
+            self.adopt(second)?;
+        }
+        Ok(())
+    }
+
+    /// Reader for the second read.
+    pub(crate) fn second(&self) -> Result<Self, RegistryError> {
+        let network = self.chain.network;
+        let source = Source { url: self.url.clone(), network };
+        let name = format!("second {}", self.registry.name(&self.part, &network));
+
+        let mut second = Self::new(&self.registry, self.part.clone(), source, self.pace)?;
+        second.role = Role::Second;
+        second.store = Store::new(self.registry.path(), name, &network);
+        Ok(second)
+    }
+
+    /// Takes the state of a second reader that has read all events. Returns that reader if it must read again first.
+    pub(crate) fn adopt(&mut self, mut second: Self) -> Result<Option<Self>, RegistryError> {
+        if matches!(self.part, Part::Operator { .. }) {
+            // At another block, the operator would miss events or act on them twice.
+            if second.chain.state.position() != self.chain.state.position() {
+                return Ok(Some(second));
+            }
+            check_complete(&second.chain.state, &self.chain.state).inspect_err(|_| second.discard())?;
+        }
+
+        self.chain.state = second.chain.state;
+        self.verdict = second.verdict;
+        self.store.replace(&self.chain.state, self.newest_time);
+        second.store.remove();
+        Ok(None)
+    }
+}
+
+/// Fails if the execution client has left out events that the first read has seen.
+fn check_complete(second: &NetworkState, first: &NetworkState) -> Result<(), RegistryError> {
+    let counted = first.registration_count();
+    let seen = second.registration_count();
+    if seen < counted {
+        return Err(RegistryError::Gap(Gap::Validators { counted, seen }));
+    }
+    if second.operators().len() < first.operators().len() { Err(RegistryError::NoHistory) } else { Ok(()) }
+}

@@ -1,0 +1,145 @@
+//! Parts in the database: after an upgrade, a restart, damage, and with several readers.
+
+use hearth_ssv::contract::NetworkState;
+
+use super::*;
+use crate::ssv_world::saved::{earlier_json, restored};
+use crate::ssv_world::{operator_key, owner};
+use crate::store::stored_state;
+use crate::test_home::Home;
+
+#[tokio::test]
+async fn file_of_an_earlier_version_is_continued_without_its_events() {
+    for (at, file) in ["ssv-registrations.json", "ssv-accounts.json", "ssv-hoodi.json"].into_iter().enumerate()
+    {
+        let home = Home::new();
+        let part = &parts(&home)[at];
+        home.register(0);
+        let mut reader = home.reader(part.clone());
+        home.read_and_prune(&mut reader).await;
+        let path = home.folder.path().join(file);
+        std::fs::write(&path, earlier_json(&reader.into_chain().state).to_string()).unwrap();
+        std::fs::remove_file(home.registry().path()).unwrap();
+
+        home.register(1);
+        assert_eq!(registrations(&mut home.reader(part.clone())).await, 2, "{file}");
+        std::fs::remove_file(path).expect("it stays for the earlier version");
+        assert_eq!(registrations(&mut home.reader(part.clone())).await, 2, "{file} is in the database");
+    }
+}
+
+#[tokio::test]
+async fn database_has_the_state_of_each_part_also_with_two_readers_for_it() {
+    let home = Home::new();
+    let mut readers =
+        Vec::from_iter([parts(&home), parts(&home)].concat().into_iter().map(|it| home.reader(it)));
+    let steps: [fn(&Home); 4] = [
+        |home| home.register(0),
+        |home| home.register(1),
+        |home| home.change(|contract| contract.replace_blocks(101)),
+        |home| home.remove(0),
+    ];
+    for step in steps {
+        step(&home);
+        home.change(|contract| contract.head += 100);
+        for reader in &mut readers {
+            registrations(reader).await;
+            assert_eq!(stored(reader), Some(restored(&reader.chain.state)), "{:?}", reader.part);
+        }
+        readers.reverse();
+    }
+}
+
+#[tokio::test]
+async fn damaged_database_is_filled_again_and_an_unwritable_one_stops_no_read() {
+    let home = Home::new();
+    let path = home.registry().path();
+    home.register(0);
+    registrations(&mut home.reader(home.cluster())).await;
+    let whole = std::fs::read(&path).unwrap();
+    for damaged in [&[][..], &vec![0; whole.len()], &whole[..whole.len() / 2]] {
+        std::fs::write(&path, damaged).unwrap();
+        let mut reader = home.reader(home.cluster());
+        assert_eq!(registrations(&mut reader).await, 1);
+        assert_eq!(stored(&reader), Some(restored(&reader.chain.state)), "{} bytes", damaged.len());
+    }
+
+    std::fs::remove_file(&path).unwrap();
+    std::fs::create_dir(&path).unwrap();
+    let mut reader = home.reader(home.cluster());
+    home.read_and_prune(&mut reader).await;
+    home.register(1);
+    assert_eq!(registrations(&mut reader).await, 2);
+}
+
+#[tokio::test]
+async fn stored_part_counts_only_for_its_scope_and_contract() {
+    let home = Home::new();
+    let first = operator(&home, 0);
+    home.read_and_prune(&mut home.reader(first.clone())).await;
+
+    let mut network = crate::ssv_world::logs::network();
+    network.first_block += 1;
+    let source = Source { url: home.url.parse().unwrap(), network };
+    let elsewhere = Reader::new(&home.registry(), first.clone(), source, Pace::Node).unwrap();
+    for mut reader in [home.reader(operator(&home, 1)), elsewhere] {
+        assert!(matches!(reader.read(&mut |_, _| true).await, Err(RegistryError::NoHistory)));
+    }
+
+    let mut reader = home.reader(first);
+    reader.restore();
+    assert!(reader.chain.state.own_operator().is_some() && reader.newest_time().is_some());
+}
+
+#[tokio::test]
+async fn client_on_another_branch_without_old_events_destroys_no_stored_part() {
+    let home = Home::new();
+    home.register(0);
+    let mut reader = home.reader(home.cluster());
+    home.read_and_prune(&mut reader).await;
+
+    let good = home.change(|contract| contract.clone());
+    home.change(|contract| contract.replace_blocks(100_000));
+    home.change(|contract| contract.pruned_before = 0);
+    assert!(matches!(reader.read(&mut |_, _| true).await, Err(RegistryError::NoHistory)));
+    home.change(|contract| *contract = good);
+    assert_eq!(registrations(&mut reader).await, 1);
+}
+
+#[tokio::test]
+async fn changes_that_a_user_could_not_store_come_again() {
+    let home = Home::new();
+    home.register(0);
+    let mut reader = home.reader(operator(&home, 0));
+    home.read_and_prune(&mut reader).await;
+    home.remove(0);
+    home.change(|contract| contract.head += OPERATOR_DISTANCE);
+
+    let full = |_: Applied<'_>| Err(RegistryError::Unstored("the disk is full".into()));
+    reader.catch_up(&mut |_, _| true, full).await.unwrap_err();
+    let mut interrupted = std::collections::BTreeSet::new();
+    let accept = |applied: Applied<'_>| {
+        interrupted.extend(applied.rows.iter().flat_map(|row| row.interrupted.clone()));
+        Ok(())
+    };
+    reader.catch_up(&mut |_, _| true, accept).await.unwrap();
+    assert_eq!(interrupted, home.validators(&[0]));
+}
+
+fn parts(home: &Home) -> [Part; 4] {
+    [home.cluster(), Part::Accounts([owner()].into()), Part::Network, operator(home, 0)]
+}
+
+fn operator(home: &Home, position: usize) -> Part {
+    Part::Operator { folder: home.folder.path().to_owned(), key: operator_key(position).parse().unwrap() }
+}
+
+/// Reads, and counts the registrations.
+async fn registrations(reader: &mut Reader) -> usize {
+    reader.read(&mut |_, _| true).await.unwrap();
+    reader.chain.state.registrations().count()
+}
+
+fn stored(reader: &Reader) -> Option<NetworkState> {
+    stored_state(&reader.registry.path(), &reader.registry.name(&reader.part, &reader.chain.network))
+}

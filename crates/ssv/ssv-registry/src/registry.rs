@@ -1,0 +1,52 @@
+//! Place of the database, and names of its parts.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use hearth_ssv::contract::NetworkState;
+use hearth_types::{SsvNetwork, ValidatorPubkey};
+
+use crate::earlier;
+use crate::part::Part;
+use crate::store::stored_state;
+
+const DATABASE: &str = "ssv-registry.sqlite";
+
+/// Stored state of the contract.
+#[derive(Clone, Debug)]
+pub struct Registry {
+    pub(crate) folder: PathBuf,
+}
+
+impl Registry {
+    /// Registry in the data folder of a node, or in the state folder of an installation. Opens nothing.
+    pub fn in_folder(folder: &Path) -> Self {
+        Self { folder: folder.to_owned() }
+    }
+
+    /// Path of its database.
+    pub fn path(&self) -> PathBuf {
+        self.folder.join(DATABASE)
+    }
+
+    /// Validators of the cluster in this folder, if its events have a registration of one. It may be removed. Blocks.
+    pub fn possibly_registered(&self, cluster: &Path) -> BTreeSet<ValidatorPubkey> {
+        let states = [stored_state(&self.path(), &self.cluster_name(cluster)), earlier::of_cluster(cluster)];
+        states.iter().flatten().flat_map(NetworkState::possibly_registered).collect()
+    }
+
+    /// Name of a part in the database.
+    pub(crate) fn name(&self, part: &Part, network: &SsvNetwork) -> String {
+        match part {
+            Part::Cluster { folder, .. } => self.cluster_name(folder),
+            Part::Accounts(_) => "accounts".to_owned(),
+            Part::Operator { .. } => "operator".to_owned(),
+            Part::Network => format!("network {}", network.name),
+        }
+    }
+
+    fn cluster_name(&self, folder: &Path) -> String {
+        // The data folder may move.
+        format!("cluster /{}", folder.strip_prefix(&self.folder).unwrap_or(folder).display())
+    }
+}

@@ -1,0 +1,66 @@
+//! Folder of a node with two validators, and a simulated contract.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
+
+use hearth_ssv::KeysharesFile;
+use hearth_types::ValidatorPubkey;
+use tempfile::TempDir;
+
+use crate::ssv_world::logs::network;
+use crate::ssv_world::{Contract, serve, split};
+use crate::{Pace, Part, Reader, Registry, Source};
+
+pub(crate) struct Home {
+    pub(crate) folder: TempDir,
+    pub(crate) url: String,
+    pub(crate) file: KeysharesFile,
+    contract: Arc<Mutex<Contract>>,
+}
+
+impl Home {
+    pub(crate) fn new() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let contract = Arc::new(Mutex::new(Contract::new()));
+        let url = serve(&contract);
+        let file = split(folder.path(), "keyshares.json", (2, 0));
+        Self { folder, url, file, contract }
+    }
+
+    pub(crate) fn validators(&self, positions: &[usize]) -> BTreeSet<ValidatorPubkey> {
+        positions.iter().map(|position| self.file.validators()[*position].validator()).collect()
+    }
+
+    pub(crate) fn change<T>(&self, change: impl FnOnce(&mut Contract) -> T) -> T {
+        change(&mut self.contract.lock().unwrap())
+    }
+
+    pub(crate) fn register(&self, position: usize) {
+        self.change(|contract| contract.add(&self.file.validators()[position]));
+    }
+
+    pub(crate) fn remove(&self, position: usize) {
+        self.change(|contract| contract.take_out(&self.file.validators()[position]));
+    }
+
+    /// Lets the events so far settle, and deletes them from the execution client.
+    pub(crate) async fn read_and_prune(&self, reader: &mut Reader) {
+        let last = self.change(|contract| contract.logs.last().unwrap().block.number);
+        self.change(|contract| contract.advance_days(1));
+        reader.read(&mut |_, _| true).await.unwrap();
+        self.change(|contract| contract.pruned_before = last + 1);
+    }
+
+    pub(crate) fn registry(&self) -> Registry {
+        Registry::in_folder(self.folder.path())
+    }
+
+    pub(crate) fn cluster(&self) -> Part {
+        Part::Cluster { folder: self.folder.path().to_owned(), validators: self.validators(&[0, 1]) }
+    }
+
+    pub(crate) fn reader(&self, part: Part) -> Reader {
+        let source = Source { url: self.url.parse().unwrap(), network: network() };
+        Reader::new(&self.registry(), part, source, Pace::Node).unwrap()
+    }
+}
