@@ -7,10 +7,10 @@ use hearth_demo::committee::{OWNER, block};
 use hearth_ssv::contract::SimulatedEvents;
 use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorSet};
 use hearth_ssv_duties::wire::{
-    CONSENSUS, Decode, Encode, PARTIALS, Partial, Partials, QbftMessage, SignedSsvMessage, SsvMessage,
-    bounded_list,
+    CONSENSUS, Decode, Encode, PARTIALS, PartialSignatureMessage, PartialSignatureMessages, QbftMessage,
+    SignedSsvMessage, SsvMessage, bounded_list,
 };
-use hearth_ssv_duties::{Address, CommitteeId, Executor, Role};
+use hearth_ssv_duties::{CommitteeId, Executor, MessageId, RunnerRole};
 use hearth_types::{
     OwnerAddress, OwnerNonce, Root, SignatureBytes, SigningRoot, Slot, ValidatorIndex, ValidatorPubkey,
 };
@@ -100,19 +100,20 @@ impl Crowd {
     pub(super) fn messages(&self, slot: Slot) -> [Vec<Message>; 3] {
         let mut thirds: [Vec<Message>; 3] = Default::default();
         for (operators, members) in &self.committees {
-            let address = |role, executor| Address { domain: DOMAIN, role, executor };
+            let address = |role, executor| MessageId { domain: DOMAIN, role, executor };
             let attesters: Vec<_> =
                 members.iter().filter(|(_, index)| index.get() % 32 == slot.get() % 32).collect();
             let duty = Duty {
                 crowd: self,
                 operators,
                 slot,
-                address: address(Role::Committee, Executor::Committee(CommitteeId::of(operators))),
+                address: address(RunnerRole::Committee, Executor::Committee(CommitteeId::of(operators))),
             };
             thirds[1].extend(duty.consensus(112));
             thirds[1].extend(duty.partials(0, &attesters.iter().map(|(_, index)| *index).collect::<Vec<_>>()));
             for (validator, index) in attesters {
-                let duty = Duty { address: address(Role::Aggregator, Executor::Validator(*validator)), ..duty };
+                let duty =
+                    Duty { address: address(RunnerRole::Aggregator, Executor::Validator(*validator)), ..duty };
                 thirds[0].extend(duty.partials(2, &[*index]));
                 if (index.get() / 32 + slot.get()).is_multiple_of(32) {
                     thirds[2].extend(duty.consensus(600).into_iter().chain(duty.partials(0, &[*index])));
@@ -127,7 +128,7 @@ impl Crowd {
 struct Duty<'a> {
     crowd: &'a Crowd,
     operators: &'a OperatorSet,
-    address: Address,
+    address: MessageId,
     slot: Slot,
 }
 
@@ -156,7 +157,7 @@ impl Duty<'_> {
         self.sent(self.operators.ids().iter().map(|id| {
             let signature = SignatureBytes::new([1; 96]);
             let root = SigningRoot::new([1; 32]);
-            let items = validators.iter().map(|validator| Partial {
+            let items = validators.iter().map(|validator| PartialSignatureMessage {
                 signature,
                 root,
                 signer: id.get(),
@@ -165,7 +166,7 @@ impl Duty<'_> {
             self.signed(
                 *id,
                 PARTIALS,
-                Partials { kind, slot: self.slot, items: items.collect() }.as_ssz_bytes(),
+                PartialSignatureMessages { kind, slot: self.slot, items: items.collect() }.as_ssz_bytes(),
             )
         }))
     }

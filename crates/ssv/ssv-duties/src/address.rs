@@ -30,9 +30,9 @@ impl CommitteeId {
     }
 }
 
-/// Kind of duty, with its number in an [`Address`].
+/// Kind of duty, with its number in an [`MessageId`].
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
-pub enum Role {
+pub enum RunnerRole {
     /// Attestations and sync committee messages of all validators of a committee.
     Committee = 0,
     /// Aggregate of attestations.
@@ -56,7 +56,7 @@ pub(crate) const AFTER_DECISION: u64 = 0;
 /// Type of partial signatures for requests to builders. Hearth only relays them.
 pub(crate) const BUILDER_REQUEST: u64 = 9;
 
-impl Role {
+impl RunnerRole {
     /// All roles.
     pub const ALL: [Self; 8] = [
         Self::Committee,
@@ -80,7 +80,7 @@ impl Role {
     }
 
     /// Type of the partial signatures that need no decision. `None`: it has none.
-    pub const fn first_type(self) -> Option<u64> {
+    pub const fn pre_consensus_type(self) -> Option<u64> {
         match self {
             Self::Committee => None,
             Self::Proposer => Some(1),
@@ -91,7 +91,7 @@ impl Role {
 
     /// Whether its messages may have partial signatures of this type.
     pub(crate) fn has_type(self, kind: u64) -> bool {
-        self.first_type() == Some(kind)
+        self.pre_consensus_type() == Some(kind)
             || (kind == AFTER_DECISION && self.last_round().is_some())
             || (kind == BUILDER_REQUEST && self == Self::Preferences)
     }
@@ -109,7 +109,7 @@ impl Role {
 /// Party that performs a duty.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Executor {
-    /// All validators of a committee, in [`Role::Committee`].
+    /// All validators of a committee, in [`RunnerRole::Committee`].
     Committee(CommitteeId),
     /// One validator, in all other roles.
     Validator(ValidatorPubkey),
@@ -117,23 +117,23 @@ pub enum Executor {
 
 /// Name of all messages of one role and executor. The protocol calls it the message id.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
-pub struct Address {
+pub struct MessageId {
     /// The network.
     pub domain: [u8; 4],
     /// The role.
-    pub role: Role,
+    pub role: RunnerRole,
     /// The executor.
     pub executor: Executor,
 }
 
-impl Address {
+impl MessageId {
     /// Decodes an address. `None`: its role is unknown.
     pub fn read(bytes: &[u8; 56]) -> Option<Self> {
         let (domain, rest) = bytes.split_first_chunk()?;
         let (role, executor) = rest.split_first_chunk()?;
-        let role = Role::ALL.into_iter().find(|known| *known as u32 == u32::from_le_bytes(*role))?;
+        let role = RunnerRole::ALL.into_iter().find(|known| *known as u32 == u32::from_le_bytes(*role))?;
         let executor = match role {
-            Role::Committee => Executor::Committee(CommitteeId(*executor.last_chunk()?)),
+            RunnerRole::Committee => Executor::Committee(CommitteeId(*executor.last_chunk()?)),
             _ => Executor::Validator(ValidatorPubkey::new(*executor.last_chunk()?)),
         };
         Some(Self { domain: *domain, role, executor })

@@ -10,14 +10,14 @@ use hearth_types::{SignatureBytes, SigningRoot, ValidatorIndex};
 
 use crate::seats::Committee;
 use crate::task::Item;
-use crate::wire::Partial;
+use crate::wire::PartialSignatureMessage;
 
 type Parts = BTreeMap<OperatorId, SignatureBytes>;
 type Received = BTreeMap<(ValidatorIndex, SigningRoot), Parts>;
 
 /// Partial signatures by validator and root. Those for unknown roots stay, because the decision may come later.
 #[derive(Debug, Default)]
-pub(crate) struct Collection {
+pub(crate) struct PartialSigContainer {
     /// Messages without a group signature.
     wanted: Vec<Item>,
     received: Received,
@@ -33,7 +33,7 @@ pub(crate) struct Combined {
     pub(crate) invalid: BTreeSet<OperatorId>,
 }
 
-impl Collection {
+impl PartialSigContainer {
     /// Replaces the messages that need a group signature.
     pub(crate) fn want(&mut self, items: &[Item]) {
         let mut seen = BTreeSet::new();
@@ -51,11 +51,11 @@ impl Collection {
     }
 
     /// Stores the signatures of a message, unless its operator has sent `most` messages.
-    pub(crate) fn add(&mut self, from: OperatorId, partials: &[Partial], most: usize) {
+    pub(crate) fn add(&mut self, from: OperatorId, partials: &[PartialSignatureMessage], most: usize) {
         let messages = self.messages.entry(from).or_default();
         if *messages < most {
             *messages += 1;
-            for Partial { signature, root, validator, .. } in partials {
+            for PartialSignatureMessage { signature, root, validator, .. } in partials {
                 self.received.entry((*validator, *root)).or_default().entry(from).or_insert(*signature);
             }
         }

@@ -14,12 +14,12 @@ use hearth_types::{
     ValidatorRegistration, VoluntaryExit,
 };
 
-use crate::address::{Executor, Role};
+use crate::address::{Executor, RunnerRole};
 use crate::inbox::Inbox;
 use crate::message::VerifiedMessage;
 use crate::outcome::Outcomes;
 use crate::output::{Job, Output, RunId};
-use crate::run::{Context, OperatorConfig, Run};
+use crate::run::{Context, DutyRunner, OperatorConfig};
 use crate::seats::Committee;
 use crate::task::{EVENT_DELAY, Task};
 use crate::timing::{EVENT_LIFE, late_from};
@@ -58,7 +58,7 @@ pub(crate) struct CommitteeWork {
     /// Validators that the chain gives duties.
     active: BTreeMap<ValidatorPubkey, ValidatorIndex>,
     /// Runs stay until their messages are late, so that none begins twice.
-    runs: BTreeMap<RunId, Run>,
+    runs: BTreeMap<RunId, DutyRunner>,
     inbox: Inbox,
     /// Recent duties whose decision is reported.
     decided: BTreeSet<RunId>,
@@ -122,7 +122,7 @@ impl CommitteeWork {
 
     /// Time at which [`Self::tick`] has work.
     pub(crate) fn next_tick(&self, spec: &ChainSpec) -> Option<UnixMillis> {
-        self.runs.values().filter_map(Run::next_tick).chain(self.outcomes.next_result(spec)).min()
+        self.runs.values().filter_map(DutyRunner::next_tick).chain(self.outcomes.next_result(spec)).min()
     }
 
     /// Begins a slot.
@@ -130,7 +130,7 @@ impl CommitteeWork {
         let Moment { spec, slot, now, .. } = moment;
         let is_kept = |id: &RunId| match id.role {
             // Nothing of an aggregate counts that long, and each attester has such a run.
-            Role::Aggregator => slot <= id.slot.saturating_add(3),
+            RunnerRole::Aggregator => slot <= id.slot.saturating_add(3),
             role => now < late_from(spec, role, id.slot),
         };
         self.runs.retain(|id, _| is_kept(id));
@@ -146,7 +146,7 @@ impl CommitteeWork {
     pub(crate) fn tick(&mut self, moment: Moment<'_>, out: &mut Vec<Output>) {
         let due = self.runs.iter().filter(|(_, run)| run.next_tick().is_some_and(|at| at <= moment.now));
         for id in due.map(|(id, _)| *id).collect::<Vec<_>>() {
-            let vote = self.runs.get(&self.vote_of(id.slot)).and_then(Run::vote);
+            let vote = self.runs.get(&self.vote_of(id.slot)).and_then(DutyRunner::vote);
             self.with_run(id, moment, out, |run, context| run.tick(vote, context));
         }
         out.extend(self.outcomes.finish(moment.spec, moment.now).into_iter().map(Output::Report));
@@ -161,7 +161,7 @@ impl CommitteeWork {
     pub(crate) fn receive(&mut self, message: VerifiedMessage, moment: Moment<'_>, out: &mut Vec<Output>) {
         let id =
             RunId { slot: message.body.slot(), role: message.address.role, executor: message.address.executor };
-        if id.role == Role::Committee && id.slot <= moment.slot.next() {
+        if id.role == RunnerRole::Committee && id.slot <= moment.slot.next() {
             for operator in message.envelope.operators() {
                 self.heard.entry(operator).and_modify(|last| *last = id.slot.max(*last)).or_insert(id.slot);
             }
@@ -205,7 +205,7 @@ impl CommitteeWork {
     }
 
     const fn vote_of(&self, slot: Slot) -> RunId {
-        RunId { slot, role: Role::Committee, executor: Executor::Committee(self.committee.seats.id()) }
+        RunId { slot, role: RunnerRole::Committee, executor: Executor::Committee(self.committee.seats.id()) }
     }
 
     /// Gives an input to a run, unless its validator is gone.
@@ -214,7 +214,7 @@ impl CommitteeWork {
         id: RunId,
         moment: Moment<'_>,
         out: &mut Vec<Output>,
-        input: impl FnOnce(&mut Run, &mut Context<'_>),
+        input: impl FnOnce(&mut DutyRunner, &mut Context<'_>),
     ) {
         let Moment { spec, config, now, .. } = moment;
         let before = out.len();
@@ -253,7 +253,7 @@ impl CommitteeWork {
             }
             let mut context =
                 Context { spec, config, now, committee: &self.committee, outcomes: &mut self.outcomes, out };
-            self.runs.insert(id, Run::begin(id, task, &mut context));
+            self.runs.insert(id, DutyRunner::begin(id, task, &mut context));
             for message in self.inbox.take(id) {
                 self.with_run(id, moment, out, |run, context| run.receive(&message, context));
             }

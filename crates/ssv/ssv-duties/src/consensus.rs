@@ -12,7 +12,7 @@ use hearth_qbft::{
 use hearth_ssv::OperatorId;
 use hearth_types::{OperatorIndex, Root, Slot};
 
-use crate::address::Address;
+use crate::address::MessageId;
 use crate::message::{Body, Draft, MAX_PREPARE_BYTES, MAX_ROUND_CHANGE_BYTES, VerifiedMessage, hash};
 use crate::seats::Seats;
 use crate::wire::{Encode, QbftMessage, SignedSsvMessage, bounded_list};
@@ -37,7 +37,7 @@ pub enum Step {
 /// Consensus of a committee on the value of one duty.
 #[derive(Debug)]
 pub struct Consensus {
-    address: Address,
+    address: MessageId,
     slot: Slot,
     me: OperatorId,
     config: Config,
@@ -58,12 +58,12 @@ pub struct Consensus {
 
 impl Consensus {
     /// Instance that has not started. `None`: `me` has no seat.
-    pub fn new(address: Address, slot: Slot, seats: &Seats, me: OperatorId) -> Option<Self> {
+    pub fn new(address: MessageId, slot: Slot, seats: &Seats, me: OperatorId) -> Option<Self> {
         Some(Self::with_leaders(address, slot, me, seats.config(seats.position(me)?, slot)))
     }
 
     /// As [`Self::new`], with another order of the leaders.
-    pub fn with_leaders(address: Address, slot: Slot, me: OperatorId, config: Config) -> Self {
+    pub fn with_leaders(address: MessageId, slot: Slot, me: OperatorId, config: Config) -> Self {
         Self {
             address,
             slot,

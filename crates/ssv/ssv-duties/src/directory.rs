@@ -6,7 +6,7 @@ use hearth_ssv::contract::NetworkState;
 use hearth_ssv::{OperatorId, OperatorPublicKey, OperatorSet};
 use hearth_types::{ChainSpec, Epoch, Slot, ValidatorIndex, ValidatorPubkey};
 
-use crate::address::{CommitteeId, Executor, Role};
+use crate::address::{CommitteeId, Executor, RunnerRole};
 use crate::seats::Seats;
 
 /// Part of the registry whose messages share a topic with a committee of this operator.
@@ -98,14 +98,14 @@ impl ChainFacts {
     pub(crate) fn rules_out(
         &self,
         spec: &ChainSpec,
-        role: Role,
+        role: RunnerRole,
         slot: Slot,
         validator: &ValidatorPubkey,
     ) -> bool {
         let duties = match role {
-            Role::Proposer | Role::Preferences => &self.proposers,
-            Role::PayloadVote => &self.payload_voters,
-            Role::Contribution => return !self.may_sync(spec, slot, validator),
+            RunnerRole::Proposer | RunnerRole::Preferences => &self.proposers,
+            RunnerRole::PayloadVote => &self.payload_voters,
+            RunnerRole::Contribution => return !self.may_sync(spec, slot, validator),
             _ => return false,
         };
         duties.get(&spec.epoch_of(slot)).is_some_and(|duties| !duties.contains(&(slot, *validator)))

@@ -5,7 +5,7 @@ use hearth_types::{ChainSpec, Slot, SyncDuty, ValidatorIndex, ValidatorPubkey};
 
 use crate::task::Item;
 use crate::wire::{Encode, SignedSsvMessage};
-use crate::{Address, Agreed, Body, Consensus, Seats, Task, VerifiedMessage};
+use crate::{Agreed, Body, Consensus, MessageId, Seats, Task, VerifiedMessage};
 
 /// Reads bytes as a message, and as the value of each role.
 pub fn gossip(spec: &ChainSpec, bytes: &[u8]) {
@@ -38,7 +38,7 @@ pub fn gossip(spec: &ChainSpec, bytes: &[u8]) {
 fn message(bytes: &[u8]) -> Option<usize> {
     let envelope = SignedSsvMessage::read(bytes).ok()?;
     assert_eq!(envelope.as_ssz_bytes(), bytes, "a message has one encoding");
-    let address = Address::read(&envelope.content.address)?;
+    let address = MessageId::read(&envelope.content.address)?;
     let body = Body::read(&envelope, &address, 3).ok()?;
     let seats = Seats::new(OperatorSet::new((1..=4).filter_map(OperatorId::new).collect()).ok()?, |_| None);
     let mut consensus = Consensus::new(address, body.slot(), &seats, OperatorId::new(1)?)?;

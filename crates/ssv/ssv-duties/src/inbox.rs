@@ -53,10 +53,10 @@ impl Inbox {
 impl RunId {
     /// Whether this duty may still begin in `slot` or later. An owner's request is read some slots after its duty's.
     pub(crate) fn may_begin(&self, slot: Slot, slots_per_epoch: u64) -> bool {
-        use crate::address::Role;
+        use crate::address::RunnerRole;
         let (behind, ahead) = match self.role {
-            Role::Registration | Role::Exit => (crate::timing::EVENT_LIFE, 1),
-            Role::Preferences => (0, 2 * slots_per_epoch),
+            RunnerRole::Registration | RunnerRole::Exit => (crate::timing::EVENT_LIFE, 1),
+            RunnerRole::Preferences => (0, 2 * slots_per_epoch),
             _ => (0, 1),
         };
         (slot.saturating_sub(behind)..=slot.saturating_add(ahead)).contains(&self.slot)
@@ -68,18 +68,18 @@ mod tests {
     use hearth_types::ValidatorPubkey;
 
     use super::*;
-    use crate::wire::Partials;
-    use crate::{Address, Body, Draft, Executor, Role};
+    use crate::wire::PartialSignatureMessages;
+    use crate::{Body, Draft, Executor, MessageId, RunnerRole};
 
     const RUN: RunId = RunId {
         slot: Slot::new(1),
-        role: Role::Proposer,
+        role: RunnerRole::Proposer,
         executor: Executor::Validator(ValidatorPubkey::new([1; 48])),
     };
 
     fn message(author: u64, kind: u64, bytes: usize) -> VerifiedMessage {
-        let address = Address { domain: [0; 4], role: RUN.role, executor: RUN.executor };
-        let body = Body::Partials(Partials { kind, slot: RUN.slot, items: Vec::new() });
+        let address = MessageId { domain: [0; 4], role: RUN.role, executor: RUN.executor };
+        let body = Body::Partials(PartialSignatureMessages { kind, slot: RUN.slot, items: Vec::new() });
         Draft::new(OperatorId::new(author).unwrap(), address, body, vec![0; bytes]).signed(Vec::new())
     }
 

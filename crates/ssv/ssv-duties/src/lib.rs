@@ -46,11 +46,11 @@ mod value;
 pub mod wire;
 mod workflow;
 
-pub use address::{Address, CommitteeId, Executor, Role};
+pub use address::{CommitteeId, Executor, MessageId, RunnerRole};
 pub use committee::OwnerEvent;
 pub use consensus::{Consensus, Step};
 pub use directory::{ChainFacts, Directory};
-pub use message::{Body, Draft, Verdict, VerifiedMessage};
+pub use message::{Body, Draft, ValidationResult, VerifiedMessage};
 pub use message_validation::MessageValidator;
 pub use output::{Job, Output, RunId};
 pub use run::OperatorConfig;

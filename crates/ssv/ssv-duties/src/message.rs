@@ -7,8 +7,10 @@ use hearth_ssv::{OperatorId, OperatorPublicKey};
 use hearth_types::{Root, Slot};
 use sha2::{Digest, Sha256};
 
-use crate::address::Address;
-use crate::wire::{self, Decode, Encode, Partials, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list};
+use crate::address::MessageId;
+use crate::wire::{
+    self, Decode, Encode, PartialSignatureMessages, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list,
+};
 
 const SIGNATURE_BYTES: usize = 256;
 const MAX_DATA_BYTES: usize = 722_412;
@@ -18,7 +20,7 @@ const MAX_PARTIALS: usize = 1_512;
 
 /// Result of the validation of gossip.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Verdict {
+pub enum ValidationResult {
     /// Relay the message.
     Accept,
     /// Do not relay it. An honest peer may have sent it.
@@ -28,14 +30,14 @@ pub enum Verdict {
 }
 
 /// Result of some rules. An error is the verdict of the first broken one.
-pub(crate) type Judged<T = ()> = Result<T, Verdict>;
+pub(crate) type Judged<T = ()> = Result<T, ValidationResult>;
 
 pub(crate) const fn reject_if(is_broken: bool, rule: &'static str) -> Judged {
-    if is_broken { Err(Verdict::Reject(rule)) } else { Ok(()) }
+    if is_broken { Err(ValidationResult::Reject(rule)) } else { Ok(()) }
 }
 
 pub(crate) const fn ignore_if(is_broken: bool, rule: &'static str) -> Judged {
-    if is_broken { Err(Verdict::Ignore(rule)) } else { Ok(()) }
+    if is_broken { Err(ValidationResult::Ignore(rule)) } else { Ok(()) }
 }
 
 pub(crate) fn hash(bytes: &[u8]) -> Root {
@@ -44,9 +46,9 @@ pub(crate) fn hash(bytes: &[u8]) -> Root {
 
 impl SignedSsvMessage {
     /// Decodes a message, and checks its list of signers.
-    pub fn read(bytes: &[u8]) -> Result<Self, Verdict> {
+    pub fn read(bytes: &[u8]) -> Result<Self, ValidationResult> {
         ignore_if(bytes.len() > wire::MAX_BYTES, "too large")?;
-        let envelope = Self::from_ssz_bytes(bytes).map_err(|_| Verdict::Reject("no envelope"))?;
+        let envelope = Self::from_ssz_bytes(bytes).map_err(|_| ValidationResult::Reject("no envelope"))?;
         let Self { signatures, signers, .. } = &envelope;
         reject_if(
             signers.is_empty() || signers.len() != signatures.len(),
@@ -78,12 +80,12 @@ impl SignedSsvMessage {
     }
 
     /// Checks the content's size and kind, and decodes its address.
-    pub(crate) fn address(&self, domain: [u8; 4]) -> Judged<Address> {
+    pub(crate) fn address(&self, domain: [u8; 4]) -> Judged<MessageId> {
         let SsvMessage { kind, address, data } = &self.content;
         reject_if(data.is_empty() || data.len() > MAX_DATA_BYTES, "length of the data")?;
         reject_if(*kind > wire::PARTIALS, "unknown kind of message")?;
         ignore_if(!address.starts_with(&domain), "another network")?;
-        Address::read(address).ok_or(Verdict::Reject("unknown role"))
+        MessageId::read(address).ok_or(ValidationResult::Reject("unknown role"))
     }
 }
 
@@ -113,12 +115,16 @@ pub enum Body {
     /// Message of a consensus.
     Consensus(MessageKind, QbftMessage),
     /// Partial signatures.
-    Partials(Partials),
+    Partials(PartialSignatureMessages),
 }
 
 impl Body {
     /// Decodes the data of a message to a committee with this quorum, and checks it.
-    pub fn read(envelope: &SignedSsvMessage, address: &Address, quorum: usize) -> Result<Self, Verdict> {
+    pub fn read(
+        envelope: &SignedSsvMessage,
+        address: &MessageId,
+        quorum: usize,
+    ) -> Result<Self, ValidationResult> {
         if envelope.content.kind == wire::CONSENSUS {
             read_qbft_message(envelope, address, quorum)
         } else {
@@ -135,15 +141,17 @@ impl Body {
     }
 }
 
-fn read_qbft_message(envelope: &SignedSsvMessage, address: &Address, quorum: usize) -> Judged<Body> {
+fn read_qbft_message(envelope: &SignedSsvMessage, address: &MessageId, quorum: usize) -> Judged<Body> {
     let SignedSsvMessage { signers, content, value, .. } = envelope;
-    let qbft_message = QbftMessage::from_ssz_bytes(&content.data).map_err(|_| Verdict::Reject("no ballot"))?;
-    let kind = qbft_message.kind_with(signers.len()).ok_or(Verdict::Reject("unknown kind of ballot"))?;
+    let qbft_message =
+        QbftMessage::from_ssz_bytes(&content.data).map_err(|_| ValidationResult::Reject("no ballot"))?;
+    let kind =
+        qbft_message.kind_with(signers.len()).ok_or(ValidationResult::Reject("unknown kind of ballot"))?;
     reject_if(kind == MessageKind::Decided && signers.len() < quorum, "decision without a quorum")?;
     let is_bare = matches!(kind, MessageKind::Prepare | MessageKind::Commit);
     reject_if(!value.is_empty() && (is_bare || hash(value) != qbft_message.root), "wrong value")?;
     reject_if(qbft_message.round == 0, "round 0")?;
-    let last = address.role.last_round().ok_or(Verdict::Reject("the role has no consensus"))?;
+    let last = address.role.last_round().ok_or(ValidationResult::Reject("the role has no consensus"))?;
     ignore_if(qbft_message.round > last, "round after the last one")?;
     reject_if(qbft_message.address != content.address, "two addresses")?;
     let is_proposal = kind == MessageKind::PrePrepare;
@@ -164,10 +172,10 @@ fn read_qbft_message(envelope: &SignedSsvMessage, address: &Address, quorum: usi
     Ok(Body::Consensus(kind, qbft_message))
 }
 
-fn read_partials(envelope: &SignedSsvMessage, address: &Address) -> Judged<Body> {
+fn read_partials(envelope: &SignedSsvMessage, address: &MessageId) -> Judged<Body> {
     let SignedSsvMessage { signers, content, value, .. } = envelope;
-    let partials =
-        Partials::from_ssz_bytes(&content.data).map_err(|_| Verdict::Reject("no partial signatures"))?;
+    let partials = PartialSignatureMessages::from_ssz_bytes(&content.data)
+        .map_err(|_| ValidationResult::Reject("no partial signatures"))?;
     reject_if(signers.len() != 1, "partial signatures of several signers")?;
     reject_if(!value.is_empty(), "partial signatures with a value")?;
     reject_if(!address.role.has_type(partials.kind), "partial signatures of another role")?;
@@ -183,14 +191,14 @@ fn read_partials(envelope: &SignedSsvMessage, address: &Address) -> Judged<Body>
 #[derive(Clone, Debug, PartialEq)]
 pub struct VerifiedMessage {
     pub(crate) envelope: SignedSsvMessage,
-    pub(crate) address: Address,
+    pub(crate) address: MessageId,
     pub(crate) body: Body,
 }
 
 impl VerifiedMessage {
     /// Checks the signatures of a message that [`Body::read`] has decoded. `None`: one is not valid.
     pub fn verify<'a>(
-        (envelope, address, body): (SignedSsvMessage, Address, Body),
+        (envelope, address, body): (SignedSsvMessage, MessageId, Body),
         key_of: impl Fn(OperatorId) -> Option<&'a OperatorPublicKey>,
     ) -> Option<Self> {
         envelope.is_signed(key_of).then_some(Self { envelope, address, body })
@@ -227,7 +235,7 @@ impl VerifiedMessage {
 pub struct Draft(VerifiedMessage);
 
 impl Draft {
-    pub(crate) fn new(me: OperatorId, address: Address, body: Body, value: Vec<u8>) -> Self {
+    pub(crate) fn new(me: OperatorId, address: MessageId, body: Body, value: Vec<u8>) -> Self {
         let (kind, data) = match &body {
             Body::Consensus(_, qbft_message) => (wire::CONSENSUS, qbft_message.as_ssz_bytes()),
             Body::Partials(partials) => (wire::PARTIALS, partials.as_ssz_bytes()),

@@ -9,14 +9,14 @@ use std::sync::Arc;
 
 use hearth_qbft::{MessageKind, Round};
 use hearth_types::{ChainSpec, Slot, UnixMillis, ValidatorPubkey};
+use sent::Sent;
 
-use crate::address::{AFTER_DECISION, Address, Executor, Role};
+use crate::address::{AFTER_DECISION, Executor, MessageId, RunnerRole};
 use crate::directory::{ChainFacts, Directory, Listed};
-use crate::message::{Body, Judged, Verdict, VerifiedMessage, ignore_if, reject_if};
+use crate::message::{Body, Judged, ValidationResult, VerifiedMessage, ignore_if, reject_if};
 use crate::timing::{estimated_round, late_from, timely_from};
 use crate::value;
-use crate::wire::{Partials, SignedSsvMessage};
-use sent::Sent;
+use crate::wire::{PartialSignatureMessages, SignedSsvMessage};
 
 /// Largest message that a committee of this operator uses although it is not relayed.
 const MAX_IGNORED_BYTES: usize = 256 << 10;
@@ -38,7 +38,7 @@ pub struct MessageValidator {
 /// Message with its committee.
 struct Subject<'a> {
     envelope: &'a SignedSsvMessage,
-    address: Address,
+    address: MessageId,
     body: &'a Body,
     listed: &'a Listed,
 }
@@ -68,7 +68,7 @@ impl MessageValidator {
         peer: u64,
         subnet: u8,
         bytes: &[u8],
-    ) -> (Verdict, Option<VerifiedMessage>) {
+    ) -> (ValidationResult, Option<VerifiedMessage>) {
         self.try_validate(now, peer, subnet, bytes).unwrap_or_else(|verdict| (verdict, None))
     }
 
@@ -78,19 +78,20 @@ impl MessageValidator {
         peer: u64,
         subnet: u8,
         bytes: &[u8],
-    ) -> Judged<(Verdict, Option<VerifiedMessage>)> {
+    ) -> Judged<(ValidationResult, Option<VerifiedMessage>)> {
         let directory = Arc::clone(&self.directory);
         let envelope = SignedSsvMessage::read(bytes)?;
         ignore_if(!envelope.operators().all(|id| directory.operators.contains(&id)), "unknown operator")?;
         let address = envelope.address(self.domain)?;
-        let listed = directory.committee(&address.executor).ok_or(Verdict::Ignore("unknown executor"))?;
+        let listed =
+            directory.committee(&address.executor).ok_or(ValidationResult::Ignore("unknown executor"))?;
         let seats = &listed.seats;
         reject_if(envelope.operators().any(|id| seats.position(id).is_none()), "signer of another committee")?;
         ignore_if(seats.id().subnet() != subnet, "wrong topic")?;
         let body = Body::read(&envelope, &address, seats.quorum())?;
         // Anyone can register a committee. Without stake on the chain, it gets no memory of this node.
         ignore_if(
-            address.role != Role::Proposer && envelope.value.len() > value::MAX_BYTES,
+            address.role != RunnerRole::Proposer && envelope.value.len() > value::MAX_BYTES,
             "value too large",
         )?;
         let is_active = |validator| self.facts.active.contains_key(validator);
@@ -102,17 +103,21 @@ impl MessageValidator {
         let subject = Subject { envelope: &envelope, address, body: &body, listed };
         let is_own = directory.me.is_some_and(|me| seats.position(me).is_some());
         let verdict = match self.check(now, peer, &subject) {
-            Ok(()) => Verdict::Accept,
-            Err(ignored @ Verdict::Ignore(_)) if is_own && bytes.len() <= MAX_IGNORED_BYTES => ignored,
+            Ok(()) => ValidationResult::Accept,
+            Err(ignored @ ValidationResult::Ignore(_)) if is_own && bytes.len() <= MAX_IGNORED_BYTES => ignored,
             Err(verdict) => return Err(verdict),
         };
         // Other programs may read a key that this one cannot.
         ignore_if(envelope.operators().any(|id| seats.key(id).is_none()), "unusable operator key")?;
         let message = VerifiedMessage::verify((envelope, address, body), |id| seats.key(id));
         let Some(message) = message else {
-            return Err(if verdict == Verdict::Accept { Verdict::Reject("wrong signature") } else { verdict });
+            return Err(if verdict == ValidationResult::Accept {
+                ValidationResult::Reject("wrong signature")
+            } else {
+                verdict
+            });
         };
-        if verdict == Verdict::Accept {
+        if verdict == ValidationResult::Accept {
             self.sent.record(&self.spec, now, peer, &message);
         }
         Ok((verdict, is_own.then_some(message)))
@@ -146,7 +151,7 @@ impl MessageValidator {
             }
         }
         if let Executor::Validator(validator) = &address.executor {
-            let is_unasked = role == Role::Exit && !self.exits.contains(&(slot, *validator));
+            let is_unasked = role == RunnerRole::Exit && !self.exits.contains(&(slot, *validator));
             ignore_if(is_unasked || self.facts.rules_out(spec, role, slot, validator), "no such duty")?;
         }
         ignore_if(now < timely_from(spec, role, slot), "early")?;
@@ -154,13 +159,13 @@ impl MessageValidator {
         self.sent.check_duties(spec, envelope, &address, slot, || self.max_duties(role, slot, listed))
     }
 
-    fn check_items(&self, address: &Address, partials: &Partials, listed: &Listed) -> Judged {
-        let Partials { kind, slot, items } = partials;
+    fn check_items(&self, address: &MessageId, partials: &PartialSignatureMessages, listed: &Listed) -> Judged {
+        let PartialSignatureMessages { kind, slot, items } = partials;
         let validators = listed.validators.len();
         let most = match address.role {
-            Role::Committee => (2 * validators).min(validators + 512),
-            Role::Contribution => 13,
-            Role::Proposer if *kind == AFTER_DECISION && self.spec.is_gloas(*slot) => 2,
+            RunnerRole::Committee => (2 * validators).min(validators + 512),
+            RunnerRole::Contribution => 13,
+            RunnerRole::Proposer if *kind == AFTER_DECISION && self.spec.is_gloas(*slot) => 2,
             _ => 1,
         };
         // The registries of two nodes may differ for some blocks, but this is the rule of the other programs.
@@ -178,12 +183,14 @@ impl MessageValidator {
     }
 
     /// Most slots of an epoch in which an executor has this role.
-    fn max_duties(&self, role: Role, slot: Slot, listed: &Listed) -> usize {
+    fn max_duties(&self, role: RunnerRole, slot: Slot, listed: &Listed) -> usize {
         let syncs =
             || listed.validators.iter().any(|validator| self.facts.may_sync(&self.spec, slot, validator));
         match role {
-            Role::Aggregator | Role::Registration | Role::PayloadVote => 2,
-            Role::Committee if 2 * listed.validators.len() < 32 && !syncs() => 2 * listed.validators.len(),
+            RunnerRole::Aggregator | RunnerRole::Registration | RunnerRole::PayloadVote => 2,
+            RunnerRole::Committee if 2 * listed.validators.len() < 32 && !syncs() => {
+                2 * listed.validators.len()
+            }
             _ => usize::MAX,
         }
     }

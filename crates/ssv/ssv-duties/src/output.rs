@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use hearth_duties::{Deadlined, DutyEvent, Signable, ValidatorRecord};
 use hearth_types::{Duty, ExecutionAddress, OperatorIndex, Slot, UnixMillis, ValidatorPubkey};
 
-use crate::address::{Executor, Role};
+use crate::address::{Executor, RunnerRole};
 use crate::message::Draft;
 use crate::task::Item;
 use crate::wire::SignedSsvMessage;
@@ -14,7 +14,7 @@ use crate::wire::SignedSsvMessage;
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct RunId {
     pub(crate) slot: Slot,
-    pub(crate) role: Role,
+    pub(crate) role: RunnerRole,
     pub(crate) executor: Executor,
 }
 

@@ -14,8 +14,8 @@ use hearth_types::{
     AttestationData, ChainSpec, Duty, DutyKind, ProposerPreferences, SignatureBytes, UnixMillis,
 };
 
-use crate::address::{AFTER_DECISION, Address, BUILDER_REQUEST, Role};
-use crate::collection::Collection;
+use crate::address::{AFTER_DECISION, BUILDER_REQUEST, MessageId, RunnerRole};
+use crate::collection::PartialSigContainer;
 use crate::consensus::{Consensus, Step};
 use crate::message::{Body, Draft, VerifiedMessage};
 use crate::outcome::{Outcome, Outcomes};
@@ -24,7 +24,7 @@ use crate::seats::Committee;
 use crate::task::{Item, Task, Who};
 use crate::timing::round_end;
 use crate::value::{Agreed, TargetCheck};
-use crate::wire::{Partial, Partials};
+use crate::wire::{PartialSignatureMessage, PartialSignatureMessages};
 
 /// Most preferences of an operator for one proposal that peers relay.
 const MAX_PREFERENCES: usize = 4;
@@ -57,12 +57,12 @@ pub(crate) struct Context<'a> {
 
 /// State of one duty.
 #[derive(Debug)]
-pub(crate) struct Run {
+pub(crate) struct DutyRunner {
     id: RunId,
     task: Task,
     /// Partial signatures that need no decision, and those after it.
-    first: Collection,
-    decided: Collection,
+    first: PartialSigContainer,
+    decided: PartialSigContainer,
     consensus: Option<Consensus>,
     round_ends: Option<UnixMillis>,
     /// When to ask the beacon nodes.
@@ -91,7 +91,7 @@ enum Publication {
     BlockAccepted,
 }
 
-impl Run {
+impl DutyRunner {
     /// Begins a duty.
     pub(crate) fn begin(id: RunId, task: Task, context: &mut Context<'_>) -> Self {
         let Context { spec, committee, .. } = *context;
@@ -100,16 +100,18 @@ impl Run {
             .last_round()
             .and_then(|_| Consensus::new(address(id, context), id.slot, &committee.seats, committee.me));
         let fetch_at = match id.role {
-            Role::Committee => Some(spec.due(Duty::attester(id.slot))),
-            Role::PayloadVote => Some(spec.due(Duty { slot: id.slot, kind: DutyKind::PayloadAttestation })),
-            Role::Preferences => Some(context.now),
+            RunnerRole::Committee => Some(spec.due(Duty::attester(id.slot))),
+            RunnerRole::PayloadVote => {
+                Some(spec.due(Duty { slot: id.slot, kind: DutyKind::PayloadAttestation }))
+            }
+            RunnerRole::Preferences => Some(context.now),
             _ => None,
         };
         let mut run = Self {
             id,
             task,
-            first: Collection::default(),
-            decided: Collection::default(),
+            first: PartialSigContainer::default(),
+            decided: PartialSigContainer::default(),
             consensus,
             round_ends: None,
             fetch_at,
@@ -121,17 +123,17 @@ impl Run {
             publication: Publication::BlockPending { payload: None },
             is_expected: false,
         };
-        if matches!(id.role, Role::Committee | Role::Proposer | Role::Preferences) {
+        if matches!(id.role, RunnerRole::Committee | RunnerRole::Proposer | RunnerRole::Preferences) {
             run.expect(context);
-            run.note(context, |outcome| outcome.lacks_reveal = id.role == Role::Proposer);
+            run.note(context, |outcome| outcome.lacks_reveal = id.role == RunnerRole::Proposer);
         }
-        run.sign_first(run.task.first_messages(spec, id.slot), context);
+        run.sign_pre_consensus(run.task.pre_consensus_messages(spec, id.slot), context);
         run
     }
 
     /// Replaces the validators of a vote, whose duties may become known after its start.
     pub(crate) fn revise(&mut self, task: Task, context: &mut Context<'_>) {
-        if self.id.role == Role::Committee && self.agreed.is_none() {
+        if self.id.role == RunnerRole::Committee && self.agreed.is_none() {
             self.task = task;
             self.expect(context);
         }
@@ -172,8 +174,10 @@ impl Run {
         let seats = &context.committee.seats;
         match (&message.body, message.author()) {
             (Body::Consensus(..), _) => self.agree(|consensus| consensus.receive(seats, message), context),
-            (Body::Partials(Partials { kind, items, .. }), Some(from)) if *kind != BUILDER_REQUEST => {
-                let max_count = if self.id.role == Role::Preferences { MAX_PREFERENCES } else { 1 };
+            (Body::Partials(PartialSignatureMessages { kind, items, .. }), Some(from))
+                if *kind != BUILDER_REQUEST =>
+            {
+                let max_count = if self.id.role == RunnerRole::Preferences { MAX_PREFERENCES } else { 1 };
                 self.collection(*kind).add(from, items, max_count);
                 self.combine(*kind, context);
             }
@@ -196,7 +200,12 @@ impl Run {
         {
             match signature {
                 Ok(signature) => {
-                    items.push(Partial { signature, root, signer: signer.get(), validator: index });
+                    items.push(PartialSignatureMessage {
+                        signature,
+                        root,
+                        signer: signer.get(),
+                        validator: index,
+                    });
                     *counts.entry(duty).or_insert(0) += 1;
                 }
                 Err(reason) => {
@@ -220,7 +229,7 @@ impl Run {
             }
         }
         if !items.is_empty() {
-            let body = Body::Partials(Partials { kind: job.kind, slot: self.id.slot, items });
+            let body = Body::Partials(PartialSignatureMessages { kind: job.kind, slot: self.id.slot, items });
             context.out.push(Output::Send(Box::new(Draft::new(
                 signer,
                 address(self.id, context),
@@ -230,12 +239,12 @@ impl Run {
         }
     }
 
-    const fn collection(&mut self, kind: u64) -> &mut Collection {
+    const fn collection(&mut self, kind: u64) -> &mut PartialSigContainer {
         if kind == AFTER_DECISION { &mut self.decided } else { &mut self.first }
     }
 
-    fn sign_first(&mut self, messages: Vec<(Who, DutyMessage)>, context: &mut Context<'_>) {
-        if let Some(kind) = self.id.role.first_type() {
+    fn sign_pre_consensus(&mut self, messages: Vec<(Who, DutyMessage)>, context: &mut Context<'_>) {
+        if let Some(kind) = self.id.role.pre_consensus_type() {
             self.sign(kind, messages, context);
         }
     }
@@ -285,7 +294,7 @@ impl Run {
 
     fn answer_proposal(&mut self, context: &mut Context<'_>) -> Option<Step> {
         // A later source than that of the chain would forbid the following attestations.
-        let can_judge = self.id.role != Role::Committee || self.own.is_some();
+        let can_judge = self.id.role != RunnerRole::Committee || self.own.is_some();
         let (leader, value) = self.consensus.as_ref()?.proposal().filter(|_| can_judge)?;
         // A false target would cost the attestations. Later rounds accept it, because beacon nodes differ after a late block.
         let is_first = self.consensus.as_ref()?.round() == Round::FIRST;
@@ -354,6 +363,6 @@ impl Run {
     }
 }
 
-const fn address(id: RunId, context: &Context<'_>) -> Address {
-    Address { domain: context.config.domain, role: id.role, executor: id.executor }
+const fn address(id: RunId, context: &Context<'_>) -> MessageId {
+    MessageId { domain: context.config.domain, role: id.role, executor: id.executor }
 }

@@ -11,7 +11,7 @@ use hearth_types::{
     ValidatorPubkey, ValidatorRegistration, VoluntaryExit,
 };
 
-use crate::address::Role;
+use crate::address::RunnerRole;
 
 /// Slots from the block with an owner's request to the slot of its duty.
 pub(crate) const EVENT_DELAY: u64 = 4;
@@ -83,16 +83,16 @@ impl Item {
 
 impl Task {
     /// Its role.
-    pub const fn role(&self) -> Role {
+    pub const fn role(&self) -> RunnerRole {
         match self {
-            Self::Votes(..) => Role::Committee,
-            Self::Aggregate(_) => Role::Aggregator,
-            Self::Block(_) => Role::Proposer,
-            Self::Contribution(_) => Role::Contribution,
-            Self::Registration(..) => Role::Registration,
-            Self::Exit(..) => Role::Exit,
-            Self::PayloadVote(_) => Role::PayloadVote,
-            Self::Preferences(_) => Role::Preferences,
+            Self::Votes(..) => RunnerRole::Committee,
+            Self::Aggregate(_) => RunnerRole::Aggregator,
+            Self::Block(_) => RunnerRole::Proposer,
+            Self::Contribution(_) => RunnerRole::Contribution,
+            Self::Registration(..) => RunnerRole::Registration,
+            Self::Exit(..) => RunnerRole::Exit,
+            Self::PayloadVote(_) => RunnerRole::PayloadVote,
+            Self::Preferences(_) => RunnerRole::Preferences,
         }
     }
 
@@ -129,7 +129,7 @@ impl Task {
     }
 
     /// Messages that are signed at the start of the duty.
-    pub(crate) fn first_messages(&self, spec: &ChainSpec, slot: Slot) -> Vec<(Who, DutyMessage)> {
+    pub(crate) fn pre_consensus_messages(&self, spec: &ChainSpec, slot: Slot) -> Vec<(Who, DutyMessage)> {
         let Some(who @ (_, validator_index)) = self.who() else { return Vec::new() };
         let messages = match self {
             Self::Aggregate(_) => vec![DutyMessage::Selection { slot, validator_index }],

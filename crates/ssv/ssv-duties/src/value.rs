@@ -11,7 +11,9 @@ use hearth_types::{
 };
 
 use crate::task::{Task, Who};
-use crate::wire::{BlockValue, BoundedList, Decode, DutyValue, Encode, ValidatorDuty, bounded_list};
+use crate::wire::{
+    BlockValue, BoundedList, Decode, Encode, ValidatorConsensusData, ValidatorDuty, bounded_list,
+};
 
 const NO_PAYLOAD: Root = Root::new([0; 32]);
 /// Largest value except for a block. An aggregate has one bit for each of up to 131,072 voters.
@@ -69,15 +71,19 @@ impl Agreed {
                 (ForkName::Altair, bounded_list(all.iter().map(item)).as_ssz_bytes())
             }
         };
-        Some(DutyValue { duty: duty_of(slot, task)?, version: fork.number() + 1, data }.as_ssz_bytes())
+        Some(
+            ValidatorConsensusData { duty: duty_of(slot, task)?, version: fork.number() + 1, data }
+                .as_ssz_bytes(),
+        )
     }
 
     /// Decodes the value of a task. Errors: the reason why no honest leader proposes it.
     pub fn read(spec: &ChainSpec, slot: Slot, task: &Task, bytes: &[u8]) -> Result<Self, String> {
         let Some(own) = duty_of(slot, task) else { return read_vote(spec, slot, bytes).map(Self::Vote) };
         let value = (matches!(task, Task::Block(_)) || bytes.len() <= MAX_BYTES)
-            .then(|| DutyValue::from_ssz_bytes(bytes).ok());
-        let DutyValue { duty, version, data } = value.flatten().ok_or("the value cannot be decoded")?;
+            .then(|| ValidatorConsensusData::from_ssz_bytes(bytes).ok());
+        let ValidatorConsensusData { duty, version, data } =
+            value.flatten().ok_or("the value cannot be decoded")?;
         if (duty.kind, duty.pubkey, duty.index, duty.slot) != (own.kind, own.pubkey, own.index, slot) {
             return Err("the value is of another duty".into());
         }

@@ -12,7 +12,7 @@ use ssz_types::typenum::{U13, Unsigned};
 pub const MAX_BYTES: usize = 5_000_000;
 /// Value of [`SsvMessage::kind`] for a [`QbftMessage`].
 pub const CONSENSUS: u64 = 0;
-/// Value of [`SsvMessage::kind`] for [`Partials`].
+/// Value of [`SsvMessage::kind`] for [`PartialSignatureMessages`].
 pub const PARTIALS: u64 = 1;
 
 /// List with one item for each operator of the largest committee, at most.
@@ -70,18 +70,18 @@ pub struct QbftMessage {
 
 /// Partial signatures of one operator for one duty.
 #[derive(Clone, Debug, Decode, Encode, Eq, PartialEq)]
-pub struct Partials {
+pub struct PartialSignatureMessages {
     /// Their type: see [`crate::Role::first_type`].
     pub kind: u64,
     /// Slot of the duty.
     pub slot: Slot,
     /// The signatures.
-    pub items: Vec<Partial>,
+    pub items: Vec<PartialSignatureMessage>,
 }
 
 /// Partial signature.
 #[derive(Clone, Copy, Debug, Decode, Encode, Eq, PartialEq)]
-pub struct Partial {
+pub struct PartialSignatureMessage {
     /// Signature of a key share.
     pub signature: SignatureBytes,
     /// Root that it signs.
@@ -94,7 +94,7 @@ pub struct Partial {
 
 /// Value of a role that one validator performs. The protocol calls it `ValidatorConsensusData`.
 #[derive(Clone, Debug, Decode, Encode, PartialEq)]
-pub struct DutyValue {
+pub struct ValidatorConsensusData {
     /// The duty.
     pub duty: ValidatorDuty,
     /// Fork of the data, from 1 for phase0.

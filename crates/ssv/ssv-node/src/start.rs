@@ -16,7 +16,7 @@ use hearth_settings::Settings;
 use hearth_signer_process::{OpenHistory, OpenOperatorKey, Registrations, SignerHandle, SignerPlace};
 use hearth_slashing_data::RunningHistory;
 use hearth_ssv::{OperatorId, OperatorPublicKey};
-use hearth_ssv_duties::{Input, MessageValidator, OperatorConfig, Verdict, wire};
+use hearth_ssv_duties::{Input, MessageValidator, OperatorConfig, ValidationResult, wire};
 use hearth_ssv_gossip::{self as gossip, Gossip};
 use hearth_ssv_registry::{Pace, Part, Reader, Registry, Source};
 use hearth_types::{ChainSpec, ClusterId, OperatorIndex, SsvNetwork};
@@ -301,13 +301,13 @@ fn judge(message_validator: Arc<Mutex<MessageValidator>>, events: Events) -> gos
             bytes,
         );
         message.into_iter().for_each(|message| events.offer(message));
-        if verdict != Verdict::Accept {
+        if verdict != ValidationResult::Accept {
             tracing::debug!(?verdict, subnet, "message not relayed");
         }
         match verdict {
-            Verdict::Accept => gossip::Verdict::Accept,
-            Verdict::Ignore(_) => gossip::Verdict::Ignore,
-            Verdict::Reject(_) => gossip::Verdict::Reject,
+            ValidationResult::Accept => gossip::Verdict::Accept,
+            ValidationResult::Ignore(_) => gossip::Verdict::Ignore,
+            ValidationResult::Reject(_) => gossip::Verdict::Reject,
         }
     })
 }

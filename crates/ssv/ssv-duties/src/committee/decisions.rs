@@ -9,7 +9,7 @@ use hearth_duties::Signable;
 use hearth_types::{AttesterDuty, Slot};
 
 use super::{CommitteeWork, Moment};
-use crate::address::{Executor, Role};
+use crate::address::{Executor, RunnerRole};
 use crate::output::{Output, RunId};
 use crate::task::{Item, Task};
 use crate::timing::late_from;
@@ -48,11 +48,11 @@ impl CommitteeWork {
     /// Attestations or the block that the own beacon node expects of a duty.
     fn slashable_task(&self, id: RunId) -> Option<Task> {
         match (id.role, id.executor) {
-            (Role::Committee, _) => {
+            (RunnerRole::Committee, _) => {
                 let attesters: Vec<_> = self.attesters(id.slot).collect();
                 (!attesters.is_empty()).then(|| Task::Votes(attesters, Vec::new()))
             }
-            (Role::Proposer, Executor::Validator(validator)) => {
+            (RunnerRole::Proposer, Executor::Validator(validator)) => {
                 let duty = self.schedule.proposer(id.slot).filter(|duty| duty.pubkey == validator)?;
                 Some(Task::Block((validator, duty.validator_index)))
             }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use hearth_qbft::MessageKind;
 use hearth_types::{ChainSpec, Epoch, Root, Slot, UnixMillis};
 
-use crate::address::{Address, BUILDER_REQUEST, Role};
-use crate::message::{Body, Judged, Verdict, VerifiedMessage, hash, ignore_if};
+use crate::address::{BUILDER_REQUEST, MessageId, RunnerRole};
+use crate::message::{Body, Judged, ValidationResult, VerifiedMessage, hash, ignore_if};
 use crate::timing::EVENT_LIFE;
 use crate::wire::{Encode, SignedSsvMessage};
 
@@ -18,7 +18,7 @@ const MAX_DECISIONS: usize = 64;
 /// Accepted messages, by their address, signer and slot.
 #[derive(Debug, Default)]
 pub(super) struct Sent {
-    slots: BTreeMap<(Address, u64), BTreeMap<Slot, InSlot>>,
+    slots: BTreeMap<(MessageId, u64), BTreeMap<Slot, InSlot>>,
     swept: Epoch,
 }
 
@@ -65,7 +65,7 @@ impl Sent {
         &self,
         peer: u64,
         envelope: &SignedSsvMessage,
-        address: &Address,
+        address: &MessageId,
         body: &Body,
     ) -> Judged {
         let (signer, kind, mark) = describe(envelope, body);
@@ -81,7 +81,7 @@ impl Sent {
             let most = match (kind, address.role) {
                 (Kind::QbftMessage(MessageKind::Decided), _) => MAX_DECISIONS,
                 (Kind::Partials(BUILDER_REQUEST), _) => 8,
-                (_, Role::Preferences) => 4,
+                (_, RunnerRole::Preferences) => 4,
                 _ => 1,
             };
             if most > 1 {
@@ -89,13 +89,13 @@ impl Sent {
             } else if let Some(first) = same.next() {
                 // Another peer cannot know of the first one, and must not suffer for a faulty signer.
                 return Err(if first.peer == peer {
-                    Verdict::Reject("second message")
+                    ValidationResult::Reject("second message")
                 } else {
-                    Verdict::Ignore("second message")
+                    ValidationResult::Ignore("second message")
                 });
             }
         }
-        let overlaps = matches!(address.role, Role::Committee | Role::Preferences);
+        let overlaps = matches!(address.role, RunnerRole::Committee | RunnerRole::Preferences);
         ignore_if(!overlaps && slots.last_key_value().is_some_and(|(last, _)| *last > slot), "earlier slot")
     }
 
@@ -104,7 +104,7 @@ impl Sent {
         &self,
         spec: &ChainSpec,
         envelope: &SignedSsvMessage,
-        address: &Address,
+        address: &MessageId,
         slot: Slot,
         most: impl FnOnce() -> usize,
     ) -> Judged {

@@ -9,12 +9,12 @@ use hearth_types::{
     AggregateAndProof, AttestationData, ContributionAndProof, PayloadStatus, ProposerPreferences,
 };
 
-use super::{Context, MAX_PREFERENCES, Run};
+use super::{Context, DutyRunner, MAX_PREFERENCES};
 use crate::output::Output;
 use crate::task::Task;
 use crate::value::Agreed;
 
-impl Run {
+impl DutyRunner {
     /// Asks for the data. `vote`: that of the same slot, which aggregates and contributions are about.
     pub(super) fn fetch(&mut self, vote: Option<AttestationData>, context: &mut Context<'_>) {
         let slot = self.id.slot;
@@ -130,8 +130,10 @@ impl Run {
         };
         self.expect(context);
         match status {
-            Ok(status) => self
-                .sign_first(vec![(who, DutyMessage::PayloadAttestation { status, validator_index })], context),
+            Ok(status) => self.sign_pre_consensus(
+                vec![(who, DutyMessage::PayloadAttestation { status, validator_index })],
+                context,
+            ),
             Err(failure) => self.fail_to_fetch(failure, context),
         }
     }
@@ -154,6 +156,6 @@ impl Run {
             target_gas_limit: context.config.gas_limit,
         };
         self.preferred.push(preferences);
-        self.sign_first(vec![(who, DutyMessage::Preferences(preferences))], context);
+        self.sign_pre_consensus(vec![(who, DutyMessage::Preferences(preferences))], context);
     }
 }

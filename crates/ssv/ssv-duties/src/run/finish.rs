@@ -5,7 +5,7 @@ use std::sync::Arc;
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, SignedDuty, Stage};
 use hearth_types::{Duty, DutyKind, Proposal, SignatureBytes, SignedObject, is_aggregator, is_sync_aggregator};
 
-use super::{Context, Publication, Run};
+use super::{Context, DutyRunner, Publication};
 use crate::address::AFTER_DECISION;
 use crate::collection::Combined;
 use crate::output::Output;
@@ -15,7 +15,7 @@ use crate::value::Agreed;
 /// Slots for which a submission is repeated.
 const SUBMISSION_SLOTS: u64 = 2;
 
-impl Run {
+impl DutyRunner {
     /// Combines partial signatures of this type, and continues with the group signatures.
     pub(super) fn combine(&mut self, kind: u64, context: &mut Context<'_>) {
         let seats = &context.committee.seats;

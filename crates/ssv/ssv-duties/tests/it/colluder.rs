@@ -8,7 +8,7 @@ use hearth_sim::chain::Chain;
 use hearth_ssv_duties::wire::{
     CONSENSUS, Decode, Encode, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list,
 };
-use hearth_ssv_duties::{Address, Executor, Role, Seats};
+use hearth_ssv_duties::{Executor, MessageId, RunnerRole, Seats};
 use hearth_types::{Root, Slot};
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
@@ -47,7 +47,7 @@ impl Colluder {
         let source = chain.checkpoint(vote.source.epoch.saturating_sub(rng.random_range(3..6)));
         let value = (vote.beacon_block_root, source, vote.target).as_ssz_bytes();
         let executor = Executor::Committee(seats.id());
-        let address = Address { domain: CONFIG.domain, role: Role::Committee, executor }.to_bytes();
+        let address = MessageId { domain: CONFIG.domain, role: RunnerRole::Committee, executor }.to_bytes();
         let qbft_message = QbftMessage {
             kind: PROPOSAL,
             slot,

@@ -2,7 +2,7 @@
 //! any message. The others restart, sleep, lose their data, and read the registry at different times or not at all.
 
 use hearth_ssv_duties::wire::{
-    CONSENSUS, Decode, Encode, Partials, QbftMessage, SignedSsvMessage, bounded_list,
+    CONSENSUS, Decode, Encode, PartialSignatureMessages, QbftMessage, SignedSsvMessage, bounded_list,
 };
 use hearth_ssv_node::operator::Reading;
 use hearth_testkit::{chain_spec, seeds};
@@ -47,7 +47,7 @@ fn forge(world: &mut World, liar: usize) -> Option<SignedSsvMessage> {
         message.value.retain(|_| !matches!(qbft_message.kind, 1 | 2));
         message.content.data = qbft_message.as_ssz_bytes();
     } else {
-        let mut partials = Partials::from_ssz_bytes(&message.content.data).unwrap();
+        let mut partials = PartialSignatureMessages::from_ssz_bytes(&message.content.data).unwrap();
         partials.items.iter_mut().for_each(|item| item.signer = me);
         message.content.data = partials.as_ssz_bytes();
     }

@@ -9,7 +9,7 @@ use hearth_home::Installation;
 use hearth_signer_process::{OpenHistory, Registrations, SignerHandle, SignerState};
 use hearth_slashing::RollbackMarker;
 use hearth_ssv::OperatorPrivateKey;
-use hearth_ssv_duties::wire::{Decode, PARTIALS, Partials, SignedSsvMessage};
+use hearth_ssv_duties::wire::{Decode, PARTIALS, PartialSignatureMessages, SignedSsvMessage};
 use hearth_ssv_duties::{Committee, CommitteeId, Input, MessageValidator, OperatorConfig, Output};
 use hearth_ssv_node::operator::{self, BlockQuery, BlockVotes, Environment, Reading, Roster};
 use hearth_types::{
@@ -176,7 +176,7 @@ impl<B: FnMut(BeaconRequest) -> (BeaconResponse, u64)> Environment for TestEnvir
 
     fn publish(&mut self, committee: CommitteeId, message: &SignedSsvMessage) {
         if message.content.kind == PARTIALS {
-            let items = Partials::from_ssz_bytes(&message.content.data).unwrap().items;
+            let items = PartialSignatureMessages::from_ssz_bytes(&message.content.data).unwrap().items;
             self.effects
                 .signed
                 .extend(items.iter().map(|item| (item.validator, self.asked[&item.root], item.signature)));

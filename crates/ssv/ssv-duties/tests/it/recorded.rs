@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, SignedDuty, ValidatorRecord};
 use hearth_signer_process::{HeldShare, HexBytes};
-use hearth_ssv_duties::wire::{Decode, Encode, PARTIALS, Partials, SignedSsvMessage};
-use hearth_ssv_duties::{Agreed, Body, Committee, Input, OwnerEvent, Task, Verdict};
+use hearth_ssv_duties::wire::{Decode, Encode, PARTIALS, PartialSignatureMessages, SignedSsvMessage};
+use hearth_ssv_duties::{Agreed, Body, Committee, Input, OwnerEvent, Task, ValidationResult};
 use hearth_ssv_node::operator::{Reading, Roster};
 use hearth_testkit::bytes;
 use hearth_types::{AttesterDuty, Epoch, SignatureBytes, Slot, ValidatorPubkey};
@@ -30,7 +30,7 @@ fn recorded_messages_decode_verify_and_pass_validation() {
         }
         *verdicts.entry(format!("{verdict:?}")).or_insert(0) += 1;
     }
-    assert_eq!(verdicts, BTreeMap::from([(format!("{:?}", Verdict::Accept), 2_415)]));
+    assert_eq!(verdicts, BTreeMap::from([(format!("{:?}", ValidationResult::Accept), 2_415)]));
 }
 
 /// Beacon node of the record. It makes no blocks or aggregates, so their values come from the recorded leaders.
@@ -177,7 +177,8 @@ fn hearth_in_a_recorded_seat_sends_the_same_bytes_and_submits_the_same_signature
 
     let has_one_item = |bytes: &[u8]| {
         let content = SignedSsvMessage::read(bytes).unwrap().content;
-        content.kind == PARTIALS && Partials::from_ssz_bytes(&content.data).unwrap().items.len() == 1
+        content.kind == PARTIALS
+            && PartialSignatureMessages::from_ssz_bytes(&content.data).unwrap().items.len() == 1
     };
     let (same, other): (Vec<_>, Vec<_>) = own
         .into_iter()

@@ -5,7 +5,7 @@ use std::ops::Range;
 use hearth_signer_process::{Export, Import, Summarize};
 use hearth_slashing::{Extent, SigningReadiness};
 use hearth_ssv_duties::wire::{CONSENSUS, Encode, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list};
-use hearth_ssv_duties::{Address, Executor, Role};
+use hearth_ssv_duties::{Executor, MessageId, RunnerRole};
 use hearth_ssv_node::operator::{Operator, ResumeError};
 use hearth_testkit::chain_spec;
 use hearth_types::{AttestationData, Epoch, ForkName, Root, Slot, ValidatorIndex};
@@ -210,7 +210,7 @@ fn waiting_operator_records_decisions_without_blocks_and_blocks_without_peers() 
 /// Decision of the three other operators.
 fn decision(world: &World, vote: &AttestationData) -> SignedSsvMessage {
     let executor = Executor::Committee(world.seats.id());
-    let address = Address { domain: CONFIG.domain, role: Role::Committee, executor }.to_bytes();
+    let address = MessageId { domain: CONFIG.domain, role: RunnerRole::Committee, executor }.to_bytes();
     let value = (vote.beacon_block_root, vote.source, vote.target).as_ssz_bytes();
     let commit = QbftMessage {
         kind: 2,

@@ -1,8 +1,10 @@
 //! Rules for gossip. Each case changes a recorded message, and signs it again.
 
-use hearth_ssv_duties::Verdict::{self, Accept, Ignore, Reject};
-use hearth_ssv_duties::wire::{Decode, Encode, Partials, QbftMessage, SignedSsvMessage, bounded_list};
-use hearth_ssv_duties::{Address, Body, Committee, Consensus, VerifiedMessage};
+use hearth_ssv_duties::ValidationResult::{self, Accept, Ignore, Reject};
+use hearth_ssv_duties::wire::{
+    Decode, Encode, PartialSignatureMessages, QbftMessage, SignedSsvMessage, bounded_list,
+};
+use hearth_ssv_duties::{Body, Committee, Consensus, MessageId, VerifiedMessage};
 use hearth_types::{Epoch, Root, Slot, UnixMillis, ValidatorIndex};
 use rand::SeedableRng;
 use sha2::{Digest, Sha256};
@@ -37,7 +39,7 @@ fn data<T: Decode + Encode>(envelope: &mut SignedSsvMessage, change: impl FnOnce
 
 #[test]
 fn message_that_breaks_a_rule_is_not_relayed() {
-    type Case = (u64, &'static str, fn(&mut SignedSsvMessage), Verdict);
+    type Case = (u64, &'static str, fn(&mut SignedSsvMessage), ValidationResult);
     let Some(record) = Record::read() else { return };
     let cases: [Case; 23] = [
         (0, "prepare", |_| {}, Accept),
@@ -79,14 +81,24 @@ fn message_that_breaks_a_rule_is_not_relayed() {
             |it| data(it, |qbft_message: &mut QbftMessage| qbft_message.root = Root::new([1; 32])),
             Reject("wrong value"),
         ),
-        (4, "partial", |it| data(it, |all: &mut Partials| all.slot = Slot::new(29)), Ignore("late")),
+        (
+            4,
+            "partial",
+            |it| data(it, |all: &mut PartialSignatureMessages| all.slot = Slot::new(29)),
+            Ignore("late"),
+        ),
         (0, "decided", |it| it.signers = bounded_list([7, 12]), Reject("decision without a quorum")),
         (0, "decided", |it| it.signers = bounded_list([12, 7, 220]), Reject("signers do not ascend")),
-        (0, "partial", |it| data(it, |all: &mut Partials| all.slot = Slot::new(29)), Ignore("late")),
         (
             0,
             "partial",
-            |it| data(it, |all: &mut Partials| all.items = vec![all.items[0]; 3]),
+            |it| data(it, |all: &mut PartialSignatureMessages| all.slot = Slot::new(29)),
+            Ignore("late"),
+        ),
+        (
+            0,
+            "partial",
+            |it| data(it, |all: &mut PartialSignatureMessages| all.items = vec![all.items[0]; 3]),
             Reject("three signatures of a validator"),
         ),
         (
@@ -95,14 +107,24 @@ fn message_that_breaks_a_rule_is_not_relayed() {
             |it| data(it, |qbft_message: &mut QbftMessage| qbft_message.round = 3),
             Ignore("round after the last one"),
         ),
-        (2, "partial", |it| data(it, |all: &mut Partials| all.slot = Slot::new(65)), Ignore("no such duty")),
         (
             2,
             "partial",
-            |it| data(it, |all: &mut Partials| all.items[0].validator = ValidatorIndex::new(1)),
+            |it| data(it, |all: &mut PartialSignatureMessages| all.slot = Slot::new(65)),
+            Ignore("no such duty"),
+        ),
+        (
+            2,
+            "partial",
+            |it| data(it, |all: &mut PartialSignatureMessages| all.items[0].validator = ValidatorIndex::new(1)),
             Ignore("index of another validator"),
         ),
-        (5, "partial", |it| data(it, |all: &mut Partials| all.slot = Slot::new(70)), Ignore("no such duty")),
+        (
+            5,
+            "partial",
+            |it| data(it, |all: &mut PartialSignatureMessages| all.slot = Slot::new(70)),
+            Ignore("no such duty"),
+        ),
     ];
     for (number, (role, kind, change, verdict)) in cases.into_iter().enumerate() {
         let (at, mut envelope) = first(&record, role, kind);
@@ -170,7 +192,7 @@ fn leader_leaves_out_a_round_change_that_peers_would_reject_in_its_proposal() {
     let Some(record) = Record::read() else { return };
     let (_, vote) = first(&record, 0, "prepare");
     let Committee { seats, .. } = Committee::all_of(&record.registry(16), |_| Some(Epoch::new(0))).remove(0);
-    let address = Address::read(&vote.content.address).unwrap();
+    let address = MessageId::read(&vote.content.address).unwrap();
     let me = seats.operators().ids()[1];
     let mut leader = Consensus::new(address, Slot::new(64), &seats, me).unwrap();
     leader.start(Some(vec![1]));

@@ -9,7 +9,7 @@ use hearth_duties::{Announcement, BeaconRequest, BeaconResponse, DutyEvent, Sign
 use hearth_home::folder::SIGNING_HISTORY;
 use hearth_sim::chain::{Chain, ChainView};
 use hearth_ssv_duties::wire::{Encode, SignedSsvMessage};
-use hearth_ssv_duties::{ChainFacts, Directory, Input, OwnerEvent, Seats, Verdict};
+use hearth_ssv_duties::{ChainFacts, Directory, Input, OwnerEvent, Seats, ValidationResult};
 use hearth_ssv_node::operator::{BlockQuery, BlockVotes, Reading};
 use hearth_ssv_node::select_roster;
 use hearth_types::{
@@ -347,7 +347,7 @@ impl World {
         let peer = if is_honest { from as u64 } else { self.rng.random() };
         let (verdict, message) = operator.message_validator.validate(self.now, peer, subnet, bytes);
         assert!(
-            !is_honest || !matches!(verdict, Verdict::Reject(_)),
+            !is_honest || !matches!(verdict, ValidationResult::Reject(_)),
             "{verdict:?} in slot {} of seed {}",
             self.slot(),
             self.seed

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hearth_qbft::Round;
 use hearth_ssv::OperatorId;
 use hearth_ssv_duties::wire::{Decode, Encode, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list};
-use hearth_ssv_duties::{Address, Consensus, Seats, Step, VerifiedMessage};
+use hearth_ssv_duties::{Consensus, MessageId, Seats, Step, VerifiedMessage};
 use hearth_testkit::bytes;
 use hearth_types::{Root, Slot};
 use serde_json::Value;
@@ -78,7 +78,7 @@ impl Instance {
     /// In the cases, the first operator leads every round, except at the height 10. Here it leads `round`.
     fn start(member: &Value, address: &Value, (height, round): (u64, u64), value: &Value) -> Self {
         let seats = seats(member);
-        let address = Address::read(&base64(address).try_into().unwrap()).unwrap();
+        let address = MessageId::read(&base64(address).try_into().unwrap()).unwrap();
         let me = OperatorId::new(member["OperatorID"].as_u64().unwrap()).unwrap();
         let count = u64::from(seats.count());
         let leader = u64::from(height == 10);

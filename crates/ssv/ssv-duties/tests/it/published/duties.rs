@@ -7,10 +7,10 @@ use hearth_crypto::{SecretKey, Signature};
 use hearth_slashing::SlashingDb;
 use hearth_ssv::OperatorId;
 use hearth_ssv_duties::wire::{
-    CONSENSUS, Decode, DutyValue, Encode, Partial, Partials, QbftMessage, SignedSsvMessage, SsvMessage,
-    ValidatorDuty, bounded_list,
+    CONSENSUS, Decode, Encode, PartialSignatureMessage, PartialSignatureMessages, QbftMessage,
+    SignedSsvMessage, SsvMessage, ValidatorConsensusData, ValidatorDuty, bounded_list,
 };
-use hearth_ssv_duties::{Agreed, Role, Task};
+use hearth_ssv_duties::{Agreed, RunnerRole, Task};
 use hearth_testkit::bytes;
 use hearth_types::{AttestationData, NonSlashableMessage, Root, Slot, unsigned_attestation};
 use serde_json::Value;
@@ -138,14 +138,14 @@ fn duties_are_performed_as_published() {
 fn published_blocks_are_proposed_in_a_duty_with_their_slot_and_proposer() {
     let all = [HAPPY_FLOW, DECIDED].map(cases).concat();
     for case in all.iter().filter(|case| FALSE_BLOCKS.iter().any(|pattern| has_name(case, pattern))) {
-        let value = fitted(DutyValue::from_ssz_bytes(&proposed(case)).unwrap());
+        let value = fitted(ValidatorConsensusData::from_ssz_bytes(&proposed(case)).unwrap());
         let slot = value.duty.slot;
         let index = value.duty.index;
         let encoded = value.as_ssz_bytes();
-        let moved = |Partials { kind, items, .. }| Partials {
+        let moved = |PartialSignatureMessages { kind, items, .. }| PartialSignatureMessages {
             kind,
             slot,
-            items: items.into_iter().map(|item| Partial { validator: index, ..item }).collect(),
+            items: items.into_iter().map(|item| PartialSignatureMessage { validator: index, ..item }).collect(),
         };
         let mut setup = Setup::of(case);
         setup.expected = setup.expected.into_iter().map(moved).collect();
@@ -158,7 +158,7 @@ fn published_blocks_are_proposed_in_a_duty_with_their_slot_and_proposer() {
             let data = match content.kind {
                 CONSENSUS => QbftMessage { slot, root, ..QbftMessage::from_ssz_bytes(&content.data).unwrap() }
                     .as_ssz_bytes(),
-                _ => moved(Partials::from_ssz_bytes(&content.data).unwrap()).as_ssz_bytes(),
+                _ => moved(PartialSignatureMessages::from_ssz_bytes(&content.data).unwrap()).as_ssz_bytes(),
             };
             let value = if value.is_empty() { value } else { encoded.clone() };
             node.receive(&signed(signers[0], SsvMessage { data, ..content }, value));
@@ -173,7 +173,7 @@ fn published_votes_with_a_false_target_have_the_published_signing_roots() {
         ["happy_flow", "sequenced"].map(|name| cases(&format!("ssv/committee.MultiCommitteeSpecTest_{name}")));
     let all = [HAPPY_FLOW, DECIDED].map(cases).into_iter().chain(committees).flatten();
     for case in all.filter(|case| has_name(case, "* (electra)")) {
-        let Setup { role: Role::Committee, duties, expected, .. } = Setup::of(&case) else { continue };
+        let Setup { role: RunnerRole::Committee, duties, expected, .. } = Setup::of(&case) else { continue };
         let data = proposed_vote(&case);
         let root = |duty: &ValidatorDuty| {
             let slot = duty.slot;
@@ -217,14 +217,15 @@ fn happy_flow(role: &str) -> &'static Value {
 /// Starts the duty of a case. Votes in slot 12 have the target 1, so an epoch has 8 slots there.
 fn start(case: &Value) -> Node {
     let setup = Setup::of(case);
-    let needs_vote = matches!(setup.role, Role::Committee | Role::Aggregator | Role::Contribution);
+    let needs_vote =
+        matches!(setup.role, RunnerRole::Committee | RunnerRole::Aggregator | RunnerRole::Contribution);
     let spec = chain(if needs_vote && setup.slot.get() == 12 { 8 } else { 32 });
     Node::start(setup, spec)
 }
 
 /// Whether it has sent and submitted the published objects. Their order within a step is free.
 fn has_results(node: &Node, case: &Value) -> bool {
-    let sorted = |all: &[Partials]| {
+    let sorted = |all: &[PartialSignatureMessages]| {
         let mut all = all.to_vec();
         all.iter_mut().for_each(|one| one.items.sort_by_key(|item| (item.validator, item.root)));
         all
@@ -311,7 +312,7 @@ fn completes(case: &Value, value: Vec<u8>) -> bool {
     node.receive(&published);
     assert!(!node.has_refused, "{}", case["Name"]);
 
-    let partials = Partials::from_ssz_bytes(&published.content.data).unwrap();
+    let partials = PartialSignatureMessages::from_ssz_bytes(&published.content.data).unwrap();
     for signer in quorum.skip(1) {
         assert!(node.submitted.is_empty(), "{}", case["Name"]);
         let data = signed_by(partials.clone(), signer, &share_in(keys, signer));
@@ -321,7 +322,7 @@ fn completes(case: &Value, value: Vec<u8>) -> bool {
 }
 
 /// Encoded signatures of the same roots by another operator.
-fn signed_by(mut partials: Partials, signer: u64, key: &SecretKey) -> Vec<u8> {
+fn signed_by(mut partials: PartialSignatureMessages, signer: u64, key: &SecretKey) -> Vec<u8> {
     for item in &mut partials.items {
         item.signer = signer;
         item.signature = key.sign(&item.root).to_bytes();
@@ -361,7 +362,7 @@ fn collects(case: &Value) -> bool {
         add_signature(&mut node, &like, 4, &share(4));
         return has_waited && has_results(&node, exit);
     }
-    let read = |part: Partial| {
+    let read = |part: PartialSignatureMessage| {
         (OperatorId::new(part.signer).unwrap(), Signature::from_bytes(part.signature.as_bytes()).unwrap())
     };
     let whole =

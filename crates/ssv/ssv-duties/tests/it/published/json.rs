@@ -5,9 +5,10 @@ use std::sync::LazyLock;
 use hearth_crypto::SecretKey;
 use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorSet};
 use hearth_ssv_duties::wire::{
-    Decode, Encode, Partial, Partials, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list,
+    Decode, Encode, PartialSignatureMessage, PartialSignatureMessages, QbftMessage, SignedSsvMessage,
+    SsvMessage, bounded_list,
 };
-use hearth_ssv_duties::{Address, Body, Seats};
+use hearth_ssv_duties::{Body, MessageId, Seats};
 use hearth_testkit::bytes;
 use hearth_types::{SignatureBytes, SigningRoot, Slot, ValidatorIndex};
 use rand::SeedableRng;
@@ -63,15 +64,15 @@ pub(super) fn qbft_message(message: &Value) -> Option<QbftMessage> {
     QbftMessage::from_ssz_bytes(&envelope(message)?.content.data).ok()
 }
 
-pub(super) fn decode(envelope: SignedSsvMessage, quorum: usize) -> Option<(SignedSsvMessage, Address, Body)> {
+pub(super) fn decode(envelope: SignedSsvMessage, quorum: usize) -> Option<(SignedSsvMessage, MessageId, Body)> {
     let envelope = SignedSsvMessage::read(&envelope.as_ssz_bytes()).ok()?;
-    let address = Address::read(&envelope.content.address)?;
+    let address = MessageId::read(&envelope.content.address)?;
     Body::read(&envelope, &address, quorum).ok().map(|body| (envelope, address, body))
 }
 
-pub(super) fn partial(item: &Value) -> Partial {
+pub(super) fn partial(item: &Value) -> PartialSignatureMessage {
     let signature = &item["PartialSignature"];
-    Partial {
+    PartialSignatureMessage {
         signature: SignatureBytes::new(if signature == "" { [0; 96] } else { bytes(signature) }),
         root: SigningRoot::new(bytes(&item["SigningRoot"])),
         signer: number(&item["Signer"]),
@@ -79,10 +80,10 @@ pub(super) fn partial(item: &Value) -> Partial {
     }
 }
 
-pub(super) fn partials(message: &Value) -> Partials {
+pub(super) fn partials(message: &Value) -> PartialSignatureMessages {
     let kind = number(&message["Type"]);
     let slot = Slot::new(number(&message["Slot"]));
-    Partials { kind, slot, items: items(&message["Messages"]).map(partial).collect() }
+    PartialSignatureMessages { kind, slot, items: items(&message["Messages"]).map(partial).collect() }
 }
 
 /// Key share of an operator for the usual validator.

@@ -2,9 +2,10 @@
 
 use hearth_ssv::{OperatorPrivateKey, OperatorPublicKey};
 use hearth_ssv_duties::wire::{
-    Decode, DutyValue, Encode, PARTIALS, Partials, QbftMessage, SignedSsvMessage, SsvMessage, bounded_list,
+    Decode, Encode, PARTIALS, PartialSignatureMessages, QbftMessage, SignedSsvMessage, SsvMessage,
+    ValidatorConsensusData, bounded_list,
 };
-use hearth_ssv_duties::{Address, Agreed, Executor, Role, Task};
+use hearth_ssv_duties::{Agreed, Executor, MessageId, RunnerRole, Task};
 use hearth_testkit::bytes;
 use hearth_types::{ClusterId, DepositMessage, ForkVersion, Gwei, Root, SigningRoot, Slot, ValidatorPubkey};
 use rand::SeedableRng;
@@ -38,8 +39,16 @@ pub(super) const KINDS: &[Kind] = &[
     Kind { name: "types/committeemember.CommitteeMemberTest", passes: counts_signers, differing: &[] },
     Kind { name: "types/ssvmsg.SSVMessageTest", passes: finds_validator, differing: &[] },
     Kind { name: "types/ssvmsg.EncodingTest", passes: is_kept::<SsvMessage>, differing: &[] },
-    Kind { name: "types/partialsigmessage.EncodingTest", passes: is_kept::<Partials>, differing: &[] },
-    Kind { name: "types/validatorconsensusdata.EncodingTest", passes: is_kept::<DutyValue>, differing: &[] },
+    Kind {
+        name: "types/partialsigmessage.EncodingTest",
+        passes: is_kept::<PartialSignatureMessages>,
+        differing: &[],
+    },
+    Kind {
+        name: "types/validatorconsensusdata.EncodingTest",
+        passes: is_kept::<ValidatorConsensusData>,
+        differing: &[],
+    },
     Kind { name: "types/signedssvmsg.EncodingTest", passes: is_kept::<SignedSsvMessage>, differing: &[] },
     Kind { name: "types/beaconvote.EncodingTest", passes: keeps_vote, differing: &[] },
     Kind {
@@ -77,9 +86,10 @@ fn judges_envelopes(case: &Value) -> bool {
 /// Puts each message into an envelope of its first signer, for a role that has its type.
 fn judges_partials(case: &Value) -> bool {
     let executor = Executor::Validator(ValidatorPubkey::new([1; 48]));
-    let is_read = |message: Partials| {
-        let role = if message.kind == CONTRIBUTION_PROOFS { Role::Contribution } else { Role::Proposer };
-        let address = Address { domain: [0; 4], role, executor }.to_bytes();
+    let is_read = |message: PartialSignatureMessages| {
+        let role =
+            if message.kind == CONTRIBUTION_PROOFS { RunnerRole::Contribution } else { RunnerRole::Proposer };
+        let address = MessageId { domain: [0; 4], role, executor }.to_bytes();
         let signers = bounded_list([message.items.first().map_or(1, |item| item.signer)]);
         let content = SsvMessage { kind: PARTIALS, address, data: message.as_ssz_bytes() };
         decode(
@@ -103,7 +113,7 @@ fn counts_signers(case: &Value) -> bool {
 fn finds_validator(case: &Value) -> bool {
     let validator = Executor::Validator(ValidatorPubkey::new(bytes(&KEYS["ValidatorPK"])));
     items(&case["MessageIDs"])
-        .all(|id| case["BelongsToValidator"] == (Address::read(&bytes(id)).unwrap().executor == validator))
+        .all(|id| case["BelongsToValidator"] == (MessageId::read(&bytes(id)).unwrap().executor == validator))
 }
 
 fn is_kept<T: Decode + Encode>(case: &Value) -> bool {

@@ -8,10 +8,10 @@ use hearth_duties::{
 };
 use hearth_slashing::SlashingDb;
 use hearth_ssv::OperatorId;
-use hearth_ssv_duties::wire::{Encode, Partials, SignedSsvMessage, ValidatorDuty};
+use hearth_ssv_duties::wire::{Encode, PartialSignatureMessages, SignedSsvMessage, ValidatorDuty};
 use hearth_ssv_duties::{
-    Address, Body, ChainFacts, Committee, Directory, Input, Member, MessageValidator, OperatorConfig, Output,
-    OwnerEvent, Role, Verdict, Workflow,
+    Body, ChainFacts, Committee, Directory, Input, Member, MessageId, MessageValidator, OperatorConfig, Output,
+    OwnerEvent, RunnerRole, ValidationResult, Workflow,
 };
 use hearth_testkit::bytes;
 use hearth_types::{
@@ -30,10 +30,10 @@ const CONFIG: OperatorConfig = OperatorConfig { domain: [0, 0, 3, 1], gas_limit:
 pub(super) struct Setup {
     pub(super) committee: Committee,
     pub(super) validators: Vec<(ValidatorPubkey, ValidatorIndex)>,
-    pub(super) role: Role,
+    pub(super) role: RunnerRole,
     pub(super) slot: Slot,
     pub(super) duties: Vec<ValidatorDuty>,
-    pub(super) expected: Vec<Partials>,
+    pub(super) expected: Vec<PartialSignatureMessages>,
 }
 
 impl Setup {
@@ -54,7 +54,7 @@ impl Setup {
         let of_committee = items(&case["Input"]).chain([&case["CommitteeDuty"]]);
         let of_committee = of_committee.flat_map(|whole| items(&whole["ValidatorDuties"]));
         let mut duties: Vec<_> = of_committee.chain(case.get("ValidatorDuty")).map(duty).collect();
-        let role = duties.first().and_then(task).map_or(Role::Committee, |task| task.role());
+        let role = duties.first().and_then(task).map_or(RunnerRole::Committee, |task| task.role());
         duties.retain(|_| case["DontStartDuty"] != true || decided_value(case).is_some());
         // The index names the validator. Some duties have the key of another one.
         for duty in &mut duties {
@@ -99,7 +99,7 @@ pub(super) struct Node {
     pub(super) has_refused: bool,
     /// Whether it has combined its first partial signatures, and has continued with them.
     pub(super) has_continued: bool,
-    pub(super) sent: Vec<Partials>,
+    pub(super) sent: Vec<PartialSignatureMessages>,
     pub(super) submitted: Vec<Root>,
 }
 
@@ -122,11 +122,11 @@ impl Node {
         let validator = setup.validators[0].0;
         message_validator.expect_exit(validator, request);
         let after_ms = match setup.role {
-            Role::Proposer => 0,
-            Role::Committee => 4_000,
-            Role::Aggregator | Role::Contribution => 8_000,
+            RunnerRole::Proposer => 0,
+            RunnerRole::Committee => 4_000,
+            RunnerRole::Aggregator | RunnerRole::Contribution => 8_000,
             role => {
-                let event = if role == Role::Exit { OwnerEvent::Exit } else { OwnerEvent::FeeRecipient };
+                let event = if role == RunnerRole::Exit { OwnerEvent::Exit } else { OwnerEvent::FeeRecipient };
                 inputs.push(Input::Owner(request, validator, event));
                 8 * spec.slot_ms()
             }
@@ -167,7 +167,7 @@ impl Node {
     pub(super) fn receive(&mut self, message: &SignedSsvMessage) {
         let subnet = self.setup.committee.seats.id().subnet();
         let (verdict, read) = self.message_validator.validate(self.now, 0, subnet, &message.as_ssz_bytes());
-        self.has_refused |= verdict != Verdict::Accept;
+        self.has_refused |= verdict != ValidationResult::Accept;
         let input = if *message.signers == [1] { Input::Sent } else { Input::Received };
         read.map(input).into_iter().chain([Input::Tick]).for_each(|input| self.step(input));
     }
@@ -196,7 +196,8 @@ impl Node {
                     }
                     Output::Send(draft) => {
                         let message = draft.signed(Vec::new());
-                        if Address::read(&message.envelope().content.address).unwrap().role == self.setup.role {
+                        if MessageId::read(&message.envelope().content.address).unwrap().role == self.setup.role
+                        {
                             self.has_begun = true;
                             if let Body::Partials(partials) = message.body() {
                                 self.sent.push(partials.clone());

@@ -1,6 +1,6 @@
 //! Cases about duties and the values that a committee agrees on.
 
-use hearth_ssv_duties::wire::{Decode, DutyValue, Encode, ValidatorDuty, bounded_list};
+use hearth_ssv_duties::wire::{Decode, Encode, ValidatorConsensusData, ValidatorDuty, bounded_list};
 use hearth_ssv_duties::{Agreed, TargetCheck, Task};
 use hearth_testkit::bytes;
 use hearth_types::{
@@ -77,7 +77,7 @@ fn published_block_without_its_payload_is_the_published_blinded_block() {
         let slot = value.duty.slot;
         let task = task(&value.duty).unwrap();
         let read = Agreed::read(&spec, slot, &task, &value.as_ssz_bytes()).unwrap();
-        DutyValue::from_ssz_bytes(&read.write(&spec, slot, &task).unwrap()).unwrap().data
+        ValidatorConsensusData::from_ssz_bytes(&read.write(&spec, slot, &task).unwrap()).unwrap().data
     });
     let Some(blinded) = all.iter().find(|case| case["Name"] == "valid electra blinded block") else { return };
     assert!(written.eq([(); 2].map(|()| base64(&blinded["ConsensusData"]["DataSSZ"]))));
@@ -146,13 +146,17 @@ pub(super) fn task(duty: &ValidatorDuty) -> Option<Task> {
     })
 }
 
-fn value(value: &Value) -> DutyValue {
+fn value(value: &Value) -> ValidatorConsensusData {
     let fork = ForkName::ALL.into_iter().find(|fork| value["Version"] == fork.as_str()).unwrap();
-    DutyValue { duty: duty(&value["Duty"]), version: fork.number() + 1, data: base64(&value["DataSSZ"]) }
+    ValidatorConsensusData {
+        duty: duty(&value["Duty"]),
+        version: fork.number() + 1,
+        data: base64(&value["DataSSZ"]),
+    }
 }
 
 /// Gives a value the slot and the proposer of its block. A published block has the epoch of its duty as its slot.
-pub(super) fn fitted(mut value: DutyValue) -> DutyValue {
+pub(super) fn fitted(mut value: ValidatorConsensusData) -> ValidatorConsensusData {
     let read =
         |blinded| Proposal::read(&chain(1), ForkName::Electra, blinded, value.data.as_slice().into()).ok();
     if let Some(Proposal { header, .. }) = read(true).or_else(|| read(false)) {
@@ -163,14 +167,14 @@ pub(super) fn fitted(mut value: DutyValue) -> DutyValue {
 }
 
 /// Whether an operator with the duty of the value accepts it. One slot in an epoch keeps a fitted block in its fork.
-fn is_read(value: DutyValue) -> bool {
+fn is_read(value: ValidatorConsensusData) -> bool {
     let value = fitted(value);
     task(&value.duty)
         .is_some_and(|task| Agreed::read(&chain(1), value.duty.slot, &task, &value.as_ssz_bytes()).is_ok())
 }
 
 fn is_read_from(encoded: &Value) -> bool {
-    DutyValue::from_ssz_bytes(&base64(encoded)).is_ok_and(is_read)
+    ValidatorConsensusData::from_ssz_bytes(&base64(encoded)).is_ok_and(is_read)
 }
 
 fn has_role(case: &Value) -> bool {
