@@ -8,10 +8,10 @@
 //! directory    operators, committees and duties on the topics of this node
 //! message_validation
 //!              rules for gossip, before it is relayed
-//! value        values that a committee agrees on, and the value check
+//! value        values that a committee agrees on
 //! consensus    one instance of QBFT in this protocol's messages
 //! collection   partial signatures, and their combination
-//! task, run    one duty, from its first signature to its submission
+//! task, run    one duty, from its first signature to its submission, with run/value_check
 //! outcome      results of duties
 //! inbox        messages that come before their duty
 //! committee    all duties of one committee

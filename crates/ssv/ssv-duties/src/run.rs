@@ -4,6 +4,7 @@
 
 mod fetch;
 mod finish;
+mod value_check;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -284,28 +285,6 @@ impl DutyRunner {
                 }
             }
         }
-    }
-
-    /// The value check. Errors: the objection.
-    fn check_value(&self, spec: &ChainSpec, value: &[u8], target: TargetCheck) -> Result<Agreed, String> {
-        let agreed = Agreed::read(spec, self.id.slot, &self.task, value)?;
-        self.own.as_ref().and_then(|own| agreed.contradicts(own, target)).map_or(Ok(agreed), Err)
-    }
-
-    fn answer_proposal(&mut self, context: &mut Context<'_>) -> Option<Step> {
-        // A later source than that of the chain would forbid the following attestations.
-        let can_judge = self.id.role != RunnerRole::Committee || self.own.is_some();
-        let (leader, value) = self.consensus.as_ref()?.proposal().filter(|_| can_judge)?;
-        // A false target would cost the attestations. Later rounds accept it, because beacon nodes differ after a late block.
-        let is_first = self.consensus.as_ref()?.round() == Round::FIRST;
-        let target = if is_first { TargetCheck::EpochAndRoot } else { TargetCheck::EpochOnly };
-        let objection = self.check_value(context.spec, &value, target).err();
-        if let Some(((duty, _), reason)) =
-            self.task.duties(self.id.slot).into_iter().next().zip(objection.clone())
-        {
-            context.out.push(Output::Report(DutyEvent::PrepareWithheld { duty, leader, reason }));
-        }
-        self.consensus.as_mut()?.support(objection.is_none())
     }
 
     fn decide(&mut self, round: Round, value: &[u8], context: &mut Context<'_>) {
