@@ -247,6 +247,8 @@ async fn on_lodestar(forks: &[String], fault: Fault) -> Verdict {
         fulu_epoch,
         gloas_epoch,
         aggregating_epoch,
+        payout_epoch: gloas_epoch.map(|epoch| epoch - 1),
+        withholds_payloads: true,
         genesis_delay_s: Some(5),
         slot_ms,
         max_seconds,
@@ -379,7 +381,7 @@ async fn attest(
     // From Gloas on, no round waits for an operator that is offline.
     let may_miss = fault != Fault::Nothing && (fault != Fault::Operator || !spec.is_gloas(half));
     assert!(may_miss || missed.is_empty(), "{LATE} missed: {missed:?}");
-    balances.check(&mut window, spec).await;
+    balances.check(&mut window, spec, last).await;
 
     let running = if fault == Fault::Operator { 3 } else { 4 };
     for node in nodes.iter_mut().take(running) {

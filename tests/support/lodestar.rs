@@ -34,6 +34,10 @@ pub struct Plan<'a> {
     pub gloas_epoch: Option<u64>,
     /// First epoch in which only the cluster aggregates in its committees.
     pub aggregating_epoch: Option<u64>,
+    /// First epoch in which each block has withdrawals of the cluster's validators.
+    pub payout_epoch: Option<u64>,
+    /// Whether the other validators withhold one payload in each epoch of Gloas.
+    pub withholds_payloads: bool,
     /// Whether blocks and committees have the sizes of mainnet. An epoch has eight slots in any case.
     pub has_mainnet_sizes: bool,
     /// Seconds until genesis. Default: enough to start the nodes.
@@ -107,6 +111,9 @@ impl Lodestar {
         let mut chain = Command::new(workspace().join("tests/external/devnet/start-lodestar.sh"));
         chain.arg("--pubkeys").arg(folder.join("pubkeys.txt")).arg("--dir").arg(folder.join("chain"));
         chain.args(["--fork", plan.fork]);
+        if plan.withholds_payloads {
+            chain.arg("--withhold");
+        }
         if plan.has_mainnet_sizes {
             chain.args(["--preset", "mainnet", "--slots-per-epoch", "8"]);
         }
@@ -122,6 +129,7 @@ impl Lodestar {
         for (option, epoch) in [
             ("--fulu-epoch", plan.fulu_epoch),
             ("--gloas-epoch", plan.gloas_epoch),
+            ("--payouts-from", plan.payout_epoch),
             ("--aggregates-until", plan.aggregating_epoch),
         ] {
             if let Some(epoch) = epoch {

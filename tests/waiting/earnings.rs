@@ -5,10 +5,13 @@ use std::collections::BTreeMap;
 use hearth_api::earnings::EarningsView;
 use hearth_api::performance::{PerformanceReply, VoteSums};
 use hearth_api::view::NodeView;
+use hearth_sim::chain::Chain;
 use hearth_sim::http::balances::Account;
 use hearth_sim::http::deposits::DEFAULT_CREDENTIALS;
 use hearth_tests::run;
-use hearth_types::{Gwei, Slot, UnixMillis, ValidatorIndex};
+use hearth_types::{
+    Epoch, ForkName, ForkSchedule, ForkVersion, Gwei, ScheduledFork, Slot, UnixMillis, ValidatorIndex,
+};
 
 use crate::friends::Friends;
 
@@ -62,11 +65,20 @@ fn cost_of_a_miss(friends: &Friends) -> u64 {
     least.zip(most).map_or(0, |(least, most)| most.abs_diff(*least))
 }
 
+/// Schedules Gloas. From then on, the chain withholds some payloads.
+fn with_gloas(mut chain: Chain) -> Chain {
+    let mut forks = chain.spec().forks.forks().to_vec();
+    let version = ForkVersion::new([7, 0, 0, 0x42]);
+    forks.push(ScheduledFork { name: ForkName::Gloas, epoch: Epoch::new(3), version });
+    chain.plan(ForkSchedule::new(forks, Epoch::FAR_FUTURE).expect("in order"));
+    chain
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn every_amount_agrees_with_the_chain() {
     // Each slot has one of our validators and 99 others. Three of those are always late.
-    let mut friends = Friends::new(4, (1_000, 4), |chain| chain.with_network(99, 3)).await;
+    let mut friends = Friends::new(4, (1_000, 4), |chain| with_gloas(chain).with_network(99, 3)).await;
     let validator = friends.chain.lock().pubkey_of(ValidatorIndex::new(0)).expect("it exists");
     let deposits = friends.chain.deposits();
     deposits.set_credentials(validator, DEFAULT_CREDENTIALS);
@@ -112,6 +124,7 @@ async fn every_amount_agrees_with_the_chain() {
     let tolerance = cost.saturating_mul(epoch(found.at_ms) - epoch(known) + 1);
     assert!(found.total.gwei.abs_diff(earned) <= tolerance, "{} Gwei, on the chain {earned}", found.total.gwei);
     assert!(found.total.deposited.get().abs_diff(ETHER) <= tolerance, "{:?}", found.total);
+    assert_eq!(found.total.withdrawn.get().cast_signed(), now[1] - before[1], "withdrawn");
     let moved = found.total.deposited.get().cast_signed() - found.total.withdrawn.get().cast_signed();
     assert_eq!(before[3] + found.total.gwei + moved, now[3], "every Gwei of the balance is explained");
 

@@ -6,6 +6,7 @@ mod constants;
 mod contracts;
 pub mod deposits;
 pub mod execution;
+mod payloads;
 mod service;
 mod version;
 
@@ -216,6 +217,7 @@ fn router(chain: SharedChain, clients: &BeaconClients) -> Router {
         .merge(deposits::router())
         .merge(execution::router())
         .route("/eth/v2/beacon/blocks/{slot}", get(block))
+        .route("/eth/v1/beacon/execution_payload_envelopes/{slot}", get(envelope))
         .route("/eth/v1/beacon/states/{slot}/committees", get(committees))
         .route("/eth/v1/events", get(events))
         .fallback(|| async { refuse(StatusCode::NOT_FOUND, "the simulated beacon node has no such route") })
@@ -485,7 +487,7 @@ async fn attestation_data(State(chain): State<SharedChain>, Query(asked): Query<
     }
 }
 
-/// Block of a slot, with only its votes and withdrawals.
+/// Block of a slot, with only its votes, and its withdrawals or its bid.
 async fn block(State(chain): State<SharedChain>, Path(slot): Path<Slot>) -> Response {
     let balances = chain.balances();
     let deposits = chain.deposits();
@@ -510,6 +512,11 @@ async fn block(State(chain): State<SharedChain>, Path(slot): Path<Slot>) -> Resp
     let members = chain.sync_duties(&chain.sync_votes(slot.saturating_sub(1)));
     let has_vote = |place| members.iter().any(|member| member.places.contains(&place));
     let sync_bits: Vec<bool> = (0..chain.spec().preset.sync_committee_size).map(has_vote).collect();
+    let (payload_field, payload) = if chain.spec().is_gloas(slot) {
+        ("signed_execution_payload_bid", payloads::bid(chain.spec(), slot))
+    } else {
+        ("execution_payload", json!({ "withdrawals": balances.withdrawals(slot) }))
+    };
     data(json!({ "message": {
         "slot": slot,
         "proposer_index": chain.proposer_of(slot),
@@ -517,9 +524,25 @@ async fn block(State(chain): State<SharedChain>, Path(slot): Path<Slot>) -> Resp
         "body": {
             "attestations": attestations,
             "sync_aggregate": { "sync_committee_bits": format!("0x{}", hex::encode(bytes_of(&sync_bits))) },
-            "execution_payload": { "withdrawals": balances.withdrawals(slot) },
+            payload_field: payload,
         },
     }}))
+}
+
+/// Payload of a past slot, with only its hash and its withdrawals.
+async fn envelope(State(shared): State<SharedChain>, Path(slot): Path<Slot>) -> Response {
+    let head = shared.own_head();
+    let chain = shared.lock();
+    if !chain.spec().is_gloas(slot) {
+        return refuse(StatusCode::BAD_REQUEST, "there are no envelopes before Gloas");
+    }
+    if slot >= head || payloads::is_withheld(chain.spec(), slot) {
+        return refuse(StatusCode::NOT_FOUND, "there is no such envelope");
+    }
+
+    let balances = shared.balances();
+    balances.advance(&chain, &shared.deposits());
+    data(payloads::envelope(slot, &balances.withdrawals(payloads::deducted_in(chain.spec(), slot))))
 }
 
 /// Aggregate of one committee in a block.

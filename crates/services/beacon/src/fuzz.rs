@@ -20,7 +20,7 @@ use crate::wire::{
     self, Block, BlockData, Clients, Committee, Config, Genesis, HeaderData, Refusal, RefusedEntry, RootData,
     ScheduleEntry, Syncing, ValidatorEntry, Version, data, verified_data,
 };
-use crate::{balances, batch, check, execution, network, rewards, stake};
+use crate::{balances, batch, check, execution, network, rewards, stake, withdrawals};
 
 /// Chain as a node describes it.
 struct Chain {
@@ -145,6 +145,7 @@ fn about_duties(body: &[u8], spec: &ChainSpec, errors: &mut ReadErrors) {
 
 fn about_blocks(body: &[u8], Chain { committees, block, .. }: &Chain, errors: &mut ReadErrors) {
     errors.data::<RootData>(body);
+    errors.data::<withdrawals::EnvelopeData>(body);
     if let Some(header) = errors.data::<HeaderData>(body) {
         errors.note(check::header(BlockId::Head, header.into()));
     }

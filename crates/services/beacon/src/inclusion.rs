@@ -218,7 +218,7 @@ mod tests {
                 proposer_index: ValidatorIndex::new(1),
                 parent_root: Root::new([0; 32]),
                 attestations,
-                withdrawals: None,
+                payload: None,
                 sync_bits: None,
             };
             assert_eq!(places.attested_in(&block, Slot::new(9)), expected, "{name}");

@@ -55,6 +55,7 @@ mod submit;
 mod url;
 mod web_service;
 mod wire;
+mod withdrawals;
 
 pub use activity::ActivityReport;
 pub use balances::ValidatorBalance;
@@ -83,5 +84,6 @@ pub use status::NodeStatus;
 pub use url::{InvalidBuilderUrl, InvalidNodeUrl, NodeUrl, RedactedUrl, builder_at};
 pub use web_service::WebService;
 pub use wire::{
-    Block, BlockAttestation, BlockHeader, Committee, Config, Genesis, ScheduleEntry, Syncing, Withdrawal,
+    Block, BlockAttestation, BlockHeader, BlockPayload, Committee, Config, Genesis, PayloadBid, ScheduleEntry,
+    Syncing, Withdrawal,
 };

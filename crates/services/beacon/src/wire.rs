@@ -82,8 +82,26 @@ pub struct Block {
     pub attestations: Vec<BlockAttestation>,
     /// A bit for each place in the sync committee: whether the block has its message of the slot before.
     pub sync_bits: Option<Vec<u8>>,
-    /// Withdrawals. `None` if the payload is separate, as from Gloas on.
-    pub withdrawals: Option<Vec<Withdrawal>>,
+    /// Execution payload. `None`: the response has neither withdrawals nor a bid.
+    pub payload: Option<BlockPayload>,
+}
+
+/// Execution payload as a block has it.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum BlockPayload {
+    /// Before Gloas, it is in the block, with these withdrawals.
+    Included(Vec<Withdrawal>),
+    /// From Gloas on, it follows in an envelope, unless its builder withholds it.
+    Bid(PayloadBid),
+}
+
+/// Position of a promised payload in the execution chain.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq)]
+pub struct PayloadBid {
+    /// Hash of the last payload that the chain has accepted.
+    pub parent_block_hash: Root,
+    /// Hash of the promised payload.
+    pub block_hash: Root,
 }
 
 /// Payment from a validator's balance to its withdrawal address.
@@ -292,6 +310,12 @@ struct BodyFields {
     attestations: Vec<BlockAttestation>,
     sync_aggregate: Option<SyncFields>,
     execution_payload: Option<PayloadFields>,
+    signed_execution_payload_bid: Option<SignedBid>,
+}
+
+#[derive(Deserialize)]
+struct SignedBid {
+    message: PayloadBid,
 }
 
 #[derive(Deserialize)]
@@ -309,8 +333,10 @@ impl From<BlockData> for Block {
     fn from(data: BlockData) -> Self {
         let BlockFields { slot, proposer_index, parent_root, body } = data.message;
         let withdrawals = body.execution_payload.and_then(|payload| payload.withdrawals);
+        let bid = body.signed_execution_payload_bid.map(|bid| BlockPayload::Bid(bid.message));
+        let payload = bid.or_else(|| withdrawals.map(BlockPayload::Included));
         let sync_bits = body.sync_aggregate.map(|aggregate| aggregate.sync_committee_bits);
-        Self { slot, proposer_index, parent_root, attestations: body.attestations, sync_bits, withdrawals }
+        Self { slot, proposer_index, parent_root, attestations: body.attestations, sync_bits, payload }
     }
 }
 

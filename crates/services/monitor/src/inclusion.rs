@@ -25,7 +25,7 @@ use tokio::sync::{mpsc, watch};
 use crate::metrics::Metrics;
 use crate::status::{Finding, StatusSender};
 
-/// Most blocks requested in one slot. After an outage, the search catches up gradually.
+/// Most blocks, and most payloads, requested in one slot. After an outage, the search catches up gradually.
 const BLOCKS: usize = 8;
 /// Failed requests after which the search of a slot ends.
 const MAX_ERRORS: usize = 3;
@@ -243,7 +243,10 @@ async fn search_chain(
             }),
             Question::SyncCommittee(epoch) => match search.known_members(epoch) {
                 Some(members) => Ok(members),
-                None => beacon.sync_committee(epoch, &Vec::from_iter(balances.ours())).await,
+                None => {
+                    let members = beacon.sync_committee(epoch, &Vec::from_iter(balances.ours())).await;
+                    members.inspect(|members| balances.sync_committee(epoch, members))
+                }
             }
             .map(|members| search.sync_committee(epoch, members)),
             Question::Block(slot) => {
@@ -460,6 +463,27 @@ async fn read_balances(balances: &mut BalanceSearch, beacon: &BeaconNodes, now: 
             finds.events.of(cluster).found(Finding::Outlook(outlook));
         }
     }
+
+    // Most balances are settled without payloads.
+    report_earnings(balances, finds);
+    read_payloads(balances, beacon).await;
+    report_earnings(balances, finds);
+}
+
+/// Requests the payloads that explain new balances. After a failure, it continues in the next slot.
+async fn read_payloads(balances: &mut BalanceSearch, beacon: &BeaconNodes) {
+    for _ in 0..BLOCKS {
+        let Some((slot, hash)) = balances.missing_payload() else { return };
+        let withdrawals = beacon.withdrawals(slot, hash).await;
+        balances.payload(slot, withdrawals.as_deref().ok());
+        if let Err(error) = withdrawals {
+            tracing::debug!(%error, %slot, "no payload");
+            return;
+        }
+    }
+}
+
+fn report_earnings(balances: &mut BalanceSearch, finds: &ResultReceivers) {
     for (cluster, update) in balances.take_updates() {
         finds.events.of(cluster).found(Finding::BalancesUpdated(Box::new(update)));
     }

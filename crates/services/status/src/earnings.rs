@@ -48,6 +48,8 @@ pub struct RewardRates {
     sync_message: u64,
     block: u64,
     slots_per_epoch: u64,
+    /// Estimated effective balance of all active validators.
+    total: u64,
 }
 
 /// Validator at the end of an interval.
@@ -110,7 +112,14 @@ impl RewardRates {
             sync_message: part(in_slot, SYNC_PARTS) / spec.preset.sync_committee_size.max(1),
             block: part(in_slot, BLOCK_PARTS),
             slots_per_epoch: spec.slots_per_epoch(),
+            total,
         }
+    }
+
+    /// Mean number of slots between two blocks of validators with this effective balance in total. `None`: they
+    /// have none.
+    pub fn slots_between_blocks(&self, effective: Gwei) -> Option<u64> {
+        self.total.checked_div(effective.get()).map(|slots| slots.max(1))
     }
 
     /// Cost of missed duties for a validator with this effective balance: the lost reward and the penalty.

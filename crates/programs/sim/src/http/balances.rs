@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 
 use super::contracts::Contracts;
 use super::deposits::{Deposits, Stake};
+use super::payloads;
 use crate::chain::Chain;
 use crate::requests::{Constants, Effect, State, Validator};
 
@@ -128,7 +129,7 @@ impl Balances {
         Some((validator, status))
     }
 
-    /// Withdrawals in the block of a slot, as in the beacon API.
+    /// Withdrawals that the block of a slot deducted, as in the beacon API.
     pub(super) fn withdrawals(&self, slot: Slot) -> Value {
         let ledger = self.lock();
         let paid = ledger.withdrawals.get(&slot).into_iter().flatten().map(|(validator, amount)| {
@@ -201,11 +202,13 @@ impl Ledger {
             }
             self.state.process_effective_balance_updates();
         }
-        if chain.has_block(slot) {
+        if chain.has_block(slot) && payloads::deducted_in(spec, slot) == slot {
             for (validator, gwei) in self.state.pay_partial_withdrawals() {
                 self.withdraw(slot, validator, gwei);
             }
             self.sweep(slot, &stakes);
+        }
+        if chain.has_block(slot) {
             self.process_requests(slot, &stakes, chain, deposits);
             if chain.paid_in(slot).is_some() {
                 self.earn(chain.proposer_of(slot), rates.block);

@@ -1,8 +1,8 @@
 //! Stake and balances of validators as a node reports them.
 
-use hearth_beacon::{BlockId, PendingDeposits, Timeouts, Withdrawal};
+use hearth_beacon::{BlockId, BlockPayload, PendingDeposits, Timeouts, Withdrawal};
 use hearth_duties::BeaconFailure;
-use hearth_types::{Gwei, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{Gwei, Root, Slot, ValidatorIndex, ValidatorPubkey};
 use serde_json::{Value, json};
 
 use crate::support::{Act, FakeNode, connected, respond};
@@ -76,13 +76,34 @@ async fn balances_and_withdrawals_of_a_slot_are_read() {
     assert_eq!(node.seen(BALANCES)[0].body, json!({ "ids": ["7", "8"] }));
 
     let id = BlockId::Slot(Slot::new(35));
-    assert_eq!(nodes.block(id).await.unwrap().unwrap().withdrawals, None);
+    assert_eq!(nodes.block(id).await.unwrap().unwrap().payload, None);
     node.change("/eth/v2/beacon/blocks/35", |body| {
         let withdrawal = json!({ "index": "3", "validator_index": "7", "address": "0x", "amount": "5" });
         body["data"]["message"]["body"]["execution_payload"]["withdrawals"] = json!([withdrawal]);
     });
     let withdrawal = Withdrawal { validator_index: ValidatorIndex::new(7), amount: Gwei::new(5) };
-    assert_eq!(nodes.block(id).await.unwrap().unwrap().withdrawals, Some(vec![withdrawal]));
+    assert_eq!(nodes.block(id).await.unwrap().unwrap().payload, Some(BlockPayload::Included(vec![withdrawal])));
+}
+
+#[tokio::test]
+async fn missing_or_other_payload_does_not_count_as_one_without_withdrawals() {
+    let node = FakeNode::healthy().await;
+    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+    let [hash, other] = [1, 2].map(|byte| Root::new([byte; 32]));
+    let envelope = |hash: Root| {
+        let payload = json!({ "block_hash": hash, "withdrawals": [{ "validator_index": "7", "amount": "5" }] });
+        respond(200, &json!({ "data": { "message": { "payload": payload } } }))
+    };
+    let withdrawal = Withdrawal { validator_index: ValidatorIndex::new(7), amount: Gwei::new(5) };
+
+    for (slot, response, expected) in [
+        (35, envelope(hash), Some(vec![withdrawal])),
+        (36, envelope(other), None),
+        (37, respond(404, &json!({ "message": "not found" })), None),
+    ] {
+        node.script(&format!("/eth/v1/beacon/execution_payload_envelopes/{slot}"), [response]);
+        assert_eq!(nodes.withdrawals(Slot::new(slot), hash).await.ok(), expected, "slot {slot}");
+    }
 }
 
 #[tokio::test]

@@ -3,32 +3,26 @@
 //!
 //! One request is sent in each epoch. Mostly it reads the balances in the state of the epoch's first slot.
 //! Twice in a sync committee period, it reads the members of a committee. Most blocks are read by the search
-//! for attestations in any case, and others only if a change of a balance needs them.
+//! for attestations in any case, and others only if a change of a balance needs them. The same holds for
+//! the payloads of Gloas.
+
+mod blocks;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_api::earnings::{SyncCommitteeTerm, UpcomingDuties};
-use hearth_beacon::{Block, Committee, ValidatorBalance};
-use hearth_status::{Account, InBlocks, Interval, RewardRates, Settlement};
-use hearth_types::{ChainSpec, ClusterId, Epoch, Gwei, Slot, SyncDuty, UnixMillis, ValidatorIndex};
+use hearth_beacon::{Block, Committee, ValidatorBalance, Withdrawal};
+use hearth_status::{Account, Interval, RewardRates, Settlement};
+use hearth_types::{ChainSpec, ClusterId, Epoch, Gwei, Root, Slot, SyncDuty, UnixMillis, ValidatorIndex};
 
 use crate::chain_search::BalancesQuery;
 use crate::history::{BalanceUpdate, Balances};
+use blocks::{Between, Blocks, Gap, OwnEvents};
 
 /// Most slots between two balances whose blocks are read. If the node was off for longer and a balance changed
 /// much, the earnings of that time are unknown.
 const MAX_BLOCKS: u64 = 512;
-
-/// Withdrawals and proposals of our validators.
-type OwnEvents = BTreeMap<ValidatorIndex, InBlocks>;
-
-/// Slots of two balances.
-#[derive(Clone, Copy, Debug)]
-struct Between {
-    from: Slot,
-    to: Slot,
-}
 
 /// Request to a beacon node.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -60,8 +54,7 @@ struct ChainFacts {
     active: Option<u64>,
     /// Places of our validators in the sync committee of each period.
     committees: BTreeMap<u64, BTreeMap<ValidatorIndex, u64>>,
-    /// Slots whose block was read. `None`: the block has no withdrawals, because its payload is separate.
-    blocks: BTreeMap<Slot, Option<OwnEvents>>,
+    blocks: Blocks,
 }
 
 /// Balances of a cluster.
@@ -74,20 +67,22 @@ struct Accounts {
     new: Option<(Slot, BTreeMap<ValidatorIndex, ValidatorBalance>)>,
     /// Number of validators that can propose.
     earning: u64,
+    /// Sum of their effective balances.
+    stake: Gwei,
 }
 
 /// Earnings between two balances.
 enum Progress {
     Known(BTreeMap<ValidatorIndex, Settlement>),
     Unknown,
-    /// Blocks of that time are missing.
+    /// Blocks or payloads of that time are missing.
     Waits,
 }
 
 impl BalanceSearch {
     /// Search without clusters and watched validators.
-    pub const fn new(spec: Arc<ChainSpec>) -> Self {
-        let chain = ChainFacts { spec, active: None, committees: BTreeMap::new(), blocks: BTreeMap::new() };
+    pub fn new(spec: Arc<ChainSpec>) -> Self {
+        let chain = ChainFacts { spec, active: None, committees: BTreeMap::new(), blocks: Blocks::default() };
         Self {
             chain,
             clusters: BTreeMap::new(),
@@ -104,6 +99,14 @@ impl BalanceSearch {
         for (validator, stake) in last.iter().flat_map(|last| &last.stakes) {
             self.stakes.entry(*validator).or_insert(*stake);
         }
+
+        let ours = self.ours();
+        if validators.iter().any(|validator| !ours.contains(validator)) {
+            // They were read without the new validators.
+            self.chain.committees.clear();
+            self.chain.blocks = Blocks::default();
+        }
+
         let accounts = self.clusters.entry(cluster).or_insert_with(|| Accounts { last, ..Accounts::default() });
         accounts.validators = validators.into_iter().collect();
     }
@@ -164,8 +167,9 @@ impl BalanceSearch {
                 self.chain.slot_of(last) < slot && last.validators.keys().all(|known| ours.contains_key(known))
             });
             if follows && !ours.is_empty() {
-                let earning = ours.values().filter(|balance| balance.earns).count();
-                accounts.earning = u64::try_from(earning).unwrap_or(u64::MAX);
+                let earning = ours.values().filter(|it| it.earns).map(|it| it.effective_balance.get());
+                accounts.earning = u64::try_from(earning.clone().count()).unwrap_or(u64::MAX);
+                accounts.stake = Gwei::new(earning.fold(0, u64::saturating_add));
                 accounts.new = Some((slot, ours));
             }
         }
@@ -201,12 +205,22 @@ impl BalanceSearch {
 
     /// Slot of the next block to read, up to `newest`.
     pub fn missing_block(&self, newest: Slot) -> Option<Slot> {
-        let waiting = self.clusters.values().filter_map(|accounts| {
+        let blocks = self.gaps().filter_map(|gap| if let Gap::Block(slot) = gap { Some(slot) } else { None });
+        blocks.filter(|slot| *slot <= newest).min()
+    }
+
+    /// Slot and hash of the next payload to read.
+    pub fn missing_payload(&self) -> Option<(Slot, Root)> {
+        self.gaps().find_map(|gap| if let Gap::Payload(slot, hash) = gap { Some((slot, hash)) } else { None })
+    }
+
+    /// First gap of each cluster whose new balances are not settled.
+    fn gaps(&self) -> impl Iterator<Item = Gap> + '_ {
+        self.clusters.values().filter_map(|accounts| {
             let (slot, _) = accounts.new.as_ref()?;
             let from = self.chain.slot_of(accounts.last.as_ref()?);
-            self.chain.missing_blocks(Between { from, to: *slot }).next()
-        });
-        waiting.filter(|slot| *slot <= newest).min()
+            self.chain.blocks.events(Between { from, to: *slot }).err()
+        })
     }
 
     /// Handles the block of a slot. `None`: the slot is empty. Ignores it until the validators of a cluster are
@@ -215,24 +229,14 @@ impl BalanceSearch {
         if self.clusters.is_empty() {
             return;
         }
-        let is_ours = |validator: &ValidatorIndex| {
-            self.clusters.values().any(|accounts| accounts.validators.contains(validator))
-        };
-        let mut ours = OwnEvents::new();
-        if let Some(block) = block {
-            let Some(withdrawals) = &block.withdrawals else {
-                self.chain.blocks.insert(slot, None);
-                return;
-            };
-            for withdrawal in withdrawals.iter().filter(|it| is_ours(&it.validator_index)) {
-                let entry = ours.entry(withdrawal.validator_index).or_default();
-                entry.withdrawn = entry.withdrawn.saturating_add(withdrawal.amount.get());
-            }
-            if is_ours(&block.proposer_index) {
-                ours.entry(block.proposer_index).or_default().proposed = true;
-            }
-        }
-        self.chain.blocks.insert(slot, Some(ours));
+        let ours = self.ours();
+        self.chain.blocks.add(slot, block, |validator| ours.contains(&validator));
+    }
+
+    /// Handles the withdrawals in the payload of a slot. `None`: the request failed.
+    pub fn payload(&mut self, slot: Slot, withdrawals: Option<&[Withdrawal]>) {
+        let ours = self.ours();
+        self.chain.blocks.add_payload(slot, withdrawals, |validator| ours.contains(&validator));
     }
 
     /// Takes new balances for which no more blocks are needed, with the earnings since the last ones.
@@ -263,9 +267,7 @@ impl Accounts {
                 Progress::Known(parts) => (last.at_ms, Some(parts)),
             },
         };
-        let effective = found.values().filter(|it| it.earns).map(|it| it.effective_balance.get());
-        let sum = effective.fold(0, |sum: u64, balance| sum.saturating_add(balance));
-        let mean = sum.checked_div(self.earning).map(Gwei::new);
+        let mean = self.stake.get().checked_div(self.earning).map(Gwei::new);
         let balances = Balances {
             at_ms,
             validators: found.iter().map(|(validator, it)| (*validator, it.balance)).collect(),
@@ -301,13 +303,7 @@ impl ChainFacts {
     /// Forgets the blocks that no balances of `epoch` or later need.
     fn drop_blocks_before(&mut self, epoch: Epoch) {
         let oldest = self.spec.first_slot(epoch).saturating_sub(MAX_BLOCKS);
-        self.blocks = self.blocks.split_off(&oldest);
-    }
-
-    /// Slots after `from`, up to `to`, whose block was not read.
-    fn missing_blocks(&self, Between { from, to }: Between) -> impl Iterator<Item = Slot> + '_ {
-        let slots = (from.next().get()..=to.get()).map(Slot::new);
-        slots.filter(move |slot| !self.blocks.contains_key(slot))
+        self.blocks.drop_before(oldest);
     }
 
     /// Divides the changes of all balances since the last ones into their parts.
@@ -320,11 +316,12 @@ impl ChainFacts {
         let between = Between { from: self.slot_of(last), to: slot };
         let [from, to] = [between.from, between.to].map(|slot| self.spec.epoch_of(slot).get());
         let epochs = to.saturating_sub(from);
+        let incomplete = if is_too_long(between) { Progress::Unknown } else { Progress::Waits };
         let Some(rates) = self.rates().or_else(|| {
             // The rates do not matter before the first activation, and committees are not read then.
             found.values().all(|it| !it.earns).then(|| RewardRates::new(&self.spec, 1))
         }) else {
-            return if is_too_long(between) { Progress::Unknown } else { Progress::Waits };
+            return incomplete;
         };
         let divide = |blocks: Option<&OwnEvents>| {
             let mut parts = BTreeMap::new();
@@ -342,37 +339,20 @@ impl ChainFacts {
             }
             Some(parts)
         };
-        let read = self.in_blocks(between);
-        let is_in_blocks = read.keys().any(|validator| found.contains_key(validator));
+
+        let is_in_blocks = self.blocks.validators(between).any(|validator| found.contains_key(&validator));
         if let Some(settlement) = (!is_in_blocks).then(|| divide(None)).flatten() {
             return Progress::Known(settlement);
         }
-        if self.missing_blocks(between).next().is_some() {
-            return if is_too_long(between) { Progress::Unknown } else { Progress::Waits };
-        }
-        let has_withdrawals = self.blocks_between(between).all(Option::is_some);
-        let settled = has_withdrawals.then(|| divide(Some(&read))).flatten();
+
         // After a start, the sync committee is read an epoch after the balances.
         let lacks_committee = !self.committees.contains_key(&self.sync_period(self.spec.epoch_of(slot)));
-        let waits = has_withdrawals && lacks_committee && !is_too_long(between);
-        settled.map_or(if waits { Progress::Waits } else { Progress::Unknown }, Progress::Known)
-    }
-
-    /// Blocks that were read, after `from` and up to `to`.
-    fn blocks_between(&self, Between { from, to }: Between) -> impl Iterator<Item = &Option<OwnEvents>> {
-        let later = self.blocks.range(from.next()..);
-        later.take_while(move |(slot, _)| **slot <= to).map(|(_, block)| block)
-    }
-
-    /// Data about our validators from all blocks that were read between two slots.
-    fn in_blocks(&self, between: Between) -> OwnEvents {
-        let mut all = OwnEvents::new();
-        for (validator, in_block) in self.blocks_between(between).flatten().flatten() {
-            let sum = all.entry(*validator).or_default();
-            sum.withdrawn = sum.withdrawn.saturating_add(in_block.withdrawn.get());
-            sum.proposed |= in_block.proposed;
+        match self.blocks.events(between).map(|events| divide(Some(&events))) {
+            Ok(Some(settlement)) => Progress::Known(settlement),
+            Ok(None) if lacks_committee => incomplete,
+            Err(Gap::Block(_) | Gap::Payload(..)) => incomplete,
+            Ok(None) | Err(Gap::Unavailable) => Progress::Unknown,
         }
-        all
     }
 
     /// Most places of a validator in the sync committees between two slots. `None`: a committee is not known.
@@ -402,7 +382,7 @@ impl ChainFacts {
                 validators,
             })
         };
-        let every = self.active.and_then(|active| active.checked_div(accounts.earning));
+        let every = self.rates().and_then(|rates| rates.slots_between_blocks(accounts.stake));
         UpcomingDuties {
             block_ms: None,
             block_every_ms: every.map(|slots| slots.saturating_mul(self.spec.slot_ms())),

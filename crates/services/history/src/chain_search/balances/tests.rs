@@ -1,6 +1,6 @@
-use hearth_beacon::Withdrawal;
+use hearth_beacon::{BlockPayload, PayloadBid};
 use hearth_testkit::chain_spec;
-use hearth_types::{CommitteeIndex, ForkName, Root, ValidatorPubkey};
+use hearth_types::{CommitteeIndex, ForkName, ValidatorPubkey};
 
 use super::*;
 
@@ -48,7 +48,7 @@ fn block(slot: u64, withdrawals: Option<&[(ValidatorIndex, u64)]>) -> Block {
         proposer_index: ValidatorIndex::new(9),
         parent_root: Root::new([0; 32]),
         attestations: Vec::new(),
-        withdrawals: withdrawals.map(|all| all.iter().map(withdrawal).collect()),
+        payload: withdrawals.map(|all| BlockPayload::Included(all.iter().map(withdrawal).collect())),
         sync_bits: None,
     }
 }
@@ -131,12 +131,11 @@ fn withdrawal_as_small_as_a_penalty_is_no_loss() {
 #[test]
 fn earnings_are_unknown_rather_than_wrong() {
     type Read = fn(&mut BalanceSearch);
-    let separate: Read =
-        |search| (5..=8).for_each(|slot| search.block(Slot::new(slot), Some(&block(slot, None))));
+    let bare: Read = |search| (5..=8).for_each(|slot| search.block(Slot::new(slot), Some(&block(slot, None))));
     let unread: Read = |_| {};
     let empty: Read = |search| (5..=8).for_each(|slot| search.block(Slot::new(slot), None));
     for (name, slot, gwei, blocks, updated) in [
-        ("payloads are separate from blocks", 8, STAKE, separate, true),
+        ("blocks have neither withdrawals nor a bid", 8, STAKE, bare, true),
         ("no sync committee is known", 8, STAKE + 300_000_000, empty, false),
         ("the node was off for long", 4 + MAX_BLOCKS + 4, STAKE, empty, true),
         ("blocks were not read", 8, STAKE, unread, false),
@@ -203,10 +202,10 @@ fn blocks_are_stored_only_for_known_validators() {
         assert_eq!(search.question(slot), None);
         search.block(slot, Some(&block(slot.get(), Some(&[(OURS, 5)]))));
     }
-    assert!(search.chain.blocks.is_empty());
+    assert_eq!(search.chain.blocks.count(), 0);
     search.add(BalancesQuery { cluster: CLUSTER, validators: vec![OURS], last: None });
     search.block(Slot::new(1_000), None);
-    assert_eq!(search.chain.blocks.len(), 1);
+    assert_eq!(search.chain.blocks.count(), 1);
 }
 
 #[test]
@@ -223,4 +222,130 @@ fn next_sync_committee_is_shown() {
     let term = SyncCommitteeTerm { from_ms: period, until_ms: 2 * period, validators: 1 };
     let found = outlook(&search);
     assert_eq!((found.sync_committee, found.sync_known_until_ms), (Some(term), Some(2 * period)));
+}
+
+#[test]
+fn time_between_blocks_depends_on_the_effective_balance() {
+    let mut search = new_search();
+    let stake = Gwei::new(10 * STAKE);
+    let balance = ValidatorBalance {
+        balance: stake,
+        effective_balance: stake,
+        credentials: 2,
+        earns: true,
+        slashed: false,
+    };
+    search.balances(Slot::new(4), &BTreeMap::from([(OURS, balance)]));
+    assert_eq!(search.outlook(Slot::new(5))[0].1.block_every_ms, Some(400 * SLOT_MS));
+}
+
+#[test]
+fn blocks_are_read_again_for_a_new_validator() {
+    let mut search = new_search();
+    search.block(Slot::new(5), None);
+    for (validators, kept) in [(vec![OURS], 1), (vec![OURS, ValidatorIndex::new(8)], 0)] {
+        search.add(BalancesQuery { cluster: CLUSTER, validators, last: None });
+        assert_eq!(search.chain.blocks.count(), kept);
+    }
+}
+
+#[test]
+fn block_rewards_and_withdrawals_count_from_gloas_on_whichever_payloads_are_withheld() {
+    // All chains in which slots 6 to 11 differ. Balances are read in slots 4, 8 and 12.
+    for fork in [0, 6, 8, 9] {
+        for case in 0..3_u64.pow(6) {
+            let chain = Model::new(fork, |slot| match slot {
+                6..12 => case / 3_u64.pow(u32::try_from(slot - 6).unwrap()) % 3,
+                _ => FULL,
+            });
+            for from in [4, 8] {
+                let expected = chain.settlement(from + 1..from + 5);
+                assert_eq!(chain.search(from, 0), Some(expected), "fork {fork}, case {case}, from slot {from}");
+            }
+        }
+    }
+}
+
+#[test]
+fn earnings_are_unknown_without_an_accepted_payload_or_with_blocks_of_two_chains() {
+    let mut chain = Model::new(0, |_| FULL);
+    assert_eq!(chain.search(4, blocks::MAX_FAILURES - 1), Some(chain.settlement(5..9)));
+    assert_eq!(chain.search(4, blocks::MAX_FAILURES), None);
+
+    chain.blocks.remove(&6);
+    assert_eq!(chain.search(4, 0), None);
+}
+
+/// Kinds of slots in a [`Model`]. In the third kind, the payload is withheld.
+const FULL: u64 = 0;
+const EMPTY: u64 = 1;
+
+/// Chain by the rules of the specification. Our validator proposes in even slots, and always has a withdrawal due.
+#[derive(Default)]
+struct Model {
+    blocks: BTreeMap<u64, Block>,
+    payloads: BTreeMap<Root, Withdrawal>,
+    /// Changes of the balance.
+    changes: BTreeMap<u64, Settlement>,
+}
+
+impl Model {
+    fn new(fork: u64, kind_of: impl Fn(u64) -> u64) -> Self {
+        let mut chain = Self::default();
+        let mut latest_hash = Root::new([0; 32]);
+        let mut latest_bid = latest_hash;
+        let mut expected = Withdrawal { validator_index: OURS, amount: Gwei::new(0) };
+        for slot in (1..16).filter(|slot| kind_of(*slot) != EMPTY) {
+            let change = chain.changes.entry(slot).or_default();
+            if latest_hash == latest_bid {
+                expected.amount = Gwei::new(3_000_000 + (1 << slot));
+                change.withdrawn = expected.amount;
+            }
+
+            let mut block = block(slot, Some(&[(OURS, expected.amount.get())]));
+            if slot % 2 == 0 {
+                block.proposer_index = OURS;
+                change.earned = 40_000_000;
+            }
+
+            latest_bid = Root::new([u8::try_from(slot).unwrap(); 32]);
+            if slot >= fork {
+                let bid = PayloadBid { parent_block_hash: latest_hash, block_hash: latest_bid };
+                block.payload = Some(BlockPayload::Bid(bid));
+            }
+            if slot < fork || kind_of(slot) == FULL {
+                chain.payloads.insert(latest_bid, expected);
+                latest_hash = latest_bid;
+            }
+            chain.blocks.insert(slot, block);
+        }
+        chain
+    }
+
+    fn settlement(&self, slots: std::ops::Range<u64>) -> Settlement {
+        self.changes.range(slots).map(|(_, change)| *change).fold(Settlement::default(), add)
+    }
+
+    fn balance(&self, slot: u64) -> u64 {
+        let sum = self.settlement(0..slot + 1);
+        (STAKE + 90_000_000).saturating_add_signed(sum.earned) - sum.withdrawn.get()
+    }
+
+    /// Result of a new search for the epoch after `from`. Its first requests for a payload fail.
+    fn search(&self, from: u64, mut failures: u8) -> Option<Settlement> {
+        let mut search = new_search();
+        search.sync_committee(Epoch::new(0), &[]);
+        let _first = read(&mut search, from, self.balance(from));
+        let without_blocks = read(&mut search, from + 4, self.balance(from + 4));
+
+        while let Some(slot) = search.missing_block(Slot::new(15)) {
+            search.block(slot, self.blocks.get(&slot.get()));
+        }
+        while let Some((slot, hash)) = search.missing_payload() {
+            assert_eq!(search.take_updates(), []);
+            search.payload(slot, (failures == 0).then_some(&[self.payloads[&hash]][..]));
+            failures = failures.saturating_sub(1);
+        }
+        without_blocks.unwrap_or_else(|| search.take_updates().remove(0).1).result
+    }
 }

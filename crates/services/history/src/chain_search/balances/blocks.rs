@@ -1,0 +1,182 @@
+//! Proposals and withdrawals of our validators in recent blocks. Pure.
+//!
+//! From Gloas on, a block deducts withdrawals from the balances, but only a payload lists them. If that payload is
+//! withheld or late, the following blocks deduct nothing, and their payloads repeat the list until the chain accepts
+//! one. So withdrawals count for the block that deducted them, and are read from the payload that was accepted.
+//!
+//! Source: consensus-specs, gloas/beacon-chain.md, `process_withdrawals`.
+
+use std::collections::BTreeMap;
+
+use hearth_beacon::{Block, BlockPayload, PayloadBid, Withdrawal};
+use hearth_status::InBlocks;
+use hearth_types::{Root, Slot, ValidatorIndex};
+
+/// Failed requests after which the withdrawals of a payload stay unknown.
+pub(super) const MAX_FAILURES: u8 = 8;
+
+/// Proposals, and the withdrawals of our validators.
+pub(super) type OwnEvents = BTreeMap<ValidatorIndex, InBlocks>;
+
+/// Slots of two balances. The blocks after `from` and up to `to` explain their difference.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Between {
+    pub(super) from: Slot,
+    pub(super) to: Slot,
+}
+
+/// Reason why the events between two balances are not known.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Gap {
+    /// The block of this slot must be read.
+    Block(Slot),
+    /// The payload of this slot must be read. It has this hash.
+    Payload(Slot, Root),
+    /// The beacon nodes lack a payload, or their blocks do not form a chain.
+    Unavailable,
+}
+
+/// Slots that were read. `None`: the slot is empty.
+#[derive(Default)]
+pub(super) struct Blocks(BTreeMap<Slot, Option<BlockSummary>>);
+
+struct BlockSummary {
+    slot: Slot,
+    proposer: ValidatorIndex,
+    /// `None` before Gloas.
+    bid: Option<PayloadBid>,
+    withdrawals: Withdrawals,
+}
+
+/// Withdrawals of our validators that a payload lists.
+enum Withdrawals {
+    Read(Vec<Withdrawal>),
+    Unread { failures: u8 },
+}
+
+impl Blocks {
+    /// Stores the block of a slot. `None`: the slot is empty.
+    pub(super) fn add(&mut self, slot: Slot, block: Option<&Block>, is_ours: impl Fn(ValidatorIndex) -> bool) {
+        let summary = block.map(|block| {
+            let (bid, withdrawals) = match &block.payload {
+                Some(BlockPayload::Included(all)) => (None, Withdrawals::among(all, is_ours)),
+                Some(BlockPayload::Bid(bid)) => (Some(*bid), Withdrawals::Unread { failures: 0 }),
+                None => (None, Withdrawals::Unread { failures: 0 }),
+            };
+            BlockSummary { slot, proposer: block.proposer_index, bid, withdrawals }
+        });
+        self.0.insert(slot, summary);
+    }
+
+    /// Stores the withdrawals in the payload of a slot. `None`: the request failed.
+    pub(super) fn add_payload(
+        &mut self,
+        slot: Slot,
+        withdrawals: Option<&[Withdrawal]>,
+        is_ours: impl Fn(ValidatorIndex) -> bool,
+    ) {
+        let Some(Some(block)) = self.0.get_mut(&slot) else { return };
+        if let Some(all) = withdrawals {
+            block.withdrawals = Withdrawals::among(all, is_ours);
+        } else if let Withdrawals::Unread { failures } = &mut block.withdrawals {
+            *failures = failures.saturating_add(1);
+        }
+    }
+
+    pub(super) fn drop_before(&mut self, oldest: Slot) {
+        self.0 = self.0.split_off(&oldest);
+    }
+
+    /// Validators with a proposal or a withdrawal in the blocks that were read so far.
+    pub(super) fn validators(&self, between: Between) -> impl Iterator<Item = ValidatorIndex> + '_ {
+        let later = self.0.range(between.from.next()..).filter_map(|(_, block)| block.as_ref());
+        later.take_while(move |block| block.slot <= between.to).flat_map(|block| {
+            let paid = block.listed().into_iter().flatten().map(|withdrawal| withdrawal.validator_index);
+            paid.chain([block.proposer])
+        })
+    }
+
+    /// Events in all blocks between two balances.
+    ///
+    /// Errors: the first gap. Blocks come before payloads.
+    pub(super) fn events(&self, between: Between) -> Result<OwnEvents, Gap> {
+        let mut events = OwnEvents::new();
+        let mut paying = Vec::new();
+        for slot in (between.from.next().get()..=between.to.get()).map(Slot::new) {
+            let Some(block) = self.at(slot)? else { continue };
+            events.entry(block.proposer).or_default().proposed = true;
+            if self.deducts_withdrawals(block)? {
+                paying.push(self.first_with_accepted_payload(block)?);
+            }
+        }
+
+        for block in paying {
+            for withdrawal in block.listed()? {
+                let sum = events.entry(withdrawal.validator_index).or_default();
+                sum.withdrawn = sum.withdrawn.saturating_add(withdrawal.amount.get());
+            }
+        }
+        Ok(events)
+    }
+
+    fn deducts_withdrawals(&self, block: &BlockSummary) -> Result<bool, Gap> {
+        let Some(bid) = block.bid else { return Ok(true) };
+        let parent = self.first_among((0..block.slot.get()).rev())?;
+        parent.bid.map_or(Ok(true), |parent| is_accepted(parent, bid))
+    }
+
+    /// First block from this one on whose payload is a part of the chain.
+    fn first_with_accepted_payload<'a>(&'a self, mut block: &'a BlockSummary) -> Result<&'a BlockSummary, Gap> {
+        while let Some(bid) = block.bid {
+            let child = self.first_among(block.slot.next().get()..u64::MAX)?;
+            if is_accepted(bid, child.bid.ok_or(Gap::Unavailable)?)? {
+                break;
+            }
+            block = child;
+        }
+        Ok(block)
+    }
+
+    fn first_among(&self, mut slots: impl Iterator<Item = u64>) -> Result<&BlockSummary, Gap> {
+        slots.find_map(|slot| self.at(Slot::new(slot)).transpose()).unwrap_or(Err(Gap::Unavailable))
+    }
+
+    fn at(&self, slot: Slot) -> Result<Option<&BlockSummary>, Gap> {
+        self.0.get(&slot).map(Option::as_ref).ok_or(Gap::Block(slot))
+    }
+
+    #[cfg(test)]
+    pub(super) fn count(&self) -> usize {
+        self.0.len()
+    }
+}
+
+impl BlockSummary {
+    /// Withdrawals in its payload.
+    fn listed(&self) -> Result<&[Withdrawal], Gap> {
+        match (&self.withdrawals, self.bid) {
+            (Withdrawals::Read(withdrawals), _) => Ok(withdrawals),
+            (Withdrawals::Unread { failures }, Some(bid)) if *failures < MAX_FAILURES => {
+                Err(Gap::Payload(self.slot, bid.block_hash))
+            }
+            (Withdrawals::Unread { .. }, _) => Err(Gap::Unavailable),
+        }
+    }
+}
+
+impl Withdrawals {
+    fn among(all: &[Withdrawal], is_ours: impl Fn(ValidatorIndex) -> bool) -> Self {
+        Self::Read(all.iter().filter(|withdrawal| is_ours(withdrawal.validator_index)).copied().collect())
+    }
+}
+
+/// Whether the next block builds on the payload of a bid.
+fn is_accepted(bid: PayloadBid, next: PayloadBid) -> Result<bool, Gap> {
+    if next.parent_block_hash == bid.block_hash {
+        Ok(true)
+    } else if next.parent_block_hash == bid.parent_block_hash {
+        Ok(false)
+    } else {
+        Err(Gap::Unavailable)
+    }
+}
