@@ -1,5 +1,6 @@
 import type { Coin, DutyRecord, EarnedDay } from "$api";
 
+import { count } from "../lib/messages";
 import { exact } from "../lib/money";
 import { markOf } from "./chain";
 import type { ValidatorRow } from "./validator-table";
@@ -70,6 +71,7 @@ export function validatorsCsv(rows: readonly ValidatorRow[], coin: Coin): string
     "unknown_hours",
     "done_30_days",
     "missed_30_days",
+    "note",
   ];
   const lines = rows.map(
     ({ label, index, pubkey, withdrawal_address: address, stage, figures, sinceMs, unknownHours }) => {
@@ -90,6 +92,7 @@ export function validatorsCsv(rows: readonly ValidatorRow[], coin: Coin): string
         since === null ? null : unknownHours,
         figures?.done,
         figures?.missed,
+        incomplete(unknownHours),
       ];
     },
   );
@@ -107,13 +110,19 @@ export function earningsCsv(days: readonly EarnedDay[], coin: Coin): string {
         ...amounts,
         unknown,
         new Date(sinceMs).toISOString(),
+        incomplete(unknown),
       ];
     },
   );
   return csv([
-    ["day_utc", "currency", "earned", "withdrawn", "deposited", "moved", "unknown_hours", "covers_from"],
+    ["day_utc", "currency", "earned", "withdrawn", "deposited", "moved", "unknown_hours", "covers_from", "note"],
     ...lines,
   ]);
+}
+
+/** Sentence for a row whose amounts lack some hours. The file may reach a reader who has no manual. */
+function incomplete(hours: number): string | null {
+  return hours === 0 ? null : count("earnings.incomplete", hours);
 }
 
 type Field = string | number | null | undefined;

@@ -46,10 +46,10 @@ test("validators without a value are last in both directions", () => {
 test("a name stays text in a spreadsheet, and amounts are exact", () => {
   const lines = validatorsCsv(rows, ETHER).split("\r\n");
   expect(lines[1]).toMatch(
-    /^'=1\+1,1290000,0x\w+,0x\w+,active,ETH,32\.0107,0\.18423,2026-08-23T00:00:00.000Z,0,6750,0$/,
+    /^'=1\+1,1290000,0x\w+,0x\w+,active,ETH,32\.0107,0\.18423,2026-08-23T00:00:00.000Z,0,6750,0,$/,
   );
   expect(lines[3]).toMatch(/^"Home, 2",/);
-  expect(lines[4]).toMatch(/,ETH,,,,,,$/);
+  expect(lines[4]).toMatch(/,ETH,,,,,,,$/);
 });
 
 test("a loss is a negative number in a spreadsheet", () => {
@@ -59,12 +59,15 @@ test("a loss is a negative number in a spreadsheet", () => {
     earned: { gwei: -15_839, withdrawn: "16300001", deposited: "0", moved: "0", unknown_hours: 2 },
   };
   expect(earningsCsv([day], ETHER).split("\r\n")[1]).toBe(
-    "1970-01-02,ETH,-0.000015839,0.016300001,0,0,2,1970-01-01T01:00:00.000Z",
+    "1970-01-02,ETH,-0.000015839,0.016300001,0,0,2,1970-01-01T01:00:00.000Z,Incomplete: rewards and withdrawals of up to 2 hours are missing.",
   );
 });
 
-test("the export of validators shows the hours that their earnings lack", () => {
+test("an export with unknown hours says so in the file", () => {
   const reply = trends(guild(), true, START_MS);
   const days = reply.days.map((day, at) => ({ ...day, earned: { ...day.earned, unknown_hours: at < 2 ? 5 : 0 } }));
-  expect(validatorsCsv(validatorRows(known, [{ ...reply, days }]), ETHER)).toContain("000Z,10,6750");
+  expect(validatorsCsv(validatorRows(known, [{ ...reply, days }]), ETHER)).toContain(
+    "000Z,10,6750,0,Incomplete: rewards and withdrawals of up to 10 hours are missing.",
+  );
+  expect(earningsCsv(days, ETHER).match(/Incomplete/g)).toHaveLength(2);
 });

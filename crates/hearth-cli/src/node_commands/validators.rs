@@ -99,6 +99,9 @@ impl Table {
             let since = moment(since_ms, now_ms());
             output::line(format!("\nEarned: since {since}. Success: attestations of 30 days."));
         }
+        if self.trends.days.iter().any(|day| day.earned.unknown_hours > 0) {
+            output::line("Incomplete: the earnings of some hours are not known. --json lists them by day.");
+        }
     }
 }
 
