@@ -278,6 +278,7 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
     let (exited, exit) = prepare(&mut window, order(StakeKind::ForceExit, world.key(1), 0)).await;
     world.send(&exit);
     second.stall(false);
+    announced_exit_is_no_theft(&mut window).await;
 
     let (_, small) = prepare_after(&mut window, &deposit, &["running cluster"]).await.expect("it is due");
     assert_refused(&mut window, deposit.clone(), "earlier transaction").await;
@@ -308,6 +309,15 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
     until("the validator is active", async || world.validator(0).activation_epoch.get() <= epoch()).await;
     world.send(&exit);
     until("it exits", async || world.validator(0).exit_epoch != Epoch::FAR_FUTURE).await;
+}
+
+async fn announced_exit_is_no_theft(window: &mut Client) {
+    let alert = |view: &NodeView| {
+        view.alerts.iter().find(|alert| matches!(alert.kind, AlertKind::Leaving { .. })).cloned()
+    };
+    let view = wait_for_view(window, "the alert about the exit", |view| alert(view).is_some()).await;
+    let alert = alert(&view).expect("it was there");
+    assert!(alert.severity == Severity::Info && alert.text.contains("announced by operator 1"), "{alert:?}");
 }
 
 // Shows: copied-key-shares
@@ -358,6 +368,8 @@ async fn moved_stake_is_no_earning_and_only_unannounced_requests_raise_the_alert
     };
     let warning = alert(Severity::Warning, "3 ETH leave validator 1 for its withdrawal address.");
     wait_for_view(&mut sam, "an alert about the second withdrawal only", warning).await;
+    let announced = ["Operator 1 has announced a withdrawal of 2 ETH from validator 0."];
+    wait_for_view(&mut sam, "the first withdrawal", |view| view.node.stake.announced == announced).await;
     world.consolidate(2, 4);
     let critical = alert(
         Severity::Critical,

@@ -5,7 +5,7 @@ const BLOCKING: readonly RequestStage[] = ["prepared", "sent", "in_block", "acce
 
 /** Transactions of a node. One of an earlier version has none. */
 export function stakeOf(view: { node: Partial<Pick<NodeView["node"], "stake">> } | null): StakeView {
-  return view?.node.stake ?? { requests: [], unannounced: [], lido: null };
+  return { requests: [], announced: [], unannounced: [], lido: null, ...view?.node.stake };
 }
 
 export function blocksAnother({ stage }: Pick<FollowedRequest, "stage">): boolean {

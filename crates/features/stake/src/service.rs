@@ -72,12 +72,12 @@ pub trait Host: Send + Sync + 'static {
         cluster: ClusterId,
         progress: DepositProgress,
     ) -> impl Future<Output = ()> + Send;
-    /// Tells them about all current requests. Returns theirs. `None`: the cluster does not run.
+    /// Tells them about all current requests. Returns theirs, with their names. `None`: the cluster does not run.
     fn announce(
         &self,
         cluster: ClusterId,
         requests: &[StakeAnnouncement],
-    ) -> impl Future<Output = Option<Vec<StakeAnnouncement>>> + Send;
+    ) -> impl Future<Output = Option<Vec<(String, StakeAnnouncement)>>> + Send;
 }
 
 /// Transactions of a node. [`Self::run`] follows them.
@@ -93,6 +93,7 @@ pub struct StakeService<H> {
 struct Memory {
     /// `None`: the file was not read.
     book: Option<Book>,
+    announced: Vec<String>,
     unannounced: Vec<UnannouncedRequest>,
     lido: Option<UnannouncedRequest>,
 }
@@ -227,6 +228,11 @@ impl<H: Host> StakeService<H> {
 impl Memory {
     fn view(&self) -> StakeView {
         let requests = self.book.iter().flat_map(|book| &book.requests).rev().map(Request::shown).collect();
-        StakeView { requests, unannounced: self.unannounced.clone(), lido: self.lido.clone() }
+        StakeView {
+            requests,
+            announced: self.announced.clone(),
+            unannounced: self.unannounced.clone(),
+            lido: self.lido.clone(),
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Finds requests about a cluster's validators that no operator has announced. They may show a stolen wallet.
 //!
-//! An exit has an alert of its own, which no note ends.
+//! An exit has an alert of its own, which names the operator who has announced it.
 
 use hearth_api::alerts::Severity;
 use hearth_api::stake::{StakeAnnouncement, StakeKind, UnannouncedRequest};
@@ -31,6 +31,23 @@ pub(crate) fn note_switches(kinds: &mut Kinds, state: &ChainState, own: &[OwnVal
             kinds.switched.insert(validator.index, now_ms);
         }
     }
+}
+
+/// Sentences about the requests of other operators, who are given by name.
+pub(crate) fn described(announced: &[(String, StakeAnnouncement)], state: &ChainState) -> Vec<String> {
+    let sentence = |(name, request): &(String, StakeAnnouncement)| {
+        let StakeAnnouncement { validator, kind, detail } = *request;
+        match kind {
+            StakeKind::ForceExit => Some(text!("stake.announced.exit", name, validator)),
+            StakeKind::Move => Some(text!("stake.announced.move", name, validator, target = detail)),
+            StakeKind::Compound => Some(text!("stake.announced.switch", name, validator)),
+            StakeKind::Withdraw => {
+                Some(text!("stake.announced.withdrawal", name, validator, amount = state.money(detail)))
+            }
+            _ => None,
+        }
+    };
+    announced.iter().filter_map(sentence).take(MAX_SHOWN).collect()
 }
 
 /// Requests that any beacon node shows, the most severe first. `announced`: those of all operators.

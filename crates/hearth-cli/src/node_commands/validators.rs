@@ -119,6 +119,7 @@ fn line(
         ValidatorStage::Unknown => "unknown",
         ValidatorStage::NotDeposited => "no deposit",
         ValidatorStage::Pending => "waiting",
+        ValidatorStage::Active if validator.exit_ms.is_some() => "exiting",
         ValidatorStage::Active => "active",
         ValidatorStage::Inactive => "exited",
         ValidatorStage::Slashed => "slashed",
@@ -173,5 +174,8 @@ mod tests {
         };
         assert_eq!(words(Some(&figures)), "7 0xabab…abab active 32.01 ETH -0.005 99.9 % \"Family\"");
         assert_eq!(words(None), "7 0xabab…abab active - - - \"Family\"");
+
+        let exiting = ValidatorDetail { exit_ms: Some(1), ..validator };
+        assert!(line(&exiting, None, &Coin::default(), &labels).contains(" exiting "));
     }
 }

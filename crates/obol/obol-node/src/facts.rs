@@ -4,16 +4,22 @@ use std::collections::BTreeSet;
 
 use hearth_api::checks::RouterState;
 use hearth_api::deposit::{ChainCheck, DepositWord};
+use hearth_api::stake::{StakeAnnouncement, StakeKind};
 use hearth_monitor::metrics::{Fraction, Metrics};
 use hearth_monitor::status::{GloasFit, KeyShareCheck, PeerProgram};
 use hearth_obol::charter::MonthlyReport;
 use hearth_obol::wire::deposit_note::{DepositNote, DepositProgress};
 use hearth_obol::wire::key_shares::KeySharesHeld;
+use hearth_obol::wire::stake_note::NotedRequest;
 use hearth_obol::wire::state_note::StateNote;
 use hearth_obol::wire::{ChainAccess, GloasSupport, Incompatible, PeerInfo};
 use hearth_p2p::PortMappingState;
 use hearth_text::text;
-use hearth_types::{Gwei, LockHash, OperatorIndex, UnixMillis};
+use hearth_types::{Gwei, LockHash, OperatorIndex, UnixMillis, ValidatorIndex};
+
+/// Numbers of the kinds of requests in a note. Deposits have a note of their own, and anyone may top up.
+pub(crate) const STAKE_KINDS: [(u32, StakeKind); 4] =
+    [(1, StakeKind::Compound), (2, StakeKind::Withdraw), (3, StakeKind::ForceExit), (4, StakeKind::Move)];
 
 /// Program of a peer of the cluster `ours`.
 pub(crate) fn program(info: PeerInfo, clock_offset_ms: i64, ours: LockHash) -> PeerProgram {
@@ -74,6 +80,15 @@ pub(crate) const fn key_share_check(held: KeySharesHeld) -> KeyShareCheck {
         KeySharesHeld::No => KeyShareCheck::Missing,
         KeySharesHeld::InValidatorClient => KeyShareCheck::InValidatorClient,
     }
+}
+
+/// Announced request, with the number of its operator. `None`: its kind is unknown.
+pub(crate) fn stake_announcement(
+    (author, request): &(OperatorIndex, NotedRequest),
+) -> Option<(u8, StakeAnnouncement)> {
+    let (_, kind) = STAKE_KINDS.into_iter().find(|(number, _)| *number == request.kind)?;
+    let validator = ValidatorIndex::new(request.validator);
+    Some((author.share().get(), StakeAnnouncement { validator, kind, detail: request.detail }))
 }
 
 /// Announced deposit, with the stake before it. `None`: its author has withdrawn it.

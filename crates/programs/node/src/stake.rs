@@ -104,12 +104,12 @@ impl Host for StakeHost {
         &self,
         cluster: ClusterId,
         requests: &[StakeAnnouncement],
-    ) -> Option<Vec<StakeAnnouncement>> {
-        let me =
-            self.of_cluster(cluster, |it| it.seats.iter().find(|seat| seat.me).map(|seat| seat.number))??;
+    ) -> Option<Vec<(String, StakeAnnouncement)>> {
+        let seats = self.of_cluster(cluster, |it| it.seats.clone())?;
+        let other = |number| seats.iter().find(|seat| seat.number == number && !seat.me);
         let handles = self.clusters.running(Some(cluster), Feature::OwnValidators).ok()?;
         handles.stake_notes.announce(requests).await.ok()?;
         let all = handles.stake_notes.announced().into_iter();
-        Some(all.filter_map(|(author, request)| (author != me).then_some(request)).collect())
+        Some(all.filter_map(|(author, request)| Some((other(author)?.called_first(), request))).collect())
     }
 }

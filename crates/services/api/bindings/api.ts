@@ -297,8 +297,10 @@ export type AlertKind = { "code": "not_signing",
   validators: number,
   /** Whole days until the last of them has no more duties. */
   days: number,
-  /** Those of them whose exit no operator is known to have signed. */
-  unsigned: number, } | { "code": "lido_exit",
+  /** Those of them whose exit no operator is known to have signed or announced. */
+  unsigned: number,
+  /** Names of the operators that have announced one of the exits. */
+  announced_by: Array<string>, } | { "code": "lido_exit",
   /** The requests or the obstacle, in whole sentences. */
   reason: string, } | { "code": "unannounced_request",
   /** The requests in whole sentences. */
@@ -1552,8 +1554,10 @@ export type ExitingValidators = {
   validators: number,
   /** Time at which the last of them has no more duties. */
   until_ms: number,
-  /** Those of them whose exit no operator is known to have signed. The withdrawal address can request one too. */
-  unsigned: number, };
+  /** Those of them whose exit the operators have neither signed nor announced, as far as this node knows. */
+  unsigned: number,
+  /** Numbers of the operators that have announced a forced exit or a consolidation of one of them. */
+  announced_by: Array<number>, };
 
 export type ExplainDuties = "never" | "agreed" | "always";
 
@@ -3447,6 +3451,8 @@ export type StakeRequest = {
 export type StakeView = {
   /** Open ones and those of the last weeks, newest first. */
   requests: Array<FollowedRequest>,
+  /** Requests that other operators have announced, as whole sentences. */
+  announced: Array<string>,
   /** Requests that no operator has announced, the most severe first. */
   unannounced: Array<UnannouncedRequest>,
   /** Lido's requests to exit validators, or the reason why the node cannot see them. */

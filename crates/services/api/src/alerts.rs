@@ -286,9 +286,12 @@ pub enum AlertKind {
         validators: u32,
         /// Whole days until the last of them has no more duties.
         days: u32,
-        /// Those of them whose exit no operator is known to have signed.
+        /// Those of them whose exit no operator is known to have signed or announced.
         #[serde(default)]
         unsigned: u32,
+        /// Names of the operators that have announced one of the exits.
+        #[serde(default)]
+        announced_by: Vec<String>,
     },
     /// Lido asks validators to exit, or the node cannot see its requests.
     LidoExit {

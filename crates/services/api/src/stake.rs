@@ -193,6 +193,8 @@ pub struct ReportStakeRequest {
 pub struct StakeView {
     /// Open ones and those of the last weeks, newest first.
     pub requests: Vec<FollowedRequest>,
+    /// Requests that other operators have announced, as whole sentences.
+    pub announced: Vec<String>,
     /// Requests that no operator has announced, the most severe first.
     pub unannounced: Vec<UnannouncedRequest>,
     /// Lido's requests to exit validators, or the reason why the node cannot see them.

@@ -389,16 +389,19 @@ pub(crate) fn cluster_view() -> ClusterView {
 }
 
 /// Exiting validators.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ExitingValidators {
     /// Number of validators.
     pub validators: u32,
     /// Time at which the last of them has no more duties.
     pub until_ms: u64,
-    /// Those of them whose exit no operator is known to have signed. The withdrawal address can request one too.
+    /// Those of them whose exit the operators have neither signed nor announced, as far as this node knows.
     #[serde(default)]
     pub unsigned: u32,
+    /// Numbers of the operators that have announced a forced exit or a consolidation of one of them.
+    #[serde(default)]
+    pub announced_by: Vec<u8>,
 }
 
 /// State of a cluster's validators.

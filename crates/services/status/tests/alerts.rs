@@ -843,7 +843,7 @@ fn second_duty_for_another_chain_raises_an_alert() {
 fn exiting_validator_has_an_alert_until_all_have_exited() {
     let mut owner = Owner::of(1);
     owner.view.clusters[0].leaving =
-        Some(ExitingValidators { validators: 1, until_ms: 3 * 24 * 3_600_000, unsigned: 0 });
+        Some(ExitingValidators { validators: 1, until_ms: 3 * 24 * 3_600_000, ..ExitingValidators::default() });
     owner.pass_slot(0, false);
     let alerts = owner.engine.current();
     assert_eq!((alerts.len(), alerts[0].severity), (1, Severity::Info));

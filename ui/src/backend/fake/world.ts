@@ -152,7 +152,7 @@ export class World {
   /** Results of tasks for SSV Network when the window opens. */
   ssvOperator: SsvOperatorView | null = null;
   ssv: SsvReply = { running: null, failed: null, operators: null, made: null, checked: null, watched: null };
-  stake: StakeView = { requests: [], unannounced: [], lido: null };
+  stake: StakeView = { requests: [], announced: [], unannounced: [], lido: null };
   /** Whether the withdrawal address is a Safe. */
   hasSafe = false;
   /** Whether Lido brings the stake. */

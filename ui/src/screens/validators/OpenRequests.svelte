@@ -6,7 +6,7 @@
   import { useApp } from "../../model/app.svelte";
   import { isUnderWay, stakeOf } from "../../model/stake";
 
-  /** Requests that no operator has announced, and transactions of this node that are on their way. */
+  /** Requests that no operator has announced, those of other operators, and transactions of this node that are on their way. */
   const { node } = useApp();
   const stake = $derived(stakeOf(node.view));
 </script>
@@ -16,6 +16,7 @@
     <p><strong>{t("stake.unannounced")}</strong> {reason}</p>
   </Notice>
 {/each}
+{#each stake.announced as sentence, position (position)}<p>{sentence}</p>{/each}
 {#each stake.requests.filter(isUnderWay) as { id, validator, title, stage } (id)}
   <p>
     <a href={href({ name: "stake", validator })}>{title}</a>

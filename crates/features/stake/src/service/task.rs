@@ -17,7 +17,7 @@ use crate::lido::{ExitWatch, running};
 use crate::read::{Wanted, of_each};
 use crate::state::ChainState;
 use crate::transaction::Action;
-use crate::watch::{note_switches, unannounced};
+use crate::watch::{described, note_switches, unannounced};
 
 /// Pause while the node has no beacon node.
 const WAITING: Duration = Duration::from_secs(5);
@@ -101,7 +101,12 @@ impl<H: Host> StakeService<H> {
         }
         book.forget(now_ms);
         note_switches(&mut book.kinds, state, &clusters.validators, now_ms);
-        if let Some(mut announced) = announced {
+        if let Some(theirs) = announced {
+            if std::mem::replace(&mut memory.announced, described(&theirs, state)) != memory.announced {
+                self.host.show(memory.view());
+            }
+
+            let mut announced = Vec::from_iter(theirs.into_iter().map(|(_, request)| request));
             announced.extend(book.requests.iter().filter_map(Request::announcement));
             let found = unannounced(&states, &clusters.validators, &book.kinds, &announced);
             if std::mem::replace(&mut memory.unannounced, found) != memory.unannounced {
@@ -132,7 +137,7 @@ impl<H: Host> StakeService<H> {
     }
 
     /// Tells each cluster about the requests for its validators. Returns those of the other operators.
-    async fn announce(&self, clusters: &Clusters, book: &Book) -> Option<Vec<StakeAnnouncement>> {
+    async fn announce(&self, clusters: &Clusters, book: &Book) -> Option<Vec<(String, StakeAnnouncement)>> {
         let mut theirs = Vec::new();
         for cluster in &clusters.details {
             let is_for_it =
@@ -140,8 +145,9 @@ impl<H: Host> StakeService<H> {
             let own =
                 Vec::from_iter(book.requests.iter().rev().filter(is_for_it).filter_map(Request::announcement));
             let announced = self.host.announce(cluster.cluster, &own).await;
-            let concerns_it =
-                |it: &StakeAnnouncement| cluster.validators.iter().any(|own| own.index == Some(it.validator));
+            let concerns_it = |(_, it): &(String, StakeAnnouncement)| {
+                cluster.validators.iter().any(|own| own.index == Some(it.validator))
+            };
             theirs.push(announced.map(|all| Vec::from_iter(all.into_iter().filter(concerns_it))));
         }
         // While no cluster runs, the notes are not known.

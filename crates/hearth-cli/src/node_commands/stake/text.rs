@@ -27,6 +27,7 @@ fn request(request: &FollowedRequest, now_ms: u64) -> String {
 
 pub(super) fn overview(view: &StakeView, now_ms: u64) -> String {
     let mut lines = Vec::from_iter(view.unannounced.iter().map(|request| request.reason.clone()));
+    lines.extend(view.announced.iter().cloned());
     lines.extend(view.requests.iter().map(|it| request(it, now_ms)));
     if view.requests.is_empty() {
         lines.push(

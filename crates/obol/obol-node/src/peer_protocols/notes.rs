@@ -112,7 +112,7 @@ impl NoteBook {
     }
 
     /// Notes for the status view.
-    pub(crate) fn parts(&self) -> [ViewPart; 3] {
+    pub(crate) fn parts(&self) -> [ViewPart; 4] {
         let about = self.notes.of_kind(ABOUT_NOTE);
         let about =
             about.filter_map(|(author, note)| Some((author.share().get(), AboutNote::read(&note)?.clients)));
@@ -122,10 +122,12 @@ impl NoteBook {
         let deposits = self.notes.of_kind(DEPOSIT_NOTE);
         let deposits =
             deposits.filter_map(|(author, note)| facts::deposit(author, DepositNote::read(&note)?, note.at));
+        let requests = OperatorNotes::read(&self.notes, &self.partners).stake;
         [
             ViewPart::About(about.collect()),
             ViewPart::States(states.collect()),
             ViewPart::DepositNotes(deposits.collect()),
+            ViewPart::StakeNotes(requests.iter().filter_map(facts::stake_announcement).collect()),
         ]
     }
 

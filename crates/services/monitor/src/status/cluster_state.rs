@@ -12,6 +12,7 @@ use hearth_api::deposit::ChainCheck;
 use hearth_api::duty::{DutyMark, DutyRecord, Mark};
 use hearth_api::earnings::UpcomingDuties;
 use hearth_api::feature::Feature;
+use hearth_api::stake::StakeAnnouncement;
 use hearth_api::view::{ClusterView, NextDuty};
 use hearth_crypto::k1::checksum_address;
 use hearth_duties::DutyEvent;
@@ -70,6 +71,8 @@ pub(super) struct ClusterState {
     disclosure_decided: bool,
     me: OperatorIndex,
     deposit: DepositFacts,
+    /// Requests of the withdrawal address that operators announce, with their numbers.
+    announced: Vec<(u8, StakeAnnouncement)>,
     dependencies: DependencyFacts,
 }
 
@@ -96,6 +99,7 @@ impl ClusterState {
             absence: None,
             disclosure_decided: true,
             deposit: DepositFacts::default(),
+            announced: Vec::new(),
             dependencies: DependencyFacts::default(),
         }
     }
@@ -243,7 +247,7 @@ impl ClusterState {
                     cluster.absences.signed = Some(duty.slot);
                 }
                 if follow_exits(&mut self.facts, &report) {
-                    cluster.leaving = exiting_validators(&self.facts);
+                    cluster.leaving = exiting_validators(&self.facts, &self.announced);
                 }
                 if let DutyEvent::Finished { duty, other_chain, .. } = &report
                     && duty.kind == DutyKind::Attester
@@ -288,7 +292,7 @@ impl ClusterState {
                     self.epochs.set_validators(spec.epoch_of(spec.slot_at(now).unwrap_or_default()), &records);
                 }
                 update_validators(&mut self.facts, &records, spec);
-                cluster.leaving = exiting_validators(&self.facts);
+                cluster.leaving = exiting_validators(&self.facts, &self.announced);
             }
             ClusterEvent::Rejected(operator) => drop(self.rejecting.insert(operator)),
             ClusterEvent::Connected(operator, address) => {
@@ -344,6 +348,10 @@ impl ClusterState {
             }
             ViewPart::DisclosureDecided(decided) => self.disclosure_decided = decided,
             ViewPart::DepositNotes(notes) => self.deposit.notes = notes,
+            ViewPart::StakeNotes(notes) => {
+                self.announced = notes;
+                cluster.leaving = exiting_validators(&self.facts, &self.announced);
+            }
             ViewPart::KeyShares(operator, shown) => {
                 self.deposit.shown.insert(operator.share().get(), shown);
             }

@@ -9,6 +9,7 @@ use hearth_api::contact::ContactView;
 use hearth_api::deposit::{DepositQueue, DepositStep, DepositWord};
 use hearth_api::disclosure::NodeCondition;
 use hearth_api::fee_recipient::FeeRecipientProposal;
+use hearth_api::stake::StakeAnnouncement;
 use hearth_types::{Gwei, OperatorClients, OperatorIndex, ValidatorPubkey};
 
 use super::dependencies::Descriptions;
@@ -38,6 +39,8 @@ pub enum ViewPart {
     DisclosureDecided(bool),
     /// Deposits that operators announce, each with the stake that its author saw before it.
     DepositNotes(Vec<(DepositWord, Gwei)>),
+    /// Requests of the withdrawal address that operators announce, with their numbers.
+    StakeNotes(Vec<(u8, StakeAnnouncement)>),
     /// Result of a key share challenge.
     KeyShares(OperatorIndex, KeyShareCheck),
     /// Numbers of operators whose lock the owner has confirmed as identical.

@@ -3,7 +3,7 @@
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::channels::ChannelView;
 use hearth_api::deposit::DepositStep;
-use hearth_api::view::{ClusterStage, ClusterView, FailedCluster, OperatorStatus};
+use hearth_api::view::{ClusterStage, ClusterView, ExitingValidators, FailedCluster, OperatorStatus};
 
 use super::engine::{AT_ONCE, Cause, DAY, Delays, Finding, MINUTE, Verdict};
 
@@ -93,15 +93,17 @@ pub(super) fn other_chain_finding(cluster: &ClusterView, explained: bool) -> Fin
     }
 }
 
-/// Finding for exiting validators. An exit that no operator signed may show a stolen withdrawal key.
+/// Finding for exiting validators. An exit that no operator signed or announced may show a stolen withdrawal key.
 pub(super) fn leaving_finding(now_ms: u64, cluster: &ClusterView) -> Finding {
-    let (validators, until_ms, unsigned) =
-        cluster.leaving.map_or((0, 0, 0), |leaving| (leaving.validators, leaving.until_ms, leaving.unsigned));
+    let ExitingValidators { validators, until_ms, unsigned, announced_by } =
+        cluster.leaving.clone().unwrap_or_default();
+    let authors = cluster.seats.iter().filter(|seat| announced_by.contains(&seat.number));
+    let announced_by = authors.map(OperatorStatus::called).collect();
     let days = u32::try_from(until_ms.saturating_sub(now_ms) / DAY).unwrap_or(u32::MAX);
     Finding {
         cause: Cause::Leaving(cluster.id),
         cluster: Some(cluster.id),
-        kind: AlertKind::Leaving { validators, days, unsigned },
+        kind: AlertKind::Leaving { validators, days, unsigned, announced_by },
         severity: if unsigned > 0 { Severity::Warning } else { Severity::Info },
         verdict: in_stage(cluster, validators > 0),
         delays: AT_ONCE,

@@ -261,7 +261,7 @@ pub(crate) fn definition(kind: &AlertKind) -> Definition<'_> {
             waiting: Waiting::Misses,
             recall: Recall::Duties,
         },
-        AlertKind::Leaving { validators, days, unsigned } => {
+        AlertKind::Leaving { validators, days, unsigned, announced_by } => {
             let time = match days {
                 0 => text!("alert.exiting.today"),
                 days => text!("alert.exiting.days", n = days),
@@ -269,6 +269,10 @@ pub(crate) fn definition(kind: &AlertKind) -> Definition<'_> {
             let (text, action) = match unsigned {
                 0 => (text!("alert.exiting.text"), text!("alert.exiting.action")),
                 n => (text!("alert.exiting.unsigned", n), text!("alert.exiting.findRequester")),
+            };
+            let text = match announced_by.as_slice() {
+                [] => text,
+                names => format!("{} {text}", text!("alert.exiting.announced", names = names.join(", "))),
             };
             Definition {
                 title: text!("alert.exiting.title", n = validators, time),

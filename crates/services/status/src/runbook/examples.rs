@@ -84,7 +84,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
             proposes: true,
         },
         AlertKind::NoBuilders { from_ms: 1_800_000_000_000 },
-        AlertKind::Leaving { validators, days: 1, unsigned: 1 },
+        AlertKind::Leaving { validators, days: 1, unsigned: 1, announced_by: Vec::new() },
         AlertKind::SsvLiquidated { owner: owner(), operators: operators_of(), validators },
         AlertKind::SsvBalanceLow { owner: owner(), operators: operators_of(), days: 20 },
         AlertKind::SsvOperatorLeft { operator: 12, too_few: false },

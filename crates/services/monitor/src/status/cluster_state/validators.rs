@@ -1,7 +1,10 @@
 //! State of a cluster's validators on the chain.
 
+use std::collections::BTreeSet;
+
 use hearth_api::cluster::{ClusterReply, ValidatorStage};
 use hearth_api::exit::ExitDetail;
+use hearth_api::stake::{StakeAnnouncement, StakeKind};
 use hearth_api::view::{ClusterStage, ExitingValidators};
 use hearth_duties::{DutyEvent, ExitStage, ValidatorRecord, Waiting};
 use hearth_types::{ChainSpec, DutyKind, Epoch, ShareIndex, UnixMillis};
@@ -61,16 +64,32 @@ pub(super) fn stage(
     }
 }
 
-/// Validators that have an exit on the chain, and still have duties.
-pub(super) fn exiting_validators(facts: &ClusterReply) -> Option<ExitingValidators> {
+/// Validators that have an exit on the chain, and still have duties. `announced`: requests, with the numbers of their
+/// operators.
+pub(super) fn exiting_validators(
+    facts: &ClusterReply,
+    announced: &[(u8, StakeAnnouncement)],
+) -> Option<ExitingValidators> {
     let active = facts.validators.iter().filter(|validator| validator.stage == ValidatorStage::Active);
     let exiting: Vec<_> = active.filter(|validator| validator.exit_ms.is_some()).collect();
     let until_ms = exiting.iter().filter_map(|validator| validator.exit_ms).max()?;
-    // Fewer signatures are no exit, and one operator must not silence the warning.
+
+    // Fewer signatures are no exit. One operator can end the warning only by an announcement, which shows their name.
     let has_enough = |exit: &ExitDetail| exit.operators.len() >= usize::from(facts.needed);
-    let unsigned = exiting.iter().filter(|validator| !validator.exit.as_ref().is_some_and(has_enough)).count();
-    let count = |validators: usize| u32::try_from(validators).unwrap_or(u32::MAX);
-    Some(ExitingValidators { validators: count(exiting.len()), until_ms, unsigned: count(unsigned) })
+    let mut unsigned = 0;
+    let mut announced_by = BTreeSet::new();
+    for validator in exiting.iter().filter(|validator| !validator.exit.as_ref().is_some_and(has_enough)) {
+        let ends_it = |request: &StakeAnnouncement| {
+            Some(request.validator) == validator.index
+                && matches!(request.kind, StakeKind::ForceExit | StakeKind::Move)
+        };
+        let authors = Vec::from_iter(announced.iter().filter(|(_, it)| ends_it(it)).map(|(author, _)| *author));
+        unsigned += u32::from(authors.is_empty());
+        announced_by.extend(authors);
+    }
+
+    let validators = u32::try_from(exiting.len()).unwrap_or(u32::MAX);
+    Some(ExitingValidators { validators, until_ms, unsigned, announced_by: Vec::from_iter(announced_by) })
 }
 
 /// End of the last possible duty, if all validators have an exit. Members of a sync committee serve after it.
@@ -111,6 +130,7 @@ pub(super) fn update_validators(
 
 #[cfg(test)]
 mod tests {
+    use hearth_api::cluster::ValidatorDetail;
     use hearth_types::{ValidatorIndex, ValidatorPubkey};
 
     use super::super::tests::spec;
@@ -156,11 +176,10 @@ mod tests {
         }
     }
 
-    #[test]
-    fn exit_lasts_until_the_last_validator_has_exited() {
-        let validator = |stage, exit_ms, operators: &[u8]| hearth_api::cluster::ValidatorDetail {
+    fn validator(stage: ValidatorStage, exit_ms: Option<u64>, operators: &[u8]) -> ValidatorDetail {
+        ValidatorDetail {
             pubkey: ValidatorPubkey::new([1; 48]),
-            index: None,
+            index: Some(ValidatorIndex::new(1)),
             stage,
             activation_ms: None,
             exit_ms,
@@ -168,18 +187,39 @@ mod tests {
             fee_recipient: String::new(),
             withdrawal_address: String::new(),
             exit: Some(ExitDetail { operators: operators.to_vec(), ..exit(&[], ExitStage::OnChain) }),
-        };
+        }
+    }
+
+    #[test]
+    fn exit_that_an_operator_announced_is_no_theft_and_names_that_operator() {
+        let validators = vec![validator(ValidatorStage::Active, Some(9), &[])];
+        let facts = ClusterReply { needed: 3, validators, ..crate::status::membership::tests::facts() };
+        for (index, kind, expected) in [
+            (1, StakeKind::ForceExit, (0, vec![4])),
+            (1, StakeKind::Move, (0, vec![4])),
+            (1, StakeKind::Withdraw, (1, vec![])),
+            (2, StakeKind::ForceExit, (1, vec![])),
+            (2, StakeKind::Move, (1, vec![])),
+        ] {
+            let request = StakeAnnouncement { validator: ValidatorIndex::new(index), kind, detail: 1 };
+            let exiting = exiting_validators(&facts, &[(4, request)]).unwrap();
+            assert_eq!((exiting.unsigned, exiting.announced_by), expected, "{request:?}");
+        }
+    }
+
+    #[test]
+    fn exit_lasts_until_the_last_validator_has_exited() {
         let mut facts = ClusterReply { needed: 3, ..crate::status::membership::tests::facts() };
         facts.validators = vec![
             validator(ValidatorStage::Active, None, &[]),
             validator(ValidatorStage::Inactive, Some(2), &[]),
         ];
-        assert_eq!(exiting_validators(&facts), None);
+        assert_eq!(exiting_validators(&facts, &[]), None);
         facts.validators.push(validator(ValidatorStage::Active, Some(9), &[1, 2, 3]));
         facts.validators.push(validator(ValidatorStage::Active, Some(7), &[4]));
         assert_eq!(
-            exiting_validators(&facts),
-            Some(ExitingValidators { validators: 2, until_ms: 9, unsigned: 1 })
+            exiting_validators(&facts, &[]),
+            Some(ExitingValidators { validators: 2, until_ms: 9, unsigned: 1, announced_by: Vec::new() })
         );
     }
 }
