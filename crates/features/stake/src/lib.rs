@@ -10,6 +10,7 @@
 //!         transaction     its data
 //!         abi             functions and events of contracts
 //!         explain         its effects, for people
+//!         ssv_fees        its effect on the fees in SSV Network
 //!         follow, book    its progress
 //!         watch           requests that no operator has announced
 //!         split           existing validators whose keys a new cluster can split
@@ -41,6 +42,7 @@ mod read;
 mod rules;
 mod service;
 mod split;
+mod ssv_fees;
 mod state;
 #[cfg(test)]
 mod testing;

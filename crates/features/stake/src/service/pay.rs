@@ -19,6 +19,7 @@ use super::{Host, StakeService, parse, refused};
 use crate::book::Book;
 use crate::deposit::{Payment, Way};
 use crate::explain::Explanation;
+use crate::ssv_fees;
 use crate::state::ChainState;
 
 impl<H: Host> StakeService<H> {
@@ -50,6 +51,8 @@ impl<H: Host> StakeService<H> {
         }
 
         let Explanation { title, effects, mut warnings } = payment.explain(state);
+        let subject = payment.due().subject;
+        warnings.extend(ssv_fees::warning(subject.validator, subject.action, state, &clusters.validators));
         warnings.extend(announced);
         let hash = payment.hash();
         let mut reply =

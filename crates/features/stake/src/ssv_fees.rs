@@ -1,0 +1,57 @@
+//! Effect of a top-up on the fees in SSV Network, which are proportional to the effective balance.
+//!
+//! Any account can register a validator there, and only a search of the whole network shows that. So each top-up of a
+//! validator outside the node's clusters gets the warning.
+
+use hearth_text::text;
+use hearth_types::ValidatorPubkey;
+
+use crate::check::OwnValidator;
+use crate::state::ChainState;
+use crate::transaction::Action;
+
+/// Warning for a transaction that can raise the fees of a validator.
+pub(crate) fn warning(
+    key: ValidatorPubkey,
+    action: Action,
+    state: &ChainState,
+    own: &[OwnValidator],
+) -> Option<String> {
+    let Action::Add(amount) = action else { return None };
+    if !state.limits.is_ether || own.iter().any(|own| own.pubkey == key) {
+        return None;
+    }
+
+    let validator = state.validator(key).filter(|validator| validator.compounds())?;
+    let before = validator.effective_balance.get().max(state.limits.min_balance);
+    // Pending deposits raise the fees too.
+    let after = state.stake_of(key).saturating_add(amount.get()).min(state.limits.max_balance);
+    let percent = after.saturating_sub(before).saturating_mul(100).div_ceil(before.max(1));
+    (percent > 0).then(|| text!("stake.warning.ssvFees", validator = validator.index, percent))
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_types::Gwei;
+
+    use super::*;
+    use crate::limits::ETH;
+    use crate::testing::{OWNER, PLAIN, SOURCE, TARGET, chain, key, withdraw};
+
+    #[test]
+    fn top_up_says_what_it_does_to_the_fees_in_ssv_network() {
+        let own = [OwnValidator { pubkey: key(TARGET), index: None, address: Some(OWNER), is_served: true }];
+        let add = |ether: u64| Action::Add(Gwei::new(ether * ETH));
+        for (name, validator, action, percent) in [
+            ("from 40 to 41 ETH", SOURCE, add(1), Some(3)),
+            ("from 40 to 400 ETH", SOURCE, add(360), Some(900)),
+            ("above the largest stake", SOURCE, add(3_000), Some(5_020)),
+            ("rewards are paid out", PLAIN, add(1), None),
+            ("validator of a cluster", TARGET, add(360), None),
+            ("withdrawal", SOURCE, withdraw(ETH), None),
+        ] {
+            let expected = percent.map(|percent| text!("stake.warning.ssvFees", validator, percent));
+            assert_eq!(warning(key(validator), action, &chain(), &own), expected, "{name}");
+        }
+    }
+}
