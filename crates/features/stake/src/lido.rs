@@ -3,6 +3,7 @@
 //! Source: lidofinance/core, `ValidatorsExitBus.sol`; Lido's manual, "Validator exits" and "Penalties".
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use alloy_sol_types::SolEvent;
 use hearth_api::alerts::Severity;
@@ -20,6 +21,10 @@ use crate::state::ChainState;
 
 /// Blocks that are searched after a start: two weeks. Lido has forced the exit after an older request.
 const PAST: u64 = 14 * 7_200;
+/// Blocks in which a request can be met: four days.
+const DEADLINE: u64 = 4 * 7_200;
+/// Fewest blocks in one request. The shortest history of a client has 64.
+const MIN_BLOCKS: u64 = 32;
 /// Failed searches in a row that raise the alert. There is one in each epoch.
 const FAILURES: u32 = 3;
 const MAX_NAMED: usize = 10;
@@ -43,13 +48,17 @@ pub(crate) struct ExitWatch {
     /// Validators that were searched for.
     watched: BTreeSet<ValidatorPubkey>,
     asked: BTreeSet<ValidatorPubkey>,
-    /// First block that is not searched.
-    next: u64,
+    /// Newest blocks that were searched without a gap.
+    searched: Range<u64>,
+    /// Searches in a row in which the client did not return the newest blocks.
     failures: u32,
+    /// Searches in a row after which a request that is still in time can be in older blocks.
+    short_searches: u32,
 }
 
 impl ExitWatch {
-    /// Searches the blocks since the last time. After a failure or a drop, the next search continues there.
+    /// Searches from the newest block backward, until the client refuses. A pruned one lacks the old events. After a
+    /// failure or a drop, the next search tries the remaining blocks again.
     pub(crate) async fn search(
         &mut self,
         lido: Lido,
@@ -59,25 +68,39 @@ impl ExitWatch {
         let keys = BTreeSet::from_iter(running.iter().map(|it| it.pubkey));
         if !keys.is_subset(&self.watched) {
             self.watched = keys;
-            self.next = 0;
+            self.searched = 0..0;
         }
         self.failures = self.failures.saturating_add(1);
+        self.short_searches = self.short_searches.saturating_add(1);
         let Some((reader, contract)) = reader.zip(lido.exit_bus.parse().ok()) else { return };
+
         let head = reader.head();
-        self.next = self.next.clamp(head.saturating_sub(PAST), head.saturating_sub(UNSETTLED));
-        loop {
-            let from = self.next;
+        let oldest = head.saturating_sub(PAST);
+        let known = self.searched.clone();
+        let mut end = head.saturating_add(1);
+        let mut blocks = BLOCKS;
+        while end > oldest && blocks >= MIN_BLOCKS {
+            let from = end.saturating_sub(blocks).max(oldest);
             let topics = vec![abi::event_topic::<ValidatorExitRequest>()];
-            let to = head.min(from.saturating_add(BLOCKS - 1));
+            let to = end - 1;
             let filter = LogFilter { contract, topics, first_values: Vec::new(), from, to };
-            let Some(logs) = reader.logs(filter).await else { return };
+            let Some(logs) = reader.logs(filter).await else {
+                // The client may have the newer half.
+                blocks /= 2;
+                continue;
+            };
             let keys = logs.iter().filter_map(|log| requested_key(&log.data));
             self.asked.extend(keys.filter(|key| self.watched.contains(key)));
-            self.next = to.saturating_add(1);
-            if to == head {
-                self.failures = 0;
-                return;
+
+            let start = if from <= known.end { from.min(known.start) } else { from };
+            self.searched = start..head.saturating_add(1);
+            self.failures = 0;
+            if start <= head.saturating_sub(DEADLINE) {
+                self.short_searches = 0;
             }
+
+            // A reorg may have changed the newest blocks of the last search.
+            end = if from.saturating_add(UNSETTLED) <= known.end { start } else { from };
         }
     }
 
@@ -85,8 +108,9 @@ impl ExitWatch {
     pub(crate) fn alert(&self, running: &[&ChainValidator]) -> Option<UnannouncedRequest> {
         let asked = Vec::from_iter(running.iter().filter(|it| self.asked.contains(&it.pubkey)));
         if asked.is_empty() {
-            let blind = || UnannouncedRequest { severity: Severity::Warning, reason: text!("lido.unseen") };
-            return (self.failures >= FAILURES).then(blind);
+            let reason = if self.failures >= FAILURES { text!("lido.unseen") } else { text!("lido.pruned") };
+            let warning = UnannouncedRequest { severity: Severity::Warning, reason };
+            return (self.short_searches >= FAILURES).then_some(warning);
         }
         let named = Vec::from_iter(asked.iter().take(MAX_NAMED).map(|it| it.index.to_string()));
         let reason = text!("lido.asked", n = asked.len(), validators = named.join(", "));
@@ -155,6 +179,56 @@ mod tests {
         // A cluster that is restored brings a validator with an earlier request.
         watch.search(LIDO[0], &[plain, target], Some(&script)).await;
         assert!(watch.alert(&[plain, target]).unwrap().reason.contains("validator 2 "));
+    }
+
+    #[tokio::test]
+    async fn pruned_execution_client_hides_no_request_that_it_has() {
+        let state = chain();
+        let running = [&state.validators[usize::from(SOURCE)]];
+        for (kept, age) in [(64, 0), (64, 60), (10_064, 0), (10_064, 10_050), (100_000, 99_990)] {
+            let mut script = requests(&[(HEAD - age, SOURCE)]);
+            script.first_block = HEAD + 1 - kept;
+            let mut watch = ExitWatch::default();
+            watch.search(LIDO[0], &running, Some(&script)).await;
+            assert_eq!(watch.alert(&running).map(|it| it.severity), Some(Severity::Critical), "{kept}, {age}");
+        }
+    }
+
+    #[tokio::test]
+    async fn short_history_raises_a_warning_until_four_days_are_searched() {
+        let state = chain();
+        let running = [&state.validators[0]];
+        for (name, kept, searched, warns) in [
+            ("long history", 100_000, 0..0, false),
+            ("short history", 10_064, 0..0, true),
+            ("the node has followed the chain", 64, HEAD - DEADLINE..HEAD - 32, false),
+            ("the node has missed some blocks", 64, HEAD - DEADLINE..HEAD - 100, true),
+        ] {
+            let mut script = requests(&[]);
+            script.first_block = HEAD + 1 - kept;
+            let mut watch = ExitWatch { watched: [running[0].pubkey].into(), searched, ..ExitWatch::default() };
+            for _ in 0..FAILURES {
+                watch.search(LIDO[0], &running, Some(&script)).await;
+            }
+            assert_eq!(
+                watch.alert(&running).map(|it| it.reason),
+                warns.then(|| text!("lido.pruned")),
+                "{name}"
+            );
+        }
+    }
+
+    #[tokio::test]
+    async fn blocks_that_a_client_refused_are_searched_later() {
+        let state = chain();
+        let running = [&state.validators[usize::from(SOURCE)]];
+        let mut script = requests(&[(HEAD - 50_000, SOURCE)]);
+        let mut watch = ExitWatch::default();
+        for (first_block, is_found) in [(HEAD - 40_000, false), (0, true)] {
+            script.first_block = first_block;
+            watch.search(LIDO[0], &running, Some(&script)).await;
+            assert_eq!(watch.alert(&running).is_some(), is_found);
+        }
     }
 
     #[tokio::test]

@@ -59,6 +59,8 @@ pub(crate) struct Script {
     pub(crate) logs: Vec<ContractLog>,
     /// Largest range of blocks that it searches.
     pub(crate) max_blocks: Option<u64>,
+    /// First block whose events it has.
+    pub(crate) first_block: u64,
 }
 
 impl Script {
@@ -111,7 +113,8 @@ impl Reader for Script {
             log.contract == filter.contract && (filter.from..=filter.to).contains(&log.block.number)
         };
         let is_allowed = self.max_blocks.is_none_or(|most| filter.to - filter.from < most);
-        is_allowed.then(|| self.logs.iter().filter(matches).cloned().collect())
+        (is_allowed && filter.from >= self.first_block)
+            .then(|| self.logs.iter().filter(matches).cloned().collect())
     }
 }
 
