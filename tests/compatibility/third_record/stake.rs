@@ -36,6 +36,10 @@ impl Host for Alone {
         None
     }
 
+    fn uses_builders(&self) -> bool {
+        false
+    }
+
     fn test_network(&self) -> Option<Network> {
         None
     }
@@ -74,7 +78,7 @@ impl Host for Alone {
         &self,
         _cluster: LockHash,
         _requests: &[StakeAnnouncement],
-    ) -> Option<Vec<StakeAnnouncement>> {
+    ) -> Option<Vec<(String, StakeAnnouncement)>> {
         None
     }
 }

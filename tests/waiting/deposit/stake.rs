@@ -10,6 +10,7 @@ use hearth_api::client::Client;
 use hearth_api::deposit::{AnnounceDepositRequest, DepositProgress, SignDepositsRequest};
 use hearth_api::error::UiError;
 use hearth_api::forming::PlanClusterRequest;
+use hearth_api::lido::LIDO;
 use hearth_api::payment::{AddressProof, CheckDepositRequest, DepositVerdict, FileReceiver};
 use hearth_api::split::OpenKeystoresRequest;
 use hearth_api::stake::{
@@ -207,6 +208,9 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
     command.args(["--beacon-node", &beacon.url(), "--execution-client-rpc-endpoint", &beacon.execution_url()]);
     let (mut node, mut window) = world.start(0, &command).await;
 
+    let lido = run(&["stake", "address", LIDO[1].vault, "--network", "hoodi", "--data-dir", &home]);
+    assert!(output_text(&lido).contains("Lido requires blocks from builders"), "{}", output_text(&lido));
+
     let (id, withdrawal) = prepare(&mut window, order(StakeKind::Withdraw, 0, 3 * ETH / 2)).await;
     assert_eq!(
         (withdrawal.data(), withdrawal.fee_unread),
@@ -241,6 +245,11 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
     assert!(world.validator(3).withdrawal_credentials.as_bytes().starts_with(&[2]));
     assert_eq!(reaches(&mut window, id, RequestStage::Done).await.stage, RequestStage::Done);
     assert_eq!(world.validator(0).balance.div_ceil(ETH / 2), 77, "38.5 ETH are left, less some penalties");
+
+    let names_fees = |reply: PrepareStakeReply| reply.warnings.concat().contains("its fees and its collateral");
+    let top_up = order(StakeKind::Add, 0, ETH);
+    until("a top-up names the fees", async || window.prepare_stake(top_up.clone()).await.is_ok_and(names_fees))
+        .await;
 
     world.chain.balances().set_constants(Constants { withdrawals_limit: 1, ..limits });
     assert_refused(&mut window, order(StakeKind::Withdraw, 0, ETH), "partial withdrawals is full").await;
@@ -312,12 +321,11 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
 }
 
 async fn announced_exit_is_no_theft(window: &mut Client) {
-    let alert = |view: &NodeView| {
-        view.alerts.iter().find(|alert| matches!(alert.kind, AlertKind::Leaving { .. })).cloned()
+    let names_operator = |view: &NodeView| {
+        let mut exits = view.alerts.iter().filter(|alert| matches!(alert.kind, AlertKind::Leaving { .. }));
+        exits.any(|alert| alert.severity == Severity::Info && alert.text.contains("announced by operator 1"))
     };
-    let view = wait_for_view(window, "the alert about the exit", |view| alert(view).is_some()).await;
-    let alert = alert(&view).expect("it was there");
-    assert!(alert.severity == Severity::Info && alert.text.contains("announced by operator 1"), "{alert:?}");
+    wait_for_view(window, "information about the exit", names_operator).await;
 }
 
 // Shows: copied-key-shares

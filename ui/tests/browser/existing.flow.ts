@@ -99,6 +99,7 @@ describe("friends with less than 32 ETH each", () => {
     within({ at: "/plan", scenario: "empty" }, async (window) => {
       const { page } = window;
       await page.locator("label", { hasText: "Lido" }).click();
+      await page.getByText("Lido requires blocks from builders").waitFor();
       await createInvitations(window);
       await page.getByText("Lido deposits 32 ETH").waitFor();
       const [shown, hoodi] = [

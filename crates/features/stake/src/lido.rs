@@ -1,4 +1,5 @@
 //! Follows Lido's requests to exit validators. One that is not met within four days costs a part of the bond.
+//! Also warns of a node that breaks its rule on builders.
 //!
 //! Source: lidofinance/core, `ValidatorsExitBus.sol`; Lido's manual, "Validator exits" and "Penalties".
 
@@ -7,6 +8,7 @@ use std::ops::Range;
 
 use alloy_sol_types::SolEvent;
 use hearth_api::alerts::Severity;
+use hearth_api::controller::{ControllerKind, StakeAddressReply};
 use hearth_api::lido::Lido;
 use hearth_api::stake::UnannouncedRequest;
 use hearth_beacon::{ChainValidator, LogFilter};
@@ -40,6 +42,14 @@ pub(crate) fn running<'a>(
     };
     let running = Vec::from_iter(own.iter().filter(|own| lido_of(own).is_some()).filter_map(runs));
     own.iter().find_map(lido_of).filter(|_| !running.is_empty()).map(|lido| (lido, running))
+}
+
+/// Adds a warning to the summary of Lido's vault, which each plan and invitation shows.
+pub(crate) fn warn_without_builders(mut reply: StakeAddressReply, uses_builders: bool) -> StakeAddressReply {
+    if reply.kind == ControllerKind::LidoVault && !uses_builders {
+        reply.summary = format!("{} {}", reply.summary, text!("lido.noBuilders"));
+    }
+    reply
 }
 
 /// Requests so far.
@@ -132,6 +142,7 @@ mod tests {
 
     use super::*;
     use crate::controller::tests::{HEAD, Script};
+    use crate::controller::{Controller, Gap};
     use crate::testing::{PLAIN, SOURCE, TARGET, chain};
 
     fn requests(all: &[(u64, u8)]) -> Script {
@@ -153,6 +164,18 @@ mod tests {
     #[test]
     fn event_is_that_of_the_exit_bus() {
         assert!(abi::event_topic::<ValidatorExitRequest>().to_string().starts_with("0x96395f55"));
+    }
+
+    #[test]
+    fn plan_for_lido_warns_while_builders_are_off() {
+        for (controller, uses_builders, warns) in [
+            (Controller::Lido, false, true),
+            (Controller::Lido, true, false),
+            (Controller::Unknown(Gap::Client), false, false),
+        ] {
+            let reply = warn_without_builders(controller.shown(), uses_builders);
+            assert_eq!(reply.summary.contains("builders"), warns, "{reply:?}");
+        }
     }
 
     #[test]

@@ -45,6 +45,8 @@ pub trait Host: Send + Sync + 'static {
     fn beacons(&self) -> Option<Arc<BeaconNodes>>;
     /// Address of its execution client.
     fn execution_client(&self) -> Option<String>;
+    /// Whether it takes bids from builders.
+    fn uses_builders(&self) -> bool;
     /// The test network of its settings.
     fn test_network(&self) -> Option<Network>;
     /// Details of its clusters.

@@ -60,6 +60,10 @@ impl Host for StakeHost {
         self.settings.execution_client()
     }
 
+    fn uses_builders(&self) -> bool {
+        self.settings.in_effect().builders
+    }
+
     fn test_network(&self) -> Option<Network> {
         self.test_network.clone()
     }

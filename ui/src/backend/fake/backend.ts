@@ -258,7 +258,7 @@ export class FakeBackend implements Backend {
       deposits: amounts.length * this.#cluster({ cluster }).validators.length,
     }),
     fetch_deposits: () => ({ files: [], incomplete: 1, elsewhere: 0 }),
-    stake_address: controller,
+    stake_address: (request) => controller(request, this.world.settings.builders),
     find_keystores: () => PLACES,
     open_keystores: openKeystores,
     forming: ({ code_of }) => this.#forming.show(code_of),

@@ -216,7 +216,7 @@
           {@render problem("forming.feeRecipient")}
           {#if deposits}<p class="small muted">{t("plan.moneyText")}</p>{/if}
           <!-- Last, so that its reply moves no field while the organizer types. -->
-          {#if address !== null && lido === undefined}<Controller
+          {#if address !== null}<Controller
               {address}
               {network}
               wantsSafe={existing === null && brings === "safe"}

@@ -11,6 +11,7 @@ use tokio::time::timeout;
 use super::{Host, StakeService};
 use crate::contracts::Contracts;
 use crate::controller::{Controller, Gap};
+use crate::lido::warn_without_builders;
 
 /// Time for all questions to the execution client about an address, and about the sender of a transaction.
 const TIME: Duration = Duration::from_secs(17);
@@ -29,7 +30,8 @@ impl<H: Host> StakeService<H> {
         };
         let Some(chain_id) = chain_id else { return Ok(Controller::Unknown(Gap::Network).shown()) };
         let address = typed.on_chain(chain_id).and_then(PayeeAddress::owned).map_err(refused)?;
-        Ok(self.controller(address, chain_id).await.shown())
+        let reply = self.controller(address, chain_id).await.shown();
+        Ok(warn_without_builders(reply, self.host.uses_builders()))
     }
 
     pub(super) async fn controller(&self, address: ExecutionAddress, chain_id: u64) -> Controller {
