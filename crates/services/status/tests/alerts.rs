@@ -22,6 +22,7 @@ use hearth_api::checks::{Check, ClockSource, Grade, Measured, PowerSource};
 use hearth_api::deposit::DepositStep;
 use hearth_api::drill::{DrillKind, DrillView};
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Trace};
+use hearth_api::feature::Feature;
 use hearth_api::health::{Health, HealthState};
 use hearth_api::view::{
     ClusterStage, ClusterView, ConnectionPath, ExitingValidators, FailedCluster, NetworkView, NodeState,
@@ -855,6 +856,19 @@ fn exiting_validator_has_an_alert_until_all_have_exited() {
     cluster.seats.iter_mut().filter(|seat| !seat.me).for_each(|seat| seat.state = OperatorState::Offline);
     (1..5).for_each(|slot| owner.pass_slot(slot, false));
     assert_eq!(owner.engine.current(), []);
+}
+
+#[test]
+fn exit_of_a_customer_is_no_theft() {
+    for (features, severity) in [(vec![Feature::OwnValidators], Severity::Warning), (vec![], Severity::Info)] {
+        let mut owner = Owner::of(1);
+        let cluster = &mut owner.view.clusters[0];
+        cluster.features = Some(features);
+        cluster.leaving =
+            Some(ExitingValidators { validators: 1, unsigned: 1, ..ExitingValidators::default() });
+        owner.pass_slot(0, false);
+        assert_eq!(owner.engine.current()[0].severity, severity);
+    }
 }
 
 #[test]

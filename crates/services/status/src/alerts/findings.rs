@@ -3,6 +3,7 @@
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::channels::ChannelView;
 use hearth_api::deposit::DepositStep;
+use hearth_api::feature::Feature;
 use hearth_api::view::{ClusterStage, ClusterView, ExitingValidators, FailedCluster, OperatorStatus};
 
 use super::engine::{AT_ONCE, Cause, DAY, Delays, Finding, MINUTE, Verdict};
@@ -97,6 +98,8 @@ pub(super) fn other_chain_finding(cluster: &ClusterView, explained: bool) -> Fin
 pub(super) fn leaving_finding(now_ms: u64, cluster: &ClusterView) -> Finding {
     let ExitingValidators { validators, until_ms, unsigned, announced_by } =
         cluster.leaving.clone().unwrap_or_default();
+    // Owners exit the validators of a committee without asking its operators.
+    let unsigned = if cluster.has(Feature::OwnValidators) { unsigned } else { 0 };
     let authors = cluster.seats.iter().filter(|seat| announced_by.contains(&seat.number));
     let announced_by = authors.map(OperatorStatus::called).collect();
     let days = u32::try_from(until_ms.saturating_sub(now_ms) / DAY).unwrap_or(u32::MAX);
