@@ -13,6 +13,11 @@ function isInEarlierNode(feature: Feature, isCommittee: boolean): boolean {
   return feature === "operator_key" ? isCommittee : !isCommittee;
 }
 
+/** Cluster of a page that names none. As in the node, one with own validators comes first. */
+export function defaultCluster<C extends Parameters<typeof has>[0]>(clusters: readonly C[]): C | undefined {
+  return clusters.find((cluster) => has(cluster, "own_validators")) ?? clusters[0];
+}
+
 /** Feature that a page needs. Every cluster has the other pages. */
 const NEEDS: Partial<Record<Route["name"], Feature>> = {
   addresses: "peer_addresses",

@@ -4,6 +4,7 @@ import type { Backend } from "../backend/backend";
 import type { Clock } from "../lib/clock";
 import { applyEvent, isMinorChange, isStale, noConnection, shownHealth, type Connection } from "./connection";
 import { restartSentence } from "./restart";
+import { defaultCluster } from "./features";
 
 /** Time for the first response before the window shows that no node responds. */
 export const FIRST_RESPONSE_TIMEOUT_MS = 3_000;
@@ -103,9 +104,9 @@ export class NodeModel {
     };
   }
 
-  /** Cluster with this id, or the first one. */
+  /** Cluster with this id, or the default one. */
   chosen(id: string | null): ClusterView | null {
-    return id === null ? (this.view?.clusters[0] ?? null) : this.cluster(id);
+    return id === null ? (defaultCluster(this.view?.clusters ?? []) ?? null) : this.cluster(id);
   }
 
   cluster(id: string): ClusterView | null {

@@ -19,7 +19,7 @@
   const app = useApp();
   const { node, newCluster, router } = app;
   const clusters = $derived(node.view?.clusters ?? []);
-  const chosen = $derived(clusterOf(router.route, clusters[0]?.id));
+  const chosen = $derived(clusterOf(router.route, node.chosen(null)?.id));
   const shown = $derived(
     chosen ?? (clusters.length === 1 && router.route.name !== "clusters" ? (clusters[0]?.id ?? null) : null),
   );

@@ -34,7 +34,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let coin = view.network.as_ref().map(|network| network.coin.clone()).unwrap_or_default();
         let labels = arguments.node.labels();
 
-        if wanted.is_some() || view.cluster(None).is_ok() {
+        if arguments.node.json || wanted.is_some() || view.cluster(None).is_ok() {
             let table = Table::read(&mut node, wanted).await?;
             if arguments.node.json {
                 print_json(&table.json());
@@ -44,19 +44,15 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             return Ok(ExitCode::SUCCESS);
         }
 
-        // No cluster is the default, so all are listed.
+        // No cluster is the default, so all are listed. JSON has one shape, and needs a cluster.
         let mut tables = Vec::new();
         for cluster in &view.clusters {
             tables.push(Table::read(&mut node, Some(cluster.id)).await?);
         }
-        if arguments.node.json {
-            print_json(&json!({ "clusters": tables.iter().map(Table::json).collect::<Vec<_>>() }));
-        } else {
-            for table in &tables {
-                output::line(format!("Cluster {:?}", table.facts.name));
-                table.print(&coin, &labels);
-                output::line("");
-            }
+        for table in &tables {
+            output::line(format!("Cluster {:?}", table.facts.name));
+            table.print(&coin, &labels);
+            output::line("");
         }
         Ok(ExitCode::SUCCESS)
     })

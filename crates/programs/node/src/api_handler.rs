@@ -330,7 +330,7 @@ impl Handler for ApiHandler {
         if let Some(left_out) = self.clusters.kept(request.cluster) {
             return left_out.show().await;
         }
-        let keys = self.clusters.keys(request.cluster, Feature::KeyShares)?.show().await?;
+        let keys = self.clusters.keys_or_none(request.cluster)?.show().await?;
         self.complete_keys(keys, request.cluster).await
     }
 
@@ -360,7 +360,8 @@ impl Handler for ApiHandler {
     }
 
     async fn practise_restore(&self, request: TestBackupRequest) -> Result<BackupReply, UiError> {
-        self.clusters.backups(request.cluster)?.test_backup(request).await
+        let left_out = self.clusters.kept(request.cluster);
+        left_out.map_or_else(|| self.clusters.keys_or_none(request.cluster), Ok)?.test_backup(request).await
     }
 
     async fn bring_back(&self, request: RestoreBackupRequest) -> Result<NewClusterReply, UiError> {

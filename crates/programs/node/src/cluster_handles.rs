@@ -143,6 +143,11 @@ impl ClusterHandles {
     /// Handle for the key shares of a cluster, for a command that needs this feature.
     pub(crate) fn keys(&self, wanted: Option<ClusterId>, feature: Feature) -> Result<KeysHandle, UiError> {
         self.require(wanted, feature)?;
+        self.keys_or_none(wanted)
+    }
+
+    /// The same for a command that also works without a cluster. A runner without [`Feature::KeyShares`] lists none.
+    pub(crate) fn keys_or_none(&self, wanted: Option<ClusterId>) -> Result<KeysHandle, UiError> {
         let each = self.each();
         Ok(select(&each, wanted)?
             .and_then(|handle| handle.keys.clone())

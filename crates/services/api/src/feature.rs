@@ -21,7 +21,7 @@ pub enum Feature {
     PeerChecks,
     /// Settings of the cluster for the addresses of its operators.
     PeerAddresses,
-    /// List and backup of the key shares.
+    /// Backup of the key shares.
     KeyShares,
     /// New key shares and other operators.
     KeyChanges,

@@ -46,9 +46,8 @@ fn commands() -> Vec<(&'static str, Option<Feature>, Value)> {
         ("destroy_old_shares", Some(KeyChanges), json!({ "confirmed": false })),
         ("read_change", Some(KeyChanges), json!({ "operator": 2 })),
         ("plan_change", Some(KeyChanges), json!({ "leaving": [], "joins": false, "seat": {} })),
-        ("keys", Some(KeyShares), json!({})),
+        ("keys", None, json!({})),
         ("back_up", Some(KeyShares), json!({ "path": "backup", "passphrase": "words" })),
-        ("practise_restore", Some(KeyShares), json!({ "path": "backup", "passphrase": "words" })),
         ("drill", Some(LiveDrills), json!({ "choice": { "kind": "show" } })),
         ("slashing", Some(SigningHistory), json!({})),
         ("slashing_export", Some(SigningHistory), json!({ "path": "out", "keys": "shares", "complete": true })),
@@ -66,7 +65,12 @@ fn table_has_every_command_that_names_a_cluster() {
     let expected: BTreeSet<_> = Request::NAMES.iter().copied().filter(names_cluster).collect();
 
     let about_alerts = ["snooze", "set_cause"];
-    let listed: BTreeSet<_> = commands().into_iter().map(|(command, ..)| command).chain(about_alerts).collect();
+    let listed: BTreeSet<_> = commands()
+        .into_iter()
+        .map(|(command, ..)| command)
+        .chain(about_alerts)
+        .chain(["practise_restore"])
+        .collect();
     assert_eq!(listed, expected);
 }
 
@@ -112,6 +116,11 @@ async fn command_works_without_features_or_names_the_missing_one() {
         request["cluster"] = json!(ID);
         assert_eq!(window.pass_on(command, request).await.err(), expected, "{command}");
     }
+    // The test of a backup needs no cluster, so it gets as far as the file.
+    let backup = json!({ "path": folder.path().join("missing"), "passphrase": "words" });
+    let tested = window.pass_on("practise_restore", backup).await;
+    assert_eq!(tested.unwrap_err().code, hearth_api::error::ErrorCode::Unreadable);
+
     let away = window.away(AwayRequest { until_ms: None }).await;
     assert_eq!(away, Err(Feature::Absences.refusal(Some(NAME))));
 
