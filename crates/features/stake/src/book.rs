@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::check::Refusal;
 use crate::follow::Request;
+use crate::lido::ExitRequests;
 
 /// Time for which an ended request is shown.
 const KEPT_MS: u64 = 30 * 86_400_000;
@@ -24,6 +25,8 @@ pub(crate) struct Book {
     pub(crate) requests: Vec<Request>,
     last_id: u32,
     pub(crate) kinds: Kinds,
+    #[serde(default)]
+    pub(crate) lido: ExitRequests,
 }
 
 /// The chain does not tell when a validator has switched to compounding.

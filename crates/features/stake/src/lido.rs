@@ -14,6 +14,7 @@ use hearth_api::stake::UnannouncedRequest;
 use hearth_beacon::{ChainValidator, LogFilter};
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
+use serde::{Deserialize, Serialize};
 
 use crate::abi::{self, ValidatorExitRequest};
 use crate::check::OwnValidator;
@@ -52,14 +53,22 @@ pub(crate) fn warn_without_builders(mut reply: StakeAddressReply, uses_builders:
     reply
 }
 
-/// Requests so far.
-#[derive(Debug, Default)]
-pub(crate) struct ExitWatch {
+/// Requests so far. They are stored, because a pruned client may lack them after a restart.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct ExitRequests {
     /// Validators that were searched for.
     watched: BTreeSet<ValidatorPubkey>,
     asked: BTreeSet<ValidatorPubkey>,
     /// Newest blocks that were searched without a gap.
     searched: Range<u64>,
+}
+
+/// Search for requests.
+#[derive(Debug, Default)]
+pub(crate) struct ExitWatch {
+    pub(crate) found: ExitRequests,
+    /// The first search after a start skips no blocks, because the client may be another one.
+    has_searched: bool,
     /// Searches in a row in which the client did not return the newest blocks.
     failures: u32,
     /// Searches in a row after which a request that is still in time can be in older blocks.
@@ -67,6 +76,10 @@ pub(crate) struct ExitWatch {
 }
 
 impl ExitWatch {
+    pub(crate) fn resume(found: ExitRequests) -> Self {
+        Self { found, ..Self::default() }
+    }
+
     /// Searches from the newest block backward, until the client refuses. A pruned one lacks the old events. After a
     /// failure or a drop, the next search tries the remaining blocks again.
     pub(crate) async fn search(
@@ -76,9 +89,9 @@ impl ExitWatch {
         reader: Option<&impl Reader>,
     ) {
         let keys = BTreeSet::from_iter(running.iter().map(|it| it.pubkey));
-        if !keys.is_subset(&self.watched) {
-            self.watched = keys;
-            self.searched = 0..0;
+        if !keys.is_subset(&self.found.watched) {
+            self.found.watched = keys;
+            self.found.searched = 0..0;
         }
         self.failures = self.failures.saturating_add(1);
         self.short_searches = self.short_searches.saturating_add(1);
@@ -86,7 +99,8 @@ impl ExitWatch {
 
         let head = reader.head();
         let oldest = head.saturating_sub(PAST);
-        let known = self.searched.clone();
+        let known = self.found.searched.clone();
+        let skips_known = std::mem::replace(&mut self.has_searched, true);
         let mut end = head.saturating_add(1);
         let mut blocks = BLOCKS;
         while end > oldest && blocks >= MIN_BLOCKS {
@@ -100,23 +114,23 @@ impl ExitWatch {
                 continue;
             };
             let keys = logs.iter().filter_map(|log| requested_key(&log.data));
-            self.asked.extend(keys.filter(|key| self.watched.contains(key)));
+            self.found.asked.extend(keys.filter(|key| self.found.watched.contains(key)));
 
             let start = if from <= known.end { from.min(known.start) } else { from };
-            self.searched = start..head.saturating_add(1);
+            self.found.searched = start..head.saturating_add(1);
             self.failures = 0;
             if start <= head.saturating_sub(DEADLINE) {
                 self.short_searches = 0;
             }
 
             // A reorg may have changed the newest blocks of the last search.
-            end = if from.saturating_add(UNSETTLED) <= known.end { start } else { from };
+            end = if skips_known && from.saturating_add(UNSETTLED) <= known.end { start } else { from };
         }
     }
 
     /// `running`: validators of Lido that do not exit.
     pub(crate) fn alert(&self, running: &[&ChainValidator]) -> Option<UnannouncedRequest> {
-        let asked = Vec::from_iter(running.iter().filter(|it| self.asked.contains(&it.pubkey)));
+        let asked = Vec::from_iter(running.iter().filter(|it| self.found.asked.contains(&it.pubkey)));
         if asked.is_empty() {
             let reason = if self.failures >= FAILURES { text!("lido.unseen") } else { text!("lido.pruned") };
             let warning = UnannouncedRequest { severity: Severity::Warning, reason };
@@ -141,6 +155,7 @@ mod tests {
     use hearth_types::{BlockHash, BlockRef, ContractLog};
 
     use super::*;
+    use crate::book::Book;
     use crate::controller::tests::{HEAD, Script};
     use crate::controller::{Controller, Gap};
     use crate::testing::{PLAIN, SOURCE, TARGET, chain};
@@ -229,7 +244,11 @@ mod tests {
         ] {
             let mut script = requests(&[]);
             script.first_block = HEAD + 1 - kept;
-            let mut watch = ExitWatch { watched: [running[0].pubkey].into(), searched, ..ExitWatch::default() };
+            let mut watch = ExitWatch::resume(ExitRequests {
+                watched: [running[0].pubkey].into(),
+                asked: [].into(),
+                searched,
+            });
             for _ in 0..FAILURES {
                 watch.search(LIDO[0], &running, Some(&script)).await;
             }
@@ -238,6 +257,36 @@ mod tests {
                 warns.then(|| text!("lido.pruned")),
                 "{name}"
             );
+        }
+    }
+
+    #[tokio::test]
+    async fn restart_forgets_no_request_and_raises_no_warning() {
+        let state = chain();
+        let running = [&state.validators[usize::from(SOURCE)]];
+        let asked = requests(&[(HEAD - 20_000, SOURCE)]);
+        let empty = requests(&[]);
+        let mut pruned = requests(&[]);
+        pruned.first_block = HEAD - 10_000;
+        for (name, before, after, expected) in [
+            ("the request was pruned", &asked, &pruned, Some(Severity::Critical)),
+            ("there was none", &empty, &pruned, None),
+            ("the earlier client has hidden it", &empty, &asked, Some(Severity::Critical)),
+        ] {
+            // A file of an earlier version.
+            let mut file = r#"{"requests":[],"last_id":0,"kinds":{"paying":[],"switched":{}}}"#.to_owned();
+            let mut alert = None;
+            for client in [before, after] {
+                let mut book: Book = serde_json::from_str(&file).unwrap();
+                let mut watch = ExitWatch::resume(book.lido);
+                for _ in 0..FAILURES {
+                    watch.search(LIDO[0], &running, Some(client)).await;
+                }
+                alert = watch.alert(&running);
+                book.lido = watch.found;
+                file = serde_json::to_string(&book).unwrap();
+            }
+            assert_eq!(alert.map(|it| it.severity), expected, "{name}");
         }
     }
 

@@ -30,7 +30,8 @@ impl<H: Host> StakeService<H> {
     /// Runs until it is dropped.
     pub async fn run(self: Arc<Self>) {
         let mut is_unreadable = false;
-        let mut exits = ExitWatch::default();
+        let stored = self.book(&mut *self.memory.lock().await).await.unwrap_or_default();
+        let mut exits = ExitWatch::resume(stored.lido);
         loop {
             let book = self.book(&mut *self.memory.lock().await).await;
             if let Err(error) = &book
@@ -100,6 +101,7 @@ impl<H: Host> StakeService<H> {
             }
         }
         book.forget(now_ms);
+        book.lido.clone_from(&exits.found);
         note_switches(&mut book.kinds, state, &clusters.validators, now_ms);
         if let Some(theirs) = announced {
             if std::mem::replace(&mut memory.announced, described(&theirs, state)) != memory.announced {
