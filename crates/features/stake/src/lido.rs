@@ -45,11 +45,25 @@ pub(crate) fn running<'a>(
     own.iter().find_map(lido_of).filter(|_| !running.is_empty()).map(|lido| (lido, running))
 }
 
+/// Whether a node can get bids from builders.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Builders {
+    Off,
+    /// They are on, but the clients that Hearth runs have no MEV-Boost.
+    Unreachable,
+    On,
+}
+
 /// Adds a warning to the summary of Lido's vault, which each plan and invitation shows.
-pub(crate) fn warn_without_builders(mut reply: StakeAddressReply, uses_builders: bool) -> StakeAddressReply {
-    if reply.kind == ControllerKind::LidoVault && !uses_builders {
-        reply.summary = format!("{} {}", reply.summary, text!("lido.noBuilders"));
-    }
+pub(crate) fn warn_without_builders(mut reply: StakeAddressReply, builders: Builders) -> StakeAddressReply {
+    let warning = match (&reply.kind, builders) {
+        (ControllerKind::LidoVault, Builders::Off) => {
+            format!("{} {}", text!("lido.noBuilders"), text!("lido.bidSources"))
+        }
+        (ControllerKind::LidoVault, Builders::Unreachable) => text!("lido.noMevBoost"),
+        _ => return reply,
+    };
+    reply.summary = format!("{} {warning}", reply.summary);
     reply
 }
 
@@ -183,13 +197,14 @@ mod tests {
 
     #[test]
     fn plan_for_lido_warns_while_builders_are_off() {
-        for (controller, uses_builders, warns) in [
-            (Controller::Lido, false, true),
-            (Controller::Lido, true, false),
-            (Controller::Unknown(Gap::Client), false, false),
+        for (controller, builders, warns) in [
+            (Controller::Lido, Builders::Off, true),
+            (Controller::Lido, Builders::Unreachable, true),
+            (Controller::Lido, Builders::On, false),
+            (Controller::Unknown(Gap::Client), Builders::Off, false),
         ] {
-            let reply = warn_without_builders(controller.shown(), uses_builders);
-            assert_eq!(reply.summary.contains("builders"), warns, "{reply:?}");
+            let reply = warn_without_builders(controller.shown(), builders);
+            assert_eq!(["builders", "MEV-Boost"].map(|it| reply.summary.contains(it)), [warns; 2], "{reply:?}");
         }
     }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use hearth_api::controller::{StakeAddressReply, StakeAddressRequest};
 use hearth_api::error::UiError;
+use hearth_home::clock;
 use hearth_types::ExecutionAddress;
 use hearth_types::typed::{AddressError, PayeeAddress, Prefixed};
 use tokio::time::timeout;
@@ -11,7 +12,7 @@ use tokio::time::timeout;
 use super::{Host, StakeService};
 use crate::contracts::Contracts;
 use crate::controller::{Controller, Gap};
-use crate::lido::warn_without_builders;
+use crate::lido::{Builders, warn_without_builders};
 
 /// Time for all questions to the execution client about an address, and about the sender of a transaction.
 const TIME: Duration = Duration::from_secs(17);
@@ -31,7 +32,21 @@ impl<H: Host> StakeService<H> {
         let Some(chain_id) = chain_id else { return Ok(Controller::Unknown(Gap::Network).shown()) };
         let address = typed.on_chain(chain_id).and_then(PayeeAddress::owned).map_err(refused)?;
         let reply = self.controller(address, chain_id).await.shown();
-        Ok(warn_without_builders(reply, self.host.uses_builders()))
+        Ok(warn_without_builders(reply, self.builders()))
+    }
+
+    fn builders(&self) -> Builders {
+        let is_gloas = self.host.beacons().is_some_and(|beacons| {
+            let spec = beacons.spec();
+            spec.is_gloas(spec.slot_at(clock::now()).unwrap_or_default())
+        });
+        if !self.host.uses_builders() {
+            Builders::Off
+        } else if self.host.view().node.clients.is_some() && !is_gloas {
+            Builders::Unreachable
+        } else {
+            Builders::On
+        }
     }
 
     pub(super) async fn controller(&self, address: ExecutionAddress, chain_id: u64) -> Controller {
