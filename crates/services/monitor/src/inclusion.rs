@@ -474,11 +474,9 @@ async fn read_balances(balances: &mut BalanceSearch, beacon: &BeaconNodes, now: 
 async fn read_payloads(balances: &mut BalanceSearch, beacon: &BeaconNodes) {
     for _ in 0..BLOCKS {
         let Some((slot, hash)) = balances.missing_payload() else { return };
-        let withdrawals = beacon.withdrawals(slot, hash).await;
-        balances.payload(slot, withdrawals.as_deref().ok());
-        if let Err(error) = withdrawals {
-            tracing::debug!(%error, %slot, "no payload");
-            return;
+        match beacon.withdrawals(slot, hash).await {
+            Ok(withdrawals) => balances.payload(slot, &withdrawals),
+            Err(error) => return tracing::debug!(%error, %slot, "no payload"),
         }
     }
 }

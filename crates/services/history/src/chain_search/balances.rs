@@ -233,8 +233,8 @@ impl BalanceSearch {
         self.chain.blocks.add(slot, block, |validator| ours.contains(&validator));
     }
 
-    /// Handles the withdrawals in the payload of a slot. `None`: the request failed.
-    pub fn payload(&mut self, slot: Slot, withdrawals: Option<&[Withdrawal]>) {
+    /// Handles the withdrawals in the payload of a slot.
+    pub fn payload(&mut self, slot: Slot, withdrawals: &[Withdrawal]) {
         let ours = self.ours();
         self.chain.blocks.add_payload(slot, withdrawals, |validator| ours.contains(&validator));
     }

@@ -12,9 +12,6 @@ use hearth_beacon::{Block, BlockPayload, PayloadBid, Withdrawal};
 use hearth_status::InBlocks;
 use hearth_types::{Root, Slot, ValidatorIndex};
 
-/// Failed requests after which the withdrawals of a payload stay unknown.
-pub(super) const MAX_FAILURES: u8 = 8;
-
 /// Proposals, and the withdrawals of our validators.
 pub(super) type OwnEvents = BTreeMap<ValidatorIndex, InBlocks>;
 
@@ -32,7 +29,7 @@ pub(super) enum Gap {
     Block(Slot),
     /// The payload of this slot must be read. It has this hash.
     Payload(Slot, Root),
-    /// The beacon nodes lack a payload, or their blocks do not form a chain.
+    /// A block has neither a payload nor a bid, or the blocks do not form a chain.
     Unavailable,
 }
 
@@ -51,7 +48,7 @@ struct BlockSummary {
 /// Withdrawals of our validators that a payload lists.
 enum Withdrawals {
     Read(Vec<Withdrawal>),
-    Unread { failures: u8 },
+    Unread,
 }
 
 impl Blocks {
@@ -60,27 +57,23 @@ impl Blocks {
         let summary = block.map(|block| {
             let (bid, withdrawals) = match &block.payload {
                 Some(BlockPayload::Included(all)) => (None, Withdrawals::among(all, is_ours)),
-                Some(BlockPayload::Bid(bid)) => (Some(*bid), Withdrawals::Unread { failures: 0 }),
-                None => (None, Withdrawals::Unread { failures: 0 }),
+                Some(BlockPayload::Bid(bid)) => (Some(*bid), Withdrawals::Unread),
+                None => (None, Withdrawals::Unread),
             };
             BlockSummary { slot, proposer: block.proposer_index, bid, withdrawals }
         });
         self.0.insert(slot, summary);
     }
 
-    /// Stores the withdrawals in the payload of a slot. `None`: the request failed.
+    /// Stores the withdrawals in the payload of a slot.
     pub(super) fn add_payload(
         &mut self,
         slot: Slot,
-        withdrawals: Option<&[Withdrawal]>,
+        withdrawals: &[Withdrawal],
         is_ours: impl Fn(ValidatorIndex) -> bool,
     ) {
         let Some(Some(block)) = self.0.get_mut(&slot) else { return };
-        if let Some(all) = withdrawals {
-            block.withdrawals = Withdrawals::among(all, is_ours);
-        } else if let Withdrawals::Unread { failures } = &mut block.withdrawals {
-            *failures = failures.saturating_add(1);
-        }
+        block.withdrawals = Withdrawals::among(withdrawals, is_ours);
     }
 
     pub(super) fn drop_before(&mut self, oldest: Slot) {
@@ -156,10 +149,8 @@ impl BlockSummary {
     fn listed(&self) -> Result<&[Withdrawal], Gap> {
         match (&self.withdrawals, self.bid) {
             (Withdrawals::Read(withdrawals), _) => Ok(withdrawals),
-            (Withdrawals::Unread { failures }, Some(bid)) if *failures < MAX_FAILURES => {
-                Err(Gap::Payload(self.slot, bid.block_hash))
-            }
-            (Withdrawals::Unread { .. }, _) => Err(Gap::Unavailable),
+            (Withdrawals::Unread, Some(bid)) => Err(Gap::Payload(self.slot, bid.block_hash)),
+            (Withdrawals::Unread, None) => Err(Gap::Unavailable),
         }
     }
 }

@@ -260,20 +260,35 @@ fn block_rewards_and_withdrawals_count_from_gloas_on_whichever_payloads_are_with
             });
             for from in [4, 8] {
                 let expected = chain.settlement(from + 1..from + 5);
-                assert_eq!(chain.search(from, 0), Some(expected), "fork {fork}, case {case}, from slot {from}");
+                assert_eq!(chain.search(from), Some(expected), "fork {fork}, case {case}, from slot {from}");
             }
         }
     }
 }
 
 #[test]
-fn earnings_are_unknown_without_an_accepted_payload_or_with_blocks_of_two_chains() {
+fn missing_payload_is_requested_as_long_as_a_missing_block() {
+    let chain = Model::new(0, |_| FULL);
+    let mut search = new_search();
+    search.sync_committee(Epoch::new(0), &[]);
+    let _first = read(&mut search, 4, chain.balance(4));
+    (1..16).for_each(|slot| search.block(Slot::new(slot), chain.blocks.get(&slot)));
+    for slot in [8, 12] {
+        assert_eq!(read(&mut search, slot, chain.balance(slot)), None);
+        assert_eq!(search.missing_payload(), Some((Slot::new(5), Root::new([5; 32]))));
+    }
+
+    assert_eq!(read(&mut search, 8 + MAX_BLOCKS, STAKE).map(|update| update.result), Some(None));
+    assert_eq!(search.missing_payload(), None);
+}
+
+#[test]
+fn earnings_are_unknown_with_blocks_of_two_chains() {
     let mut chain = Model::new(0, |_| FULL);
-    assert_eq!(chain.search(4, blocks::MAX_FAILURES - 1), Some(chain.settlement(5..9)));
-    assert_eq!(chain.search(4, blocks::MAX_FAILURES), None);
+    assert_eq!(chain.search(4), Some(chain.settlement(5..9)));
 
     chain.blocks.remove(&6);
-    assert_eq!(chain.search(4, 0), None);
+    assert_eq!(chain.search(4), None);
 }
 
 /// Kinds of slots in a [`Model`]. In the third kind, the payload is withheld.
@@ -331,8 +346,8 @@ impl Model {
         (STAKE + 90_000_000).saturating_add_signed(sum.earned) - sum.withdrawn.get()
     }
 
-    /// Result of a new search for the epoch after `from`. Its first requests for a payload fail.
-    fn search(&self, from: u64, mut failures: u8) -> Option<Settlement> {
+    /// Result of a new search for the epoch after `from`.
+    fn search(&self, from: u64) -> Option<Settlement> {
         let mut search = new_search();
         search.sync_committee(Epoch::new(0), &[]);
         let _first = read(&mut search, from, self.balance(from));
@@ -343,8 +358,7 @@ impl Model {
         }
         while let Some((slot, hash)) = search.missing_payload() {
             assert_eq!(search.take_updates(), []);
-            search.payload(slot, (failures == 0).then_some(&[self.payloads[&hash]][..]));
-            failures = failures.saturating_sub(1);
+            search.payload(slot, &[self.payloads[&hash]]);
         }
         without_blocks.unwrap_or_else(|| search.take_updates().remove(0).1).result
     }
