@@ -1,9 +1,9 @@
 import type { Coin, DutyRecord, EarnedDay } from "$api";
 
-import { count } from "../lib/messages";
+import { count, t } from "../lib/messages";
 import { exact } from "../lib/money";
 import { markOf } from "./chain";
-import type { ValidatorRow } from "./validator-table";
+import { hasEstimate, type ValidatorRow } from "./validator-table";
 
 const HEAD = [
   "cluster",
@@ -74,7 +74,7 @@ export function validatorsCsv(rows: readonly ValidatorRow[], coin: Coin): string
     "note",
   ];
   const lines = rows.map(
-    ({ label, index, pubkey, withdrawal_address: address, stage, figures, sinceMs, unknownHours }) => {
+    ({ label, index, pubkey, withdrawal_address: address, stage, figures, sinceMs, unknownHours, estimated }) => {
       const [balance, earned] = [figures?.balance ?? null, figures?.earned ?? null].map((gwei) =>
         gwei === null ? null : exact(gwei, coin),
       );
@@ -92,7 +92,7 @@ export function validatorsCsv(rows: readonly ValidatorRow[], coin: Coin): string
         since === null ? null : unknownHours,
         figures?.done,
         figures?.missed,
-        incomplete(unknownHours),
+        note(unknownHours, estimated),
       ];
     },
   );
@@ -110,7 +110,7 @@ export function earningsCsv(days: readonly EarnedDay[], coin: Coin): string {
         ...amounts,
         unknown,
         new Date(sinceMs).toISOString(),
-        incomplete(unknown),
+        note(unknown, hasEstimate({ deposited, moved })),
       ];
     },
   );
@@ -120,9 +120,10 @@ export function earningsCsv(days: readonly EarnedDay[], coin: Coin): string {
   ]);
 }
 
-/** Sentence for a row whose amounts lack some hours. The file may reach a reader who has no manual. */
-function incomplete(hours: number): string | null {
-  return hours === 0 ? null : count("earnings.incomplete", hours);
+/** Sentences for a row whose amounts are not exact. The file may reach a reader who has no manual. */
+function note(unknownHours: number, estimated: boolean): string {
+  const incomplete = unknownHours === 0 ? "" : count("earnings.incomplete", unknownHours);
+  return estimated ? `${incomplete} ${t("earnings.estimated")}`.trim() : incomplete;
 }
 
 type Field = string | number | null | undefined;

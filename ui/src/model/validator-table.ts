@@ -1,4 +1,4 @@
-import type { TrendsReply, ValidatorFigures } from "$api";
+import type { Earned, TrendsReply, ValidatorFigures } from "$api";
 
 import { permille } from "./chart";
 import { DAY_MS } from "./trends.svelte";
@@ -9,6 +9,8 @@ export type ValidatorRow = KnownValidator & {
   figures: ValidatorFigures | null;
   sinceMs: number | null;
   unknownHours: number;
+  /** Whether the earnings of its cluster can contain an estimate. */
+  estimated: boolean;
 };
 
 /** Value by which each column is sorted. */
@@ -23,18 +25,22 @@ const VALUES = {
 export type Column = keyof typeof VALUES;
 export type Order = { by: Column; descending: boolean };
 
+/** In an epoch with a deposit or a consolidation, the node estimates which part of the change is a reward. */
+export function hasEstimate({ deposited, moved }: Pick<Earned, "deposited" | "moved">): boolean {
+  return Number(deposited) > 0 || Number(moved) > 0;
+}
+
 export function validatorRows(validators: readonly KnownValidator[], trends: readonly TrendsReply[]): ValidatorRow[] {
   const entries = trends.flatMap(({ days, validators: all, validators_since_ms: sinceMs }) => {
-    const unknownHours = days.reduce(
-      (sum, day) => sum + (day.from_ms + DAY_MS > (sinceMs ?? 0) ? day.earned.unknown_hours : 0),
-      0,
-    );
-    return all.map((figures) => [figures.index, { figures, sinceMs, unknownHours }] as const);
+    const covered = days.filter((day) => day.from_ms + DAY_MS > (sinceMs ?? 0));
+    const unknownHours = covered.reduce((sum, day) => sum + day.earned.unknown_hours, 0);
+    const estimated = covered.some((day) => hasEstimate(day.earned));
+    return all.map((figures) => [figures.index, { figures, sinceMs, unknownHours, estimated }] as const);
   });
   const known = new Map(entries);
   return validators.map((one) => ({
     ...one,
-    ...(known.get(one.index ?? "") ?? { figures: null, sinceMs: null, unknownHours: 0 }),
+    ...(known.get(one.index ?? "") ?? { figures: null, sinceMs: null, unknownHours: 0, estimated: false }),
   }));
 }
 

@@ -71,3 +71,13 @@ test("an export with unknown hours says so in the file", () => {
   );
   expect(earningsCsv(days, ETHER).match(/Incomplete/g)).toHaveLength(2);
 });
+
+test.each(["deposited", "moved"])("an export marks the estimate of a day on which stake was %s", (field) => {
+  const reply = trends(guild(), true, START_MS);
+  const days = reply.days.map((day, at) => ({
+    ...day,
+    earned: { ...day.earned, [field]: at === 1 ? "1000000000" : "0" },
+  }));
+  expect(earningsCsv(days, ETHER).match(/,Estimate: /g)).toHaveLength(1);
+  expect(validatorsCsv(validatorRows(known, [{ ...reply, days }]), ETHER)).toContain(",Estimate: ");
+});
