@@ -323,14 +323,14 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
 async fn announced_exit_is_no_theft(window: &mut Client) {
     let names_operator = |view: &NodeView| {
         let mut exits = view.alerts.iter().filter(|alert| matches!(alert.kind, AlertKind::Leaving { .. }));
-        exits.any(|alert| alert.severity == Severity::Info && alert.text.contains("announced by operator 1"))
+        exits.any(|alert| alert.severity == Severity::Warning && alert.text.contains("announced by operator 1"))
     };
-    wait_for_view(window, "information about the exit", names_operator).await;
+    wait_for_view(window, "a warning that names the operator", names_operator).await;
 }
 
 // Shows: copied-key-shares
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn moved_stake_is_no_earning_and_only_unannounced_requests_raise_the_alert() {
+async fn moved_stake_is_no_earning_and_requests_of_others_raise_the_alert() {
     let world = World::new(Some(&["--num-validators", "4", "--compounding"]), 1);
     (0..3).for_each(|validator| world.compound(validator, owner()));
     world.compound(4, ExecutionAddress::new([0xbb; 20]));
@@ -364,7 +364,7 @@ async fn moved_stake_is_no_earning_and_only_unannounced_requests_raise_the_alert
     assert_eq!((halves, total.unknown_hours), ([2 * 34, 3, 2 * 32], 0), "{total:?}");
     assert!(total.gwei.unsigned_abs() < ETH / 4, "{total:?}");
 
-    // Sam cannot see the second withdrawal before the first.
+    // Maya cannot see the second withdrawal before the first.
     world.chain.balances().set_constants(constants(NEVER));
     world.send(&prepare(&mut maya, order(StakeKind::Withdraw, 0, 2 * ETH)).await.1);
     world.withdraw(1, 3 * ETH);
@@ -375,7 +375,13 @@ async fn moved_stake_is_no_earning_and_only_unannounced_requests_raise_the_alert
         }
     };
     let warning = alert(Severity::Warning, "3 ETH leave validator 1 for its withdrawal address.");
-    wait_for_view(&mut sam, "an alert about the second withdrawal only", warning).await;
+    wait_for_view(&mut maya, "an alert about the second withdrawal only", warning).await;
+    let both = alert(
+        Severity::Warning,
+        "3 ETH leave validator 1 for its withdrawal address. \
+         2 ETH leave validator 0 for its withdrawal address. Operator 1 has announced it.",
+    );
+    wait_for_view(&mut sam, "an alert about both withdrawals", both).await;
     let announced = ["Operator 1 has announced a withdrawal of 2 ETH from validator 0."];
     wait_for_view(&mut sam, "the first withdrawal", |view| view.node.stake.announced == announced).await;
     world.consolidate(2, 4);
@@ -384,7 +390,7 @@ async fn moved_stake_is_no_earning_and_only_unannounced_requests_raise_the_alert
         "The stake of validator 2 moves to validator 4, which has another withdrawal address. \
          3 ETH leave validator 1 for its withdrawal address.",
     );
-    wait_for_view(&mut sam, "a critical alert", critical).await;
+    wait_for_view(&mut maya, "a critical alert", critical).await;
 
     Box::pin(copied_keys_get_no_stake_and_no_split(&world, next())).await;
 }

@@ -1,6 +1,7 @@
-//! Finds requests about a cluster's validators that no operator has announced. They may show a stolen wallet.
+//! Finds requests about a cluster's validators that this node has not prepared. They may show a stolen wallet.
 //!
-//! An exit has an alert of its own, which names the operator who has announced it.
+//! The announcement of another operator only adds their name, because they may be the thief. An exit has an alert of
+//! its own.
 
 use hearth_api::alerts::Severity;
 use hearth_api::stake::{StakeAnnouncement, StakeKind, UnannouncedRequest};
@@ -50,12 +51,19 @@ pub(crate) fn described(announced: &[(String, StakeAnnouncement)], state: &Chain
     announced.iter().filter_map(sentence).take(MAX_SHOWN).collect()
 }
 
+/// Operator who has announced a request.
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(crate) enum Author {
+    Me,
+    Other(String),
+}
+
 /// Requests that any beacon node shows, the most severe first. `announced`: those of all operators.
 pub(crate) fn unannounced(
     states: &[&ChainState],
     own: &[OwnValidator],
     kinds: &Kinds,
-    announced: &[StakeAnnouncement],
+    announced: &[(Author, StakeAnnouncement)],
 ) -> Vec<UnannouncedRequest> {
     let mut found = Vec::new();
     for state in states {
@@ -68,49 +76,60 @@ pub(crate) fn unannounced(
     found
 }
 
-/// Each announcement explains one entry of a queue.
+/// Each announcement explains one entry of a queue. Requests without one come first.
 fn in_state(
     state: &ChainState,
     own: &[OwnValidator],
     kinds: &Kinds,
-    mut announced: Vec<StakeAnnouncement>,
+    mut announced: Vec<(Author, StakeAnnouncement)>,
 ) -> Vec<UnannouncedRequest> {
     // The smallest withdrawal that fits comes first. The chain cuts an amount that is too large.
-    announced.sort_unstable();
+    announced.sort_by_key(|(author, request)| (*request, author.clone()));
     let ours = of_clusters(state, own);
-    let mut found = Vec::new();
+    let mut nameless = Vec::new();
+    let mut named = Vec::new();
+    let mut add = |author, severity, reason: String| match author {
+        None => nameless.push(UnannouncedRequest { severity, reason }),
+        Some(Author::Other(name)) => {
+            let reason = format!("{reason} {}", text!("stake.announced.by", name));
+            named.push(UnannouncedRequest { severity, reason });
+        }
+        Some(Author::Me) => {}
+    };
+
     for source in &ours {
         let validator = source.index;
-        let mut is_announced = |kind, fits: &dyn Fn(u64) -> bool| {
-            let place =
-                announced.iter().position(|it| (it.validator, it.kind) == (validator, kind) && fits(it.detail));
-            place.map(|place| announced.remove(place)).is_some()
+        let mut author_of = |kind, fits: &dyn Fn(u64) -> bool| {
+            let place = announced
+                .iter()
+                .position(|(_, it)| (it.validator, it.kind) == (validator, kind) && fits(it.detail));
+            place.map(|place| announced.remove(place).0)
         };
-        let mut add = |severity, reason| found.push(UnannouncedRequest { severity, reason });
         if let Some(target) = state.consolidation_of(source).map(|it| it.target_index) {
             let other = state.named(ValidatorName::Index(target));
-            // Hearth prepares no such request, so a note is no excuse. Its author may have the wallet.
+            // Hearth prepares no such request, so no note explains it.
             if other.is_none_or(|other| other.address() != source.address()) {
-                add(Severity::Critical, text!("stake.unannounced.foreign", validator, target));
-            } else if !is_announced(StakeKind::Move, &|detail| detail == target.get()) {
+                add(None, Severity::Critical, text!("stake.unannounced.foreign", validator, target));
+            } else {
                 let stays = ours.iter().any(|it| it.index == target);
                 add(
+                    author_of(StakeKind::Move, &|detail| detail == target.get()),
                     if stays { Severity::Warning } else { Severity::Critical },
                     text!("stake.unannounced.move", validator, target),
                 );
             }
         }
         for withdrawal in state.withdrawals_of(source) {
-            if !is_announced(StakeKind::Withdraw, &|gwei| withdrawal.amount.get() <= gwei) {
-                let amount = state.money(withdrawal.amount.get());
-                add(Severity::Warning, text!("stake.unannounced.withdrawal", validator, amount));
-            }
+            let author = author_of(StakeKind::Withdraw, &|gwei| withdrawal.amount.get() <= gwei);
+            let amount = state.money(withdrawal.amount.get());
+            add(author, Severity::Warning, text!("stake.unannounced.withdrawal", validator, amount));
         }
-        if kinds.switched.contains_key(&validator) && !is_announced(StakeKind::Compound, &|_| true) {
-            add(Severity::Warning, text!("stake.unannounced.switch", validator));
+        if kinds.switched.contains_key(&validator) {
+            let author = author_of(StakeKind::Compound, &|_| true);
+            add(author, Severity::Warning, text!("stake.unannounced.switch", validator));
         }
     }
-    found
+    [nameless, named].concat()
 }
 
 #[cfg(test)]
@@ -131,11 +150,11 @@ mod tests {
         numbers.iter().map(one).collect()
     }
 
-    fn note(validator: u8, kind: StakeKind, detail: u64) -> StakeAnnouncement {
-        StakeAnnouncement { validator: ValidatorIndex::new(validator.into()), kind, detail }
+    fn note(validator: u8, kind: StakeKind, detail: u64) -> (Author, StakeAnnouncement) {
+        (Author::Me, StakeAnnouncement { validator: ValidatorIndex::new(validator.into()), kind, detail })
     }
 
-    fn severities(state: &ChainState, ours: &[u8], notes: &[StakeAnnouncement]) -> Vec<Severity> {
+    fn severities(state: &ChainState, ours: &[u8], notes: &[(Author, StakeAnnouncement)]) -> Vec<Severity> {
         // The first beacon node hides the requests, and two others show them.
         unannounced(&[&chain(), state, state], &own(ours), &Kinds::default(), notes)
             .iter()
@@ -161,6 +180,24 @@ mod tests {
     }
 
     #[test]
+    fn note_of_another_operator_only_adds_their_name() {
+        let mut state = chain();
+        let source_index = ValidatorIndex::new(1);
+        state.consolidations.push(PendingConsolidation { source_index, target_index: ValidatorIndex::new(2) });
+        state.withdrawals = vec![pending(SOURCE, 3)];
+        let kinds = Kinds { switched: [(source_index, 0)].into(), ..Kinds::default() };
+        let notes = [(StakeKind::Move, 2), (StakeKind::Withdraw, 3), (StakeKind::Compound, 0)]
+            .map(|(kind, detail)| (Author::Other("Sam".into()), note(SOURCE, kind, detail).1));
+
+        let mut expected = unannounced(&[&state], &own(&[SOURCE]), &kinds, &[]);
+        assert_eq!(expected.len(), 3);
+        for request in &mut expected {
+            request.reason.push_str(" Sam has announced it.");
+        }
+        assert_eq!(unannounced(&[&state], &own(&[SOURCE]), &kinds, &notes), expected);
+    }
+
+    #[test]
     fn each_note_explains_one_withdrawal_of_at_most_its_amount() {
         let mut state = chain();
         state.withdrawals = vec![pending(SOURCE, 3), pending(SOURCE, 5), pending(9, 1)];
@@ -175,7 +212,7 @@ mod tests {
         let mut state = chain();
         let own = own(&[PLAIN, SOURCE]);
         let mut kinds = Kinds::default();
-        let mut look = |state: &ChainState, now_ms, notes: Vec<StakeAnnouncement>| {
+        let mut look = |state: &ChainState, now_ms, notes: Vec<(Author, StakeAnnouncement)>| {
             note_switches(&mut kinds, state, &own, now_ms);
             unannounced(&[state], &own, &kinds, &notes).len()
         };

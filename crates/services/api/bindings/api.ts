@@ -3453,7 +3453,7 @@ export type StakeView = {
   requests: Array<FollowedRequest>,
   /** Requests that other operators have announced, as whole sentences. */
   announced: Array<string>,
-  /** Requests that no operator has announced, the most severe first. */
+  /** Requests that this node has not prepared, the most severe first. */
   unannounced: Array<UnannouncedRequest>,
   /** Lido's requests to exit validators, or the reason why the node cannot see them. */
   lido: UnannouncedRequest | null, };

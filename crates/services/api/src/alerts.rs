@@ -298,7 +298,7 @@ pub enum AlertKind {
         /// The requests or the obstacle, in whole sentences.
         reason: String,
     },
-    /// The withdrawal address has sent a request that no operator has announced.
+    /// The withdrawal address has sent a request that this node has not prepared.
     UnannouncedRequest {
         /// The requests in whole sentences.
         reason: String,

@@ -195,7 +195,7 @@ pub struct StakeView {
     pub requests: Vec<FollowedRequest>,
     /// Requests that other operators have announced, as whole sentences.
     pub announced: Vec<String>,
-    /// Requests that no operator has announced, the most severe first.
+    /// Requests that this node has not prepared, the most severe first.
     pub unannounced: Vec<UnannouncedRequest>,
     /// Lido's requests to exit validators, or the reason why the node cannot see them.
     pub lido: Option<UnannouncedRequest>,

@@ -859,6 +859,24 @@ fn exiting_validator_has_an_alert_until_all_have_exited() {
 }
 
 #[test]
+fn announced_exit_is_no_theft_but_the_owner_is_warned() {
+    let mut owner = Owner::of(1);
+    for seat in owner.view.clusters[0].seats.clone() {
+        owner.view.clusters[0].leaving = Some(ExitingValidators {
+            validators: 1,
+            announced_by: vec![seat.number],
+            ..ExitingValidators::default()
+        });
+        owner.pass_slot(seat.number.into(), false);
+
+        let alert = owner.engine.current().remove(0);
+        assert_eq!(alert.severity, Severity::Warning);
+        assert!(alert.text.contains(&seat.called()), "{}", alert.text);
+        assert!(alert.action.is_some_and(|it| it.contains("Ask the owner") && !it.contains("another person")));
+    }
+}
+
+#[test]
 fn exit_of_a_customer_is_no_theft() {
     for (features, severity) in [(vec![Feature::OwnValidators], Severity::Warning), (vec![], Severity::Info)] {
         let mut owner = Owner::of(1);

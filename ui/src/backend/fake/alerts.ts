@@ -133,9 +133,9 @@ function words(kind: AlertKind): [string, string, string | null] {
       return ["Lido may need a validator to exit", kind.reason, "Look at the page of Lido's staking module."];
     case "unannounced_request":
       return [
-        "The withdrawal address has sent an unannounced request",
+        "The withdrawal address has sent a request",
         kind.reason,
-        "Ask the owner of the withdrawal address. If none of you sent it, another person has that wallet.",
+        "Ask the owner of the withdrawal address. If they did not send it, another person has that wallet.",
       ];
     default:
       return [`An alert of kind ${kind.code}`, "What it means for the stake.", null];

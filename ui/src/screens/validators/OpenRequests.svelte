@@ -6,7 +6,7 @@
   import { useApp } from "../../model/app.svelte";
   import { isUnderWay, stakeOf } from "../../model/stake";
 
-  /** Requests that no operator has announced, those of other operators, and transactions of this node that are on their way. */
+  /** Requests that this node has not prepared, announcements of other operators, and transactions of this node that are on their way. */
   const { node } = useApp();
   const stake = $derived(stakeOf(node.view));
 </script>

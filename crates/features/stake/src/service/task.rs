@@ -1,4 +1,4 @@
-//! Looks at the chain for the open transactions, and for requests that no operator has announced.
+//! Looks at the chain for the open transactions, and for requests that this node has not prepared.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::lido::{ExitWatch, running};
 use crate::read::{Wanted, of_each};
 use crate::state::ChainState;
 use crate::transaction::Action;
-use crate::watch::{described, note_switches, unannounced};
+use crate::watch::{Author, described, note_switches, unannounced};
 
 /// Pause while the node has no beacon node.
 const WAITING: Duration = Duration::from_secs(5);
@@ -108,8 +108,8 @@ impl<H: Host> StakeService<H> {
                 self.host.show(memory.view());
             }
 
-            let mut announced = Vec::from_iter(theirs.into_iter().map(|(_, request)| request));
-            announced.extend(book.requests.iter().filter_map(Request::announcement));
+            let mut announced = Vec::from_iter(theirs.into_iter().map(|(name, it)| (Author::Other(name), it)));
+            announced.extend(book.requests.iter().filter_map(Request::announcement).map(|it| (Author::Me, it)));
             let found = unannounced(&states, &clusters.validators, &book.kinds, &announced);
             if std::mem::replace(&mut memory.unannounced, found) != memory.unannounced {
                 self.host.show(memory.view());

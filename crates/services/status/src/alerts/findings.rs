@@ -94,12 +94,15 @@ pub(super) fn other_chain_finding(cluster: &ClusterView, explained: bool) -> Fin
     }
 }
 
-/// Finding for exiting validators. An exit that no operator signed or announced may show a stolen withdrawal key.
+/// Finding for exiting validators. An exit that the operators have not signed may show a stolen withdrawal key.
+///
+/// An announcement changes only the words. Its author may be the thief, or may never have sent the request.
 pub(super) fn leaving_finding(now_ms: u64, cluster: &ClusterView) -> Finding {
     let ExitingValidators { validators, until_ms, unsigned, announced_by } =
         cluster.leaving.clone().unwrap_or_default();
     // Owners exit the validators of a committee without asking its operators.
     let unsigned = if cluster.has(Feature::OwnValidators) { unsigned } else { 0 };
+    let is_expected = unsigned == 0 && announced_by.is_empty();
     let authors = cluster.seats.iter().filter(|seat| announced_by.contains(&seat.number));
     let announced_by = authors.map(OperatorStatus::called).collect();
     let days = u32::try_from(until_ms.saturating_sub(now_ms) / DAY).unwrap_or(u32::MAX);
@@ -107,7 +110,7 @@ pub(super) fn leaving_finding(now_ms: u64, cluster: &ClusterView) -> Finding {
         cause: Cause::Leaving(cluster.id),
         cluster: Some(cluster.id),
         kind: AlertKind::Leaving { validators, days, unsigned, announced_by },
-        severity: if unsigned > 0 { Severity::Warning } else { Severity::Info },
+        severity: if is_expected { Severity::Info } else { Severity::Warning },
         verdict: in_stage(cluster, validators > 0),
         delays: AT_ONCE,
         explained: false,

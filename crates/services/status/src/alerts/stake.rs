@@ -1,4 +1,4 @@
-//! Requests about the stake that no operator has made: those of the withdrawal address, and those of Lido.
+//! Requests about the stake that this node has not prepared: those of the withdrawal address, and those of Lido.
 
 use hearth_api::alerts::AlertKind;
 use hearth_api::stake::StakeView;

@@ -267,7 +267,8 @@ pub(crate) fn definition(kind: &AlertKind) -> Definition<'_> {
                 days => text!("alert.exiting.days", n = days),
             };
             let (text, action) = match unsigned {
-                0 => (text!("alert.exiting.text"), text!("alert.exiting.action")),
+                0 if announced_by.is_empty() => (text!("alert.exiting.text"), text!("alert.exiting.action")),
+                0 => (text!("alert.exiting.text"), text!("alert.exiting.confirm")),
                 n => (text!("alert.exiting.unsigned", n), text!("alert.exiting.findRequester")),
             };
             let text = match announced_by.as_slice() {

@@ -74,7 +74,7 @@ pub(super) fn exiting_validators(
     let exiting: Vec<_> = active.filter(|validator| validator.exit_ms.is_some()).collect();
     let until_ms = exiting.iter().filter_map(|validator| validator.exit_ms).max()?;
 
-    // Fewer signatures are no exit. One operator can end the warning only by an announcement, which shows their name.
+    // Fewer signatures are no exit. Otherwise one operator could end the warning.
     let has_enough = |exit: &ExitDetail| exit.operators.len() >= usize::from(facts.needed);
     let mut unsigned = 0;
     let mut announced_by = BTreeSet::new();
