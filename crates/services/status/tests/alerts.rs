@@ -24,6 +24,7 @@ use hearth_api::drill::{DrillKind, DrillView};
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Trace};
 use hearth_api::feature::Feature;
 use hearth_api::health::{Health, HealthState};
+use hearth_api::stake::UnannouncedRequest;
 use hearth_api::view::{
     ClusterStage, ClusterView, ConnectionPath, ExitingValidators, FailedCluster, NetworkView, NodeState,
     NodeView, OperatorState, OperatorStatus,
@@ -873,6 +874,26 @@ fn announced_exit_is_no_theft_but_the_owner_is_warned() {
         assert_eq!(alert.severity, Severity::Warning);
         assert!(alert.text.contains(&seat.called()), "{}", alert.text);
         assert!(alert.action.is_some_and(|it| it.contains("Ask the owner") && !it.contains("another person")));
+    }
+}
+
+#[test]
+fn waiting_request_does_not_hide_the_next_one() {
+    let mut owner = Owner::of(2);
+    let mut keys = Vec::new();
+    for (slot, validators, new_alerts) in [(0, 1, 2), (1, 1, 0), (2, 2, 2), (3, 2, 0), (4, 1, 0)] {
+        let request = |index| UnannouncedRequest {
+            severity: Severity::Warning,
+            reason: format!("1 ETH leave validator {index}."),
+        };
+        owner.view.node.stake.unannounced = (0..validators).map(request).collect();
+        owner.view.clusters[0].leaving =
+            Some(ExitingValidators { validators, announced_by: vec![2], ..ExitingValidators::default() });
+        owner.pass_slot(slot, false);
+
+        let current = Vec::from_iter(owner.engine.current().into_iter().map(|alert| alert.key()));
+        assert_eq!(current.iter().filter(|key| !keys.contains(*key)).count(), new_alerts, "slot {slot}");
+        keys = current;
     }
 }
 

@@ -1,6 +1,6 @@
 //! Requests about the stake that this node has not prepared: those of the withdrawal address, and those of Lido.
 
-use hearth_api::alerts::AlertKind;
+use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::stake::StakeView;
 use hearth_api::view::NodeView;
 
@@ -28,4 +28,18 @@ pub(super) fn findings(view: &NodeView) -> impl Iterator<Item = Finding> {
         delays: AT_ONCE,
         explained: false,
     })
+}
+
+/// Whether a finding has a request of the withdrawal address that its alert lacks. An honest request can wait for
+/// days, and must not hide that of a thief.
+pub(super) fn has_further_request(alert: &AlertKind, finding: &Finding) -> bool {
+    match (alert, &finding.kind) {
+        (AlertKind::Leaving { validators: known, .. }, AlertKind::Leaving { validators, .. }) => {
+            validators > known && finding.severity > Severity::Info
+        }
+        (AlertKind::UnannouncedRequest { reason: known }, AlertKind::UnannouncedRequest { reason }) => {
+            reason.len() > known.len() || reason.split(". ").any(|sentence| !known.contains(sentence))
+        }
+        _ => false,
+    }
 }

@@ -9,6 +9,7 @@ use hearth_text::text;
 use super::engine::{Cause, Finding, MINUTE, Verdict};
 use super::recalled::{is_hidden, seen_within_ms};
 use super::ssv::SsvReports;
+use super::stake::has_further_request;
 use super::why::why;
 use super::{Definition, definition};
 
@@ -119,8 +120,10 @@ impl Track {
                 }
                 self.is_recalled = false;
                 if let Some(alert) = &self.alert {
-                    let since_ms = alert.since_ms;
                     let before = alert.severity;
+                    // Notifications report each start, and each rise of the severity.
+                    let starts_again = finding.severity <= before && has_further_request(&alert.kind, &finding);
+                    let since_ms = if starts_again { now_ms } else { alert.since_ms };
                     finding.severity = self.settled(now_ms, before, &finding);
                     let alert = self.worded(finding, since_ms);
                     self.alert = Some(alert.clone());
