@@ -7,17 +7,19 @@ mod found;
 mod passwords;
 mod places;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use hearth_api::secret::Secret;
 use hearth_crypto::SecretKey;
 use hearth_signer::keystore::KeystoreError;
+use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 use rayon::prelude::*;
 use thiserror::Error;
 
-use distinct::{Opened, distinct_keys, stated_twice};
+use distinct::{Opened, by_stated_key, distinct_keys};
 use found::{Found, KeyFile};
 use passwords::Passwords;
 pub(crate) use places::export_needed_for;
@@ -109,6 +111,8 @@ pub struct ExistingKeys {
     pub keys: Vec<SecretKey>,
     /// Sentences about files that were not used.
     pub left_out: Vec<String>,
+    /// Sentences about keys that are among `keys`.
+    pub warnings: Vec<String>,
 }
 
 impl ExistingKeys {
@@ -124,7 +128,7 @@ impl ExistingKeys {
 /// Accepts names in any letter case, links, and an added extension (`.json.txt`). A key in several files
 /// counts once.
 ///
-/// `progress` receives the opened keystores and their total, and returns `false` to stop.
+/// `progress` receives the opened keys and their total, and returns `false` to stop. A wallet counts as one.
 /// Source: obol-cluster.md 7, "Split existing keys".
 pub fn read_keys(
     folder: &Path,
@@ -148,28 +152,60 @@ pub fn read_keys_with(
         KeyOrder::Numbered => found.numbered(folder)?,
     };
 
-    let repeated = stated_twice(&keystores);
-    let total = keystores.len() as u64;
+    let groups = by_stated_key(&keystores);
+    let total = groups.len() as u64;
     let heard = Mutex::new((0, progress));
-    let open_one = |KeyFile { file, content, stated }: &KeyFile| {
-        let may_stay_closed = file.is_copy || stated.is_some_and(|validator| repeated.contains(&validator));
-        let opened = match passwords.open(folder, &file.path, content) {
-            Err(error) if !may_stay_closed => return Err(error),
-            opened => opened,
-        };
+    let open_key = |files: &Vec<&KeyFile>| {
+        let opened = open_first(files, &passwords, folder, order)?;
 
         let mut heard = heard.lock().unwrap_or_else(PoisonError::into_inner);
         heard.0 += 1;
         let done = heard.0;
         if (heard.1)(done, total) { Ok(opened) } else { Err(KeysError::Interrupted) }
     };
-    let opened: Vec<Opened> = keystores.par_iter().map(open_one).collect::<Result<_, _>>()?;
+    let opened: Vec<Opened> = groups.par_iter().map(open_key).collect::<Result<_, _>>()?;
+    let opened: Opened = opened.into_iter().flatten().collect();
 
     let keys = distinct_keys(&keystores, opened, order, &mut found.left_out)?;
     if keys.is_empty() {
         return Err(KeysError::None { folder: folder.to_owned(), reasons: appended(&found.left_out) });
     }
-    Ok(ExistingKeys { keys, left_out: found.left_out })
+
+    let warnings = disabled_warnings(&keystores, &keys);
+    Ok(ExistingKeys { keys, left_out: found.left_out, warnings })
+}
+
+/// Tries the files of one key until one opens. The others may have a password that is forgotten.
+fn open_first(
+    files: &[&KeyFile],
+    passwords: &Passwords,
+    folder: &Path,
+    order: KeyOrder,
+) -> Result<Opened, KeysError> {
+    let mut opened = Opened::new();
+    for one in files {
+        let keys = match passwords.open(folder, &one.file.path, &one.content) {
+            Err(error) if files.len() == 1 && one.reason_to_skip(order).is_none() => return Err(error),
+            keys => keys,
+        };
+
+        let has_stated_key = keys.iter().flatten().any(|key| Some(validator_of(key)) == one.stated);
+        opened.insert(one.file.path.clone(), keys);
+        if has_stated_key {
+            break;
+        }
+    }
+    Ok(opened)
+}
+
+/// A disabled key is not left out, because owners also disable a validator in order to move it.
+fn disabled_warnings(files: &[KeyFile], keys: &[SecretKey]) -> Vec<String> {
+    let taken = BTreeSet::from_iter(keys.iter().map(validator_of));
+    let disabled = files.iter().filter(|one| one.is_disabled);
+    disabled
+        .filter(|one| one.stated.is_none_or(|validator| taken.contains(&validator)))
+        .map(|one| text!("split.disabled", path = one.file.path.display()))
+        .collect()
 }
 
 fn validator_of(key: &SecretKey) -> ValidatorPubkey {

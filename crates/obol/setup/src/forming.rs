@@ -150,6 +150,8 @@ impl FormingHandle {
         let opened = keystores::open(request).await?;
         let mut reply = check(opened.validators()).await;
         reply.left_out.extend(opened.left_out.iter().map(|file| sentence(file)));
+        let warnings = Vec::from_iter(opened.warnings.into_iter().chain(reply.warning));
+        reply.warning = (!warnings.is_empty()).then(|| warnings.join(" "));
 
         let folder = absolute(&request.folder)?.display().to_string();
         let origin = KeysToRemove { folder, validators: reply.validators.clone() };

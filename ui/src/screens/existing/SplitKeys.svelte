@@ -47,7 +47,7 @@
         {#if split.length < reply.validators.length || reply.left_out.length > 0}<p>
             <strong>{t("split.others")}</strong>
           </p>{/if}
-        {#if reply.warning !== undefined}<p class="left muted">{reply.warning}</p>{/if}
+        {#if reply.warning !== undefined}<p class="left">{reply.warning}</p>{/if}
         <div class="buttons">
           <Button
             onclick={() => {

@@ -19,6 +19,8 @@ const REMOTE_TYPES: [&str; 6] = ["web3signer", "hashicorp", "azure-", "aws-", "y
 #[derive(Default)]
 pub(super) struct ClientSettings {
     pub(super) keystores: BTreeSet<PathBuf>,
+    /// Those of them with `enabled: false`.
+    pub(super) disabled: BTreeSet<PathBuf>,
     /// Password files, each with the keystores that it opens.
     pub(super) password_files: BTreeMap<PathBuf, Vec<PathBuf>>,
     /// Passwords in the settings themselves, each with its keystore if that is in the folder.
@@ -61,6 +63,9 @@ impl ClientSettings {
                 left_out.push(names(&format!("a keystore in another folder: {}", *named)));
             }
             self.keystores.extend(keystore.clone());
+            if value(entry, &["enabled"]).is_some_and(|enabled| enabled.eq_ignore_ascii_case("false")) {
+                self.disabled.extend(keystore.clone());
+            }
 
             if let Some(password) = value(entry, &["voting_keystore_password"]) {
                 self.passwords.push((password, keystore.clone()));

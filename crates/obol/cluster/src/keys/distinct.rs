@@ -10,28 +10,31 @@ use super::encrypted::Encrypted;
 use super::found::KeyFile;
 use super::{KeyOrder, KeysError, validator_of};
 
-/// Keys of a file, or the reason why it stays closed.
-pub(super) type Opened = Result<Vec<SecretKey>, KeysError>;
+/// For each file that was tried: its keys, or the reason why it stays closed.
+pub(super) type Opened = BTreeMap<PathBuf, Result<Vec<SecretKey>, KeysError>>;
 
-/// Validators that several files claim to contain. One of these files may have a password that is forgotten.
-pub(super) fn stated_twice(files: &[KeyFile]) -> BTreeSet<ValidatorPubkey> {
-    let mut seen = BTreeSet::new();
-    files.iter().filter_map(|file| file.stated).filter(|validator| !seen.insert(*validator)).collect()
+/// Groups the files that claim to contain the same key, with copies last. A file without a claim is alone.
+pub(super) fn by_stated_key(files: &[KeyFile]) -> Vec<Vec<&KeyFile>> {
+    let mut sorted = Vec::from_iter(files);
+    sorted.sort_by_key(|one| (one.stated, one.file.is_copy));
+    sorted.chunk_by(|one, next| one.stated.is_some() && one.stated == next.stated).map(<[_]>::to_vec).collect()
 }
 
 /// Different keys of the files, in their order. `left_out` gets a sentence for each keystore that adds none.
 pub(super) fn distinct_keys(
     files: &[KeyFile],
-    opened: Vec<Opened>,
+    mut opened: Opened,
     order: KeyOrder,
     left_out: &mut Vec<String>,
 ) -> Result<Vec<SecretKey>, KeysError> {
     let originals = originals(files, &opened);
     let mut taken = BTreeSet::new();
     let mut keys = Vec::with_capacity(originals.len());
-    for (KeyFile { file, content, stated }, opened) in files.iter().zip(opened) {
-        let original = match opened {
-            Ok(mut own) => {
+    for one in files {
+        let KeyFile { file, content, stated, .. } = one;
+        let stated_original = stated.and_then(|validator| originals.get(&validator));
+        let original = match opened.remove(&file.path) {
+            Some(Ok(mut own)) => {
                 let original = own.first().and_then(|key| originals.get(&validator_of(key)));
                 own.retain(|key| {
                     let validator = validator_of(key);
@@ -42,12 +45,12 @@ pub(super) fn distinct_keys(
                 keys.extend(own);
                 original.filter(|_| is_repeated)
             }
-            Err(error) if file.is_copy => {
-                left_out
-                    .push(format!("{} looks like a copy of another keystore: {error}", file.path.display()));
+            Some(Err(error)) if stated_original.is_none() => {
+                let Some(reason) = one.reason_to_skip(order) else { return Err(error) };
+                left_out.push(format!("{} {reason}: {error}", file.path.display()));
                 None
             }
-            Err(error) => Some(stated.and_then(|validator| originals.get(&validator)).ok_or(error)?),
+            Some(Err(_)) | None => stated_original,
         };
 
         match (original, order) {
@@ -67,8 +70,8 @@ pub(super) fn distinct_keys(
 }
 
 /// File that counts for each key: a keystore before a wallet, and both before a copy.
-fn originals<'a>(files: &'a [KeyFile], opened: &[Opened]) -> BTreeMap<ValidatorPubkey, &'a Path> {
-    let mut ranked = Vec::from_iter(files.iter().zip(opened));
+fn originals<'a>(files: &'a [KeyFile], opened: &Opened) -> BTreeMap<ValidatorPubkey, &'a Path> {
+    let mut ranked = Vec::from_iter(files.iter().filter_map(|one| Some((one, opened.get(&one.file.path)?))));
     ranked.sort_by_key(|(one, _)| (one.file.is_copy, matches!(one.content, Encrypted::Wallet(_))));
 
     let mut originals = BTreeMap::new();

@@ -37,6 +37,18 @@ pub(super) struct KeyFile {
     pub(super) content: Encrypted,
     /// Public key that the file states outside its encryption.
     pub(super) stated: Option<ValidatorPubkey>,
+    /// Whether the old program's settings turn its validator off.
+    pub(super) is_disabled: bool,
+}
+
+impl KeyFile {
+    /// Reason to continue without this file if it does not open. A numbered one would shift the addresses.
+    pub(super) fn reason_to_skip(&self, order: KeyOrder) -> Option<&'static str> {
+        if self.file.is_copy {
+            return Some("looks like a copy of another keystore");
+        }
+        (self.is_disabled && order == KeyOrder::Any).then_some("is disabled in the old validator client")
+    }
 }
 
 fn stated_validator(json: &[u8]) -> Option<ValidatorPubkey> {
@@ -90,12 +102,13 @@ impl File {
         (name == "withdrawal-keystore.json").then_some("is a withdrawal key, not the key of a validator")
     }
 
-    fn parse(&self) -> Result<KeyFile, KeysError> {
+    fn parse(&self, settings: &ClientSettings) -> Result<KeyFile, KeysError> {
         let unreadable = |source| KeysError::Unreadable { path: self.path.clone(), source };
         let json = read_json(&self.path, LARGEST_FILE).map_err(|error| unreadable(error.into()))?;
         let damaged = |source: KeystoreError| KeysError::Keystore { path: self.path.clone(), source };
         let content = Encrypted::parse(&name_of(&self.path), &json).map_err(damaged)?;
-        Ok(KeyFile { file: self.clone(), content, stated: stated_validator(&json) })
+        let is_disabled = settings.disabled.contains(&self.path);
+        Ok(KeyFile { file: self.clone(), content, stated: stated_validator(&json), is_disabled })
     }
 
     /// Whether it is JSON without encrypted content, such as deposit data or a lock, or too large for a keystore.
@@ -187,7 +200,7 @@ impl Found {
             if !is_listed && !file.is_json() && !file.is_named_keystore() {
                 continue;
             }
-            match file.parse() {
+            match file.parse(&self.settings) {
                 Ok(keystore) => keystores.push(keystore),
                 Err(error) if is_listed && !file.is_copy => return Err(error),
                 Err(_) if !file.is_json() && (self.is_password(file) || file.is_yaml()) => {}

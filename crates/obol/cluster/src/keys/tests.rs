@@ -318,7 +318,8 @@ fn key_in_several_files_counts_once() {
         put(home.path(), "keystore-m_1-171.json", &keys[1], &Password::new("all"));
         put(home.path(), again, &keys[0], &Password::new(password));
 
-        let read = read_keys(home.path(), KeyOrder::Any, &mut |_, _| true).expect(case);
+        let mut is_within_limit = |_, total: u64| total == 2;
+        let read = read_keys(home.path(), KeyOrder::Any, &mut is_within_limit).expect(case);
         assert_eq!(read.validators(), Vec::from_iter(keys.iter().map(validator_of)), "{case}");
         for file in ["keystore-m_0-170.json", again.trim_start_matches("client/")] {
             assert!(read.left_out.concat().contains(file), "{case}: {:?}", read.left_out);
@@ -355,5 +356,32 @@ fn refusal_of_a_folder_keeps_its_reasons() {
 
         let refused = read_keys(&folder, KeyOrder::Any, &mut |_, _| true).unwrap_err().to_string();
         assert!(refused.contains(reason) && !refused.contains("SECRET"), "{refused}");
+    }
+}
+
+#[test]
+fn disabled_validator_is_taken_with_a_warning_or_left_out_with_its_reason() {
+    let keys: Vec<_> = (0..2).map(|_| SecretKey::generate(&mut rand::rng())).collect();
+    // Numbers of keys, of warnings, and of files that are left out.
+    for (enabled, password, order, expected) in [
+        (true, "it's word 0", KeyOrder::Any, Some((2, 0, 0))),
+        (false, "it's word 0", KeyOrder::Any, Some((2, 1, 0))),
+        (false, "~", KeyOrder::Any, Some((1, 0, 1))),
+        (true, "~", KeyOrder::Any, None),
+        (false, "~", KeyOrder::Numbered, None),
+    ] {
+        let home = tempfile::tempdir().unwrap();
+        let settings = format!(
+            "---\n- enabled: {enabled}\n  voting_keystore_path: keystore-0.json\n  voting_keystore_password: {password}\n\
+             - enabled: true\n  voting_keystore_path: keystore-1.json\n  voting_keystore_password: it's word 1\n"
+        );
+        lay_out(home.path(), &keys, ("keystore-{}.json", ""), &[("validator_definitions.yml", &settings)]);
+
+        let read = read_keys(home.path(), order, &mut |_, _| true).ok();
+        let counts = read.as_ref().map(|read| (read.keys.len(), read.warnings.len(), read.left_out.len()));
+        assert_eq!(counts, expected, "{enabled}, {password}, {order:?}");
+        for sentence in read.iter().flat_map(|read| read.warnings.iter().chain(&read.left_out)) {
+            assert!(sentence.contains("keystore-0.json is disabled"), "{sentence}");
+        }
     }
 }

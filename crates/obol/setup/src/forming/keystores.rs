@@ -56,7 +56,7 @@ impl OpenedKeys {
     }
 }
 
-/// Opens all keystores of a folder. Each takes about a second, and a command has 30.
+/// Opens all keys of a folder. Each takes about a second, and a command has 30.
 pub(super) async fn open(request: &OpenKeystoresRequest) -> Result<ExistingKeys, UiError> {
     let folder = absolute(&request.folder)?;
     let password = request.password.clone();
