@@ -61,6 +61,21 @@ impl WorkingFolder {
         assert!(!text.contains("panicked"), "hearth {words}: {text}");
     }
 
+    /// Runs a split of the folder `keys`, which must name its two keys for the removal. Returns the standard output.
+    fn splits(&self, words: &str) -> String {
+        let output = self.hearth(words);
+        assert!(output.status.success(), "hearth {words}: {}", output_text(&output));
+
+        let warnings = String::from_utf8(output.stderr).unwrap();
+        for number in 0..2 {
+            let keystore = fs::read(self.path(&format!("keys/keystore-{number}.json"))).unwrap();
+            let keystore: Value = serde_json::from_slice(&keystore).unwrap();
+            assert!(warnings.contains(keystore["pubkey"].as_str().unwrap()), "{warnings}");
+        }
+        assert!(warnings.contains("keys. Remove them") && warnings.contains("is slashing"), "{warnings}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
     fn cluster(&self, more: &str) -> String {
         self.succeeds(&format!(
             "create cluster --network hoodi --insecure-keys --withdrawal-addresses {ADDRESS} --fee-recipient-addresses \
@@ -242,7 +257,7 @@ fn created_cluster_can_be_imported_exported_and_combined() {
         &format!("{command} --slashing-protection validator.db"),
         "slashing-protection-history export",
     );
-    let split = work.succeeds(&command);
+    let split = work.splits(&command);
     work.succeeds("import charon d/node6 --data-dir split");
     let history: Value = serde_json::from_str(&work.succeeds("slashing show --json --data-dir split")).unwrap();
     assert_eq!(history["validators"][0]["pubkey"], validator.to_string());
@@ -312,7 +327,7 @@ fn validators_are_split_for_operators_of_ssv_network() {
             && output_text(&unchecked).contains("add --beacon-node URL --network NETWORK")
     );
     work.refuses(&format!("{split} --data-dir c/node0"), "this node has a key share of the validator");
-    let made = work.succeeds(&split);
+    let made = work.splits(&split);
     for line in ["nonce 7 ", "nonce 8 ", "operators 12, 220, 221, 2047", "3 operators to sign", ADDRESS] {
         assert!(made.contains(line), "{line}: {made}");
     }

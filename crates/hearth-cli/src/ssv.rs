@@ -13,6 +13,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
+use hearth_cluster::removal_warning;
 use hearth_ssv_node::OperatorKeyFile;
 use hearth_ssv_owner::KeySplitter;
 use hearth_ssv_owner::commands::{
@@ -153,6 +154,9 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
         KeySplitter::open(Some(&signer_program()), keys_dir, None, output_file, progress)
     })??;
     output::warnings(&opened.left_out.iter().map(|file| format!("not split: {file}")).collect::<Vec<_>>());
+    output::warnings(&opened.warnings);
+    output::warnings(&[removal_warning(keys_dir, &opened.validators)]);
+
     chain.check_terms(&registration, &opened.validators)?;
     handover.check(&opened.validators, chain.url())?;
     let file = work("Encrypting the key shares", |progress| splitter.split(&registration, progress))??;
@@ -160,7 +164,7 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
     output::line(describe(&file));
     output::line(format!(
         "\nNext steps\n  \
-         1. Never run these keys in another program again. Two signers with one key get it slashed.\n  \
+         1. Remove these keys from your old validator client permanently. Two signers with one key get it slashed.\n  \
          2. Compare the file with the chain, immediately before you register it:\n     \
          hearth ssv check {file} --execution-client-rpc-endpoint URL\n  \
          3. Register the validators with hearth ssv register, or in the web app of SSV Network. Use this account:\n     \

@@ -55,6 +55,9 @@ pub struct OpenedKeystores {
     pub validators: Vec<ValidatorPubkey>,
     /// Sentences about files that were not used.
     pub left_out: Vec<String>,
+    /// Sentences about keys that are used.
+    #[serde(default)]
+    pub warnings: Vec<String>,
 }
 
 /// A [`Registration`] on the pipe.
@@ -196,7 +199,11 @@ fn split(
         KeysError::NoPassword { .. } | KeysError::None { .. } => SplitterError::Missing(error.to_string()),
         _ => SplitterError::Keystores(error.to_string()),
     })?;
-    let facts = OpenedKeystores { validators: opened.validators(), left_out: opened.left_out };
+    let facts = OpenedKeystores {
+        validators: opened.validators(),
+        left_out: opened.left_out,
+        warnings: opened.warnings,
+    };
     send(reports, &Report::Opened(facts))?;
 
     let order: Order = serde_json::from_slice(&receive(&mut orders)?).map_err(SignerError::from)?;

@@ -7,7 +7,7 @@ use anyhow::bail;
 use clap::Args;
 use hearth_cluster::{
     Blueprint, Created, Creation, DkgAlgorithm, KeyOrder, Keys, OldHistory, OldHistoryError, VerifyOptions,
-    create_cluster, history_near, read_definition, read_keys,
+    create_cluster, history_near, read_definition, read_keys, removal_warning,
 };
 use hearth_home::clock;
 use hearth_signer_process::give_up_network;
@@ -85,6 +85,9 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
             output::warnings(
                 &opened.left_out.iter().map(|file| format!("not split: {file}")).collect::<Vec<_>>(),
             );
+            output::warnings(&opened.warnings);
+            output::warnings(&[removal_warning(&folder, &opened.validators())]);
+
             copies.check(&opened.validators())?;
             creation.history =
                 old_history(history.as_deref(), &folder, &opened.validators(), &creation.network()?)?;
@@ -180,8 +183,8 @@ fn conclude(created: &Created, splits: bool) {
                 .to_owned(),
         ]);
         output::line(
-            "\nThese validators exist already, so do not deposit for them again. Ignore the deposit files. Stop the old \
-             validator\nclient permanently before you start any of the new nodes.",
+            "\nThese validators exist already, so do not deposit for them again. Ignore the deposit files. Remove their keys \
+             from the\nold validator client before you start any of the new nodes, to prevent slashing.",
         );
     }
     output::line(

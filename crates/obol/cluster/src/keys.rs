@@ -208,6 +208,13 @@ fn disabled_warnings(files: &[KeyFile], keys: &[SecretKey]) -> Vec<String> {
         .collect()
 }
 
+/// Warning for a split that takes all keys of a folder. It ends with a line for each validator.
+pub fn removal_warning(folder: &Path, validators: &[ValidatorPubkey]) -> String {
+    let mut lines = vec![text!("split.removeAll", folder = folder.display())];
+    lines.extend(validators.iter().map(|validator| format!("  {validator}")));
+    lines.join("\n")
+}
+
 fn validator_of(key: &SecretKey) -> ValidatorPubkey {
     ValidatorPubkey::new(key.public_key().to_bytes())
 }

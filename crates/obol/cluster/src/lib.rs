@@ -96,7 +96,10 @@ pub use hearth_obol::cluster::{Definition, Deposit, DkgAlgorithm, cluster_words,
 pub use identity::{Identity, create_identity, read_identity};
 pub use import::{ClientHistory, ImportError, Imported, import_charon};
 pub use key_guard::{KeyGuard, KeyGuardError};
-pub use keys::{ExistingKeys, KeyOrder, KeysError, history_near, keystore_places, read_keys, read_keys_with};
+pub use keys::{
+    ExistingKeys, KeyOrder, KeysError, history_near, keystore_places, read_keys, read_keys_with,
+    removal_warning,
+};
 pub use old_generation::{OldGeneration, is_being_replaced};
 pub use old_history::{OldHistory, OldHistoryError};
 pub use old_shares::{

@@ -45,7 +45,7 @@
   {#if made.warnings.length > 0}
     <Notice tone="warning">
       <ul class="stack gap-2">
-        {#each made.warnings as warning (warning)}<li>{warning}</li>{/each}
+        {#each made.warnings as warning (warning)}<li class="lines">{warning}</li>{/each}
       </ul>
     </Notice>
   {/if}
@@ -90,6 +90,11 @@
 {/if}
 
 <style>
+  .lines {
+    white-space: pre-line;
+    overflow-wrap: anywhere;
+  }
+
   .number {
     overflow-wrap: anywhere;
   }

@@ -8,6 +8,7 @@ use hearth_api::ssv::{
     SsvCeremony, SsvCeremonyFiles, SsvKeys, SsvMade, SsvServer, SsvShares, SsvStep, SsvTerms, SsvValidator,
 };
 use hearth_beacon::block_on;
+use hearth_cluster::removal_warning;
 use hearth_home::clock;
 use hearth_runtime::{absolute, sentence};
 use hearth_ssv::OperatorId;
@@ -103,11 +104,15 @@ impl Worker {
         let made = splitter.split(&registration, &mut progress)?;
         let send_history = history.map(|path| text!("ssv.sendHistory", path = path.display()));
         let not_split = |file: String| text!("ssv.notSplit", reason = file);
+
+        let mut warnings = vec![removal_warning(&keystores, &opened.validators)];
+        warnings.extend(opened.warnings);
+        warnings.extend(opened.left_out.into_iter().map(not_split).chain(send_history));
         Ok(SsvMade {
             file: output.display().to_string(),
             ceremony: None,
             shares: describe(made.validators()),
-            warnings: opened.left_out.into_iter().map(not_split).chain(send_history).collect(),
+            warnings,
         })
     }
 
