@@ -120,6 +120,8 @@ describe("the owner of the stake", () => {
         await page.getByText("Connect the wallet of the withdrawal address").waitFor();
         expect(await page.innerText("dialog"), "any account could send those").not.toMatch(/Safe|values/);
         await page.getByRole("button", { name: "Sign in the browser" }).click();
+        await page.getByText("Continue in your browser").waitFor();
+        expect(await page.textContent("dialog"), "nothing to copy").not.toMatch(/values|[0-9a-f]{40}/i);
         await window.advance(5_000);
         await page.getByText("Do not send it again.").waitFor();
         await closeDialog(window);

@@ -146,6 +146,15 @@ walletTest("the wallet page folds the digits of a deposit, and tells a wallet wi
     expect(await page.innerText("main")).toMatch(new RegExp(`Withdrawal address\\s+${ACCOUNT}`));
     expect(await page.getByText(KEY, { exact: true }).isVisible()).toBe(false);
     expect(await clickThrough(page)).toContain("does not have the network Hoodi");
+
+    for (const sender of [`0x${"11".repeat(20)}`, ACCOUNT]) {
+      const bound = await visit.tab([fee(1n), { result: HASH }], {}, (data) => {
+        data.fields.withdrawal = sender;
+        data.call.from = sender.toLowerCase();
+      });
+      await clickThrough(bound);
+      expect(await bound.isVisible("#data"), "only the sender gets the data").toBe(sender === ACCOUNT);
+    }
   }),
 );
 

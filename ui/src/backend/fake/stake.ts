@@ -279,11 +279,12 @@ function titleOf({ kind, validator, amount, target }: Order): string {
 
 function effectsOf({ kind, validator, amount, target, proof }: Order): string[] {
   const money = amountIn("hoodi", amount ?? ETH);
-  const [sender, permanent] = [`The account ${ADDRESS} must send this transaction.`, "This is permanent."];
+  const shown = proof?.kind === "sender" ? `${ADDRESS.slice(0, 6)}…${ADDRESS.slice(-4)}` : ADDRESS;
+  const [sender, permanent] = [`The account ${shown} must send this transaction.`, "This is permanent."];
   const pays = [
     `${money} go from your wallet to validator ${validator}. You cannot take a deposit back.`,
     proof?.kind === "pasted" ? "Any account can send this transaction." : sender,
-    `The money then belongs to the withdrawal address ${ADDRESS}.`,
+    `The money then belongs to the withdrawal address ${shown}.`,
   ];
   return {
     deposit: pays,

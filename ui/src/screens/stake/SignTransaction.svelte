@@ -91,8 +91,8 @@
       {#if path === null}<div><Button small onclick={() => void savePlain()}>{t("sign.savePlain")}</Button></div>{/if}
     {/if}
     {#if path !== null}<p><span class="number">{path}</span> <ShowFile {path} /></p>{/if}
-    {#if stage === "browser" || stage === "safe"}
-      <Disclosure title={t("sign.compare")} open={stage === "browser" && !onlyBrowser}>
+    {#if !onlyBrowser && (stage === "browser" || stage === "safe")}
+      <Disclosure title={t("sign.compare")} open={stage === "browser"}>
         <TransactionValues {transaction} />
       </Disclosure>
     {/if}

@@ -24,6 +24,8 @@ pub(crate) struct Payment {
     controller: Controller,
     warnings: Vec<String>,
     way: Way,
+    /// Whether the payer has yet to prove the address, and could copy it from the explanation.
+    hides_address: bool,
 }
 
 /// Form in which the payer gets a deposit.
@@ -60,7 +62,8 @@ impl Payment {
             let form = if is_from_safe { Form::Safe } else { Form::Direct };
             Way::Transaction(due.subject.checked(due.chain_id, sender, call), form)
         };
-        Ok(Self { due, controller, warnings, way })
+        let hides_address = proof == Some(&AddressProof::Sender);
+        Ok(Self { due, controller, warnings, way, hides_address })
     }
 
     pub(crate) const fn due(&self) -> &Due {
@@ -133,8 +136,19 @@ impl Payment {
             warnings.push(text!("stake.warning.notOwn", validator, address));
         }
         warnings.extend(self.warnings.iter().cloned());
+
+        if self.hides_address {
+            for sentence in effects.iter_mut().chain(warnings) {
+                *sentence = sentence.replace(&address, &abbreviated(&address));
+            }
+        }
         explanation
     }
+}
+
+/// Ends of an address, enough to find its account in a wallet.
+fn abbreviated(address: &str) -> String {
+    format!("{}…{}", address.get(..6).unwrap_or_default(), address.get(38..).unwrap_or_default())
 }
 
 /// Account that must send the deposit. `None`: any, because the address is confirmed.

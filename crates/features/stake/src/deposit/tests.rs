@@ -53,6 +53,7 @@ fn all_ways_to_pay_get_the_same_verdict_and_pay_exactly_when_all_is_well() {
         (Controller::Contract, "pay"),
         (Controller::Unknown(Gap::Client), "pay"),
         (Controller::Unknown(Gap::Answer), "unknown"),
+        (Controller::Unknown(Gap::Network), "unknown"),
         (Controller::Manager(Manager::Unread), "unknown"),
         (manager(), "manager"),
         (Controller::Manager(Manager::Missing), "refuse"),
@@ -83,6 +84,13 @@ fn all_ways_to_pay_get_the_same_verdict_and_pay_exactly_when_all_is_well() {
             assert!(others.iter().all(|other| *other == first), "{case}");
             let amount = if both[0] == Nothing { 1 } else { 31 };
             assert_eq!(first.clone().ok(), (expected == "pay").then_some(amount), "{case}");
+
+            let by_page = sender(verdict.clone(), Some(&AddressProof::Sender));
+            if first.is_ok() && matches!(controller, Controller::Safe { .. } | Controller::Split(_)) {
+                assert!(by_page.unwrap_err().contains("cannot sign in the browser"), "{case}");
+            } else {
+                assert_eq!(by_page, first.clone().map(|_| Some(address())), "{case}");
+            }
             assert_eq!(
                 Payment::new(verdict, MANAGER, Some(&pasted())).is_ok(),
                 expected == "manager",
@@ -171,6 +179,18 @@ fn without_a_pasted_address_the_deposit_is_sent_from_it_and_there_is_no_file() {
     }
     assert!(sender(rest(safe()), Some(&AddressProof::Sender)).unwrap_err().contains("another way"));
     assert_eq!(sender(rest(Controller::Account), Some(&AddressProof::Waived)), Ok(None));
+}
+
+// Shows: payer-proves-address
+#[test]
+fn explanation_for_a_sender_has_no_address_to_copy() {
+    let foreign = adding(SOURCE, ETH, |_| {}, Controller::Account);
+    for (verdict, address) in [(rest(Controller::Account), address()), (foreign, OWNER)] {
+        let payment = Payment::new(verdict, None, Some(&AddressProof::Sender)).unwrap();
+        let text = format!("{:?}", payment.explain(&hoodi()));
+        let whole = checksum_address(&address);
+        assert!(!text.contains(&whole) && text.contains(&format!("…{}", &whole[38..])), "{text}");
+    }
 }
 
 #[test]

@@ -125,6 +125,7 @@ async function use(provider) {
     show(error instanceof Refusal ? error.state : "notConnected", messageOf(error));
     return;
   }
+  element("data").hidden = false;
   const claim = await post("claim");
   if (claim === null) {
     show("used");
@@ -159,6 +160,9 @@ if (fields.withdrawal === null) {
   element("withdrawal-label").remove();
   element("withdrawal").remove();
   element("data").open = true;
+} else {
+  // Any account could send copied data, so it waits for the wallet of the required sender.
+  element("data").hidden = call.from !== null;
 }
 element("account").classList.toggle("digits", call.from !== null);
 for (const { meaning, digits } of parts) element("parts").append(create("dt", meaning), create("dd", digits, "digits"));
