@@ -10,6 +10,7 @@ use hearth_api::client::Client;
 use hearth_api::deposit::{
     AnnounceDepositRequest, ChainCheck, DepositFile, DepositProgress, DepositRequest, DepositStep, LockCheck,
 };
+use hearth_api::stake::RequestStage;
 use hearth_api::view::{ClusterView, NodeView};
 use hearth_crypto::PublicKey;
 use hearth_sim::chain::Chain;
@@ -135,6 +136,7 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
     let mut maya = friends.window(0).await;
     wait_for_view(&mut maya, "nothing is deposited, still", first).await;
 
+    let first_file = stake::take_file(&mut maya, friends.validator).await;
     friends.deposit(&mut maya, Gwei::new(ETH)).await;
     let view = wait_for_view(&mut maya, "the deposit is not final yet", |view| {
         matches!(step(view), Some(DepositStep::Settling { .. }))
@@ -149,6 +151,9 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
     assert_eq!(only(&view).deposit.step, expected);
     assert_eq!(only(&view).deposit.said, [], "announcements of the first deposit remain");
     let home = friends.home(0).display().to_string();
+    // This late report must not count for the rest.
+    stake::reaches(&mut maya, first_file, RequestStage::Queued).await;
+    assert!(run(&["deposit", "done", "--data-dir", &home]).status.success());
     let output = output_text(&run(&["deposit", "--data-dir", &home]));
     assert!(output.contains("The rest is 31 ETH") && output.contains("key share proven"), "{output}");
     let refused = output_text(&run(&["deposit", "start", "--yes", "--data-dir", &home]));

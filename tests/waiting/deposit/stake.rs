@@ -185,8 +185,20 @@ async fn assert_refused(window: &mut Client, order: PrepareStakeRequest, reason:
     assert!(refusal.contains(reason), "{refusal}");
 }
 
+/// Gets the file for the launchpad, also if another operator has announced the deposit. Returns its number.
+pub(super) async fn take_file(window: &mut Client, validator: ValidatorPubkey) -> u32 {
+    let mut request = PrepareStakeRequest {
+        anyway: true,
+        proof: Some(AddressProof::Waived),
+        file_for: Some(FileReceiver::Launchpad),
+        ..order(StakeKind::Deposit, validator, 0)
+    };
+    request.seen = Some(window.prepare_stake(request.clone()).await.expect("it is due").hash);
+    window.prepare_stake(request).await.expect("it is due").request.expect("the node follows it")
+}
+
 /// Waits until a transaction has this stage or a later one.
-async fn reaches(window: &mut Client, id: u32, stage: RequestStage) -> FollowedRequest {
+pub(super) async fn reaches(window: &mut Client, id: u32, stage: RequestStage) -> FollowedRequest {
     let find =
         |view: &NodeView| view.node.stake.requests.iter().find(|it| it.id == id && it.stage >= stage).cloned();
     let view = wait_for_view(window, &format!("request {id} is {stage:?}"), |view| find(view).is_some()).await;

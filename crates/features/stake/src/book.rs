@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_api::deposit::DepositProgress;
+use hearth_api::deposit::{DepositProgress, DepositStep, DepositView};
 use hearth_api::stake::{RequestStage, StakeKind};
 use hearth_api::wallet::WalletResult;
 use hearth_text::text;
@@ -10,7 +10,7 @@ use hearth_types::{Gwei, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::check::Refusal;
-use crate::follow::Request;
+use crate::follow::{InFile, Request};
 use crate::lido::ExitRequests;
 
 /// Time for which an ended request is shown.
@@ -99,8 +99,8 @@ impl Book {
             return Err(text!("stake.refusal.onChain"));
         }
 
-        let file = request.file;
-        self.report_each(|it| it.id == id || (file.is_some() && it.file == file), result, now_ms);
+        let file = file_of(request);
+        self.report_each(|it| it.id == id || (file.is_some() && file_of(it) == file), result, now_ms);
         Ok(())
     }
 
@@ -113,13 +113,9 @@ impl Book {
         result: WalletResult,
         now_ms: u64,
     ) -> Result<bool, Refusal> {
-        let is_open = |it: &Request| {
-            it.action.kind() == StakeKind::Deposit
-                && it.stage.blocks_another()
-                && validators.contains(&it.validator)
-        };
+        let is_open = |it: &Request| is_deposit_for(it, validators) && it.stage.blocks_another();
         let unseen = self.requests.iter().filter(|it| is_open(it) && it.stage.is_unseen());
-        let files = BTreeSet::from_iter(unseen.map(|it| it.file.map(|file| file.first)));
+        let files = BTreeSet::from_iter(unseen.map(file_of));
         if result == WalletResult::NotSent && (files.len() > 1 || files.contains(&None)) {
             return Err(text!("payment.severalOpen"));
         }
@@ -128,6 +124,25 @@ impl Book {
         let has_file = self.requests.iter().any(is_meant);
         self.report_each(is_meant, result, now_ms);
         Ok(has_file)
+    }
+
+    /// Takes the report of a file that the chain has shown first. Returns whether the last deposit is such a file.
+    pub(crate) fn report_late(&mut self, validators: &[ValidatorPubkey]) -> bool {
+        let last = self.requests.iter_mut().rfind(|it| is_deposit_for(it, validators));
+        let shown = last.filter(|it| matches!(it.stage, RequestStage::Queued | RequestStage::Done));
+        let Some(file) = shown.and_then(|it| it.file.as_mut()) else { return false };
+        !std::mem::replace(&mut file.is_reported, true)
+    }
+
+    /// Whether each validator that needs this step has a deposit on its way. `due` names only the first few.
+    pub(crate) fn covers(&self, validators: &[ValidatorPubkey], due: &DepositView) -> bool {
+        let needing = match due.step {
+            DepositStep::First { validators, .. } | DepositStep::Rest { validators, .. } => validators as usize,
+            _ => 0,
+        };
+        let unseen = self.requests.iter().filter(|it| is_deposit_for(it, validators) && it.stage.is_unseen());
+        let has_named = due.validators.iter().all(|key| self.earlier(*key, StakeKind::Deposit).is_some());
+        has_named && needing <= unseen.count().max(due.validators.len())
     }
 
     /// Whether the deposits of this step account for the own announcement. `is_made`: it reports all of them as sent.
@@ -143,6 +158,7 @@ impl Book {
                     request.stage = request.stage.max(RequestStage::Sent);
                     request.hash = hash.or(request.hash);
                     request.changed_ms = now_ms;
+                    request.file = request.file.map(|file| InFile { is_reported: true, ..file });
                 }
             }
             WalletResult::NotSent => self.requests.retain(|it| !(is_meant(it) && it.stage.is_unseen())),
@@ -159,6 +175,15 @@ impl Book {
             stays
         });
     }
+}
+
+fn is_deposit_for(request: &Request, validators: &[ValidatorPubkey]) -> bool {
+    request.action.kind() == StakeKind::Deposit && validators.contains(&request.validator)
+}
+
+/// Number of its deposit file. `None`: it is a transaction.
+fn file_of(request: &Request) -> Option<u32> {
+    request.file.map(|file| file.first)
 }
 
 /// Whether a request must stay. The chain itself shows a final deposit of a plan, which can wait for weeks.

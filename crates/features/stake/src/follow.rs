@@ -55,6 +55,9 @@ pub(crate) struct InFile {
     pub(crate) first: u32,
     /// Amount in the file. The launchpad's page for top-ups takes the exact rest instead.
     pub(crate) amount: Gwei,
+    /// Whether the owner has reported the file as sent. The chain can show it before that.
+    #[serde(default)]
+    pub(crate) is_reported: bool,
 }
 
 /// The validator without the effect.

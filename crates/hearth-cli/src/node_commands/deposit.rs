@@ -28,7 +28,7 @@ use super::words::now_ms;
 use super::{NodeArguments, agreed, asking, print_json};
 use crate::output;
 use start::StartArguments;
-use state::{fetched, signed, text};
+use state::{fetched, own, signed, text};
 
 /// Options of `hearth deposit`.
 #[derive(Args)]
@@ -154,8 +154,12 @@ async fn perform(
         }
         Some(ClusterCommand::Done) => {
             let reply = node.announce_deposit(announce(DepositProgress::Made)).await?;
-            let text =
-                "The other operators are notified. `hearth deposit` shows when the deposit is on the chain.";
+            let text = if own(&known.cluster).is_some() {
+                "The other operators are notified. `hearth deposit` shows when the deposit is on the chain."
+            } else {
+                "Noted. This counts for your last file from `hearth deposit start`, if you have not reported it before.\n\
+                 `hearth deposit` shows what the chain has, and what is announced to the other operators."
+            };
             (json!(reply), text.into())
         }
         Some(ClusterCommand::Undo) => {

@@ -85,7 +85,9 @@ impl Payment {
         let first = book.next_id();
         let (validators, file) = match &self.way {
             Way::Transaction(checked, _) => (vec![checked.validator], None),
-            Way::File(batch, _) => (batch.validators.clone(), Some(InFile { first, amount: batch.signed })),
+            Way::File(batch, _) => {
+                (batch.validators.clone(), Some(InFile { first, amount: batch.signed, is_reported: false }))
+            }
         };
 
         for validator in validators {

@@ -1,6 +1,6 @@
 use std::sync::LazyLock;
 
-use hearth_api::deposit::{DepositFile, DepositProgress, DepositReply};
+use hearth_api::deposit::{DepositFile, DepositProgress, DepositReply, DepositStep, DepositView};
 use hearth_api::lido::LIDO;
 use hearth_api::payment::{AddressProof, FileReceiver, Objection};
 use hearth_api::stake::RequestStage;
@@ -226,6 +226,37 @@ fn final_deposit_of_one_validator_does_not_explain_a_report_that_all_are_sent() 
     assert_eq!(explains(&book), [true, true]);
     book.requests[0].stage = RequestStage::Queued;
     assert_eq!(explains(&book), [true, false]);
+}
+
+#[test]
+fn late_report_counts_once_and_only_for_a_file_that_was_not_reported() {
+    for (way, is_reported, is_late) in
+        [(LAUNCHPAD, false, true), (LAUNCHPAD, true, false), (None, false, false)]
+    {
+        let mut book = Book::default();
+        let id = hand_out(&mut book, way).unwrap();
+        if is_reported {
+            book.report(id, WalletResult::Sent { hash: None }, 0).unwrap();
+        }
+        for request in &mut book.requests {
+            request.stage = RequestStage::Queued;
+        }
+
+        assert_eq!(book.report_late(&PLAN.validators()), is_late, "{way:?} {is_reported}");
+        assert!(!book.report_late(&PLAN.validators()), "the next report is about another deposit");
+    }
+}
+
+#[test]
+fn step_is_not_covered_while_a_validator_that_the_view_does_not_name_lacks_its_deposit() {
+    let keys = PLAN.validators();
+    let step = DepositStep::Rest { validators: 2, amount: Gwei::new(32 * ETH), missing: Gwei::new(31 * ETH) };
+    let due = DepositView { step, validators: vec![keys[0]], ..DepositView::default() };
+    let mut book = Book::default();
+    for is_covered in [false, true] {
+        hand_out(&mut book, None).unwrap();
+        assert_eq!(book.covers(&keys, &due), is_covered);
+    }
 }
 
 #[test]

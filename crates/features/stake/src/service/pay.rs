@@ -12,7 +12,7 @@ use hearth_cluster::leave_out_funded;
 use hearth_home::clock;
 use hearth_runtime::run_blocking;
 use hearth_text::text;
-use hearth_types::ClusterId;
+use hearth_types::{ClusterId, ValidatorPubkey};
 
 use super::verdict::{Judgment, Source};
 use super::{Host, StakeService, parse, refused};
@@ -92,14 +92,25 @@ impl<H: Host> StakeService<H> {
 
         let mut memory = self.memory.lock().await;
         let mut book = self.book(&mut memory).await?;
-        let is_followed =
-            book.report_files(&keys, result, clock::now().get()).map_err(UiError::value_refused)?;
+        let is_open = book.report_files(&keys, result, clock::now().get()).map_err(UiError::value_refused)?;
+        let may_be_late = progress == DepositProgress::Made && !self.has_begun_another(cluster, &keys, &book);
+        let is_followed = is_open || (may_be_late && book.report_late(&keys));
         self.store(&mut memory, book.clone()).await?;
         if is_followed {
             self.announce_progress(cluster, &book).await;
         }
         self.changed.notify_one();
         Ok(is_followed)
+    }
+
+    /// Whether the owner has announced a deposit that the node does not follow.
+    fn has_begun_another(&self, id: ClusterId, keys: &[ValidatorPubkey], book: &Book) -> bool {
+        let view = self.host.view();
+        let Some(cluster) = view.clusters.iter().find(|it| it.id == id) else { return false };
+
+        let is_own = |number| cluster.seats.iter().any(|seat| seat.me && seat.number == number);
+        let own = cluster.deposit.said.iter().find(|word| is_own(word.seat));
+        own.is_some_and(|word| !book.explains(keys, cluster.deposit.stake, word.made))
     }
 
     /// A program of an earlier version shows the deposit file once it has announced the deposit.
@@ -118,8 +129,7 @@ impl<H: Host> StakeService<H> {
         let view = self.host.view();
         let shown = view.clusters.iter().find(|it| it.id == cluster);
         if let Some((shown, plan)) = shown.zip(self.host.plan(cluster)) {
-            let are_all =
-                shown.deposit.validators.iter().all(|key| book.earlier(*key, StakeKind::Deposit).is_some());
+            let are_all = book.covers(&plan.validators(), &shown.deposit);
             let progress = match book.deposit_progress(&plan.validators(), shown.deposit.stake) {
                 Some(DepositProgress::Made) if !are_all => DepositProgress::Making,
                 progress => progress.unwrap_or_default(),
@@ -137,8 +147,7 @@ impl<H: Host> StakeService<H> {
         let warnings = cluster.deposit.said.iter().filter_map(|word| {
             let seat = cluster.seats.iter().find(|seat| seat.number == word.seat)?;
             if seat.me {
-                let is_followed = book.explains(&plan.validators(), cluster.deposit.stake, word.made);
-                (!is_followed).then(|| text!("payment.announced"))
+                self.has_begun_another(*id, &plan.validators(), book).then(|| text!("payment.announced"))
             } else {
                 Some(text!("stake.warning.announced", name = seat.called_first()))
             }

@@ -81,7 +81,7 @@ fn backup(seat: &OperatorStatus) -> String {
 }
 
 /// Announcement of this operator about this deposit.
-fn own(cluster: &ClusterView) -> Option<&DepositWord> {
+pub(super) fn own(cluster: &ClusterView) -> Option<&DepositWord> {
     let me = cluster.seats.iter().find(|seat| seat.me)?.number;
     cluster.deposit.said.iter().find(|word| word.seat == me)
 }
