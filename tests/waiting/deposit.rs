@@ -237,6 +237,7 @@ async fn other_withdrawal_address_on_the_chain_stops_all_deposits() {
     for (arguments, expected) in [
         (&["status"][..], "DO NOT DEPOSIT"),
         (&["deposit"], "DO NOT DEPOSIT"),
+        (&["deposit", "--json"], "DO NOT DEPOSIT"),
         (&["deposit", "start", "--yes"], "DO NOT DEPOSIT"),
     ] {
         let output = output_text(&run(&[arguments, &["--data-dir", &home]].concat()));

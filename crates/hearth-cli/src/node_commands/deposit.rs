@@ -28,7 +28,7 @@ use super::words::now_ms;
 use super::{NodeArguments, agreed, asking, print_json};
 use crate::output;
 use start::StartArguments;
-use state::{fetched, own, signed, text};
+use state::{fetched, own, signed, step, text};
 
 /// Options of `hearth deposit`.
 #[derive(Args)]
@@ -213,11 +213,25 @@ async fn verdict(Known { cluster, reply, .. }: &Known, node: &mut Client) -> Opt
     }))
 }
 
-fn state_json(Known { cluster, reply, backup_tested }: &Known, verdict: Option<&DepositVerdict>) -> Value {
-    let mut reply = reply.clone();
-    if let Some(verdict) = verdict {
-        verdict.clone().withhold(&mut reply);
+/// Reason why no deposit file may be uploaded.
+fn withheld(known: &Known, verdict: Option<&DepositVerdict>) -> Option<String> {
+    match verdict {
+        Some(DepositVerdict::Pay { .. } | DepositVerdict::Lido { .. }) => None,
+        Some(
+            DepositVerdict::Manager { reason, .. }
+            | DepositVerdict::Refuse { reason }
+            | DepositVerdict::Unknown { reason },
+        ) => Some(reason.clone()),
+        // The node has applied the verdict to Lido's files.
+        None if known.reply.lido.is_some() => None,
+        None => Some(format!("{}.", step(known))),
     }
+}
+
+fn state_json(known: &Known, verdict: Option<&DepositVerdict>) -> Value {
+    let Known { cluster, reply, backup_tested } = known;
+    let withheld = reply.withheld.clone().or_else(|| withheld(known, verdict));
+    let files = if withheld.is_some() { &[][..] } else { &reply.files };
 
     json!({
         "deposit": cluster.deposit,
@@ -225,8 +239,8 @@ fn state_json(Known { cluster, reply, backup_tested }: &Known, verdict: Option<&
         "chain": cluster.seats.iter().map(|seat| (seat.number, seat.chain)).collect::<Vec<_>>(),
         "backup_tested": backup_tested,
         "backups": cluster.seats.iter().filter(|seat| !seat.me).map(|seat| (seat.number, seat.backup)).collect::<Vec<_>>(),
-        "files": reply.files,
-        "withheld": reply.withheld,
+        "files": files,
+        "withheld": withheld,
         "verdict": verdict,
     })
 }

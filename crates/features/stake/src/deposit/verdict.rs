@@ -62,7 +62,10 @@ impl Verdict {
             Controller::Lido => {
                 Lido::of_vault(cleared.due.address).map_or(refusal, |lido| Self::ToLido(lido.page))
             }
-            Controller::Unknown(Gap::Answer | Gap::Network) => Self::Objection(Objection::Unknown(reason)),
+            Controller::Unknown(Gap::Answer) => {
+                Self::Objection(Objection::Unknown(text!("payment.unread", reason)))
+            }
+            Controller::Unknown(Gap::Network) => Self::Objection(Objection::Unknown(reason)),
             // The address alone shows each controller that forbids a payment, so an execution client is optional.
             Controller::Unknown(Gap::Client)
             | Controller::Account

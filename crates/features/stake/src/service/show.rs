@@ -1,7 +1,6 @@
 //! The stake of one validator, with the transactions that are possible.
 
 use hearth_api::error::UiError;
-use hearth_api::lido::Lido;
 use hearth_api::stake::{StakeKind, StakeOffer, StakeReply, StakeRequest};
 use hearth_beacon::{ChainValidator, ValidatorName};
 use hearth_cluster::emergency_sheet;
@@ -10,7 +9,8 @@ use hearth_types::Gwei;
 use hearth_types::typed::checksum_address;
 
 use super::{Host, StakeService, parse};
-use crate::check::{Order, OwnValidator, Refusal, check, require};
+use crate::check::{Order, OwnValidator, Refusal, check};
+use crate::controller::Controller;
 use crate::deposit::{room_of, top_up};
 use crate::explain::{pending, summary};
 use crate::limits::ETH;
@@ -64,6 +64,9 @@ impl<H: Host> StakeService<H> {
                     let first = possible.into_iter().chain(refused).next();
                     first.map_or_else(|| Err(text!("stake.refusal.noOtherValidator")), |(_, offer)| offer)
                 }
+                Ok((validator, state)) if kind == StakeKind::Add => {
+                    offer_top_up(validator, state, &clusters.validators).await.map(Some)
+                }
                 Ok((validator, state)) => offer(kind, validator, None, state, &clusters.validators),
                 Err(_) if kind == StakeKind::ForceExit && state.is_err() => Ok(None),
                 Err(reason) => Err(reason.clone()),
@@ -90,7 +93,22 @@ impl<H: Host> StakeService<H> {
     }
 }
 
-/// Tries a kind of transaction with a small amount. Returns its largest amount.
+/// Largest top-up, unless the chain or the address alone forbids one.
+async fn offer_top_up(
+    validator: &ChainValidator,
+    state: &ChainState,
+    own: &[OwnValidator],
+) -> Result<Gwei, Refusal> {
+    let due = top_up(validator, Gwei::new(ETH), state, own)?;
+    match Controller::by_address(due.address, due.chain_id).await {
+        None => Ok(Gwei::new(room_of(validator, state))),
+        Some(Controller::Lido) => Err(text!("stake.refusal.lido")),
+        Some(Controller::Manager(_)) => Err(text!("payment.manager")),
+        Some(elsewhere) => Err(text!("payment.lost", reason = elsewhere.shown().summary)),
+    }
+}
+
+/// Tries a kind of request with a small amount. Returns its largest amount.
 fn offer(
     kind: StakeKind,
     validator: &ChainValidator,
@@ -98,12 +116,6 @@ fn offer(
     state: &ChainState,
     own: &[OwnValidator],
 ) -> Result<Option<Gwei>, Refusal> {
-    if kind == StakeKind::Add {
-        let due = top_up(validator, Gwei::new(ETH), state, own)?;
-        require(Lido::of_vault(due.address).is_none(), || text!("stake.refusal.lido"))?;
-        return Ok(Some(Gwei::new(room_of(validator, state))));
-    }
-
     let order =
         Order { kind, validator: ValidatorName::Key(validator.pubkey), amount: Some(Gwei::new(ETH)), target };
     check(&order, state, own)

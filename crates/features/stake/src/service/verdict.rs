@@ -51,7 +51,14 @@ impl<H: Host> StakeService<H> {
         };
         let clusters = self.clusters().await;
         let book = self.book(&mut *self.memory.lock().await).await?;
-        Ok(self.judge(&source, None, &clusters, &book).await.verdict.shown())
+        let verdict = self.judge(&source, None, &clusters, &book).await.verdict.shown();
+        Ok(match (verdict, source) {
+            (DepositVerdict::Lido { reason }, Source::Ssv { keyshares, .. }) => {
+                let file = keyshares.with_file_name(SSV_DEPOSITS);
+                DepositVerdict::Lido { reason: text!("payment.lidoFile", reason, path = file.display()) }
+            }
+            (verdict, _) => verdict,
+        })
     }
 
     /// Refuses new deposit signatures for validators with copied key shares. `chosen` is empty for all of the cluster.

@@ -136,7 +136,7 @@ fn lock(seat: &OperatorStatus, cluster: &ClusterView) -> String {
 }
 
 /// State of the deposit on the chain.
-fn step(Known { cluster, reply, .. }: &Known) -> String {
+pub(super) fn step(Known { cluster, reply, .. }: &Known) -> String {
     let money = |amount: &Gwei| Coin::of(&reply.network).exact(amount.get());
     match &cluster.deposit.step {
         DepositStep::Unknown | DepositStep::First { .. } | DepositStep::Rest { .. } if reply.lido.is_some() => {
@@ -255,6 +255,8 @@ pub(super) fn fetched(FetchDepositsReply { files, incomplete, elsewhere }: &Fetc
     let mut lines: Vec<String> = files.iter().map(|file| format!("New deposits in {file}")).collect();
     if files.is_empty() {
         lines.push("There are no new deposits.".into());
+    } else {
+        lines.push("Do not upload a file from there. For a checked one, run: hearth deposit start".into());
     }
     if *incomplete > 0 {
         lines.push(format!("Not signed by enough operators: {incomplete}"));
@@ -346,6 +348,7 @@ mod tests {
         {
             let known = known(step.clone(), LockCheck::Proven);
             assert!(!obstacles(&known).is_empty(), "{step:?}");
+            assert_eq!(super::super::state_json(&known, None)["files"], serde_json::json!([]), "{step:?}");
         }
     }
 
