@@ -1,6 +1,6 @@
 //! Transactions that change the stake, from a real node to the simulated chain.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
@@ -24,6 +24,7 @@ use hearth_sim::http::balances::Account;
 use hearth_sim::http::deposits::DEFAULT_CREDENTIALS;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_sim::requests::{CONSOLIDATION_CONTRACT, Constants, Validator, WITHDRAWAL_CONTRACT};
+use hearth_ssv::KeyShares;
 use hearth_testkit::LATE;
 use hearth_tests::{
     BURN_ADDRESS, GENESIS_FORK_VERSION, PAUSE, Running, SlashingWatch, TIMEOUT, copy, create_cluster, hearth,
@@ -419,11 +420,10 @@ async fn copied_keys_get_no_stake_and_no_split(world: &World, mut command: Comma
     }
     let path = world.home(2).join("settings.toml");
     let settings = format!(
-        "ssv-owners = ['{}']\n{}\n[ssv.network]\nchain-id = {}\ndomain = '0x0000de30'\ncontract = '{}'\nfirst-block = 0",
+        "ssv-owners = ['{}']\n{}\n{}",
         ssv_world::OWNER,
         std::fs::read_to_string(&path).unwrap_or_default(),
-        contract.chain_id,
-        ssv_world::logs::network().contract
+        ssv_settings(&contract)
     );
     std::fs::write(path, settings).expect("the folder is ours");
     command.args(["--execution-client-rpc-endpoint", &ssv_world::serve(&Arc::new(Mutex::new(contract)))]);
@@ -460,4 +460,108 @@ async fn copied_keys_get_no_stake_and_no_split(world: &World, mut command: Comma
         window.plan_cluster(plan.clone()).await.expect_err(COPIED).remedy.contains(COPIED)
     })
     .await;
+}
+
+/// Settings for the private SSV Network of this contract.
+fn ssv_settings(contract: &ssv_world::Contract) -> String {
+    format!(
+        "[ssv.network]\nchain-id = {}\ndomain = '0x0000de30'\ncontract = '{}'\nfirst-block = 0",
+        contract.chain_id,
+        ssv_world::logs::network().contract
+    )
+}
+
+// Shows: payer-proves-address
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs `script` of util-linux")]
+async fn deposit_in_ssv_network_needs_the_registration_and_an_address_pasted_in_the_terminal() {
+    let world = World::new(None, 1);
+    let folder = world.folder.path();
+    let shares = write_ceremony(folder);
+    let mut contract = ssv_world::Contract::new();
+    contract.chain_id = 3_735_928;
+    std::fs::create_dir(world.home(0)).expect("the folder is ours");
+    std::fs::write(world.home(0).join("settings.toml"), ssv_settings(&contract)).expect("the folder is ours");
+    let contract = Arc::new(Mutex::new(contract));
+
+    let beacon = world.beacon_node().await;
+    let mut command = Command::new(hearth());
+    command.args(["run", "--wait-for-cluster", "--time-servers", "off", "--data-dir"]).arg(world.home(0));
+    command.args([
+        "--beacon-node",
+        &beacon.url(),
+        "--execution-client-rpc-endpoint",
+        &ssv_world::serve(&contract),
+    ]);
+    command.args(["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION]);
+    command.args(["--testnet-chain-id", "3735928", "--testnet-genesis-timestamp", "1"]);
+    command.env("XDG_STATE_HOME", folder.join("state"));
+    let (_node, mut window) = world.start(0, &command).await;
+
+    let verdict = known_verdict(&mut window, folder).await;
+    assert!(
+        matches!(&verdict, DepositVerdict::Refuse { reason } if reason.contains("Register")),
+        "{verdict:?}"
+    );
+    contract.lock().expect("no panic").add_funded(&shares);
+    let verdict = known_verdict(&mut window, folder).await;
+    assert!(matches!(verdict, DepositVerdict::Pay { .. }), "{verdict:?}");
+
+    let by_file = "deposit start --keyshares keyshares.json";
+    let by_values = "stake deposit --keyshares keyshares.json";
+    let by_page = &format!("{by_values} --browser");
+    let other = &format!("0x{}00dead\nyes\n", "11".repeat(17));
+    let right = &format!("{BURN_ADDRESS}\nyes\n");
+    let steps: [(&str, &str, &str); 7] = [
+        (by_page, "no\n", "0x0000…dEaD must send"),
+        (by_file, other, "you pasted"),
+        (by_values, other, "you pasted"),
+        (by_values, right, "32000000000000000000 wei"),
+        (by_file, "", "on their way"),
+        ("stake cancel 1", "yes\n", "no longer follows"),
+        (by_file, right, "deposit_data.json"),
+    ];
+    for (words, typed, expected) in steps {
+        let output = in_terminal(folder, words, typed);
+        assert!(output.contains(expected), "{words}: {output}");
+        assert!(typed == right || !output.contains(BURN_ADDRESS), "{words} shows the answer: {output}");
+    }
+}
+
+/// Writes the key shares and the deposit file of one validator, as a key ceremony in SSV Network does.
+fn write_ceremony(folder: &Path) -> KeyShares {
+    let keys = [SecretKey::from_bytes(&[9; 32]).expect("a key")];
+    let solo = folder.join("solo");
+    write_keystores(&solo, &keys, "the password");
+    std::fs::write(solo.join("keystore-0.txt"), "the password").expect("the folder is ours");
+
+    let signer = folder.join("signer");
+    let options = ["--split-existing-keys", "--split-keys-dir", &solo.display().to_string()];
+    create_cluster(&signer, "signer", OPERATORS, GENESIS_FORK_VERSION, &options);
+    std::fs::copy(signer.join("node0/deposit-data.json"), folder.join("deposit_data.json")).expect("it exists");
+
+    let file = ssv_world::split_these(folder, "keyshares.json", &keys, 0);
+    file.validators().first().expect("one validator").clone()
+}
+
+/// Verdict about the key ceremony in this folder, once the node has read SSV Network.
+async fn known_verdict(window: &mut Client, folder: &Path) -> DepositVerdict {
+    let keyshares = Some(folder.join("keyshares.json").display().to_string());
+    let request = CheckDepositRequest { cluster: None, keyshares };
+    let deadline = Instant::now() + TIMEOUT;
+    loop {
+        match window.check_deposit(request.clone()).await.expect("the node responds") {
+            DepositVerdict::Unknown { reason } => assert!(Instant::now() < deadline, "{LATE} {reason}"),
+            known => return known,
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+/// Runs a command for the first node in a terminal, and types these lines.
+fn in_terminal(folder: &Path, words: &str, typed: &str) -> String {
+    let line = format!(r#"printf %s "$TYPED" | script -qec '"$PROGRAM" {words} --data-dir node0' /dev/null"#);
+    let mut command = Command::new("sh");
+    command.args(["-c", &line]).env("TYPED", typed).env("PROGRAM", hearth()).current_dir(folder);
+    output_text(&command.output().expect("the shell starts"))
 }

@@ -174,6 +174,13 @@ impl Contract {
         self.emit(vec![validator_added(owner().account(), (&IDS, key.as_bytes(), &payload), &cluster)]);
     }
 
+    /// The same in a new cluster with a balance of 1 ETH.
+    pub(crate) fn add_funded(&mut self, shares: &KeyShares) {
+        let validators = [(shares.validator().as_bytes().to_vec(), shares.data().to_bytes())];
+        let cluster = (*owner().account(), IDS.to_vec());
+        self.register(cluster, &validators, &ClusterSnapshot::NEW, 10_u128.pow(18)).unwrap();
+    }
+
     /// Registers them for another validator of a new account, with a valid signature.
     pub(crate) fn add_copy(&mut self, shares: &KeyShares) {
         let key = SecretKey::generate(&mut rand::rng());
@@ -360,6 +367,7 @@ impl Contract {
                 let hash = self.block(at).hash;
                 Ok(json!({ "number": format!("{at:#x}"), "hash": hash, "timestamp": format!("{time:#x}") }))
             }
+            "eth_getCode" => Ok(json!("0x")),
             "eth_getLogs" => {
                 let from = number(&params[0]["fromBlock"]).unwrap();
                 let to = number(&params[0]["toBlock"]).unwrap();
@@ -454,6 +462,12 @@ pub(crate) fn owner() -> OwnerAddress {
 
 /// Splits new validator keys, and writes the file `name`.
 pub(crate) fn split(folder: &Path, name: &str, (validators, nonce): (usize, u64)) -> KeysharesFile {
+    let keys: Vec<_> = (0..validators).map(|_| SecretKey::generate(&mut rand::rng())).collect();
+    split_these(folder, name, &keys, nonce)
+}
+
+/// The same for given keys.
+pub(crate) fn split_these(folder: &Path, name: &str, keys: &[SecretKey], nonce: u64) -> KeysharesFile {
     let operator = |(position, id): (usize, &u64)| Operator {
         id: OperatorId::new(*id).unwrap(),
         key: operator_key(position).parse().unwrap(),
@@ -464,8 +478,7 @@ pub(crate) fn split(folder: &Path, name: &str, (validators, nonce): (usize, u64)
         owner: owner(),
         first_nonce: OwnerNonce::after(nonce),
     };
-    let keys: Vec<_> = (0..validators).map(|_| SecretKey::generate(&mut rand::rng())).collect();
-    let file = split_keys(&keys, &registration, &mut rand::rng(), &mut |_, _| true).unwrap();
+    let file = split_keys(keys, &registration, &mut rand::rng(), &mut |_, _| true).unwrap();
     std::fs::write(folder.join(name), file.to_json(clock::now())).unwrap();
     file
 }
