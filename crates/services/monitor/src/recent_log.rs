@@ -19,13 +19,14 @@ use tracing_subscriber::layer::Context;
 use tracing_subscriber::registry::LookupSpan;
 
 /// Crates whose lines belong to the component of another one, in the log and in its filters.
-pub const PARTS_OF_COMPONENTS: [(&str, &str); 6] = [
+pub const PARTS_OF_COMPONENTS: [(&str, &str); 7] = [
     ("hearth_monitor", "hearth_node"),
     ("hearth_obol_node", "hearth_node"),
     ("hearth_runtime", "hearth_node"),
     ("hearth_ssv_owner", "hearth_node"),
     ("hearth_ssv_registry", "hearth_node"),
     ("hearth_home", "hearth_cluster"),
+    ("hearth_settings", "hearth_cluster"),
 ];
 /// Memory for the lines. The oldest ones make room.
 const MAX_BYTES: usize = 1 << 20;
@@ -221,6 +222,16 @@ mod tests {
             assert_eq!(missed.fields, r#"duty=70/attester reason="too\nlate" after_ms=12 cluster="office""#);
             assert_eq!((closed.number, closed.component.as_str()), (2, "libp2p_swarm"));
             assert_eq!(closed.fields, "");
+        });
+    }
+
+    #[test]
+    fn lines_of_the_settings_and_the_registry_belong_to_other_components() {
+        logged(|| {
+            tracing::info!(target: "hearth_settings::settings", "read");
+            tracing::info!(target: "hearth_ssv_registry::guard", "read");
+            let lines = kept().unwrap();
+            assert_eq!(Vec::from_iter(lines.iter().map(|line| line.component.as_str())), ["cluster", "node"]);
         });
     }
 

@@ -78,7 +78,8 @@ async fn answer(signer: Arc<Mutex<SignerHandle>>, home: IpAddr, route: Route, bo
     match tokio::task::spawn_blocking(step).await {
         Ok(Ok(Ok(answer))) => answer.0.into_response(),
         Ok(Ok(Err(RefusedCeremony { reason, is_busy, body }))) => {
-            tracing::info!(request = route.path(), reason, "refused a ceremony request");
+            // Filters of the log know this line as one of the component `node`.
+            tracing::info!(target: "hearth_ssv_owner::ceremony_server", request = route.path(), reason, "refused a ceremony request");
             let status = if is_busy { StatusCode::TOO_MANY_REQUESTS } else { StatusCode::BAD_REQUEST };
             (status, body.0).into_response()
         }
