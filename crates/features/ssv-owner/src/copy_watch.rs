@@ -64,6 +64,8 @@ struct Interests {
     owners: BTreeSet<OwnerAddress>,
     /// Validators of its clusters that may have had key shares there.
     validators: BTreeSet<ValidatorPubkey>,
+    /// Whether the stored events rule that out for all others.
+    is_complete: bool,
     execution_client: Option<String>,
 }
 
@@ -105,8 +107,9 @@ impl CopyWatch {
 
     /// Checks validators of the node's clusters. They need no read unless one may have been registered.
     pub async fn check_own(&self, validators: &[ValidatorPubkey]) -> CopyVerdict {
-        let named = self.interests().await.validators;
-        if self.known(validators).is_some() || validators.iter().any(|validator| named.contains(validator)) {
+        let Interests { validators: named, is_complete, .. } = self.interests().await;
+        let is_named = validators.iter().any(|validator| named.contains(validator));
+        if is_named || !is_complete || self.known(validators).is_some() {
             self.check(validators).await
         } else {
             CopyVerdict::Clear
@@ -141,7 +144,7 @@ impl CopyWatch {
 
     /// Reads the network if there is a reason. Returns the copies that concern the owner. `None`: they are unknown.
     async fn poll(&self, is_wanted: bool) -> Option<Vec<SsvCopy>> {
-        let Interests { owners, validators, execution_client } = self.interests().await;
+        let Interests { owners, validators, execution_client, .. } = self.interests().await;
         if !is_wanted && owners.is_empty() && validators.is_empty() {
             return Some(Vec::new());
         }
@@ -185,9 +188,10 @@ impl CopyWatch {
             let (owners, execution_client) = accounts(&folder, &settings);
             let clusters = cluster_folders(&folder).unwrap_or_default();
             let registry = Registry::in_folder(&folder);
+            let is_complete = !clusters.iter().any(|cluster| registry.lacks_events_of(cluster));
             let validators =
                 clusters.iter().flat_map(|cluster| registry.possibly_registered(cluster)).collect();
-            Interests { owners, validators, execution_client }
+            Interests { owners, validators, is_complete, execution_client }
         };
         tokio::task::spawn_blocking(read).await.unwrap_or_default()
     }

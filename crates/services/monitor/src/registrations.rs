@@ -38,6 +38,6 @@ pub enum Finding {
     Exactly(BTreeSet<ValidatorPubkey>),
     /// These are registered, or were at an earlier check. The others are unknown.
     AtLeast(BTreeSet<ValidatorPubkey>),
-    /// The execution client lacks events.
+    /// The execution client lacks events, or many are not read yet.
     EventsMissing,
 }

@@ -19,7 +19,7 @@ use hearth_home::clock;
 use hearth_ssv::contract::{Contracts, Event as ContractEvent, NetworkState, short_ether, yearly};
 use hearth_ssv_duties::{Directory, Input, MessageValidator, OwnerEvent};
 use hearth_ssv_registry::{Applied, Chain, Reader, RegistryError, Subscriber, follow};
-use hearth_types::{ChainSpec, ContractLog, OwnerAddress, UnixMillis, ValidatorPubkey};
+use hearth_types::{ChainSpec, ContractLog, OwnerAddress, ValidatorPubkey};
 use roster::LeftOut;
 pub use roster::select_roster;
 use tokio::sync::watch;
@@ -35,6 +35,10 @@ const RECENT_BLOCKS: u64 = 32;
 const LONG_READ: Duration = Duration::from_mins(5);
 /// Time between two questions about the fee and the earnings.
 const TERMS_PAUSE: Duration = Duration::from_mins(5);
+/// Pause after a failure of the second read. It then continues at the same block.
+const SECOND_READ_RETRY: Duration = Duration::from_mins(5);
+/// Pause after it has found events missing. It then begins again.
+const SECOND_READ_RESTART: Duration = Duration::from_hours(6);
 
 /// The operator as a user of the registry.
 pub(crate) struct RegistrySubscriber {
@@ -89,6 +93,15 @@ impl Subscriber for RegistrySubscriber {
         self.events.send(Event::Reading(reading));
         outcome
     }
+
+    fn second_read_began(&mut self) {
+        tracing::info!("upgrading registry of SSV Network");
+    }
+
+    fn second_read_failed(&mut self, error: &RegistryError) -> Duration {
+        tracing::warn!(error = error.to_string(), "cannot upgrade registry of SSV Network");
+        if error.is_of_history() { SECOND_READ_RESTART } else { SECOND_READ_RETRY }
+    }
 }
 
 impl RegistrySubscriber {
@@ -127,7 +140,7 @@ impl RegistrySubscriber {
         let chain = reader.chain();
         let has_changed = self.published != Published::of(&chain.state);
         if has_changed {
-            self.publish(&chain.state, reader.newest_time()).map_err(|error| self.unstored(&error))?;
+            self.publish(reader).map_err(|error| self.unstored(&error))?;
         }
         self.pass_requests(chain).await?;
 
@@ -141,10 +154,12 @@ impl RegistrySubscriber {
     }
 
     /// Takes the changes of some blocks, before the registry stores them.
-    fn accept(&mut self, Applied { rows, mut logs, block, percent }: Applied<'_>) -> Result<(), RegistryError> {
+    fn accept(&mut self, applied: Applied<'_>) -> Result<(), RegistryError> {
+        let Applied { rows, mut logs, block, last_interruption, percent } = applied;
         if !rows.is_empty() {
             self.published = Published::Outdated;
-            let interrupted = FirstEpochs::open(&self.path).and_then(|mut firsts| firsts.interrupt(rows));
+            let interrupted = FirstEpochs::open_after(&self.path, last_interruption)
+                .and_then(|mut firsts| firsts.interrupt(rows, block));
             interrupted.map_err(|error| self.unstored(&error))?;
         }
 
@@ -161,11 +176,14 @@ impl RegistrySubscriber {
     }
 
     /// Sends the roster to the event loop, and the directory to the message validation.
-    fn publish(&mut self, state: &NetworkState, newest_time: Option<UnixMillis>) -> rusqlite::Result<()> {
+    fn publish(&mut self, reader: &Reader) -> rusqlite::Result<()> {
+        let state = &reader.chain().state;
+        let mut firsts = FirstEpochs::open_after(&self.path, reader.last_interruption())?;
+
         // The follower has checked that the clock is at most minutes ahead of the chain. It may be behind.
-        let now = clock::now().max(newest_time.unwrap_or_default());
+        let now = clock::now().max(reader.newest_time().unwrap_or_default());
         let next = self.spec.epoch_of(self.spec.slot_at(now).unwrap_or_default()).next();
-        let (roster, left_out) = roster::select(state, &mut FirstEpochs::open(&self.path)?, next)?;
+        let (roster, left_out) = roster::select(state, &mut firsts, next)?;
         let subnets: BTreeSet<u8> =
             roster.committees.iter().map(|committee| committee.seats.id().subnet()).collect();
         let directory = Arc::new(Directory::of(state, &subnets));

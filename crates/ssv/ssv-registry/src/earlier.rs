@@ -1,6 +1,7 @@
 //! Reads the files in which earlier versions have stored each part. They stay, for a return to such a version.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
 use hearth_files::read;
 use hearth_ssv::OperatorPublicKey;
@@ -18,14 +19,40 @@ const ACCOUNTS_FILE: &str = "ssv-accounts.json";
 
 /// State of a part of the registry in `home`. `None`: it is missing, damaged, or of another network.
 pub(crate) fn load(home: &Path, part: &Part, network: &SsvNetwork) -> Option<Saved> {
-    let path = match part {
+    let path = file(home, part, network);
+    if let Part::Operator { key, .. } = part {
+        return of_operator(&path, key, network);
+    }
+
+    let mut state = NetworkState::from_json(&read(&path, MAX_STATE_BYTES).ok()?, network)?;
+    if matches!(part, Part::Cluster { .. }) {
+        // The file may be months old, so it rules out no registration before the next comparison.
+        state.compared = None;
+    }
+    Some(Saved { state, newest_time: None })
+}
+
+/// Text that changes when an earlier version reads further blocks. `None`: there is no such state.
+pub(crate) fn revision(home: &Path, part: &Part, network: &SsvNetwork) -> Option<String> {
+    let path = file(home, part, network);
+    if matches!(part, Part::Operator { .. }) {
+        // This version writes the first epochs to the same file.
+        let connection = Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_WRITE).ok()?;
+        return connection.query_row("SELECT hex(hash) FROM position", [], |row| row.get(0)).ok();
+    }
+
+    let metadata = path.metadata().ok()?;
+    let modified = metadata.modified().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+    Some(format!("{} {}", metadata.len(), modified.unwrap_or_default().as_nanos()))
+}
+
+fn file(home: &Path, part: &Part, network: &SsvNetwork) -> PathBuf {
+    match part {
         Part::Cluster { folder, .. } => folder.join(CLUSTER_FILE),
         Part::Accounts(_) => home.join(ACCOUNTS_FILE),
         Part::Network => home.join(format!("ssv-{}.json", network.name)),
-        Part::Operator { folder, key } => return of_operator(&folder.join(OPERATOR_DATABASE), key, network),
-    };
-    let state = NetworkState::from_json(&read(&path, MAX_STATE_BYTES).ok()?, network)?;
-    Some(Saved { state, newest_time: None })
+        Part::Operator { folder, .. } => folder.join(OPERATOR_DATABASE),
+    }
 }
 
 /// State of the cluster in this folder, on any network.

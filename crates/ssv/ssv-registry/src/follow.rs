@@ -20,12 +20,17 @@ const MAX_BLOCKS_BETWEEN_UPDATES: u64 = 30_000;
 pub trait Subscriber {
     /// Reads the new events, and acts on the result. It reports an error itself before it returns it.
     fn update(&mut self, reader: &mut Reader) -> impl Future<Output = Result<(), RegistryError>>;
+
+    /// A second read begins or continues.
+    fn second_read_began(&mut self) {}
+
+    /// Reports that it has failed. Returns the shortest time until the next attempt.
+    fn second_read_failed(&mut self, error: &RegistryError) -> Duration;
 }
 
 /// Updates the subscriber after each `pause`, until it is dropped. Needs a thread of its own.
 pub async fn follow(mut reader: Reader, mut subscriber: impl Subscriber, pause: Duration) -> Infallible {
     let mut second = SecondRead::Due(Instant::now());
-    let mut has_warned = false;
     loop {
         let began = Instant::now();
         let outcome = subscriber.update(&mut reader).await;
@@ -38,12 +43,8 @@ pub async fn follow(mut reader: Reader, mut subscriber: impl Subscriber, pause: 
         };
 
         let is_at_head = matches!(outcome, Ok(()) | Err(RegistryError::Gap(_)));
-        if is_at_head
-            && let Err(error) = Box::pin(second.step(&mut reader, pause)).await
-            && !has_warned
-        {
-            tracing::warn!(%error, "cannot upgrade registry of SSV Network");
-            has_warned = true;
+        if is_at_head {
+            second = Box::pin(second.step(&mut reader, &mut subscriber, pause)).await;
         }
         sleep(next).await;
     }
@@ -66,28 +67,28 @@ enum SecondRead {
 
 impl SecondRead {
     /// Continues after an update of `first`. A failure sets the time of the next attempt.
-    async fn step(&mut self, first: &mut Reader, pause: Duration) -> Result<(), RegistryError> {
-        let duration = match self {
+    async fn step(self, first: &mut Reader, subscriber: &mut impl Subscriber, pause: Duration) -> Self {
+        let duration = match &self {
             Self::Due(_) => Duration::ZERO,
             Self::Running { began, .. } | Self::CaughtUp { began, .. } => began.elapsed(),
         };
-        let retry = pause * BACKOFF_FACTOR;
 
-        let before = std::mem::replace(self, Self::Due(Instant::now() + retry));
-        *self = before.next(first).await.inspect_err(|error| {
-            if error.is_of_history() {
-                *self = Self::Due(Instant::now() + pause_after_gap(retry, duration));
-            }
-        })?;
-        Ok(())
+        self.next(first, subscriber).await.unwrap_or_else(|error| {
+            let usual = subscriber.second_read_failed(&error).max(pause * BACKOFF_FACTOR);
+            let retry = if error.is_of_history() { pause_after_gap(usual, duration) } else { usual };
+            Self::Due(Instant::now() + retry)
+        })
     }
 
-    async fn next(self, first: &mut Reader) -> Result<Self, RegistryError> {
+    async fn next(self, first: &mut Reader, subscriber: &mut impl Subscriber) -> Result<Self, RegistryError> {
         let idle = Self::Due(Instant::now());
         Ok(match self {
             Self::Due(time) if Instant::now() < time => self,
             _ if !first.needs_second_read() => idle,
-            Self::Due(_) => Self::start(Box::new(first.second()?)),
+            Self::Due(_) => {
+                subscriber.second_read_began();
+                Self::start(Box::new(first.second()?))
+            }
             Self::Running { began, mut task } => match task.try_join_next() {
                 None => Self::Running { began, task },
                 Some(Ok(read)) => Self::CaughtUp { began, reader: read? },
@@ -104,12 +105,50 @@ impl SecondRead {
     }
 
     fn start(mut reader: Box<Reader>) -> Self {
-        tracing::info!("upgrading registry of SSV Network");
         let mut task = JoinSet::new();
         task.spawn(read_chain(move |progress| {
             block_on(reader.read(progress)).map_err(RegistryError::System)??;
             Ok(reader)
         }));
         Self::Running { began: Instant::now(), task }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ssv_world::saved::earlier_json;
+    use crate::test_home::Home;
+
+    const FLOOR: Duration = Duration::from_hours(6);
+
+    struct Patient;
+
+    impl Subscriber for Patient {
+        async fn update(&mut self, reader: &mut Reader) -> Result<(), RegistryError> {
+            reader.read(&mut |_, _| true).await
+        }
+
+        fn second_read_failed(&mut self, _: &RegistryError) -> Duration {
+            FLOOR
+        }
+    }
+
+    #[tokio::test]
+    async fn failed_second_read_waits_as_long_as_its_subscriber_asks() {
+        let home = Home::new();
+        let mut reader = home.reader(crate::Part::Network);
+        home.read_and_prune(&mut reader).await;
+        let mut json = earlier_json(&reader.into_chain().state);
+        json["published"].take();
+        std::fs::write(home.folder.path().join("ssv-hoodi.json"), json.to_string()).unwrap();
+        std::fs::remove_file(home.registry().path()).unwrap();
+        let mut first = home.reader(crate::Part::Network);
+        first.restore();
+
+        let began = Instant::now();
+        let second = SecondRead::CaughtUp { began, reader: Box::new(first.second().unwrap()) };
+        let next = Box::pin(second.step(&mut first, &mut Patient, Duration::ZERO)).await;
+        assert!(matches!(next, SecondRead::Due(time) if time >= began + FLOOR));
     }
 }

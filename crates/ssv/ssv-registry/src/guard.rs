@@ -17,7 +17,7 @@ use crate::chain::{Chain, Source, ssv_network};
 use crate::error::RegistryError;
 use crate::follow::{Subscriber, follow};
 use crate::part::Part;
-use crate::reader::{Pace, Reader};
+use crate::reader::{Pace, Reader, WATCHED_BLOCKS};
 use crate::registered::RegisteredValidators;
 use crate::registry::Registry;
 
@@ -26,6 +26,8 @@ use crate::registry::Registry;
 ///
 /// Source: docs/protocol/ssv-network.md 2.2.
 const PAUSE: Duration = Duration::from_secs(8 * 12 / 2);
+/// Most blocks of a usual check. Without events, the settled block can be more than one request behind the head.
+const MAX_USUAL_BLOCKS: u64 = 2 * WATCHED_BLOCKS;
 
 impl RegistrationSource for Registry {
     fn covers(&self, genesis: ForkVersion) -> bool {
@@ -91,11 +93,17 @@ impl Subscriber for Guard {
         self.has_failed = checked.is_err();
         checked
     }
+
+    /// The check has already reported the gap.
+    fn second_read_failed(&mut self, error: &RegistryError) -> Duration {
+        tracing::debug!(%error, "cannot check registrations in SSV Network");
+        Duration::ZERO
+    }
 }
 
 impl Guard {
     async fn check(&self, reader: &mut Reader) -> Result<(), RegistryError> {
-        reader.catch_up(&mut |_, _| true, |_| Ok(())).await?;
+        self.catch_up(reader).await?;
         let found = registered(reader.chain()).await?;
         let verified = reader.verify().await;
 
@@ -107,6 +115,18 @@ impl Guard {
             self.send(Finding::AtLeast(self.keep(&found.with_earlier(earlier)))).await;
         }
         verified
+    }
+
+    /// Reads the new events. A cluster that recalls a check counts as guarded, so it is told of a long read.
+    async fn catch_up(&self, reader: &mut Reader) -> Result<(), RegistryError> {
+        let mut must_tell = RegisteredValidators::load(&self.folder).is_some();
+        let mut progress = |done: u64, all: u64| {
+            if must_tell && all.saturating_sub(done) > MAX_USUAL_BLOCKS {
+                must_tell = self.findings.try_send(Finding::EventsMissing).is_err();
+            }
+            true
+        };
+        reader.catch_up(&mut progress, |_| Ok(())).await
     }
 
     /// Saves the registered validators for the next start, and returns them. This happens before they are stopped, so

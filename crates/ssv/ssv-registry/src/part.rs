@@ -9,6 +9,8 @@ use hearth_types::{OwnerAddress, ValidatorPubkey};
 
 /// Database in the folder of an operator. Earlier versions have its part there.
 pub const OPERATOR_DATABASE: &str = "registry.sqlite";
+/// Beginning of the name of a cluster's part in the database.
+pub(crate) const CLUSTER_PREFIX: &str = "cluster /";
 
 /// Part of the contract's state.
 #[derive(Clone, Debug)]

@@ -28,7 +28,7 @@ use crate::store::Store;
 
 /// Blocks in a request of a node, about a day. Its beacon node uses the same execution client, so no request
 /// may keep it busy for long.
-const WATCHED_BLOCKS: u64 = 10_000;
+pub(crate) const WATCHED_BLOCKS: u64 = 10_000;
 /// Blocks behind the newest one at which operators read. All must start and stop a validator together.
 const OPERATOR_DISTANCE: u64 = 8;
 /// Missing blocks up to which a node reads without pauses.
@@ -54,6 +54,8 @@ pub struct Applied<'a> {
     pub logs: Vec<ContractLog>,
     /// Number of the block that the state has reached.
     pub block: u64,
+    /// [`Reader::last_interruption`] before them.
+    pub last_interruption: u64,
     /// Percentage of all blocks that is read. `None`: only a few are missing.
     pub percent: Option<u64>,
 }
@@ -121,6 +123,11 @@ impl Reader {
         self.newest_time
     }
 
+    /// Highest [`Applied::block`] whose rows have interrupted a validator, or 0.
+    pub const fn last_interruption(&self) -> u64 {
+        self.store.last_interruption()
+    }
+
     /// Reads all new events, and fails if some are missing. The first time takes minutes or hours.
     pub async fn read(&mut self, progress: Progress<'_>) -> Result<(), RegistryError> {
         self.restore();
@@ -175,10 +182,12 @@ impl Reader {
         }
 
         let empty = self.part.empty();
-        let saved = self.store.load(&empty, || match self.role {
-            Role::Current => earlier::load(&self.registry.folder, &self.part, &self.chain.network),
+        let home = &self.registry.folder;
+        let revision = match self.role {
+            Role::Current => earlier::revision(home, &self.part, &self.chain.network),
             Role::Second => None,
-        });
+        };
+        let saved = self.store.load(&empty, revision, || earlier::load(home, &self.part, &self.chain.network));
         self.newest_time = saved.as_ref().and_then(|saved| saved.newest_time);
         self.chain.state = saved.map_or(empty, |saved| saved.state);
     }
@@ -215,6 +224,15 @@ impl Reader {
                 return Err(RegistryError::Interrupted);
             }
 
+            if matches!(request, Request::Logs { .. })
+                && let Some(saved) = self.store.recover(follower.state())
+            {
+                self.newest_time = saved.newest_time;
+                self.chain.state = saved.state;
+                *follower = self.follower();
+                continue;
+            }
+
             let began = Instant::now();
             let before = follower.state().position();
             let logs = advance(&self.chain.client, follower, request).await?;
@@ -230,8 +248,18 @@ impl Reader {
                 let is_usable = !follower.state().operators().is_empty();
                 let rows = if is_usable { follower.take_rows() } else { Vec::new() };
                 let block = position.map_or(0, |block| block.number);
-                accept(Applied { rows: &rows, logs: std::mem::take(&mut received), block, percent })?;
+                let logs = std::mem::take(&mut received);
+                accept(Applied {
+                    rows: &rows,
+                    logs,
+                    block,
+                    last_interruption: self.last_interruption(),
+                    percent,
+                })?;
 
+                if rows.iter().any(|row| !row.interrupted.is_empty()) {
+                    self.store.note_interruption(block);
+                }
                 if position.is_none() {
                     self.store.begin_again();
                 } else if is_usable {
@@ -260,6 +288,6 @@ impl Reader {
     fn discard(&mut self) {
         self.chain.state = self.part.empty();
         self.verdict = Verdict::Unchecked;
-        self.store.replace(&self.chain.state, None);
+        self.store.replace_unless_unread(&self.chain.state, None);
     }
 }

@@ -7,7 +7,8 @@ use hearth_ssv::contract::NetworkState;
 use hearth_types::{SsvNetwork, ValidatorPubkey};
 
 use crate::earlier;
-use crate::part::Part;
+use crate::part::{CLUSTER_PREFIX, Part};
+use crate::registered::RegisteredValidators;
 use crate::store::stored_state;
 
 const DATABASE: &str = "ssv-registry.sqlite";
@@ -35,6 +36,14 @@ impl Registry {
         states.iter().flatten().flat_map(NetworkState::possibly_registered).collect()
     }
 
+    /// Whether the cluster was checked before, but its part is missing or incomplete. Then
+    /// [`Self::possibly_registered`] rules out nothing. Blocks.
+    pub fn lacks_events_of(&self, cluster: &Path) -> bool {
+        RegisteredValidators::load(cluster).is_some()
+            && stored_state(&self.path(), &self.cluster_name(cluster))
+                .is_none_or(|state| state.compared.is_none())
+    }
+
     /// Name of a part in the database.
     pub(crate) fn name(&self, part: &Part, network: &SsvNetwork) -> String {
         match part {
@@ -47,6 +56,6 @@ impl Registry {
 
     fn cluster_name(&self, folder: &Path) -> String {
         // The data folder may move.
-        format!("cluster /{}", folder.strip_prefix(&self.folder).unwrap_or(folder).display())
+        format!("{CLUSTER_PREFIX}{}", folder.strip_prefix(&self.folder).unwrap_or(folder).display())
     }
 }

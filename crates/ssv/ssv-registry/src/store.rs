@@ -2,6 +2,8 @@
 //!
 //! A node and commands may write the same part. So changes are added only to the header that they follow.
 
+mod repair;
+
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -9,19 +11,25 @@ use std::time::{Duration, Instant};
 use hearth_files::write::create;
 use hearth_ssv::contract::{NetworkState, Row};
 use hearth_types::{SsvNetwork, UnixMillis};
-use rusqlite::config::DbConfig;
+use rusqlite::Error::FromSqlConversionFailure;
+use rusqlite::types::Type;
 use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension, Result, TransactionBehavior, params};
 
-/// `source`: the contract that a part is read from.
+use crate::part::CLUSTER_PREFIX;
+
+/// `source`: the contract that a part is read from. The last two columns are its [`Marks`].
+///
+/// `entries` has row IDs. Without them, a search reads values of other parts, and fails if one is damaged.
 const SCHEMA: &str = "
     PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
     PRAGMA cache_size = -512; PRAGMA journal_size_limit = 4194304;
     CREATE TABLE IF NOT EXISTS parts (
-        id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE, source TEXT NOT NULL, header TEXT NOT NULL, newest_ms INTEGER
+        id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE, source TEXT NOT NULL, header TEXT NOT NULL, newest_ms INTEGER,
+        earlier_file TEXT, interruption INTEGER NOT NULL
     ) STRICT;
     CREATE TABLE IF NOT EXISTS entries (
         part INTEGER NOT NULL, key TEXT NOT NULL, value TEXT NOT NULL, PRIMARY KEY (part, key)
-    ) STRICT, WITHOUT ROWID";
+    ) STRICT";
 const DELETE_ENTRIES: &str = "DELETE FROM entries WHERE part = (SELECT id FROM parts WHERE name = ?1)";
 /// Time between two attempts to write a whole part.
 const RETRY: Duration = Duration::from_mins(5);
@@ -33,6 +41,21 @@ pub(crate) struct Saved {
     pub(crate) newest_time: Option<UnixMillis>,
 }
 
+impl Saved {
+    fn block(&self) -> Option<u64> {
+        saved_block(&self.state)
+    }
+}
+
+/// Relation of a part to the files of its user. It stays when the state is replaced.
+#[derive(Default)]
+struct Marks {
+    /// Revision of the file of an earlier version when it was last read.
+    earlier_file: Option<String>,
+    /// Highest block that was reached with an interruption of a validator, or 0.
+    interruption: u64,
+}
+
 /// One part in the database. A failure is only logged, because the reader has the state in memory.
 pub(crate) struct Store {
     path: PathBuf,
@@ -40,6 +63,7 @@ pub(crate) struct Store {
     source: String,
     connection: Option<Connection>,
     content: Content,
+    marks: Marks,
 }
 
 /// Relation of the stored part to the state of its reader.
@@ -48,33 +72,112 @@ enum Content {
     Obsolete,
     /// The next rows follow this header.
     At(String),
-    /// It lacks rows, or another reader has changed it. The whole state may be written from this time on.
-    Diverged(Instant),
+    /// It could not be read and may be intact, so only a complete state replaces it.
+    Unread,
+    /// A write has failed. The whole state is written from this time on.
+    Behind(Instant),
+    /// Another reader has changed it.
+    Diverged,
 }
 
 impl Store {
     pub(crate) fn new(path: PathBuf, name: String, network: &SsvNetwork) -> Self {
         let source = format!("1 {} {} {}", network.chain_id, network.contract, network.first_block);
-        Self { path, name, source, connection: None, content: Content::Obsolete }
+        Self::of_source(path, name, source)
     }
 
-    /// The stored part, if it is like `empty`. Otherwise it stores and returns that of `earlier`, if that is.
+    fn of_source(path: PathBuf, name: String, source: String) -> Self {
+        Self { path, name, source, connection: None, content: Content::Obsolete, marks: Marks::default() }
+    }
+
+    /// The stored part, if it is like `empty`.
+    ///
+    /// `earlier` reads the file of an earlier version. That is copied if there is no part, or if it has a new
+    /// `revision` and is ahead.
     pub(crate) fn load(
         &mut self,
         empty: &NetworkState,
+        revision: Option<String>,
         earlier: impl FnOnce() -> Option<Saved>,
     ) -> Option<Saved> {
-        let fits = |saved: &Saved| saved.state.stores_like(empty);
-        let read = self.access(|connection, store| select(connection, &store.name, Some(&store.source)));
-        // A part that cannot be read may be intact, so only a complete state replaces it.
-        let Some(stored) = read else { return earlier().filter(fits) };
-
-        if let Some(stored) = stored.filter(fits) {
-            self.content = Content::At(stored.state.header());
-            return Some(stored);
+        let stored = self.read(empty);
+        if revision.is_none() || (stored.is_some() && revision == self.marks.earlier_file) {
+            return stored;
         }
-        self.content = Content::Obsolete;
-        earlier().filter(fits).inspect(|saved| self.replace(&saved.state, saved.newest_time))
+
+        let Some(earlier) = earlier() else { return stored };
+        self.marks.earlier_file = revision;
+        let is_usable = earlier.state.stores_like(empty) && !earlier.state.operators().is_empty();
+        if !is_usable || earlier.block() <= stored.as_ref().and_then(Saved::block) {
+            return stored;
+        }
+
+        self.replace_unless_unread(&earlier.state, earlier.newest_time);
+        Some(earlier)
+    }
+
+    /// Repeats a load that has failed. Returns the part if it is ahead of the state.
+    pub(crate) fn recover(&mut self, state: &NetworkState) -> Option<Saved> {
+        if !matches!(self.content, Content::Unread) {
+            return None;
+        }
+
+        let ahead = self.read(state).filter(|stored| stored.block() > saved_block(state));
+        if ahead.is_none() && !matches!(self.content, Content::Unread) {
+            self.content = Content::Behind(Instant::now());
+        }
+        ahead
+    }
+
+    fn read(&mut self, like: &NetworkState) -> Option<Saved> {
+        let read = self.access(|connection, store| {
+            let name = store.other_name(connection, like)?;
+            let part = select(connection, name.as_ref().unwrap_or(&store.name), Some(&store.source));
+            match part {
+                Err(error) if error.sqlite_error_code().is_none() => {
+                    let path = store.path.display();
+                    tracing::warn!(target: "hearth_ssv_node::registry", %error, %path, "reading the registry again");
+                    Ok(None)
+                }
+                part => Ok(part?.map(|part| (part, name.is_some()))),
+            }
+        });
+        self.content = if read.is_some() { Content::Obsolete } else { Content::Unread };
+        let ((saved, marks), is_renamed) = read??;
+        if !saved.state.stores_like(like) {
+            return None;
+        }
+
+        self.marks = Marks { interruption: marks.interruption.max(self.marks.interruption), ..marks };
+        self.content = Content::At(saved.state.header());
+        if is_renamed {
+            self.replace(&saved.state, saved.newest_time);
+        }
+        Some(saved)
+    }
+
+    /// Name of a cluster's part that has the same validators and is ahead. The folder had this name before.
+    fn other_name(&self, connection: &Connection, like: &NetworkState) -> Result<Option<String>> {
+        let mut query = connection.prepare("SELECT name, header FROM parts WHERE source = ?1")?;
+        let parts = query.query_map([&self.source], |row| Ok(<(String, String)>::try_from(row).ok()))?;
+        let parts = parts.collect::<Result<Vec<_>>>()?;
+
+        let alike = parts.into_iter().flatten().filter_map(|(name, header)| {
+            let state = NetworkState::restore(&header, std::iter::empty())?;
+            let are_clusters = name.starts_with(CLUSTER_PREFIX) && self.name.starts_with(CLUSTER_PREFIX);
+            (are_clusters && state.stores_like(like)).then(|| (name, saved_block(&state)))
+        });
+        let furthest = alike.max_by_key(|(name, block)| (*block, *name == self.name));
+        Ok(furthest.map(|(name, _)| name).filter(|name| *name != self.name))
+    }
+
+    pub(crate) const fn last_interruption(&self) -> u64 {
+        self.marks.interruption
+    }
+
+    /// Notes that the next rows, which lead to this block, interrupt a validator.
+    pub(crate) fn note_interruption(&mut self, block: u64) {
+        self.marks.interruption = self.marks.interruption.max(block);
     }
 
     /// Notes that the state begins again. The stored part stays until the next rows.
@@ -88,7 +191,8 @@ impl Store {
     pub(crate) fn append(&mut self, state: &NetworkState, newest_time: Option<UnixMillis>, rows: Vec<Row>) {
         let header = state.header();
         match &self.content {
-            Content::Diverged(_) => {}
+            Content::Behind(due) if *due <= Instant::now() => self.replace(state, newest_time),
+            Content::Unread | Content::Behind(_) | Content::Diverged => {}
             Content::At(stored) if *stored == header && rows.is_empty() => {}
             Content::At(_) | Content::Obsolete => self.write(header, newest_time, rows.into_iter()),
         }
@@ -96,7 +200,28 @@ impl Store {
 
     /// Stores a state without a gap, also after earlier failures.
     pub(crate) fn complete(&mut self, state: &NetworkState, newest_time: Option<UnixMillis>) {
-        if matches!(self.content, Content::Diverged(due) if due <= Instant::now()) {
+        match self.content {
+            Content::Unread | Content::Diverged => self.replace(state, newest_time),
+            Content::Behind(due) if due <= Instant::now() => self.replace(state, newest_time),
+            Content::Behind(_) | Content::At(_) | Content::Obsolete => {}
+        }
+    }
+
+    /// Stores a state that stays in use with its gap, also if the part was changed or lost.
+    pub(crate) fn keep(&mut self, state: &NetworkState, newest_time: Option<UnixMillis>) {
+        if matches!(self.content, Content::Diverged) {
+            self.replace(state, newest_time);
+        }
+    }
+
+    /// Whether the latest write has succeeded.
+    pub(crate) const fn is_written(&self) -> bool {
+        matches!(self.content, Content::At(_))
+    }
+
+    /// Replaces the part by a state that may be worse than an unread one.
+    pub(crate) fn replace_unless_unread(&mut self, state: &NetworkState, newest_time: Option<UnixMillis>) {
+        if !matches!(self.content, Content::Unread) {
             self.replace(state, newest_time);
         }
     }
@@ -105,7 +230,7 @@ impl Store {
     pub(crate) fn replace(&mut self, state: &NetworkState, newest_time: Option<UnixMillis>) {
         self.content = Content::Obsolete;
         self.write(state.header(), newest_time, state.all_rows());
-        if let Content::Diverged(due) = &mut self.content {
+        if let Content::Behind(due) = &mut self.content {
             *due += RETRY;
         }
     }
@@ -121,55 +246,74 @@ impl Store {
     }
 
     fn write(&mut self, header: String, newest_time: Option<UnixMillis>, rows: impl Iterator<Item = Row>) {
-        let is_written = self.access(|connection, Self { name, source, content, .. }| {
-            let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-            if let Content::At(expected) = content {
-                let unchanged = "SELECT 1 FROM parts WHERE name = ?1 AND source = ?2 AND header = ?3";
-                if !transaction.prepare(unchanged)?.exists([name, source, expected])? {
-                    return Ok(false);
-                }
-            } else {
-                transaction.execute(DELETE_ENTRIES, [name])?;
-            }
-
-            let part = transaction.query_row(
-                "INSERT INTO parts (name, source, header, newest_ms) VALUES (?1, ?2, ?3, ?4)
-                 ON CONFLICT (name) DO UPDATE SET source = ?2, header = ?3, newest_ms = ?4 RETURNING id",
-                params![name, source, header, newest_time.map(|time| time.get().cast_signed())],
-                |row| row.get(0),
-            )?;
-            write_rows(&transaction, part, rows)?;
-            transaction.commit().map(|()| true)
-        });
-        self.content =
-            if is_written == Some(true) { Content::At(header) } else { Content::Diverged(Instant::now()) };
+        let is_written = self.access(|connection, store| store.commit(connection, &header, newest_time, rows));
+        self.content = match is_written {
+            Some(true) => Content::At(header),
+            Some(false) => Content::Diverged,
+            None => Content::Behind(Instant::now()),
+        };
     }
 
-    /// Works with the database. `None`: that has failed. A damaged database is emptied, and each reader then writes
-    /// its part again.
-    fn access<T>(&mut self, work: impl FnOnce(&mut Connection, &Self) -> Result<T>) -> Option<T> {
-        let connection = self.connection.take().map_or_else(|| open(&self.path), Ok);
-        match connection.and_then(|mut connection| Ok((work(&mut connection, self)?, connection))) {
-            Ok((result, connection)) => {
-                self.connection = Some(connection);
-                Some(result)
+    /// Writes in one transaction. Returns `false` if the rows do not follow the stored header.
+    fn commit(
+        &self,
+        connection: &mut Connection,
+        header: &str,
+        newest_time: Option<UnixMillis>,
+        rows: impl Iterator<Item = Row>,
+    ) -> Result<bool> {
+        let Self { name, source, content, marks, .. } = self;
+        let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+        if let Content::At(expected) = content {
+            let unchanged = "SELECT 1 FROM parts WHERE name = ?1 AND source = ?2 AND header = ?3";
+            if !transaction.prepare(unchanged)?.exists([name, source, expected])? {
+                return Ok(false);
             }
-            Err(error) => {
+        } else {
+            transaction.execute(DELETE_ENTRIES, [name])?;
+        }
+
+        let newest_ms = newest_time.map(|time| time.get().cast_signed());
+        let part = transaction.query_row(
+            "INSERT INTO parts VALUES (NULL, ?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT (name) DO UPDATE
+             SET source = ?2, header = ?3, newest_ms = ?4, earlier_file = ?5, interruption = ?6 RETURNING id",
+            params![name, source, header, newest_ms, marks.earlier_file, marks.interruption.cast_signed()],
+            |row| row.get(0),
+        )?;
+        write_rows(&transaction, part, rows)?;
+        transaction.commit().map(|()| true)
+    }
+
+    /// Works with the database. `None`: that has failed. A damaged database is repaired.
+    fn access<T>(&mut self, work: impl FnOnce(&mut Connection, &Self) -> Result<T>) -> Option<T> {
+        let outcome = repair::excluded(|| {
+            let mut connection = self.connection.take().map_or_else(|| open(&self.path), Ok)?;
+            let result = work(&mut connection, self)?;
+            self.connection = Some(connection);
+            Ok(result)
+        });
+
+        if let Err(error) = &outcome {
+            if !matches!(self.content, Content::Unread) {
                 tracing::warn!(path = %self.path.display(), %error, "cannot save the state of SSV Network");
-                if is_damage(&error) {
-                    let _tried_again_next_time = reset(&self.path);
-                }
-                self.content = Content::Diverged(Instant::now());
-                None
+            }
+            if is_damage(error) {
+                let _tried_again_next_time = repair::rebuild(&self.path);
             }
         }
+        outcome.ok()
     }
+}
+
+fn saved_block(state: &NetworkState) -> Option<u64> {
+    state.saved_position().map(|block| block.number)
 }
 
 /// State of a part, from whichever contract. Creates no database.
 pub(crate) fn stored_state(path: &Path, name: &str) -> Option<NetworkState> {
     let mut connection = Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_WRITE).ok()?;
-    Some(select(&mut connection, name, None).ok()??.state)
+    let (saved, _) = select(&mut connection, name, None).ok()??;
+    Some(saved.state)
 }
 
 /// Whether the content of a database causes an error, and not the system or another connection.
@@ -191,23 +335,17 @@ fn open(path: &Path) -> Result<Connection> {
     Ok(connection)
 }
 
-/// Empties a database. Its files cannot be deleted, because other readers may have them open.
-fn reset(path: &Path) -> Result<()> {
-    let connection = Connection::open(path)?;
-    // This keeps the journal mode, if the schema is readable.
-    let _damaged = connection.execute_batch("PRAGMA table_list");
-    connection.set_db_config(DbConfig::SQLITE_DBCONFIG_RESET_DATABASE, true)?;
-    connection.execute_batch("VACUUM")?;
-    open(path).map(drop)
-}
-
-/// Reads a part. `None`: it is missing, of another source, or has a damaged row.
-fn select(connection: &mut Connection, name: &str, source: Option<&str>) -> Result<Option<Saved>> {
+/// Reads a part. `None`: it is missing, or of another source. The error for a damaged row has no code of SQLite.
+fn select(connection: &mut Connection, name: &str, source: Option<&str>) -> Result<Option<(Saved, Marks)>> {
     let transaction = connection.transaction()?;
-    let query = "SELECT id, header, newest_ms FROM parts WHERE name = ?1 AND source = coalesce(?2, source)";
-    let part: Option<(i64, String, Option<i64>)> =
-        transaction.query_row(query, (name, source), |row| row.try_into()).optional()?;
-    let Some((part, header, newest_ms)) = part else { return Ok(None) };
+    let query = "SELECT id, header, newest_ms, earlier_file, interruption FROM parts
+                 WHERE name = ?1 AND source = coalesce(?2, source)";
+    let columns = |row: &rusqlite::Row<'_>| {
+        let marks = Marks { earlier_file: row.get(3)?, interruption: row.get::<_, i64>(4)?.cast_unsigned() };
+        Ok((<(i64, String, Option<i64>)>::try_from(row)?, marks))
+    };
+    let part = transaction.query_row(query, (name, source), columns).optional()?;
+    let Some(((part, header, newest_ms), marks)) = part else { return Ok(None) };
 
     let mut failure = Ok(());
     let mut entries = transaction.prepare("SELECT value FROM entries WHERE part = ?1")?;
@@ -215,9 +353,10 @@ fn select(connection: &mut Connection, name: &str, source: Option<&str>) -> Resu
     let state =
         NetworkState::restore(&header, values.map(|value| value.map_err(|error| failure = Err(error)).ok()));
     failure?;
+    let state = state.ok_or_else(|| FromSqlConversionFailure(0, Type::Text, "damaged row".into()))?;
 
     let newest_time = newest_ms.map(|time| UnixMillis::new(time.cast_unsigned()));
-    Ok(state.map(|state| Saved { state, newest_time }))
+    Ok(Some((Saved { state, newest_time }, marks)))
 }
 
 fn write_rows(connection: &Connection, part: i64, rows: impl Iterator<Item = Row>) -> Result<()> {

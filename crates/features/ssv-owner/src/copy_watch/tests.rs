@@ -4,7 +4,7 @@ use std::sync::Mutex;
 
 use hearth_api::view::NodeView;
 use hearth_home::folder::LOCK;
-use hearth_ssv_registry::{Part, Reader, Source};
+use hearth_ssv_registry::{Part, Reader, RegisteredValidators, Source};
 use hearth_status::judge;
 
 use super::*;
@@ -52,6 +52,19 @@ async fn cluster_reads_the_whole_network_only_if_its_validator_has_been_there() 
     node.read(Vec::new(), home.url.clone()).await;
     assert_eq!(node.poll(false).await, None, "a failure ends no alert");
     assert!(node.known(&[home.key()]).is_some(), "nor a refusal");
+}
+
+// Shows: copied-key-shares
+#[tokio::test]
+async fn cluster_whose_events_are_lost_is_not_clear_without_a_read() {
+    let home = Home::new();
+    let node = home.start(None);
+    home.watch_cluster().await;
+    RegisteredValidators::default().save(&home.folder.path().join("clusters/family")).unwrap();
+    assert_eq!(node.check_own(&[home.key()]).await, CopyVerdict::Clear);
+
+    std::fs::remove_file(Registry::in_folder(home.folder.path()).path()).unwrap();
+    assert!(matches!(node.check_own(&[home.key()]).await, CopyVerdict::Unavailable(_)));
 }
 
 #[tokio::test]

@@ -11,6 +11,7 @@ use rusqlite::{Connection, OpenFlags, Result, params};
 /// An interruption must be on disk before the registry stores its event. Earlier versions have more tables.
 const SCHEMA: &str = "
     PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
+    CREATE TABLE IF NOT EXISTS interruption (id INTEGER PRIMARY KEY, block INTEGER NOT NULL) STRICT;
     CREATE TABLE IF NOT EXISTS running (share BLOB PRIMARY KEY, first INTEGER NOT NULL) STRICT, WITHOUT ROWID";
 
 /// Validator and the public key of our share of it.
@@ -29,6 +30,7 @@ impl FirstEpochs {
             connection.execute_batch(SCHEMA)?;
             // A damaged table must be found here, where the file is replaced.
             running(&connection)?;
+            last_interruption(&connection)?;
             Ok(Self { connection })
         };
         match open() {
@@ -43,15 +45,29 @@ impl FirstEpochs {
         }
     }
 
+    /// Opens it for a registry whose last interruption was at this block. An older copy of the folder has missed
+    /// that, so each of its key shares begins again.
+    pub(super) fn open_after(path: &Path, interruption: u64) -> Result<Self> {
+        let firsts = Self::open(path)?;
+        if last_interruption(&firsts.connection)? < interruption {
+            if firsts.connection.execute("DELETE FROM running", [])? > 0 {
+                tracing::warn!(path = %path.display(), "first epochs lost, key shares begin again");
+            }
+            note_interruption(&firsts.connection, interruption)?;
+        }
+        Ok(firsts)
+    }
+
     /// Forgets the validators that these rows interrupt. The owner may run one elsewhere, also if it is back before
     /// the next roster.
-    pub(super) fn interrupt(&mut self, rows: &[Row]) -> Result<()> {
+    pub(super) fn interrupt(&mut self, rows: &[Row], block: u64) -> Result<()> {
         let transaction = self.connection.transaction()?;
         for validator in rows.iter().flat_map(|row| &row.interrupted) {
             let any_share = [[0; 48], [u8::MAX; 48]].map(|share| [*validator.as_bytes(), share].concat());
             transaction
                 .prepare_cached("DELETE FROM running WHERE share BETWEEN ?1 AND ?2")?
                 .execute(any_share)?;
+            note_interruption(&transaction, block)?;
         }
         transaction.commit()
     }
@@ -95,6 +111,16 @@ impl FirstEpochs {
 /// First epoch of each key share in the database of an operator that does not run.
 pub(crate) fn running_shares(path: &Path) -> Result<BTreeMap<Share, Epoch>> {
     running(&Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_WRITE)?)
+}
+
+fn last_interruption(connection: &Connection) -> Result<u64> {
+    let query = "SELECT coalesce(max(block), 0) FROM interruption";
+    connection.query_row(query, [], |row| row.get(0)).map(i64::cast_unsigned)
+}
+
+fn note_interruption(connection: &Connection, block: u64) -> Result<()> {
+    let raise = "INSERT INTO interruption VALUES (0, ?1) ON CONFLICT (id) DO UPDATE SET block = max(block, ?1)";
+    connection.prepare_cached(raise)?.execute([block.cast_signed()]).map(drop)
 }
 
 fn running(connection: &Connection) -> Result<BTreeMap<Share, Epoch>> {

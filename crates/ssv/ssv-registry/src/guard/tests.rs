@@ -70,6 +70,21 @@ async fn registration_counts_if_it_is_shown_late_and_not_in_a_replaced_block() {
     assert_eq!(check(&home, &mut reader).await, [Exactly([].into())]);
 }
 
+// Shows: ssv-unread
+#[tokio::test]
+async fn cluster_is_told_while_its_part_is_missing_or_far_behind() {
+    let home = Home::new();
+    home.change(|contract| contract.advance_days(1));
+    check(&home, &mut home.reader(home.cluster())).await;
+    let told = [EventsMissing, Exactly([].into())];
+
+    std::fs::remove_file(home.registry().path()).unwrap();
+    assert_eq!(check(&home, &mut home.reader(home.cluster())).await, told);
+    home.change(|contract| contract.advance_days(3));
+    assert_eq!(check(&home, &mut home.reader(home.cluster())).await, told);
+    assert_eq!(check(&home, &mut home.reader(home.cluster())).await, [Exactly([].into())]);
+}
+
 type Fault = fn(&mut Contract);
 
 #[tokio::test]

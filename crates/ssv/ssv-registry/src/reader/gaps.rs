@@ -34,7 +34,10 @@ impl Reader {
             return Ok(());
         };
         match (&self.part, self.role) {
-            (Part::Cluster { .. }, Role::Current) => self.verdict = Verdict::Gap,
+            (Part::Cluster { .. }, Role::Current) => {
+                self.verdict = Verdict::Gap;
+                self.store.keep(&self.chain.state, self.newest_time);
+            }
             _ => self.discard(),
         }
         Err(RegistryError::Gap(gap))

@@ -52,7 +52,9 @@ impl Reader {
         self.chain.state = second.chain.state;
         self.verdict = second.verdict;
         self.store.replace(&self.chain.state, self.newest_time);
-        second.store.remove();
+        if self.store.is_written() {
+            second.store.remove();
+        }
         Ok(None)
     }
 }

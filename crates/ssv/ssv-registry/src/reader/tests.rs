@@ -126,6 +126,145 @@ async fn changes_that_a_user_could_not_store_come_again() {
     assert_eq!(interrupted, home.validators(&[0]));
 }
 
+#[tokio::test]
+async fn renamed_cluster_continues_its_newest_part() {
+    let home = Home::new();
+    let named =
+        |name| Part::Cluster { folder: home.folder.path().join(name), validators: home.validators(&[0, 1]) };
+    for (position, name) in ["a", "b"].into_iter().enumerate() {
+        home.register(position);
+        home.read_and_prune(&mut home.reader(named(name))).await;
+    }
+    assert_eq!(registrations(&mut home.reader(named("a"))).await, 2);
+}
+
+#[tokio::test]
+async fn parts_continue_in_another_data_folder_with_the_database() {
+    for at in [0, 3] {
+        let mut home = Home::new();
+        home.register(0);
+        home.read_and_prune(&mut home.reader(parts(&home)[at].clone())).await;
+
+        let database = home.registry().path();
+        let _old = std::mem::replace(&mut home.folder, tempfile::tempdir().unwrap());
+        std::fs::rename(database, home.registry().path()).unwrap();
+        assert_eq!(registrations(&mut home.reader(parts(&home)[at].clone())).await, 1);
+    }
+}
+
+#[tokio::test]
+async fn damage_in_one_part_leaves_the_others() {
+    let damages: [fn(&Home); 3] = [
+        |home| execute(home, "INSERT INTO entries VALUES (2, 'z', '{')"),
+        |home| execute(home, "INSERT INTO entries VALUES (2, 'z', CAST(x'ff' AS TEXT))"),
+        |home| {
+            execute(home, "INSERT INTO entries VALUES (2, 'z', printf('%.20000c', '~'))");
+            let mut file = std::fs::read(home.registry().path()).unwrap();
+            let mut pages = file.chunks_mut(4_096);
+            pages.find(|page| page[4..].iter().all(|byte| *byte == b'~')).unwrap().fill(0xff);
+            std::fs::write(home.registry().path(), file).unwrap();
+        },
+    ];
+    for damage in damages {
+        let home = Home::new();
+        home.register(0);
+        home.change(|contract| contract.advance_days(1));
+        for part in [operator(&home, 0), Part::Network] {
+            registrations(&mut home.reader(part)).await;
+        }
+        let intact = stored(&home.reader(operator(&home, 0))).unwrap();
+
+        damage(&home);
+        let mut damaged = home.reader(Part::Network);
+        assert_eq!(stored(&damaged), None);
+        assert_eq!(registrations(&mut damaged).await, 1);
+        assert_eq!(stored(&damaged), Some(restored(&damaged.chain.state)));
+        assert_eq!(stored(&home.reader(operator(&home, 0))), Some(intact));
+    }
+}
+
+#[tokio::test]
+async fn file_that_an_earlier_version_has_continued_is_copied_again() {
+    let home = Home::new();
+    let elsewhere = tempfile::tempdir().unwrap();
+    let source = Source { url: home.url.parse().unwrap(), network: crate::ssv_world::logs::network() };
+    let mut old =
+        Reader::new(&Registry::in_folder(elsewhere.path()), home.cluster(), source, Pace::Node).unwrap();
+    for position in 0..2 {
+        home.register(position);
+        home.read_and_prune(&mut old).await;
+        let json = earlier_json(&old.chain.state).to_string();
+        std::fs::write(home.folder.path().join(earlier::CLUSTER_FILE), json).unwrap();
+        assert_eq!(registrations(&mut home.reader(home.cluster())).await, position + 1);
+    }
+
+    let mut reader = home.reader(home.cluster());
+    reader.restore();
+    reader.discard();
+    reader.restore();
+    assert!(!reader.has_state(), "a discarded state does not return from the same file");
+}
+
+#[tokio::test]
+async fn unverified_state_is_stored_again_after_a_failed_write() {
+    let home = Home::new();
+    let mut reader = home.reader(home.cluster());
+    home.read_and_prune(&mut reader).await;
+
+    execute(&home, REFUSE_WRITES);
+    reader.chain.state.compared = None;
+    reader.store.append(&reader.chain.state, None, Vec::new());
+    assert!(!reader.store.is_written());
+    execute(&home, "DROP TRIGGER refuse");
+
+    home.register(0);
+    home.change(|contract| contract.advance_days(1));
+    reader.catch_up(&mut |_, _| true, |_| Ok(())).await.unwrap();
+    assert_eq!(stored(&reader), Some(restored(&reader.chain.state)));
+}
+
+#[tokio::test]
+async fn part_that_failed_to_load_is_not_discarded_and_ends_the_read_from_the_start() {
+    let home = Home::new();
+    home.register(0);
+    home.read_and_prune(&mut home.reader(home.cluster())).await;
+    let path = home.registry().path();
+    let aside = path.with_extension("aside");
+    let hide = || std::fs::rename(&path, &aside).and_then(|()| std::fs::create_dir(&path));
+    let show = || std::fs::remove_dir(&path).and_then(|()| std::fs::rename(&aside, &path));
+
+    let mut reader = home.reader(home.cluster());
+    hide().unwrap();
+    reader.restore();
+    show().unwrap();
+    reader.discard();
+
+    hide().unwrap();
+    reader.read(&mut |_, _| path.is_file() || show().is_ok()).await.unwrap();
+    assert_eq!(reader.chain.state.registrations().count(), 1);
+}
+
+#[tokio::test]
+async fn second_read_stays_if_its_adoption_is_not_stored() {
+    let home = Home::new();
+    let mut reader = home.reader(Part::Network);
+    let mut second = reader.second().unwrap();
+    home.read_and_prune(&mut second).await;
+
+    execute(&home, REFUSE_WRITES);
+    assert!(reader.adopt(second).unwrap().is_none());
+    let mut second = reader.second().unwrap();
+    second.restore();
+    assert!(second.has_state());
+}
+
+const REFUSE_WRITES: &str =
+    "CREATE TRIGGER refuse BEFORE INSERT ON parts BEGIN SELECT raise(ABORT, 'full'); END";
+
+fn execute(home: &Home, statements: &str) {
+    rusqlite::Connection::open(home.registry().path()).unwrap().execute_batch(statements).unwrap();
+}
+
 fn parts(home: &Home) -> [Part; 4] {
     [home.cluster(), Part::Accounts([owner()].into()), Part::Network, operator(home, 0)]
 }

@@ -184,7 +184,7 @@ impl Folder {
         let new: Vec<_> = logs.iter().filter(|log| log.block.number > known).cloned().collect();
         if let Some(last) = new.last() {
             state.apply(last.block, &new).unwrap();
-            store.interrupt(&state.take_rows()).unwrap();
+            store.interrupt(&state.take_rows(), 0).unwrap();
         }
         self.state.replace(state);
         select(&self.state.borrow(), &mut store, Epoch::new(epoch + 1)).unwrap()

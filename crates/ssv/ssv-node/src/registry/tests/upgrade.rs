@@ -216,3 +216,35 @@ async fn bindings_and_time_do_not_count_after_an_earlier_version_has_read_furthe
         assert_eq!(reader.newest_time(), counts.then_some(UnixMillis::new(7)));
     }
 }
+
+#[tokio::test]
+async fn older_copy_of_the_folder_keeps_no_first_epoch_that_events_have_ended() {
+    let mut network = Network::new(5);
+    let returning = network.split();
+    network.register(OWNER, &returning);
+    let folder = bound_folder(network.logs(), &[&returning]);
+    let path = folder.place.path().join(REGISTRY);
+    let copy = std::fs::read(&path).unwrap();
+
+    network.remove(OWNER, &returning);
+    network.register(OWNER, &returning);
+    let source = serve(network.logs().to_vec()).await;
+    run(&source, &folder, 0).await;
+
+    std::fs::write(path, copy).unwrap();
+    assert_eq!(signing(&run(&source, &folder, 0).await), [(returning.validator(), false)].into());
+}
+
+#[tokio::test]
+async fn second_upgrade_continues_where_the_earlier_version_has_stopped() {
+    let mut network = Network::new(6);
+    let source = serve(Vec::new()).await;
+    let folder = bound_folder(network.logs(), &[]);
+    reader(&source, &folder).restore();
+
+    let later = network.split();
+    network.register(OWNER, &later);
+    let continued = bound_folder(network.logs(), &[&later]);
+    std::fs::copy(continued.place.path().join(REGISTRY), folder.place.path().join(REGISTRY)).unwrap();
+    assert_eq!(signing(&run(&source, &folder, 0).await), [(later.validator(), true)].into());
+}
