@@ -129,6 +129,7 @@ async fn consolidation(life: &mut Life) {
     sign(life, &format!("move {SOLO} {TARGET}"), "Move").await;
     let before = followed(life, "Move").await;
     life.nodes[0].terminate();
+    assert!(life.nodes[0].wait(), "{}", life.nodes[0].log());
     life.restart(0);
     life.expect("a restart shows the same request", life.chain.slot() + 8, async |life| {
         let after = followed(life, "Move").await;
