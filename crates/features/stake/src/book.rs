@@ -15,6 +15,8 @@ use crate::lido::ExitRequests;
 
 /// Time for which an ended request is shown.
 const KEPT_MS: u64 = 30 * 86_400_000;
+/// A later report is about another deposit, which the other operators must learn of.
+const MAX_REPORT_DELAY_MS: u64 = 3_600_000;
 /// Most requests. Each view has all of them.
 const MAX_REQUESTS: usize = 200;
 
@@ -127,10 +129,11 @@ impl Book {
     }
 
     /// Takes the report of a file that the chain has shown first. Returns whether the last deposit is such a file.
-    pub(crate) fn report_late(&mut self, validators: &[ValidatorPubkey]) -> bool {
+    pub(crate) fn report_late(&mut self, validators: &[ValidatorPubkey], now_ms: u64) -> bool {
         let last = self.requests.iter_mut().rfind(|it| is_deposit_for(it, validators));
         let shown = last.filter(|it| matches!(it.stage, RequestStage::Queued | RequestStage::Done));
-        let Some(file) = shown.and_then(|it| it.file.as_mut()) else { return false };
+        let recent = shown.filter(|it| now_ms.saturating_sub(it.changed_ms) <= MAX_REPORT_DELAY_MS);
+        let Some(file) = recent.and_then(|it| it.file.as_mut()) else { return false };
         !std::mem::replace(&mut file.is_reported, true)
     }
 

@@ -240,10 +240,12 @@ fn late_report_counts_once_and_only_for_a_file_that_was_not_reported() {
         }
         for request in &mut book.requests {
             request.stage = RequestStage::Queued;
+            request.changed_ms = 0;
         }
 
-        assert_eq!(book.report_late(&PLAN.validators()), is_late, "{way:?} {is_reported}");
-        assert!(!book.report_late(&PLAN.validators()), "the next report is about another deposit");
+        assert!(!book.report_late(&PLAN.validators(), 86_400_000), "a day later, it is about another deposit");
+        assert_eq!(book.report_late(&PLAN.validators(), 60_000), is_late, "{way:?} {is_reported}");
+        assert!(!book.report_late(&PLAN.validators(), 60_000), "the next report is about another deposit");
     }
 }
 

@@ -94,7 +94,7 @@ impl<H: Host> StakeService<H> {
         let mut book = self.book(&mut memory).await?;
         let is_open = book.report_files(&keys, result, clock::now().get()).map_err(UiError::value_refused)?;
         let may_be_late = progress == DepositProgress::Made && !self.has_begun_another(cluster, &keys, &book);
-        let is_followed = is_open || (may_be_late && book.report_late(&keys));
+        let is_followed = is_open || (may_be_late && book.report_late(&keys, clock::now().get()));
         self.store(&mut memory, book.clone()).await?;
         if is_followed {
             self.announce_progress(cluster, &book).await;
