@@ -881,7 +881,9 @@ fn announced_exit_is_no_theft_but_the_owner_is_warned() {
 fn waiting_request_does_not_hide_the_next_one() {
     let mut owner = Owner::of(2);
     let mut keys = Vec::new();
-    for (slot, validators, new_alerts) in [(0, 1, 2), (1, 1, 0), (2, 2, 2), (3, 2, 0), (4, 1, 0)] {
+    for (slot, validators, new_alerts) in
+        [(0, 1, 2), (1, 1, 0), (2, 2, 2), (3, 2, 0), (4, 1, 0), (5, 3, 2), (6, 4, 2), (7, 4, 0), (8, 5, 2)]
+    {
         let request = |index| UnannouncedRequest {
             severity: Severity::Warning,
             reason: format!("1 ETH leave validator {index}."),

@@ -3,6 +3,7 @@
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::stake::StakeView;
 use hearth_api::view::NodeView;
+use hearth_text::text;
 
 use super::engine::{AT_ONCE, Cause, Finding, Verdict};
 
@@ -11,7 +12,12 @@ const MAX_NAMED: usize = 3;
 
 pub(super) fn findings(view: &NodeView) -> impl Iterator<Item = Finding> {
     let StakeView { unannounced, lido, .. } = &view.node.stake;
-    let reason = Vec::from_iter(unannounced.iter().take(MAX_NAMED).map(|it| it.reason.as_str())).join(" ");
+    let mut sentences = Vec::from_iter(unannounced.iter().take(MAX_NAMED).map(|it| it.reason.clone()));
+    if unannounced.len() > MAX_NAMED {
+        sentences.push(text!("alert.furtherRequests", count = unannounced.len() - MAX_NAMED));
+    }
+    let reason = sentences.join(" ");
+
     let found = [
         unannounced
             .first()
