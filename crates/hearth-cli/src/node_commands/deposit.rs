@@ -22,13 +22,13 @@ use hearth_api::view::ClusterView;
 use hearth_types::typed::items;
 use hearth_types::{Gwei, ValidatorPubkey};
 use serde_json::{Value, json};
+use start::StartArguments;
+use state::{fetched, own, signed, step, text};
 
 use super::which::ClusterArguments;
 use super::words::now_ms;
 use super::{NodeArguments, agreed, asking, print_json};
 use crate::output;
-use start::StartArguments;
-use state::{fetched, own, signed, step, text};
 
 /// Options of `hearth deposit`.
 #[derive(Args)]
@@ -224,6 +224,8 @@ fn withheld(known: &Known, verdict: Option<&DepositVerdict>) -> Option<String> {
         ) => Some(reason.clone()),
         // The node has applied the verdict to Lido's files.
         None if known.reply.lido.is_some() => None,
+        // Scripts read the keys and paths of a funded cluster here.
+        None if matches!(known.cluster.deposit.step, DepositStep::Complete) => None,
         None => Some(format!("{}.", step(known))),
     }
 }

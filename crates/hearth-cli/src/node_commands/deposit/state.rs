@@ -256,7 +256,7 @@ pub(super) fn fetched(FetchDepositsReply { files, incomplete, elsewhere }: &Fetc
     if files.is_empty() {
         lines.push("There are no new deposits.".into());
     } else {
-        lines.push("Do not upload a file from there. For a checked one, run: hearth deposit start".into());
+        lines.push("Do not upload a file from there. For a checked one, run: hearth deposit start. For an active validator: hearth stake add".into());
     }
     if *incomplete > 0 {
         lines.push(format!("Not signed by enough operators: {incomplete}"));
@@ -348,7 +348,8 @@ mod tests {
         {
             let known = known(step.clone(), LockCheck::Proven);
             assert!(!obstacles(&known).is_empty(), "{step:?}");
-            assert_eq!(super::super::state_json(&known, None)["files"], serde_json::json!([]), "{step:?}");
+            let listed = super::super::state_json(&known, None)["files"].as_array().unwrap().len();
+            assert_eq!(listed, if matches!(step, DepositStep::Complete) { 2 } else { 0 }, "{step:?}");
         }
     }
 
