@@ -45,7 +45,7 @@ pub(crate) struct Batch {
 }
 
 /// The deposit that the answers of all beacon nodes allow. One that is late or lies can prevent it, but cannot cause
-/// or change it.
+/// or change it, as long as another one is honest.
 pub(crate) fn by_all(
     states: &[Result<ChainState, Refusal>],
     due: impl Fn(&ChainState) -> Result<Due, Refusal>,
