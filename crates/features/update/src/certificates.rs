@@ -122,6 +122,11 @@ impl Certificates {
         self.0.last().map(|last| &last.signed)
     }
 
+    /// Whether one of them has this hash.
+    pub(crate) fn contains(&self, wanted: &str) -> bool {
+        self.0.iter().any(|one| hash(&one.signed).as_deref() == Some(wanted))
+    }
+
     /// Checks the newest certificate, and returns its hash. `roots`: the root keys that this program was built with.
     /// `seen`: hash of the newest certificate so far. It can only make the check stricter.
     ///
@@ -142,7 +147,7 @@ impl Certificates {
             && self.0.iter().zip(self.0.iter().skip(1)).all(follows)
             && self.0.iter().all(is_complete);
         let newest = self.last().filter(|_| is_valid).ok_or(Untrusted::Forged)?;
-        if seen.is_some() && !self.0.iter().any(|one| hash(&one.signed).as_deref() == seen) {
+        if seen.is_some_and(|seen| !self.contains(seen)) {
             return Err(Untrusted::Revoked);
         }
         if i128::from(now_ms) >= i128::from(newest.expires.as_millisecond()) {

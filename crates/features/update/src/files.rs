@@ -45,6 +45,7 @@ pub struct Release<'a> {
 /// Programs of an installation, with the record of their updates.
 pub struct ProgramFiles {
     node: PathBuf,
+    pub(crate) data_folder: PathBuf,
     record: StateFile<Memory>,
     pub(crate) disk: Disk,
 }
@@ -52,7 +53,7 @@ pub struct ProgramFiles {
 impl ProgramFiles {
     /// `node`: path of the `hearth` program. The app is next to it, if it is installed.
     pub fn new(node: PathBuf, data_folder: &Path, disk: Disk) -> Self {
-        Self { node, record: StateFile::new(data_folder, UPDATES), disk }
+        Self { node, data_folder: data_folder.to_owned(), record: StateFile::new(data_folder, UPDATES), disk }
     }
 
     /// Path of the node's program.

@@ -6,6 +6,7 @@
 //! ```text
 //! publisher     address of the manifest and root keys, set when Hearth is built
 //! certificates  signing keys that a majority of the root keys has named, and their threshold
+//! known_certificates  the newest of them, which releases and catalogues share
 //! signed        signatures of a threshold of these keys
 //! minisign      signatures that people can check
 //! manifest      newest release, and the reasons for not using it
@@ -36,6 +37,7 @@ mod certificates;
 mod disk;
 mod fetch;
 mod files;
+mod known_certificates;
 mod managed;
 mod manifest;
 mod memory;
@@ -52,6 +54,7 @@ pub use ed25519_dalek::{SigningKey, VerifyingKey};
 pub use fetch::{http_client, version_of};
 pub use files::{Next, ProgramFiles, Release};
 pub use jiff::Timestamp;
+pub use known_certificates::{CertificateError, KnownCertificates};
 pub use managed::Manager;
 pub use manifest::{Download, Expected, Manifest, Rejection, SystemRelease, this_system, this_version};
 pub use memory::{Before, Memory, Replacement, Stage, Verdict};

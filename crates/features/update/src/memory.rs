@@ -17,7 +17,7 @@ const LONGEST_MS: u64 = 86_400_000;
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default)]
 pub struct Memory {
-    /// Hash of the publisher's newest certificate. Earlier ones are revoked.
+    /// Hash of the certificate of the newest manifest. The counters belong to it.
     pub certificate: Option<String>,
     /// Counter of the newest manifest under that certificate. Older ones are refused.
     pub counter: u64,

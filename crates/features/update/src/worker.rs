@@ -9,6 +9,7 @@ use semver::Version;
 
 use crate::fetch::{FetchError, Fetcher, version_of};
 use crate::files::{ProgramFiles, Release};
+use crate::known_certificates::KnownCertificates;
 use crate::manifest::{Manifest, this_system};
 use crate::memory::Memory;
 use crate::publisher::Publisher;
@@ -37,16 +38,20 @@ impl Worker {
     pub async fn perform(&self, output: Output, progress: &(dyn Fn(u8) + Send + Sync)) -> Option<Input> {
         match output {
             Output::Restart => None,
-            Output::FetchManifest { previews } => {
-                Some(Input::Manifest(self.manifest(previews).await.map_err(|error| error.to_string())))
-            }
+            Output::FetchManifest { previews } => Some(Input::Manifest(self.manifest(previews).await)),
             Output::FindInstalled if stamp(&self.files) == self.program => None,
             Output::FindInstalled => version_of(self.files.node()).await.map(Input::Installed),
             Output::Stage(manifest) => {
+                if let Err(reason) = self.check_certificate().await {
+                    return Some(Input::Staged(manifest.version, Err(reason)));
+                }
                 let staged = self.stage(&manifest, progress).await;
                 Some(Input::Staged(manifest.version, staged.map_err(|error| error.to_string())))
             }
             Output::Replace(exchange) => {
+                if let Err(reason) = self.check_certificate().await {
+                    return Some(Input::Replaced(Err(reason)));
+                }
                 if !self.is_on_disk(&exchange.from).await {
                     let reason = text!("update.changedOnDisk");
                     return Some(Input::Replaced(Err(text!("update.notReplaced", reason))));
@@ -92,9 +97,30 @@ impl Worker {
         stamp(&self.files) == self.program || version_of(self.files.node()).await.as_ref() == Some(own)
     }
 
-    async fn manifest(&self, previews: bool) -> Result<Vec<u8>, FetchError> {
+    async fn manifest(&self, previews: bool) -> Result<Vec<u8>, String> {
         let Some(publisher) = &self.publisher else { return Ok(Vec::new()) };
-        Fetcher::new()?.manifest(&publisher.url(previews)).await
+        let fetcher = Fetcher::new().map_err(|error| error.to_string())?;
+        let published = fetcher.manifest(&publisher.url(previews)).await.map_err(|error| error.to_string())?;
+
+        let known = KnownCertificates::new(&self.files.data_folder, publisher);
+        let checked = self.on_disk(move |files| {
+            // The updater saves its counters in the same folder, and reports a failure.
+            let _unsaved = known.learn(&published, files.load().certificate.as_deref());
+            known.check(&published).map_err(io::Error::other)?;
+            Ok(published)
+        });
+        checked.await.map_err(|error| error.to_string())
+    }
+
+    /// Fails if a catalogue has revoked the keys of the release since its manifest was read.
+    async fn check_certificate(&self) -> Result<(), String> {
+        let Some(publisher) = &self.publisher else { return Ok(()) };
+        let known = KnownCertificates::new(&self.files.data_folder, publisher);
+        let checked = self.on_disk(move |files| match files.load().certificate {
+            Some(hash) => known.check_hash(&hash).map_err(io::Error::other),
+            None => Ok(()),
+        });
+        checked.await.map_err(|error| error.to_string())
     }
 
     async fn stage(

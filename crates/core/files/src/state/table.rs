@@ -98,6 +98,8 @@ table! {
     CONTACTS: "contacts.json", Plain;
     /// Counter of the newest release manifest, and an unfinished update.
     UPDATES: "updates.json", Plain;
+    /// Newest certificates of the publishers of releases and catalogues.
+    CERTIFICATES: "certificates.json", Plain;
     /// Transactions that the owner has received, and their progress on the chain.
     STAKE: "stake.json", Plain;
 

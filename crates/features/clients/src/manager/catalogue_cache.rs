@@ -1,11 +1,11 @@
 //! The newest catalogue. Nothing is requested before the owner asks for clients.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use hearth_files::state::{CLIENTS_CATALOGUE, StateFile};
 use hearth_text::text;
-use hearth_update::Publisher;
+use hearth_update::{KnownCertificates, Publisher};
 
 use super::{Places, blocking};
 use crate::catalogue::{Catalogue, MAX_BYTES, Seen, publisher};
@@ -13,11 +13,14 @@ use crate::probe::Web;
 
 pub(super) struct CatalogueCache {
     publisher: Option<Publisher>,
+    data_folder: PathBuf,
     seen: StateFile<Seen>,
-    /// Whether that file is written. Only the node does that, which holds the data folder.
+    /// Whether the records are written. Only the node does that, which holds the data folder.
     writes_seen: bool,
     web: Option<Web>,
     signed: Option<Arc<Catalogue>>,
+    /// The same as it was published, with its certificates.
+    published: Arc<[u8]>,
     built_in: std::sync::OnceLock<Arc<Catalogue>>,
     /// Time of the last request.
     asked_ms: Option<u64>,
@@ -34,10 +37,12 @@ impl CatalogueCache {
     pub(super) fn read_only(data_folder: &Path) -> Self {
         Self {
             publisher: publisher(),
+            data_folder: data_folder.to_owned(),
             seen: StateFile::new(data_folder, CLIENTS_CATALOGUE),
             writes_seen: false,
             web: None,
             signed: None,
+            published: Arc::default(),
             built_in: std::sync::OnceLock::new(),
             asked_ms: None,
             error: None,
@@ -54,6 +59,7 @@ impl CatalogueCache {
 
     /// Requests the catalogue, unless that was done within this time.
     pub(super) async fn refresh(&mut self, within_ms: u64, now_ms: u64) {
+        self.drop_revoked().await;
         if self.publisher.is_none()
             || self.asked_ms.is_some_and(|asked_ms| now_ms.abs_diff(asked_ms) < within_ms)
         {
@@ -63,21 +69,39 @@ impl CatalogueCache {
         self.error = self.fetch(now_ms).await.err().map(|error| text!("clients.noCatalogue", error));
     }
 
+    /// Forgets a catalogue whose keys a release has revoked since it was read.
+    async fn drop_revoked(&mut self) {
+        let Some(publisher) = self.publisher.as_ref().filter(|_| self.signed.is_some()) else { return };
+        let known = KnownCertificates::new(&self.data_folder, publisher);
+        let published = Arc::clone(&self.published);
+        if let Ok(Err(error)) = blocking(move || known.check(&published)).await {
+            self.signed = None;
+            self.error = Some(text!("clients.noCatalogue", error = clause(&error)));
+        }
+    }
+
     async fn fetch(&mut self, now_ms: u64) -> Result<(), String> {
         let Some(publisher) = self.publisher.clone() else { return Ok(()) };
         let signed = self.web().await?.file(&publisher.url(false), MAX_BYTES).await?;
+        let published = Arc::from(&signed[..]);
+        let known = KnownCertificates::new(&self.data_folder, &publisher);
         let file = self.seen.clone();
         let writes_seen = self.writes_seen;
         let read = move || {
+            known.check(&signed).map_err(|error| clause(&error))?;
             let before = file.read_or_default().map_err(|error| error.to_string())?;
             let read = Catalogue::read(&signed, &publisher, &before, now_ms);
-            let (catalogue, seen) = read.map_err(|error| error.to_string().trim_end_matches('.').to_owned())?;
+            let (catalogue, seen) = read.map_err(|error| clause(&error))?;
+            if writes_seen {
+                known.learn(&signed, None).map_err(|error| error.to_string())?;
+            }
             if writes_seen && seen != before {
                 file.write(&seen).map_err(|error| error.to_string())?;
             }
             Ok::<_, String>(catalogue)
         };
         self.signed = Some(Arc::new(blocking(read).await.map_err(|error| error.to_string())??));
+        self.published = published;
         Ok(())
     }
 
@@ -97,4 +121,9 @@ impl CatalogueCache {
         let reason = || self.error.clone().unwrap_or_else(|| text!("clients.noPublisher"));
         self.signed(now_ms).is_none().then(reason)
     }
+}
+
+/// An error as a part of a sentence.
+fn clause(error: &impl ToString) -> String {
+    error.to_string().trim_end_matches('.').to_owned()
 }

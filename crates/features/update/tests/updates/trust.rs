@@ -1,9 +1,14 @@
 //! Thieves of some of the publisher's keys, who also answer at its address.
 
-use hearth_update::{Certificates, Input, Manifest, Memory, Output, Permission, Phase, Timing, Updater};
+use std::sync::Arc;
+
+use hearth_update::{
+    Certificates, Disk, Input, KnownCertificates, Manifest, Memory, Output, Permission, Phase, ProgramFiles,
+    Publisher, Timing, Updater, Worker,
+};
 use serde_json::Value;
 
-use crate::keys::{ROOTS, certified, extended, first_certificate, permission, publisher, signed_by};
+use crate::keys::{ROOTS, certified, extended, first_certificate, key, permission, publisher, signed_by};
 use crate::{MOMENT, Moment, NEW, NOW, OLD, manifest};
 
 fn updater(memory: Memory) -> Updater {
@@ -121,6 +126,46 @@ fn release_of_a_thief_is_dropped_even_if_the_next_one_is_for_another_system() {
     assert!(updater.step(&MOMENT, Input::Manifest(Ok(file))).contains(&Output::Discard(NEW)));
     updater.step(&MOMENT, Input::Manifest(Ok(stolen)));
     assert_eq!((updater.release(), updater.phase()), (None, Phase::Idle));
+}
+
+// Shows: revoked-keys
+#[test]
+fn one_record_revokes_keys_for_all_files_of_a_publisher_and_of_no_other() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = |certificates: &Certificates| signed_by(&release(7), certificates, &[4, 5]);
+    let first = first_certificate();
+    let second = certified(first.clone(), &[2, 3], &[6, 7], 2 * NOW);
+    let rival = certified(first.clone(), &[1, 2], &[4, 5], 2 * NOW);
+    let forged = certified(second.clone(), &[4, 5], &[4, 5], 2 * NOW);
+    let foreign = extended(Certificates::default(), &[8, 9], &permission(&[8, 9], &[4, 5], 2 * NOW));
+    let foreign_roots = [8, 9].map(|number| hex::encode(key(number).verifying_key().as_bytes())).join(",");
+
+    let releases = KnownCertificates::new(folder.path(), &publisher("http://h/updates.json"));
+    let catalogues = KnownCertificates::new(folder.path(), &publisher("http://h/clients.json"));
+    let other = KnownCertificates::new(folder.path(), &Publisher::new("http://other", &foreign_roots));
+    for certificates in [&first, &second, &first, &rival, &forged, &foreign] {
+        releases.learn(&file(certificates), None).unwrap();
+        other.learn(&file(certificates), None).unwrap();
+    }
+    assert_eq!([&first, &rival, &second].map(|it| catalogues.check(&file(it)).is_ok()), [false, false, true]);
+    other.check(&file(&foreign)).unwrap();
+}
+
+// Shows: revoked-keys
+#[tokio::test]
+async fn known_release_is_not_fetched_after_a_catalogue_has_revoked_its_keys() {
+    let folder = tempfile::tempdir().unwrap();
+    let files = Arc::new(ProgramFiles::new(folder.path().join("hearth"), folder.path(), Disk::default()));
+    let worker = Worker::new(files, Some(publisher("http://h")));
+    let mut updater = updater(Memory::default());
+    let stolen = signed_by(&release(7), &first_certificate(), &[4, 5]);
+    worker.settle(&mut updater, &MOMENT, Input::Manifest(Ok(stolen))).await;
+
+    let second = certified(first_certificate(), &[2, 3], &[6, 7], 2 * NOW);
+    let catalogues = KnownCertificates::new(folder.path(), &publisher("http://h"));
+    catalogues.learn(&signed_by(&release(1), &second, &[6, 7]), None).unwrap();
+    assert!(!worker.settle(&mut updater, &MOMENT, Input::Update(Timing::Now)).await);
+    assert!(updater.problem().unwrap().contains("revoked"), "{:?}", updater.problem());
 }
 
 #[test]
