@@ -85,16 +85,18 @@ impl<H: Host> Manager<H> {
         }
         following.measure(setup, self.run.files.free_gib, now_ms).await;
 
-        // With a short history, the execution client lacks the events that the node would ask for.
-        let has_history = following.is_ready && !setup.short_history;
-        if now_ms.abs_diff(following.placed_ms) >= MEASURING_MS {
+        let is_ready = following.is_ready;
+        let is_review_due = now_ms.abs_diff(following.placed_ms) >= MEASURING_MS;
+        if is_review_due {
             following.placed_ms = now_ms;
             setup.fee_recipient = self.host.place().await.fee_recipient.or(setup.fee_recipient.take());
         }
         for layer in ClientLayer::ALL {
             let is_due = match layer {
+                // The owner may have removed another one from the settings.
+                ClientLayer::Execution if is_review_due => is_ready,
                 _ if setup.announced.contains(&layer) => false,
-                ClientLayer::Execution => has_history,
+                ClientLayer::Execution => is_ready,
                 // Nothing answers at that address before the confirmation.
                 ClientLayer::Consensus => {
                     is_confirmed
