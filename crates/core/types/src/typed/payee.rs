@@ -33,6 +33,13 @@ pub enum AddressError {
          do not just delete the prefix: the money could be lost. Enter an address of this network"
     )]
     OtherChain(String),
+    /// The word before the address names no known network. It may be another chain, or the author of a message.
+    #[error(
+        "Hearth does not know the word before this address: {0}. If it names a chain, do not just delete it: a \
+         Safe exists only on its own chain, and the money could be lost. If it is a name from a chat, copy the \
+         address from its wallet"
+    )]
+    UnknownPrefix(String),
     /// The zero address, which has no owner.
     #[error(
         "this is the zero address. It has no owner, so money sent there is lost. Enter the address of a wallet"

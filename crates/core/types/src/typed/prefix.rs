@@ -75,16 +75,16 @@ fn split(text: &str) -> Result<Prefixed<&str>, AddressError> {
         (1..=32).contains(&name.len()) && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
     };
     let parts = bare(text).split_once(':').filter(|(name, rest)| is_name(name) && rest.starts_with('0'));
-    let Some((prefix, address)) = parts else { return Ok(Prefixed { network: None, address: text }) };
+    let Some((word, address)) = parts else { return Ok(Prefixed { network: None, address: text }) };
 
-    let prefix = prefix.to_ascii_lowercase();
+    let prefix = word.to_ascii_lowercase();
     // The scheme in the QR code of a wallet names no chain (ERC-681).
     if prefix == "ethereum" {
         return Ok(Prefixed { network: None, address });
     }
 
     let known = SHORT_NAMES.into_iter().find(|(short, name)| prefix == *short || prefix == *name);
-    let (_, network) = known.ok_or(AddressError::OtherChain(prefix))?;
+    let (_, network) = known.ok_or_else(|| AddressError::UnknownPrefix(word.to_owned()))?;
     Ok(Prefixed { network: Some(network), address })
 }
 
@@ -109,8 +109,6 @@ mod tests {
             ("eth:", 100, Some("mainnet")),
             ("eth:", 1337, Some("mainnet")),
             ("sep:", 1, Some("sepolia")),
-            ("arb1:", 1, Some("arb1")),
-            ("arb-nova:", 1, Some("arb-nova")),
         ] {
             let text = format!("{prefix}{ADDRESS}");
             let expected = other.map_or(ADDRESS.parse(), |name| Err(AddressError::OtherChain(name.into())));
@@ -118,6 +116,14 @@ mod tests {
 
             let later = text.parse::<Prefixed<PayeeAddress>>().and_then(|typed| typed.on_chain(chain_id));
             assert_eq!(later, expected, "{text} on {chain_id}");
+        }
+    }
+
+    #[test]
+    fn unknown_word_is_refused_without_the_claim_that_it_is_a_chain() {
+        for word in ["Sam", "arb1", "arb-nova"] {
+            let refused = PayeeAddress::on_chain(&format!("{word}:{ADDRESS}"), 1);
+            assert_eq!(refused, Err(AddressError::UnknownPrefix(word.into())));
         }
     }
 

@@ -77,7 +77,7 @@ pub(super) fn labels<'de, D: Deserializer<'de>>(
 pub(super) fn owners<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeSet<OwnerAddress>, D::Error> {
     let List(texts) = List::deserialize(from)?;
     let wrong = |error| match error {
-        AddressError::OtherChain(_) => Error::custom(error),
+        AddressError::OtherChain(_) | AddressError::UnknownPrefix(_) => Error::custom(error),
         _ => Error::custom("an account is 0x and 40 hex digits. Copy it from the wallet"),
     };
     let read = texts

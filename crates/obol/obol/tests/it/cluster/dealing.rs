@@ -176,7 +176,7 @@ fn impossible_or_unsafe_options_are_rejected() {
     assert_eq!(fees(&ADDRESS.to_lowercase(), "mainnet"), None, "without a checksum");
     assert!(matches!(fees(&ADDRESS.replace('E', "e"), "hoodi"), Some(AddressError::Checksum(_))));
     assert_eq!(fees(&format!("hoe:{ADDRESS}"), "hoodi"), None);
-    assert_eq!(fees(&format!("arb1:{ADDRESS}"), "hoodi"), Some(AddressError::OtherChain("arb1".into())));
+    assert_eq!(fees(&format!("arb1:{ADDRESS}"), "hoodi"), Some(AddressError::UnknownPrefix("arb1".into())));
     assert_eq!((fees(zero, "mainnet"), fees(zero, "hoodi")), (Some(AddressError::Zero), None));
 
     let mut duplicate_keys = node_keys(3);
