@@ -204,7 +204,9 @@ fn next_steps(folder: &Path) -> String {
          hearth backup test FILE --data-dir {folder}\n  \
          hearth cluster show {folder}\n\n\
          Then start the node:\n\n  \
-         hearth run --data-dir {folder} --beacon-node URL"
+         hearth run --data-dir {folder} --beacon-node URL\n\n\
+         Upload no deposit file from the folder. The running node checks the deposit first:\n\n  \
+         hearth deposit --data-dir {folder}"
     )
 }
 
@@ -216,7 +218,7 @@ mod tests {
     fn commands_after_the_ceremony_work_with_the_new_cluster() {
         let steps = next_steps(Path::new("my node"));
         let commands: Vec<&str> = steps.lines().filter(|line| line.starts_with("  hearth ")).collect();
-        assert_eq!(commands.len(), 4, "{steps}");
+        assert_eq!(commands.len(), 5, "{steps}");
         assert!(commands.iter().all(|command| command.contains("\"my node\"")), "{steps}");
     }
 }

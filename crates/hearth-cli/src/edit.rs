@@ -306,7 +306,7 @@ fn conclude(plan: &ChangePlan, result: &DkgResult, old: &Path, new: &Path) {
     output::line(match plan.shares_to_destroy() {
         0 => format!(
             "4. Never start the node in {old} again. It has the same key shares.\n\
-             5. Deposit for the new validators only. The deposit files also have the old ones. These are new:{new}"
+             5. Let the running node check the deposit, with `hearth deposit`. Pay only for the new validators:{new}"
         ),
         needed => format!(
             "4. When the new cluster works, destroy the old key shares in {old} and in all backups. They stay valid\n   until at \

@@ -252,12 +252,15 @@ pub(super) fn signed(SignDepositsReply { deposits }: &SignDepositsReply) -> Stri
 
 /// Result of collecting partial signatures.
 pub(super) fn fetched(FetchDepositsReply { files, incomplete, elsewhere }: &FetchDepositsReply) -> String {
-    let mut lines: Vec<String> = files.iter().map(|file| format!("New deposits in {file}")).collect();
-    if files.is_empty() {
-        lines.push("There are no new deposits.".into());
+    let result = if files.is_empty() {
+        "There are no new deposits."
     } else {
-        lines.push("Do not upload a file from there. For a checked one, run: hearth deposit start. For an active validator: hearth stake add".into());
-    }
+        "The node has stored new deposits.\n\
+         To check and pay the next one: hearth deposit\n\
+         To add stake to an active validator: hearth stake add"
+    };
+
+    let mut lines = vec![result.to_owned()];
     if *incomplete > 0 {
         lines.push(format!("Not signed by enough operators: {incomplete}"));
     }
@@ -336,6 +339,13 @@ mod tests {
 
     fn first() -> DepositStep {
         DepositStep::First { validators: 1, amount: eths(1), whole: false, blind: false }
+    }
+
+    #[test]
+    fn fetch_names_the_checked_way_and_no_file() {
+        let files = vec!["deposit-data-8eth.json".into()];
+        let shown = fetched(&FetchDepositsReply { files, incomplete: 0, elsewhere: 0 });
+        assert!(shown.contains("hearth deposit") && !shown.contains(".json"), "{shown}");
     }
 
     #[test]
