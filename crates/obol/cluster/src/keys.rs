@@ -1,5 +1,6 @@
 //! Reads keystores of existing validators, to split their keys.
 
+mod chosen;
 mod client_settings;
 mod distinct;
 mod encrypted;
@@ -19,6 +20,7 @@ use hearth_types::ValidatorPubkey;
 use rayon::prelude::*;
 use thiserror::Error;
 
+pub use chosen::{ListedKeys, list_keys, read_chosen_keys};
 use distinct::{Opened, by_stated_key, distinct_keys};
 use found::{Found, KeyFile};
 use passwords::Passwords;
@@ -46,6 +48,16 @@ pub enum KeysError {
     None {
         /// The folder.
         folder: PathBuf,
+        /// Files that were not used, with the reasons.
+        reasons: String,
+    },
+    /// No usable keystore has a validator that the owner has named.
+    #[error("{} has no usable keystore of the validator {validator}{reasons}. Check the validator and the folder", folder.display())]
+    Absent {
+        /// The folder.
+        folder: PathBuf,
+        /// The validator.
+        validator: ValidatorPubkey,
         /// Files that were not used, with the reasons.
         reasons: String,
     },
@@ -113,6 +125,8 @@ pub struct ExistingKeys {
     pub left_out: Vec<String>,
     /// Sentences about keys that are among `keys`.
     pub warnings: Vec<String>,
+    /// Validators of the folder that were not chosen.
+    pub others: Vec<ValidatorPubkey>,
 }
 
 impl ExistingKeys {
@@ -145,12 +159,27 @@ pub fn read_keys_with(
     order: KeyOrder,
     progress: &mut (dyn FnMut(u64, u64) -> bool + Send),
 ) -> Result<ExistingKeys, KeysError> {
+    read(typed, folder, order, &[], progress)
+}
+
+/// `chosen`: empty for all keys.
+fn read(
+    typed: Option<&Secret>,
+    folder: &Path,
+    order: KeyOrder,
+    chosen: &[ValidatorPubkey],
+    progress: &mut (dyn FnMut(u64, u64) -> bool + Send),
+) -> Result<ExistingKeys, KeysError> {
     let mut found = Found::in_folder(folder, order)?;
     let passwords = Passwords::read(&found, typed);
-    let keystores = match order {
+    let mut keystores = match order {
         KeyOrder::Any => found.any()?,
         KeyOrder::Numbered => found.numbered(folder)?,
     };
+
+    let is_chosen = |validator| chosen.is_empty() || chosen.contains(&validator);
+    let mut in_folder = BTreeSet::from_iter(keystores.iter().filter_map(|one| one.stated));
+    keystores.retain(|one| one.stated.is_none_or(is_chosen));
 
     let groups = by_stated_key(&keystores);
     let total = groups.len() as u64;
@@ -166,13 +195,25 @@ pub fn read_keys_with(
     let opened: Vec<Opened> = groups.par_iter().map(open_key).collect::<Result<_, _>>()?;
     let opened: Opened = opened.into_iter().flatten().collect();
 
-    let keys = distinct_keys(&keystores, opened, order, &mut found.left_out)?;
+    let mut keys = distinct_keys(&keystores, opened, order, &mut found.left_out)?;
+    let validators = BTreeSet::from_iter(keys.iter().map(validator_of));
+    if let Some(&validator) = chosen.iter().find(|validator| !validators.contains(validator)) {
+        return Err(KeysError::Absent {
+            folder: folder.to_owned(),
+            validator,
+            reasons: appended(&found.left_out),
+        });
+    }
     if keys.is_empty() {
         return Err(KeysError::None { folder: folder.to_owned(), reasons: appended(&found.left_out) });
     }
 
-    let warnings = disabled_warnings(&keystores, &keys);
-    Ok(ExistingKeys { keys, left_out: found.left_out, warnings })
+    // A wallet has several keys, and a file may state another key than it has.
+    keys.retain(|key| is_chosen(validator_of(key)));
+    let warnings = disabled_warnings(&keystores, &keys.iter().map(validator_of).collect());
+    in_folder.extend(validators);
+    let others = in_folder.into_iter().filter(|validator| !is_chosen(*validator)).collect();
+    Ok(ExistingKeys { keys, left_out: found.left_out, warnings, others })
 }
 
 /// Tries the files of one key until one opens. The others may have a password that is forgotten.
@@ -199,8 +240,7 @@ fn open_first(
 }
 
 /// A disabled key is not left out, because owners also disable a validator in order to move it.
-fn disabled_warnings(files: &[KeyFile], keys: &[SecretKey]) -> Vec<String> {
-    let taken = BTreeSet::from_iter(keys.iter().map(validator_of));
+fn disabled_warnings(files: &[KeyFile], taken: &BTreeSet<ValidatorPubkey>) -> Vec<String> {
     let disabled = files.iter().filter(|one| one.is_disabled);
     disabled
         .filter(|one| one.stated.is_none_or(|validator| taken.contains(&validator)))
@@ -208,7 +248,7 @@ fn disabled_warnings(files: &[KeyFile], keys: &[SecretKey]) -> Vec<String> {
         .collect()
 }
 
-/// Warning for a split that takes all keys of a folder. It ends with a line for each validator.
+/// Reminder in the result of a split. It ends with a line for each validator.
 pub fn removal_warning(folder: &Path, validators: &[ValidatorPubkey]) -> String {
     let mut lines = vec![text!("split.removeAll", folder = folder.display())];
     lines.extend(validators.iter().map(|validator| format!("  {validator}")));

@@ -97,8 +97,8 @@ pub use identity::{Identity, create_identity, read_identity};
 pub use import::{ClientHistory, ImportError, Imported, import_charon};
 pub use key_guard::{KeyGuard, KeyGuardError};
 pub use keys::{
-    ExistingKeys, KeyOrder, KeysError, history_near, keystore_places, read_keys, read_keys_with,
-    removal_warning,
+    ExistingKeys, KeyOrder, KeysError, ListedKeys, history_near, keystore_places, list_keys, read_chosen_keys,
+    read_keys, read_keys_with, removal_warning,
 };
 pub use old_generation::{OldGeneration, is_being_replaced};
 pub use old_history::{OldHistory, OldHistoryError};

@@ -43,7 +43,7 @@ use hearth_settings::SettingsHandle;
 use hearth_settings::obol_relays::relay_learns;
 use hearth_text::text;
 use hearth_types::{ExecutionAddress, Networks, Root, ValidatorPubkey};
-use keystores::{Keystores, OpenedKeys, pick};
+use keystores::{Keystores, OpenedFolder, OpenedKeys, pick};
 use lobby::Lobby;
 pub use requests::{ChangeRequests, requests_change};
 use tokio::sync::{mpsc, oneshot, watch};
@@ -147,8 +147,11 @@ impl FormingHandle {
         request: &OpenKeystoresRequest,
         check: impl FnOnce(Vec<ValidatorPubkey>) -> F,
     ) -> Result<OpenKeystoresReply, UiError> {
-        let opened = keystores::open(request).await?;
-        let mut reply = check(opened.validators()).await;
+        let present = self.order(Order::Show(None)).await?.forming.filter(|forming| forming.formed.is_none());
+        let planned = present.map(|forming| forming.plan.split).unwrap_or_default();
+        let opened = keystores::open(request, planned).await?;
+
+        let mut reply = check([opened.validators(), opened.others.clone()].concat()).await;
         reply.left_out.extend(opened.left_out.iter().map(|file| sentence(file)));
         let warnings = Vec::from_iter(opened.warnings.into_iter().chain(reply.warning));
         reply.warning = (!warnings.is_empty()).then(|| warnings.join(" "));
@@ -157,13 +160,15 @@ impl FormingHandle {
         let origin = KeysToRemove { folder, validators: reply.validators.clone() };
         let keystores = Keystores { keys: opened.keys.into(), origin };
         let forming = self.order(Order::Keys(keystores.clone())).await?.forming;
-        self.opened.set(forming.is_none_or(|forming| forming.formed.is_some()).then_some(keystores));
+        let kept = OpenedFolder { keystores, request: (!opened.others.is_empty()).then(|| request.clone()) };
+        self.opened.set(forming.is_none_or(|forming| forming.formed.is_some()).then_some(kept));
         Ok(reply)
     }
 
     /// Plans a cluster. Opened keys that it does not split are wiped.
     pub async fn plan(&self, request: PlanClusterRequest) -> Result<FormingReply, UiError> {
-        self.order(Order::Plan(request, self.opened.get())).await.inspect(|_| self.opened.set(None))
+        let keystores = self.opened.for_plan(request.split.as_deref().unwrap_or_default()).await?;
+        self.order(Order::Plan(request, keystores)).await.inspect(|_| self.opened.set(None))
     }
 
     /// Starts the key ceremony. A split first reads the old signing history.

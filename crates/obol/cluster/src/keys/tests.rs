@@ -301,6 +301,31 @@ fn wallet_of_prysm_gives_all_its_keys() {
     let read =
         read_keys_with(Some(&Secret::from("wallet")), home.path(), KeyOrder::Any, &mut |_, _| true).unwrap();
     assert!(read.keys.iter().map(SecretKey::public_key).eq([1, 2].map(|last| key(last).public_key())));
+
+    let chosen = [validator_of(&key(2))];
+    let read = read_chosen_keys(Some(&"wallet".into()), home.path(), &chosen, &mut |_, _| true).unwrap();
+    assert_eq!((read.validators(), read.others), (chosen.to_vec(), vec![validator_of(&key(1))]));
+}
+
+#[test]
+fn exactly_the_chosen_keys_are_opened_in_their_order() {
+    let home = tempfile::tempdir().unwrap();
+    let keys = [1, 2, 3, 4].map(|byte| SecretKey::from_bytes(&[byte; 32]).unwrap());
+    for (number, password) in ["all", "all", "forgotten"].into_iter().enumerate() {
+        put(home.path(), &format!("keystore-{number}.json"), &keys[number], &Password::new(password));
+    }
+
+    let [first, second, closed, absent] = keys.each_ref().map(validator_of);
+    for (chosen, expected) in [
+        (vec![second], Some(vec![second])),
+        (vec![second, first, second], Some(vec![second, first])),
+        (vec![first, closed], None),
+        (vec![first, absent], None),
+        (vec![absent], None),
+    ] {
+        let read = read_chosen_keys(Some(&"all".into()), home.path(), &chosen, &mut |_, _| true);
+        assert_eq!(read.ok().map(|read| read.validators()), expected, "{chosen:?}");
+    }
 }
 
 #[test]
