@@ -72,7 +72,7 @@ impl WorkingFolder {
             let keystore: Value = serde_json::from_slice(&keystore).unwrap();
             assert!(warnings.contains(keystore["pubkey"].as_str().unwrap()), "{warnings}");
         }
-        assert!(warnings.contains("keys. Remove them") && warnings.contains("is slashing"), "{warnings}");
+        assert!(warnings.contains("keystores from") && warnings.contains("is slashing"), "{warnings}");
         String::from_utf8(output.stdout).unwrap()
     }
 
@@ -304,6 +304,30 @@ fn commands_find_the_only_cluster_of_the_app() {
     }
 }
 
+/// Splits the second of two keys, with the command `for_ssv` and for a cluster.
+fn only_the_named_validator_is_split(work: &WorkingFolder, for_ssv: &str) {
+    let shown: Value = serde_json::from_str(&work.succeeds("cluster show --json c/node0")).unwrap();
+    let [other, named] = [0, 1].map(|number| shown["validators"][number]["public_key"].as_str().unwrap());
+    let for_cluster = format!(
+        "create cluster --cluster-dir one --network hoodi --insecure-keys --split-existing-keys --split-keys-dir keys \
+         --withdrawal-addresses {ADDRESS} --fee-recipient-addresses {ADDRESS}"
+    );
+
+    for (command, file) in [
+        (format!("{for_ssv} --output-file one.json"), "one.json"),
+        (for_cluster, "one/node0/cluster-lock.json"),
+    ] {
+        work.refuses(&format!("{command} --split-validators 7"), "public keys");
+        work.refuses(&format!("{command} --split-validators 0x{}", "ab".repeat(48)), "has no usable keystore");
+
+        let printed = output_text(&work.hearth(&format!("{command} --split-validators {named}")));
+        assert!(printed.contains("is slashing"), "{printed}");
+        for text in [printed, fs::read_to_string(work.path(file)).unwrap()] {
+            assert!(text.contains(named) && !text.contains(other), "{text}");
+        }
+    }
+}
+
 #[test]
 fn validators_are_split_for_operators_of_ssv_network() {
     let work = WorkingFolder::new();
@@ -327,6 +351,7 @@ fn validators_are_split_for_operators_of_ssv_network() {
             && output_text(&unchecked).contains("add --beacon-node URL --network NETWORK")
     );
     work.refuses(&format!("{split} --data-dir c/node0"), "this node has a key share of the validator");
+    only_the_named_validator_is_split(&work, &split);
     let made = work.splits(&split);
     for line in ["nonce 7 ", "nonce 8 ", "operators 12, 220, 221, 2047", "3 operators to sign", ADDRESS] {
         assert!(made.contains(line), "{line}: {made}");

@@ -13,7 +13,6 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
-use hearth_cluster::removal_warning;
 use hearth_ssv_node::OperatorKeyFile;
 use hearth_ssv_owner::KeySplitter;
 use hearth_ssv_owner::commands::{
@@ -27,6 +26,7 @@ use self::chain::ChainArguments;
 use self::handover::HandoverArguments;
 use crate::given::path;
 use crate::installation::warn_after_sudo;
+use crate::node_commands::moved_keys::Choice;
 use crate::output;
 use crate::progress::work;
 use crate::secret::secret;
@@ -83,6 +83,12 @@ pub(crate) struct SplitArguments {
     /// Folder with the keystores (keystore-*.json) and passwords (keystore-*.txt) of the validators.
     #[arg(long, value_name = "DIR", value_parser = path())]
     keys_dir: PathBuf,
+    /// Indexes or public keys of the validators to split, with commas. Default: all of the folder
+    ///
+    /// An index needs --beacon-node. In a terminal, the command waits until you have removed these keys from the old
+    /// validator client.
+    #[arg(long, value_name = "INDEXES")]
+    split_validators: Vec<String>,
     /// Number and public key of each operator: 4, 7, 10 or 13 of them.
     ///
     /// The key is the text that begins with LS0t, or a file with it. With an execution client, the number is
@@ -150,14 +156,15 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
     warn_after_sudo(output_file);
     check_output(output_file)?;
     let registration = registration(arguments)?;
+    let choice = Choice::read(&arguments.split_validators, |indexes| handover.look_up(indexes))?;
     let (splitter, opened) = work("Opening the keystores", |progress| {
-        KeySplitter::open(Some(&signer_program()), keys_dir, None, output_file, progress)
+        KeySplitter::open(Some(&signer_program()), keys_dir, &choice.validators, None, output_file, progress)
     })??;
     output::warnings(&opened.left_out.iter().map(|file| format!("not split: {file}")).collect::<Vec<_>>());
     output::warnings(&opened.warnings);
-    output::warnings(&[removal_warning(keys_dir, &opened.validators)]);
 
     chain.check_terms(&registration, &opened.validators)?;
+    choice.removal_step(keys_dir, &opened.validators)?;
     handover.check(&opened.validators, chain.url())?;
     let file = work("Encrypting the key shares", |progress| splitter.split(&registration, progress))??;
     output::line(format!("Wrote {} with the key shares of:\n", output_file.display()));

@@ -23,7 +23,7 @@ pub use choice::{TypedOperators, choice_warnings, parse_operators};
 pub use copies::Copies;
 pub use deposit::chain_id;
 pub(crate) use deposit::deposit_obstacle;
-pub use duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};
+pub use duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, indexed_validators, latest_duties};
 pub use follow::{FollowedAccounts, FollowedCluster, FollowedOperator, follow};
 pub use handover::{EarlierHistory, Handover, HandoverError, check_handover, check_own_clusters};
 use hearth_crypto::SecretKey;

@@ -1,7 +1,7 @@
 //! Process that splits whole validator keys for SSV Network. It has no network, and its parent never sees a key.
 //!
 //! ```text
-//! parent: password ──► child opens the keystores ──► validators
+//! parent: chosen validators, password ──► child opens the keystores ──► validators
 //! parent checks the chain: operators ──► child writes the file of key shares
 //! ```
 
@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use hearth_api::secret::Secret;
-use hearth_cluster::{KeyOrder, KeysError, read_keys_with};
+use hearth_cluster::{KeysError, read_chosen_keys};
 use hearth_signer_process::{Running, SignerError, give_up_network, receive, send, send_json, separate};
 use hearth_types::{OwnerNonce, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
@@ -88,17 +88,22 @@ pub struct KeySplitter {
 
 impl KeySplitter {
     /// Lets `program` open the keystores in a folder, with their password files or with `password`. Without a program,
-    /// as in a simulation, a thread does it.
+    /// as in a simulation, a thread does it. `chosen`: empty for all validators of the folder.
     ///
     /// Errors: [`SplitterError`] with the reason.
     pub fn open(
         program: Option<&Path>,
         keystores: &Path,
+        chosen: &[ValidatorPubkey],
         password: Option<&Secret>,
         output: &Path,
         progress: Progress<'_>,
     ) -> Result<(Self, OpenedKeystores), SplitterError> {
         let mut splitter = Self::start(program, keystores, output)?;
+        // After an update, parent and child can differ in version. A child that cannot choose rejects this message.
+        if !chosen.is_empty() {
+            send(&mut splitter.orders, &chosen)?;
+        }
         let password = Zeroizing::new(serde_json::to_vec(&password).map_err(SignerError::from)?);
         send_json(&mut splitter.orders, &password)?;
         match splitter.outcome(progress)? {
@@ -191,10 +196,16 @@ fn split(
     mut orders: impl Read,
     reports: &mut (impl Write + Send),
 ) -> Result<(), SplitterError> {
-    let password = Zeroizing::new(receive(&mut orders)?);
-    let password: Option<Secret> = serde_json::from_slice(&password).map_err(|_| SignerError::Ended)?;
+    let mut message = Zeroizing::new(receive(&mut orders)?);
+    let mut chosen = Vec::<ValidatorPubkey>::new();
+    if message.starts_with(b"[") {
+        chosen = serde_json::from_slice(&message).map_err(SignerError::from)?;
+        message = Zeroizing::new(receive(&mut orders)?);
+    }
+
+    let password: Option<Secret> = serde_json::from_slice(&message).map_err(|_| SignerError::Ended)?;
     let mut progress = |done, total| send(reports, &Report::Progress(done, total)).is_ok();
-    let opened = read_keys_with(password.as_ref(), keystores, KeyOrder::Any, &mut progress);
+    let opened = read_chosen_keys(password.as_ref(), keystores, &chosen, &mut progress);
     let opened = opened.map_err(|error| match error {
         KeysError::NoPassword { .. } | KeysError::None { .. } => SplitterError::Missing(error.to_string()),
         _ => SplitterError::Keystores(error.to_string()),

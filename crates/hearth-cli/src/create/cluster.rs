@@ -7,7 +7,7 @@ use anyhow::bail;
 use clap::Args;
 use hearth_cluster::{
     Blueprint, Created, Creation, DkgAlgorithm, KeyOrder, Keys, OldHistory, OldHistoryError, VerifyOptions,
-    create_cluster, history_near, read_definition, read_keys, removal_warning,
+    create_cluster, history_near, read_chosen_keys, read_definition, read_keys,
 };
 use hearth_home::clock;
 use hearth_signer_process::give_up_network;
@@ -18,6 +18,7 @@ use super::cluster_options::ClusterOptionArguments;
 use super::copies::CopyCheck;
 use crate::given::path;
 use crate::installation::warn_after_sudo;
+use crate::node_commands::moved_keys::Choice;
 use crate::output;
 use crate::progress::work;
 use crate::verify_options::ExecutionClientArgument;
@@ -55,6 +56,12 @@ pub(crate) struct Arguments {
     /// Folder with the keystores (keystore-*.json) and passwords (keystore-*.txt) of the existing validators.
     #[arg(long, value_name = "DIR", requires = "split_existing_keys", value_parser = path())]
     split_keys_dir: Option<PathBuf>,
+    /// Public keys of the validators to split, with commas. Default: all of the folder
+    ///
+    /// Their order is that of the addresses. In a terminal, the command waits until you have removed these keys from
+    /// the old validator client.
+    #[arg(long, value_name = "KEYS", requires = "split_existing_keys")]
+    split_validators: Vec<String>,
     /// Signing history of the stopped validator client, which each operator gets. Default: the one next to the keystores
     ///
     /// A slashing protection file (EIP-3076), or the database of Lighthouse, Nimbus or Teku.
@@ -71,6 +78,9 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let keys_dir = arguments.split_keys_dir.clone();
     let execution_client = arguments.execution.url();
     let history = arguments.slashing_protection.clone();
+    let choice = Choice::read(&arguments.split_validators, |_| {
+        bail!("this command has no beacon node to look up an index. Name the validators by their public keys")
+    })?;
     let (mut creation, validators, order) = creation(arguments)?;
     let copies =
         splits.then(|| CopyCheck::read(&creation.blueprint, execution_client.as_deref())).transpose()?;
@@ -81,14 +91,17 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     }
     let keys = match keys_dir.zip(copies) {
         Some((folder, copies)) => {
-            let opened = work("Opening the existing keys", |progress| read_keys(&folder, order, progress))??;
+            let opened = work("Opening the existing keys", |progress| match choice.validators.as_slice() {
+                [] => read_keys(&folder, order, progress),
+                chosen => read_chosen_keys(None, &folder, chosen, progress),
+            })??;
             output::warnings(
                 &opened.left_out.iter().map(|file| format!("not split: {file}")).collect::<Vec<_>>(),
             );
             output::warnings(&opened.warnings);
-            output::warnings(&[removal_warning(&folder, &opened.validators())]);
 
             copies.check(&opened.validators())?;
+            choice.removal_step(&folder, &opened.validators())?;
             creation.history =
                 old_history(history.as_deref(), &folder, &opened.validators(), &creation.network()?)?;
             Keys::Split(opened.keys)

@@ -22,6 +22,7 @@ mod live_drill;
 mod lobby;
 mod log_file;
 mod logs;
+pub(crate) mod moved_keys;
 mod old_client;
 mod performance;
 mod reach;

@@ -4,19 +4,18 @@ use std::io::IsTerminal as _;
 
 use anyhow::{Context as _, ensure};
 use hearth_api::forming::{BeginCeremonyRequest, Forming};
-use hearth_api::split::{FoundHistory, KeysToRemove, OldHistoryView};
+use hearth_api::split::{FoundHistory, OldHistoryView};
 use hearth_home::resolve_path;
-use hearth_types::ValidatorPubkey;
 use hearth_types::typed::bare;
 
-use super::{agreed, answer};
+use super::answer;
+use super::moved_keys::{confirms_removal, removal_text};
 use crate::output::{self, plain};
 
 /// Warning for an organizer whose key ceremony may have started.
 pub(super) const NEVER_AGAIN: &str = "If the key ceremony fails here, your friends may still get a working cluster. \
     Ask each of them before you give the keys back to the old client, or the validator can be slashed.";
 
-const PHRASE: &str = "keys removed";
 const WITHOUT_HISTORY: &str = "none";
 
 /// Asks the owner to remove the keys, and only then for the signing history. An earlier export would lack votes.
@@ -26,7 +25,8 @@ pub(super) fn confirm_removal(forming: &Forming) -> anyhow::Result<BeginCeremony
 
     ensure!(std::io::stdin().is_terminal(), NOT_STARTED);
     output::stderr_line(removal_text(&forming.plan.split, forming.keys_to_remove.as_ref()));
-    ensure!(agreed(&format!("Type \"{PHRASE}\" to continue:"), PHRASE), NOT_STARTED);
+    output::stderr_line(format!("4. Stop it until the key ceremony has started.\n\n{NEVER_AGAIN}\n"));
+    ensure!(confirms_removal(), NOT_STARTED);
 
     let found = forming.old_history.as_ref().and_then(|history| history.found.as_ref());
     output::stderr_line(history_text(found));
@@ -36,26 +36,6 @@ pub(super) fn confirm_removal(forming: &Forming) -> anyhow::Result<BeginCeremony
             return Ok(request);
         }
     }
-}
-
-fn removal_text(validators: &[ValidatorPubkey], keys: Option<&KeysToRemove>) -> String {
-    let mut lines = vec![
-        "\nRemove these keys from your old validator client now.".to_owned(),
-        "If it signs next to the cluster, the result is slashing: a penalty and a forced exit.\n".to_owned(),
-    ];
-    for pubkey in validators {
-        let known = keys.and_then(|keys| keys.validators.iter().find(|it| it.pubkey == *pubkey));
-        let index = known.map(|it| format!(" {}", it.index)).unwrap_or_default();
-        lines.push(format!("  validator{index}  {pubkey}"));
-    }
-    lines.extend(keys.map(|keys| format!("  keystores from {}", plain(&keys.folder))));
-    lines.push(format!(
-        "\n1. Keep a copy of the keystores where no client reads it.\n\
-         2. Delete these validators in the client itself. It may have its own copy of the keys.\n\
-         3. Restart it, and check that it no longer lists them. Then stop it until the key ceremony has started.\n\n\
-         {NEVER_AGAIN}\n"
-    ));
-    lines.join("\n")
 }
 
 fn history_text(found: Option<&FoundHistory>) -> String {
@@ -122,21 +102,7 @@ pub(super) fn next_steps(history: Option<&OldHistoryView>) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use hearth_api::split::SplitValidator;
-    use hearth_types::ValidatorIndex;
-
     use super::*;
-
-    #[test]
-    fn removal_names_the_indexes_the_folder_and_slashing() {
-        let [known, unknown] = [1, 2].map(|byte| ValidatorPubkey::new([byte; 48]));
-        let validators = vec![SplitValidator { pubkey: known, index: ValidatorIndex::new(77) }];
-        let shown =
-            removal_text(&[known, unknown], Some(&KeysToRemove { folder: "/old/keys".into(), validators }));
-        for part in ["validator 77", &unknown.to_string(), "/old/keys", "slashing"] {
-            assert!(shown.contains(part), "{part}: {shown}");
-        }
-    }
 
     #[test]
     fn empty_answer_never_skips_the_signing_history() {

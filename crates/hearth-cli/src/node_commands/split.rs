@@ -3,7 +3,7 @@
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
 
-use anyhow::{Context as _, bail};
+use anyhow::bail;
 use clap::Args;
 use hearth_api::client::Client;
 use hearth_api::split::{OpenKeystoresReply, OpenKeystoresRequest, SplitValidator};
@@ -11,6 +11,7 @@ use hearth_api::stake::StakeRequest;
 use hearth_types::ValidatorPubkey;
 use hearth_types::typed::items;
 
+use super::moved_keys::Choice;
 use crate::given::path;
 use crate::output;
 use crate::secret::secret;
@@ -77,16 +78,10 @@ fn named(names: &[String], available: &[SplitValidator]) -> anyhow::Result<Vec<V
         bail!("name the validators with --split-validators INDEXES. These can be split:\n{list}");
     }
 
-    let mut chosen = Vec::new();
-    for name in names {
-        let has_name = |it: &&SplitValidator| {
-            it.index.to_string() == *name || it.pubkey.to_string().eq_ignore_ascii_case(name)
-        };
-        let missing = || format!("validator {name} is not among those that can be split:\n{list}");
-        let SplitValidator { pubkey, .. } = available.iter().find(has_name).with_context(missing)?;
-        if !chosen.contains(pubkey) {
-            chosen.push(*pubkey);
-        }
+    let chosen = Choice::read(names, |_| Ok(available.to_vec()));
+    let chosen = chosen.map_err(|error| anyhow::anyhow!("{error}. These can be split:\n{list}"))?.validators;
+    if let Some(other) = chosen.iter().find(|key| !available.iter().any(|it| it.pubkey == **key)) {
+        bail!("validator {other} is not among those that can be split:\n{list}");
     }
     Ok(chosen)
 }

@@ -2,13 +2,15 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
 use clap::Args;
+use hearth_api::split::SplitValidator;
 use hearth_ssv_owner::commands::{
-    EarlierHistory, Handover, HandoverError, check_client, check_handover, check_own_clusters, ssv_network,
+    EarlierHistory, Handover, HandoverError, check_client, check_handover, check_own_clusters,
+    indexed_validators, ssv_network,
 };
 use hearth_text::text;
-use hearth_types::{Networks, ValidatorPubkey};
+use hearth_types::{Networks, SsvNetwork, ValidatorIndex, ValidatorPubkey};
 
 use crate::data_folder::data_folder;
 use crate::given::path;
@@ -59,6 +61,22 @@ impl HandoverArguments {
         }
     }
 
+    /// Validators with these indexes.
+    pub(super) fn look_up(&self, indexes: &[ValidatorIndex]) -> anyhow::Result<Vec<SplitValidator>> {
+        ensure!(
+            !self.beacon_nodes.is_empty(),
+            "an index needs --beacon-node URL --network NETWORK. Add them, or name the public keys"
+        );
+        let network = self.ssv_network()?;
+        Ok(work("Looking up the validators", |_| indexed_validators(indexes, &self.beacon_nodes, network))??)
+    }
+
+    fn ssv_network(&self) -> anyhow::Result<SsvNetwork> {
+        let networks = Networks::known();
+        let network = self.network.as_deref().and_then(|name| networks.by_name(name));
+        network.and_then(|network| ssv_network(network.fork_version)).context("the network is unknown")
+    }
+
     /// Fails if another program may sign for the validators. `execution_client`: that of the registration.
     ///
     /// Without an option that shows it, only warns, so that scripts without these options keep working.
@@ -67,7 +85,7 @@ impl HandoverArguments {
         validators: &[ValidatorPubkey],
         execution_client: Option<&str>,
     ) -> anyhow::Result<()> {
-        let Self { beacon_nodes, network, slashing_protection, .. } = self;
+        let Self { beacon_nodes, slashing_protection, .. } = self;
         let home = data_folder(self.data_dir.as_deref());
         if self.never_ran || beacon_nodes.is_empty() {
             check_own_clusters(&home, validators)?;
@@ -76,10 +94,7 @@ impl HandoverArguments {
             }
             return Ok(());
         }
-        let networks = Networks::known();
-        let network = network.as_deref().and_then(|name| networks.by_name(name));
-        let network = network.and_then(|network| ssv_network(network.fork_version));
-        let network = network.context("the network is unknown")?;
+        let network = self.ssv_network()?;
         if let Some(url) = execution_client {
             check_client(url, network)?;
         }

@@ -3184,6 +3184,8 @@ export type SsvFailure = {
 export type SsvKeys = {
   /** Folder with the keystores, on the node's computer. */
   keystores: string,
+  /** Validators to split. Default: all of the folder. */
+  validators?: Array<string>,
   /** Their password. Empty: it is in text files next to them. */
   password: string,
   /** Signing history of the program that ran the validators (EIP-3076). Not needed if they never signed. */

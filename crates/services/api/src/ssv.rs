@@ -133,6 +133,10 @@ pub struct SsvServer {
 pub struct SsvKeys {
     /// Folder with the keystores, on the node's computer.
     pub keystores: String,
+    /// Validators to split. Default: all of the folder.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
+    pub validators: Option<Vec<ValidatorPubkey>>,
     /// Their password. Empty: it is in text files next to them.
     #[cfg_attr(test, ts(type = "string"))]
     pub password: Secret,

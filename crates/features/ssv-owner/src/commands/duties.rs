@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
+use hearth_api::split::SplitValidator;
 use hearth_beacon::{
-    BeaconNodes, BlockId, ConnectError, InvalidNodeUrl, NodeUrl, REWARDS_FINAL_AFTER, block_on, connect_within,
+    BeaconNodes, BlockId, ConnectError, InvalidNodeUrl, NodeUrl, REWARDS_FINAL_AFTER, ValidatorName, block_on,
+    connect_within,
 };
 use hearth_duties::BeaconFailure;
 use hearth_home::clock;
@@ -96,6 +98,27 @@ pub fn latest_duties(
         Ok(DutyReport { spec, now, finalized, validators })
     };
     block_on(report).map_err(DutiesError::System)?
+}
+
+/// Those of these validators that the first answering beacon node knows. Blocks, as [`latest_duties`] does.
+pub fn indexed_validators(
+    indexes: &[ValidatorIndex],
+    beacon_nodes: &[String],
+    network: SsvNetwork,
+) -> Result<Vec<SplitValidator>, DutiesError> {
+    let names = Vec::from_iter(indexes.iter().copied().map(ValidatorName::Index));
+    let lookup = async {
+        let (nodes, _) = connect(beacon_nodes, network).await?;
+        for (node, _) in nodes.each().iter().filter(|(_, status)| status.usable()) {
+            if let Ok(found) = node.chain_validators(&names, false).await {
+                return Ok(Vec::from_iter(
+                    found.iter().map(|it| SplitValidator { pubkey: it.pubkey, index: it.index }),
+                ));
+            }
+        }
+        Err(DutiesError::Silent)
+    };
+    block_on(lookup).map_err(DutiesError::System)?
 }
 
 /// Connects to beacon nodes that follow the chain of this network.

@@ -77,7 +77,7 @@ impl Worker {
 
     /// Splits the keys of validators that have stopped elsewhere.
     pub(super) fn split(&self, terms: &SsvTerms, keys: &SsvKeys) -> Result<SsvMade, Failure> {
-        let SsvKeys { keystores, password, history, ran_in_ssv_network, file, confirmed } = keys;
+        let SsvKeys { keystores, validators, password, history, ran_in_ssv_network, file, confirmed } = keys;
         if !confirmed {
             return Err(UiError::value_refused(text!("ssv.confirmStopped")).into());
         }
@@ -89,7 +89,8 @@ impl Worker {
         let typed = Some(password).filter(|password| !password.reveal().is_empty());
         let mut progress = self.progress(SsvStep::Keystores);
         let program = self.resources.program.as_deref();
-        let (splitter, opened) = KeySplitter::open(program, &keystores, typed, &output, &mut progress)?;
+        let chosen = validators.as_deref().unwrap_or_default();
+        let (splitter, opened) = KeySplitter::open(program, &keystores, chosen, typed, &output, &mut progress)?;
         self.check_terms(&registration, &opened.validators)?;
         drop(self.progress(SsvStep::Duties));
         let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
