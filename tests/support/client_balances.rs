@@ -27,6 +27,8 @@ pub struct ClientBalances {
     sums: BTreeMap<Slot, u64>,
     /// Index of the next withdrawal in the same states.
     next_withdrawals: BTreeMap<Slot, u64>,
+    /// Sum of the pending deposits in the same states. Only the genesis adds some, all for the cluster.
+    queued: BTreeMap<Slot, u64>,
 }
 
 impl ClientBalances {
@@ -40,6 +42,7 @@ impl ClientBalances {
             ours: ours.to_owned(),
             sums: BTreeMap::new(),
             next_withdrawals: BTreeMap::new(),
+            queued: BTreeMap::new(),
         }
     }
 
@@ -54,6 +57,9 @@ impl ClientBalances {
                 self.sums.insert(slot, found.values().map(|it| it.balance.get()).sum());
             }
             let state = self.get(&format!("v2/debug/beacon/states/{slot}")).await;
+            if let Some(queue) = state.as_ref().and_then(|state| state.get("pending_deposits")?.as_array()) {
+                self.queued.insert(slot, queue.iter().filter_map(|deposit| number(deposit, "amount")).sum());
+            }
             if let Some(index) = state.and_then(|state| number(&state, "next_withdrawal_index")) {
                 self.next_withdrawals.insert(slot, index);
             }
@@ -75,13 +81,23 @@ impl ClientBalances {
         assert_eq!(balance.map(Gwei::get), Some(now), "balance in slot {to}");
 
         let Payouts { gwei: withdrawn, withheld } = self.payouts(spec, from, to).await;
-        let earned = (now + withdrawn).cast_signed() - before.cast_signed();
-        // The chain has no deposits.
-        let expected = Earned { gwei: earned, withdrawn: Gwei::new(withdrawn), ..Earned::default() };
+        let [queued, left] = [from, to].map(|slot| *self.queued.get(&slot).expect("the client had this state"));
+        let deposited = queued - left;
+        let earned = (now + withdrawn).cast_signed() - (before + deposited).cast_signed();
+        let expected = Earned {
+            gwei: earned,
+            withdrawn: Gwei::new(withdrawn),
+            deposited: Gwei::new(deposited),
+            estimated: Some(false),
+            ..Earned::default()
+        };
         assert_eq!(total, expected, "earnings from slot {from} to {to}");
         assert!(earned > 0, "{total:?}");
-        println!("  slots {from} to {to}: earned {earned} Gwei, withdrawn {withdrawn} Gwei, as on the chain");
+        println!(
+            "  slots {from} to {to}: earned {earned} Gwei, withdrawn {withdrawn}, deposited {deposited}, as on the chain"
+        );
         if spec.is_gloas(last) && !spec.is_gloas(from) {
+            assert!(deposited > 0, "the cluster got no deposit");
             assert!(!withheld.is_empty(), "no payload with withdrawals of the cluster was withheld");
             println!("  withheld payloads with withdrawals of the cluster: slots {withheld:?}");
         }

@@ -114,6 +114,7 @@ async fn every_amount_agrees_with_the_chain() {
     let found = shown(&friends);
     let now = on_chain(&friends, found.at_ms);
     let earned = now[0] - before[0];
+    assert_eq!(found.total.estimated, Some(true), "this chain has no deposit queues of past states");
     // The earnings between the two balances around a deposit are an estimate, as if the validator missed nothing.
     // On a busy machine, balances are read less often, and duties are missed.
     let epoch = |at_ms: u64| {

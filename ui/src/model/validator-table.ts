@@ -25,9 +25,9 @@ const VALUES = {
 export type Column = keyof typeof VALUES;
 export type Order = { by: Column; descending: boolean };
 
-/** In an epoch with a deposit or a consolidation, the node estimates which part of the change is a reward. */
-export function hasEstimate({ deposited, moved }: Pick<Earned, "deposited" | "moved">): boolean {
-  return Number(deposited) > 0 || Number(moved) > 0;
+/** Whether some rewards are estimated. A node of an earlier version estimates at each deposit and consolidation. */
+export function hasEstimate({ deposited, moved, estimated }: Earned): boolean {
+  return estimated ?? (Number(deposited) > 0 || Number(moved) > 0);
 }
 
 export function validatorRows(validators: readonly KnownValidator[], trends: readonly TrendsReply[]): ValidatorRow[] {

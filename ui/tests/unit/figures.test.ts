@@ -72,6 +72,14 @@ test("an export with unknown hours says so in the file", () => {
   expect(earningsCsv(days, ETHER).match(/Incomplete/g)).toHaveLength(2);
 });
 
+test.each([
+  ["1000000000", false],
+  ["0", true],
+])("an export of a day with %s Gwei of deposits has the node's mark: %s", (deposited, estimated) => {
+  const earned = { gwei: 9, withdrawn: "0", deposited, moved: "0", unknown_hours: 0, estimated };
+  expect(earningsCsv([{ from_ms: 0, since_ms: 0, earned }], ETHER).includes("Estimate: ")).toBe(estimated);
+});
+
 test.each(["deposited", "moved"])("an export marks the estimate of a day on which stake was %s", (field) => {
   const reply = trends(guild(), true, START_MS);
   const days = reply.days.map((day, at) => ({

@@ -1481,7 +1481,9 @@ export type Earned = {
   /** Stake that was deposited, in Gwei. It is no gain. */
   deposited: string,
   /** Hours with unknown earnings. The sums do not contain them. */
-  unknown_hours: number, };
+  unknown_hours: number,
+  /** Whether some rewards could not be told apart from stake exactly. Missing from a node of an earlier version. */
+  estimated?: boolean, };
 
 export type EarnedDay = {
   /** Start of the day. */

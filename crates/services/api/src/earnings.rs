@@ -144,6 +144,10 @@ pub struct Earned {
     pub deposited: Gwei,
     /// Hours with unknown earnings. The sums do not contain them.
     pub unknown_hours: u32,
+    /// Whether some rewards could not be told apart from stake exactly. Missing from a node of an earlier version.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub estimated: Option<bool>,
 }
 
 /// Estimated cost of a missed duty in Gwei: its reward, and the penalty if there is one.

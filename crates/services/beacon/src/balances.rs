@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use hearth_duties::BeaconFailure;
 use hearth_types::{AttesterDuty, Epoch, Gwei, ProposerDuty, Root, Slot, SyncDuty, ValidatorIndex};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::error::BeaconError;
@@ -16,7 +17,7 @@ use crate::wire;
 
 const VALIDATORS: &str = "/eth/v1/beacon/states/{slot}/validators";
 /// A node may have to compute the state first.
-const TIMEOUT: Duration = Duration::from_secs(20);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Validator in the state of a slot.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -66,22 +67,32 @@ impl BeaconNode {
         slot: Slot,
         validators: &[ValidatorIndex],
     ) -> Result<BTreeMap<ValidatorIndex, ValidatorBalance>, BeaconError> {
+        let asked: BTreeSet<_> = validators.iter().collect();
+        let entries: Vec<BalanceEntry> = self.validators_at(slot, validators).await?;
+        let ours = entries.into_iter().filter(|entry| asked.contains(&entry.index));
+        Ok(ours.map(|entry| (entry.index, ValidatorBalance::from(entry))).collect())
+    }
+
+    /// Entries of that request, as the node returns them.
+    pub(crate) async fn validators_at<T: DeserializeOwned>(
+        &self,
+        slot: Slot,
+        validators: &[ValidatorIndex],
+    ) -> Result<Vec<T>, BeaconError> {
         #[derive(Serialize)]
         struct Ids<'a> {
             ids: &'a [ValidatorIndex],
         }
         let path = format!("/eth/v1/beacon/states/{slot}/validators");
-        let asked: BTreeSet<_> = validators.iter().collect();
-        let mut balances = BTreeMap::new();
+        let mut all = Vec::new();
         for batch in validators.chunks(KEYS_PER_POST) {
             let route = per_validator(VALIDATORS, batch.len());
             let body = self.http().post(route, &path, json(&Ids { ids: batch }), None, TIMEOUT).await?;
-            let entries: Vec<BalanceEntry> =
+            let entries: Vec<T> =
                 wire::verified_data(&body).map_err(|problem| self.http().error(route, problem))?;
-            let ours = entries.into_iter().filter(|entry| asked.contains(&entry.index));
-            balances.extend(ours.map(|entry| (entry.index, ValidatorBalance::from(entry))));
+            all.extend(entries);
         }
-        Ok(balances)
+        Ok(all)
     }
 }
 

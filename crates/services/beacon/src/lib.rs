@@ -19,6 +19,7 @@
 //! - No credential of a URL reaches an error or a log.
 
 mod activity;
+mod balance_queues;
 mod balances;
 mod batch;
 mod block_id;

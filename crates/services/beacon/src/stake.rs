@@ -17,7 +17,8 @@ use crate::nodes::BeaconNodes;
 use crate::wire;
 
 /// 100,000 deposits of 450 bytes each, as many as the longest queue had.
-const PENDING: Route = Route { name: "/eth/v1/beacon/states/head/pending_deposits", limit_bytes: 64 << 20 };
+pub(crate) const PENDING: Route =
+    Route { name: "/eth/v1/beacon/states/head/pending_deposits", limit_bytes: 64 << 20 };
 /// A node needs a moment to create such a large response.
 const TIMEOUT: Duration = Duration::from_secs(20);
 

@@ -458,6 +458,13 @@ async fn read_balances(balances: &mut BalanceSearch, beacon: &BeaconNodes, now: 
         };
         if let Err(error) = answered {
             tracing::debug!(%error, ?question, "no balances");
+        } else if let BalanceQuestion::Balances(slot) = question
+            && balances.needs_withdrawal_queue(slot)
+        {
+            match beacon.pending_withdrawals_at(slot).await {
+                Ok(queue) => balances.withdrawal_queue(slot, &queue),
+                Err(error) => tracing::debug!(%error, %slot, "no withdrawal queue"),
+            }
         }
         for (cluster, outlook) in balances.outlook(now) {
             finds.events.of(cluster).found(Finding::Outlook(outlook));
@@ -467,6 +474,7 @@ async fn read_balances(balances: &mut BalanceSearch, beacon: &BeaconNodes, now: 
     // Most balances are settled without payloads.
     report_earnings(balances, finds);
     read_payloads(balances, beacon).await;
+    Box::pin(read_deposits(balances, beacon)).await;
     report_earnings(balances, finds);
 }
 
@@ -479,6 +487,14 @@ async fn read_payloads(balances: &mut BalanceSearch, beacon: &BeaconNodes) {
             Err(error) => return tracing::debug!(%error, %slot, "no payload"),
         }
     }
+}
+
+/// Requests the deposits that explain new balances. The responses are large, so a failed request is not repeated.
+async fn read_deposits(balances: &mut BalanceSearch, beacon: &BeaconNodes) {
+    let Some((from, to)) = balances.missing_deposits() else { return };
+    let credited = beacon.credited_deposits(from, to, &Vec::from_iter(balances.ours())).await;
+    let credited = credited.inspect_err(|error| tracing::debug!(%error, %from, %to, "no deposit queue"));
+    balances.deposits(from, to, &credited.unwrap_or_default());
 }
 
 fn report_earnings(balances: &mut BalanceSearch, finds: &ResultReceivers) {

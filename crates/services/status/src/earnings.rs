@@ -36,7 +36,7 @@ const BLOCK_PARTS: u64 = 8;
 pub(crate) const LEAK_PART: u64 = 1_024;
 /// The number of active validators is an estimate, so rewards can differ from the rates.
 const TOLERANCE: u64 = 2;
-/// Largest withdrawal on request that can pass as a penalty, if its block was not read.
+/// Largest withdrawal on request that can pass as a penalty, if neither its block nor its request was read.
 const UNNOTICED: u64 = ETHER / 100;
 
 /// Rewards of a chain, in Gwei.
@@ -96,6 +96,8 @@ pub struct Settlement {
     pub moved: Gwei,
     /// Stake that was added to it.
     pub deposited: Gwei,
+    /// Whether only the sum of the parts is exact.
+    pub is_estimate: bool,
 }
 
 impl RewardRates {
@@ -167,7 +169,23 @@ impl RewardRates {
         let moved = earned.saturating_sub(usual);
         let out = if moved < 0 { moved.unsigned_abs() } else { 0 };
         let deposited = Gwei::new(u64::try_from(moved).unwrap_or(0));
-        Some(Settlement { earned: usual, withdrawn, moved: Gwei::new(out), deposited })
+        // Before the activation, the whole gain is a deposit.
+        let is_estimate = after.earns || out > 0;
+        Some(Settlement { earned: usual, withdrawn, moved: Gwei::new(out), deposited, is_estimate })
+    }
+
+    /// The same with a known sum of deposits. `None`: rewards and penalties do not explain the rest of the change.
+    pub fn settle_with_deposit(
+        &self,
+        before: Gwei,
+        deposited: Gwei,
+        after: &Account,
+        interval: Interval,
+        blocks: &InBlocks,
+    ) -> Option<Settlement> {
+        let funded = Gwei::new(before.get().checked_add(deposited.get())?);
+        let rest = self.settle(funded, after, interval, Some(blocks))?;
+        (rest.deposited.get() == 0 && !rest.is_estimate).then_some(Settlement { deposited, ..rest })
     }
 
     /// Largest gain and largest loss in an interval, without blocks, slashings and inactivity leaks.

@@ -4,21 +4,24 @@
 //! One request is sent in each epoch. Mostly it reads the balances in the state of the epoch's first slot.
 //! Twice in a sync committee period, it reads the members of a committee. Most blocks are read by the search
 //! for attestations in any case, and others only if a change of a balance needs them. The same holds for
-//! the payloads of Gloas.
+//! the payloads of Gloas, and for the queues of deposits and withdrawals.
 
 mod blocks;
+mod queues;
+mod settle;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_api::earnings::{SyncCommitteeTerm, UpcomingDuties};
 use hearth_beacon::{Block, Committee, ValidatorBalance, Withdrawal};
-use hearth_status::{Account, Interval, RewardRates, Settlement};
+use hearth_status::{RewardRates, Settlement};
 use hearth_types::{ChainSpec, ClusterId, Epoch, Gwei, Root, Slot, SyncDuty, UnixMillis, ValidatorIndex};
 
 use crate::chain_search::BalancesQuery;
 use crate::history::{BalanceUpdate, Balances};
-use blocks::{Between, Blocks, Gap, OwnEvents};
+use blocks::{Between, Blocks, Gap};
+use settle::Progress;
 
 /// Most slots between two balances whose blocks are read. If the node was off for longer and a balance changed
 /// much, the earnings of that time are unknown.
@@ -64,19 +67,21 @@ struct Accounts {
     /// Last balances with known or unknown earnings.
     last: Option<Balances>,
     /// Newer balances.
-    new: Option<(Slot, BTreeMap<ValidatorIndex, ValidatorBalance>)>,
+    new: Option<Reading>,
     /// Number of validators that can propose.
     earning: u64,
     /// Sum of their effective balances.
     stake: Gwei,
 }
 
-/// Earnings between two balances.
-enum Progress {
-    Known(BTreeMap<ValidatorIndex, Settlement>),
-    Unknown,
-    /// Blocks or payloads of that time are missing.
-    Waits,
+/// Balances of a cluster whose earnings are not settled.
+struct Reading {
+    slot: Slot,
+    found: BTreeMap<ValidatorIndex, ValidatorBalance>,
+    /// Deposits since the last balances. `None`: they were not requested.
+    deposits: Option<BTreeMap<ValidatorIndex, Gwei>>,
+    /// See [`Balances::earliest_withdrawal`].
+    earliest_withdrawal: Option<Epoch>,
 }
 
 impl BalanceSearch {
@@ -170,7 +175,11 @@ impl BalanceSearch {
                 let earning = ours.values().filter(|it| it.earns).map(|it| it.effective_balance.get());
                 accounts.earning = u64::try_from(earning.clone().count()).unwrap_or(u64::MAX);
                 accounts.stake = Gwei::new(earning.fold(0, u64::saturating_add));
-                accounts.new = Some((slot, ours));
+
+                let of_same_validators =
+                    accounts.last.as_ref().filter(|last| last.validators.len() == ours.len());
+                let earliest_withdrawal = of_same_validators.and_then(|last| last.earliest_withdrawal);
+                accounts.new = Some(Reading { slot, found: ours, deposits: None, earliest_withdrawal });
             }
         }
     }
@@ -217,9 +226,9 @@ impl BalanceSearch {
     /// First gap of each cluster whose new balances are not settled.
     fn gaps(&self) -> impl Iterator<Item = Gap> + '_ {
         self.clusters.values().filter_map(|accounts| {
-            let (slot, _) = accounts.new.as_ref()?;
+            let to = accounts.new.as_ref()?.slot;
             let from = self.chain.slot_of(accounts.last.as_ref()?);
-            self.chain.blocks.events(Between { from, to: *slot }).err()
+            self.chain.blocks.events(Between { from, to }).err()
         })
     }
 
@@ -257,12 +266,13 @@ impl BalanceSearch {
 impl Accounts {
     /// Moves the new balances to the last ones if the earnings since then are settled.
     fn take_update(&mut self, chain: &ChainFacts) -> Option<BalanceUpdate> {
-        let (slot, found) = self.new.as_ref()?;
-        let at_ms = chain.spec.slot_start(*slot).get();
+        let new = self.new.as_ref()?;
+        let found = &new.found;
+        let at_ms = chain.spec.slot_start(new.slot).get();
         let (from_ms, parts) = match &self.last {
             None => (at_ms, None),
-            Some(last) => match chain.settle(last, *slot, found) {
-                Progress::Waits => return None,
+            Some(last) => match chain.settle(last, new) {
+                Progress::Waits | Progress::NeedsDeposits => return None,
                 Progress::Unknown => (last.at_ms, None),
                 Progress::Known(parts) => (last.at_ms, Some(parts)),
             },
@@ -273,6 +283,7 @@ impl Accounts {
             validators: found.iter().map(|(validator, it)| (*validator, it.balance)).collect(),
             stakes: found.iter().map(|(validator, it)| (*validator, it.effective_balance)).collect(),
             miss: chain.rates().zip(mean).map(|(rates, mean)| rates.miss_cost(mean)),
+            earliest_withdrawal: new.earliest_withdrawal,
         };
         self.new = None;
         self.last = Some(balances.clone());
@@ -306,65 +317,6 @@ impl ChainFacts {
         self.blocks.drop_before(oldest);
     }
 
-    /// Divides the changes of all balances since the last ones into their parts.
-    fn settle(
-        &self,
-        last: &Balances,
-        slot: Slot,
-        found: &BTreeMap<ValidatorIndex, ValidatorBalance>,
-    ) -> Progress {
-        let between = Between { from: self.slot_of(last), to: slot };
-        let [from, to] = [between.from, between.to].map(|slot| self.spec.epoch_of(slot).get());
-        let epochs = to.saturating_sub(from);
-        let incomplete = if is_too_long(between) { Progress::Unknown } else { Progress::Waits };
-        let Some(rates) = self.rates().or_else(|| {
-            // The rates do not matter before the first activation, and committees are not read then.
-            found.values().all(|it| !it.earns).then(|| RewardRates::new(&self.spec, 1))
-        }) else {
-            return incomplete;
-        };
-        let divide = |blocks: Option<&OwnEvents>| {
-            let mut parts = BTreeMap::new();
-            for (validator, now) in found {
-                let part = match last.validators.get(validator) {
-                    // Its first deposit.
-                    None => Settlement { deposited: now.balance, ..Settlement::default() },
-                    Some(before) => {
-                        let interval = Interval { epochs, sync_places: self.sync_places(*validator, between) };
-                        let of_validator = blocks.map(|all| all.get(validator).copied().unwrap_or_default());
-                        rates.settle(*before, &account(now), interval, of_validator.as_ref())?
-                    }
-                };
-                parts.insert(*validator, part);
-            }
-            Some(parts)
-        };
-
-        let is_in_blocks = self.blocks.validators(between).any(|validator| found.contains_key(&validator));
-        if let Some(settlement) = (!is_in_blocks).then(|| divide(None)).flatten() {
-            return Progress::Known(settlement);
-        }
-
-        // After a start, the sync committee is read an epoch after the balances.
-        let lacks_committee = !self.committees.contains_key(&self.sync_period(self.spec.epoch_of(slot)));
-        match self.blocks.events(between).map(|events| divide(Some(&events))) {
-            Ok(Some(settlement)) => Progress::Known(settlement),
-            Ok(None) if lacks_committee => incomplete,
-            Err(Gap::Block(_) | Gap::Payload(..)) => incomplete,
-            Ok(None) | Err(Gap::Unavailable) => Progress::Unknown,
-        }
-    }
-
-    /// Most places of a validator in the sync committees between two slots. `None`: a committee is not known.
-    fn sync_places(&self, validator: ValidatorIndex, Between { from, to }: Between) -> Option<u64> {
-        let [first, last] = [from, to].map(|slot| self.sync_period(self.spec.epoch_of(slot)));
-        let mut most = 0;
-        for period in first..=last {
-            most = most.max(self.committees.get(&period)?.get(&validator).copied().unwrap_or(0));
-        }
-        Some(most)
-    }
-
     fn outlook(&self, accounts: &Accounts, now: Slot) -> UpcomingDuties {
         let start = |period: u64| self.spec.slot_start(self.spec.first_slot(self.first_epoch(period))).get();
         let members = |period: &u64| {
@@ -392,21 +344,13 @@ impl ChainFacts {
     }
 }
 
-const fn is_too_long(Between { from, to }: Between) -> bool {
-    to.get().saturating_sub(from.get()) > MAX_BLOCKS
-}
-
-const fn account(found: &ValidatorBalance) -> Account {
-    let ValidatorBalance { balance, effective_balance: effective, credentials, earns, slashed } = *found;
-    Account { balance, effective, credentials, earns, slashed }
-}
-
 fn add(one: Settlement, other: Settlement) -> Settlement {
     Settlement {
         earned: one.earned.saturating_add(other.earned),
         withdrawn: one.withdrawn.saturating_add(other.withdrawn.get()),
         moved: one.moved.saturating_add(other.moved.get()),
         deposited: one.deposited.saturating_add(other.deposited.get()),
+        is_estimate: one.is_estimate || other.is_estimate,
     }
 }
 

@@ -287,6 +287,7 @@ mod tests {
             validators: BTreeMap::from([(ValidatorIndex::new(8), Gwei::new(1))]),
             stakes: BTreeMap::new(),
             miss: None,
+            earliest_withdrawal: None,
         };
         store
             .store_balances(

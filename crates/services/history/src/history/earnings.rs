@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use hearth_api::earnings::{Earned, EarningsView, MissCost};
 use hearth_api::history::Period;
 use hearth_status::Settlement;
-use hearth_types::{ClusterId, DutyKind, Gwei, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, Epoch, Gwei, ValidatorIndex};
 use rusqlite::{OptionalExtension as _, params};
 use serde::{Deserialize, Serialize};
 
@@ -28,11 +28,18 @@ const TABLES: &str = "
     CREATE INDEX IF NOT EXISTS missed_duties ON duties (cluster, kind, hour) WHERE missed > 0;
 ";
 
-/// Creates the tables. Earlier versions do not have the column `moved`, and can still use a table with it.
+/// Whether a row of `earnings` has an estimate. Earlier versions leave the column empty, and estimate whenever stake
+/// is deposited or moved.
+pub(super) const HAS_ESTIMATE: &str = "coalesce(estimated, deposited > 0 OR moved > 0)";
+
+/// Creates the tables. Earlier versions lack the columns `moved` and `estimated`, and can still use a table with them.
 pub(super) fn create(connection: &rusqlite::Connection) -> rusqlite::Result<()> {
     connection.execute_batch(TABLES)?;
     if connection.prepare("SELECT moved FROM earnings").is_err() {
         connection.execute_batch("ALTER TABLE earnings ADD COLUMN moved INTEGER NOT NULL DEFAULT 0")?;
+    }
+    if connection.prepare("SELECT estimated FROM earnings").is_err() {
+        connection.execute_batch("ALTER TABLE earnings ADD COLUMN estimated INTEGER")?;
     }
     Ok(())
 }
@@ -49,6 +56,9 @@ pub struct Balances {
     pub stakes: BTreeMap<ValidatorIndex, Gwei>,
     /// Cost of missed duties, if it is known.
     pub miss: Option<MissCost>,
+    /// First epoch in which one of them can have a withdrawal on request. `None`: unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub earliest_withdrawal: Option<Epoch>,
 }
 
 /// New balances, and the earnings since others.
@@ -102,12 +112,13 @@ impl Store {
             let from_ms = u64::try_from(last).unwrap_or_default();
             // An epoch counts for the hour in which it ends.
             let since = if at_ms.saturating_sub(from_ms) < HOUR_MS { hour } else { from_ms / HOUR_MS };
-            let Settlement { earned, withdrawn, moved, deposited } = result.unwrap_or_default();
+            let Settlement { earned, withdrawn, moved, deposited, is_estimate } = result.unwrap_or_default();
             transaction.execute(
-                "INSERT INTO earnings (cluster, hour, since, earned, withdrawn, deposited, unknown, moved)
-                 VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)
+                &format!("INSERT INTO earnings (cluster, hour, since, earned, withdrawn, deposited, unknown, moved, estimated)
+                 VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)
                  ON CONFLICT DO UPDATE SET earned = earned + ?4, withdrawn = withdrawn + ?5,
-                     deposited = deposited + ?6, unknown = unknown + ?7, moved = moved + ?8",
+                     deposited = deposited + ?6, unknown = unknown + ?7, moved = moved + ?8,
+                     estimated = {HAS_ESTIMATE} OR ?9"),
                 params![
                     cluster,
                     number(hour),
@@ -116,7 +127,8 @@ impl Store {
                     number(withdrawn.get()),
                     number(deposited.get()),
                     result.is_none(),
-                    number(moved.get())
+                    number(moved.get()),
+                    is_estimate
                 ],
             )?;
         }
@@ -164,18 +176,27 @@ impl Store {
     /// Earnings since the start of an hour.
     fn earned_since(&self, cluster: ClusterId, from: u64) -> rusqlite::Result<Earned> {
         let range = params![cluster.as_bytes().as_slice(), number(from)];
-        let sums = "SELECT coalesce(sum(earned), 0), coalesce(sum(withdrawn), 0), coalesce(sum(deposited), 0),
-             coalesce(sum(moved), 0)
-             FROM earnings WHERE cluster = ?1 AND hour >= ?2 AND since >= ?2";
+        let sums = format!(
+            "SELECT coalesce(sum(earned), 0), coalesce(sum(withdrawn), 0), coalesce(sum(deposited), 0),
+             coalesce(sum(moved), 0), coalesce(max({HAS_ESTIMATE}), 0)
+             FROM earnings WHERE cluster = ?1 AND hour >= ?2 AND since >= ?2"
+        );
         // A row that begins before the period is known only as a whole.
         let unknown = "SELECT coalesce(sum(hour - max(since, ?2) + 1), 0) FROM earnings
              WHERE cluster = ?1 AND hour >= ?2 AND (unknown > 0 OR since < ?2)";
         let unknown_hours = self.connection.query_row(unknown, range, |row| row.get(0).map(clamp))?;
         let gwei = |amount: i64| Gwei::new(u64::try_from(amount).unwrap_or_default());
-        self.connection.query_row(sums, range, |row| {
+        self.connection.query_row(&sums, range, |row| {
             let withdrawn = gwei(row.get(1)?);
             let deposited = gwei(row.get(2)?);
-            Ok(Earned { gwei: row.get(0)?, withdrawn, moved: gwei(row.get(3)?), deposited, unknown_hours })
+            Ok(Earned {
+                gwei: row.get(0)?,
+                withdrawn,
+                moved: gwei(row.get(3)?),
+                deposited,
+                unknown_hours,
+                estimated: row.get(4)?,
+            })
         })
     }
 
@@ -201,12 +222,13 @@ mod tests {
         let validators = validators.map(|(index, balance)| (ValidatorIndex::new(index), Gwei::new(balance)));
         let validators = validators.into();
         let miss = Some(MissCost::default());
-        let balances = Balances { at_ms, validators, stakes: BTreeMap::new(), miss };
+        let balances = Balances { at_ms, validators, stakes: BTreeMap::new(), miss, earliest_withdrawal: None };
         let result = earned.map(|earned| Settlement {
             earned,
             withdrawn: Gwei::new(5),
             moved: Gwei::new(2),
             deposited: Gwei::new(3),
+            is_estimate: false,
         });
         BalanceUpdate { balances, from_ms, result, each: BTreeMap::new() }
     }
@@ -254,6 +276,27 @@ mod tests {
         store.store_balances(CLUSTER, &update(DAY + EPOCH_MS, DAY + 2 * EPOCH_MS, Some(100))).unwrap();
         let total = store.earnings(CLUSTER, DAY + 2 * EPOCH_MS).unwrap().total;
         assert_eq!((total.gwei, total.withdrawn.get(), total.moved.get()), (200, 10, 2));
+    }
+
+    #[test]
+    fn estimate_stays_marked_also_in_a_file_from_before_its_column() {
+        for (is_estimate, is_older) in [(false, false), (true, false), (false, true)] {
+            let (folder, mut store) = store();
+            store.store_balances(CLUSTER, &update(DAY, DAY, None)).unwrap();
+            let mut second = update(DAY, DAY + EPOCH_MS, Some(100));
+            second.result.as_mut().unwrap().is_estimate = is_estimate;
+            store.store_balances(CLUSTER, &second).unwrap();
+            if is_older {
+                store.connection.execute_batch("ALTER TABLE earnings DROP COLUMN estimated").unwrap();
+            }
+            drop(store);
+
+            let mut store = Store::open(&folder.path().join("history.sqlite")).unwrap();
+            let expected = Some(is_estimate || is_older);
+            assert_eq!(store.earned_since(CLUSTER, 0).unwrap().estimated, expected);
+            store.store_balances(CLUSTER, &update(DAY + EPOCH_MS, DAY + 2 * EPOCH_MS, Some(100))).unwrap();
+            assert_eq!(store.earned_days(CLUSTER).unwrap()[0].earned.estimated, expected);
+        }
     }
 
     #[test]

@@ -12,6 +12,7 @@ use hearth_types::{ClusterId, Gwei, ValidatorIndex};
 use rusqlite::{Connection, Row, params};
 
 use super::DutyHistory;
+use super::earnings::HAS_ESTIMATE;
 use super::store::{HOUR_MS, Store, clamp, number};
 
 /// Rows of `validator_earnings` are totals since `since_ms`, and are never removed.
@@ -104,17 +105,25 @@ impl Store {
         self.connection.prepare(query)?.query_map(params![cluster.as_bytes().as_slice(), from], read)?.collect()
     }
 
-    fn earned_days(&self, cluster: ClusterId) -> rusqlite::Result<Vec<EarnedDay>> {
-        let days = "SELECT hour / 24, sum(earned), sum(withdrawn), sum(deposited), sum(moved),
-                sum((unknown > 0) * (hour - since + 1)), min(since)
-             FROM earnings WHERE cluster = ?1 AND hour >= ?2 GROUP BY 1 ORDER BY 1";
-        self.rows(days, cluster, 0, |row| {
+    pub(super) fn earned_days(&self, cluster: ClusterId) -> rusqlite::Result<Vec<EarnedDay>> {
+        let days = format!(
+            "SELECT hour / 24, sum(earned), sum(withdrawn), sum(deposited), sum(moved),
+                sum((unknown > 0) * (hour - since + 1)), min(since), max({HAS_ESTIMATE})
+             FROM earnings WHERE cluster = ?1 AND hour >= ?2 GROUP BY 1 ORDER BY 1"
+        );
+        self.rows(&days, cluster, 0, |row| {
             let gwei = |column| row.get(column).map(unsigned).map(Gwei::new);
             let withdrawn = gwei(2)?;
             let deposited = gwei(3)?;
             let moved = gwei(4)?;
-            let earned =
-                Earned { gwei: row.get(1)?, withdrawn, deposited, moved, unknown_hours: clamp(row.get(5)?) };
+            let earned = Earned {
+                gwei: row.get(1)?,
+                withdrawn,
+                deposited,
+                moved,
+                unknown_hours: clamp(row.get(5)?),
+                estimated: row.get(7)?,
+            };
             let since_ms = unsigned(row.get(6)?).saturating_mul(DAY_MS / 24);
             Ok(EarnedDay { from_ms: unsigned(row.get(0)?).saturating_mul(DAY_MS), since_ms, earned })
         })
@@ -190,7 +199,13 @@ mod tests {
             let at_ms = DAY + hours * HOUR_MS;
             let validators = [(seven, Gwei::new(32)), (eight, Gwei::new(31))].into();
             let update = BalanceUpdate {
-                balances: Balances { at_ms, validators, stakes: BTreeMap::new(), miss: None },
+                balances: Balances {
+                    at_ms,
+                    validators,
+                    stakes: BTreeMap::new(),
+                    miss: None,
+                    earliest_withdrawal: None,
+                },
                 from_ms: std::mem::replace(&mut from_ms, at_ms),
                 result: earned.map(|[one, other]| Settlement { earned: one + other, ..Settlement::default() }),
                 each: earned.into_iter().flat_map(|earned| [seven, eight].into_iter().zip(earned)).collect(),

@@ -208,7 +208,13 @@ async fn new_earnings_are_shown_at_once() {
     let at = |epoch: u64| epoch * SLOTS * SLOT_MS;
     for (from, to, earned) in [(10, 10, None), (10, 11, Some(16_000_000))] {
         let validators = BTreeMap::from([(ValidatorIndex::new(7), Gwei::new(32_021_400_000))]);
-        let balances = Balances { at_ms: at(to), validators, stakes: BTreeMap::new(), miss: None };
+        let balances = Balances {
+            at_ms: at(to),
+            validators,
+            stakes: BTreeMap::new(),
+            miss: None,
+            earliest_withdrawal: None,
+        };
         let result = earned.map(|earned| Settlement { earned, ..Settlement::default() });
         let update = Box::new(BalanceUpdate { balances, from_ms: at(from), result, each: BTreeMap::new() });
         node.task.handle_finding(ID, Finding::BalancesUpdated(update), UnixMillis::new(at(to)));

@@ -105,7 +105,7 @@ fn withdrawals_and_deposits_are_neither_loss_nor_gain() {
     ] {
         let blocks = InBlocks { withdrawn: Gwei::new(withdrawn), proposed };
         let settled = rates.settle(Gwei::new(before), &after, epoch(Some(0)), Some(&blocks)).unwrap();
-        let Settlement { earned, withdrawn, moved, deposited } = settled;
+        let Settlement { earned, withdrawn, moved, deposited, .. } = settled;
         assert_eq!((earned, withdrawn.get() + moved.get(), deposited.get()), expected, "{name}");
         assert_eq!(withdrawn, blocks.withdrawn, "{name}: only blocks pay");
     }
@@ -185,7 +185,11 @@ proptest! {
             if deposited == 0 {
                 prop_assert_eq!((settled.earned, settled.withdrawn.get()), (earned, withdrawn));
             } else {
-                // The earnings are an estimate then.
+                let deposited = Gwei::new(deposited);
+                let exact = Settlement { earned, withdrawn: blocks.withdrawn, deposited, ..Settlement::default() };
+                prop_assert_eq!(rates.settle_with_deposit(before, deposited, &after, interval, &blocks), Some(exact));
+
+                prop_assert!(settled.is_estimate, "without the amount");
                 let (gain, loss) = rates.range(&after, interval);
                 prop_assert!((settled.earned - earned).abs() <= gain + loss, "{settled:?}, not {earned}");
             }

@@ -1,4 +1,4 @@
-use hearth_beacon::{BlockPayload, PayloadBid};
+use hearth_beacon::{BlockPayload, PayloadBid, PendingWithdrawal};
 use hearth_testkit::chain_spec;
 use hearth_types::{CommitteeIndex, ForkName, ValidatorPubkey};
 
@@ -129,6 +129,97 @@ fn withdrawal_as_small_as_a_penalty_is_no_loss() {
 }
 
 #[test]
+fn epoch_with_a_deposit_is_exact_or_marked() {
+    let deposit = 1_000_000_007;
+    for credited in [Some(deposit), None, Some(0), Some(deposit / 2), Some(2 * deposit), Some(u64::MAX)] {
+        let mut search = new_search();
+        search.sync_committee(Epoch::new(0), &[]);
+        let _first = read(&mut search, 4, STAKE).unwrap();
+        (5..12).for_each(|slot| search.block(Slot::new(slot), None));
+        assert!(read(&mut search, 8, STAKE + 900).is_some(), "an ordinary epoch needs no queue");
+
+        search.block(Slot::new(12), Some(&block(12, Some(&[(OURS, 900)]))));
+        assert_eq!(read(&mut search, 12, STAKE + deposit - 321), None);
+        let [from, to] = [8, 12].map(Slot::new);
+        assert_eq!(search.missing_deposits(), Some((from, to)));
+        search.deposits(from, to, &credited.map(|gwei| (OURS, Gwei::new(gwei))).into_iter().collect());
+
+        let settled = search.take_updates().remove(0).1.result.unwrap();
+        assert_eq!(settled.deposited.get().saturating_add_signed(settled.earned), deposit - 321);
+        assert_eq!(settled.is_estimate, credited != Some(deposit), "{credited:?}");
+        assert!(settled.is_estimate || settled.earned == -321, "{settled:?}");
+    }
+}
+
+fn compounding(surplus: u64) -> BTreeMap<ValidatorIndex, ValidatorBalance> {
+    let balance = Gwei::new(STAKE + surplus);
+    [(
+        OURS,
+        ValidatorBalance {
+            balance,
+            effective_balance: Gwei::new(STAKE),
+            credentials: 2,
+            earns: true,
+            slashed: false,
+        },
+    )]
+    .into()
+}
+
+#[test]
+fn requested_withdrawal_of_one_gwei_is_counted_or_marked() {
+    let waiting = |validator_index, epoch| {
+        Some([PendingWithdrawal {
+            validator_index,
+            amount: Gwei::new(1),
+            withdrawable_epoch: Epoch::new(epoch),
+        }])
+    };
+    // The last column has earnings, withdrawals and the mark.
+    for (name, queue, slot, expected) in [
+        ("it is due", waiting(OURS, 2), 8, (1_000, 1, false)),
+        ("it is due later, so no block is read", waiting(OURS, 3), 8, (999, 0, false)),
+        ("it is that of another validator", waiting(ValidatorIndex::new(3), 2), 8, (999, 0, false)),
+        ("the queue is unknown", None, 8, (999, 0, true)),
+        ("the node was off", waiting(OURS, 2), 8 + MAX_BLOCKS, (999, 0, true)),
+        ("the node was off, and none was due", waiting(OURS, 999), 8 + MAX_BLOCKS, (999, 0, false)),
+        ("there was time for a new request", waiting(OURS, 999), 4 * 257, (999, 0, true)),
+    ] {
+        let mut search = new_search();
+        search.chain.active = Some(1_125_000);
+        search.balances(Slot::new(4), &compounding(5_000));
+        if let Some(queue) = queue {
+            search.withdrawal_queue(Slot::new(4), &queue);
+        }
+        let _first = search.take_updates();
+
+        search.balances(Slot::new(slot), &compounding(5_999));
+        let mut updates = search.take_updates();
+        (5..8).for_each(|slot| search.block(Slot::new(slot), None));
+        search.block(Slot::new(8), Some(&block(8, Some(&[(OURS, 1)]))));
+        updates.extend(search.take_updates());
+        let settled = updates[0].1.result.unwrap();
+        assert_eq!((settled.earned, settled.withdrawn.get(), settled.is_estimate), expected, "{name}");
+    }
+}
+
+#[test]
+fn withdrawal_queue_is_read_once_in_32_epochs() {
+    let mut search = new_search();
+    let mut reads = Vec::new();
+    for epoch in 1..70 {
+        let slot = Slot::new(4 * epoch);
+        search.balances(slot, &compounding(epoch));
+        if search.needs_withdrawal_queue(slot) {
+            search.withdrawal_queue(slot, &[]);
+            reads.push(epoch);
+        }
+        assert!(search.take_updates()[0].1.result.is_none_or(|it| !it.is_estimate));
+    }
+    assert_eq!(reads, [1, 33, 65]);
+}
+
+#[test]
 fn earnings_are_unknown_rather_than_wrong() {
     type Read = fn(&mut BalanceSearch);
     let bare: Read = |search| (5..=8).for_each(|slot| search.block(Slot::new(slot), Some(&block(slot, None))));
@@ -155,6 +246,7 @@ fn large_change_after_a_start_is_settled_once_the_sync_committee_is_known() {
     (5..=8).for_each(|slot| search.block(Slot::new(slot), None));
     assert_eq!(read(&mut search, 8, 2 * STAKE), None);
     search.sync_committee(Epoch::new(3), &[]);
+    search.deposits(Slot::new(4), Slot::new(8), &BTreeMap::new());
     let settled = search.take_updates().remove(0).1.result.unwrap();
     assert_eq!(settled.deposited.get().saturating_add_signed(settled.earned), STAKE);
 }

@@ -1,0 +1,120 @@
+//! Divides the changes of a cluster's balances into earnings and stake. Pure.
+
+use std::collections::BTreeMap;
+
+use hearth_beacon::ValidatorBalance;
+use hearth_status::{Account, Interval, RewardRates, Settlement};
+use hearth_types::ValidatorIndex;
+
+use super::blocks::{Between, Gap, OwnEvents};
+use super::queues::takes_requests;
+use super::{ChainFacts, MAX_BLOCKS, Reading};
+use crate::history::Balances;
+
+type Parts = BTreeMap<ValidatorIndex, Settlement>;
+
+/// Earnings between two balances.
+pub(super) enum Progress {
+    Known(Parts),
+    Unknown,
+    /// Blocks or payloads of that time are missing.
+    Waits,
+    /// Stake was added, and the deposit queue may show how much.
+    NeedsDeposits,
+}
+
+impl ChainFacts {
+    /// Divides the changes of all balances since the last ones into their parts.
+    pub(super) fn settle(&self, last: &Balances, new: &Reading) -> Progress {
+        let between = Between { from: self.slot_of(last), to: new.slot };
+        let epoch = self.spec.epoch_of(new.slot);
+        let incomplete = if is_too_long(between) { Progress::Unknown } else { Progress::Waits };
+        let Some(rates) = self.rates().or_else(|| {
+            // The rates do not matter before the first activation, and committees are not read then.
+            new.found.values().all(|it| !it.earns).then(|| RewardRates::new(&self.spec, 1))
+        }) else {
+            return incomplete;
+        };
+
+        let is_in_blocks = self.blocks.validators(between).any(|validator| new.found.contains_key(&validator));
+        let expects_withdrawal = new.found.values().any(takes_requests)
+            && last.earliest_withdrawal.is_some_and(|earliest| earliest <= epoch);
+        let needs_blocks = is_in_blocks || (expects_withdrawal && !is_too_long(between));
+        if !needs_blocks && let Some(parts) = self.divide(rates, last, new, None) {
+            return Progress::Known(parts);
+        }
+
+        // After a start, the sync committee is read an epoch after the balances.
+        let lacks_committee = !self.committees.contains_key(&self.sync_period(epoch));
+        match self.blocks.events(between).map(|events| self.divide(rates, last, new, Some(&events))) {
+            Ok(Some(parts)) if new.deposits.is_none() && has_estimated_deposit(&parts) => {
+                Progress::NeedsDeposits
+            }
+            Ok(Some(parts)) => Progress::Known(parts),
+            Ok(None) if lacks_committee => incomplete,
+            Err(Gap::Block(_) | Gap::Payload(..)) => incomplete,
+            Ok(None) | Err(Gap::Unavailable) => Progress::Unknown,
+        }
+    }
+
+    /// `blocks`: from all blocks of that time, if they were read. `None`: a change is not explained.
+    fn divide(
+        &self,
+        rates: RewardRates,
+        last: &Balances,
+        new: &Reading,
+        blocks: Option<&OwnEvents>,
+    ) -> Option<Parts> {
+        let between = Between { from: self.slot_of(last), to: new.slot };
+        let [from, to] = [between.from, between.to].map(|slot| self.spec.epoch_of(slot));
+        let epochs = to.get().saturating_sub(from.get());
+        let may_miss_withdrawal = last.earliest_withdrawal.is_none_or(|earliest| earliest <= to);
+
+        let part = |validator: ValidatorIndex, now: &ValidatorBalance| {
+            let Some(&before) = last.validators.get(&validator) else {
+                // Its first deposit. If it is active already, the balance includes rewards.
+                return Some(Settlement {
+                    deposited: now.balance,
+                    is_estimate: now.earns,
+                    ..Settlement::default()
+                });
+            };
+            let after = account(now);
+            let interval = Interval { epochs, sync_places: self.sync_places(validator, between) };
+            let Some(blocks) = blocks else {
+                let is_estimate = may_miss_withdrawal && takes_requests(now);
+                return Some(Settlement { is_estimate, ..rates.settle(before, &after, interval, None)? });
+            };
+
+            let blocks = blocks.get(&validator).copied().unwrap_or_default();
+            let deposited = new.deposits.as_ref().and_then(|all| all.get(&validator));
+            deposited
+                .and_then(|deposited| rates.settle_with_deposit(before, *deposited, &after, interval, &blocks))
+                .or_else(|| rates.settle(before, &after, interval, Some(&blocks)))
+        };
+        new.found.iter().map(|(validator, now)| Some((*validator, part(*validator, now)?))).collect()
+    }
+
+    /// Most places of a validator in the sync committees between two slots. `None`: a committee is not known.
+    fn sync_places(&self, validator: ValidatorIndex, Between { from, to }: Between) -> Option<u64> {
+        let [first, last] = [from, to].map(|slot| self.sync_period(self.spec.epoch_of(slot)));
+        let mut most = 0;
+        for period in first..=last {
+            most = most.max(self.committees.get(&period)?.get(&validator).copied().unwrap_or(0));
+        }
+        Some(most)
+    }
+}
+
+fn has_estimated_deposit(parts: &Parts) -> bool {
+    parts.values().any(|part| part.is_estimate && part.deposited.get() > 0)
+}
+
+const fn is_too_long(Between { from, to }: Between) -> bool {
+    to.get().saturating_sub(from.get()) > MAX_BLOCKS
+}
+
+const fn account(found: &ValidatorBalance) -> Account {
+    let ValidatorBalance { balance, effective_balance: effective, credentials, earns, slashed } = *found;
+    Account { balance, effective, credentials, earns, slashed }
+}
