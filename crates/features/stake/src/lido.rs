@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use alloy_primitives::{Bloom, BloomInput};
 use alloy_sol_types::SolEvent;
 use hearth_api::alerts::Severity;
 use hearth_api::controller::{ControllerKind, StakeAddressReply};
@@ -94,7 +95,7 @@ impl ExitWatch {
         Self { found, ..Self::default() }
     }
 
-    /// Searches from the newest block backward, until the client refuses. A pruned one lacks the old events. After a
+    /// Searches from the newest block backward, as far as the client has events. A pruned one lacks old ones. After a
     /// failure or a drop, the next search tries the remaining blocks again.
     pub(crate) async fn search(
         &mut self,
@@ -122,13 +123,14 @@ impl ExitWatch {
             let topics = vec![abi::event_topic::<ValidatorExitRequest>()];
             let to = end - 1;
             let filter = LogFilter { contract, topics, first_values: Vec::new(), from, to };
-            let Some(logs) = reader.logs(filter).await else {
+            let logs = reader.logs(filter).await;
+            let keys = logs.iter().flatten().filter_map(|log| requested_key(&log.data));
+            self.found.asked.extend(keys.filter(|key| self.found.watched.contains(key)));
+            if logs.is_none() || !has_events(reader, from..end).await {
                 // The client may have the newer half.
                 blocks /= 2;
                 continue;
-            };
-            let keys = logs.iter().filter_map(|log| requested_key(&log.data));
-            self.found.asked.extend(keys.filter(|key| self.found.watched.contains(key)));
+            }
 
             let start = if from <= known.end { from.min(known.start) } else { from };
             self.found.searched = start..head.saturating_add(1);
@@ -154,6 +156,28 @@ impl ExitWatch {
         let reason = text!("lido.asked", n = asked.len(), validators = named.join(", "));
         Some(UnannouncedRequest { severity: Severity::Critical, reason })
     }
+}
+
+/// Whether the client still has the events of these blocks. Some return an empty list for pruned ones.
+///
+/// Clients prune the oldest block first, and can keep the events of single contracts. So all events of the first block
+/// that had any must add up to the Bloom filter in its header.
+async fn has_events(reader: &impl Reader, blocks: Range<u64>) -> bool {
+    let end = blocks.end.min(blocks.start.saturating_add(MIN_BLOCKS));
+    for block in blocks.start..end {
+        let Some((expected, logs)) = reader.block_logs(block).await else { return false };
+        if expected == Bloom::ZERO {
+            continue;
+        }
+
+        let mut found = Bloom::ZERO;
+        for log in &logs {
+            found.accrue(BloomInput::Raw(log.contract.as_bytes()));
+            log.topics.iter().for_each(|topic| found.accrue(BloomInput::Raw(topic.as_bytes())));
+        }
+        return found == expected;
+    }
+    end == blocks.end
 }
 
 /// Validator in the data of an event.
@@ -272,6 +296,29 @@ mod tests {
                 warns.then(|| text!("lido.pruned")),
                 "{name}"
             );
+        }
+    }
+
+    #[tokio::test]
+    async fn empty_list_for_pruned_blocks_raises_a_warning() {
+        let state = chain();
+        let running = [&state.validators[usize::from(SOURCE)]];
+        for (kept, age, expected) in [
+            (0, 0, Some(text!("lido.unseen"))),
+            (64, 100, Some(text!("lido.pruned"))),
+            (10_064, 20_000, Some(text!("lido.pruned"))),
+            (DEADLINE - 10, DEADLINE - 5, Some(text!("lido.pruned"))),
+            (10_064, 10_063, Some(text!("lido.asked", n = 1_usize, validators = "1"))),
+            (50_000, 60_000, None),
+        ] {
+            let mut script = requests(&[(HEAD - age, SOURCE)]);
+            script.first_block = HEAD + 1 - kept;
+            script.prunes_silently = true;
+            let mut watch = ExitWatch::default();
+            for _ in 0..FAILURES {
+                watch.search(LIDO[0], &running, Some(&script)).await;
+            }
+            assert_eq!(watch.alert(&running).map(|it| it.reason), expected, "{kept}, {age}");
         }
     }
 

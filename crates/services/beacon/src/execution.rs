@@ -136,7 +136,25 @@ impl ExecutionClient {
         // An empty list would match any value as well, but some clients refuse it.
         let topics: Vec<_> = [topics, first_values].into_iter().filter(|values| !values.is_empty()).collect();
         let params = json!([{ "address": contract, "topics": topics, "fromBlock": from, "toBlock": to }]);
-        let logs = self.request::<Vec<WireLog>>(LOGS, &params, SEARCH).await?;
+        self.request_logs(&params).await
+    }
+
+    /// Returns the logs of all contracts in a block, as the client reports them.
+    pub async fn logs_of_block(&self, block: u64) -> Result<Vec<ContractLog>, BeaconError> {
+        let block = tag(Some(block));
+        self.request_logs(&json!([{ "fromBlock": block, "toBlock": block }])).await
+    }
+
+    /// Returns the Bloom filter of those logs, from the header of the block.
+    pub async fn logs_bloom(&self, block: u64) -> Result<[u8; 256], BeaconError> {
+        let header = self.request::<Value>(BLOCK, &json!([tag(Some(block)), false]), TIMEOUT).await?;
+        header
+            .and_then(|header| bytes(header.get("logsBloom")?.as_str()?)?.try_into().ok())
+            .ok_or_else(|| self.malformed(BLOCK, "the Bloom filter of the block is missing"))
+    }
+
+    async fn request_logs(&self, params: &Value) -> Result<Vec<ContractLog>, BeaconError> {
+        let logs = self.request::<Vec<WireLog>>(LOGS, params, SEARCH).await?;
         let read = |logs: Vec<WireLog>| logs.into_iter().map(WireLog::read).collect::<Option<Vec<_>>>();
         logs.and_then(read).ok_or_else(|| self.malformed(LOGS, "a log is incomplete"))
     }

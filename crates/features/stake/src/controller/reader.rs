@@ -2,6 +2,7 @@
 //!
 //! Source: EIP-7702.
 
+use alloy_primitives::Bloom;
 use alloy_sol_types::SolCall;
 use hearth_beacon::{CallOutcome, LogFilter};
 use hearth_crypto::k1::keccak256;
@@ -37,6 +38,8 @@ pub(crate) trait Reader: Sync {
     fn first_slot(&self, of: ExecutionAddress) -> impl Future<Output = Option<[u8; 32]>> + Send;
     fn call(&self, to: ExecutionAddress, data: Vec<u8>) -> impl Future<Output = Option<Vec<u8>>> + Send;
     fn logs(&self, filter: LogFilter) -> impl Future<Output = Option<Vec<ContractLog>>> + Send;
+    /// Bloom filter in the header of a block, and the logs of all contracts that the client has for it.
+    fn block_logs(&self, block: u64) -> impl Future<Output = Option<(Bloom, Vec<ContractLog>)>> + Send;
 }
 
 impl Reader for Contracts {
@@ -62,6 +65,11 @@ impl Reader for Contracts {
 
     async fn logs(&self, filter: LogFilter) -> Option<Vec<ContractLog>> {
         self.client.logs(&filter).await.ok()
+    }
+
+    async fn block_logs(&self, block: u64) -> Option<(Bloom, Vec<ContractLog>)> {
+        let bloom = Bloom::new(self.client.logs_bloom(block).await.ok()?);
+        Some((bloom, self.client.logs_of_block(block).await.ok()?))
     }
 }
 

@@ -1,5 +1,6 @@
 use std::collections::BTreeMap;
 
+use alloy_primitives::{Address, B256, Bloom};
 use hearth_api::controller::{ControllerKind as Kind, StakeAddressReply};
 use hearth_beacon::LogFilter;
 use hearth_cluster::Deposit;
@@ -61,6 +62,8 @@ pub(crate) struct Script {
     pub(crate) max_blocks: Option<u64>,
     /// First block whose events it has.
     pub(crate) first_block: u64,
+    /// Whether it leaves out older events without an error.
+    pub(crate) prunes_silently: bool,
 }
 
 impl Script {
@@ -110,11 +113,33 @@ impl Reader for Script {
 
     async fn logs(&self, filter: LogFilter) -> Option<Vec<ContractLog>> {
         let matches = |log: &&ContractLog| {
-            log.contract == filter.contract && (filter.from..=filter.to).contains(&log.block.number)
+            log.contract == filter.contract
+                && (filter.from.max(self.first_block)..=filter.to).contains(&log.block.number)
         };
         let is_allowed = self.max_blocks.is_none_or(|most| filter.to - filter.from < most);
-        (is_allowed && filter.from >= self.first_block)
+        (is_allowed && (self.prunes_silently || filter.from >= self.first_block))
             .then(|| self.logs.iter().filter(matches).cloned().collect())
+    }
+
+    /// Blocks have no event, one or two. The second one is never pruned, like those of the deposit contract.
+    async fn block_logs(&self, number: u64) -> Option<(Bloom, Vec<ContractLog>)> {
+        let block = BlockRef { number, hash: BlockHash::new([0; 32]) };
+        let mut bloom = Bloom::ZERO;
+        let mut logs = Vec::new();
+        for contract in 1..=u8::try_from(number % 3).unwrap() {
+            bloom.accrue_raw_log(Address::repeat_byte(contract), &[B256::repeat_byte(9)]);
+            if number >= self.first_block || contract == 2 {
+                let topics = vec![LogTopic::new([9; 32])];
+                logs.push(ContractLog {
+                    block,
+                    index: 0,
+                    contract: account(contract),
+                    topics,
+                    data: Vec::new(),
+                });
+            }
+        }
+        Some((bloom, logs))
     }
 }
 

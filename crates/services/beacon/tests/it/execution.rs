@@ -83,6 +83,17 @@ async fn transaction_is_tried_at_a_block_and_a_revert_has_its_reason() {
 }
 
 #[tokio::test]
+async fn bloom_filter_and_all_logs_of_a_block_are_read() {
+    let header = |bytes| json!({ "logsBloom": format!("0x{}", "07".repeat(bytes)) });
+    for (answer, expected) in [(header(256), Some([7; 256])), (header(255), None), (json!(null), None)] {
+        let (node, client) = client([result(&answer), result(&json!([]))]).await;
+        assert_eq!(client.logs_bloom(16).await.ok(), expected);
+        assert!(client.logs_of_block(16).await.unwrap().is_empty());
+        assert_eq!(node.seen("/")[1].body["params"], json!([{ "fromBlock": "0x10", "toBlock": "0x10" }]));
+    }
+}
+
+#[tokio::test]
 async fn block_is_the_requested_one() {
     let hash = format!("0x{}", "cd".repeat(32));
     let found = json!({ "number": "0x10", "hash": hash, "timestamp": "0x64", "transactions": ["0x12"] });
