@@ -383,8 +383,8 @@ async fn moved_stake_is_no_earning_and_requests_of_others_raise_the_alert() {
     world.withdraw(1, 3 * ETH);
     let alert = |severity, expected: &'static str| {
         move |view: &NodeView| {
-            let kind = AlertKind::UnannouncedRequest { reason: expected.into() };
-            view.alerts.iter().any(|alert| alert.kind == kind && alert.severity == severity)
+            let is_expected = |kind: &AlertKind| matches!(kind, AlertKind::UnannouncedRequest { reason, .. } if reason == expected);
+            view.alerts.iter().any(|alert| is_expected(&alert.kind) && alert.severity == severity)
         }
     };
     let warning = alert(Severity::Warning, "3 ETH leave validator 1 for its withdrawal address.");

@@ -149,12 +149,12 @@ impl ExitWatch {
         let asked = Vec::from_iter(running.iter().filter(|it| self.found.asked.contains(&it.pubkey)));
         if asked.is_empty() {
             let reason = if self.failures >= FAILURES { text!("lido.unseen") } else { text!("lido.pruned") };
-            let warning = UnannouncedRequest { severity: Severity::Warning, reason };
+            let warning = UnannouncedRequest { severity: Severity::Warning, reason, id: None };
             return (self.short_searches >= FAILURES).then_some(warning);
         }
         let named = Vec::from_iter(asked.iter().take(MAX_NAMED).map(|it| it.index.to_string()));
         let reason = text!("lido.asked", n = asked.len(), validators = named.join(", "));
-        Some(UnannouncedRequest { severity: Severity::Critical, reason })
+        Some(UnannouncedRequest { severity: Severity::Critical, reason, id: None })
     }
 }
 

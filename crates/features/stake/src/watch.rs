@@ -88,11 +88,11 @@ fn in_state(
     let ours = of_clusters(state, own);
     let mut nameless = Vec::new();
     let mut named = Vec::new();
-    let mut add = |author, severity, reason: String| match author {
-        None => nameless.push(UnannouncedRequest { severity, reason }),
+    let mut add = |id: String, author, severity, reason: String| match author {
+        None => nameless.push(UnannouncedRequest { severity, reason, id: Some(id) }),
         Some(Author::Other(name)) => {
             let reason = format!("{reason} {}", text!("stake.announced.by", name));
-            named.push(UnannouncedRequest { severity, reason });
+            named.push(UnannouncedRequest { severity, reason, id: Some(id) });
         }
         Some(Author::Me) => {}
     };
@@ -106,13 +106,15 @@ fn in_state(
             place.map(|place| announced.remove(place).0)
         };
         if let Some(target) = state.consolidation_of(source).map(|it| it.target_index) {
+            let id = format!("move {validator} {target}");
             let other = state.named(ValidatorName::Index(target));
             // Hearth prepares no such request, so no note explains it.
             if other.is_none_or(|other| other.address() != source.address()) {
-                add(None, Severity::Critical, text!("stake.unannounced.foreign", validator, target));
+                add(id, None, Severity::Critical, text!("stake.unannounced.foreign", validator, target));
             } else {
                 let stays = ours.iter().any(|it| it.index == target);
                 add(
+                    id,
                     author_of(StakeKind::Move, &|detail| detail == target.get()),
                     if stays { Severity::Warning } else { Severity::Critical },
                     text!("stake.unannounced.move", validator, target),
@@ -122,11 +124,18 @@ fn in_state(
         for withdrawal in state.withdrawals_of(source) {
             let author = author_of(StakeKind::Withdraw, &|gwei| withdrawal.amount.get() <= gwei);
             let amount = state.money(withdrawal.amount.get());
-            add(author, Severity::Warning, text!("stake.unannounced.withdrawal", validator, amount));
+            let id =
+                format!("withdrawal {validator} {} {}", withdrawal.amount.get(), withdrawal.withdrawable_epoch);
+            add(id, author, Severity::Warning, text!("stake.unannounced.withdrawal", validator, amount));
         }
         if kinds.switched.contains_key(&validator) {
             let author = author_of(StakeKind::Compound, &|_| true);
-            add(author, Severity::Warning, text!("stake.unannounced.switch", validator));
+            add(
+                format!("switch {validator}"),
+                author,
+                Severity::Warning,
+                text!("stake.unannounced.switch", validator),
+            );
         }
     }
     [nameless, named].concat()

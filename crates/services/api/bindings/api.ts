@@ -304,7 +304,9 @@ export type AlertKind = { "code": "not_signing",
   /** The requests or the obstacle, in whole sentences. */
   reason: string, } | { "code": "unannounced_request",
   /** The requests in whole sentences. */
-  reason: string, } | { "code": "fees_wanted",
+  reason: string,
+  /** Ids of the requests, also of those that the sentences only count. */
+  requests: Array<string>, } | { "code": "fees_wanted",
   /** The proposed address. */
   fee_recipient: string,
   /** Names of the operators that propose it. */
@@ -3613,7 +3615,9 @@ export type UnannouncedRequest = {
   /** Critical if stake leaves the cluster. */
   severity: Severity,
   /** The request, in whole sentences. */
-  reason: string, };
+  reason: string,
+  /** Identifies a request of a withdrawal address while it waits. Equal requests have the same id. */
+  id?: string, };
 
 export type UnexpectedExit = {
   /** Time of the exit, accurate to a minute. */

@@ -302,6 +302,9 @@ pub enum AlertKind {
     UnannouncedRequest {
         /// The requests in whole sentences.
         reason: String,
+        /// Ids of the requests, also of those that the sentences only count.
+        #[serde(default)]
+        requests: Vec<String>,
     },
     /// Operators propose another fee recipient, and this operator has not proposed it.
     FeesWanted {

@@ -275,6 +275,10 @@ pub struct UnannouncedRequest {
     pub severity: Severity,
     /// The request, in whole sentences.
     pub reason: String,
+    /// Identifies a request of a withdrawal address while it waits. Equal requests have the same id.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub id: Option<String>,
 }
 
 /// Request that an operator has prepared, as it tells the others.

@@ -179,4 +179,13 @@ mod tests {
             store.finish().await;
         }
     }
+
+    #[test]
+    fn stored_alert_without_ids_of_requests_is_read() {
+        use hearth_api::alerts::AlertKind;
+
+        let kind: AlertKind =
+            serde_json::from_str(r#"{"code":"unannounced_request","reason":"It leaves."}"#).unwrap();
+        assert_eq!(kind, AlertKind::UnannouncedRequest { reason: "It leaves.".into(), requests: Vec::new() });
+    }
 }

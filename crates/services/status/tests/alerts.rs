@@ -887,6 +887,7 @@ fn waiting_request_does_not_hide_the_next_one() {
         let request = |index| UnannouncedRequest {
             severity: Severity::Warning,
             reason: format!("1 ETH leave validator {index}."),
+            id: Some(format!("withdrawal {index}")),
         };
         owner.view.node.stake.unannounced = (0..validators).map(request).collect();
         owner.view.clusters[0].leaving =
@@ -895,6 +896,32 @@ fn waiting_request_does_not_hide_the_next_one() {
 
         let current = Vec::from_iter(owner.engine.current().into_iter().map(|alert| alert.key()));
         assert_eq!(current.iter().filter(|key| !keys.contains(*key)).count(), new_alerts, "slot {slot}");
+        keys = current;
+    }
+}
+
+#[test]
+fn new_request_starts_the_alert_again_and_new_wording_does_not() {
+    let mut owner = Owner::of(2);
+    let mut keys = Vec::new();
+    let steps = [
+        ("abcd", "It leaves.", true),
+        ("abcd", "It leaves. Sam has announced it.", false),
+        ("bcd", "It leaves.", false),
+        ("bce", "It leaves.", true),
+        ("bee", "It leaves.", true),
+    ];
+    for (slot, (ids, reason, is_new)) in (0..).zip(steps) {
+        let request = |id: char| UnannouncedRequest {
+            severity: Severity::Warning,
+            reason: reason.into(),
+            id: Some(id.into()),
+        };
+        owner.view.node.stake.unannounced = ids.chars().map(request).collect();
+        owner.pass_slot(slot, false);
+
+        let current = Vec::from_iter(owner.engine.current().into_iter().map(|alert| alert.key()));
+        assert_eq!(current != keys, is_new, "slot {slot}");
         keys = current;
     }
 }

@@ -17,11 +17,12 @@ pub(super) fn findings(view: &NodeView) -> impl Iterator<Item = Finding> {
         sentences.push(text!("alert.furtherRequests", count = unannounced.len() - MAX_NAMED));
     }
     let reason = sentences.join(" ");
+    let requests = unannounced.iter().filter_map(|it| it.id.clone()).collect();
 
     let found = [
-        unannounced
-            .first()
-            .map(|it| (Cause::UnannouncedRequest, AlertKind::UnannouncedRequest { reason }, it.severity)),
+        unannounced.first().map(|it| {
+            (Cause::UnannouncedRequest, AlertKind::UnannouncedRequest { reason, requests }, it.severity)
+        }),
         lido.as_ref()
             .map(|it| (Cause::LidoExit, AlertKind::LidoExit { reason: it.reason.clone() }, it.severity)),
     ];
@@ -43,8 +44,12 @@ pub(super) fn has_further_request(alert: &AlertKind, finding: &Finding) -> bool 
         (AlertKind::Leaving { validators: known, .. }, AlertKind::Leaving { validators, .. }) => {
             validators > known && finding.severity > Severity::Info
         }
-        (AlertKind::UnannouncedRequest { reason: known }, AlertKind::UnannouncedRequest { reason }) => {
-            reason.len() > known.len() || reason.split(". ").any(|sentence| !known.contains(sentence))
+        (
+            AlertKind::UnannouncedRequest { requests: known, .. },
+            AlertKind::UnannouncedRequest { requests, .. },
+        ) => {
+            let count = |all: &[String], id: &String| all.iter().filter(|other| *other == id).count();
+            requests.iter().any(|id| count(requests, id) > count(known, id))
         }
         _ => false,
     }

@@ -424,7 +424,7 @@ pub(crate) fn definition(kind: &AlertKind) -> Definition<'_> {
             waiting: Waiting::Nothing,
             recall: Recall::Settled,
         },
-        AlertKind::UnannouncedRequest { reason } => Definition {
+        AlertKind::UnannouncedRequest { reason, .. } => Definition {
             title: text!("alert.unannouncedRequest.title"),
             text: reason.clone(),
             action: Some(text!("alert.unannouncedRequest.action")),
