@@ -10,12 +10,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use hearth_api::alerts::AlertKind;
 use hearth_home::Installation;
 use hearth_home::folder::cluster_folders;
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_ssv::contract::{CopyRisk, FoundCopy};
-use hearth_ssv_registry::{Pace, Registry, RegistryError, read_chain};
+use hearth_ssv_registry::{Pace, RegisteredValidators, Registry, RegistryError, read_chain};
 use hearth_status::{Publisher, SsvCopy};
 use hearth_text::text;
 use hearth_types::{OwnerAddress, SsvNetwork, ValidatorPubkey};
@@ -64,9 +65,33 @@ struct Interests {
     owners: BTreeSet<OwnerAddress>,
     /// Validators of its clusters that may have had key shares there.
     validators: BTreeSet<ValidatorPubkey>,
-    /// Whether the stored events rule that out for all others.
-    is_complete: bool,
+    /// Worst state among its clusters.
+    events: ClusterEvents,
     execution_client: Option<String>,
+}
+
+/// State of the stored events of a cluster, from best to worst.
+#[derive(Clone, Copy, Default, Eq, Ord, PartialEq, PartialOrd)]
+enum ClusterEvents {
+    /// They name each of its validators that was ever registered.
+    Complete,
+    /// No read has succeeded, as with a pruned client.
+    Unread,
+    /// They were read before, and are missing.
+    #[default]
+    Lost,
+}
+
+impl ClusterEvents {
+    fn of(cluster: &Path, registry: &Registry) -> Self {
+        if !registry.lacks_events_of(cluster) {
+            Self::Complete
+        } else if RegisteredValidators::load(cluster).is_some() {
+            Self::Lost
+        } else {
+            Self::Unread
+        }
+    }
 }
 
 impl CopyWatch {
@@ -94,8 +119,7 @@ impl CopyWatch {
 
     /// Checks validators with a recent read of the network.
     pub async fn check(&self, validators: &[ValidatorPubkey]) -> CopyVerdict {
-        let has_no_ssv = self.view.current().network.is_some() && self.network().is_none();
-        if validators.is_empty() || has_no_ssv {
+        if self.cannot_be_copied(validators) {
             return CopyVerdict::Clear;
         }
         let without_copy = match self.interests().await.execution_client {
@@ -105,15 +129,29 @@ impl CopyWatch {
         self.known(validators).map_or(without_copy, CopyVerdict::Copied)
     }
 
-    /// Checks validators of the node's clusters. They need no read unless one may have been registered.
+    /// Checks validators of the node's clusters. They need no read unless one may have been registered. A new
+    /// cluster does not wait hours for its events, but it is not clear without them.
     pub async fn check_own(&self, validators: &[ValidatorPubkey]) -> CopyVerdict {
-        let Interests { validators: named, is_complete, .. } = self.interests().await;
+        let Interests { validators: named, events, execution_client, .. } = self.interests().await;
         let is_named = validators.iter().any(|validator| named.contains(validator));
-        if is_named || !is_complete || self.known(validators).is_some() {
-            self.check(validators).await
-        } else {
-            CopyVerdict::Clear
+        if is_named || events == ClusterEvents::Lost || self.known(validators).is_some() {
+            return self.check(validators).await;
         }
+
+        // Stored events stay complete up to their block when the client prunes later ones.
+        let is_behind = self.view.current().alerts.iter().any(|alert| alert.kind == AlertKind::SsvUnread);
+        if self.cannot_be_copied(validators) || (events == ClusterEvents::Complete && !is_behind) {
+            CopyVerdict::Clear
+        } else if execution_client.is_some() {
+            CopyVerdict::Unavailable(text!("ssv.copies.unread"))
+        } else {
+            CopyVerdict::Unavailable(text!("ssv.noExecutionClient"))
+        }
+    }
+
+    /// Whether there are no validators, or their chain has no SSV Network.
+    fn cannot_be_copied(&self, validators: &[ValidatorPubkey]) -> bool {
+        validators.is_empty() || (self.view.current().network.is_some() && self.network().is_none())
     }
 
     /// The most dangerous copy for these validators in the reads so far.
@@ -188,10 +226,11 @@ impl CopyWatch {
             let (owners, execution_client) = accounts(&folder, &settings);
             let clusters = cluster_folders(&folder).unwrap_or_default();
             let registry = Registry::in_folder(&folder);
-            let is_complete = !clusters.iter().any(|cluster| registry.lacks_events_of(cluster));
+            let events = clusters.iter().map(|cluster| ClusterEvents::of(cluster, &registry)).max();
+            let events = events.unwrap_or(ClusterEvents::Complete);
             let validators =
                 clusters.iter().flat_map(|cluster| registry.possibly_registered(cluster)).collect();
-            Interests { owners, validators, is_complete, execution_client }
+            Interests { owners, validators, events, execution_client }
         };
         tokio::task::spawn_blocking(read).await.unwrap_or_default()
     }

@@ -8,7 +8,6 @@ use hearth_types::{SsvNetwork, ValidatorPubkey};
 
 use crate::earlier;
 use crate::part::{CLUSTER_PREFIX, Part};
-use crate::registered::RegisteredValidators;
 use crate::store::stored_state;
 
 const DATABASE: &str = "ssv-registry.sqlite";
@@ -36,12 +35,10 @@ impl Registry {
         states.iter().flatten().flat_map(NetworkState::possibly_registered).collect()
     }
 
-    /// Whether the cluster was checked before, but its part is missing or incomplete. Then
-    /// [`Self::possibly_registered`] rules out nothing. Blocks.
+    /// Whether the part of a cluster is missing or incomplete. Then [`Self::possibly_registered`] rules out nothing.
+    /// Blocks.
     pub fn lacks_events_of(&self, cluster: &Path) -> bool {
-        RegisteredValidators::load(cluster).is_some()
-            && stored_state(&self.path(), &self.cluster_name(cluster))
-                .is_none_or(|state| state.compared.is_none())
+        stored_state(&self.path(), &self.cluster_name(cluster)).is_none_or(|state| state.compared.is_none())
     }
 
     /// Name of a part in the database.

@@ -4,7 +4,7 @@ use std::sync::Mutex;
 
 use hearth_api::view::NodeView;
 use hearth_home::folder::LOCK;
-use hearth_ssv_registry::{Part, Reader, RegisteredValidators, Source};
+use hearth_ssv_registry::{Part, Reader, Source};
 use hearth_status::judge;
 
 use super::*;
@@ -65,6 +65,18 @@ async fn cluster_whose_events_are_lost_is_not_clear_without_a_read() {
 
     std::fs::remove_file(Registry::in_folder(home.folder.path()).path()).unwrap();
     assert!(matches!(node.check_own(&[home.key()]).await, CopyVerdict::Unavailable(_)));
+}
+
+// Shows: copied-key-shares
+#[tokio::test]
+async fn cluster_with_a_pruned_or_missing_client_deposits_only_with_a_warning() {
+    let home = Home::new();
+    home.contract.lock().unwrap().pruned_before = u64::MAX;
+    assert!(home.try_watch_cluster().await.is_err());
+    for (client, reason) in [(Some(home.url.as_str()), "all receipts"), (None, "no execution client")] {
+        let warning = home.start(client).check_own(&[home.key()]).await.for_deposit().unwrap().unwrap();
+        assert!(warning.contains("has not looked") && warning.contains(reason), "{warning}");
+    }
 }
 
 #[tokio::test]
@@ -137,6 +149,10 @@ impl Home {
 
     /// Reads the registrations two days later, as a cluster with the validator does.
     async fn watch_cluster(&self) {
+        self.try_watch_cluster().await.unwrap();
+    }
+
+    async fn try_watch_cluster(&self) -> Result<(), RegistryError> {
         self.contract.lock().unwrap().advance_days(2);
         let cluster = self.folder.path().join("clusters/family");
         std::fs::create_dir_all(&cluster).unwrap();
@@ -145,7 +161,7 @@ impl Home {
         let source = Source { url: self.url.parse().unwrap(), network: network() };
         let mut reader =
             Reader::new(&Registry::in_folder(self.folder.path()), part, source, Pace::Node).unwrap();
-        reader.read(&mut |_, _| true).await.unwrap();
+        reader.read(&mut |_, _| true).await.map(drop)
     }
 
     async fn verdict_after_read(&self, node: &CopyWatch) -> CopyVerdict {

@@ -47,7 +47,7 @@ impl Payment {
             | (Verdict::ToManager(cleared), Some(FileReceiver::Manager)) => cleared.into_parts(),
             (Verdict::Pay(_), Some(FileReceiver::Manager)) => return Err(text!("payment.noManager")),
             (Verdict::ToManager(_), _) => return Err(text!("payment.manager")),
-            (Verdict::ToLido(_), _) => return Err(text!("stake.refusal.lido")),
+            (Verdict::ToLido(..), _) => return Err(text!("stake.refusal.lido")),
             (Verdict::Objection(objection), _) => return Err(objection.reason()),
         };
         let sender = required_sender(&due, &controller, proof)?;

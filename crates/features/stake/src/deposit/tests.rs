@@ -144,6 +144,18 @@ fn copied_key_shares_stop_a_first_deposit_and_the_data_for_lido() {
     assert_eq!(listed(rest(Controller::Lido)), (1, None));
 }
 
+#[test]
+fn skipped_check_for_copies_is_named_before_a_payment_and_with_the_data_for_lido() {
+    let warned = |controller| {
+        verdict(due(&[Answer::Nothing], &Book::default()), controller, Ok(Some("Not checked.".into())))
+    };
+    for receiver in [None, Some(FileReceiver::Launchpad)] {
+        let payment = Payment::new(warned(Controller::Account), receiver, Some(&pasted())).unwrap();
+        assert!(payment.explain(&state(Answer::Nothing).unwrap()).warnings.concat().contains("Not checked."));
+    }
+    assert!(format!("{:?}", warned(Controller::Lido).shown()).contains("Not checked."));
+}
+
 // Shows: payer-proves-address
 #[test]
 fn only_the_whole_address_of_this_network_lets_another_account_pay() {

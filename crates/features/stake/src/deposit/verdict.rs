@@ -16,8 +16,8 @@ pub(crate) enum Verdict {
     Pay(Cleared),
     /// A manager counts only the stake that passes through it.
     ToManager(Cleared),
-    /// Lido brings the stake. With its web page.
-    ToLido(&'static str),
+    /// Lido brings the stake. With its web page, and the warnings.
+    ToLido(&'static str, Vec<String>),
     Objection(Objection),
 }
 
@@ -59,9 +59,8 @@ impl Verdict {
                 reason = text!("payment.manager")
             ))),
             Controller::Manager(Manager::Read { .. }) => Self::ToManager(cleared),
-            Controller::Lido => {
-                Lido::of_vault(cleared.due.address).map_or(refusal, |lido| Self::ToLido(lido.page))
-            }
+            Controller::Lido => Lido::of_vault(cleared.due.address)
+                .map_or(refusal, |lido| Self::ToLido(lido.page, cleared.warnings)),
             Controller::Unknown(Gap::Answer) => {
                 Self::Objection(Objection::Unknown(text!("payment.unread", reason)))
             }
@@ -87,7 +86,10 @@ impl Verdict {
             Self::ToManager(cleared) => {
                 DepositVerdict::Manager { next: next(cleared), reason: text!("payment.manager") }
             }
-            Self::ToLido(page) => DepositVerdict::Lido { reason: text!("payment.lido", page) },
+            // No payment follows, which would show the warnings.
+            Self::ToLido(page, warnings) => DepositVerdict::Lido {
+                reason: [vec![text!("payment.lido", page)], warnings].concat().join(" "),
+            },
             Self::Objection(Objection::Refuse(reason)) => DepositVerdict::Refuse { reason },
             Self::Objection(Objection::Unknown(reason)) => DepositVerdict::Unknown { reason },
         }
