@@ -16,7 +16,18 @@ pub(crate) fn begin_process() -> io::Result<&'static AtomicBool> {
     for signal in [signal_hook::consts::SIGINT, signal_hook::consts::SIGTERM] {
         signal_hook::flag::register(signal, Arc::clone(&STOP))?;
     }
+    ignore_hangups()?;
     Ok(&STOP)
+}
+
+/// At a shutdown, systemd sends SIGHUP to every process of a login session. It would end a client before that has
+/// saved its database. Child processes inherit an ignored signal, but no handler.
+#[cfg(unix)]
+#[allow(unsafe_code, reason = "the system has no other way to ask")]
+fn ignore_hangups() -> io::Result<()> {
+    // SAFETY: the call takes two numbers, and installs no code.
+    let before = unsafe { libc::signal(libc::SIGHUP, libc::SIG_IGN) };
+    if before == libc::SIG_ERR { Err(io::Error::last_os_error()) } else { Ok(()) }
 }
 
 #[cfg(unix)]
@@ -45,4 +56,17 @@ pub(crate) fn interrupt(_: &Child) {
     use windows_sys::Win32::System::Console::{CTRL_C_EVENT, GenerateConsoleCtrlEvent};
     // SAFETY: the call takes two numbers.
     unsafe { GenerateConsoleCtrlEvent(CTRL_C_EVENT, 0) };
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn client_survives_a_hangup() {
+        ignore_hangups().unwrap();
+        let client =
+            std::process::Command::new("sh").args(["-c", "kill -HUP $$; echo saved"]).output().unwrap();
+        assert_eq!(client.stdout, b"saved\n");
+    }
 }
