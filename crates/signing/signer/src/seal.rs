@@ -185,7 +185,10 @@ pub enum SealError {
     #[error("it does not contain sealed secrets in a format that this version of Hearth supports")]
     Unknown,
     /// The file was sealed with another key, or changed since.
-    #[error("it was sealed on another computer or for another user, or it is damaged")]
+    #[error(
+        "it was sealed on another computer or for another user, or it is damaged. On Linux, a new /etc/machine-id \
+         has this effect too: put the old one back"
+    )]
     OtherKey,
 }
 
