@@ -18,13 +18,13 @@ const DESCRIPTION: &str = "With Hearth, several operators run one Ethereum valid
                            The validator keeps working while some of them are offline.";
 const MAINTAINER: &str = "The Hearth developers <hearth@example.org>";
 const LICENSE: &str = "MIT OR Apache-2.0";
-/// Libraries that the programs link to, with their names in Debian 12 and Fedora. Their own dependencies
-/// follow.
-const DEBIAN_NEEDS: [&str; 4] = ["libc6 (>= 2.36)", "libgcc-s1", "libgtk-3-0", "libwebkit2gtk-4.1-0"];
-const FEDORA_NEEDS: [&str; 3] = ["glibc", "gtk3", "webkit2gtk4.1"];
-/// Packages that ask for an administrator when the app turns "always on" on or off.
-const DEBIAN_RECOMMENDS: &str = "pkexec";
-const FEDORA_RECOMMENDS: &str = "polkit";
+/// Packages that the node needs, with their names in Debian 12 and Fedora. With polkit, its owner starts the
+/// service without an administrator.
+const DEBIAN_NEEDS: [&str; 4] = ["libc6 (>= 2.36)", "libgcc-s1", "ca-certificates", "polkitd"];
+const FEDORA_NEEDS: [&str; 3] = ["glibc", "ca-certificates", "polkit"];
+/// Packages that only the app needs. A server leaves them out.
+const DEBIAN_RECOMMENDS: &str = "libgtk-3-0, libwebkit2gtk-4.1-0, pkexec";
+const FEDORA_RECOMMENDS: [&str; 2] = ["gtk3", "webkit2gtk4.1"];
 
 /// File of a package.
 struct PackageFile {
@@ -64,7 +64,7 @@ fn contents(programs: &Path) -> Vec<PackageFile> {
     ]
 }
 
-/// Builds the programs and the packages. `debug` packs development builds, to test the packages.
+/// Builds the programs and the packages. `debug` packs development builds without compression, to test the packages.
 pub(crate) fn run(debug: bool) -> Result<()> {
     prepare::check(prepare::Need::APP)?;
     let mut runner = Runner::new(2);
@@ -87,7 +87,7 @@ pub(crate) fn run(debug: bool) -> Result<()> {
         fs::write(programs.join(format!("completions.{shell}")), script.stdout)?;
     }
     let contents = contents(&programs);
-    for package in [deb(&contents, &out)?, rpm(&contents, &out)?] {
+    for package in [deb(&contents, &out, debug)?, rpm(&contents, &out, debug)?] {
         let bytes = fs::metadata(&package)?.len();
         let name = package.file_name().unwrap_or_default().to_string_lossy();
         print_line(&format!("target/packages/{name}  ({}.{} MB)", bytes / 1_000_000, bytes / 100_000 % 10));
@@ -106,7 +106,7 @@ fn script(name: &str) -> PathBuf {
     root().join("installers/linux").join(name)
 }
 
-fn deb(contents: &[PackageFile], out: &Path) -> Result<PathBuf> {
+fn deb(contents: &[PackageFile], out: &Path, debug: bool) -> Result<PathBuf> {
     let architecture = match std::env::consts::ARCH {
         "x86_64" => "amd64",
         "aarch64" => "arm64",
@@ -138,7 +138,7 @@ fn deb(contents: &[PackageFile], out: &Path) -> Result<PathBuf> {
     }
     let package = out.join(format!("hearth_{}_{architecture}.deb", version()));
     let built = Command::new("dpkg-deb")
-        .args(["--build", "--root-owner-group", "-Zxz"])
+        .args(["--build", "--root-owner-group", if debug { "-Znone" } else { "-Zxz" }])
         .args([&stage, &package])
         .status()
         .context("cannot start dpkg-deb; on other systems than Debian install the package dpkg")?;
@@ -158,11 +158,12 @@ fn place(from: &Path, to: &Path, mode: u32) -> Result<()> {
     Ok(())
 }
 
-fn rpm(contents: &[PackageFile], out: &Path) -> Result<PathBuf> {
+fn rpm(contents: &[PackageFile], out: &Path, debug: bool) -> Result<PathBuf> {
     let architecture = std::env::consts::ARCH;
     let mut package = rpm::PackageBuilder::new("hearth", version(), LICENSE, architecture, SUMMARY);
-    let gzip = rpm::BuildConfig::default().compression(rpm::CompressionType::Gzip);
-    package.using_config(gzip).description(DESCRIPTION).vendor("The Hearth developers");
+    let compression = if debug { rpm::CompressionType::None } else { rpm::CompressionType::Gzip };
+    let config = rpm::BuildConfig::default().compression(compression);
+    package.using_config(config).description(DESCRIPTION).vendor("The Hearth developers");
     for PackageFile { from, to, mode } in contents {
         let options = rpm::FileOptions::new(*to).permissions(u16::try_from(*mode)?);
         package.with_file(from, options)?;
@@ -170,7 +171,9 @@ fn rpm(contents: &[PackageFile], out: &Path) -> Result<PathBuf> {
     for needed in FEDORA_NEEDS {
         package.requires(rpm::Dependency::any(needed));
     }
-    package.recommends(rpm::Dependency::any(FEDORA_RECOMMENDS));
+    for recommended in FEDORA_RECOMMENDS {
+        package.recommends(rpm::Dependency::any(recommended));
+    }
     package.post_install_script(fs::read_to_string(script("after-install.sh"))?);
     package.pre_uninstall_script(fs::read_to_string(script("before-remove.sh"))?);
     package.post_uninstall_script(fs::read_to_string(script("after-remove.sh"))?);
