@@ -16,11 +16,14 @@ if [ "$what" = run ]; then
   program=$2
   folder=$3
   mkdir -p -m 0700 "$folder"
+  # Only root could start this daemon again, so it waits until the owner lifts a stop.
+  while [ -n "$("$program" stop-reason --data-dir "$folder")" ]; do sleep 3; done
   # Replaces a node that the app started. Its duty in progress is finished first.
   "$program" stop --yes --temporary --data-dir "$folder" >/dev/null 2>&1 || true
   "$program" run --wait-for-cluster --kept-running-by system --data-dir "$folder" --log-file "$folder/hearth.log" &
   node=$!
-  trap 'kill -TERM "$node" 2>/dev/null || true' TERM
+  ending=
+  trap 'ending=yes; kill -TERM "$node" 2>/dev/null || true' TERM
   status=0
   wait "$node" || status=$?
   # The signal ends the wait while the node finishes its duty, so wait again.
@@ -32,6 +35,9 @@ if [ "$what" = run ]; then
     "$program" report-exit --result signal --exit-status $((status - 128)) --data-dir "$folder" || true
   elif [ "$status" -ne 0 ]; then
     "$program" report-exit --result exit-code --exit-status "$status" --data-dir "$folder" || true
+  elif [ -z "$ending" ]; then
+    # The owner stopped the node. launchd starts this script again after any other code than 0.
+    status=75
   fi
   exit "$status"
 fi
@@ -122,7 +128,7 @@ END
     chmod 0644 "$plist"
     launchctl bootout "system/$label" 2>/dev/null || true
     launchctl bootstrap system "$plist"
-    echo "The node of $user is running, and starts with this computer."
+    echo "The node of $user runs from now on and starts with this computer, unless it is stopped."
     ;;
   remove)
     launchctl bootout "system/$label" 2>/dev/null || true

@@ -23,10 +23,10 @@ if ($What -eq "run") {
     $old = Get-ChildItem -LiteralPath $PSScriptRoot -Filter "hearth.previous-*.exe" | Sort-Object LastWriteTime | Select-Object -Last 1
     if ($old) { Rename-Item -LiteralPath $old.FullName -NewName "hearth.exe" }
   }
-  # Replaces a node that the app started. Its duty in progress is finished first.
-  Stop-Node
   # Runs until the node is stopped. Sends an alert after an unexpected exit.
   while ($true) {
+    # Replaces a node that the app started. Its duty in progress is finished first.
+    Stop-Node
     & $program run --wait-for-cluster --kept-running-by system --data-dir $DataFolder --log-file "$DataFolder\hearth.log"
     if ($LASTEXITCODE -eq 0) { return }
     & $program report-exit --result exit-code --exit-status "$LASTEXITCODE" --data-dir $DataFolder

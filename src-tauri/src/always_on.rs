@@ -17,20 +17,17 @@ use hearth_text::text;
 use hearth_types::system::System;
 use serde::Serialize;
 use tokio::process::Command;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
-use crate::launch::Launcher;
+use crate::launch::{Launcher, Start};
 use crate::program::helper;
 
 /// Helper of the Linux package, which pkexec runs.
 const LINUX_HELPER: &str = "/usr/lib/hearth/always-on";
 /// Text that macOS runs.
 const MACOS_SCRIPT: &str = include_str!("../../installers/macos/always-on.sh");
-const MACOS_SERVICE: &str = "/Library/LaunchDaemons/org.hearth.node.plist";
 /// Exit codes of pkexec and of the Windows script if the owner does not give the permission.
 const DENIED: [i32; 2] = [126, 127];
-/// Time limit for the state of the service.
-const TIMEOUT: Duration = Duration::from_secs(5);
 /// Longest wait for the end of the service's node, in seconds.
 const ENDING_S: u32 = 60;
 
@@ -44,33 +41,6 @@ pub(crate) enum Service {
     Off,
     /// The system has no such service, because the app does not come from a package.
     Missing,
-}
-
-/// Command that reports the service of a user.
-fn query(system: System, user: &str) -> Vec<OsString> {
-    let unit = format!("hearth@{user}.service");
-    let words = match system {
-        System::Linux => {
-            vec!["systemctl", "show", "--property=LoadState,UnitFileState,ActiveState", unit.as_str()]
-        }
-        System::MacOs => vec!["plutil", "-extract", "UserName", "raw", "-o", "-", MACOS_SERVICE],
-        System::Windows => vec!["schtasks.exe", "/Query", "/TN", "Hearth node"],
-    };
-    words.into_iter().map(OsString::from).collect()
-}
-
-/// State of the service by the result of [`query`], and whether the service alone starts the node.
-fn read(system: System, user: &str, succeeded: bool, text: &str) -> (Service, bool) {
-    let value = |name: &str| text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix('='));
-    let is_on = match system {
-        System::Linux if value("LoadState") != Some("loaded") => return (Service::Missing, false),
-        System::Linux => value("UnitFileState") == Some("enabled"),
-        System::MacOs => succeeded && text.trim() == user,
-        System::Windows => succeeded,
-    };
-    // Its owner stopped an inactive unit. The other systems cannot stop a service alone.
-    let alone = is_on && system == System::Linux && value("ActiveState") != Some("failed");
-    (if is_on { Service::On } else { Service::Off }, alone)
 }
 
 /// Command that turns the service on or off. `program`: the node's program.
@@ -111,22 +81,12 @@ pub(crate) async fn always_on(wanted: Option<bool>, launcher: &Launcher) -> Resu
     if let Some(on) = wanted {
         change(System::THIS, on, launcher).await?;
     }
-    Ok(report(System::THIS).await.0)
-}
-
-/// Whether the service alone starts the node. If it is stopped, its owner stopped it.
-pub(crate) async fn starts_node() -> bool {
-    report(System::THIS).await.1
-}
-
-async fn report(system: System) -> (Service, bool) {
-    let user = ["USER", "LOGNAME"].into_iter().find_map(|name| std::env::var(name).ok()).unwrap_or_default();
-    match timeout(TIMEOUT, run(&query(system, &user))).await {
-        Ok(Ok(output)) => {
-            read(system, &user, output.status.success(), &String::from_utf8_lossy(&output.stdout))
-        }
-        _ => (Service::Missing, false),
-    }
+    let state = run(&[launcher.program().into(), "service-state".into()]).await;
+    Ok(match state.as_ref().map(|output| output.stdout.trim_ascii()) {
+        Ok(b"on") => Service::On,
+        Ok(b"off") => Service::Off,
+        _ => Service::Missing,
+    })
 }
 
 async fn change(system: System, on: bool, launcher: &Launcher) -> Result<(), UiError> {
@@ -166,7 +126,7 @@ async fn start_after(launcher: &Launcher, seconds: u32) -> Result<(), UiError> {
     for waited in 0..=seconds {
         let node = Client::connect(launcher.folder(), Role::Window).await;
         if node.is_err_and(|error| error.code == ErrorCode::NotRunning) {
-            return if launcher.stop_reason().await.is_none() { launcher.start() } else { Ok(()) };
+            return launcher.start(Start::Automatic);
         }
         if waited < seconds {
             sleep(Duration::from_secs(1)).await;
@@ -191,29 +151,6 @@ async fn run(command: &[OsString]) -> std::io::Result<Output> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn state_is_read_from_the_answer_of_each_system() {
-        use Service::{Missing, Off, On};
-        let unit = |load: &str, file: &str, active: &str| {
-            format!("LoadState={load}\nActiveState={active}\nUnitFileState={file}\n")
-        };
-        for (system, succeeded, text, expected) in [
-            (System::Linux, true, unit("loaded", "enabled", "active"), (On, true)),
-            (System::Linux, true, unit("loaded", "enabled", "inactive"), (On, true)),
-            (System::Linux, true, unit("loaded", "enabled", "failed"), (On, false)),
-            (System::Linux, true, unit("loaded", "disabled", "inactive"), (Off, false)),
-            (System::Linux, true, unit("not-found", "", "inactive"), (Missing, false)),
-            (System::Linux, false, String::new(), (Missing, false)),
-            (System::MacOs, true, "maya\n".into(), (On, false)),
-            (System::MacOs, true, "sam\n".into(), (Off, false)),
-            (System::MacOs, false, String::new(), (Off, false)),
-            (System::Windows, true, "Hearth node  N/A  Running".into(), (On, false)),
-            (System::Windows, false, String::new(), (Off, false)),
-        ] {
-            assert_eq!(read(system, "maya", succeeded, &text), expected, "{system:?}: {text}");
-        }
-    }
 
     // Shows: always-on-files
     #[test]

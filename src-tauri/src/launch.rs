@@ -14,6 +14,15 @@ use crate::program::{detached, helper};
 /// Variable for another `hearth` program than the one next to the app.
 const PROGRAM_VARIABLE: &str = "HEARTH_PROGRAM";
 
+/// Cause of a start.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Start {
+    /// The owner asks for it, which lifts a stop.
+    ByOwner,
+    /// The app opens or tries again. A stopped node stays stopped.
+    Automatic,
+}
+
 /// Paths of the node's program and data folder.
 #[derive(Clone, Debug)]
 pub(crate) struct Launcher {
@@ -47,11 +56,6 @@ impl Launcher {
         &self.folder
     }
 
-    /// Whether the service of this user would start a node with the same folder.
-    pub(crate) fn shares_folder_with_service() -> bool {
-        std::env::var_os(FOLDER_VARIABLE).is_none()
-    }
-
     /// Program of the node.
     pub(crate) fn program(&self) -> &Path {
         &self.program
@@ -72,8 +76,8 @@ impl Launcher {
     }
 
     /// Starts the node in its own process group, so that it outlives the app. If a node runs already, the
-    /// second one finds the folder in use and ends.
-    pub(crate) fn spawn(&self) -> Result<Child, UiError> {
+    /// second one finds the folder in use and ends. With *Always on*, the program leaves the node to the service.
+    pub(crate) fn spawn(&self, start: Start) -> Result<Child, UiError> {
         let failed = |what: &Path, error: std::io::Error| {
             UiError::because(ErrorCode::NotRunning, format!("{}: {error}", what.display()))
         };
@@ -87,6 +91,8 @@ impl Launcher {
         node.args(["run", "--wait-for-cluster", "--kept-running-by", "session", "--data-dir"])
             .arg(&self.folder);
         node.arg("--log-file").arg(&path);
+        // Not an option, which the program of an undone update would reject.
+        node.env("HEARTH_AUTOMATIC_START", (start == Start::Automatic).to_string());
         node.stdin(Stdio::null()).stdout(Stdio::from(log)).stderr(Stdio::from(errors));
         node.spawn().map_err(|error| failed(&self.program, error))
     }
@@ -172,7 +178,7 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let folder = home.path().join("new").join("hearth");
         let launcher = Launcher::new("echo".into(), folder.clone());
-        launcher.start().unwrap();
+        launcher.start(Start::ByOwner).unwrap();
         let at = folder.display();
         let log = launcher.log();
         let expected = format!(
@@ -187,7 +193,7 @@ mod tests {
         let mode = std::os::unix::fs::PermissionsExt::mode(&fs::metadata(&folder).unwrap().permissions());
         assert_eq!(mode & 0o777, 0o700);
         let absent = Launcher::new(home.path().join("absent"), folder);
-        assert_eq!(absent.start().unwrap_err().code, ErrorCode::NotRunning);
+        assert_eq!(absent.start(Start::ByOwner).unwrap_err().code, ErrorCode::NotRunning);
     }
 
     #[tokio::test]
@@ -225,7 +231,7 @@ mod windows_tests {
         // A test sends no request to other computers.
         fs::write(folder.join("settings.toml"), "time-servers = []\r\n").unwrap();
         let launcher = Launcher::new(program.into(), folder.clone());
-        let mut node = launcher.spawn().unwrap();
+        let mut node = launcher.spawn(Start::ByOwner).unwrap();
         let deadline = Instant::now() + Duration::from_secs(180);
         let connected = loop {
             let connected = Client::connect(&folder, Role::Window).await;

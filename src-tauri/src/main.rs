@@ -37,7 +37,7 @@ use hearth_api::view::Mode;
 use tauri::{App, AppHandle, Manager, RunEvent};
 
 use demo::ShownNode;
-use launch::Launcher;
+use launch::{Launcher, Start};
 use named_files::NamedFiles;
 use node_connection::NodeConnection;
 use report::CollectedReport;
@@ -151,10 +151,7 @@ async fn start_node(app: AppHandle) {
             }
         }
         Err(error) if error.code == ErrorCode::NotRunning => {
-            let by_service = Launcher::shares_folder_with_service() && always_on::starts_node().await;
-            if by_service || launcher.stop_reason().await.is_some() {
-                tracing::info!("owner stopped the node, not starting");
-            } else if let Err(error) = launcher.start() {
+            if let Err(error) = launcher.start(Start::Automatic) {
                 tracing::error!(details = error.details, "cannot start the node");
             }
         }

@@ -11,7 +11,7 @@ use tauri::{AppHandle, Manager, State};
 use crate::always_on::always_on;
 use crate::demo::ShownNode;
 use crate::file_dialog::choose;
-use crate::launch::Launcher;
+use crate::launch::{Launcher, Start};
 use crate::login::starts_at_login;
 use crate::named_files::NamedFiles;
 use crate::node_connection::NodeConnection;
@@ -50,7 +50,7 @@ pub(crate) async fn rpc(
                 request.get("number").and_then(Value::as_u64).and_then(|number| u8::try_from(number).ok());
             shown_node.toggle_operator(number.unwrap_or_default())?;
         }
-        "app_start_node" => launcher.start()?,
+        "app_start_node" => launcher.start(Start::ByOwner)?,
         "app_stop_reason" => return Ok(json!(launcher.stop_reason().await)),
         "app_starts_at_login" => {
             let wanted = request.get("wanted").and_then(Value::as_bool);

@@ -8,7 +8,7 @@ use hearth_api::client::Client;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::message::Role;
 
-use crate::launch::{Launcher, Watch};
+use crate::launch::{Launcher, Start, Watch};
 use crate::program::helper;
 
 /// First and longest pause before a restart.
@@ -26,8 +26,8 @@ pub(crate) fn pause(failures: u32) -> Duration {
 
 impl Launcher {
     /// Starts the node and keeps it running until it is stopped.
-    pub(crate) fn start(&self) -> Result<(), UiError> {
-        let node = self.spawn()?;
+    pub(crate) fn start(&self, start: Start) -> Result<(), UiError> {
+        let node = self.spawn(start)?;
         self.watch.begin(self.clone(), node, pause);
         Ok(())
     }
@@ -89,7 +89,7 @@ impl Watch {
                 if self.latest.load(Ordering::SeqCst) != number || is_running(launcher) {
                     return;
                 }
-                match launcher.spawn() {
+                match launcher.spawn(Start::Automatic) {
                     Ok(node) => break Some(node),
                     // The disk with the data folder may return later.
                     Err(error) => tracing::error!(details = error.details, "cannot start the node"),
@@ -167,7 +167,7 @@ mod tests {
         let program = home.join("hearth");
         let script = format!(
             "#!/bin/sh\ncd {}\necho \"$1\" >>calls\n[ \"$1\" = run ] || exit $(cat report || echo 0)\nset -- {codes}\n\\
-             shift $(($(grep -c run calls) - 1))\necho \"$1\" >>ends\nexit $1\n",
+             shift $(($(grep -c run calls) - 1))\necho $HEARTH_AUTOMATIC_START >>automatic\nexit $1\n",
             home.display()
         );
         fs::write(&program, script).expect("the folder is ours");
@@ -180,10 +180,19 @@ mod tests {
         for (codes, calls) in [("1 7 0 1", "run\nreport-exit\nrun\nreport-exit\nrun\n"), ("0 1", "run\n")] {
             let home = tempfile::tempdir().unwrap();
             let launcher = launcher(home.path(), codes);
-            let node = launcher.spawn().unwrap();
+            let node = launcher.spawn(Start::ByOwner).unwrap();
             Watch::default().keep_running(0, &launcher, Some(node), |_| Duration::ZERO);
             assert_eq!(fs::read_to_string(home.path().join("calls")).unwrap(), calls, "{codes}");
         }
+    }
+
+    #[test]
+    fn retry_does_not_count_as_a_start_by_the_owner() {
+        let home = tempfile::tempdir().unwrap();
+        let launcher = launcher(home.path(), "1 0");
+        let node = launcher.spawn(Start::ByOwner).unwrap();
+        Watch::default().keep_running(0, &launcher, Some(node), |_| Duration::ZERO);
+        assert_eq!(fs::read_to_string(home.path().join("automatic")).unwrap(), "false\ntrue\n");
     }
 
     #[test]
@@ -197,7 +206,7 @@ mod tests {
         }
         let home = tempfile::tempdir().unwrap();
         let launcher = launcher(home.path(), "1 0");
-        let node = launcher.spawn().unwrap();
+        let node = launcher.spawn(Start::ByOwner).unwrap();
         let folder = FOLDER.get_or_init(|| launcher.folder().to_owned());
         fs::remove_dir_all(folder).unwrap();
         // Nothing can be created in a file.

@@ -400,6 +400,22 @@ mod macos {
     }
 
     #[test]
+    fn macos_service_waits_for_a_stopped_node_and_returns_after_the_next_stop() {
+        let tools = Tools::new(&[("sleep", "")]);
+        let folder = tools.0.path();
+        let program = folder.join("hearth");
+        // The owner lifts the stop during the first pause.
+        let stand_in = "#!/bin/sh\necho $1 >>calls\ngrep -q sleep calls || echo owner\n";
+        hearth_testkit::write_program(&program, stand_in);
+        let mut service = Command::new("sh");
+        service.args(["-c", &text("macos/always-on.sh"), "sh", "run"]).arg(&program).arg(folder);
+        service.current_dir(folder).env("PATH", format!("{}:/usr/bin:/bin", folder.display()));
+        let status = service.output().unwrap().status;
+        assert_eq!(tools.calls(), "stop-reason\nsleep 3\nstop-reason\nstop\nrun\n");
+        assert!(!status.success(), "launchd would not start the script again");
+    }
+
+    #[test]
     fn disk_image_is_built_without_certificates_and_the_missing_ones_are_named() {
         let place = tempfile::tempdir().unwrap();
         for folder in ["installers/macos", "src-tauri", "target/release", "tools"] {

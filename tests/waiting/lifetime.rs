@@ -164,28 +164,20 @@ async fn node_reports_to_systemd_that_it_started_and_responds() {
 #[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for processes: `cargo xtask test --long` runs it"]
-async fn service_starts_a_stopped_node_for_its_owner_but_not_at_boot() {
+async fn stopped_node_starts_for_its_owner_but_never_automatically() {
     let home = Home::new();
     let (mut node, mut window) = home.start().await;
     let request = hearth_api::commands::StopRequest { confirmed: true };
     assert!(window.stop(request).await.expect("it responds").stopping);
     assert!(node.wait(), "{}", node.log());
 
-    let tools = home.folder.path().join("tools");
-    std::fs::create_dir(&tools).expect("a folder");
-    let log = home.folder.path().join("service.log");
-    // `state`: whether the computer is starting, as systemd reports it.
-    let service = |state: &str| {
-        let tool = tools.join("systemctl");
-        hearth_testkit::write_program(&tool, &format!("#!/bin/sh\necho {state}\n"));
+    for (variable, value) in [("HEARTH_KEPT_RUNNING_BY", "system"), ("HEARTH_AUTOMATIC_START", "true")] {
         let mut command = home.run();
-        command.env("PATH", &tools).env("HEARTH_KEPT_RUNNING_BY", "system");
-        Running::start(command, &log)
-    };
-    let mut at_boot = service("starting");
-    assert!(at_boot.wait() && at_boot.log().contains("not starting"), "{}", at_boot.log());
-    let mut for_owner = service("running");
-    let _responds = open_window(&home.path(), &mut for_owner).await;
+        command.env(variable, value);
+        let mut automatic = Running::start(command, &home.folder.path().join(variable));
+        assert!(automatic.wait() && automatic.log().contains("not starting"), "{}", automatic.log());
+    }
+    let _responds = home.start().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

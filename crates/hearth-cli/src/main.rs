@@ -31,6 +31,7 @@ mod report_exit;
 mod run;
 mod run_again;
 mod secret;
+mod service;
 mod signals;
 mod signer;
 mod ssv;
@@ -231,6 +232,9 @@ enum Command {
     /// the key back to its file.
     #[command(hide = true)]
     PrepareService,
+    /// Show whether the service starts the node with the computer. For the app.
+    #[command(hide = true)]
+    ServiceState,
     /// Hold the key shares of a cluster. For hearth run.
     #[command(hide = true)]
     Signer(signer::Arguments),
@@ -341,6 +345,7 @@ fn main() -> ExitCode {
         Command::Stop(arguments) => node_commands::stop(&arguments),
         Command::ReportExit(arguments) => report_exit::run(&arguments),
         Command::StopReason(arguments) => Ok(stop_reason::run(&arguments)),
+        Command::ServiceState => service::print_state(),
         Command::PrepareService => installation::prepare_service(),
         Command::Signer(arguments) => signer::run(&arguments),
         Command::KeySplitter(arguments) => signer::split(&arguments),

@@ -31,6 +31,7 @@ use crate::logging::{self, LogArguments};
 use crate::output;
 use crate::relay_options::RelayArguments;
 use crate::run_again::{path_of_this_program, run_again, this_program};
+use crate::service::{Start, prepare_start};
 use crate::signals::{stop_requested, survive_hangups};
 use crate::signer::signer_program;
 use crate::verify_options::VerifyArguments;
@@ -114,6 +115,9 @@ pub(crate) struct Arguments {
     /// Service that starts this node: session (the app) or system (a service of a package).
     #[arg(long, hide = true, env = "HEARTH_KEPT_RUNNING_BY")]
     kept_running_by: Option<String>,
+    /// The owner did not request this start, so a stopped node stays stopped.
+    #[arg(long, hide = true, env = "HEARTH_AUTOMATIC_START", value_parser = FalseyValueParser::new())]
+    automatic_start: bool,
     /// Keep the key shares in this process, on systems that allow no second one.
     #[arg(long, hide = true, env = "HEARTH_SIGNER_IN_NODE", value_parser = FalseyValueParser::new())]
     signer_in_node: bool,
@@ -137,8 +141,12 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     // Before the log, whose file may be in the new folder.
     let data_dir = if arguments.wait_for_cluster { created(new_folder(given))? } else { data_folder(given) };
     logging::start_for_node(&arguments.log)?;
+    let mode = mode(arguments.kept_running_by.as_deref());
+    let Some(start) = prepare_start(&data_dir, mode, arguments.automatic_start)? else {
+        return Ok(ExitCode::SUCCESS);
+    };
     let updates = this_program(path_of_this_program(), &data_dir, arguments.no_updates);
-    with_updates(updates, |control| run_node(arguments, &data_dir, control))
+    with_updates(updates, |control| run_node(arguments, &data_dir, start, control))
 }
 
 /// Creates a data folder, unless something is at its path.
@@ -184,9 +192,18 @@ fn is_of_surroundings(error: &anyhow::Error) -> bool {
     )
 }
 
-fn run_node(arguments: &Arguments, data_dir: &Path, control: Control) -> anyhow::Result<ExitCode> {
-    let control =
-        Control { signer: Some(signer_program()), signer_in_node: arguments.signer_in_node, ..control };
+fn run_node(
+    arguments: &Arguments,
+    data_dir: &Path,
+    start: Start,
+    control: Control,
+) -> anyhow::Result<ExitCode> {
+    let control = Control {
+        signer: Some(signer_program()),
+        signer_in_node: arguments.signer_in_node,
+        is_automatic: start.is_automatic,
+        ..control
+    };
     let settings = settings(arguments, data_dir)?;
     let services = settings.beacon_nodes.iter().chain(&settings.execution_client);
     if services.filter(|address| has_secret(address)).any(is_in_process_list) {
@@ -201,7 +218,7 @@ fn run_node(arguments: &Arguments, data_dir: &Path, control: Control) -> anyhow:
     let installation = installation().settle(SystemTime::now());
     // The node refuses to run without the folder, and then leaves nothing behind.
     if data_dir.is_dir() {
-        place_secret(&installation, data_dir, settings.mode == Mode::WhileSignedIn);
+        place_secret(&installation, data_dir, start.is_signed_in);
     }
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let observer: Arc<dyn Observer> = if arguments.events {

@@ -264,10 +264,10 @@ describe("a user of the window", () => {
   test("sees failed checks and runs them again", () =>
     within({ scenario: "unfit", at: "/setup/checks" }, async (window) => {
       const { page } = window;
-      await page.waitForSelector("text=2 problems stop your node from working.");
+      await page.waitForSelector("text=2 problems can stop your node from working.");
       await page.waitForSelector("li:has-text('240 ms ahead'):has-text('Problem')");
       await page.click("text=Check again");
-      await page.waitForSelector("text=2 problems stop your node from working.");
+      await page.waitForSelector("text=2 problems can stop your node from working.");
     }));
 
   test("stops an operator in the demo and leaves the demo", () =>

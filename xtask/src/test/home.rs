@@ -14,7 +14,7 @@ const FOLDERS: [&str; 4] = ["HOME", "USERPROFILE", "APPDATA", "LOCALAPPDATA"];
 const OF_TOOLS: [(&str, &str); 2] = [("CARGO_HOME", ".cargo"), ("RUSTUP_HOME", ".rustup")];
 
 /// Variables that lead to the user's node or screen, or that change what `hearth` does.
-const REMOVED: [&str; 12] = [
+const REMOVED: [&str; 13] = [
     "DISPLAY",
     "WAYLAND_DISPLAY",
     "HEARTH_CATALOGUE_KEYS",
@@ -25,6 +25,7 @@ const REMOVED: [&str; 12] = [
     "HEARTH_NO_UPDATES",
     "HEARTH_RELAYS",
     "HEARTH_SIGNER_IN_NODE",
+    "HEARTH_AUTOMATIC_START",
     "HEARTH_STATE_DIR",
     "HEARTH_TIME_SERVERS",
 ];

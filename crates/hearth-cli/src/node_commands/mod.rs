@@ -63,8 +63,9 @@ pub(crate) use duties::{Arguments as DutiesArguments, run as duties};
 pub(crate) use exit::{Arguments as ExitArguments, run as exit};
 pub(crate) use fee_recipient::{Arguments as FeeRecipientArguments, run as fee_recipient};
 use hearth_api::client::Client;
-use hearth_api::error::UiError;
+use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::message::Role;
+use hearth_monitor::lifetime::{Service, stop_reason};
 use hearth_settings::Settings;
 use hearth_types::ValidatorPubkey;
 pub(crate) use keys::{Arguments as KeysArguments, run as keys};
@@ -102,7 +103,18 @@ pub(crate) struct NodeArguments {
 
 impl NodeArguments {
     async fn connect(&self) -> Result<Client, UiError> {
-        Client::connect(&self.folder(), Role::Cli).await
+        let folder = self.folder();
+        let mut connected = Client::connect(&folder, Role::Cli).await;
+        if let Err(UiError { code: ErrorCode::NotRunning, remedy, .. }) = &mut connected
+            && stop_reason(&folder).is_none()
+            && Service::of_folder(&folder).await == Service::On
+        {
+            *remedy = format!(
+                "Always on is turned on, but its service has ended or fails. This starts it, or shows the error: {}",
+                self.command("hearth run --wait-for-cluster")
+            );
+        }
+        connected
     }
 
     fn folder(&self) -> PathBuf {

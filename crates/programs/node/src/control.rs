@@ -22,6 +22,8 @@ pub struct Control {
     pub signer: Option<PathBuf>,
     /// Whether the owner wants the key shares in this process.
     pub signer_in_node: bool,
+    /// Whether a boot or a retry starts the node. A node that its owner stopped then ends at once.
+    pub is_automatic: bool,
     /// Protocols that the node runs next to Obol's.
     pub runners: Vec<Arc<dyn RunnerKind>>,
 }

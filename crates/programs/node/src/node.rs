@@ -23,7 +23,7 @@ use hearth_home::folder::{DataFolder, FolderError, cluster_folders};
 use hearth_home::{Installation, clock};
 use hearth_monitor::Observer;
 use hearth_monitor::channels::{AlertDispatcher, send_exit_alert};
-use hearth_monitor::lifetime::{Lifetime, Record, StopReason};
+use hearth_monitor::lifetime::{Lifetime, RebootCheck};
 use hearth_obol_node::{ObolServices, SignerPlace};
 use hearth_runtime::{DriverError, TaskMonitor};
 use hearth_settings::{Settings, SettingsHandle, check_settings};
@@ -67,7 +67,7 @@ async fn run_with(
     settings: Settings,
     installation: Installation,
     observer: Arc<dyn Observer>,
-    Control { stop, updates, signer, signer_in_node, mut runners }: Control,
+    Control { stop, updates, signer, signer_in_node, is_automatic, mut runners }: Control,
     pause: &(dyn Fn(u32) -> Duration + Send + Sync),
     task_monitor: TaskMonitor,
 ) -> Result<(), RunError> {
@@ -77,7 +77,7 @@ async fn run_with(
     }
     check_needed(folder.path()).map_err(RunError::Unreadable)?;
     let lifetime = Lifetime::of(folder.path());
-    if lifetime.stays_stopped(settings.mode).await {
+    if is_automatic && lifetime.stop_reason().is_some() {
         tracing::info!(
             remedy = "start it in the app or with hearth run",
             "owner stopped the node, not starting"
@@ -113,17 +113,10 @@ async fn run_with(
     let keys = KeysHandle::new(folder.path(), None, verify.clone(), Arc::clone(&installation));
     let importer = ClusterImporter::new(folder.path(), verify, Arc::clone(&installation));
     importer.set_open(!waits);
-    let begin = |record: &mut Record| {
-        let before = record.stop_reason();
-        record.begin(clock::now().get());
-        before
-    };
-    if lifetime.save(begin).await == Some(StopReason::Export) {
-        tracing::warn!(
-            remedy = "stop this node if the other one signs",
-            "another program may have the same key shares"
-        );
+    if let Some(reason) = lifetime.stop_reason() {
+        reason.warn_of_start();
     }
+    lifetime.save(|record| record.begin(clock::now().get())).await;
     let (dispatcher, channels) =
         AlertDispatcher::new(folder.path(), Arc::clone(&installation), lifetime.clone());
     // Tells a stop by the owner over the socket from one by the process that started this node.
@@ -159,6 +152,7 @@ async fn run_with(
         channels,
         by_owner.clone(),
         task_monitor.clone(),
+        RebootCheck { mode: settings_handle.in_effect().mode, installation: Arc::clone(&installation) },
     );
     let mut tasks = start_tasks(&folder, &lifetime, &status);
     let places = clients_places(&folder, &installation, settings_handle.in_effect().mode, signer);

@@ -12,6 +12,7 @@ use hearth_cluster::VerifyOptions;
 use hearth_history::{ClusterReplacement, DutyHistory};
 use hearth_monitor::channels::{AlertDispatcher, ChannelsHandle};
 use hearth_monitor::checks::MachineMonitor;
+use hearth_monitor::lifetime::RebootCheck;
 use hearth_monitor::metrics::{Metrics, SsvRunway, StatusMetrics};
 use hearth_monitor::status::{StatusEvent, StatusSender, StatusView};
 use hearth_monitor::watch_list::WatchList;
@@ -94,6 +95,7 @@ impl StatusService {
         channels: ChannelsHandle,
         stop_node: CancellationToken,
         task_monitor: TaskMonitor,
+        reboot: RebootCheck,
     ) -> Self {
         let options = VerifyOptions::of(&settings.in_effect());
         let test_network =
@@ -107,7 +109,7 @@ impl StatusService {
             &task_monitor,
         );
         let events = view.events.clone();
-        let (monitor, checks) = MachineMonitor::new(folder.to_owned(), settings.time_servers());
+        let (monitor, checks) = MachineMonitor::new(folder.to_owned(), settings.time_servers(), reboot);
         let battery = BatteryWatch::start(monitor.power(), settings.clone());
         let surveying = task_monitor.spawn("the checks of this computer", monitor.run(events.clone()));
         let need =

@@ -1,4 +1,4 @@
-//! Checks of the node's surroundings: clock, beacon nodes, reachability, disk, memory, sleep, power.
+//! Checks of the node's surroundings: clock, beacon nodes, reachability, disk, memory, sleep, power, reboot.
 //!
 //! The setup shows the list before a node has a cluster, and the app shows it at any time. The crate
 //! `hearth-status` grades the measurements and has the texts.
@@ -109,6 +109,28 @@ pub enum Measured {
         /// Minutes until the battery is empty.
         minutes_left: Option<u32>,
     },
+    /// Whether a node with validators returns after a restart of the computer.
+    Reboot {
+        /// Its next start.
+        starts: AfterReboot,
+    },
+}
+
+/// Start of a node after a restart of its computer.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum AfterReboot {
+    /// Not known, as in a container.
+    Unknown,
+    /// With the computer.
+    AtBoot,
+    /// With the computer, but only the closed keychain has the key of its sealed files.
+    WithoutKey,
+    /// When its user signs in.
+    AtSignIn,
+    /// Only by hand.
+    Never,
 }
 
 /// Source of the true time.

@@ -4,13 +4,15 @@ use serde_json::Value;
 
 /// Increases with each new variant that is sent, together with a new row below. A program sends its level in
 /// its hello.
-pub(crate) const LEVEL: u32 = 14;
+pub(crate) const LEVEL: u32 = 15;
 
 /// States that were added after level 0, with the closest older one.
 const STATES: [(&str, &str); 4] =
     [("not_signing", "dark"), ("outdated", "syncing"), ("stalled", "syncing"), ("refusing", "silent")];
 /// Kind of duty that was added after level 0, with the closest older one.
 const DUTY: (&str, &str) = ("builder_auth", "proposer_preferences");
+/// Check that was added after level 0.
+const CHECK: &str = "reboot";
 /// Kinds of alerts that were added after level 0.
 const ALERTS: [&str; 32] = [
     "alerts_not_sent",
@@ -52,6 +54,7 @@ pub(crate) fn translate(message: &mut Value) {
     match message {
         Value::Array(items) => {
             items.retain(|item| !item.pointer("/kind/code").and_then(Value::as_str).is_some_and(is_new));
+            items.retain(|item| item.pointer("/measured/check").is_none_or(|check| check != CHECK));
             items.iter_mut().for_each(translate);
         }
         Value::Object(fields) => {
@@ -84,12 +87,14 @@ mod tests {
         let mut message = json!({"snapshot": {
             "clusters": [{"seats": [{"number": 1, "state": "here"}, {"number": 2, "state": "not_signing"}]}],
             "beacons": [{"url": "b", "state": "outdated"}],
+            "checks": [{"measured": {"check": "reboot"}}, {"measured": {"check": "disk"}}],
             "alerts": [{"kind": {"code": "node_away", "minutes": 40}}, {"kind": {"code": "disk_low"}}],
         }});
         translate(&mut message);
         let expected = json!({"snapshot": {
             "clusters": [{"seats": [{"number": 1, "state": "here"}, {"number": 2, "state": "dark"}]}],
             "beacons": [{"url": "b", "state": "syncing"}],
+            "checks": [{"measured": {"check": "disk"}}],
             "alerts": [{"kind": {"code": "disk_low"}}],
         }});
         assert_eq!(message, expected);

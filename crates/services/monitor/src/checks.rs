@@ -19,6 +19,7 @@ use hearth_types::ClockAccuracy;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, MissedTickBehavior};
 
+use crate::lifetime::RebootCheck;
 use crate::status::{StatusEvent, StatusSender};
 pub(crate) use clock::offset as clock_offset;
 
@@ -55,6 +56,7 @@ pub struct Measure(pub oneshot::Sender<Machine>);
 pub struct MachineMonitor {
     folder: PathBuf,
     time_servers: Vec<String>,
+    reboot: RebootCheck,
     asked: mpsc::Receiver<Measure>,
     power: watch::Sender<Power>,
     machine: Machine,
@@ -67,11 +69,12 @@ pub struct MachineMonitor {
 
 impl MachineMonitor {
     /// Task for the disk of this folder, and its mailbox.
-    pub fn new(folder: PathBuf, time_servers: Vec<String>) -> (Self, Mailbox<Measure>) {
+    pub fn new(folder: PathBuf, time_servers: Vec<String>, reboot: RebootCheck) -> (Self, Mailbox<Measure>) {
         let (ask, asked) = Mailbox::new(WAITING);
         let monitor = Self {
             folder,
             time_servers,
+            reboot,
             asked,
             power: watch::Sender::new(Power::default()),
             machine: Machine::default(),
@@ -128,7 +131,9 @@ impl MachineMonitor {
             self.measured_at = Some(Instant::now());
             let folder = self.folder.clone();
             let measured = tokio::task::spawn_blocking(move || machine::measure(&folder));
-            if let (Ok(seen), sleep) = tokio::join!(measured, sleep::setting()) {
+            let (seen, sleep, after_reboot) =
+                tokio::join!(measured, sleep::setting(), self.reboot.measure(&self.folder));
+            if let Ok(seen) = seen {
                 self.machine.full_in_days = seen.free_mib.and_then(|free| self.trend.take(now().get(), free));
                 self.machine = Machine {
                     free_mib: seen.free_mib,
@@ -136,6 +141,7 @@ impl MachineMonitor {
                     power: seen.power.source,
                     minutes_left: seen.power.minutes_left,
                     sleep,
+                    after_reboot,
                     ..std::mem::take(&mut self.machine)
                 };
                 self.power.send_replace(seen.power);
@@ -165,12 +171,19 @@ impl MachineMonitor {
 
 #[cfg(test)]
 mod tests {
+    use hearth_api::view::Mode;
+    use hearth_home::Installation;
+
     use super::*;
+
+    fn in_terminal() -> RebootCheck {
+        RebootCheck { mode: Mode::Foreground, installation: Installation::at("unused".into()).into() }
+    }
 
     #[tokio::test]
     async fn requested_measurement_has_values_of_this_computer() {
         let folder = tempfile::tempdir().unwrap();
-        let (monitor, mailbox) = MachineMonitor::new(folder.path().to_owned(), Vec::new());
+        let (monitor, mailbox) = MachineMonitor::new(folder.path().to_owned(), Vec::new(), in_terminal());
         let (events, mut received) = StatusSender::new();
         let measuring = tokio::spawn(monitor.run(events));
         let machine = mailbox.request(Measure).await.unwrap();
@@ -184,7 +197,7 @@ mod tests {
 
     #[test]
     fn clock_that_is_off_is_queried_sooner_and_then_ever_later() {
-        let (mut monitor, _mailbox) = MachineMonitor::new(PathBuf::new(), Vec::new());
+        let (mut monitor, _mailbox) = MachineMonitor::new(PathBuf::new(), Vec::new(), in_terminal());
         for (offset, seconds) in [
             (None, 600),
             (Some(200), 600),

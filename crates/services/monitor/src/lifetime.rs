@@ -1,26 +1,31 @@
 //! History of the node's runs, in a small file of the data directory.
 //!
 //! It shows whether the last run was stopped, was killed, or ended because the computer was off. The rules are
-//! in `record.rs`.
+//! in `record.rs`. `service.rs`, `unit.rs` and `reboot.rs` ask the system how the node starts.
 
-mod boot;
+mod reboot;
 mod record;
+mod service;
 mod stopped;
+mod tool;
+mod unit;
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use hearth_api::incidents::{Downtime, NodeIncidents, UnexpectedExit};
-use hearth_api::view::Mode;
 use hearth_files::state::{LIFETIME, StateFile};
 use hearth_home::clock;
 use hearth_types::UnixMillis;
 use tokio::task::JoinHandle;
 
 use crate::local_time;
+pub use reboot::RebootCheck;
 pub use record::Record;
-pub use stopped::{StopReason, allow_start, check_export, record_export, stop_reason};
+pub use service::Service;
+pub use stopped::{StopReason, allow_start, check_export, lift_stop, record_export, stop_reason};
+pub use unit::Unit;
 
 /// Time between two entries of a running node.
 const EVERY: Duration = Duration::from_secs(60);
@@ -88,10 +93,9 @@ impl Lifetime {
         tokio::task::spawn_blocking(move || shared.write())
     }
 
-    /// Whether the node must end at once: its owner stopped it, and a service starts it with the computer.
-    pub async fn stays_stopped(&self, mode: Mode) -> bool {
-        let is_stopped = self.with(|record| record.stop_reason().is_some());
-        is_stopped && mode == Mode::AlwaysOn && boot::is_starting().await
+    /// Why only the owner may start the node. `None`: the app and the service may, too.
+    pub fn stop_reason(&self) -> Option<StopReason> {
+        self.with(|record| record.stop_reason())
     }
 
     /// Records every minute that the node runs. Never returns; drop it to stop.

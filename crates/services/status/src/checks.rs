@@ -8,7 +8,7 @@ pub(crate) use words::{beacon_remedy, beacon_state};
 
 use hearth_api::beacons::{BeaconState, BeaconView};
 use hearth_api::checks::{
-    Check, ClockSource, Grade, KeepAwake, Measured, PowerSource, RouterState, SleepSetting,
+    AfterReboot, Check, ClockSource, Grade, KeepAwake, Measured, PowerSource, RouterState, SleepSetting,
 };
 use hearth_api::view::{ClusterView, ConnectionPath, NodeView, OperatorState};
 use hearth_types::ClockAccuracy;
@@ -32,6 +32,8 @@ pub struct Machine {
     pub power: PowerSource,
     /// Minutes until the battery is empty.
     pub minutes_left: Option<u32>,
+    /// Start of the node after a restart of the computer. `None`: not measured.
+    pub after_reboot: Option<AfterReboot>,
 }
 
 /// Response time of a beacon node from which on it counts as slow.
@@ -95,6 +97,12 @@ fn grade(measured: &Measured) -> Grade {
             _ => Grade::Amber,
         },
         Measured::Power { .. } => Grade::Good,
+        Measured::Reboot { starts } => match starts {
+            AfterReboot::AtBoot => Grade::Good,
+            AfterReboot::Unknown => Grade::Unknown,
+            AfterReboot::AtSignIn => Grade::Amber,
+            AfterReboot::WithoutKey | AfterReboot::Never => Grade::Red,
+        },
     }
 }
 
@@ -118,6 +126,10 @@ pub fn checks(view: &NodeView, machine: &Machine) -> Vec<Check> {
     let awake = view.node.awake.clone();
     list.push(Measured::Sleep { setting: machine.sleep, slept: machine.slept, awake });
     list.push(Measured::Power { source: machine.power, minutes_left: machine.minutes_left });
+    // A cluster that cannot start, as without the key, does not report its validators.
+    if view.clusters.iter().any(|cluster| cluster.validators > 0) || !view.left_out.is_empty() {
+        list.extend(machine.after_reboot.map(|starts| Measured::Reboot { starts }));
+    }
     list.into_iter().map(check).collect()
 }
 

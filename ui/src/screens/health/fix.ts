@@ -11,6 +11,10 @@ export function fixFor(measured: Measured): { label: string; route: Route } | nu
       return { label: t("checks.fixBeacon"), route: { name: "setup", step: "beacon" } };
     case "reachability":
       return { label: t("checks.fixReach"), route: { name: "settings", tab: "node" } };
+    case "reboot":
+      return measured.starts === "without_key"
+        ? null
+        : { label: t("checks.fixReboot"), route: { name: "settings", tab: "node" } };
     case "sleep":
       return measured.awake.kind === "turned_off"
         ? { label: t("awake.title"), route: { name: "settings", tab: "node" } }

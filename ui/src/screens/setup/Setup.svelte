@@ -29,7 +29,9 @@
   const [before, after] = $derived([stepAt(step, -1), stepAt(step, 1)]);
   const isReady = $derived(conditions(node.stale ? null : node.view).every(({ met }) => met));
   const title = $derived(step === "done" && !isReady ? t("setup.almostDone") : stepName(step));
-  const fails = $derived(step === "checks" && (node.view?.checks ?? []).some(({ grade }) => grade === "red"));
+  // The start at boot has a step of its own.
+  const checks = $derived((node.view?.checks ?? []).filter(({ measured }) => measured.check !== "reboot"));
+  const fails = $derived(step === "checks" && checks.some(({ grade }) => grade === "red"));
 
   let saving = $state(false);
   let content = $state<HTMLElement>();
@@ -75,7 +77,7 @@
         />{/if}
     {:else if step === "checks"}
       <p>{t("setup.checksText")}</p>
-      <Checks checks={node.view?.checks ?? []} stale={node.stale} />
+      <Checks {checks} stale={node.stale} />
     {:else}
       <Card><div class="stack"><SetupStatus /></div></Card>
     {/if}

@@ -103,6 +103,14 @@ impl Record {
         self.exported = false;
     }
 
+    /// Ends a stop that the owner wanted, so its time is no absence.
+    pub(crate) fn lift_stop(&mut self, now_ms: u64) {
+        if self.stopped_by_owner {
+            self.alive_ms = now_ms;
+        }
+        self.allow_start();
+    }
+
     /// Why only the owner may start the node. `None`: the app and the service may, too.
     pub const fn stop_reason(&self) -> Option<StopReason> {
         match (self.exported, self.stopped_by_owner) {

@@ -4,7 +4,8 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use hearth_files::state::check_needed;
+use hearth_files::state::{LIFETIME, StateFile, check_needed};
+use hearth_home::clock;
 use hearth_home::folder::{DataFolder, FolderError, node_above};
 
 use super::{Lifetime, Record};
@@ -22,9 +23,21 @@ pub enum StopReason {
     Export,
 }
 
+impl StopReason {
+    /// Logs the risk of a start after this stop, if there is one.
+    pub fn warn_of_start(self) {
+        if self == Self::Export {
+            tracing::warn!(
+                remedy = "stop this node if the other one signs",
+                "another program may have the same key shares"
+            );
+        }
+    }
+}
+
 /// Why only the owner may start the node of a data directory. `None`: the app and the service may, too.
 pub fn stop_reason(folder: &Path) -> Option<StopReason> {
-    Lifetime::of(folder).with(|record| record.stop_reason())
+    Lifetime::of(folder).stop_reason()
 }
 
 /// Fails if [`record_export`] could not keep the node from starting, because its record is unreadable. Blocks.
@@ -43,20 +56,36 @@ pub fn record_export(folder: &Path) {
 /// Lets the app and the service start a node that was stopped for a short time, such as for an update. Blocks
 /// until its process has ended.
 pub fn allow_start(folder: &Path) {
-    for _ in 0..RELEASE_TRIES {
+    match open_after_node(folder) {
+        Ok(held) => Lifetime::of(held.path()).save_now(Record::allow_start),
+        // Another node has started, and has changed the record itself.
+        Err(FolderError::InUse(_)) => {}
+        Err(error) => tracing::warn!(%error, "cannot record that the node may start"),
+    }
+}
+
+/// Lifts a stop at the request of the owner, so that the service starts the node. Blocks.
+///
+/// Errors: the folder is in use, or the stop stays on the disk.
+pub fn lift_stop(folder: &Path) -> io::Result<()> {
+    let Some(reason) = stop_reason(folder) else { return Ok(()) };
+    let held = open_after_node(folder).map_err(io::Error::other)?;
+    reason.warn_of_start();
+    let file = StateFile::<Record>::new(held.path(), LIFETIME);
+    let mut record = file.read_or_default()?;
+    record.lift_stop(clock::now().get());
+    file.write(&record)
+}
+
+/// Locks the folder of a node that may still be ending.
+fn open_after_node(folder: &Path) -> Result<DataFolder, FolderError> {
+    for _ in 1..RELEASE_TRIES {
         match DataFolder::open(folder) {
-            Ok(held) => {
-                Lifetime::of(held.path()).save_now(Record::allow_start);
-                return;
-            }
-            // The node is still ending. If another one has started, it has changed the record itself.
             Err(FolderError::InUse(_)) => std::thread::sleep(RELEASE_PAUSE),
-            Err(error) => {
-                tracing::warn!(%error, "cannot record that the node may start");
-                return;
-            }
+            opened => return opened,
         }
     }
+    DataFolder::open(folder)
 }
 
 #[cfg(test)]
@@ -88,6 +117,18 @@ mod tests {
         allow_start(&node);
         record_export(&node);
         assert_eq!(stop_reason(&node), Some(StopReason::Export));
+    }
+
+    #[test]
+    fn lifted_stop_is_not_reported_as_an_absence() {
+        let folder = tempfile::tempdir().unwrap();
+        let stopped = r#"{"alive_ms":1000,"stopped_by_owner":true,"exported":true}"#;
+        std::fs::write(folder.path().join(LIFETIME), stopped).unwrap();
+        lift_stop(folder.path()).unwrap();
+        let lifetime = Lifetime::of(folder.path());
+        assert_eq!(lifetime.stop_reason(), None);
+        lifetime.with(|record| record.begin(clock::now().get()));
+        assert_eq!(lifetime.incidents().absence, None);
     }
 
     #[test]

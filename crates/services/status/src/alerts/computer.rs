@@ -34,6 +34,7 @@ pub(super) fn finding(check: &Check) -> Option<Finding> {
         // The view has the findings about beacon nodes and operators. Settings of the computer raise no alert.
         Measured::BeaconNode { .. }
         | Measured::Reachability { .. }
+        | Measured::Reboot { .. }
         | Measured::Memory { .. }
         | Measured::Sleep { .. } => return None,
     };

@@ -16,6 +16,24 @@ fn reach(dialed_in: &[&str], direct: u8, relayed: u8, others: u8) -> Measured {
 }
 
 #[test]
+fn node_with_validators_fails_a_check_if_it_would_not_return_after_a_reboot() {
+    for (validators, starts, expected) in [
+        (0, AfterReboot::Never, None),
+        (1, AfterReboot::Never, Some(Grade::Red)),
+        (1, AfterReboot::WithoutKey, Some(Grade::Red)),
+        (1, AfterReboot::AtSignIn, Some(Grade::Amber)),
+        (1, AfterReboot::Unknown, Some(Grade::Unknown)),
+        (1, AfterReboot::AtBoot, Some(Grade::Good)),
+    ] {
+        let view =
+            NodeView { clusters: vec![ClusterView { validators, ..cluster_view() }], ..NodeView::default() };
+        let list = checks(&view, &Machine { after_reboot: Some(starts), ..Machine::default() });
+        let row = list.iter().find(|check| check.measured == Measured::Reboot { starts });
+        assert_eq!(row.map(|check| check.grade), expected, "{validators} validators, {starts:?}");
+    }
+}
+
+#[test]
 fn reachability_includes_the_state_of_the_router() {
     let with = |router| {
         check(Measured::Reachability { dialed_in: Vec::new(), direct: 0, relayed: 2, others: 3, router })

@@ -1,7 +1,9 @@
 //! Texts of the checks.
 
 use hearth_api::beacons::BeaconState;
-use hearth_api::checks::{ClockSource, Grade, KeepAwake, Measured, PowerSource, RouterState, SleepSetting};
+use hearth_api::checks::{
+    AfterReboot, ClockSource, Grade, KeepAwake, Measured, PowerSource, RouterState, SleepSetting,
+};
 use hearth_text::text;
 
 use super::grade;
@@ -64,6 +66,21 @@ pub(super) fn of(measured: &Measured) -> Words {
             found: power(*source, *minutes_left),
             why: text!("check.power.why"),
             remedy: Some(text!("check.power.remedy")),
+        },
+        Measured::Reboot { starts } => Words {
+            title: text!("check.reboot.title"),
+            found: match starts {
+                AfterReboot::Unknown => text!("check.reboot.unknown"),
+                AfterReboot::AtBoot => text!("check.reboot.atBoot"),
+                AfterReboot::WithoutKey => text!("check.reboot.withoutKey"),
+                AfterReboot::AtSignIn => text!("check.reboot.atSignIn"),
+                AfterReboot::Never => text!("check.reboot.never"),
+            },
+            why: text!("check.reboot.why"),
+            remedy: Some(match starts {
+                AfterReboot::WithoutKey => text!("check.reboot.moveKey"),
+                _ => text!("check.reboot.remedy"),
+            }),
         },
     };
     Words { remedy: words.remedy.filter(|_| needs_remedy), ..words }

@@ -1,0 +1,139 @@
+//! The service of *Always on*, which starts the node with the computer. Its files are in `installers/`.
+
+use std::path::{Path, PathBuf};
+
+use hearth_types::system::System;
+
+use super::tool::{Reply, run};
+
+const MACOS_SERVICE: &str = "/Library/LaunchDaemons/org.hearth.node.plist";
+const WINDOWS_TASK: &str = "Hearth node";
+
+/// State of the service.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Service {
+    /// It starts the node with the computer.
+    On,
+    /// It does not.
+    Off,
+    /// There is no such service.
+    Missing,
+    /// The system did not report it.
+    Unknown,
+}
+
+impl Service {
+    /// Service of the user who runs this process.
+    pub async fn of_user() -> Self {
+        let reply = match System::THIS {
+            System::Linux if !Path::new("/run/systemd/system").exists() => return Self::Missing,
+            System::Linux => run("systemctl", &["show", "--property=LoadState,UnitFileState", &unit()]).await,
+            System::MacOs => run("plutil", &["-extract", "UserName", "raw", "-o", "-", MACOS_SERVICE]).await,
+            System::Windows => run("schtasks.exe", &["/Query", "/TN", WINDOWS_TASK]).await,
+        };
+        Self::read(System::THIS, &user(), &reply)
+    }
+
+    /// Service for the node of a data folder. A user has a service for one folder only.
+    pub async fn of_folder(folder: &Path) -> Self {
+        let service = Self::of_user().await;
+        if service == Self::Missing {
+            return service;
+        }
+        let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        match service_folder().await {
+            Some(own) if real(&own) != real(folder) => Self::Missing,
+            None if service == Self::On => Self::Unknown,
+            _ => service,
+        }
+    }
+
+    /// Whether the node may have to start before its user signs in.
+    pub const fn may_be_on(self) -> bool {
+        matches!(self, Self::On | Self::Unknown)
+    }
+
+    /// Asks the system to run the service, which needs no administrator. Does nothing if it runs.
+    ///
+    /// Errors: the message of a system that refuses, or whose service fails.
+    pub async fn request_start() -> Result<(), String> {
+        let reply = match System::THIS {
+            System::Linux => run("systemctl", &["start", "--no-ask-password", &unit()]).await,
+            System::Windows => run("schtasks.exe", &["/Run", "/TN", WINDOWS_TASK]).await,
+            // Only root can start a daemon of launchd, so its script waits until the stop is lifted.
+            System::MacOs => return Ok(()),
+        };
+        match reply {
+            Reply::Failure(message) => Err(message),
+            Reply::Output(_) | Reply::Unknown => Ok(()),
+        }
+    }
+
+    fn read(system: System, user: &str, reply: &Reply) -> Self {
+        let is_on = match (system, reply) {
+            (_, Reply::Unknown) | (System::Linux, Reply::Failure(_)) => return Self::Unknown,
+            (System::Linux, _) if reply.property("LoadState") != Some("loaded") => return Self::Missing,
+            (System::Linux, _) => reply.property("UnitFileState") == Some("enabled"),
+            (System::MacOs, Reply::Output(name)) => name == user,
+            (System::Windows, Reply::Output(tasks)) => tasks.contains(WINDOWS_TASK),
+            (System::MacOs | System::Windows, Reply::Failure(_)) => false,
+        };
+        if is_on { Self::On } else { Self::Off }
+    }
+}
+
+/// Name of the user on Linux and macOS.
+pub(super) fn user() -> String {
+    ["USER", "LOGNAME"].into_iter().find_map(|name| std::env::var(name).ok()).unwrap_or_default()
+}
+
+fn unit() -> String {
+    format!("hearth@{}.service", user())
+}
+
+/// Data folder of the service, which does not have the variables of this process.
+async fn service_folder() -> Option<PathBuf> {
+    let home = match System::THIS {
+        System::Linux => match run("getent", &["passwd", &user()]).await {
+            Reply::Output(account) => account.split(':').nth(5).map(PathBuf::from),
+            Reply::Failure(_) | Reply::Unknown => None,
+        },
+        System::MacOs | System::Windows => std::env::home_dir(),
+    };
+    let variable = |name: &str| std::env::var_os(name).filter(|_| name == "LOCALAPPDATA").map(PathBuf::from);
+    System::THIS.folder_of_app(variable, home)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn state_is_read_from_the_answer_of_each_system() {
+        use Service::{Missing, Off, On, Unknown};
+        let output = |text: &str| Reply::Output(text.into());
+        let failure = || Reply::Failure(String::new());
+        for (system, reply, expected) in [
+            (System::Linux, output("LoadState=loaded\nUnitFileState=enabled"), On),
+            (System::Linux, output("LoadState=loaded\nUnitFileState=enabled-runtime"), Off),
+            (System::Linux, output("LoadState=loaded\nUnitFileState=disabled"), Off),
+            (System::Linux, output("LoadState=not-found\nUnitFileState="), Missing),
+            (System::Linux, failure(), Unknown),
+            (System::MacOs, output("maya"), On),
+            (System::MacOs, output("sam"), Off),
+            (System::MacOs, failure(), Off),
+            (System::Windows, output("Hearth node  N/A  Running"), On),
+            (System::Windows, output(""), Off),
+            (System::Windows, failure(), Off),
+        ] {
+            assert_eq!(Service::read(system, "maya", &reply), expected, "{system:?}: {reply:?}");
+        }
+    }
+
+    #[test]
+    fn service_of_a_silent_system_may_be_on() {
+        for system in System::ALL {
+            assert!(Service::read(system, "maya", &Reply::Unknown).may_be_on(), "{system:?}");
+        }
+    }
+}
