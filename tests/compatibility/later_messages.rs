@@ -113,6 +113,7 @@ fn about() -> AboutNote {
 
 fn state() -> StateNote {
     StateNote {
+        newest_fork: None,
         program: Some(("0.2.0".into(), NOW)),
         alerts: Some(vec![("no_backup".into(), 2)]),
         checks: Some([9, 1, 2, 3]),

@@ -132,6 +132,8 @@ export function fixOf(kind: AlertKind): Fix {
     case "left_out":
     case "new_rules":
     case "no_builders":
+    case "fork_missing":
+    case "operators_lack_fork":
     case "operators_not_ready":
     case "node_exited":
     case "node_keeps_exiting":

@@ -415,7 +415,7 @@ mod tests {
         let facts =
             vec![ReportedFact { fact: NodeFact::Disk, title: "Disk".into(), text: "full in 3 days".into() }];
         view.clusters[0].seats[1].condition =
-            Some(NodeCondition { at_ms: 1_000, facts, unseen: None, backup_tested: None });
+            Some(NodeCondition { at_ms: 1_000, facts, ..NodeCondition::default() });
         let page = conditions(&view, 5_000);
         assert!(
             page.contains("\n    Disk: full in 3 days\n") && page.contains("Operator 4: not reported"),

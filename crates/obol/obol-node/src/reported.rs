@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use hearth_api::disclosure::{NodeCondition, NodeFact, ReportedFact};
 use hearth_obol::wire::state_note::StateNote;
+use hearth_status::utc_date;
 use hearth_text::text;
 use hearth_types::{OperatorIndex, UnixMillis};
 
@@ -49,7 +50,12 @@ pub(crate) fn condition(fact: NodeFact, state: &StateNote, now: UnixMillis) -> O
             state.checks.map(|[good, unknown, amber, red]| text!("factText.checks", good, amber, red, unknown))
         }
         NodeFact::BeaconNodes => {
-            state.beacon_nodes.map(|(usable, all)| text!("factText.beaconNodes", usable, all))
+            let (usable, all) = state.beacon_nodes?;
+            let working = text!("factText.beaconNodes", usable, all);
+            Some(match state.newest_fork {
+                Some(start) => text!("factText.newestFork", working, date = utc_date(start.get())),
+                None => working,
+            })
         }
         NodeFact::Disk => state.disk_full_in_days.map(|days| match days {
             None => text!("factText.diskOk"),
@@ -110,7 +116,14 @@ pub(crate) fn node_condition(state: &StateNote, at: UnixMillis, now: UnixMillis)
     };
     let unseen = state.unseen.as_ref().map(shares);
     let backup_tested = state.backup.map(|(_, tested)| tested.is_some());
-    (!facts.is_empty()).then_some(NodeCondition { at_ms: at.get(), facts, unseen, backup_tested })
+    let newest_fork_ms = state.newest_fork.map(UnixMillis::get);
+    (!facts.is_empty()).then_some(NodeCondition {
+        at_ms: at.get(),
+        facts,
+        unseen,
+        backup_tested,
+        newest_fork_ms,
+    })
 }
 
 #[cfg(test)]
@@ -162,6 +175,7 @@ mod tests {
             alerts: Some(Vec::new()),
             checks: Some([9, 0, 1, 0]),
             beacon_nodes: Some((2, 2)),
+            newest_fork: Some(NOW),
             disk_full_in_days: Some(None),
             backup: Some((Some(ago(3)), Some(ago(1)))),
             unseen: Some(Vec::new()),
@@ -171,7 +185,7 @@ mod tests {
             "v1, started today",
             "none",
             "9 good, 1 could be better, 0 failed, 0 unknown",
-            "2 of 2 work",
+            "2 of 2 work, ready for network upgrades up to 1970-04-11 00:00 UTC",
             "not filling up",
             "3 days ago, tested 1 day ago",
             "none",

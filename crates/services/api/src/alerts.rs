@@ -349,6 +349,22 @@ pub enum AlertKind {
         /// Whether one program has enough operators for blocks.
         proposes: bool,
     },
+    /// A beacon node of this node lacks a network upgrade.
+    ForkMissing {
+        /// Start of the upgrade.
+        from_ms: u64,
+        /// The source of that date and the beacon nodes, in sentences.
+        reason: String,
+    },
+    /// Other operators report beacon nodes that lack a network upgrade.
+    OperatorsLackFork {
+        /// Start of the upgrade.
+        from_ms: u64,
+        /// These operators.
+        names: Vec<String>,
+        /// Operators that report nothing.
+        unknown: Vec<String>,
+    },
     /// The owner uses builders, but has listed none for the time from Gloas on.
     NoBuilders {
         /// Start of the upgrade.

@@ -25,6 +25,10 @@ pub struct BeaconView {
     pub head_delay_ms: Option<u64>,
     /// Its latest error message.
     pub last_error: Option<String>,
+    /// Starts of the network upgrades in its schedule. Empty: unknown.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(as = "Option<Vec<u64>>", optional))]
+    pub forks_ms: Vec<u64>,
 }
 
 /// Whether a beacon node can be used.

@@ -136,6 +136,10 @@ pub struct NodeCondition {
     /// Whether its owner has tested a backup. `None`: not reported.
     #[serde(default)]
     pub backup_tested: Option<bool>,
+    /// Start of the newest network upgrade that one of its beacon nodes has. `None`: not reported.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub newest_fork_ms: Option<u64>,
 }
 
 /// Fact about this node, and whether the other operators see it.

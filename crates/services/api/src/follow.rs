@@ -198,6 +198,7 @@ mod tests {
             latency_ms: None,
             head_delay_ms: None,
             last_error: None,
+            forks_ms: Vec::new(),
         };
         let state = prop_oneof![Just(BeaconState::Ready), Just(BeaconState::Silent)];
         let beacons = prop::collection::vec(state.prop_map(beacon), 0..2);

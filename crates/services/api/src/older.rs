@@ -14,7 +14,7 @@ const DUTY: (&str, &str) = ("builder_auth", "proposer_preferences");
 /// Check that was added after level 0.
 const CHECK: &str = "reboot";
 /// Kinds of alerts that were added after level 0.
-const ALERTS: [&str; 32] = [
+const ALERTS: [&str; 34] = [
     "alerts_not_sent",
     "budget",
     "change_requested",
@@ -23,6 +23,7 @@ const ALERTS: [&str; 32] = [
     "client_version",
     "clients_disk",
     "connection_flood",
+    "fork_missing",
     "lido_exit",
     "local_socket_failed",
     "no_builders",
@@ -30,6 +31,7 @@ const ALERTS: [&str; 32] = [
     "node_exited",
     "node_keeps_exiting",
     "operator_not_signing",
+    "operators_lack_fork",
     "operators_not_ready",
     "other_withdrawal_address",
     "signer_in_node",

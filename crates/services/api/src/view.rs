@@ -561,6 +561,11 @@ impl NodeView {
         self.clusters.iter().filter(|cluster| cluster.has(Feature::OwnValidators))
     }
 
+    /// Start of the newest network upgrade that one of its beacon nodes has.
+    pub fn newest_fork_ms(&self) -> Option<u64> {
+        self.beacons.iter().flat_map(|beacon| &beacon.forks_ms).copied().max()
+    }
+
     /// Cluster that a request is about, by the rule of [`select`].
     pub fn cluster(&self, wanted: Option<ClusterId>) -> Result<Option<&ClusterView>, UiError> {
         select(&self.clusters, wanted)

@@ -457,7 +457,7 @@ impl StatusTask {
             self.view.slot = spec.slot_at(now);
             let statuses = statuses.borrow();
             let epoch = spec.epoch_of(self.view.slot.unwrap_or_default());
-            self.view.beacons = statuses.iter().map(|status| beacon_view(status, epoch)).collect();
+            self.view.beacons = statuses.iter().map(|status| beacon_view(status, spec, epoch)).collect();
             if let Some(network) = &mut self.view.network {
                 // Without a usable beacon node, its last report still applies.
                 let is_reported = statuses.iter().any(NodeStatus::usable);
@@ -575,7 +575,17 @@ fn beacon_state(status: &NodeStatus, epoch: Epoch) -> BeaconState {
     }
 }
 
-fn beacon_view(status: &NodeStatus, epoch: Epoch) -> BeaconView {
+/// Starts of the forks of a beacon node on this chain, including the first that this version does not support.
+fn fork_starts(status: &NodeStatus, spec: &ChainSpec) -> Vec<u64> {
+    let Some(schedule) = status.forks.as_ref().filter(|_| status.network_ok) else { return Vec::new() };
+    let epochs = schedule.forks().iter().map(|fork| fork.epoch).chain([schedule.horizon()]);
+    let scheduled = epochs.filter(|epoch| *epoch != Epoch::FAR_FUTURE);
+    let mut starts = Vec::from_iter(scheduled.map(|epoch| spec.slot_start(spec.first_slot(epoch)).get()));
+    starts.dedup();
+    starts
+}
+
+fn beacon_view(status: &NodeStatus, spec: &ChainSpec, epoch: Epoch) -> BeaconView {
     BeaconView {
         url: status.url.to_string(),
         version: status.version.clone(),
@@ -585,6 +595,7 @@ fn beacon_view(status: &NodeStatus, epoch: Epoch) -> BeaconView {
         latency_ms: status.latency_ms,
         head_delay_ms: status.head_delay_ms,
         last_error: status.last_error.clone(),
+        forks_ms: fork_starts(status, spec),
     }
 }
 

@@ -43,7 +43,9 @@ mod replay;
 mod restart;
 mod runbook;
 
-pub use alerts::{Absence, AlertEngine, SsvBalance, SsvCluster, SsvCopy, SsvOperator, SsvStatus, Transition};
+pub use alerts::{
+    Absence, AlertEngine, SsvBalance, SsvCluster, SsvCopy, SsvOperator, SsvStatus, Transition, utc_date,
+};
 pub use charter::{describe_charters, describe_report};
 pub use checks::{Machine, check, checks};
 pub use diversity::{diversity, offline_without, typed_parts, with_other_part};

@@ -1090,6 +1090,7 @@ impl Owner {
             latency_ms: Some(5),
             head_delay_ms: None,
             last_error: None,
+            forks_ms: Vec::new(),
         };
         let network = NetworkView {
             name: "hoodi".into(),

@@ -82,6 +82,7 @@ impl OwnFacts {
             alerts: state.alerts.filter(|_| tells(NodeFact::Alerts)),
             checks: state.checks.filter(|_| tells(NodeFact::Checks)),
             beacon_nodes: state.beacon_nodes.filter(|_| tells(NodeFact::BeaconNodes)),
+            newest_fork: state.newest_fork.filter(|_| tells(NodeFact::BeaconNodes)),
             disk_full_in_days: state.disk_full_in_days.filter(|_| tells(NodeFact::Disk)),
             backup: state.backup.filter(|_| tells(NodeFact::Backup)),
             unseen: state.unseen.filter(|_| tells(NodeFact::Unseen)),
@@ -195,6 +196,7 @@ fn state(view: &NodeView, cluster: &ClusterView, backup: BackupNotes) -> StateNo
         alerts: Some(alerts.map(|alert| (alert.kind.code(), severity(alert.severity))).collect()),
         checks: Some([Grade::Good, Grade::Unknown, Grade::Amber, Grade::Red].map(grade)),
         beacon_nodes: Some((count(usable.count()), count(view.beacons.len()))),
+        newest_fork: view.newest_fork_ms().map(UnixMillis::new),
         disk_full_in_days: disk,
         backup: Some((backup.made_ms.map(UnixMillis::new), backup.tested_ms.map(UnixMillis::new))),
         unseen: Some(

@@ -27,6 +27,8 @@ pub struct StateNote {
     pub checks: Option<[u32; 4]>,
     /// Usable beacon nodes, and all.
     pub beacon_nodes: Option<(u32, u32)>,
+    /// Start of the newest fork that one of them has. Reported together with [`Self::beacon_nodes`].
+    pub newest_fork: Option<UnixMillis>,
     /// Days until the disk is full. Inner `None`: not foreseeable.
     pub disk_full_in_days: Option<Option<u32>>,
     /// Times of the last backup and of its last test, if there were any.
@@ -77,6 +79,8 @@ struct BeaconNodes {
     usable: u32,
     #[prost(uint32, tag = "2")]
     all: u32,
+    #[prost(uint64, optional, tag = "3")]
+    newest_fork_ms: Option<u64>,
 }
 
 #[derive(Clone, Eq, PartialEq, prost::Message)]
@@ -122,7 +126,17 @@ struct Body {
 impl StateNote {
     /// Creates the note with the current time. It is outdated after a quarter of an hour.
     pub fn note(&self, now: UnixMillis) -> Note {
-        let Self { program, alerts, checks, beacon_nodes, disk_full_in_days, backup, unseen, informed } = self;
+        let Self {
+            program,
+            alerts,
+            checks,
+            beacon_nodes,
+            newest_fork,
+            disk_full_in_days,
+            backup,
+            unseen,
+            informed,
+        } = self;
         let program = program.as_ref();
         let alert = |(code, severity): &(String, u32)| Alert { code: shortened(code), severity: *severity };
         let shares = |operators: &[OperatorIndex]| {
@@ -135,7 +149,11 @@ impl StateNote {
                 .as_ref()
                 .map(|alerts| Alerts { current: alerts.iter().take(MAX_REPORTED_ALERTS).map(alert).collect() }),
             checks: checks.map(|[good, unknown, amber, red]| Checks { good, unknown, amber, red }),
-            beacon_nodes: beacon_nodes.map(|(usable, all)| BeaconNodes { usable, all }),
+            beacon_nodes: beacon_nodes.map(|(usable, all)| BeaconNodes {
+                usable,
+                all,
+                newest_fork_ms: newest_fork.map(UnixMillis::get),
+            }),
             disk: disk_full_in_days.map(|full_in_days| Disk { full_in_days }),
             backup: backup.map(|(made, tested)| Backup {
                 made_ms: made.map(UnixMillis::get),
@@ -164,6 +182,7 @@ impl StateNote {
             program: program.map(|of| (shortened(&of.version), UnixMillis::new(of.started_ms))),
             alerts: alerts.map(|of| of.current.into_iter().take(MAX_REPORTED_ALERTS).map(alert).collect()),
             checks: checks.map(|of| [of.good, of.unknown, of.amber, of.red]),
+            newest_fork: beacon_nodes.as_ref().and_then(|of| of.newest_fork_ms).map(UnixMillis::new),
             beacon_nodes: beacon_nodes.map(|of| (of.usable, of.all)),
             disk_full_in_days: disk.map(|of| of.full_in_days),
             backup: backup.map(|of| (of.made_ms.map(UnixMillis::new), of.tested_ms.map(UnixMillis::new))),
@@ -191,6 +210,7 @@ mod tests {
             alerts: Some(vec![("a".repeat(MAX_TEXT_BYTES), 3); alerts]),
             checks: Some([u32::MAX; 4]),
             beacon_nodes: Some((u32::MAX, u32::MAX)),
+            newest_fork: Some(UnixMillis::new(u64::MAX)),
             disk_full_in_days: Some(Some(u32::MAX)),
             backup: Some((Some(NOW), Some(NOW))),
             unseen: Some((0..32).map(operator).collect()),

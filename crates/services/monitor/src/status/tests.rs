@@ -324,6 +324,24 @@ async fn each_state_of_the_only_beacon_node_has_its_own_advice() {
 }
 
 #[tokio::test]
+async fn beacon_node_without_the_fork_of_another_has_an_alert_until_its_update() {
+    let new = hearth_types::ForkSchedule::new(spec().forks.forks().to_vec(), Epoch::new(9_000)).unwrap();
+    let with = |url, forks| NodeStatus { forks: Some(forks), ..beacon(url) };
+    let beacons = vec![with("http://127.0.0.1:1", new.clone()), with("http://127.0.0.1:2", spec().forks)];
+    let mut node = TestNode::new(None, beacons);
+    node.simulate(10 * SLOTS..11 * SLOTS, true);
+    assert_eq!(node.raised_kinds(), ["fork_missing"]);
+    let alert = node.task.view.alerts[0].clone();
+    assert!(alert.text.contains("missing at http://127.0.0.1:2"), "{alert:?}");
+
+    node.statuses.send_modify(|all| all[1].forks = Some(new));
+    node.simulate(11 * SLOTS..11 * SLOTS + 5, true);
+    assert_eq!(node.task.view.alerts[0].title, alert.title, "it keeps its date while it ends");
+    node.simulate(11 * SLOTS + 5..13 * SLOTS, true);
+    assert_eq!(node.task.view.alerts, []);
+}
+
+#[tokio::test]
 async fn outdated_and_silent_beacon_nodes_are_both_unusable() {
     let old = NodeStatus { agrees_until: Epoch::new(20), ..beacon("http://127.0.0.1:2") };
     let mut node = TestNode::new(None, vec![beacon("http://127.0.0.1:1"), old]);

@@ -29,7 +29,7 @@ use super::signatures::SignatureWatch;
 use super::ssv::{SsvCause, SsvReports};
 use super::track::{Track, Transition};
 use super::upgrades::{gloas_findings, new_rules_finding};
-use super::{budget, clients, computer};
+use super::{budget, clients, computer, forks};
 use crate::checks::{BEACON_SLOW_MS, no_beacon_node};
 
 pub(super) const SECOND: u64 = 1_000;
@@ -109,6 +109,8 @@ pub(super) enum Cause {
     FeesWanted(ClusterId),
     ChangeRequested(ClusterId, u8),
     NewRules,
+    ForkMissing,
+    OperatorsLackFork(ClusterId),
     OperatorsNotReady(ClusterId),
     NoBuilders(ClusterId),
     ClockOff,
@@ -323,6 +325,7 @@ impl AlertEngine {
         );
         findings.push(node::start_finding(view, self.start_step, blind));
         findings.push(self.flood_finding());
+        findings.extend(forks::findings(now_ms, view));
         findings.extend(view.channels.iter().map(channel_finding));
         findings.extend(view.left_out.iter().map(left_out_finding));
         let clock_error_ms = computer::clock_error_ms(&view.checks);

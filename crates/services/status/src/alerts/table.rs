@@ -10,6 +10,7 @@ use super::away::{AWAY_MINUTES, AWAY_MISSES};
 use super::budget::BUDGET_VOTES;
 use super::definition::{Definition, End, Recall, Rule, Steps, Waiting};
 use super::findings::OTHER_CHAIN_DUTIES;
+use super::forks::operators_text;
 use super::node::KEEPS_EXITING;
 use super::rejections::FLOOD;
 use super::upgrades::{NEW_RULES_CRITICAL_DAYS, date, new_rules_action, not_ready_text};
@@ -330,6 +331,24 @@ pub(crate) fn definition(kind: &AlertKind) -> Definition<'_> {
             text: not_ready_text(outdated, other_blocks, *attests, *proposes),
             action: Some(text!("alert.notReady.action")),
             rule: Rule::when(text!("condition.notReady")),
+            steps: Steps::Action,
+            waiting: Waiting::Spare,
+            recall: Recall::Duties,
+        },
+        AlertKind::ForkMissing { from_ms, reason } => Definition {
+            title: text!("alert.forkMissing.title", date = date(*from_ms)),
+            text: reason.clone(),
+            action: Some(text!("alert.forkMissing.action")),
+            rule: Rule::when(text!("condition.forkMissing")),
+            steps: Steps::Action,
+            waiting: Waiting::Spare,
+            recall: Recall::Duties,
+        },
+        AlertKind::OperatorsLackFork { from_ms, names, unknown } => Definition {
+            title: text!("alert.operatorsLackFork.title", date = date(*from_ms)),
+            text: operators_text(names, unknown),
+            action: Some(text!("alert.operatorsLackFork.action")),
+            rule: Rule::when(text!("condition.operatorsLackFork")),
             steps: Steps::Action,
             waiting: Waiting::Spare,
             recall: Recall::Duties,

@@ -83,6 +83,15 @@ pub(crate) fn examples() -> Vec<AlertKind> {
             attests: true,
             proposes: true,
         },
+        AlertKind::ForkMissing {
+            from_ms: 1_800_000_000_000,
+            reason: text!("alert.forkMissing.hearth", urls = "http://127.0.0.1:5052"),
+        },
+        AlertKind::OperatorsLackFork {
+            from_ms: 1_800_000_000_000,
+            names: vec![text!("operator.number", number = 2)],
+            unknown: Vec::new(),
+        },
         AlertKind::NoBuilders { from_ms: 1_800_000_000_000 },
         AlertKind::Leaving { validators, days: 1, unsigned: 1, announced_by: Vec::new() },
         AlertKind::SsvLiquidated { owner: owner(), operators: operators_of(), validators },

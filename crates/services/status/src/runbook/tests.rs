@@ -128,6 +128,7 @@ fn reports_of_the_operators_show_whether_one_is_absent_and_who_reaches_it() {
         agreed: true,
     };
     let report = |minute: u64, unseen: &[u8]| NodeCondition {
+        newest_fork_ms: None,
         at_ms: minute * MINUTE,
         facts: Vec::new(),
         unseen: Some(unseen.to_vec()),

@@ -1,0 +1,121 @@
+use hearth_api::alerts::Severity::{Critical, Info, Warning};
+use hearth_api::disclosure::NodeCondition;
+use hearth_testkit::cluster_view;
+
+use super::*;
+use crate::AlertEngine;
+
+const NOW: u64 = 1_790_000_000_000;
+const OLD: u64 = NOW - 300 * DAY;
+const SOON: u64 = NOW + DAY;
+const LATER: u64 = NOW + 20 * DAY;
+
+/// Node of operator 1, with the newest fork of each of its beacon nodes and of each other operator.
+fn view(own: &[u64], others: &[Option<u64>]) -> NodeView {
+    let beacon =
+        |&ms| BeaconView { url: format!("http://{ms}"), forks_ms: vec![OLD, ms], ..BeaconView::default() };
+    let seat = |(number, &newest_fork_ms)| OperatorStatus {
+        number,
+        me: number == 1,
+        nickname: Some("Sam".into()),
+        condition: Some(NodeCondition { newest_fork_ms, ..NodeCondition::default() }),
+        ..OperatorStatus::default()
+    };
+    let seats = (1_u8..).zip([&None].into_iter().chain(others)).map(seat).collect();
+    let clusters = vec![ClusterView { seats, ..cluster_view() }];
+    NodeView { beacons: own.iter().map(beacon).collect(), clusters, ..NodeView::default() }
+}
+
+/// Severity and text of the alerts about the own beacon nodes, and about the other operators.
+fn alerts(now_ms: u64, view: &NodeView) -> [Option<(Severity, String)>; 2] {
+    let mut engine = AlertEngine::default();
+    engine.update(now_ms, view);
+    ["fork_missing", "operators_lack_fork"].map(|code| {
+        engine.current().into_iter().find(|alert| alert.kind.code() == code).map(|it| (it.severity, it.text))
+    })
+}
+
+fn severities(now_ms: u64, view: &NodeView) -> [Option<Severity>; 2] {
+    alerts(now_ms, view).map(|alert| alert.map(|(severity, _)| severity))
+}
+
+#[test]
+fn severity_follows_the_witnesses_and_the_date() {
+    for (name, own, others, expected) in [
+        ("no fork is scheduled", &[OLD][..], [OLD, OLD, OLD], [None, None]),
+        ("all are ready", &[SOON], [SOON, SOON, SOON], [None, None]),
+        ("one has updated", &[OLD], [SOON, OLD, OLD], [Some(Info), None]),
+        ("two have updated", &[OLD], [LATER, LATER, OLD], [Some(Warning), None]),
+        ("and it is near", &[OLD], [SOON, SOON, OLD], [Some(Critical), None]),
+        ("and it has begun", &[OLD], [NOW, NOW, OLD], [Some(Critical), None]),
+        ("a spare beacon node is old", &[SOON, OLD], [SOON, SOON, SOON], [Some(Warning), None]),
+        ("one is behind", &[SOON], [SOON, SOON, OLD], [None, Some(Info)]),
+        ("two are behind", &[LATER], [LATER, OLD, OLD], [None, Some(Warning)]),
+        ("two are behind, and it is near", &[SOON], [SOON, OLD, OLD], [None, Some(Critical)]),
+        ("the others have postponed it", &[SOON], [LATER, LATER, LATER], [Some(Warning), None]),
+        ("the others have an earlier date", &[LATER], [SOON, SOON, SOON], [Some(Critical), Some(Warning)]),
+    ] {
+        assert_eq!(severities(NOW, &view(own, &others.map(Some))), expected, "{name}");
+    }
+}
+
+#[test]
+fn dishonest_operators_cause_only_a_notice_with_their_number_and_hide_no_warning() {
+    let lies = [0, OLD - 1, OLD, OLD + 1, NOW, SOON - 1, SOON, LATER, u64::MAX];
+    for (liars, honest) in [(1, 0), (1, 1), (1, 2), (2, 4), (3, 6)] {
+        for lie in lies.map(Some).into_iter().chain([None]) {
+            let reports = |truth| [vec![lie; liars], vec![Some(truth); honest]].concat();
+            for truth in [OLD, SOON] {
+                let mut twice = view(&[truth], &reports(truth));
+                twice.clusters.extend(twice.clusters.clone());
+                for (severity, text) in alerts(NOW, &twice).into_iter().flatten() {
+                    assert_eq!(severity, Info, "{liars} with {lie:?}");
+                    assert!(text.contains("Sam (operator 2)"), "{text}");
+                }
+            }
+            if honest > liars {
+                assert_eq!(severities(NOW, &view(&[OLD], &reports(SOON)))[0], Some(Critical), "{lie:?}");
+                assert_eq!(severities(NOW, &view(&[SOON], &reports(OLD)))[1], Some(Critical), "{lie:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn node_without_reports_is_warned_of_the_fork_that_hearth_knows() {
+    const GLOAS: u64 = 1_797_361_944_000;
+    const GENESIS: u64 = 1_742_213_400_000;
+    for (name, genesis_ms, own, now_ms, expected) in [
+        ("a month before", GENESIS, OLD, GLOAS - 30 * DAY, Some(Warning)),
+        ("a day before", GENESIS, OLD, GLOAS - DAY, Some(Critical)),
+        ("afterward", GENESIS, OLD, GLOAS, Some(Warning)),
+        ("ready", GENESIS, GLOAS, GLOAS - DAY, None),
+        ("postponed", GENESIS, GLOAS + DAY, GLOAS - DAY, None),
+        ("a private chain of that name", GENESIS + 1_000, OLD, GLOAS - DAY, None),
+    ] {
+        let network = Some(NetworkView {
+            name: "hoodi".into(),
+            test: true,
+            genesis_ms,
+            slot_ms: 12_000,
+            slots_per_epoch: 32,
+            coin: Default::default(),
+            unknown_from_ms: None,
+        });
+        assert_eq!(
+            severities(now_ms, &NodeView { network, ..view(&[own], &[None; 3]) }),
+            [expected, None],
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn unknown_schedule_does_not_count_as_ready() {
+    let mut view = view(&[SOON], &[Some(OLD), Some(SOON), None]);
+    let [_, Some((_, text))] = alerts(NOW, &view) else { panic!("no alert") };
+    assert!(text.ends_with("Nothing is known about Sam (operator 4)."), "{text}");
+
+    view.beacons[0].forks_ms.clear();
+    assert!(findings(NOW, &view).all(|finding| finding.verdict == Verdict::Unknown));
+}
