@@ -132,6 +132,14 @@ pub(crate) fn ipv6_of_ipv4(listen: &Multiaddr) -> Option<Multiaddr> {
     }
 }
 
+/// Returns a listen address with those for IPv6 and QUIC at its port. A UDP port that the system has `refused` is left
+/// out, because it may belong to another program.
+pub(crate) fn with_related(listen: &Multiaddr, quic: bool, refused: &[Multiaddr]) -> Vec<Multiaddr> {
+    let tcp = Vec::from_iter([listen.clone()].into_iter().chain(ipv6_of_ipv4(listen)));
+    let udp = Vec::from_iter(tcp.iter().filter_map(quic_of_tcp).filter(|udp| quic && !refused.contains(udp)));
+    [tcp, udp].concat()
+}
+
 /// Whether an address that a peer reports is worth dialing. `near`: the peer is on this machine.
 pub(crate) fn is_worth_dialing(address: &Multiaddr, near: bool) -> bool {
     match host_and_port(&parts(address)) {
@@ -406,5 +414,18 @@ mod tests {
 
     fn parsed(text: &str, expected: Result<&str, AddressFault>) -> Result<String, InvalidAddress> {
         expected.map(str::to_owned).map_err(|fault| InvalidAddress { text: text.to_owned(), fault })
+    }
+
+    #[test]
+    fn udp_port_is_mapped_before_a_listener_reports_it_unless_it_is_taken() {
+        let all = listen("0.0.0.0:3610").unwrap();
+        let taken = [quic_of_tcp(&all).unwrap()];
+        let udp = Inside { port: 3610, udp: true };
+        for (quic, refused, expected) in
+            [(true, &[][..], [true; 2]), (false, &[], [false; 2]), (true, &taken, [false, true])]
+        {
+            let Ports { ipv4, ipv6 } = ports_of(with_related(&all, quic, refused));
+            assert_eq!([ipv4.contains(&udp), ipv6.contains(&udp)], expected, "{quic}, {refused:?}");
+        }
     }
 }

@@ -165,7 +165,10 @@ pub async fn start_behind(
     .with_max_negotiating_inbound_streams(NEGOTIATING_STREAMS);
     let mut swarm: Swarm<Behaviour> = Swarm::new(transport, behaviour, own_id, config);
     crate::net::refuse_taken(&listen)?;
-    let (listeners, listening) = Listeners::open(&listen, quic, is_here, |address| swarm.listen_on(address))?;
+    let mut refused = Vec::new();
+    let listen_on =
+        |address: libp2p::Multiaddr| swarm.listen_on(address.clone()).inspect_err(|_| refused.push(address));
+    let (listeners, listening) = Listeners::open(&listen, quic, is_here, listen_on)?;
 
     let (snapshot, read_snapshot) = watch::channel(Snapshot::default());
     let relays = Relay::listed(relays, &timing);
@@ -179,7 +182,11 @@ pub async fn start_behind(
     let stop = stop.child_token();
     let tasks = TaskTracker::new();
     let (tell_router, own_router) = watch::channel(PortMappingState::default());
-    let inside = if map_ports && mapping.is_none() { net.ports_inside(&listen) } else { Ports::default() };
+    let inside = if map_ports && mapping.is_none() {
+        net.ports_inside(&listen, quic, &refused)
+    } else {
+        Ports::default()
+    };
     if inside != Ports::default() {
         tasks.spawn(port_mapping::keep_open(
             inside,

@@ -124,10 +124,14 @@ impl Net {
 
     /// Returns the local ports that a router must map. `asked`: the configured addresses. Their interfaces may
     /// follow later, such as after a reboot.
-    pub(crate) fn ports_inside(&self, asked: &[(String, Multiaddr)]) -> Ports {
-        let asked =
-            asked.iter().flat_map(|(_, address)| [Some(address.clone()), address::ipv6_of_ipv4(address)]);
-        address::ports_of(self.swarm.listeners().cloned().chain(asked.flatten()))
+    pub(crate) fn ports_inside(
+        &self,
+        asked: &[(String, Multiaddr)],
+        quic: bool,
+        refused: &[Multiaddr],
+    ) -> Ports {
+        let asked = asked.iter().flat_map(|(_, address)| address::with_related(address, quic, refused));
+        address::ports_of(self.swarm.listeners().cloned().chain(asked))
     }
 
     /// Handles a change of the port mapping, and sends the new addresses to peers.
