@@ -44,7 +44,8 @@ pub enum PortMappingState {
     Silent,
     /// The router refuses to map a port, for this reason.
     Refuses(String),
-    /// The router maps ports, but it is behind another router, and its address is not public.
+    /// The router maps ports, but it is behind another router, and its address is not public. The address is
+    /// unspecified if the router names none.
     Nested(IpAddr),
     /// The router maps these ports.
     Open(Vec<MappedPort>),
@@ -57,6 +58,7 @@ impl fmt::Display for PortMappingState {
             Self::Searching => f.write_str("looking"),
             Self::Silent => f.write_str("no answer"),
             Self::Refuses(reason) => write!(f, "refuses: {reason}"),
+            Self::Nested(address) if address.is_unspecified() => f.write_str("no public address"),
             Self::Nested(address) => write!(f, "behind another router, at {address}"),
             Self::Open(ports) => {
                 f.write_str("open:")?;
@@ -212,7 +214,9 @@ impl MappingTask {
             };
             // A router that no longer answers may have been replaced.
             let lost = matches!(found, PortMappingState::Silent | PortMappingState::Refuses(_));
-            if lost {
+            // Its next address may belong to another of its services.
+            let lacks_address = matches!(found, PortMappingState::Nested(address) if address.is_unspecified());
+            if lost || lacks_address {
                 client = None;
             }
             pause = self.pace.after(pause, !lost, was_mapped);

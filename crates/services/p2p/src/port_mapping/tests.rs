@@ -105,6 +105,16 @@ async fn pinholes_are_shown_next_to_mapped_ports_and_closed_at_the_end() {
 }
 
 #[tokio::test]
+async fn router_that_withholds_its_address_has_no_public_one() {
+    let router = HomeRouter::start(Manner::WithholdsAddress).await;
+    let (mut view, stop, task) = asks(&router);
+    let found = comes_to(&mut view, |router| matches!(router, PortMappingState::Nested(_))).await;
+    assert_eq!(found.to_string(), "no public address");
+    stop.cancel();
+    task.await.unwrap();
+}
+
+#[tokio::test]
 async fn port_in_use_is_replaced_by_one_that_stays() {
     let router = HomeRouter::start(Manner::IsInUse).await;
     let (mut view, stop, task) = asks(&router);

@@ -112,15 +112,16 @@ impl Upnp {
     pub(super) async fn find(search: Search, gateway: Option<IpAddr>) -> Option<Self> {
         let mut responses = SearchResponses::to(search, gateway).await?;
         while let Some(location) = responses.next().await {
-            if let Some(found) = Self::at(&location).await {
+            let is_gateway = gateway.is_none_or(|gateway| gateway == location.ip());
+            if let Some(found) = Self::at(&location, is_gateway).await {
                 return Some(found);
             }
         }
         None
     }
 
-    async fn at(location: &Location) -> Option<Self> {
-        let device = timeout(TIMEOUT, Device::at(location)).await.ok()??;
+    async fn at(location: &Location, is_gateway: bool) -> Option<Self> {
+        let device = timeout(TIMEOUT, Device::at(location, is_gateway)).await.ok()??;
         Some(Self { device, outside: BTreeMap::new(), opened: None })
     }
 

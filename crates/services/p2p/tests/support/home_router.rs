@@ -18,6 +18,8 @@ pub(crate) enum Manner {
     RefusesUdp,
     IsInUse,
     IsNested,
+    /// Returns an empty address, as miniupnpd does behind another router.
+    WithholdsAddress,
     IsAway,
     /// Its description has more levels than a stack can hold.
     IsNestedDeeply,
@@ -219,8 +221,10 @@ fn answer(request: &str, from: IpAddr, state: &mut State) -> (&'static str, Stri
     let outside = format!("{} {}", between(request, "NewProtocol"), between(request, "NewExternalPort"));
     if request.contains(":GetExternalIPAddress") {
         let [a, b, c, d] = state.address;
+        let address =
+            if state.manner == Manner::WithholdsAddress { String::new() } else { format!("{a}.{b}.{c}.{d}") };
         let inside = format!(
-            "<GetExternalIPAddressResponse><NewExternalIPAddress>{a}.{b}.{c}.{d}</NewExternalIPAddress></GetExternalIPAddressResponse>"
+            "<GetExternalIPAddressResponse><NewExternalIPAddress>{address}</NewExternalIPAddress></GetExternalIPAddressResponse>"
         );
         ("200 OK", envelope(&inside))
     } else if request.contains(":AddPortMapping") {

@@ -50,6 +50,7 @@ fn reachability_includes_the_state_of_the_router() {
         ),
         (RouterState::Refuses { reason: long }, "open a port: xxx", "Turn on UPnP"),
         (RouterState::Nested { address: "100.64.3.2".into() }, "(100.64.3.2)", "a public address"),
+        (RouterState::Nested { address: "0.0.0.0".into() }, "has no public address", "a public address"),
         (open, "accepts connections at 203.0.113.7:3610.", "Open the node's port"),
     ] {
         let check = with(router);

@@ -151,6 +151,7 @@ fn reachability(dialed_in: &[String], direct: u8, relayed: u8, others: u8, route
             let reason: String = reason.chars().filter(|c| !c.is_control()).take(80).collect();
             text!("check.router.refuses", found, reason = reason.trim_end_matches('.'))
         }
+        RouterState::Nested { address } if address == "0.0.0.0" => text!("check.router.noAddress", found),
         RouterState::Nested { address } => text!("check.router.nested", found, address),
         RouterState::Open { outside } => text!("check.router.open", found, addresses = outside.join(", ")),
     }

@@ -3,7 +3,7 @@
 //! Every response has a size limit. A device is called only at its own address, so it cannot make this node
 //! call others.
 
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use hearth_types::is_public_address;
 use http_body_util::{BodyExt, Full, Limited};
@@ -117,14 +117,18 @@ pub(super) struct Device {
 }
 
 impl Device {
-    /// Reads its description, and selects the first service that has an external address.
-    pub(super) async fn at(location: &Location) -> Option<Self> {
+    /// Reads its description, and selects the first service that has an external address. The gateway also counts
+    /// without one, which explains why it maps no port.
+    pub(super) async fn at(location: &Location, is_gateway: bool) -> Option<Self> {
+        let mut without_address = None;
         for device in Self::with(PORTS, location).await? {
-            if device.external_ip().await.is_ok() {
-                return Some(device);
+            match device.external_ip().await {
+                Ok(ip) if ip.is_unspecified() => without_address = Some(device),
+                Ok(_) => return Some(device),
+                Err(_) => {}
             }
         }
-        None
+        without_address.filter(|_| is_gateway)
     }
 
     /// Reads its description, and selects the service that opens pinholes. This service is called at the IPv6
@@ -158,10 +162,13 @@ impl Device {
         self.control.address
     }
 
+    /// Unspecified if it has none. miniupnpd also withholds one that is not public.
     pub(super) async fn external_ip(&self) -> Result<IpAddr, ActionError> {
         let answer = self.act("GetExternalIPAddress", &[]).await?;
-        let ip = first(&answer, "NewExternalIPAddress").and_then(|ip| ip.parse().ok());
-        ip.ok_or(ActionError::Silent)
+        match first(&answer, "NewExternalIPAddress").ok_or(ActionError::Silent)? {
+            "" => Ok(Ipv4Addr::UNSPECIFIED.into()),
+            ip => ip.parse().map_err(|_| ActionError::Silent),
+        }
     }
 
     /// Calls an action. `arguments`: in the order of the specification. They are inserted into the XML
