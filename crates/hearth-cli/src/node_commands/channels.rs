@@ -148,9 +148,9 @@ enum Target {
         /// Mail server, as host or host:port.
         #[arg(long)]
         server: String,
-        /// Encryption of the connection.
-        #[arg(long, default_value = "tls")]
-        security: Security,
+        /// Encryption of the connection. Default: tls, but starttls for the ports 25 and 587.
+        #[arg(long)]
+        security: Option<Security>,
         /// User name of the account.
         #[arg(long)]
         user: Option<String>,
@@ -170,7 +170,7 @@ enum Least {
     Critical,
 }
 
-#[derive(Clone, Copy, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, ValueEnum)]
 enum Security {
     /// TLS from the first byte (port 465).
     Tls,
@@ -178,6 +178,16 @@ enum Security {
     Starttls,
     /// No encryption, only for a server on this computer (port 25).
     None,
+}
+
+impl Security {
+    /// Encryption that servers expect at this port. Source: RFC 8314, 3.3.
+    fn usual_for(server: &str) -> Self {
+        match server.trim().rsplit_once(':') {
+            Some((_, "25" | "587")) => Self::Starttls,
+            _ => Self::Tls,
+        }
+    }
 }
 
 impl Least {
@@ -206,7 +216,7 @@ impl AddArguments {
             },
             Target::Email { server, security, user, from, to } => ChannelTarget::Email {
                 server: server.clone(),
-                security: match security {
+                security: match security.unwrap_or_else(|| Security::usual_for(server)) {
                     Security::Tls => MailSecurity::Tls,
                     Security::Starttls => MailSecurity::StartTls,
                     Security::None => MailSecurity::None,
@@ -339,4 +349,19 @@ fn row(channel: &ChannelView, now_ms: u64) -> String {
     };
     let least = words::severity(channel.least);
     format!("{}  {kind} {}  from {least} on  {last}", channel.id, channel.goes_to)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn default_encryption_follows_the_port_and_is_never_none() {
+        for server in ["mail.example:587", "[::1]:587", "localhost:25"] {
+            assert_eq!(Security::usual_for(server), Security::Starttls, "{server}");
+        }
+        for server in ["mail.example", "mail.example:465", "mail.example:1587", "[::587]"] {
+            assert_eq!(Security::usual_for(server), Security::Tls, "{server}");
+        }
+    }
 }

@@ -23,7 +23,7 @@
     chat: "",
     botToken: "",
     server: "",
-    security: "tls" as MailSecurity,
+    security: null as MailSecurity | null,
     user: "",
     password: "",
     from: "",
@@ -45,7 +45,6 @@
       case "email": {
         const user = textIn(typed.user);
         const password = user === null ? null : typed.password;
-        const { security } = typed;
         return {
           kind,
           server: text(typed.server),
@@ -58,6 +57,8 @@
       }
     }
   });
+  // It follows the port until the owner chooses.
+  const security = $derived(typed.security ?? (/:(25|587)\s*$/.test(typed.server) ? "start_tls" : "tls"));
   const missing = $derived(Object.values(target).includes(""));
   const off = $derived(missing || model.doing !== null);
 
@@ -100,7 +101,7 @@
       <TextField label={t("addChannel.mailServer")} hint={t("addChannel.mailServerHint")} bind:value={typed.server} />
       <Segmented
         legend={t("addChannel.security")}
-        value={typed.security}
+        value={security}
         options={[
           { value: "tls", label: t("addChannel.tls") },
           { value: "start_tls", label: t("addChannel.startTls") },
