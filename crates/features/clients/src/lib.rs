@@ -33,6 +33,7 @@ mod catalogue;
 mod checkpoint;
 mod choice;
 mod download;
+mod history;
 mod interrupt;
 mod keeper;
 mod log;
@@ -52,6 +53,7 @@ mod unpack;
 mod volume;
 
 pub use catalogue::{Catalogue, Fork, Network, publisher};
+pub use history::prunes_logs;
 pub use keeper::keep;
 pub use log::client_log;
 pub use manager::{ClientsHandle, ClusterPlace, Host, Manager, Places, offer_without_node, stop_without_node};

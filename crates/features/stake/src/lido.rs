@@ -277,6 +277,7 @@ mod tests {
         let running = [&state.validators[0]];
         for (name, kept, searched, warns) in [
             ("long history", 100_000, 0..0, false),
+            ("two weeks, as the clients that Hearth runs", PAST, 0..0, false),
             ("short history", 10_064, 0..0, true),
             ("the node has followed the chain", 64, HEAD - DEADLINE..HEAD - 32, false),
             ("the node has missed some blocks", 64, HEAD - DEADLINE..HEAD - 100, true),

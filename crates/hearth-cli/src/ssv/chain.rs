@@ -55,7 +55,7 @@ pub(super) struct ChainArguments {
     /// Execution client that shows the state of SSV Network, for example http://127.0.0.1:8545.
     ///
     /// The first command reads all events of the network, which takes several minutes. Later ones continue from
-    /// there.
+    /// there. A command that cannot work without the chain defaults to the execution client of your node.
     #[arg(long, value_name = "URL")]
     execution_client_rpc_endpoint: Option<String>,
 }
@@ -74,12 +74,13 @@ impl ChainArguments {
         &self,
         question: impl FnOnce(ChainSource<'_>, Progress<'_>) -> Result<T, ChainError> + Send,
     ) -> anyhow::Result<T> {
-        let execution_client = self.url().context(
+        let Settings { execution_client: of_node, ssv: settings, .. } =
+            Settings::load(&data_folder(None)).unwrap_or_default();
+        let execution_client = self.url().or(of_node.as_deref()).context(
             "only the chain shows this, and no execution client is given. Add for example \
              --execution-client-rpc-endpoint http://127.0.0.1:8545",
         )?;
         let installation = installation();
-        let settings = Settings::load(&data_folder(None)).unwrap_or_default().ssv;
         let private = settings.network.and_then(|network| settings.network_on(network.chain_id));
         let source = ChainSource { execution_client, installation: &installation, private };
         Ok(work("Reading SSV Network", |progress| question(source, progress))??)

@@ -48,6 +48,23 @@ pub(crate) fn recall_registered(source: &dyn RegistrationSource, folder: &Path) 
 }
 
 impl SsvWatch {
+    /// Waits until the settings name an execution client for the check, such as one that Hearth has just synced.
+    /// Dropping the future is safe.
+    pub(crate) async fn wait_for_client(
+        &self,
+        source: &dyn RegistrationSource,
+        folder: &Path,
+        named: impl Fn() -> Option<String>,
+    ) -> String {
+        loop {
+            if let Some(url) = named().filter(|url| source.can_check(folder, url)) {
+                self.events.send(ClusterEvent::SsvRead(false));
+                return url;
+            }
+            sleep(RETRY).await;
+        }
+    }
+
     /// Runs until it is dropped.
     pub(crate) async fn run(mut self, source: Arc<dyn RegistrationSource>, cluster: GuardedCluster) {
         loop {

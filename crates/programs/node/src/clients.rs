@@ -99,14 +99,16 @@ impl Host for ClientsHost {
     async fn set_address(&self, layer: ClientLayer, url: &str, is_used: bool) -> bool {
         let Ok(stored) = self.node.settings.show().await.map(|reply| reply.settings) else { return false };
         let is_it = |other: &String| other.trim_end_matches('/') == url;
+        let has_execution_client =
+            stored.execution_client.is_some() || self.node.settings.execution_client().is_some();
         let mut request = ChangeSettingsRequest::default();
         match layer {
             ClientLayer::Consensus if stored.beacon_nodes.iter().any(is_it) != is_used => {
                 let others = stored.beacon_nodes.into_iter().filter(|other| !is_it(other));
                 request.beacon_nodes = Some(others.chain(is_used.then(|| url.to_owned())).collect());
             }
-            // The owner's own one stays.
-            ClientLayer::Execution if is_used && stored.execution_client.is_none() => {
+            // The owner's own one stays, also that of the command line.
+            ClientLayer::Execution if is_used && !has_execution_client => {
                 request.execution_client = Some(url.into())
             }
             ClientLayer::Execution if !is_used && stored.execution_client.as_ref().is_some_and(is_it) => {

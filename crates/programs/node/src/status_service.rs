@@ -36,6 +36,7 @@ use crate::awake;
 use crate::battery::BatteryWatch;
 use crate::clients::ClientsHost;
 use crate::cluster_handles::ClusterHandles;
+use crate::registrations::NodeRegistrations;
 use crate::restart::RestartHandle;
 use crate::runner::{Clusters, Runner};
 use crate::stake::StakeHost;
@@ -67,6 +68,7 @@ pub(crate) struct StatusService {
     waking: JoinHandle<()>,
     pub(crate) settings: SettingsHandle,
     pub(crate) ssv_registry: Registry,
+    data_folder: PathBuf,
     pub(crate) ssv_runway: SsvRunway,
     pub(crate) copies: Arc<CopyWatch>,
     pub(crate) metrics: StatusMetrics,
@@ -174,6 +176,7 @@ impl StatusService {
             waking,
             settings,
             ssv_registry: Registry::in_folder(folder),
+            data_folder: folder.to_owned(),
             ssv_runway: SsvRunway::default(),
             copies,
             metrics: StatusMetrics::default(),
@@ -215,7 +218,10 @@ impl StatusService {
             view: self.watch(),
             history: self.history(),
             duties: self.view.duty_finder(),
-            registrations: Arc::new(self.ssv_registry.clone()),
+            registrations: Arc::new(NodeRegistrations {
+                registry: self.ssv_registry.clone(),
+                data_folder: self.data_folder.clone(),
+            }),
             task_monitor: self.task_monitor.clone(),
         }
     }

@@ -1,6 +1,7 @@
 //! Tasks and commands of a cluster next to its duties.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -203,15 +204,17 @@ impl Features<'_> {
         handle
     }
 
-    /// Watches whether SSV Network runs one of the validators, if there is an execution client.
+    /// Watches whether SSV Network runs one of the validators, as soon as there is an execution client.
     fn watch_ssv(&mut self) {
-        let Some(execution_client) = ssv_source(self.member, self.settings, self.services) else { return };
-        let cluster = GuardedCluster {
-            folder: self.folder.path().to_owned(),
-            validators: self.member.cluster.validators.keys().copied().collect(),
-            genesis: self.member.fork_version,
-            execution_client,
-        };
+        let source = Arc::clone(&self.services.registrations);
+        let genesis = self.member.fork_version;
+        if !source.covers(genesis) {
+            return;
+        }
+        let folder = self.folder.path().to_owned();
+        let validators = self.member.cluster.validators.keys().copied().collect();
+        let at_start = ssv_source(&folder, self.member, self.settings, self.services);
+        let settings = self.node.settings.clone();
         let watch = SsvWatch {
             spec: Arc::clone(&self.services.spec),
             signing: self.signing.clone(),
@@ -221,7 +224,13 @@ impl Features<'_> {
             removal: REMOVAL,
             found: BTreeMap::new(),
         };
-        self.tasks.spawn(watch.run(Arc::clone(&self.services.registrations), cluster));
+        self.tasks.spawn(async move {
+            let execution_client = match at_start {
+                Some(url) => url,
+                None => watch.wait_for_client(&*source, &folder, || settings.execution_client()).await,
+            };
+            watch.run(source, GuardedCluster { folder, validators, genesis, execution_client }).await;
+        });
     }
 
     /// Exchanges exits and fee recipients with operators who run Charon.
@@ -251,6 +260,15 @@ impl Features<'_> {
 }
 
 /// URL of the execution client that shows SSV Network to a cluster. `None`: there is no such client or network.
-pub(super) fn ssv_source(member: &ClusterMember, settings: &Settings, services: &Services) -> Option<String> {
-    settings.execution_client.clone().filter(|_| services.registrations.covers(member.fork_version))
+pub(super) fn ssv_source(
+    folder: &Path,
+    member: &ClusterMember,
+    settings: &Settings,
+    services: &Services,
+) -> Option<String> {
+    let source = &services.registrations;
+    settings
+        .execution_client
+        .clone()
+        .filter(|url| source.covers(member.fork_version) && source.can_check(folder, url))
 }

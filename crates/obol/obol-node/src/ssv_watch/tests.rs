@@ -157,12 +157,31 @@ async fn missing_events_and_ended_checks_are_reported_as_unread() {
     node.stop().await;
 }
 
+#[tokio::test]
+async fn check_begins_with_the_first_execution_client_that_has_the_events() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut node = Node::start(folder.path(), Registrations::Unwatched).await;
+    for (named, begins) in [(None, false), (Some("http://pruned"), false), (Some("http://full"), true)] {
+        let waiting = node.watch.wait_for_client(&Failing, folder.path(), || named.map(str::to_owned));
+        let url = tokio::time::timeout(Duration::ZERO, waiting).await.ok();
+        assert_eq!(url.as_deref(), named.filter(|_| begins));
+        let has_alert =
+            matches!(node.told.try_recv(), Ok(StatusEvent::Cluster(_, ClusterEvent::SsvRead(false))));
+        assert_eq!(has_alert, begins, "{named:?}");
+    }
+    node.stop().await;
+}
+
 /// Host that knows nothing.
 struct Failing;
 
 impl RegistrationSource for Failing {
     fn covers(&self, _: hearth_types::ForkVersion) -> bool {
         true
+    }
+
+    fn can_check(&self, _: &Path, execution_client: &str) -> bool {
+        execution_client != "http://pruned"
     }
 
     fn recall(&self, _: &Path) -> Option<BTreeSet<ValidatorPubkey>> {
