@@ -1,9 +1,10 @@
 //! URLs of nodes. They may contain credentials, so their text never leaves this file.
 
+use std::net::IpAddr;
 use std::str::FromStr;
 
-use hearth_types::Builder;
 use hearth_types::typed::bare;
+use hearth_types::{Builder, is_public_address};
 use reqwest::Url;
 use thiserror::Error;
 
@@ -85,6 +86,16 @@ impl NodeUrl {
         let login = if self.0.username().is_empty() && self.0.password().is_none() { "" } else { "…@" };
         let path = if self.0.path() == "/" { "" } else { "/…" };
         RedactedUrl(format!("{scheme}://{login}{host}{port}{path}"))
+    }
+
+    /// Usual address of the execution client on the computer of this beacon node. `None`: that is not at home.
+    pub fn usual_execution_client(&self) -> Option<String> {
+        let host = self.0.host_str()?;
+        let is_at_home = match host.trim_matches(['[', ']']).parse::<IpAddr>() {
+            Ok(ip) => !is_public_address(ip),
+            Err(_) => host.rsplit_once('.').is_none_or(|(_, domain)| matches!(domain, "local" | "lan")),
+        };
+        is_at_home.then(|| format!("http://{host}:8545"))
     }
 
     /// Whether the connection is encrypted.
@@ -202,6 +213,25 @@ mod tests {
         ] {
             let url: NodeUrl = base.parse().unwrap();
             assert_eq!(url.route("/eth/v1/node/health", Some("a=1")).as_str(), expected);
+        }
+    }
+
+    #[test]
+    fn execution_client_is_guessed_only_at_home_and_without_secrets() {
+        for (beacon, expected) in [
+            ("http://localhost:5052", Some("http://localhost:8545")),
+            ("http://[::1]:5052", Some("http://[::1]:8545")),
+            ("https://maya:secret@192.168.1.7/token", Some("http://192.168.1.7:8545")),
+            ("http://nuc.local:3500", Some("http://nuc.local:8545")),
+            ("https://beacon.example.org/token", None),
+            ("http://203.0.113.7:5052", None),
+        ] {
+            let shown = beacon.parse::<NodeUrl>().unwrap().to_string();
+            assert_eq!(
+                shown.parse::<NodeUrl>().unwrap().usual_execution_client().as_deref(),
+                expected,
+                "{beacon}"
+            );
         }
     }
 }

@@ -1,9 +1,12 @@
 <script lang="ts">
+  import Button from "../../components/Button.svelte";
   import Disclosure from "../../components/Disclosure.svelte";
   import Notice from "../../components/Notice.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
+  import { SettingsModel } from "../../model/settings.svelte";
+  import Saved from "../node/Saved.svelte";
 
   /** Accounts that can take the stake of a withdrawal address. Without a reply it shows nothing, so no page waits for it. */
   let {
@@ -17,7 +20,9 @@
     /** Whether several people bring the stake. */
     wantsSafe?: boolean;
   } = $props();
-  const query = new Query(useApp().backend, "stake_address");
+  const { backend } = useApp();
+  const settings = new SettingsModel(backend);
+  const query = new Query(backend, "stake_address");
   // A new plan with the same values causes no new request.
   const asked = $derived(address);
   const on = $derived(network);
@@ -26,6 +31,10 @@
   });
   // An earlier reply is about another address.
   const reply = $derived(query.answer.kind === "done" ? query.answer.reply : null);
+
+  async function useClient(url: string): Promise<void> {
+    if (await settings.change({ execution_client: url })) await query.ask({ address, network });
+  }
 </script>
 
 {#if reply !== null}
@@ -37,7 +46,13 @@
     {:else}
       <p class="small muted">{reply.summary}</p>
     {/if}
-    {#if reply.details.length > 0}
+    {#if reply.found_client !== undefined}
+      {@const url = reply.found_client}
+      <div class="buttons">
+        <Button disabled={settings.busy} onclick={() => void useClient(url)}>{t("controller.useClient")}</Button>
+      </div>
+      {#if settings.error !== null}<Saved {settings} />{/if}
+    {:else if reply.details.length > 0}
       <div class="small">
         <Disclosure title={t("controller.details")}>
           {#each reply.details as detail, position (position)}<p>{detail}</p>{/each}

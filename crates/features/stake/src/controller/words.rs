@@ -50,7 +50,7 @@ impl Controller {
                 warn(text!("controller.contract.summary"), text!("controller.contract.detail")),
             ),
         };
-        StakeAddressReply { kind, summary, details, warning }
+        StakeAddressReply { kind, summary, details, warning, found_client: None }
     }
 }
 

@@ -2,9 +2,12 @@
 
 use std::time::Duration;
 
+use futures::future::join_all;
 use hearth_api::controller::{StakeAddressReply, StakeAddressRequest};
 use hearth_api::error::UiError;
+use hearth_beacon::NodeUrl;
 use hearth_home::clock;
+use hearth_text::text;
 use hearth_types::ExecutionAddress;
 use hearth_types::typed::{AddressError, PayeeAddress, Prefixed};
 use tokio::time::timeout;
@@ -17,6 +20,8 @@ use crate::lido::{Builders, warn_without_builders};
 /// Time for all questions to the execution client about an address, and about the sender of a transaction.
 const TIME: Duration = Duration::from_secs(17);
 const SENDER_TIME: Duration = Duration::from_secs(3);
+/// Time for an execution client in the home network to show that it is synced.
+const SEARCH_TIME: Duration = Duration::from_secs(2);
 
 impl<H: Host> StakeService<H> {
     /// Asks the execution client. Without its answer, the reply says what is unknown.
@@ -31,8 +36,27 @@ impl<H: Host> StakeService<H> {
         };
         let Some(chain_id) = chain_id else { return Ok(Controller::Unknown(Gap::Network).shown()) };
         let address = typed.on_chain(chain_id).and_then(PayeeAddress::owned).map_err(refused)?;
-        let reply = self.controller(address, chain_id).await.shown();
+        let controller = self.controller(address, chain_id).await;
+        let mut reply = controller.shown();
+        if matches!(controller, Controller::Unknown(Gap::Client))
+            && let Some(url) = self.find_client(chain_id).await
+        {
+            reply.summary = text!("controller.unknown.foundClient", url);
+            reply.details = vec![text!("controller.unknown.useClient", url)];
+            reply.found_client = Some(url);
+        }
         Ok(warn_without_builders(reply, self.builders()))
+    }
+
+    /// Looks for a synced execution client of this chain on the computers of the beacon nodes.
+    async fn find_client(&self, chain_id: u64) -> Option<String> {
+        let view = self.host.view();
+        let next_to = |url: &str| url.parse::<NodeUrl>().ok()?.usual_execution_client();
+        let candidates = Vec::from_iter(view.beacons.iter().filter_map(|beacon| next_to(&beacon.url)));
+        let check = |url: String| async move {
+            timeout(SEARCH_TIME, Contracts::synced(Some(url.clone()), chain_id)).await.ok()?.map(|_| url)
+        };
+        join_all(candidates.into_iter().map(check)).await.into_iter().flatten().next()
     }
 
     fn builders(&self) -> Builders {

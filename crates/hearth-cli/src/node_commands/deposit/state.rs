@@ -328,6 +328,7 @@ mod tests {
     /// Text with a verdict that allows the deposit.
     fn payable(known: &Known) -> String {
         let controller = StakeAddressReply {
+            found_client: None,
             kind: ControllerKind::Account,
             summary: String::new(),
             details: Vec::new(),
