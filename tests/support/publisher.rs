@@ -80,9 +80,10 @@ impl Publisher {
     pub fn recipe(name: &str, file: Download, arguments: &[&str]) -> Recipe {
         let mut recipe = Catalogue::built_in().named(name).expect("a known client").clone();
         recipe.arguments.0.insert(NETWORK.into(), arguments.iter().map(|&argument| argument.into()).collect());
-        let version = Version::new(1, 0, 0);
+        recipe.forks = vec!["fulu".into()];
+        let version = Some(Version::new(1, 0, 0));
         let files = [(this_system(), file)].into();
-        Recipe { oldest_reader: Some(version.clone()), version, tried: true, memory_gib: 0, files, ..recipe }
+        Recipe { oldest_reader: version.clone(), version, tried: true, memory_gib: 0, files, ..recipe }
     }
 
     /// Address of a checkpoint provider with this root. `has_state`: a client can start from it.

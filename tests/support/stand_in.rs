@@ -4,7 +4,7 @@
 //! | variable | effect |
 //! | --- | --- |
 //! | `STAND_IN_CHAIN` | address of the beacon node whose answers it passes on |
-//! | `STAND_IN_EXITS` | it exits at once |
+//! | `STAND_IN_EXITS` | it exits at once, except after `--help` |
 //! | `STAND_IN_TRIES` | data folder of a node, whose files and socket it tries to open |
 
 #![allow(clippy::print_stdout, reason = "its output is the log of a client")]
@@ -17,15 +17,19 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-const GETH: &str = "authrpc.addr authrpc.jwtsecret authrpc.port datadir discovery.port http http.addr \
+const GETH: &str = "authrpc.addr authrpc.jwtsecret authrpc.port datadir discovery.port hoodi http http.addr \
     http.api http.port ipcdisable nat networkid pcscdpath port";
 const PRYSM: &str = "accept-terms-of-use beacon-db-pruning checkpoint-sync-url datadir disable-ephemeral-log-file \
     disable-log-colors disable-monitoring execution-endpoint genesis-beacon-api-url http-host http-port jwt-secret \
-    no-discovery p2p-quic-port p2p-tcp-port p2p-udp-port rpc-host rpc-port suggested-fee-recipient";
+    hoodi no-discovery p2p-quic-port p2p-tcp-port p2p-udp-port rpc-host rpc-port suggested-fee-recipient";
 
 fn main() -> io::Result<()> {
     let mut arguments = std::env::args();
     let is_geth = arguments.next().is_some_and(|program| program.ends_with("geth"));
+    if std::env::args().any(|argument| argument == "--help") {
+        println!("--{}", if is_geth { GETH } else { PRYSM }.replace(' ', "\n--"));
+        return Ok(());
+    }
     let mut options = BTreeMap::new();
     for argument in arguments {
         let (name, value) = argument.split_once('=').unwrap_or((&argument, ""));

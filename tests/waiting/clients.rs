@@ -36,7 +36,7 @@ fn uses_beacon_node(view: &NodeView) -> bool {
 /// Makes the next version of Geth the newest one.
 fn release(world: &mut World, exits: bool) {
     let geth = &mut world.catalogue.clients[0];
-    geth.version.minor += 1;
+    geth.version.as_mut().unwrap().minor += 1;
     geth.environment = exits.then(|| ("STAND_IN_EXITS".into(), String::new())).into_iter().collect();
     world.catalogue.counter += 1;
     world.publisher.publish(&world.catalogue);
@@ -169,7 +169,7 @@ fn changed_byte_archive_that_leaves_its_folder_and_older_catalogue_install_nothi
         world.publisher.served().files.insert("/files/geth.tar.gz".into(), changed.into());
         let mut window = world.start(&[]).await;
         world.install(0);
-        assert!(alert(&mut window, "client_fails").await.contains("differs from the one in the catalogue"));
+        assert!(alert(&mut window, "client_fails").await.contains("differs from the published one"));
         assert_eq!(names_in(&world.clients(0).join("programs")), [""; 0]);
 
         let leaves = world.publisher.file("other.tar.gz", archive("../../../geth", &stand_in()));
@@ -332,7 +332,7 @@ fn version_that_exits_reaches_one_of_four_operators() {
             ready(&mut windows[operator]).await;
         }
         release(&mut world, true);
-        assert_eq!(world.catalogue.clients[0].version, Version::new(1, 1, 0));
+        assert_eq!(world.catalogue.clients[0].version, Some(Version::new(1, 1, 0)));
         (0..4).for_each(|operator| drop(world.succeeds(operator, "clients update")));
         let mut reached = 0;
         for window in &mut windows {

@@ -50,7 +50,7 @@ async fn clients_from_empty_folders_to_an_update() {
     catalogue.counter += 1;
     catalogue.networks[0].forks.push(Fork { name: "heze".into(), from_ms: now_ms() + 2 * 86_400_000 });
     for recipe in &mut catalogue.clients {
-        recipe.version = Version::new(1, 1, 0);
+        recipe.version = Some(Version::new(1, 1, 0));
         recipe.forks.push("heze".into());
     }
     publisher.publish(catalogue);

@@ -74,7 +74,7 @@ async fn bad_downloads(life: &mut Life, Servers { publisher, catalogue, .. }: &m
     bytes[5_000] ^= 1;
     publisher.served().files.insert("/files/changed.tar.gz".into(), bytes.into());
     let leaves = publisher.file("leaves.tar.gz", archive("../../../geth", &program));
-    for (file, words) in [(changed, "differs from the one in the catalogue"), (leaves, "leaves the folder")] {
+    for (file, words) in [(changed, "differs from the published one"), (leaves, "leaves the folder")] {
         catalogue.counter += 1;
         let mut bad = catalogue.clone();
         bad.clients[0].files.insert(this_system(), file);
@@ -128,7 +128,7 @@ async fn bad_version(life: &mut Life, Servers { publisher, catalogue, .. }: &mut
     let keystore = life.home(0).join("validator_keys/keystore-insecure-0.json");
     assert!(keystore.is_file());
     catalogue.counter += 1;
-    catalogue.clients[0].version = Version::new(1, 1, 0);
+    catalogue.clients[0].version = Some(Version::new(1, 1, 0));
     let arguments = catalogue.clients[0].arguments.0.get_mut(NETWORK).expect("it has that network");
     arguments.push(format!("--nodekey={}", keystore.display()));
     publisher.publish(catalogue);

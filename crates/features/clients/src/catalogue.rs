@@ -67,7 +67,7 @@ pub fn publisher() -> Option<Publisher> {
 }
 
 impl Catalogue {
-    /// Recipes of this version of Hearth. They have no hashes, so they only run the owner's own downloads.
+    /// Recipes of this version of Hearth. They name makers instead of versions.
     pub fn built_in() -> Self {
         // A test reads the same text.
         toml::from_str(include_str!("../recipes.toml")).unwrap_or_default()

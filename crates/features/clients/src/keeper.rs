@@ -19,6 +19,8 @@ use crate::orders::Launch;
 /// Folders in the home of a client: for its database, and for temporary files.
 pub(crate) const CHAIN: &str = "chain";
 pub(crate) const TMP: &str = "tmp";
+/// Home of a test start, in the folder of the clients.
+pub(crate) const TRIAL: &str = "trial";
 /// File that shows that the first command has succeeded.
 const PREPARED: &str = "prepared";
 /// Time in which a client must end. An execution client writes its caches to the disk.
@@ -66,6 +68,9 @@ pub fn keep() -> io::Result<()> {
             Some(status) => return failed(status),
             None => return Ok(()),
         }
+    }
+    if launch.arguments.is_empty() {
+        return Ok(());
     }
     run(&launch, &launch.arguments, stop)?.map_or(Ok(()), failed)
 }

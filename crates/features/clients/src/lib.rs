@@ -1,4 +1,4 @@
-//! Ethereum clients that Hearth chooses, downloads, runs and updates (ADR 40).
+//! Ethereum clients that Hearth chooses, downloads, runs and updates (ADR 40, ADR 48).
 //!
 //! ```text
 //!  node                              supervisor                 one keeper for each client
@@ -6,7 +6,9 @@
 //!          ◄── clients-state.json ◄─
 //!
 //! recipe      how to run a client, as data
-//! catalogue   recipes with versions and hashes, signed by the publisher
+//! release     one version with its file and its proof
+//! makers      releases from the makers' servers
+//! catalogue   recipes with releases, signed by a publisher
 //! choice      pair for a computer and a cluster. Pure
 //! volume      the disk and the folder for the data
 //! offer       everything that the owner sees before an installation
@@ -14,7 +16,8 @@
 //! setup       installed clients, and each change of them. Pure
 //! checkpoint  verdict on the state from which the beacon node starts. Pure
 //! turn        the operator that tries a new version. Pure
-//! download    resumed and checked downloads; unpack: their archives
+//! download    resumed and checked downloads; piece, http, signature and unpack are its parts
+//! trial       test start of a download
 //! probe       questions to clients and providers
 //! manager     task of the node, which does all of this
 //! removal     deletes their files while the node does not run
@@ -34,32 +37,44 @@ mod checkpoint;
 mod choice;
 mod download;
 mod history;
+mod http;
 mod interrupt;
 mod keeper;
 mod log;
+mod makers;
 mod manager;
 mod offer;
 mod orders;
 mod package;
+mod piece;
 mod ports;
 mod probe;
 mod recipe;
+mod release;
 mod removal;
 mod restarts;
 mod setup;
+mod signature;
 mod supervisor;
+mod trial;
 mod turn;
 mod unpack;
 mod volume;
 
 pub use catalogue::{Catalogue, Fork, Network, publisher};
+pub use download::{DownloadError, download};
 pub use history::prunes_logs;
 pub use keeper::keep;
 pub use log::client_log;
+pub use makers::{Lack, Makers, NoRelease, Wish};
 pub use manager::{ClientsHandle, ClusterPlace, Host, Manager, Places, offer_without_node, stop_without_node};
-pub use recipe::{Layer, Proof, Recipe};
+pub use package::{Origin, Package, Program};
+pub use piece::Piece;
+pub use recipe::{Hosting, Layer, Maker, Recipe};
+pub use release::{Artifact, Evidence, Release};
 pub use removal::{clients_folder, remove_without_node};
 pub use supervisor::{LONGEST_STOP, Lifetime, supervise};
+pub use trial::{Trial, Verdict};
 pub use unpack::unpack;
 
 const MINUTE_MS: u64 = 60_000;

@@ -33,6 +33,7 @@ pub(crate) struct Launch {
     pub(crate) program: PathBuf,
     /// Arguments of a command that must succeed once. Empty: there is none.
     pub(crate) prepare: Vec<String>,
+    /// Empty: the keeper ends after the first command, as in a test start.
     pub(crate) arguments: Vec<String>,
     pub(crate) environment: BTreeMap<String, String>,
     /// The only folder in which it may write.

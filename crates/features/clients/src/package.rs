@@ -1,4 +1,4 @@
-//! Files of a client: downloads of the catalogue, or those of the owner.
+//! Files of a client: releases that Hearth downloads, or downloads of the owner.
 
 use std::env::consts::EXE_SUFFIX;
 use std::path::{Path, PathBuf};
@@ -9,32 +9,83 @@ use serde::{Deserialize, Serialize};
 
 use crate::catalogue::Catalogue;
 use crate::recipe::Recipe;
+use crate::release::{Artifact, Release};
 
 /// Folder with one folder for each downloaded program.
 pub(crate) const PROGRAMS: &str = "programs";
-/// Digits of its hash in the name of that folder.
+/// Digits of its file's id in the name of that folder.
 const HASH_DIGITS: usize = 12;
 
 /// A client with everything that it needs.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub(crate) struct Package {
-    pub(crate) client: Program,
-    pub(crate) runtime: Option<Program>,
+pub struct Package {
+    /// The client itself.
+    pub client: Program,
+    /// Program that runs it.
+    pub runtime: Option<Program>,
 }
 
 /// A recipe with its files.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub(crate) struct Program {
-    pub(crate) recipe: Box<Recipe>,
-    pub(crate) origin: Origin,
+#[serde(try_from = "StoredProgram", into = "StoredProgram")]
+pub struct Program {
+    /// Its recipe.
+    pub recipe: Box<Recipe>,
+    /// Source of its files.
+    pub origin: Origin,
 }
 
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Origin {
-    Catalogue(Download),
-    /// Path of the program.
+/// Source of a program's files.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Origin {
+    /// Hearth downloads them.
+    Release(Release),
+    /// Path of a program that the owner has downloaded.
     Owner(PathBuf),
+}
+
+/// A program in `clients.json`. One from a catalogue has the form that earlier versions of Hearth read and write.
+#[derive(Deserialize, Serialize)]
+struct StoredProgram {
+    recipe: Box<Recipe>,
+    origin: StoredOrigin,
+}
+
+#[derive(Deserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+enum StoredOrigin {
+    /// The recipe has the version.
+    Catalogue(Download),
+    Release(Release),
+    Owner(PathBuf),
+}
+
+impl TryFrom<StoredProgram> for Program {
+    type Error = &'static str;
+
+    fn try_from(StoredProgram { recipe, origin }: StoredProgram) -> Result<Self, Self::Error> {
+        let origin = match origin {
+            StoredOrigin::Catalogue(file) => {
+                Origin::Release(Release::listed(recipe.version.clone().ok_or("missing field `version`")?, file))
+            }
+            StoredOrigin::Release(release) => Origin::Release(release),
+            StoredOrigin::Owner(path) => Origin::Owner(path),
+        };
+        Ok(Self { recipe, origin })
+    }
+}
+
+impl From<Program> for StoredProgram {
+    fn from(Program { recipe, origin }: Program) -> Self {
+        let origin = match origin {
+            Origin::Release(release) if recipe.listed().as_ref() == Some(&release) => {
+                StoredOrigin::Catalogue(release.file.with_hash(release.file.id()))
+            }
+            Origin::Release(release) => StoredOrigin::Release(release),
+            Origin::Owner(path) => StoredOrigin::Owner(path),
+        };
+        Self { recipe, origin }
+    }
 }
 
 /// Downloads of the owner, with their recipes.
@@ -58,22 +109,31 @@ impl<'a> OwnPrograms<'a> {
         paths.iter().map(find).collect::<Result<_, _>>().map(Self)
     }
 
-    fn program(&self, recipe: &Recipe) -> Option<Program> {
-        let own = self.0.iter().find(|(known, _)| known.name == recipe.name);
-        let own = own.map(|(_, path)| Origin::Owner(path.clone()));
-        let origin = own.or_else(|| recipe.files.get(&this_system()).cloned().map(Origin::Catalogue))?;
-        Some(Program { recipe: recipe.clone().into(), origin })
-    }
-
-    /// Package of a client. Errors: a sentence with the download that is missing.
+    /// Package of a client with the releases of a catalogue. Errors: a sentence with the download that is missing.
     pub(crate) fn package(&self, recipe: &Recipe, catalogue: &Catalogue) -> Result<Package, String> {
-        let program = |recipe: &Recipe| {
+        self.package_from(recipe, catalogue, |recipe| {
             let name = &recipe.name;
-            let url = recipe.sources.get(&this_system());
-            self.program(recipe).ok_or_else(|| match url {
+            let page = recipe.releases_page().filter(|_| recipe.sources.contains_key(&this_system()));
+            recipe.listed().ok_or_else(|| match page {
                 Some(url) => text!("clients.needsProgram", name, url),
                 None => text!("clients.otherSystem", name),
             })
+        })
+    }
+
+    /// Package of a client. `release` supplies each program that the owner has not downloaded.
+    pub(crate) fn package_from<E: From<String>>(
+        &self,
+        recipe: &Recipe,
+        catalogue: &Catalogue,
+        release: impl Fn(&Recipe) -> Result<Release, E>,
+    ) -> Result<Package, E> {
+        let program = |recipe: &Recipe| -> Result<Program, E> {
+            let origin = match self.0.iter().find(|(known, _)| known.name == recipe.name) {
+                Some((_, path)) => Origin::Owner(path.clone()),
+                None => Origin::Release(release(recipe)?),
+            };
+            Ok(Program { recipe: recipe.clone().into(), origin })
         };
         let runtime =
             |name: &String| program(catalogue.named(name).ok_or_else(|| text!("clients.otherSystem", name))?);
@@ -102,7 +162,7 @@ impl Package {
 
     /// `None`: the owner has downloaded it.
     pub(crate) fn version(&self) -> Option<&Version> {
-        self.client.download().map(|_| &self.client.recipe.version)
+        self.client.release().map(|release| &release.version)
     }
 
     /// The program that is started.
@@ -112,19 +172,23 @@ impl Package {
 }
 
 impl Program {
-    pub(crate) const fn download(&self) -> Option<&Download> {
+    pub(crate) const fn release(&self) -> Option<&Release> {
         match &self.origin {
-            Origin::Catalogue(download) => Some(download),
+            Origin::Release(release) => Some(release),
             Origin::Owner(_) => None,
         }
     }
 
+    pub(crate) fn download(&self) -> Option<&Artifact> {
+        self.release().map(|release| &release.file)
+    }
+
     /// Folder with its files. It is relative to the folder of the clients, unless it belongs to the owner.
     pub(crate) fn home(&self) -> PathBuf {
-        let Recipe { name, version, program, .. } = &*self.recipe;
+        let Recipe { name, program, .. } = &*self.recipe;
         match &self.origin {
-            Origin::Catalogue(download) => {
-                let hash = download.sha256.get(..HASH_DIGITS).unwrap_or_default();
+            Origin::Release(Release { version, file, .. }) => {
+                let hash = String::from_iter(file.id().chars().take(HASH_DIGITS));
                 Path::new(PROGRAMS).join(format!("{name}-{version}-{hash}").to_lowercase())
             }
             Origin::Owner(path) => path.ancestors().nth(program.split('/').count()).unwrap_or(path).to_owned(),
@@ -134,7 +198,7 @@ impl Program {
     /// Its file, in the same way.
     pub(crate) fn file(&self) -> PathBuf {
         match &self.origin {
-            Origin::Catalogue(_) => self.home().join(file_of(&self.recipe)),
+            Origin::Release(_) => self.home().join(file_of(&self.recipe)),
             Origin::Owner(path) => path.clone(),
         }
     }
@@ -148,4 +212,29 @@ impl Program {
 /// Path of a program in its folder.
 pub(crate) fn file_of(recipe: &Recipe) -> String {
     format!("{}{EXE_SUFFIX}", recipe.program)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn program_that_an_earlier_version_has_stored_keeps_its_folder_and_its_form() {
+        let file =
+            json!({ "name": "erigon.tar.gz", "url": "https://a/b", "bytes": 1, "sha256": "ab".repeat(32) });
+        let recipe = json!({
+            "name": "Erigon", "layer": "execution", "version": "3.6.1", "program": "erigon",
+            "sources": { this_system(): "https://a/b" }, "files": { this_system(): file }, "proof": { "sums": "https://a/c" },
+        });
+        let stored = json!({ "recipe": recipe, "origin": { "catalogue": file } });
+        let program: Program = serde_json::from_value(stored.clone()).unwrap();
+        assert_eq!(program.home(), Path::new("programs/erigon-3.6.1-abababababab"));
+        let written = serde_json::to_value(&program).unwrap();
+        assert_eq!(
+            (&written["origin"], &written["recipe"]["version"]),
+            (&stored["origin"], &recipe["version"])
+        );
+    }
 }

@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use hearth_api::clients::ClientLayer;
-use hearth_text::text;
 use hearth_types::Root;
 use hearth_update::http_client;
 use reqwest::{Client, RequestBuilder};
 use serde_json::{Value, json};
 
 use crate::checkpoint::{Answer, FinalBlock};
+use crate::http::{body, cause};
+use crate::makers::Makers;
 use crate::setup::Setup;
 
 /// Time for a whole answer from this computer, and from another one.
@@ -26,6 +27,7 @@ const MAX_DISTANCE: u64 = 8;
 #[derive(Clone, Debug)]
 pub(crate) struct Web {
     pub(crate) remote: Client,
+    pub(crate) makers: Makers,
     /// Uses no proxy.
     local: Client,
 }
@@ -39,27 +41,6 @@ pub(crate) struct Seen {
     pub(crate) slot: Option<u64>,
     /// Whether both follow the head of the chain.
     pub(crate) follow: bool,
-}
-
-/// Innermost cause of an error. The outer ones only say that there was one.
-pub(crate) fn cause(error: &reqwest::Error) -> String {
-    let error: &dyn std::error::Error = error;
-    std::iter::successors(Some(error), |&cause| cause.source()).last().unwrap_or(error).to_string()
-}
-
-async fn body(request: RequestBuilder, most: usize) -> Result<Vec<u8>, String> {
-    let mut response = request.send().await.map_err(|error| cause(&error))?;
-    if !response.status().is_success() {
-        return Err(text!("clients.download.refused", status = response.status().as_u16()));
-    }
-    let mut body = Vec::new();
-    while let Some(part) = response.chunk().await.map_err(|error| cause(&error))? {
-        body.extend_from_slice(&part);
-        if body.len() > most {
-            return Err(text!("clients.download.tooLong"));
-        }
-    }
-    Ok(body)
 }
 
 async fn field(request: RequestBuilder, name: &str) -> Option<Value> {
@@ -82,7 +63,7 @@ impl Web {
     pub(crate) fn new() -> Result<Self, String> {
         let remote = http_client()?.build().map_err(|error| cause(&error))?;
         let local = http_client()?.no_proxy().timeout(LOCAL).build().map_err(|error| cause(&error))?;
-        Ok(Self { remote, local })
+        Ok(Self { remote, makers: Makers::new()?, local })
     }
 
     /// Content of a small file. Errors: the cause as a sentence without its full stop.

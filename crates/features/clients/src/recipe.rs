@@ -1,10 +1,12 @@
-//! How to run one version of a client, as data. `recipes.toml` has those that Hearth is built with.
+//! Where to get a client and how to run it, as data. `recipes.toml` has those that Hearth is built with.
 
 use std::collections::BTreeMap;
 
 use hearth_api::clients::ClientLayer;
-use hearth_update::{Download, Version};
+use hearth_update::{Download, Version, this_system};
 use serde::{Deserialize, Serialize};
+
+use crate::release::Release;
 
 /// Names that a template can have in braces.
 const PLACEHOLDERS: [&str; 12] = [
@@ -45,15 +47,18 @@ impl From<ClientLayer> for Layer {
     }
 }
 
-/// One version of a program. Later versions of Hearth may add fields, which this one ignores.
+/// One program. Later versions of Hearth may add fields, which this one ignores.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Recipe {
     /// Name, of letters only.
     pub name: String,
     /// Its job.
     pub layer: Layer,
-    /// Its version.
-    pub version: Version,
+    /// Version that a catalogue names.
+    pub version: Option<Version>,
+    /// Lowest version that Hearth offers by itself, by network.
+    #[serde(default)]
+    pub minimum: BTreeMap<String, Version>,
     /// Its license.
     #[serde(default)]
     pub license: String,
@@ -75,6 +80,8 @@ pub struct Recipe {
     /// Size of its data on the mainnet.
     #[serde(default)]
     pub disk_gib: DiskUse,
+    /// Time for which it keeps the logs of contracts.
+    pub log_days: Option<LogDays>,
     /// Further space that it needs to prune.
     #[serde(default)]
     pub prune_gib: u32,
@@ -101,11 +108,13 @@ pub struct Recipe {
     /// Parts of the maker's source or manual that the arguments were compared with.
     #[serde(default)]
     pub checked: String,
-    /// Addresses of the maker's files, by system.
+    /// Publisher of its releases.
+    pub maker: Option<Maker>,
+    /// The maker's file by system: its name with `{version}` and `{commit}`, or the query for Adoptium.
     pub sources: BTreeMap<String, String>,
-    /// Maker's proof for these files.
-    pub proof: Option<Proof>,
-    /// The same files with their hashes. Only a catalogue has them.
+    /// Note for the publisher in earlier recipes. It has no effect, and stays in a stored installation.
+    pub proof: Option<serde_json::Value>,
+    /// Files that a catalogue names, by system.
     #[serde(default)]
     pub files: BTreeMap<String, Download>,
     /// Templates of environment variables.
@@ -117,6 +126,9 @@ pub struct Recipe {
     /// Command line that runs once for new data.
     #[serde(default)]
     pub prepare: Templates,
+    /// Options that it accepts, although its help does not list them.
+    #[serde(default)]
+    pub hidden_options: Vec<String>,
 }
 
 /// Size of a client's data.
@@ -128,22 +140,62 @@ pub struct DiskUse {
     pub short: u32,
 }
 
-/// How a maker proves that a file is theirs. Only the publisher checks it.
+/// Days for which an execution client keeps logs. `None`: all since the merge.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct LogDays {
+    /// With the full history.
+    pub full: Option<u32>,
+    /// With the short history.
+    pub short: Option<u32>,
+}
+
+/// Publisher of a program's releases.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(untagged)]
-pub enum Proof {
-    /// A detached signature.
-    Pgp {
-        /// Fingerprints of the maker's keys.
-        pgp: Vec<String>,
-        /// Its address is that of the file with this ending.
-        suffix: String,
-    },
-    /// A text with the hash of the file.
-    Sums {
-        /// Its address, in which `{url}` stands for that of the file.
-        sums: String,
-    },
+pub struct Maker {
+    /// `OWNER/NAME` on GitHub.
+    pub repository: String,
+    /// Place of the files.
+    #[serde(default)]
+    pub hosting: Hosting,
+    /// `None`: the maker signs nothing.
+    pub signature: Option<Signing>,
+}
+
+/// Place of a maker's files.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Hosting {
+    /// They are assets of the releases on GitHub.
+    #[default]
+    Assets,
+    /// They are below this address, and GitHub has only the tags.
+    Store(String),
+    /// Adoptium's API names them, at this address.
+    Adoptium(String),
+}
+
+/// Detached OpenPGP signatures of a maker.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Signing {
+    /// The address of a signature is that of its file with this ending.
+    pub suffix: String,
+    /// Fingerprint of the primary key.
+    pub key: String,
+    /// The same for Windows, if it differs.
+    pub windows_key: Option<String>,
+}
+
+impl Maker {
+    /// Web page with the releases.
+    pub(crate) fn page(&self) -> String {
+        format!("https://github.com/{}/releases", self.repository)
+    }
+}
+
+impl Signing {
+    pub(crate) fn key_for(&self, system: &str) -> &str {
+        self.windows_key.as_ref().filter(|_| system.starts_with("windows")).unwrap_or(&self.key)
+    }
 }
 
 /// Templates of arguments by their conditions. A key has conditions with spaces between them, which must all hold.
@@ -172,6 +224,11 @@ pub(crate) fn fill(template: &str, value: impl Fn(&str) -> Option<String>) -> Op
     Some(filled + rest)
 }
 
+/// An argument without its value.
+pub(crate) fn option_name(argument: &str) -> &str {
+    argument.split_once('=').map_or(argument, |(name, _)| name)
+}
+
 impl Recipe {
     /// Whether this version of Hearth can apply it, and its names are safe as parts of a path.
     pub fn is_valid(&self) -> bool {
@@ -185,6 +242,26 @@ impl Recipe {
             && self.program.split('/').all(is_part)
             && self.files.values().all(Download::is_valid)
             && templates.chain(self.environment.values()).all(|template| fill(template, known).is_some())
+    }
+
+    /// Release that a catalogue names for this system.
+    pub(crate) fn listed(&self) -> Option<Release> {
+        Some(Release::listed(self.version.clone()?, self.files.get(&this_system())?.clone()))
+    }
+
+    pub(crate) fn minimum_for(&self, network: &str) -> Option<&Version> {
+        self.minimum.get(network)
+    }
+
+    /// Web page with the maker's releases.
+    pub(crate) fn releases_page(&self) -> Option<String> {
+        self.maker.as_ref().map(Maker::page)
+    }
+
+    /// Days for which it keeps logs. `None`: all since the merge. A short history of unknown length counts as none.
+    pub fn log_days(&self, short_history: bool) -> Option<u32> {
+        let days = self.log_days.unwrap_or(LogDays { full: None, short: Some(0) });
+        if short_history { days.short } else { days.full }
     }
 
     /// Whether it has arguments for a network.
@@ -208,6 +285,16 @@ impl Recipe {
 mod tests {
     use super::*;
     use crate::Catalogue;
+
+    #[test]
+    fn built_in_recipes_pin_no_version_and_keep_two_weeks_of_logs() {
+        for recipe in Catalogue::built_in().clients {
+            let name = &recipe.name;
+            assert!(recipe.version.is_none() && recipe.files.is_empty() && recipe.maker.is_some(), "{name}");
+            let keeps_enough = |short| recipe.log_days(short).is_none_or(|days| days >= 14);
+            assert!(recipe.layer != Layer::Execution || (keeps_enough(true) && keeps_enough(false)), "{name}");
+        }
+    }
 
     #[test]
     fn values_are_never_read_as_templates() {

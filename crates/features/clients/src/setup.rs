@@ -13,16 +13,18 @@ use hearth_api::clients::ClientLayer;
 use hearth_update::{Download, Version};
 use serde::{Deserialize, Serialize};
 
+use crate::DAY_MS;
 use crate::catalogue::Network;
 use crate::checkpoint::{Checkpoint, CheckpointStage};
-use crate::package::{Package, Program};
+use crate::keeper::TRIAL;
+use crate::package::Package;
+use crate::piece::KEYS;
+pub(crate) use crate::piece::{DOWNLOADS, Piece};
 use crate::ports::Ports;
 use crate::turn::FirstSeen;
-use crate::{DAY_MS, recipe::Recipe};
 
 /// Folders and files in the folder of the clients.
 pub(crate) const DATA: &str = "data";
-pub(crate) const DOWNLOADS: &str = "downloads";
 pub(crate) const NETWORK: &str = "network";
 pub(crate) const LOGS: &str = "logs";
 pub(crate) const JWT: &str = "jwt.hex";
@@ -94,28 +96,6 @@ struct KeptData {
     client: String,
     data: PathBuf,
     until_ms: u64,
-}
-
-/// File that must be on the disk.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) struct Piece {
-    pub(crate) download: Download,
-    /// Its place, relative to the folder of the clients. It exists only when it is complete.
-    pub(crate) target: PathBuf,
-    /// `None`: it is no program.
-    pub(crate) recipe: Option<Box<Recipe>>,
-}
-
-impl Piece {
-    fn of(program: &Program) -> Option<Self> {
-        let recipe = Some(program.recipe.clone());
-        Some(Self { download: program.download()?.clone(), target: program.home(), recipe })
-    }
-
-    /// Folder in which it is downloaded and unpacked.
-    pub(crate) fn workplace(&self) -> PathBuf {
-        Path::new(DOWNLOADS).join(&self.download.sha256)
-    }
 }
 
 pub(crate) fn pieces_of(package: &Package) -> impl Iterator<Item = Piece> {
@@ -239,7 +219,7 @@ impl Setup {
     pub(crate) fn needed(&self) -> Vec<Piece> {
         let file = |download: &Download| {
             let target = Path::new(NETWORK).join(&download.name);
-            Piece { download: download.clone(), target, recipe: None }
+            Piece { download: download.clone().into(), target, recipe: None }
         };
         let programs = ClientLayer::ALL.into_iter().flat_map(|layer| pieces_of(&self.client(layer).package));
         self.network.files.iter().map(file).chain(programs).collect()
@@ -256,7 +236,7 @@ impl Setup {
         if self.wanted == Wanted::Removed {
             return BTreeSet::new();
         }
-        let mut used = BTreeSet::from([LOGS, JWT].map(PathBuf::from));
+        let mut used = BTreeSet::from([LOGS, JWT, KEYS, TRIAL].map(PathBuf::from));
         used.extend(self.pieces().into_iter().flat_map(|piece| [piece.workplace(), piece.target]));
         for Installed { data, former, .. } in [&self.execution, &self.consensus] {
             used.insert(data.clone());

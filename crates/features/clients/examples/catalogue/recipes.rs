@@ -9,7 +9,7 @@ use hearth_clients::{Catalogue, Layer, Recipe};
 use hearth_update::Download;
 use serde_json::Value;
 
-/// Catalogue without hashes, in which the clients with these names are tried.
+/// Recipes of a file, in which the clients with these names are tried.
 pub(crate) fn read(file: &Path, tried: &[String]) -> Result<Catalogue> {
     let read = || parse(&fs::read_to_string(file)?);
     let mut catalogue = read().with_context(|| format!("Cannot use the recipes in {}.", file.display()))?;
@@ -27,12 +27,15 @@ fn parse(text: &str) -> Result<Catalogue> {
         bail!("The field {field} is unknown. docs/internals/catalogue.md lists all fields.");
     }
     ensure!(!catalogue.clients.is_empty(), "There is no client.");
+    ensure!(!catalogue.networks.is_empty(), "There is no network.");
     if let Some(Recipe { name, .. }) = catalogue.clients.iter().find(|recipe| !recipe.is_valid()) {
         bail!("Nodes would ignore {name}. It has an unknown placeholder, or a name that is no safe path.");
     }
     let mut names = BTreeSet::new();
-    for Recipe { name, runtime, sources, .. } in &catalogue.clients {
+    for Recipe { name, runtime, sources, maker, version, files, .. } in &catalogue.clients {
         ensure!(names.insert(name.to_lowercase()), "{name} has two recipes. Keep the newest one.");
+        let is_listed = version.is_some() && sources.keys().all(|system| files.contains_key(system));
+        ensure!(maker.is_some() || is_listed, "{name} needs a maker, or a version and a file for each system.");
         let Some(runtime) = runtime else { continue };
         let found = catalogue.named(runtime).filter(|it| it.layer == Layer::Runtime);
         ensure!(

@@ -115,8 +115,7 @@ impl Files {
         match (&self.downloading, missing.first()) {
             (Some(downloading), _) if !missing.contains(&downloading.piece) => downloading.cancel(),
             (None, Some(piece)) if self.failure.as_ref().is_none_or(|failure| now_ms >= failure.again_ms) => {
-                self.downloading =
-                    Some(Downloading::start(web.remote.clone(), setup.folder.clone(), piece.clone()));
+                self.downloading = Some(Downloading::start(web, setup.folder.clone(), piece.clone()));
             }
             (None, None) => self.failure = None,
             _ => {}

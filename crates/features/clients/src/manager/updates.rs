@@ -61,7 +61,8 @@ pub(super) fn is_withdrawn(catalogue: &Catalogue, package: &Package) -> bool {
 pub(super) fn newer(catalogue: &Catalogue, network: &str, client: &Installed) -> Option<Package> {
     let recipe =
         catalogue.named(client.package.name()).filter(|recipe| recipe.tried && recipe.knows(network))?;
-    let is_newer = recipe.version > *client.package.version()? && !recipe.withdrawn.contains(&recipe.version);
+    let version = recipe.version.as_ref()?;
+    let is_newer = version > client.package.version()? && !recipe.withdrawn.contains(version);
     OwnPrograms::default().package(recipe, catalogue).ok().filter(|_| is_newer)
 }
 
@@ -199,6 +200,7 @@ impl<H: Host> Manager<H> {
 fn turn(setup: &mut Setup, layer: ClientLayer, catalogue: &Catalogue, view: &NodeView, now_ms: u64) -> Turn {
     let Installed { package, next: Some(next), .. } = setup.client(layer) else { return Turn::Own };
     let recipe = next.package.client.recipe.clone();
+    let Some(version) = next.package.version().cloned() else { return Turn::Own };
     let urgency = if is_for_fork(setup, layer, FORK_DUE_MS, now_ms) {
         Urgency::Fork
     } else if recipe.urgent || is_withdrawn(catalogue, package) {
@@ -207,7 +209,7 @@ fn turn(setup: &mut Setup, layer: ClientLayer, catalogue: &Catalogue, view: &Nod
         Urgency::Usual
     };
     let epoch_ms = view.network.as_ref().map_or(HOUR_MS, |it| it.slot_ms.saturating_mul(it.slots_per_epoch));
-    let update = Update { version: &recipe.version, urgency, peers: &peers(view, &recipe.name), epoch_ms };
+    let update = Update { version: &version, urgency, peers: &peers(view, &recipe.name), epoch_ms };
     update.turn(&mut setup.client_mut(layer).tried, now_ms)
 }
 

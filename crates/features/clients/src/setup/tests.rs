@@ -2,8 +2,9 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::Catalogue;
-use crate::package::Origin;
-use crate::recipe::Layer;
+use crate::package::{Origin, Program};
+use crate::recipe::{Layer, Recipe};
+use crate::release::Release;
 
 use ClientLayer::{Consensus, Execution};
 
@@ -13,10 +14,15 @@ pub(crate) fn package(name: &str, minor: u64) -> Package {
     let program = |name: &str| {
         let version = Version::new(1, minor, 0);
         let oldest_reader = Some(Version::new(1, 1, 0));
-        let recipe = Recipe { version, oldest_reader, ..catalogue.named(name).unwrap().clone() };
+        let recipe = Recipe {
+            version: Some(version.clone()),
+            forks: vec!["fulu".into()],
+            oldest_reader,
+            ..catalogue.named(name).unwrap().clone()
+        };
         let sha256 = hex::encode(format!("{minor}{name:31}"));
         let download = Download { name: name.into(), url: "http://localhost".into(), bytes: 1, sha256 };
-        Program { recipe: recipe.into(), origin: Origin::Catalogue(download) }
+        Program { recipe: recipe.into(), origin: Origin::Release(Release::listed(version, download)) }
     };
     let client = program(name);
     Package { runtime: client.recipe.runtime.as_deref().map(program), client }

@@ -1,0 +1,243 @@
+//! Asks the makers for their releases, over HTTPS only (ADR 48). The caller stores the answers.
+
+mod lists;
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+use hearth_api::text::plain;
+use hearth_text::text;
+use hearth_update::{http_client, this_system};
+use reqwest::header::{ACCEPT, CONTENT_LENGTH, HeaderMap};
+use reqwest::{Client, RequestBuilder, Response, StatusCode};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use self::lists::{AdoptiumRelease, GitHubRelease, Sought, stable, version_of};
+use crate::http::{cause, content};
+use crate::recipe::{Hosting, Recipe};
+use crate::release::Release;
+use crate::{HOUR_MS, MINUTE_MS};
+
+const GITHUB: &str = "https://api.github.com/repos";
+/// Longest answer. A list of 30 releases with many files has some megabytes.
+const MAX_LIST_BYTES: usize = 16 << 20;
+/// Time for all requests about one program.
+const LOOKUP_TIME: Duration = Duration::from_secs(60);
+/// Releases that are sought in a maker's own store. Each costs one of GitHub's 60 requests an hour.
+const STORE_ATTEMPTS: usize = 3;
+
+/// HTTP client for the makers' servers. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Makers {
+    /// Refuses plain HTTP, also after a redirect.
+    pub(crate) client: Client,
+}
+
+/// Release that the caller asks for.
+#[derive(Clone, Copy, Debug)]
+pub enum Wish<'a> {
+    /// The highest stable version that has a file for the system.
+    Newest {
+        /// Network whose minimum version applies.
+        network: &'a str,
+    },
+    /// The version with this tag, even a prerelease or an old one.
+    Named(&'a str),
+}
+
+/// Reason why a maker has supplied no release.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct NoRelease {
+    /// The reason for the owner.
+    pub sentence: String,
+    /// Its kind.
+    pub kind: Lack,
+}
+
+/// Kind of a [`NoRelease`].
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Lack {
+    /// This address has used up its requests.
+    Limited {
+        /// Time of the next try.
+        until_ms: u64,
+    },
+    /// The server has sent no usable answer. A later try may succeed.
+    Unreachable,
+    /// The maker has no such release.
+    Unsuitable,
+}
+
+const fn unsuitable(sentence: String) -> NoRelease {
+    NoRelease { sentence, kind: Lack::Unsuitable }
+}
+
+impl Makers {
+    /// Blocks. Errors: the certificates of the system cannot be read.
+    pub fn new() -> Result<Self, String> {
+        let client = http_client()?.https_only(true).build().map_err(|error| cause(&error))?;
+        Ok(Self { client })
+    }
+
+    /// Release of a program for this system.
+    pub async fn release(&self, recipe: &Recipe, wish: Wish<'_>, now_ms: u64) -> Result<Release, NoRelease> {
+        self.release_for(&this_system(), recipe, wish, now_ms).await
+    }
+
+    /// Release of a program for any system.
+    pub async fn release_for(
+        &self,
+        system: &str,
+        recipe: &Recipe,
+        wish: Wish<'_>,
+        now_ms: u64,
+    ) -> Result<Release, NoRelease> {
+        let name = &recipe.name;
+        let sought =
+            Sought::of(recipe, system).ok_or_else(|| unsuitable(text!("clients.otherSystem", name)))?;
+        let page = sought.maker.page();
+        let lookup = Lookup { client: &self.client, name, sought, now_ms };
+        let found = tokio::time::timeout(LOOKUP_TIME, Box::pin(lookup.find(wish))).await;
+        let found = found.map_err(|_| lookup.unreachable(text!("clients.download.late")))??;
+        match wish {
+            Wish::Named(tag) => found
+                .filter(|release| version_of(tag).as_ref() == Some(&release.version))
+                .ok_or_else(|| unsuitable(text!("clients.maker.noVersion", name, tag = plain(tag, 40), page))),
+            Wish::Newest { network } => {
+                let release = found.ok_or_else(|| unsuitable(text!("clients.maker.noFile", name, page)))?;
+                let version = &release.version;
+                match recipe.minimum_for(network).filter(|minimum| version < *minimum) {
+                    Some(minimum) => {
+                        Err(unsuitable(text!("clients.maker.tooOld", name, version, network, minimum, page)))
+                    }
+                    None => Ok(release),
+                }
+            }
+        }
+    }
+}
+
+/// Requests about one program.
+struct Lookup<'a> {
+    client: &'a Client,
+    name: &'a str,
+    sought: Sought<'a>,
+    now_ms: u64,
+}
+
+impl Lookup<'_> {
+    async fn find(&self, wish: Wish<'_>) -> Result<Option<Release>, NoRelease> {
+        match &self.sought.maker.hosting {
+            Hosting::Assets => {
+                Ok(self.candidates(wish).await?.iter().find_map(|it| self.sought.among_assets(it)))
+            }
+            Hosting::Store(store) => {
+                for candidate in self.candidates(wish).await?.iter().take(STORE_ATTEMPTS) {
+                    if let Some(release) = self.in_store(store, candidate).await? {
+                        return Ok(Some(release));
+                    }
+                }
+                Ok(None)
+            }
+            Hosting::Adoptium(query) => {
+                let request = self.client.get(format!("{query}&{}", self.sought.source));
+                let list: Vec<AdoptiumRelease> = self.json(request).await?.unwrap_or_default();
+                Ok(list.first().and_then(|newest| self.sought.of_adoptium(newest)))
+            }
+        }
+    }
+
+    /// Releases on GitHub that may be the wanted one, the best first.
+    async fn candidates(&self, wish: Wish<'_>) -> Result<Vec<GitHubRelease>, NoRelease> {
+        const JSON: &str = "application/vnd.github+json";
+        let Wish::Named(tag) = wish else {
+            // `releases/latest` is the one that the maker marks, which can lack the file.
+            return Ok(stable(self.json(self.github("releases?per_page=30", JSON)).await?.unwrap_or_default()));
+        };
+        let Some(version) = version_of(tag) else { return Ok(Vec::new()) };
+        for tag in [format!("v{version}"), version.to_string()] {
+            let found = self.json::<GitHubRelease>(self.github(&format!("releases/tags/{tag}"), JSON)).await?;
+            if let Some(release) = found.filter(|release| release.tag_name == tag) {
+                return Ok(vec![release]);
+            }
+        }
+        Ok(Vec::new())
+    }
+
+    /// `None`: the store lacks the file, which can arrive days after its release.
+    async fn in_store(&self, store: &str, candidate: &GitHubRelease) -> Result<Option<Release>, NoRelease> {
+        let request = self.github(&format!("commits/{}", candidate.tag_name), "application/vnd.github.sha");
+        let Some(commit) = self.content(request).await? else { return Ok(None) };
+        let name = self.sought.name_in_store(candidate, &commit).ok_or_else(|| self.unreadable())?;
+        let url = format!("{store}/{name}");
+        let Some(head) = self.send(self.client.head(&url)).await? else { return Ok(None) };
+        let bytes = number(head.headers(), CONTENT_LENGTH.as_str()).ok_or_else(|| self.unreadable())?;
+        Ok(self.sought.artifact(&name, &url, bytes, None).and_then(|file| self.sought.release(candidate, file)))
+    }
+
+    fn github(&self, path: &str, accept: &'static str) -> RequestBuilder {
+        self.client.get(format!("{GITHUB}/{}/{path}", self.sought.maker.repository)).header(ACCEPT, accept)
+    }
+
+    async fn json<T: DeserializeOwned + Send + 'static>(
+        &self,
+        request: RequestBuilder,
+    ) -> Result<Option<T>, NoRelease> {
+        let Some(content) = self.content(request).await? else { return Ok(None) };
+        // Duties must not wait for a long list.
+        let read = tokio::task::spawn_blocking(move || serde_json::from_slice::<T>(&content).ok()).await;
+        read.ok().flatten().map(Some).ok_or_else(|| self.unreadable())
+    }
+
+    async fn content(&self, request: RequestBuilder) -> Result<Option<Vec<u8>>, NoRelease> {
+        let Some(response) = self.send(request).await? else { return Ok(None) };
+        content(response, MAX_LIST_BYTES).await.map(Some).map_err(|error| self.unreachable(error))
+    }
+
+    /// `None`: the server has nothing at this address.
+    async fn send(&self, request: RequestBuilder) -> Result<Option<Response>, NoRelease> {
+        let response = request.send().await.map_err(|error| self.unreachable(cause(&error)))?;
+        if let Some(until_ms) = limited_until(response.status(), response.headers(), self.now_ms) {
+            let sentence = text!("clients.maker.limited", name = self.name);
+            return Err(NoRelease { sentence, kind: Lack::Limited { until_ms } });
+        }
+        match response.status() {
+            StatusCode::OK => Ok(Some(response)),
+            StatusCode::NOT_FOUND => Ok(None),
+            status => Err(self.unreachable(text!("clients.download.refused", status = status.as_u16()))),
+        }
+    }
+
+    fn unreachable(&self, error: String) -> NoRelease {
+        NoRelease {
+            sentence: text!("clients.maker.unreachable", name = self.name, error),
+            kind: Lack::Unreachable,
+        }
+    }
+
+    fn unreadable(&self) -> NoRelease {
+        self.unreachable(text!("clients.download.unreadable"))
+    }
+}
+
+/// End of the rate limit that an answer reports. It is a minute to an hour away, whatever the server sends.
+fn limited_until(status: StatusCode, headers: &HeaderMap, now_ms: u64) -> Option<u64> {
+    let in_ms = |name| number(headers, name).map(|seconds| seconds.saturating_mul(1_000));
+    // Each answer of GitHub has the time of the reset, also one that refuses for another reason.
+    let has_requests_left = number(headers, "x-ratelimit-remaining").is_some_and(|left| left > 0);
+    let reset_ms = in_ms("x-ratelimit-reset").filter(|_| !has_requests_left);
+    let wait_ms = in_ms("retry-after").or(reset_ms.map(|reset_ms| reset_ms.saturating_sub(now_ms)));
+    let wait_ms = match status {
+        StatusCode::FORBIDDEN => wait_ms?,
+        StatusCode::TOO_MANY_REQUESTS => wait_ms.unwrap_or_default(),
+        _ => return None,
+    };
+    Some(now_ms.saturating_add(wait_ms.clamp(MINUTE_MS, HOUR_MS)))
+}
+
+fn number(headers: &HeaderMap, name: &str) -> Option<u64> {
+    headers.get(name)?.to_str().ok()?.parse().ok()
+}

@@ -1,0 +1,155 @@
+//! Finds a program's file in the answers of GitHub and Adoptium. Pure.
+
+use std::cmp::Reverse;
+
+use hearth_update::{Timestamp, Version};
+use serde::Deserialize;
+
+use crate::recipe::{Maker, Recipe};
+use crate::release::{Artifact, Evidence, Release};
+
+/// Placeholders in the name of a maker's file.
+const VERSION: &str = "{version}";
+const COMMIT: &str = "{commit}";
+const COMMIT_DIGITS: usize = 8;
+/// Longest tag. A version becomes part of a folder's name.
+const MAX_TAG_BYTES: usize = 40;
+
+#[derive(Debug, Deserialize)]
+pub(super) struct GitHubRelease {
+    pub(super) tag_name: String,
+    prerelease: bool,
+    published_at: Option<String>,
+    assets: Vec<Asset>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Asset {
+    name: String,
+    size: u64,
+    browser_download_url: String,
+    /// `sha256:HEX`. Files from before mid-2025 have none.
+    digest: Option<String>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct AdoptiumRelease {
+    binary: AdoptiumBinary,
+    version: AdoptiumVersion,
+}
+
+#[derive(Debug, Deserialize)]
+struct AdoptiumBinary {
+    package: AdoptiumPackage,
+    updated_at: Option<String>,
+}
+
+#[derive(Debug, Deserialize)]
+struct AdoptiumPackage {
+    name: String,
+    link: String,
+    size: u64,
+    checksum: String,
+}
+
+#[derive(Debug, Deserialize)]
+struct AdoptiumVersion {
+    semver: String,
+}
+
+/// Version of a tag such as `v1.2.3` or `1.2.3-rc.1`.
+pub(super) fn version_of(tag: &str) -> Option<Version> {
+    Version::parse(tag.strip_prefix('v').unwrap_or(tag)).ok().filter(|_| tag.len() <= MAX_TAG_BYTES)
+}
+
+/// Stable releases of a list, the highest version first. Some makers mark a prerelease only in its tag.
+pub(super) fn stable(mut list: Vec<GitHubRelease>) -> Vec<GitHubRelease> {
+    let is_plain = |version: Version| version.pre.is_empty() && version.build.is_empty();
+    list.retain(|release| !release.prerelease && version_of(&release.tag_name).is_some_and(is_plain));
+    list.sort_by_cached_key(|release| Reverse(version_of(&release.tag_name)));
+    list
+}
+
+/// File of one program for one system.
+pub(super) struct Sought<'a> {
+    pub(super) maker: &'a Maker,
+    /// Its entry in [`Recipe::sources`].
+    pub(super) source: &'a str,
+    system: &'a str,
+}
+
+impl<'a> Sought<'a> {
+    /// `None`: the recipe has no maker, or no file for this system.
+    pub(super) fn of(recipe: &'a Recipe, system: &'a str) -> Option<Self> {
+        Some(Self { maker: recipe.maker.as_ref()?, source: recipe.sources.get(system)?, system })
+    }
+
+    /// `None`: not exactly one asset has the whole name, or that one has no proof.
+    pub(super) fn among_assets(&self, release: &GitHubRelease) -> Option<Release> {
+        let pattern = self.pattern(release)?;
+        let mut matching = release.assets.iter().filter(|asset| has_name(&pattern, &asset.name));
+        let (Some(asset), None) = (matching.next(), matching.next()) else { return None };
+        let sha256 = match &asset.digest {
+            Some(digest) => Some(digest.strip_prefix("sha256:")?),
+            None => None,
+        };
+        self.release(release, self.artifact(&asset.name, &asset.browser_download_url, asset.size, sha256)?)
+    }
+
+    /// Name of the file of a release with this commit.
+    pub(super) fn name_in_store(&self, release: &GitHubRelease, commit: &[u8]) -> Option<String> {
+        let commit = str::from_utf8(commit.get(..COMMIT_DIGITS)?).ok().filter(|digits| is_commit(digits))?;
+        Some(self.pattern(release)?.replace(COMMIT, commit))
+    }
+
+    pub(super) fn of_adoptium(&self, release: &AdoptiumRelease) -> Option<Release> {
+        let AdoptiumPackage { name, link, size, checksum } = &release.binary.package;
+        Some(Release {
+            version: version_of(&release.version.semver).filter(|version| version.pre.is_empty())?,
+            published_ms: release.binary.updated_at.as_deref().and_then(time_ms),
+            notes: Some(self.maker.page()),
+            file: self.artifact(name, link, *size, Some(checksum)).filter(|_| name.ends_with(".tar.gz"))?,
+        })
+    }
+
+    /// The recipe alone decides whether the file needs a signature. `None`: it has no proof, or an unsafe value.
+    pub(super) fn artifact(&self, name: &str, url: &str, bytes: u64, sha256: Option<&str>) -> Option<Artifact> {
+        let sha256 = sha256.map(str::to_ascii_lowercase);
+        let evidence = match &self.maker.signature {
+            Some(signing) => {
+                let key = signing.key_for(self.system).to_owned();
+                Evidence::Signature { sha256, url: format!("{url}{}", signing.suffix), key }
+            }
+            None => Evidence::Digest { sha256: sha256? },
+        };
+        Some(Artifact { name: name.to_owned(), url: url.to_owned(), bytes, evidence })
+            .filter(Artifact::is_valid)
+    }
+
+    pub(super) fn release(&self, release: &GitHubRelease, file: Artifact) -> Option<Release> {
+        Some(Release {
+            version: version_of(&release.tag_name)?,
+            published_ms: release.published_at.as_deref().and_then(time_ms),
+            // The owner opens this page, so the answer does not choose it.
+            notes: Some(format!("{}/tag/{}", self.maker.page(), release.tag_name)),
+            file,
+        })
+    }
+
+    fn pattern(&self, release: &GitHubRelease) -> Option<String> {
+        Some(self.source.replace(VERSION, &version_of(&release.tag_name)?.to_string()))
+    }
+}
+
+fn has_name(pattern: &str, name: &str) -> bool {
+    let Some((before, after)) = pattern.split_once(COMMIT) else { return name == pattern };
+    name.strip_prefix(before).and_then(|rest| rest.strip_suffix(after)).is_some_and(is_commit)
+}
+
+fn is_commit(digits: &str) -> bool {
+    digits.len() == COMMIT_DIGITS && digits.chars().all(|digit| digit.is_ascii_hexdigit())
+}
+
+fn time_ms(text: &str) -> Option<u64> {
+    text.parse::<Timestamp>().ok()?.as_millisecond().try_into().ok()
+}

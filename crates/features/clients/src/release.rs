@@ -1,0 +1,102 @@
+//! One version of a program with its file, from its maker or from a catalogue.
+
+use std::path::Path;
+
+use hearth_update::{Download, Version};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+/// Version of a program for one system.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Release {
+    /// Its number.
+    pub version: Version,
+    /// Time at which the maker has published it.
+    pub published_ms: Option<u64>,
+    /// Address of the maker's notes.
+    pub notes: Option<String>,
+    /// Its archive, or the program itself.
+    pub file: Artifact,
+}
+
+/// File on a server.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Artifact {
+    /// Its name, whose ending tells the kind of archive.
+    pub name: String,
+    /// Its address.
+    pub url: String,
+    /// Its length.
+    pub bytes: u64,
+    /// Proof that the download must pass.
+    pub evidence: Evidence,
+}
+
+/// Proof that a download is the wanted file. Hashes are in hexadecimal digits.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Evidence {
+    /// The publisher of a catalogue has signed its hash.
+    Catalogue {
+        /// That hash.
+        sha256: String,
+    },
+    /// The list of releases has its hash. Only HTTPS protects that list.
+    Digest {
+        /// That hash.
+        sha256: String,
+    },
+    /// The maker has signed it with OpenPGP.
+    Signature {
+        /// Its hash, if the list of releases has one.
+        sha256: Option<String>,
+        /// Address of the detached signature.
+        url: String,
+        /// Fingerprint of the maker's key, from the recipe.
+        key: String,
+    },
+}
+
+impl Release {
+    /// Release as a catalogue names it.
+    pub(crate) fn listed(version: Version, file: Download) -> Self {
+        Self { version, published_ms: None, notes: None, file: file.into() }
+    }
+}
+
+impl From<Download> for Artifact {
+    fn from(Download { name, url, bytes, sha256 }: Download) -> Self {
+        Self { name, url, bytes, evidence: Evidence::Catalogue { sha256 } }
+    }
+}
+
+impl Artifact {
+    fn sha256(&self) -> Option<&str> {
+        match &self.evidence {
+            Evidence::Catalogue { sha256 } | Evidence::Digest { sha256 } => Some(sha256),
+            Evidence::Signature { sha256, .. } => sha256.as_deref(),
+        }
+    }
+
+    /// 64 hexadecimal digits that name this file: its hash, or else a hash of its address and length.
+    pub(crate) fn id(&self) -> String {
+        let of_address = || hex::encode(Sha256::digest(format!("{} {}", self.url, self.bytes)));
+        self.sha256().map_or_else(of_address, str::to_owned)
+    }
+
+    /// Entry of a catalogue for this file, with this hash.
+    pub fn with_hash(&self, sha256: String) -> Download {
+        Download { name: self.name.clone(), url: self.url.clone(), bytes: self.bytes, sha256 }
+    }
+
+    /// Whether a maker's values are within their limits, and its address has HTTPS.
+    pub(crate) fn is_valid(&self) -> bool {
+        self.url.starts_with("https://") && self.with_hash(self.id()).is_valid()
+    }
+
+    /// Whether a file has its length, and its hash if that is known. Blocks.
+    pub(crate) fn matches(&self, path: &Path) -> bool {
+        path.metadata().is_ok_and(|found| found.len() == self.bytes)
+            && self.sha256().is_none_or(|sha256| self.with_hash(sha256.to_owned()).is_at(path))
+    }
+}
