@@ -100,7 +100,7 @@ impl Checkpoint {
         }
     }
 
-    fn providers<'a>(&self, network: &'a Network) -> impl Iterator<Item = &'a str> + Clone {
+    pub(crate) fn providers<'a>(&self, network: &'a Network) -> impl Iterator<Item = &'a str> + Clone {
         let distinct: BTreeSet<&str> = network.providers.iter().map(|url| url.trim_end_matches('/')).collect();
         Vec::from_iter(distinct.into_iter().filter(|url| !self.distrusted.contains(*url))).into_iter()
     }

@@ -1,20 +1,39 @@
 //! Chooses a pair of clients for a computer and a cluster. Pure.
 //!
-//! The failure of a client is worse the more operators run it. So the best pair has the fewest other operators, and
-//! then the smallest share of the network.
+//! The failure of a client is worse the more operators run it. So the best pair has the fewest other operators, then
+//! all logs of the chain, and then the smallest share of the network. The logs that the owner needs come before that.
 
 use crate::RESERVE_GIB;
 use crate::catalogue::Network;
 use crate::recipe::{Layer, Recipe};
 
-/// Size of a disk from which on the clients keep their history. One that is sold with 2 TB has 1,863 GiB.
-const FULL_HISTORY_GIB: u64 = 1_800;
+/// Age of the logs in which the node looks for Lido's exit requests.
+const LIDO_DAYS: u32 = 14;
+
+/// Logs of the chain that an execution client keeps, by their use.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(crate) enum Logs {
+    Few,
+    /// Enough for Lido.
+    Recent,
+    /// Enough for SSV Network too.
+    All,
+}
+
+impl Logs {
+    pub(crate) fn of(recipe: &Recipe, short_history: bool) -> Self {
+        match recipe.log_days(short_history) {
+            None => Self::All,
+            Some(LIDO_DAYS..) => Self::Recent,
+            Some(_) => Self::Few,
+        }
+    }
+}
 
 /// Resources of a computer.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Computer {
     pub(crate) memory_gib: u64,
-    pub(crate) disk_gib: u64,
     pub(crate) free_gib: u64,
 }
 
@@ -29,12 +48,7 @@ pub(crate) struct Situation<'a> {
     pub(crate) recipes: &'a [&'a Recipe],
     pub(crate) network: &'a Network,
     pub(crate) computer: Computer,
-}
-
-impl Computer {
-    pub(crate) const fn has_short_history(self) -> bool {
-        self.disk_gib < FULL_HISTORY_GIB
-    }
+    pub(crate) needed_logs: Logs,
 }
 
 impl Pair<'_> {
@@ -49,9 +63,22 @@ pub(crate) fn space_gib(recipe: &Recipe, network: &Network, short_history: bool)
 }
 
 impl<'a> Situation<'a> {
+    /// Whether a pair lacks the space for its full history.
+    pub(crate) fn has_short_history(&self, pair: Pair<'_>) -> bool {
+        self.space_gib(pair, false) > self.computer.free_gib
+    }
+
+    fn space_gib(&self, pair: Pair<'_>, short_history: bool) -> u64 {
+        RESERVE_GIB
+            + pair.0.into_iter().map(|recipe| space_gib(recipe, self.network, short_history)).sum::<u64>()
+    }
+
     pub(crate) fn needed_gib(&self, pair: Pair<'_>) -> u64 {
-        let space = |recipe| space_gib(recipe, self.network, self.computer.has_short_history());
-        RESERVE_GIB + pair.0.into_iter().map(space).sum::<u64>()
+        self.space_gib(pair, self.has_short_history(pair))
+    }
+
+    pub(crate) fn logs(&self, pair: Pair<'_>) -> Logs {
+        Logs::of(pair.0[0], self.has_short_history(pair))
     }
 
     pub(crate) fn fits(&self, pair: Pair<'_>) -> bool {
@@ -83,8 +110,10 @@ impl<'a> Situation<'a> {
             (
                 self.needed_gib(*pair).saturating_sub(self.computer.free_gib),
                 pair.memory_gib().saturating_sub(self.computer.memory_gib),
+                self.logs(*pair) < self.needed_logs,
                 execution.max(consensus),
                 execution + consensus,
+                self.logs(*pair) < Logs::All,
                 pair.0.iter().map(|recipe| u32::from(recipe.share)).sum::<u32>(),
             )
         })
@@ -100,14 +129,18 @@ mod tests {
     use super::*;
     use crate::Catalogue;
 
-    const LARGE: Computer = Computer { memory_gib: 32, disk_gib: 3_700, free_gib: 3_500 };
+    const LARGE: Computer = Computer { memory_gib: 32, free_gib: 3_500 };
 
     /// Names of the pair on the mainnet, and whether it fits.
     fn chosen(system: &str, computer: Computer, others: &[String], unknown: usize) -> ([String; 2], bool) {
         let catalogue = Catalogue::built_in();
         let recipes = Vec::from_iter(catalogue.clients.iter().filter(|it| it.sources.contains_key(system)));
-        let situation =
-            Situation { recipes: &recipes, network: catalogue.network("mainnet").unwrap(), computer };
+        let situation = Situation {
+            recipes: &recipes,
+            network: catalogue.network("mainnet").unwrap(),
+            computer,
+            needed_logs: Logs::Recent,
+        };
         let pair = situation.choose(&[], others, unknown).unwrap();
         (pair.0.map(|recipe| recipe.name.clone()), situation.fits(pair))
     }
@@ -127,10 +160,37 @@ mod tests {
 
     #[test]
     fn small_computer_gets_a_pair_that_fits_and_a_smaller_one_gets_none() {
-        let small = Computer { memory_gib: 16, disk_gib: 931, free_gib: 800 };
+        let small = Computer { memory_gib: 16, free_gib: 800 };
         let ([execution, _], fits) = chosen("linux-x86_64", small, &[], 0);
         assert_eq!((execution.as_str(), fits), ("Nethermind", true));
         assert!(!chosen("linux-x86_64", Computer { free_gib: 300, ..small }, &[], 0).1);
+    }
+
+    #[test]
+    fn history_follows_the_free_space_and_ssv_network_gets_all_logs_on_every_seat() {
+        let catalogue = Catalogue::built_in();
+        let recipes = Vec::from_iter(&catalogue.clients);
+        for (network, free_gib, needed_logs, seats, least) in [
+            ("hoodi", 500, Logs::Recent, 4, Logs::All),
+            ("mainnet", 1_800, Logs::Recent, 4, Logs::All),
+            ("mainnet", 1_800, Logs::Recent, 5, Logs::Recent),
+            ("mainnet", 1_800, Logs::All, 13, Logs::All),
+            ("mainnet", 1_150, Logs::Recent, 4, Logs::Recent),
+            ("mainnet", 1_150, Logs::All, 4, Logs::All),
+            ("mainnet", 800, Logs::All, 4, Logs::Recent),
+        ] {
+            let computer = Computer { free_gib, ..LARGE };
+            let situation = Situation {
+                recipes: &recipes,
+                network: catalogue.network(network).unwrap(),
+                computer,
+                needed_logs,
+            };
+            let pairs = Vec::from_iter((0..seats).map(|seat| situation.choose(&[], &[], seat).unwrap()));
+            assert!(pairs.iter().all(|pair| situation.fits(*pair)));
+            let found = pairs.iter().map(|pair| situation.logs(*pair)).min();
+            assert_eq!(found, Some(least), "{network}, {free_gib} GiB, {needed_logs:?}, {seats} seats");
+        }
     }
 
     proptest! {

@@ -7,6 +7,7 @@
 mod confine;
 
 use std::io::{self, BufRead};
+use std::path::Path;
 use std::process::{Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -35,6 +36,24 @@ pub(crate) fn can_confine() -> bool {
     return confine::is_possible();
     #[cfg(not(target_os = "linux"))]
     false
+}
+
+/// Command for a process of `hearth clients` that no terminal and no other process group affects.
+pub(crate) fn apart(hearth: &Path, task: &str) -> Command {
+    let mut command = Command::new(hearth);
+    command.args(["clients", task]);
+    #[cfg(unix)]
+    {
+        use std::os::unix::process::CommandExt;
+        command.arg0("hearth").process_group(0);
+    }
+    // A hidden console of its own.
+    #[cfg(windows)]
+    std::os::windows::process::CommandExt::creation_flags(
+        &mut command,
+        windows_sys::Win32::System::Threading::CREATE_NO_WINDOW,
+    );
+    command
 }
 
 /// Runs the client that the first line of the standard input describes. Blocks.

@@ -11,8 +11,10 @@
 //! catalogue   recipes with releases, signed by a publisher
 //! choice      pair for a computer and a cluster. Pure
 //! volume      the disk and the folder for the data
+//! supply      files for a client: from the owner, a catalogue or its maker
 //! offer       everything that the owner sees before an installation
 //! package     files and command line of a client
+//! options     the owner's changes to that command line
 //! setup       installed clients, and each change of them. Pure
 //! checkpoint  verdict on the state from which the beacon node starts. Pure
 //! turn        the operator that tries a new version. Pure
@@ -30,6 +32,7 @@
 //! - **One file decides what runs.** It is replaced atomically, and names only programs that are complete on disk.
 //! - **Only paths in the list of created ones are deleted.**
 //! - **A beacon node whose checkpoint is not confirmed has a port that no setting names.**
+//! - **A maker's file runs only after the owner has approved it,** and replaces nothing before its test start.
 //! - **No shell sees an argument.**
 
 mod catalogue;
@@ -44,6 +47,7 @@ mod log;
 mod makers;
 mod manager;
 mod offer;
+mod options;
 mod orders;
 mod package;
 mod piece;
@@ -56,6 +60,7 @@ mod restarts;
 mod setup;
 mod signature;
 mod supervisor;
+mod supply;
 mod trial;
 mod turn;
 mod unpack;
@@ -68,13 +73,14 @@ pub use keeper::keep;
 pub use log::client_log;
 pub use makers::{Lack, Makers, NoRelease, Wish};
 pub use manager::{ClientsHandle, ClusterPlace, Host, Manager, Places, offer_without_node, stop_without_node};
+pub use orders::Verdict;
 pub use package::{Origin, Package, Program};
 pub use piece::Piece;
 pub use recipe::{Hosting, Layer, Maker, Recipe};
 pub use release::{Artifact, Evidence, Release};
 pub use removal::{clients_folder, remove_without_node};
 pub use supervisor::{LONGEST_STOP, Lifetime, supervise};
-pub use trial::{Trial, Verdict};
+pub use trial::Trial;
 pub use unpack::unpack;
 
 const MINUTE_MS: u64 = 60_000;

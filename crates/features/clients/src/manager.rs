@@ -8,8 +8,11 @@ mod commands;
 mod confirm;
 mod files;
 mod follow;
+mod news;
 mod record;
+mod replacements;
 mod show;
+mod show_versions;
 mod updates;
 
 use std::collections::BTreeMap;
@@ -26,12 +29,13 @@ use hearth_types::{Root, Slot};
 use hearth_update::Publisher;
 use tokio::sync::mpsc;
 
+use crate::keeper::apart;
 use crate::log::Log;
 use crate::now_ms;
 use crate::orders::Report;
 use crate::probe::Web;
 use crate::setup::{Setup, Wanted};
-use crate::supervisor::apart;
+use crate::supply::Answers;
 use catalogue_cache::CatalogueCache;
 use commands::Command;
 pub use commands::{ClientsHandle, offer_without_node};
@@ -54,6 +58,10 @@ pub trait Host: Send + Sync + 'static {
     fn view(&self) -> Arc<NodeView>;
     /// Shows the state of the clients.
     fn show(&self, clients: Option<ClientsView>);
+    /// Whether the owner has left updates turned on.
+    fn allows_updates(&self) -> bool;
+    /// Whether it is an operator of SSV Network, or follows an owner there.
+    fn uses_ssv(&self) -> bool;
     /// Takes the genesis and the forks from this beacon node, unless it knows them. With them, it reaches the other
     /// operators without a beacon node. Returns whether it has both a cluster and its chain.
     fn learn_chain(&self, url: &str) -> impl Future<Output = bool> + Send;
@@ -101,6 +109,7 @@ pub struct Manager<H> {
     places: Places,
     commands: mpsc::Receiver<Command>,
     catalogue_cache: CatalogueCache,
+    answers: Answers,
     /// Errors: the file cannot be read, as a sentence.
     record: Result<Option<Record>, String>,
     run: Run,
@@ -121,6 +130,7 @@ struct Run {
     files: Files,
     following: Following,
     updating: Updating,
+    asking: news::Asking,
     /// Error of the last step, as a sentence.
     error: Option<String>,
 }
@@ -137,7 +147,16 @@ impl ClientsHandle {
         let create = |host, places: Places| {
             let record = Record::load(&places.data_folder);
             let catalogue_cache = CatalogueCache::new(&places);
-            Manager { host, places, commands, catalogue_cache, record, run: Run::default(), shown: None }
+            Manager {
+                host,
+                places,
+                commands,
+                catalogue_cache,
+                answers: Answers::default(),
+                record,
+                run: Run::default(),
+                shown: None,
+            }
         };
         (Self(sender), create)
     }
@@ -148,8 +167,11 @@ impl<H: Host> Manager<H> {
     pub async fn run(mut self) {
         loop {
             self.step().await;
-            let is_calm =
-                self.run.following.is_ready && self.run.files.is_idle() && self.run.updating.is_idle();
+            let is_testing = matches!(&self.record, Ok(Some(record)) if record.orders.test.is_some());
+            let is_calm = !is_testing
+                && self.run.following.is_ready
+                && self.run.files.is_idle()
+                && self.run.updating.is_idle();
             let is_stopped =
                 self.setup().is_some_and(|it| it.wanted == Wanted::Stopped) && self.run.report.is_none();
             let pause = tokio::time::sleep(if is_calm || is_stopped { CALM_INTERVAL } else { BUSY_INTERVAL });
@@ -205,13 +227,19 @@ impl<H: Host> Manager<H> {
         let is_there = self.run.files.look(&setup).await?;
         if setup.wanted == Wanted::Running && is_there {
             self.follow(&mut setup, &orders, &web, now_ms).await;
+            if let Some((order, verdict)) = self.run.report.as_ref().and_then(|report| report.verdict(&orders))
+            {
+                setup.record_test(order, verdict);
+            }
+            self.find_substitutes(&mut setup).await;
+            self.follow_releases(&mut setup, now_ms).await;
             self.update(&mut setup, &orders, now_ms).await;
         } else {
             self.run.following = Following::default();
             self.end_absence().await;
         }
         let orders = self.store(setup.clone()).await?;
-        self.keep_supervisor(!orders.launches.is_empty(), now_ms);
+        self.keep_supervisor(orders.need_supervisor(), now_ms);
         let is_settled = self.run.report.as_ref().is_none_or(|report| report.has_only(&orders));
         self.tidy(is_settled, &web, now_ms).await
     }
@@ -236,7 +264,10 @@ impl<H: Host> Manager<H> {
     /// Deletes unused files and downloads missing ones. `is_settled`: no client runs with an unused path.
     async fn tidy(&mut self, is_settled: bool, web: &Web, now_ms: u64) -> io::Result<()> {
         let Some(mut setup) = self.setup().cloned() else { return Ok(()) };
-        self.run.files.download(&setup, web, now_ms).await;
+        if let Some((piece, sentence)) = self.run.files.download(&setup, web, now_ms).await {
+            setup.refuse(&piece, &sentence);
+            return self.store(setup).await.map(drop);
+        }
         if !is_settled || !self.run.files.is_idle() {
             return Ok(());
         }

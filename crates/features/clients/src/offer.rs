@@ -1,6 +1,7 @@
-//! Everything that the owner sees before an installation. Blocks.
+//! Everything that the owner sees before an installation.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use hearth_api::clients::{ClientLayer, ClientsOffer, ClientsOptions, OfferedClient};
 use hearth_api::text::plain;
@@ -8,10 +9,12 @@ use hearth_text::{listed, text};
 use hearth_update::this_system;
 
 use crate::catalogue::{Catalogue, Network};
-use crate::choice::{Pair, Situation};
+use crate::choice::{Logs, Pair, Situation};
 use crate::keeper::can_confine;
-use crate::package::{OwnPrograms, Package};
+use crate::makers::{Lack, NoRelease};
+use crate::package::{Package, Program, own_programs};
 use crate::recipe::{Layer, Recipe};
+use crate::supply::{Request, Supply, explain};
 use crate::volume::{Volume, is_unused, measure, own_folder};
 
 /// Clients of a layer below which four operators must share one.
@@ -27,8 +30,9 @@ pub(crate) struct Circumstances {
     /// Numbers of other operators with the names of their clients.
     pub(crate) others: Vec<(u8, String)>,
     pub(crate) default_folder: PathBuf,
-    /// Why the catalogue has no downloads, as a sentence.
-    pub(crate) no_downloads: Option<String>,
+    pub(crate) uses_ssv: bool,
+    /// Clients that Hearth does not suggest.
+    pub(crate) unfit: Vec<String>,
 }
 
 /// An offer, and the installation that follows from it.
@@ -57,91 +61,173 @@ pub(crate) fn alternatives(catalogue: &Catalogue, network: &str, recipe: &Recipe
     others.map(|other| other.name.clone()).collect()
 }
 
-/// Clients that the owner has named or downloaded. Errors: a sentence about a name that cannot be used.
-pub(crate) fn wanted<'a>(
-    catalogue: &'a Catalogue,
-    network: &str,
-    names: &[String],
-    own: &OwnPrograms<'a>,
-) -> Result<Vec<&'a Recipe>, String> {
-    let unknown = |name: &str| {
-        let known = Vec::from_iter(available(catalogue, network).map(|recipe| &recipe.name));
-        text!("clients.unknownClient", name = plain(name, 40), known = listed(&known))
-    };
-    let named = names.iter().map(|name| catalogue.named(name).ok_or_else(|| unknown(name)));
-    let downloaded = own.0.iter().map(|(recipe, _)| *recipe).filter(|recipe| recipe.layer != Layer::Runtime);
-    let mut wanted: Vec<&Recipe> = Vec::new();
-    for recipe in named.chain(downloaded.map(Ok)) {
-        let recipe = recipe?;
-        match wanted.iter().find(|other| other.layer == recipe.layer) {
-            _ if !recipe.knows(network) => return Err(unknown(&recipe.name)),
-            Some(other) if other.name != recipe.name => {
-                return Err(text!("clients.sameLayer", one = other.name, other = recipe.name));
-            }
-            Some(_) => {}
-            None => wanted.push(recipe),
-        }
-    }
-    Ok(wanted)
+/// Clients that the owner has named or downloaded.
+pub(crate) struct Wishes<'a> {
+    pub(crate) recipes: Vec<&'a Recipe>,
+    tags: Vec<(&'a str, &'a str)>,
+    own: Vec<Program>,
+    network: &'a str,
 }
 
+impl<'a> Wishes<'a> {
+    /// `names`: such as `geth` or `geth@1.17.5`. Blocks. Errors: a sentence about one that cannot be used.
+    pub(crate) fn read(
+        catalogue: &'a Catalogue,
+        network: &'a str,
+        names: &'a [String],
+        programs: &[String],
+    ) -> Result<Self, String> {
+        let unknown = |name: &str| {
+            let known = Vec::from_iter(available(catalogue, network).map(|recipe| &recipe.name));
+            text!("clients.unknownClient", name = plain(name, 40), known = listed(&known))
+        };
+        let own = own_programs(programs, catalogue)?;
+        let mut tags = Vec::new();
+        let mut named = Vec::new();
+        for name in names {
+            let (name, tag) =
+                name.split_once('@').map_or((name.as_str(), None), |(name, tag)| (name, Some(tag)));
+            let recipe = catalogue.named(name).ok_or_else(|| unknown(name))?;
+            if tag.is_some() && own.iter().any(|program| program.recipe.name == recipe.name) {
+                return Err(text!("clients.versionOrProgram", name = recipe.name));
+            }
+            tags.extend(tag.map(|tag| (recipe.name.as_str(), tag.trim())));
+            named.push(recipe);
+        }
+        let downloaded = own.iter().filter_map(|program| catalogue.named(&program.recipe.name));
+        named.extend(downloaded.filter(|recipe| recipe.layer != Layer::Runtime));
+
+        let mut recipes: Vec<&Recipe> = Vec::new();
+        for recipe in named {
+            match recipes.iter().find(|other| other.layer == recipe.layer) {
+                _ if !recipe.knows(network) => return Err(unknown(&recipe.name)),
+                Some(other) if other.name != recipe.name => {
+                    return Err(text!("clients.sameLayer", one = other.name, other = recipe.name));
+                }
+                Some(_) => {}
+                None => recipes.push(recipe),
+            }
+        }
+        Ok(Self { recipes, tags, own, network })
+    }
+
+    pub(crate) fn request(&self, recipe: &Recipe) -> Request {
+        let tag = self.tags.iter().find(|(name, _)| *name == recipe.name).map(|(_, tag)| (*tag).to_owned());
+        Request { recipe: recipe.clone(), tag, given: self.own.clone(), network: self.network.to_owned() }
+    }
+}
+
+/// Chooses a pair and finds its files. A client without a suitable release gives way to the next best one.
+///
 /// Errors: a sentence about an option that makes no sense.
-pub(crate) fn plan(
+pub(crate) async fn plan(
+    supply: &Supply,
+    options: &ClientsOptions,
+    mut node: Circumstances,
+) -> Result<Plan, String> {
+    let mut earlier = None;
+    let mut skipped = Vec::new();
+    loop {
+        let input = (Arc::clone(&supply.catalogue), options.clone(), node.clone());
+        let drafted = tokio::task::spawn_blocking(move || draft(&input.0, &input.1, &input.2)).await;
+        let (mut plan, requests) = match drafted.map_err(|error| error.to_string())? {
+            Ok(drafted) => drafted,
+            Err(sentence) => return earlier.ok_or(sentence),
+        };
+        let found: [_; 2] = tokio::join!(supply.package(&requests[0]), supply.package(&requests[1])).into();
+        let known = node.unfit.len();
+        for (Request { recipe, .. }, found) in requests.iter().zip(&found) {
+            if let Err(NoRelease { sentence, kind: Lack::Unsuitable }) = found
+                && !node.unfit.contains(&recipe.name)
+            {
+                node.unfit.push(recipe.name.clone());
+                skipped.push(sentence.clone());
+            }
+        }
+        plan.complete(found, crate::now_ms());
+        if node.unfit.len() == known {
+            skipped.retain(|sentence| !plan.offer.obstacles.contains(sentence));
+            plan.offer.notes.extend(skipped);
+            return Ok(plan);
+        }
+        earlier.get_or_insert(plan);
+    }
+}
+
+impl Plan {
+    /// Adds the files of both clients, or the reasons for which there are none.
+    fn complete(&mut self, found: [Result<Package, NoRelease>; 2], now_ms: u64) {
+        let offer = &mut self.offer;
+        for (client, package) in offer.clients.iter_mut().zip(&found) {
+            client.release = package.as_ref().ok().and_then(|package| package.describe(now_ms));
+            client.version = client.release.as_ref().map(|release| release.version.clone());
+            client.needs_program = package.is_err();
+            offer.obstacles.extend(package.as_ref().err().map(|lack| explain(lack, now_ms)));
+        }
+        offer.obstacles.dedup();
+        offer.files = Some(found.iter().flatten().flat_map(Package::files).collect());
+        let downloads = found.iter().flatten().flat_map(Package::programs).filter_map(Program::download);
+        offer.download_mib = downloads.map(|download| download.bytes.div_ceil(1 << 20)).sum();
+        let [execution, consensus] = found;
+        self.packages = execution.ok().zip(consensus.ok()).map(<[Package; 2]>::from);
+    }
+}
+
+/// Plan without files, and the requests for them. Blocks.
+fn draft(
     catalogue: &Catalogue,
     options: &ClientsOptions,
     node: &Circumstances,
-) -> Result<Plan, String> {
+) -> Result<(Plan, [Request; 2]), String> {
     let networks = Vec::from_iter(catalogue.networks.iter().map(|network| network.name.clone()));
     let name =
         options.network.as_ref().or(node.network.as_ref()).or(networks.first()).cloned().unwrap_or_default();
     let unknown = || text!("clients.unknownNetwork", name = plain(&name, 40), known = listed(&networks));
     let network = catalogue.network(&name).ok_or_else(unknown)?;
-    let own = OwnPrograms::find(&options.programs, catalogue)?;
-    let wanted = wanted(catalogue, &network.name, &options.clients, &own)?;
+    let wishes = Wishes::read(catalogue, &network.name, &options.clients, &options.programs)?;
+    let wanted = &wishes.recipes;
     let folder = own_folder(options.folder.as_ref().map_or_else(|| node.default_folder.clone(), PathBuf::from));
     if !folder.is_absolute() {
         return Err(text!("path.absolute"));
     }
     let volume = measure(&folder).map_err(|error| text!("clients.noFolder", path = folder.display(), error))?;
-    // Built-in recipes have no downloads, and none counts as tried.
-    let is_suggested = |recipe: &&Recipe| {
-        node.no_downloads.is_some() || (recipe.tried && own.package(recipe, catalogue).is_ok())
-    };
+
+    // The version of a catalogue counts once its publisher has tried it.
+    let is_suggested = |it: &&Recipe| (it.version.is_none() || it.tried) && !node.unfit.contains(&it.name);
     let recipes = Vec::from_iter(available(catalogue, &network.name).filter(is_suggested));
-    let situation = Situation { recipes: &recipes, network, computer: volume.computer };
+    let needed_logs = if options.for_ssv.unwrap_or(node.uses_ssv) { Logs::All } else { Logs::Recent };
+    let situation = Situation { recipes: &recipes, network, computer: volume.computer, needed_logs };
     let seat = options.seat.or(node.seat);
     let unknown = (1..seat.unwrap_or(1)).filter(|number| node.others.iter().all(|(known, _)| known != number));
     let others = Vec::from_iter(node.others.iter().map(|(_, name)| name.clone()));
-    let pair = situation.choose(&wanted, &others, unknown.count()).ok_or_else(|| text!("clients.noPair"))?;
-    let packages = pair.0.map(|recipe| own.package(recipe, catalogue));
+    let pair = situation.choose(wanted, &others, unknown.count()).ok_or_else(|| text!("clients.noPair"))?;
+    let short_history = situation.has_short_history(pair);
 
-    let missing = Vec::from_iter(packages.iter().filter_map(|package| package.as_ref().err().cloned()));
-    let mut obstacles = Vec::from_iter(node.no_downloads.clone().filter(|_| !missing.is_empty()));
-    obstacles.extend(missing.into_iter().chain(of_place(&folder, &volume, situation.needed_gib(pair))));
     let mut doubts = doubts(pair, &volume);
     if let Some(of_cluster) = node.network.as_ref().filter(|name| !name.eq_ignore_ascii_case(&network.name)) {
         doubts.push(text!("clients.otherNetwork", name = of_cluster));
     }
-    let fits = situation.fits(pair);
-    let short_history = volume.computer.has_short_history();
-    let downloads =
-        packages.iter().flatten().flat_map(Package::programs).filter_map(|program| program.download());
-    let client =
-        |((layer, recipe), package): ((ClientLayer, &Recipe), &Result<Package, String>)| OfferedClient {
-            name: recipe.name.clone(),
-            layer,
-            version: package.as_ref().ok().and_then(Package::version).map(ToString::to_string),
-            license: recipe.license.clone(),
-            terms: recipe.terms.clone(),
-            alternatives: alternatives(catalogue, &network.name, recipe),
-            needs_program: package.is_err(),
-            runtime: recipe.runtime.clone(),
-        };
+    let mut remarks = Vec::from_iter(never_run(&pair.0));
+    let about_logs = if situation.logs(pair) < needed_logs { &mut doubts } else { &mut remarks };
+    about_logs.extend(missing_logs(pair.0[0], short_history));
+    remarks.extend(notes(&Vec::from_iter(available(catalogue, &network.name))));
+    let client = |(layer, recipe): (ClientLayer, &Recipe)| OfferedClient {
+        name: recipe.name.clone(),
+        layer,
+        version: None,
+        license: recipe.license.clone(),
+        terms: recipe.terms.clone(),
+        alternatives: alternatives(catalogue, &network.name, recipe),
+        needs_program: true,
+        runtime: recipe.runtime.clone(),
+        release: None,
+    };
+    let hours = network.scaled(pair.0.iter().map(|it| it.hours).max().unwrap_or(0));
     let offer = ClientsOffer {
         network: network.name.clone(),
         networks,
-        clients: ClientLayer::ALL.into_iter().zip(pair.0).zip(&packages).map(client).collect(),
-        reason: if fits || wanted.len() == pair.0.len() {
+        clients: ClientLayer::ALL.into_iter().zip(pair.0).map(client).collect(),
+        reason: if situation.fits(pair) || wanted.len() == pair.0.len() {
             reason(pair, wanted.len(), &others, seat)
         } else {
             text!("clients.reason.smallest")
@@ -149,19 +235,32 @@ pub(crate) fn plan(
         folder: folder.display().to_string(),
         needed_gib: situation.needed_gib(pair),
         free_gib: volume.computer.free_gib,
-        download_mib: downloads.map(|download| download.bytes).sum::<u64>().div_ceil(1 << 20),
-        hours: network
-            .scaled(pair.0.iter().map(|it| it.hours).max().unwrap_or(0))
-            .max(1)
-            .try_into()
-            .unwrap_or(u32::MAX),
-        notes: notes(&Vec::from_iter(available(catalogue, &network.name)), short_history),
+        download_mib: 0,
+        files: None,
+        hours: hours.max(1).try_into().unwrap_or(u32::MAX),
+        notes: remarks,
         doubts,
-        obstacles,
+        obstacles: of_place(&folder, &volume, situation.needed_gib(pair)).collect(),
     };
-    let [execution, consensus] = packages;
-    let packages = execution.ok().zip(consensus.ok()).map(<[Package; 2]>::from);
-    Ok(Plan { offer, folder, network: network.clone(), short_history, packages })
+    let plan = Plan { offer, folder, network: network.clone(), short_history, packages: None };
+    Ok((plan, pair.0.map(|recipe| wishes.request(recipe))))
+}
+
+/// Sentence about the recipes that no test and no publisher has run with the real client.
+pub(crate) fn never_run(recipes: &[&Recipe]) -> Option<String> {
+    let names = Vec::from_iter(recipes.iter().filter(|it| !it.run && !it.tried).map(|it| &it.name));
+    (!names.is_empty()).then(|| text!("clients.note.neverRun", names = listed(&names)))
+}
+
+/// Sentence about the uses for which an execution client keeps too few logs.
+pub(crate) fn missing_logs(recipe: &Recipe, short_history: bool) -> Option<String> {
+    let name = &recipe.name;
+    match Logs::of(recipe, short_history) {
+        Logs::All => None,
+        Logs::Recent if Logs::of(recipe, false) == Logs::All => Some(text!("clients.note.short", name)),
+        Logs::Recent => Some(text!("clients.note.recentLogs", name)),
+        Logs::Few => Some(text!("clients.note.fewLogs", name)),
+    }
 }
 
 /// Reasons against a folder.
@@ -192,13 +291,12 @@ fn reason(pair: Pair<'_>, wanted: usize, others: &[String], seat: Option<u8>) ->
     }
 }
 
-fn notes(available: &[&Recipe], short_history: bool) -> Vec<String> {
+fn notes(available: &[&Recipe]) -> Vec<String> {
     let n = available.iter().filter(|recipe| recipe.layer == Layer::Execution).count();
     let notes = [
         (n < DIVERSE).then(|| text!("clients.note.few", n)),
         (!can_confine()).then(|| text!("clients.note.unconfined")),
         (!cfg!(target_os = "linux")).then(|| text!("clients.note.firewall")),
-        short_history.then(|| text!("clients.note.short")),
         Some(text!("clients.note.told")),
     ];
     notes.into_iter().flatten().collect()
@@ -214,7 +312,7 @@ mod tests {
         for (system, is_warned) in [("windows-x86_64", true), ("linux-x86_64", false)] {
             let recipes = Vec::from_iter(catalogue.clients.iter().filter(|it| it.sources.contains_key(system)));
             let warning = text!("clients.note.few", n = 2);
-            assert_eq!(notes(&recipes, false).contains(&warning), is_warned, "{system}");
+            assert_eq!(notes(&recipes).contains(&warning), is_warned, "{system}");
         }
     }
 
@@ -226,11 +324,19 @@ mod tests {
         catalogue.clients.iter_mut().find(|it| it.name == "Geth").unwrap().runtime = Some("Java".into());
         let options = ClientsOptions { clients: vec!["geth".into(), "prysm".into()], ..Default::default() };
         let node = Circumstances { default_folder: folder.path().into(), ..Circumstances::default() };
-        let offered = plan(&catalogue, &options, &node).unwrap().offer.clients;
+        let offered = draft(&catalogue, &options, &node).unwrap().0.offer.clients;
         assert_eq!(
             Vec::from_iter(offered.iter().map(|client| client.runtime.as_deref())),
             [Some("Java"), None]
         );
+    }
+
+    #[test]
+    fn window_can_open_the_release_notes_of_every_client() {
+        for recipe in Catalogue::built_in().clients.iter().filter(|it| it.layer != Layer::Runtime) {
+            let notes = format!("{}/tag/v1.2.3", recipe.releases_page().unwrap());
+            assert!(hearth_api::web_pages::is_linked_page(&notes), "{notes}");
+        }
     }
 
     #[test]
@@ -247,7 +353,7 @@ mod tests {
             (ClientsOptions { folder: Some("relative".into()), ..options(&[]) }, "path"),
             (ClientsOptions { programs: vec!["/missing/geth".into()], ..options(&[]) }, "/missing/geth"),
         ] {
-            let error = plan(&Catalogue::built_in(), &options, &Circumstances::default()).unwrap_err();
+            let error = draft(&Catalogue::built_in(), &options, &Circumstances::default()).unwrap_err();
             assert!(error.contains(words), "{options:?}: {error}");
         }
     }

@@ -10,6 +10,9 @@ use hearth_api::clients::ClientLayer;
 use hearth_files::state::{CLIENTS_STATE, StateFile};
 use serde::{Deserialize, Serialize};
 
+use crate::options::OwnOptions;
+use crate::package::Package;
+
 /// File in the data folder that the supervisor keeps locked.
 const LOCK: &str = "clients.lock";
 
@@ -22,6 +25,37 @@ pub(crate) struct Orders {
     /// Folder of the clients.
     pub(crate) folder: PathBuf,
     pub(crate) launches: BTreeMap<ClientLayer, Launch>,
+    /// Test start that is due, with a number that no earlier one has had.
+    pub(crate) test: Option<(u64, TestOrder)>,
+}
+
+impl Orders {
+    pub(crate) fn need_supervisor(&self) -> bool {
+        !self.launches.is_empty() || self.test.is_some()
+    }
+}
+
+/// Program for a test start, with everything that decides its options.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct TestOrder {
+    pub(crate) package: Package,
+    pub(crate) options: OwnOptions,
+    pub(crate) network: String,
+    pub(crate) short_history: bool,
+    /// Folders that it must not read.
+    pub(crate) hidden: Vec<PathBuf>,
+}
+
+/// Result of a test start.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    /// It starts, and lists all options.
+    Starts,
+    /// It starts, but does not list these options. Makers also hide options that they still accept.
+    Lacks(Vec<String>),
+    /// It does not start. The sentence has its last lines.
+    Fails(String),
 }
 
 /// Everything that starts a client.
@@ -53,6 +87,8 @@ pub(crate) struct Report {
     pub(crate) clients: BTreeMap<ClientLayer, Process>,
     /// Whether the clients are stopped for lack of space.
     pub(crate) disk_is_full: bool,
+    /// Number of the ordered test start, with its verdict once it has ended. Earlier supervisors make no test starts.
+    pub(crate) test: Option<(u64, Option<Verdict>)>,
 }
 
 /// Process of a client.
@@ -81,6 +117,18 @@ impl Report {
             !process.is_running || orders.launches.get(layer).is_some_and(|launch| launch.id == process.id)
         };
         self.revision == orders.revision && self.clients.iter().all(is_ordered)
+    }
+
+    /// Verdict on the test start of these orders.
+    pub(crate) fn verdict<'a>(&'a self, orders: &'a Orders) -> Option<(&'a TestOrder, &'a Verdict)> {
+        let (ordered, order) = orders.test.as_ref()?;
+        let (_, verdict) = self.test.as_ref().filter(|(tested, _)| tested == ordered)?;
+        Some((order, verdict.as_ref()?))
+    }
+
+    /// Whether the supervisor has read these orders, and does not know test starts.
+    pub(crate) const fn ignores_test(&self, orders: &Orders) -> bool {
+        self.revision == orders.revision && orders.test.is_some() && self.test.is_none()
     }
 
     /// Process of a client, if it was started by these orders.

@@ -4,7 +4,7 @@ use std::env::consts::EXE_SUFFIX;
 use std::path::{Path, PathBuf};
 
 use hearth_text::text;
-use hearth_update::{Download, Version, this_system};
+use hearth_update::{Download, Version};
 use serde::{Deserialize, Serialize};
 
 use crate::catalogue::Catalogue;
@@ -88,57 +88,22 @@ impl From<Program> for StoredProgram {
     }
 }
 
-/// Downloads of the owner, with their recipes.
-#[derive(Debug, Default)]
-pub(crate) struct OwnPrograms<'a>(pub(crate) Vec<(&'a Recipe, PathBuf)>);
-
-impl<'a> OwnPrograms<'a> {
-    /// Finds the recipe for each path. Blocks. Errors: a sentence about the first path that has none.
-    pub(crate) fn find(paths: &[String], catalogue: &'a Catalogue) -> Result<Self, String> {
-        let find = |path: &String| {
-            let given = Path::new(path);
-            let name = given.file_name().unwrap_or_default().to_string_lossy();
-            // Windows would run a script through its shell.
-            let real = given.canonicalize().ok().filter(|real| real.is_file() && name.ends_with(EXE_SUFFIX));
-            let real = real.filter(|_| given.is_absolute()).ok_or_else(|| text!("clients.noProgram", path))?;
-            let is_archive = [".zip", ".gz"].iter().any(|ending| name.to_lowercase().ends_with(ending));
-            let recipe = catalogue.clients.iter().find(|recipe| !is_archive && recipe.is_called(&name));
-            let recipe = recipe.ok_or_else(|| text!("clients.unknownProgram", path))?;
-            if is_executable(&real) { Ok((recipe, real)) } else { Err(text!("clients.notExecutable", path)) }
-        };
-        paths.iter().map(find).collect::<Result<_, _>>().map(Self)
-    }
-
-    /// Package of a client with the releases of a catalogue. Errors: a sentence with the download that is missing.
-    pub(crate) fn package(&self, recipe: &Recipe, catalogue: &Catalogue) -> Result<Package, String> {
-        self.package_from(recipe, catalogue, |recipe| {
-            let name = &recipe.name;
-            let page = recipe.releases_page().filter(|_| recipe.sources.contains_key(&this_system()));
-            recipe.listed().ok_or_else(|| match page {
-                Some(url) => text!("clients.needsProgram", name, url),
-                None => text!("clients.otherSystem", name),
-            })
-        })
-    }
-
-    /// Package of a client. `release` supplies each program that the owner has not downloaded.
-    pub(crate) fn package_from<E: From<String>>(
-        &self,
-        recipe: &Recipe,
-        catalogue: &Catalogue,
-        release: impl Fn(&Recipe) -> Result<Release, E>,
-    ) -> Result<Package, E> {
-        let program = |recipe: &Recipe| -> Result<Program, E> {
-            let origin = match self.0.iter().find(|(known, _)| known.name == recipe.name) {
-                Some((_, path)) => Origin::Owner(path.clone()),
-                None => Origin::Release(release(recipe)?),
-            };
-            Ok(Program { recipe: recipe.clone().into(), origin })
-        };
-        let runtime =
-            |name: &String| program(catalogue.named(name).ok_or_else(|| text!("clients.otherSystem", name))?);
-        Ok(Package { client: program(recipe)?, runtime: recipe.runtime.as_ref().map(runtime).transpose()? })
-    }
+/// Downloads of the owner with their recipes. Blocks. Errors: a sentence about the first path that has none.
+pub(crate) fn own_programs(paths: &[String], catalogue: &Catalogue) -> Result<Vec<Program>, String> {
+    let find = |path: &String| {
+        let given = Path::new(path);
+        let name = given.file_name().unwrap_or_default().to_string_lossy();
+        // Windows would run a script through its shell.
+        let real = given.canonicalize().ok().filter(|real| real.is_file() && name.ends_with(EXE_SUFFIX));
+        let real = real.filter(|_| given.is_absolute()).ok_or_else(|| text!("clients.noProgram", path))?;
+        let is_archive = [".zip", ".gz"].iter().any(|ending| name.to_lowercase().ends_with(ending));
+        let recipe = catalogue.clients.iter().find(|recipe| !is_archive && recipe.is_called(&name));
+        let recipe = recipe.ok_or_else(|| text!("clients.unknownProgram", path))?;
+        // A package manager moves the link to each new version, and deletes the old one.
+        let program = Program { recipe: recipe.clone().into(), origin: Origin::Owner(given.to_owned()) };
+        if is_executable(&real) { Ok(program) } else { Err(text!("clients.notExecutable", path)) }
+    };
+    paths.iter().map(find).collect()
 }
 
 #[cfg(unix)]
@@ -152,6 +117,18 @@ const fn is_executable(_: &Path) -> bool {
 }
 
 impl Package {
+    /// Package with the releases of a catalogue. `None`: it lists none for this system.
+    pub(crate) fn listed(recipe: &Recipe, catalogue: &Catalogue) -> Option<Self> {
+        let program = |recipe: &Recipe| {
+            Some(Program { origin: Origin::Release(recipe.listed()?), recipe: recipe.clone().into() })
+        };
+        let runtime = match &recipe.runtime {
+            Some(name) => Some(program(catalogue.named(name)?)?),
+            None => None,
+        };
+        Some(Self { client: program(recipe)?, runtime })
+    }
+
     pub(crate) fn programs(&self) -> impl Iterator<Item = &Program> {
         std::iter::once(&self.client).chain(&self.runtime)
     }
@@ -191,7 +168,11 @@ impl Program {
                 let hash = String::from_iter(file.id().chars().take(HASH_DIGITS));
                 Path::new(PROGRAMS).join(format!("{name}-{version}-{hash}").to_lowercase())
             }
-            Origin::Owner(path) => path.ancestors().nth(program.split('/').count()).unwrap_or(path).to_owned(),
+            Origin::Owner(path) => {
+                // The other files are next to the target of a link.
+                let real = path.canonicalize().unwrap_or_else(|_| path.clone());
+                real.ancestors().nth(program.split('/').count()).unwrap_or(&real).to_owned()
+            }
         }
     }
 
@@ -216,6 +197,8 @@ pub(crate) fn file_of(recipe: &Recipe) -> String {
 
 #[cfg(test)]
 mod tests {
+    use hearth_update::this_system;
+
     use serde_json::json;
 
     use super::*;

@@ -3,10 +3,12 @@
 //! Nothing is deleted here. A change makes a path unused, and the manager deletes it once no client runs with it.
 
 mod launch;
+mod news;
+mod test_start;
 #[cfg(test)]
 pub(crate) mod tests;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use hearth_api::clients::ClientLayer;
@@ -17,11 +19,14 @@ use crate::DAY_MS;
 use crate::catalogue::Network;
 use crate::checkpoint::{Checkpoint, CheckpointStage};
 use crate::keeper::TRIAL;
+use crate::options::OwnOptions;
 use crate::package::Package;
 use crate::piece::KEYS;
 pub(crate) use crate::piece::{DOWNLOADS, Piece};
 use crate::ports::Ports;
 use crate::turn::FirstSeen;
+pub(crate) use news::{ASKING_MS, News};
+pub(crate) use test_start::TestStart;
 
 /// Folders and files in the folder of the clients.
 pub(crate) const DATA: &str = "data";
@@ -39,8 +44,8 @@ pub(crate) struct Setup {
     pub(crate) short_history: bool,
     pub(crate) ports: Ports,
     pub(crate) wanted: Wanted,
-    execution: Installed,
-    consensus: Installed,
+    execution: Box<Installed>,
+    consensus: Box<Installed>,
     kept: Option<KeptData>,
     pub(crate) checkpoint: Checkpoint,
     pub(crate) fee_recipient: Option<String>,
@@ -48,6 +53,12 @@ pub(crate) struct Setup {
     pub(crate) announced: BTreeSet<ClientLayer>,
     /// Paths in the folder that Hearth has created, or is about to.
     pub(crate) created: BTreeSet<PathBuf>,
+    /// Clients that have failed their first start on this computer, each with the next best one.
+    #[serde(default)]
+    pub(crate) unfit: BTreeMap<String, Option<String>>,
+    /// Whether the owner has asked for the logs that SSV Network needs.
+    #[serde(default)]
+    pub(crate) for_ssv: Option<bool>,
     /// Data folders so far. No name is used twice.
     folders: u32,
 }
@@ -67,14 +78,43 @@ pub(crate) struct Installed {
     pub(crate) package: Package,
     /// Its data folder, relative to the folder of the clients.
     pub(crate) data: PathBuf,
-    /// Package that replaces it after its download.
+    /// Package that replaces it after its download and its test start.
     pub(crate) next: Option<Next>,
-    /// Version that it has replaced within a day.
+    /// Version that it has replaced within a day, or before it has failed.
     pub(crate) former: Option<Former>,
     /// Version that kept exiting.
     pub(crate) failed: Option<Version>,
     /// Start of another operator's trial.
     pub(crate) tried: Option<FirstSeen>,
+    #[serde(default = "TestStart::passed")]
+    pub(crate) test: TestStart,
+    #[serde(default)]
+    pub(crate) options: OwnOptions,
+    #[serde(default)]
+    pub(crate) news: News,
+}
+
+impl Installed {
+    /// Replacement that the owner wants at once. The same client keeps its options.
+    pub(crate) fn successor(&self, package: Package) -> Next {
+        let options =
+            if package.name() == self.package.name() { self.options.clone() } else { OwnOptions::default() };
+        Next {
+            package,
+            in_turn: false,
+            is_approved: true,
+            test: TestStart::Due,
+            options,
+            resyncs: false,
+            short_history: None,
+        }
+    }
+
+    /// Version before one that has failed and still runs.
+    pub(crate) fn way_back(&self) -> Option<&Package> {
+        let has_failed = self.failed.is_some() && self.failed.as_ref() == self.package.version();
+        self.former.as_ref().filter(|_| has_failed).map(|former| &former.package)
+    }
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -82,11 +122,31 @@ pub(crate) struct Next {
     pub(crate) package: Package,
     /// Whether it waits for the other operators. Otherwise the owner has asked for it.
     pub(crate) in_turn: bool,
+    /// Whether the owner has approved it. Otherwise a catalogue has brought it.
+    #[serde(default)]
+    pub(crate) is_approved: bool,
+    #[serde(default)]
+    pub(crate) test: TestStart,
+    #[serde(default)]
+    pub(crate) options: OwnOptions,
+    /// Whether the same client gets new data.
+    #[serde(default)]
+    pub(crate) resyncs: bool,
+    /// History of another execution client.
+    pub(crate) short_history: Option<bool>,
+}
+
+impl Next {
+    pub(crate) const fn is_of_owner(&self) -> bool {
+        self.is_approved || !self.in_turn
+    }
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(crate) struct Former {
-    package: Package,
+    pub(crate) package: Package,
+    #[serde(default)]
+    pub(crate) options: OwnOptions,
     until_ms: u64,
 }
 
@@ -114,7 +174,17 @@ impl Setup {
     ) -> Self {
         let [execution, consensus] = packages.map(|package| {
             let data = PathBuf::new();
-            Installed { package, data, next: None, former: None, failed: None, tried: None }
+            Installed {
+                package,
+                data,
+                next: None,
+                former: None,
+                failed: None,
+                tried: None,
+                test: TestStart::Due,
+                options: OwnOptions::default(),
+                news: News::default(),
+            }
         });
         let mut setup = Self {
             folder,
@@ -122,13 +192,15 @@ impl Setup {
             short_history,
             ports,
             wanted: Wanted::Running,
-            execution,
-            consensus,
+            execution: execution.into(),
+            consensus: consensus.into(),
             kept: None,
             checkpoint: Checkpoint::new(provider),
             fee_recipient: None,
             announced: BTreeSet::new(),
             created: BTreeSet::new(),
+            unfit: BTreeMap::new(),
+            for_ssv: None,
             folders: 0,
         };
         ClientLayer::ALL.into_iter().for_each(|layer| setup.resync(layer));
@@ -159,20 +231,40 @@ impl Setup {
         }
     }
 
-    /// Replaces a client by its next package. Another client gets other data.
+    /// Replaces a client by its next package, if that has passed its test start. Another client gets other data.
     pub(crate) fn replace(&mut self, layer: ClientLayer, now_ms: u64) {
+        let Some(next) = self.client_mut(layer).next.take_if(|next| next.test == TestStart::Passed) else {
+            return;
+        };
+        self.short_history = next.short_history.unwrap_or(self.short_history);
         let client = self.client_mut(layer);
-        let Some(Next { package, .. }) = client.next.take() else { return };
-        let old = std::mem::replace(&mut client.package, package);
+        let old = std::mem::replace(&mut client.package, next.package);
+        let options = std::mem::replace(&mut client.options, next.options);
+        let has_run = std::mem::replace(&mut client.test, TestStart::Passed) == TestStart::Passed;
+        let newest = client.news.newer.take();
+        client.set_newest(newest, now_ms);
+        client.tried = None;
+
         let until_ms = now_ms.saturating_add(KEPT_MS);
         let name = client.package.name().to_owned();
-        client.failed = None;
-        client.tried = None;
-        client.former = None;
         if old.name() == name {
-            client.former = Some(Former { package: old, until_ms });
+            let goes_back = client.package.version().zip(old.version()).is_some_and(|(new, old)| new < old);
+            if goes_back {
+                // The other operators still need the report about a failed version.
+                client.former = None;
+                client.news.due_ms = 0;
+            } else if old != client.package {
+                client.failed = None;
+                client.former = has_run.then_some(Former { package: old, options, until_ms });
+            }
+            if next.resyncs {
+                self.resync(layer);
+            }
             return;
         }
+        client.failed = None;
+        client.former = None;
+        client.news = News::default();
         let kept = KeptData { client: old.name().to_owned(), data: client.data.clone(), until_ms };
         // Two execution clients do not fit on one disk.
         if layer == ClientLayer::Execution {
@@ -204,6 +296,7 @@ impl Setup {
         client.failed = Some(version);
         if let Some(former) = client.former.take_if(|_| reads) {
             client.package = former.package;
+            client.options = former.options;
         }
     }
 
@@ -211,7 +304,9 @@ impl Setup {
     pub(crate) fn expire(&mut self, now_ms: u64) {
         self.kept.take_if(|kept| now_ms >= kept.until_ms);
         for layer in ClientLayer::ALL {
-            self.client_mut(layer).former.take_if(|former| now_ms >= former.until_ms);
+            let client = self.client_mut(layer);
+            let is_needed = client.way_back().is_some();
+            client.former.take_if(|former| !is_needed && now_ms >= former.until_ms);
         }
     }
 
@@ -238,7 +333,7 @@ impl Setup {
         }
         let mut used = BTreeSet::from([LOGS, JWT, KEYS, TRIAL].map(PathBuf::from));
         used.extend(self.pieces().into_iter().flat_map(|piece| [piece.workplace(), piece.target]));
-        for Installed { data, former, .. } in [&self.execution, &self.consensus] {
+        for Installed { data, former, .. } in [&*self.execution, &*self.consensus] {
             used.insert(data.clone());
             used.extend(former.iter().flat_map(|former| pieces_of(&former.package)).map(|piece| piece.target));
         }

@@ -1,10 +1,12 @@
-//! The process that keeps the clients running, whether or not the node does. It has no network and no async runtime.
+//! The process that keeps the clients running, whether or not the node does. It has no network.
+
+mod tester;
 
 use std::collections::BTreeMap;
 use std::fs::TryLockError;
 use std::io::{self, Write};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -12,11 +14,12 @@ use hearth_api::clients::ClientLayer;
 use hearth_files::state::{CLIENTS, CLIENTS_STATE, StateFile};
 
 use crate::interrupt::begin_process;
-use crate::keeper::STOP_TIME;
+use crate::keeper::{STOP_TIME, apart};
 use crate::log::Log;
 use crate::orders::{Launch, Orders, Report, lock_file};
 use crate::volume::free_gib;
 use crate::{RESERVE_GIB, now_ms};
+use tester::Tester;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Space above the reserve from which on the clients start again.
@@ -51,6 +54,7 @@ pub fn supervise(data_folder: &Path, hearth: &Path, lifetime: Lifetime) -> io::R
     }
     let mut supervisor =
         Supervisor { hearth, orders: Orders::default(), keepers: BTreeMap::new(), report: Report::default() };
+    let mut tester = Tester::default();
     let mut read = None;
     let mut written = None;
     loop {
@@ -65,6 +69,7 @@ pub fn supervise(data_folder: &Path, hearth: &Path, lifetime: Lifetime) -> io::R
         }
         let is_ending = stop.load(Ordering::Relaxed);
         supervisor.step(is_ending);
+        supervisor.report.test = tester.step(hearth, &supervisor.orders, is_ending);
         let is_unused = written.is_none() && supervisor.orders.revision == 0;
         if !is_unused
             && written.as_ref() != Some(&supervisor.report)
@@ -72,7 +77,7 @@ pub fn supervise(data_folder: &Path, hearth: &Path, lifetime: Lifetime) -> io::R
         {
             written = Some(supervisor.report.clone());
         }
-        let is_needless = lifetime == Lifetime::WhileNeeded && supervisor.orders.launches.is_empty();
+        let is_needless = lifetime == Lifetime::WhileNeeded && !supervisor.orders.need_supervisor();
         if (is_ending || is_needless) && supervisor.keepers.is_empty() {
             return Ok(());
         }
@@ -88,24 +93,6 @@ fn stamp(path: &Path) -> Option<(SystemTime, u64, u64)> {
     #[cfg(not(unix))]
     let inode = 0;
     Some((found.modified().ok()?, found.len(), inode))
-}
-
-/// Command for a process of `hearth clients` that no terminal and no other process group affects.
-pub(crate) fn apart(hearth: &Path, task: &str) -> Command {
-    let mut command = Command::new(hearth);
-    command.args(["clients", task]);
-    #[cfg(unix)]
-    {
-        use std::os::unix::process::CommandExt;
-        command.arg0("hearth").process_group(0);
-    }
-    // A hidden console of its own.
-    #[cfg(windows)]
-    std::os::windows::process::CommandExt::creation_flags(
-        &mut command,
-        windows_sys::Win32::System::Threading::CREATE_NO_WINDOW,
-    );
-    command
 }
 
 struct Supervisor<'a> {

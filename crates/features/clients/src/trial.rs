@@ -11,15 +11,13 @@ use std::time::Duration;
 
 use hearth_api::text::plain;
 use hearth_text::text;
-use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 
-use crate::keeper::{CHAIN, TMP, TRIAL};
-use crate::orders::Launch;
+use crate::keeper::{CHAIN, TMP, TRIAL, apart};
+use crate::orders::{Launch, Verdict};
 use crate::package::Package;
 use crate::recipe::{Templates, fill, option_name};
-use crate::supervisor::apart;
 use crate::volume::remove;
 
 /// Time for one command. Lodestar first unpacks itself.
@@ -49,18 +47,6 @@ pub struct Trial {
     pub dropped: Vec<String>,
     /// Folders that it must not read.
     pub hidden: Vec<PathBuf>,
-}
-
-/// Result of a test start.
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Verdict {
-    /// It starts, and lists all options.
-    Starts,
-    /// It starts, but does not list these options. Makers also hide options that they still accept.
-    Lacks(Vec<String>),
-    /// It does not start. The sentence has its last lines.
-    Fails(String),
 }
 
 impl Trial {

@@ -58,12 +58,32 @@ pub(crate) fn measure(folder: &Path) -> io::Result<Volume> {
         computer: Computer {
             // The system keeps a part for itself.
             memory_gib: memory.div_ceil(GIB),
-            disk_gib: fs4::total_space(existing)? / GIB,
             free_gib: fs4::available_space(existing)? / GIB,
         },
         spins: disk.is_some_and(|disk| disk.kind() == DiskKind::HDD),
-        unfit: unfit(&[folder, &real], &format.unwrap_or_default()),
+        unfit: unfit(&[folder, &real], &format.unwrap_or_default()).or_else(|| unwritable(existing, folder)),
     })
+}
+
+/// Why this user cannot create a folder below its existing part, as a sentence. A new disk belongs to root.
+#[cfg(unix)]
+fn unwritable(existing: &Path, folder: &Path) -> Option<String> {
+    use rustix::fs::{Access, access};
+    let error = access(existing, Access::WRITE_OK | Access::EXEC_OK).err()?;
+    let path = existing.display();
+    if error != rustix::io::Errno::ACCESS || !existing.is_dir() {
+        return Some(text!("clients.noFolder", path, error));
+    }
+    // The existing part may be a folder of the system, which must keep its owner.
+    let quoted = format!("'{}'", folder.display().to_string().replace('\'', r"'\''"));
+    let user = rustix::process::getuid().as_raw();
+    Some(text!("clients.unwritable", path, command = format!("sudo install -d -m 700 -o {user} {quoted}")))
+}
+
+/// Here only the attempt tells.
+#[cfg(not(unix))]
+const fn unwritable(_: &Path, _: &Path) -> Option<String> {
+    None
 }
 
 /// File system of a folder on Linux, where the list of disks lacks network drives.

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::{Args, Subcommand, ValueEnum};
+use hearth_api::alerts::Severity;
 use hearth_api::client::Client;
 use hearth_api::clients::{
     ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOptions, ClientsOrder, ClientsStage, ClientsView,
@@ -61,7 +62,7 @@ enum Command {
         #[command(flatten)]
         consent: Consent,
     },
-    /// Start the clients after a stop, or repeat a failed download.
+    /// Start the clients after a stop, or repeat a failed download or test start.
     Start,
     /// Stop the clients until you start them again. This also works without a running node.
     ///
@@ -75,7 +76,7 @@ enum Command {
         #[arg(long, short = 'n', default_value_t = 40, value_name = "NUMBER")]
         lines: u16,
     },
-    /// Look for new versions. The node also does that every hour, and installs them in turn with the other operators.
+    /// Look for new versions, and approve them. The node installs them in turn with the other operators.
     Update {
         /// Install them at once, also one that has failed before.
         #[arg(long)]
@@ -83,18 +84,52 @@ enum Command {
         #[command(flatten)]
         consent: Consent,
     },
-    /// Replace a client by another one, or by a newer download of yours.
+    /// Replace a client by another one, by another version, or by a download of yours.
     ///
     /// Another execution client syncs from the start, which takes hours.
     Switch {
-        /// Name of the new client, such as nimbus.
+        /// Name of the new client, such as nimbus, or nimbus@26.9.0 for that version.
         #[arg(required_unless_present = "programs")]
         client: Option<String>,
         /// Your own download of it. If it runs on Java, also name that download.
         #[arg(long = "program", value_name = "PATH", value_parser = path())]
         programs: Vec<PathBuf>,
+        /// Also delete its data, which an older version may not read.
+        #[arg(long)]
+        resync: bool,
         #[command(flatten)]
         consent: Consent,
+    },
+    /// Add an option to the command line of a client, or drop one.
+    ///
+    /// Example for MEV-Boost with Prysm: hearth clients options consensus --add --http-mev-relay=ADDRESS
+    #[command(group = clap::ArgGroup::new("change").required(true).multiple(true))]
+    Options {
+        /// The client. If a replacement waits for it, that gets the options.
+        layer: Layer,
+        /// Option with its dashes, and with = before its value. It replaces one with the same name.
+        #[arg(long, value_name = "OPTION", allow_hyphen_values = true, group = "change")]
+        add: Vec<String>,
+        /// Name of an option to leave out, with its dashes.
+        #[arg(long, value_name = "OPTION", allow_hyphen_values = true, group = "change")]
+        drop: Vec<String>,
+        /// Undo all your earlier changes.
+        #[arg(long, group = "change")]
+        reset: bool,
+        #[command(flatten)]
+        consent: Consent,
+    },
+    /// Start a new program although its help does not list all of its options.
+    Proceed {
+        /// The client.
+        layer: Layer,
+        #[command(flatten)]
+        consent: Consent,
+    },
+    /// Keep a client as it is, and cancel the update or the switch that waits.
+    Cancel {
+        /// The client.
+        layer: Layer,
     },
     /// Delete the data of a client, and sync again. This mends a damaged database.
     Resync {
@@ -129,7 +164,7 @@ struct Options {
     /// Folder for programs and data, on a fast SSD. Default: the data folder's name with -clients
     #[arg(long, value_name = "DIR", value_parser = path())]
     folder: Option<PathBuf>,
-    /// Clients that you want, such as geth,nimbus. Hearth chooses the rest.
+    /// Clients that you want, such as geth,nimbus, or geth@1.17.5 for that version. Hearth chooses the rest.
     #[arg(long = "client", value_name = "NAME", value_delimiter = ',')]
     clients: Vec<String>,
     /// Your own download of a client, or of Java, unpacked and with its usual name. Hearth does not update it.
@@ -138,6 +173,9 @@ struct Options {
     /// Your number in a planned cluster. Each number gets other clients. Default: that of your seat, or 1
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u8).range(1..))]
     seat: Option<u8>,
+    /// Choose an execution client with all logs of the chain, for SSV Network. Default: if your node uses it
+    #[arg(long)]
+    for_ssv: bool,
 }
 
 #[derive(Args)]
@@ -185,6 +223,7 @@ impl Options {
             clients: self.clients.clone(),
             programs: all_absolute(&self.programs)?,
             seat: self.seat,
+            for_ssv: self.for_ssv.then_some(true),
         })
     }
 }
@@ -220,8 +259,23 @@ pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<Exi
         Some(Command::Start) => (ClientsOrder::Start, &Consent { yes: true }),
         Some(Command::Stop(consent)) => (ClientsOrder::Stop, consent),
         Some(Command::Update { now, consent }) => (ClientsOrder::Update { now: *now }, consent),
-        Some(Command::Switch { client, programs, consent }) => {
-            (ClientsOrder::Switch { client: client.clone(), programs: all_absolute(programs)? }, consent)
+        Some(Command::Switch { client, programs, resync, consent }) => (
+            ClientsOrder::Switch {
+                client: client.clone(),
+                programs: all_absolute(programs)?,
+                resync: resync.then_some(true),
+            },
+            consent,
+        ),
+        Some(Command::Options { layer, add, drop, reset, consent }) => {
+            let layer = (*layer).into();
+            (ClientsOrder::Options { layer, add: add.clone(), drop: drop.clone(), reset: *reset }, consent)
+        }
+        Some(Command::Proceed { layer, consent }) => {
+            (ClientsOrder::Proceed { layer: (*layer).into() }, consent)
+        }
+        Some(Command::Cancel { layer }) => {
+            (ClientsOrder::Cancel { layer: (*layer).into() }, &Consent { yes: true })
         }
         Some(Command::Resync { layer, consent }) => (ClientsOrder::Resync { layer: (*layer).into() }, consent),
         Some(Command::Remove(consent)) => (ClientsOrder::Remove, consent),
@@ -307,12 +361,15 @@ async fn install(
             return Ok(ExitCode::FAILURE);
         }
         // The pair that was shown, whatever has changed since.
-        let clients = offer.clients.into_iter().map(|client| client.name).collect();
+        let clients = offer.clients.into_iter().map(|client| client.name).chain(options.clients).collect();
         let order = ClientsOrder::Install {
             options: ClientsOptions { clients, network: Some(offer.network), ..options },
             anyway,
         };
-        let begun = client.change_clients(ChangeClientsRequest { order, confirmed: true }).await?.clients;
+        let begun = client
+            .change_clients(ChangeClientsRequest { order, confirmed: true, files: offer.files })
+            .await?
+            .clients;
         if !waits {
             return Ok(show(begun.as_ref(), node));
         }
@@ -327,7 +384,7 @@ async fn install(
                 output::stderr_line(&line);
                 printed = line;
             }
-            view.stage == ClientsStage::Ready || !view.problems.is_empty()
+            view.stage == ClientsStage::Ready || view.problems.iter().any(|it| it.severity > Severity::Info)
         };
         let last = wait(&mut client, is_over).await?;
         show(last.as_ref(), node);
@@ -339,7 +396,11 @@ async fn install(
     }
     let order = ClientsOrder::Install { options, anyway };
     Ok(show(
-        client.change_clients(ChangeClientsRequest { order, confirmed: false }).await?.clients.as_ref(),
+        client
+            .change_clients(ChangeClientsRequest { order, confirmed: false, files: None })
+            .await?
+            .clients
+            .as_ref(),
         node,
     ))
 }
@@ -363,16 +424,27 @@ async fn change(order: ClientsOrder, consent: &Consent, node: &NodeArguments) ->
     let ends = matches!(order, ClientsOrder::Stop | ClientsOrder::Remove);
     let client = if ends { ending::node_if_any(node).await? } else { Some(node.connect().await?) };
     let Some(mut client) = client else { return ending::without_node(&order, consent, node).await };
-    let request = |confirmed| ChangeClientsRequest { order: order.clone(), confirmed };
-    if !consent.is_given(&client.change_clients(request(false)).await?.effects) {
+    let request = |confirmed, files| ChangeClientsRequest { order: order.clone(), confirmed, files };
+    let checked = client.change_clients(request(false, None)).await?;
+    if !consent.is_given(&checked.effects) {
         return Ok(ExitCode::FAILURE);
     }
-    let view = client.change_clients(request(true)).await?.clients;
+    let has_only_looked = matches!(order, ClientsOrder::Update { .. }) && checked.effects.is_empty();
+    let view = if has_only_looked {
+        checked.clients
+    } else {
+        client.change_clients(request(true, checked.files)).await?.clients
+    };
     let view = if ends { ending::with_node(&mut client, &order, node).await? } else { view };
     match (&order, &view) {
         (ClientsOrder::Remove, None) if !node.json => output::line(REMOVED),
-        (ClientsOrder::Update { .. }, Some(view)) if !node.json && view.updates.is_empty() => {
-            output::line("The catalogue has no new version for these clients.");
+        (ClientsOrder::Update { .. }, Some(view))
+            if !node.json && has_only_looked && view.updates.is_empty() && view.problems.is_empty() =>
+        {
+            output::line("Hearth has found no new version.");
+            if view.clients.iter().any(|client| client.version.is_none()) {
+                output::line("It does not update your own downloads. To let it: hearth clients switch NAME");
+            }
         }
         _ => drop(show(view.as_ref(), node)),
     }

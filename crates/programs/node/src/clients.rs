@@ -36,6 +36,8 @@ pub(crate) struct ClientsHost {
     /// Data folder.
     pub(crate) folder: PathBuf,
     pub(crate) restart: Option<RestartHandle>,
+    /// Whether the command line of the node allows updates.
+    pub(crate) has_updates: bool,
     pub(crate) mapped: Mutex<(Vec<u16>, Option<PortMapping>)>,
 }
 
@@ -46,6 +48,14 @@ impl Host for ClientsHost {
 
     fn show(&self, clients: Option<ClientsView>) {
         self.node.events.send(StatusEvent::Clients(clients.map(Box::new)));
+    }
+
+    fn allows_updates(&self) -> bool {
+        self.has_updates && self.node.settings.in_effect().check_updates
+    }
+
+    fn uses_ssv(&self) -> bool {
+        self.view().node.ssv_operator.is_some() || !self.node.settings.in_effect().ssv_owners.is_empty()
     }
 
     async fn learn_chain(&self, url: &str) -> bool {

@@ -45,6 +45,8 @@ pub struct Updates {
     pub(crate) publisher: Option<Publisher>,
     /// Owner of the programs, if the node must not replace them.
     pub(crate) manager: Option<Manager>,
+    /// Whether the owner has turned them off.
+    pub(crate) is_off: bool,
     pub(crate) folder: PathBuf,
     /// Cancelled when the node must run its program again.
     pub(crate) restart: CancellationToken,
@@ -56,6 +58,7 @@ impl Updates {
         Self {
             publisher: Publisher::of_this_build(),
             manager: Manager::of_program(&program),
+            is_off: false,
             files: Arc::new(ProgramFiles::new(program, data_folder, Disk::default())),
             // Commands for the owner contain it.
             folder: std::path::absolute(data_folder).unwrap_or_else(|_| data_folder.to_owned()),
@@ -66,7 +69,7 @@ impl Updates {
     /// The same without a publisher. The node then leaves its program as it is.
     #[must_use]
     pub fn turned_off(self) -> Self {
-        Self { publisher: None, manager: Some(Manager::OtherUser), ..self }
+        Self { publisher: None, manager: Some(Manager::OtherUser), is_off: true, ..self }
     }
 
     /// Path of the program.

@@ -156,7 +156,9 @@ async fn run_with(
     );
     let mut tasks = start_tasks(&folder, &lifetime, &status);
     let places = clients_places(&folder, &installation, settings_handle.in_effect().mode, signer);
-    tasks.spawn(manager(status.clients_host(folder.path(), forming.clone(), restarting), places).run());
+    let has_updates = updates.as_ref().is_some_and(|updates| !updates.is_off);
+    let host = status.clients_host(folder.path(), forming.clone(), restarting, has_updates);
+    tasks.spawn(manager(host, places).run());
     let requests = forming.requests();
     let restart = updates.as_ref().map(|updates| updates.restart.clone()).unwrap_or_default();
     if let Some(updates) = updates {

@@ -279,6 +279,7 @@ impl StatusService {
         folder: &Path,
         forming: FormingHandle,
         restart: Option<RestartHandle>,
+        has_updates: bool,
     ) -> ClientsHost {
         let node = self.update_handles(forming);
         let publisher = self.publisher();
@@ -289,6 +290,7 @@ impl StatusService {
             publisher,
             folder,
             restart,
+            has_updates,
             mapped: Mutex::default(),
         }
     }

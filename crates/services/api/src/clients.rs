@@ -59,7 +59,7 @@ pub struct ClientsView {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum ClientsStage {
-    /// Their programs are downloaded.
+    /// Their programs are downloaded, and get a test start.
     Download,
     /// The consensus client loads a recent state, and other providers confirm it.
     Checkpoint,
@@ -67,7 +67,7 @@ pub enum ClientsStage {
     CatchingUp,
     /// They follow it.
     Ready,
-    /// The owner or a full disk has stopped them.
+    /// The owner or a full disk has stopped them, or one has not passed its test start.
     #[default]
     Stopped,
     /// Their files are deleted.
@@ -92,6 +92,56 @@ pub struct ClientView {
     pub peers: Option<u32>,
     /// Clients that can replace it on this system.
     pub alternatives: Vec<String>,
+    /// Newer version that waits for the owner's approval.
+    #[serde(default)]
+    pub update: Option<ClientRelease>,
+    /// Name and version of a replacement that the owner has asked for, and can cancel.
+    #[serde(default)]
+    pub replacement: Option<String>,
+    /// Way out of a start that has failed or is in doubt.
+    #[serde(default)]
+    pub remedy: Option<ClientRemedy>,
+    /// Names of the options that the owner has added. Their values may be secret.
+    #[serde(default)]
+    pub added_options: Vec<String>,
+    /// Names of the options that the owner has dropped.
+    #[serde(default)]
+    pub dropped_options: Vec<String>,
+}
+
+/// Decision that Hearth suggests for a client.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum ClientRemedy {
+    /// Switch to the next best client.
+    Switch {
+        /// Its name.
+        client: String,
+    },
+    /// Switch to the version before, and sync again.
+    GoBack {
+        /// That version.
+        version: String,
+    },
+    /// Start the program, although its help lacks an option.
+    Proceed,
+}
+
+/// Version of a client that Hearth can download.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ClientRelease {
+    /// The version.
+    pub version: String,
+    /// Time of its publication.
+    pub published_ms: Option<u64>,
+    /// Address of its release notes.
+    pub notes: Option<String>,
+    /// Its age and its kind of proof, in whole sentences.
+    pub description: String,
+    /// Ids of its file and of that of its runtime, for [`ChangeClientsRequest::files`].
+    pub files: Vec<String>,
 }
 
 /// Problem of the clients.
@@ -130,12 +180,16 @@ pub struct ClientsOptions {
     pub network: Option<String>,
     /// Folder for programs and data. Hearth makes one of its own in a folder that has other files.
     pub folder: Option<String>,
-    /// Names of clients.
+    /// Names of clients, each with an optional version: `geth`, `geth@1.17.5`.
     pub clients: Vec<String>,
     /// Paths of programs that the owner has downloaded. The name of the file tells the client.
     pub programs: Vec<String>,
     /// Number of this operator. Default: that in the cluster or the lobby, or 1.
     pub seat: Option<u8>,
+    /// Whether the owner needs all logs of the chain, for SSV Network. Default: if the node uses that network.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub for_ssv: Option<bool>,
 }
 
 /// Clients that Hearth would install.
@@ -158,6 +212,10 @@ pub struct ClientsOffer {
     pub free_gib: u64,
     /// Size of the programs that are downloaded.
     pub download_mib: u64,
+    /// Ids of their files, for [`ChangeClientsRequest::files`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub files: Option<Vec<String>>,
     /// Estimated time until they follow the chain.
     pub hours: u32,
     /// Facts that the owner should know before.
@@ -188,6 +246,9 @@ pub struct OfferedClient {
     pub needs_program: bool,
     /// Name of another program that it runs on, such as Java.
     pub runtime: Option<String>,
+    /// Its release; `None` for a download of the owner.
+    #[serde(default)]
+    pub release: Option<ClientRelease>,
 }
 
 /// Decision of the owner.
@@ -202,21 +263,46 @@ pub enum ClientsOrder {
         /// Whether the owner overrules the doubts.
         anyway: bool,
     },
-    /// Start them again, and repeat a failed download.
+    /// Start them again, and repeat a failed download or test start.
     Start,
     /// Stop them until the next start.
     Stop,
-    /// Look for new versions.
+    /// Look for new versions. A request that names their files approves them.
     Update {
         /// Whether to install them at once, instead of in turn with the other operators.
         now: bool,
     },
     /// Replace a client, or only its program.
     Switch {
-        /// Name of the new client. Default: that of the program.
+        /// Name of the new client, with an optional version after `@`. Default: that of the program.
         client: Option<String>,
         /// Paths of programs that the owner has downloaded.
         programs: Vec<String>,
+        /// Whether the client syncs again, because that version cannot read the data.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        resync: Option<bool>,
+    },
+    /// Change the command line of a client, or of the replacement that waits.
+    Options {
+        /// The client.
+        layer: ClientLayer,
+        /// Options to add, each as `--name` or `--name=value`. One replaces those with the same name.
+        add: Vec<String>,
+        /// Names of options to leave out.
+        drop: Vec<String>,
+        /// Whether to undo all earlier changes first.
+        reset: bool,
+    },
+    /// Start a program although its help does not list all of its options.
+    Proceed {
+        /// The client.
+        layer: ClientLayer,
+    },
+    /// Keep a client, and forget the replacement that the owner has asked for.
+    Cancel {
+        /// The client.
+        layer: ClientLayer,
     },
     /// Delete the data of a client, and load it again.
     Resync {
@@ -236,6 +322,10 @@ pub struct ChangeClientsRequest {
     pub order: ClientsOrder,
     /// Whether to apply it. Otherwise it is only checked.
     pub confirmed: bool,
+    /// Ids of the files that the owner has seen in an offer or a reply. The decision then installs no others.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub files: Option<Vec<String>>,
 }
 
 /// Result of a decision.
@@ -244,6 +334,10 @@ pub struct ChangeClientsRequest {
 pub struct ChangeClientsReply {
     /// Its effects on the data and on the clusters, a sentence each. Empty: it disturbs nothing.
     pub effects: Vec<String>,
+    /// Ids of the files that it installs; `None` if there are none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub files: Option<Vec<String>>,
     /// The new state; `None` without clients.
     pub clients: Option<ClientsView>,
 }

@@ -197,7 +197,7 @@ commands! {
     ACTS change_settings: ChangeSettings(ChangeSettingsRequest) -> SettingsReply;
     /// Looks for a release of Hearth, installs it or skips it. The view has the progress.
     ACTS update: Update(UpdateRequest) -> UpdatesView;
-    /// Ethereum clients that Hearth would install. Requests the catalogue.
+    /// Ethereum clients that Hearth would install. Asks their makers for the newest releases.
     ACTS suggest_clients: SuggestClients(ClientsOptions) -> ClientsOffer;
     /// Installs, stops, updates, replaces or removes them. The view has the progress.
     ACTS change_clients: ChangeClients(ChangeClientsRequest) -> ChangeClientsReply;

@@ -76,6 +76,30 @@ pub const GUIDES: [(&str, &str); 4] = [
 /// Terms of use that Hearth accepts for the owner when it runs Prysm.
 const PRYSM_TERMS: &str = "https://github.com/OffchainLabs/prysm/blob/develop/TERMS_OF_SERVICE.md";
 
+/// Repositories on GitHub with the release notes of the clients that Hearth runs.
+const CLIENT_REPOSITORIES: [&str; 11] = [
+    "ChainSafe/lodestar",
+    "Consensys-Incorporated/teku",
+    "NethermindEth/nethermind",
+    "OffchainLabs/prysm",
+    "besu-eth/besu",
+    "erigontech/erigon",
+    "ethereum/go-ethereum",
+    "grandinetech/grandine",
+    "paradigmxyz/reth",
+    "sigp/lighthouse",
+    "status-im/nimbus-eth2",
+];
+
+fn is_release_notes(url: &str) -> bool {
+    let parts = url.strip_prefix("https://github.com/").and_then(|path| path.split_once("/releases/tag/"));
+    parts.is_some_and(|(repository, tag)| {
+        CLIENT_REPOSITORIES.contains(&repository)
+            && tag.starts_with(|c: char| c.is_ascii_alphanumeric())
+            && tag.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-'))
+    })
+}
+
 /// Web pages of SSV Network for an Ethereum network.
 #[derive(Clone, Copy, Debug)]
 pub struct SsvPages {
@@ -97,13 +121,14 @@ pub const SSV_PAGES: [SsvPages; 2] = [
     },
 ];
 
-/// Whether `url` is a launchpad, a guide, a page of SSV Network or Lido, or the report of a slashing.
+/// Whether `url` is a launchpad, a guide, a page of a client, SSV Network or Lido, or the report of a slashing.
 pub fn is_linked_page(url: &str) -> bool {
     let is_launchpad = |launchpad: &Launchpad| launchpad.deposit == url || launchpad.top_up == Some(url);
     let is_of_ssv = |pages: &SsvPages| pages.app == url || pages.explorer == url;
     LAUNCHPADS.iter().any(is_launchpad)
         || GUIDES.iter().any(|(_, guide)| *guide == url)
         || url == PRYSM_TERMS
+        || is_release_notes(url)
         || SSV_PAGES.iter().any(is_of_ssv)
         || LIDO.iter().any(|lido| lido.page == url)
         || known_slashings().iter().any(|slashing| slashing.source == url)
@@ -134,6 +159,9 @@ mod tests {
             ("https://launchpad.ethereum.org/", false, false),
             ("https://launchpad.ethereum.org.evil.example", false, false),
             ("http://launchpad.ethereum.org", false, false),
+            ("https://github.com/sigp/lighthouse/releases/tag/v8.3.0-rc.0", true, false),
+            ("https://github.com/sigp/lighthouse/releases/tag/v8/../../../../../other", false, false),
+            ("https://github.com/other/lighthouse/releases/tag/v8.3.0", false, false),
             ("", false, false),
         ] {
             assert_eq!((is_linked_page(url), is_explorer(url)), (page, explorer), "{url}");

@@ -10,6 +10,7 @@ use hearth_update::{KnownCertificates, Publisher};
 use super::{Places, blocking};
 use crate::catalogue::{Catalogue, MAX_BYTES, Seen, publisher};
 use crate::probe::Web;
+use crate::supply::{Answers, Supply};
 
 pub(super) struct CatalogueCache {
     publisher: Option<Publisher>,
@@ -116,10 +117,10 @@ impl CatalogueCache {
             .unwrap_or_else(|| Arc::clone(self.built_in.get_or_init(|| Catalogue::built_in().into())))
     }
 
-    /// Why nothing can be downloaded, as a sentence.
-    pub(super) fn lack(&self, now_ms: u64) -> Option<String> {
-        let reason = || self.error.clone().unwrap_or_else(|| text!("clients.noPublisher"));
-        self.signed(now_ms).is_none().then(reason)
+    /// These recipes together with the makers' servers.
+    pub(super) async fn supply(&mut self, answers: &Answers, now_ms: u64) -> Result<Supply, String> {
+        let makers = self.web().await?.makers;
+        Ok(Supply { catalogue: self.recipes(now_ms), makers, answers: answers.clone() })
     }
 }
 

@@ -13,17 +13,13 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::catalogue_cache::CatalogueCache;
 use super::files::{create_all, remove_new};
-use super::updates::newer;
-use super::{ClusterPlace, Host, Manager, blocking};
-
-use crate::choice::space_gib;
-use crate::offer::{Circumstances, Plan, plan, wanted};
-use crate::package::OwnPrograms;
+use super::replacements::{Outcome, approve_updates, cancel, change_options, proceed, resync_effect};
+use super::{Host, Manager, blocking};
+use crate::offer::{Circumstances, Plan, plan};
 use crate::ports::Ports;
-use crate::recipe::Layer;
-use crate::setup::{Next, Setup, Wanted};
-use crate::volume::{free_gib, used_bytes};
-use crate::{GIB, MINUTE_MS, RESERVE_GIB, now_ms};
+use crate::setup::{Setup, Wanted};
+use crate::supply::Answers;
+use crate::{MINUTE_MS, now_ms};
 
 type Reply<T> = oneshot::Sender<Result<T, UiError>>;
 
@@ -78,201 +74,201 @@ fn clients_of_others(view: &NodeView) -> Vec<(u8, String)> {
 /// Clients that Hearth would install for a node that does not run, or that has no data folder. Writes no file.
 pub async fn offer_without_node(data_folder: &Path, options: ClientsOptions) -> Result<ClientsOffer, UiError> {
     let mut catalogue_cache = CatalogueCache::read_only(data_folder);
-    let plan =
-        plan_for(&mut catalogue_cache, data_folder, ClusterPlace::default(), Vec::new(), options).await?;
-    Ok(plan.offer)
+    let node = Circumstances { default_folder: default_folder(data_folder), ..Circumstances::default() };
+    Ok(plan_for(&mut catalogue_cache, &Answers::default(), &options, node).await?.offer)
 }
 
-/// `others`: numbers of the other operators with the names of their clients.
+fn default_folder(data_folder: &Path) -> PathBuf {
+    let mut name = data_folder.as_os_str().to_owned();
+    name.push("-clients");
+    name.into()
+}
+
 async fn plan_for(
     catalogue_cache: &mut CatalogueCache,
-    data_folder: &Path,
-    place: ClusterPlace,
-    others: Vec<(u8, String)>,
-    options: ClientsOptions,
+    answers: &Answers,
+    options: &ClientsOptions,
+    node: Circumstances,
 ) -> Result<Plan, UiError> {
     catalogue_cache.refresh(if catalogue_cache.error.is_some() { 0 } else { MINUTE_MS }, now_ms()).await;
-    let mut default_folder = data_folder.as_os_str().to_owned();
-    default_folder.push("-clients");
-    let node = Circumstances {
-        network: place.network,
-        seat: place.seat,
-        others,
-        default_folder: PathBuf::from(default_folder),
-        no_downloads: catalogue_cache.lack(now_ms()),
-    };
-    let catalogue = catalogue_cache.recipes(now_ms());
-    blocking(move || plan(&catalogue, &options, &node)).await.map_err(unwritable)?.map_err(refused)
+    let supply = catalogue_cache.supply(answers, now_ms()).await.map_err(refused)?;
+    let of_catalogue = catalogue_cache.error.clone();
+    match plan(&supply, options, node).await {
+        Ok(mut plan) => {
+            plan.offer.notes.extend(of_catalogue);
+            Ok(plan)
+        }
+        Err(sentence) => Err(refused(Vec::from_iter(of_catalogue.into_iter().chain([sentence])).join(" "))),
+    }
+}
+
+/// Refuses files that the owner has not seen. `None`: the request comes from a program that names none.
+fn check_seen(files: &[String], seen: Option<&[String]>) -> Result<(), UiError> {
+    let is_seen = seen.is_none_or(|seen| files.iter().all(|file| seen.contains(file)));
+    if is_seen { Ok(()) } else { Err(refused(text!("clients.release.changed"))) }
 }
 
 impl<H: Host> Manager<H> {
     pub(super) async fn answer(&mut self, command: Command) {
         match command {
-            Command::Offer(options, reply) => drop(reply.send(self.plan(options).await.map(|plan| plan.offer))),
+            Command::Offer(options, reply) => {
+                drop(reply.send(self.plan(&options, Vec::new()).await.map(|plan| plan.offer)))
+            }
             Command::Change(request, reply) => drop(reply.send(self.change(request).await)),
         }
     }
 
-    async fn plan(&mut self, options: ClientsOptions) -> Result<Plan, UiError> {
-        let others = clients_of_others(&self.host.view());
+    /// `unfit`: clients that are not suggested.
+    async fn plan(&mut self, options: &ClientsOptions, unfit: Vec<String>) -> Result<Plan, UiError> {
         let place = self.host.place().await;
-        plan_for(&mut self.catalogue_cache, &self.places.data_folder, place, others, options).await
+        let node = Circumstances {
+            network: place.network,
+            seat: place.seat,
+            others: clients_of_others(&self.host.view()),
+            default_folder: default_folder(&self.places.data_folder),
+            uses_ssv: self.host.uses_ssv(),
+            unfit,
+        };
+        plan_for(&mut self.catalogue_cache, &self.answers, options, node).await
     }
 
-    async fn change(
-        &mut self,
-        ChangeClientsRequest { order, confirmed }: ChangeClientsRequest,
-    ) -> Result<ChangeClientsReply, UiError> {
-        let mut effects = Vec::new();
-        match (order, self.record.clone().map_err(refused)?) {
+    /// Chooses the next best client for each one that has failed its first start. No client runs meanwhile.
+    pub(super) async fn find_substitutes(&mut self, setup: &mut Setup) {
+        for (layer, other) in ClientLayer::ALL.into_iter().zip(ClientLayer::ALL.into_iter().rev()) {
+            let client = setup.client(layer);
+            let (package, test) = client.latest();
+            let name = package.name().to_owned();
+            if !client.test.needs_owner() || !test.has_failed() || setup.unfit.contains_key(&name) {
+                continue;
+            }
+            let options = ClientsOptions {
+                network: Some(setup.network.name.clone()),
+                folder: Some(setup.folder.display().to_string()),
+                clients: vec![setup.client(other).package.name().to_owned()],
+                for_ssv: setup.for_ssv,
+                ..ClientsOptions::default()
+            };
+            let unfit = setup.unfit.keys().chain([&name]).cloned().collect();
+            let offer = self.plan(&options, unfit).await.ok().map(|plan| plan.offer);
+            let fitting = offer.filter(|offer| offer.needed_gib <= offer.free_gib);
+            let best = fitting.and_then(|offer| offer.clients.into_iter().find(|client| client.layer == layer));
+            setup.unfit.insert(name, best.map(|client| client.name));
+        }
+    }
+
+    async fn change(&mut self, request: ChangeClientsRequest) -> Result<ChangeClientsReply, UiError> {
+        let seen = request.files.as_deref();
+        let mut outcome = Outcome::default();
+        match (&request.order, self.record.clone().map_err(refused)?) {
             (ClientsOrder::Install { options, anyway }, None) => {
-                self.install(options, anyway, confirmed).await?
+                self.install(options, *anyway, &request).await?
             }
             (_, None) => return Err(refused(text!("clients.none"))),
             (_, Some(record)) if record.setup.wanted == Wanted::Removed => {
                 return Err(refused(text!("clients.removing")));
             }
-            (order, Some(record)) => {
+            (_, Some(record)) => {
                 let mut setup = record.setup;
-                effects = self.apply(order, &mut setup).await.map_err(refused)?;
-                if confirmed {
+                outcome = self.apply(&request, &mut setup).await.map_err(refused)?;
+                check_seen(&outcome.files, seen)?;
+                if request.confirmed {
                     self.run.files.failure = None;
                     self.store(setup).await.map_err(unwritable)?;
                 }
             }
         }
         self.step().await;
-        Ok(ChangeClientsReply { effects, clients: self.shown.clone() })
+        let files = Some(outcome.files).filter(|files| !files.is_empty());
+        Ok(ChangeClientsReply { effects: outcome.effects, files, clients: self.shown.clone() })
     }
 
-    async fn install(&mut self, options: ClientsOptions, anyway: bool, confirmed: bool) -> Result<(), UiError> {
-        let Plan { offer, folder, network, short_history, packages } = self.plan(options).await?;
+    async fn install(
+        &mut self,
+        options: &ClientsOptions,
+        anyway: bool,
+        request: &ChangeClientsRequest,
+    ) -> Result<(), UiError> {
+        let Plan { offer, folder, network, short_history, packages } = self.plan(options, Vec::new()).await?;
+        check_seen(&offer.files.unwrap_or_default(), request.files.as_deref())?;
         let against = [offer.obstacles, if anyway { Vec::new() } else { offer.doubts }].concat();
         let Some(packages) = packages.filter(|_| against.is_empty()) else {
             return Err(refused(against.join(" ")));
         };
         let ports = Ports::free().ok_or_else(|| refused(text!("clients.noPorts")))?;
-        if !confirmed {
+        if !request.confirmed {
             return Ok(());
         }
         let mut setup = Setup::new(folder.clone(), network, packages, short_history, ports, rand::random());
         setup.fee_recipient = self.host.place().await.fee_recipient;
+        setup.for_ssv = options.for_ssv;
         let new = folder.clone();
         let created = blocking(move || create_all(&new)).await.flatten();
         let stored = match created {
-            Ok(()) => self.store(setup).await.map(drop),
-            failed => failed,
+            Ok(()) => self.store(setup).await.map(drop).map_err(unwritable),
+            Err(error) => Err(refused(text!("clients.noFolder", path = folder.display(), error))),
         };
         if stored.is_err() {
             let _stays = blocking(move || remove_new(&folder)).await;
         }
-        stored.map_err(unwritable)
+        stored
     }
 
     /// Changes a setup. Returns the effects that the owner should know before.
-    async fn apply(&mut self, order: ClientsOrder, setup: &mut Setup) -> Result<Vec<String>, String> {
+    async fn apply(&mut self, request: &ChangeClientsRequest, setup: &mut Setup) -> Result<Outcome, String> {
         let view = self.host.view();
         let own = setup.ports.url(ClientLayer::Consensus);
         let is_other = |url: &str| url.trim_end_matches('/') != own;
         let has_other = view.beacons.iter().any(|it| is_other(&it.url) && it.state.usable() == Some(true));
         let on_cluster = Some(without_this_node(&view)).filter(|sentence| !has_other && !sentence.is_empty());
-        let effect = match order {
+        // Clients that have never run cannot be missed.
+        let on_cluster = on_cluster.filter(|_| setup.is_tested());
+        let mut outcome = match request.order.clone() {
             ClientsOrder::Install { .. } => return Err(text!("clients.installed")),
             ClientsOrder::Start => {
                 setup.wanted = Wanted::Running;
-                return Ok(Vec::new());
+                setup.test_again();
+                Outcome::default()
             }
             ClientsOrder::Stop => {
                 setup.wanted = Wanted::Stopped;
-                text!("clients.effect.stop")
+                Outcome::interruption(text!("clients.effect.stop"))
+            }
+            ClientsOrder::Update { now } if request.files.is_some() => {
+                let outcome = approve_updates(setup, now, request.files.as_deref());
+                outcome.ok_or_else(|| text!("clients.release.changed"))?
             }
             ClientsOrder::Update { now } => {
-                self.catalogue_cache.refresh(0, now_ms()).await;
-                let lack = self.catalogue_cache.error.clone().or_else(|| self.catalogue_cache.lack(now_ms()));
-                let catalogue = self
-                    .catalogue_cache
-                    .signed(now_ms())
-                    .filter(|_| lack.is_none())
-                    .ok_or_else(|| lack.unwrap_or_default())?;
-                let mut restarts = false;
-                for layer in ClientLayer::ALL.into_iter().filter(|_| now) {
-                    if let Some(package) = newer(&catalogue, &setup.network.name, setup.client(layer)) {
-                        setup.client_mut(layer).next = Some(Next { package, in_turn: false });
-                        restarts = true;
-                    }
+                // Without named files, only a version that the view has shown may be installed.
+                let installs = now && request.confirmed;
+                let errors = self.look_at_once(setup, !installs).await;
+                self.store(setup.clone()).await.map_err(|error| text!("clients.stepFailed", error))?;
+                let mut preview = setup.clone();
+                match approve_updates(if installs { setup } else { &mut preview }, now, None) {
+                    None if !errors.is_empty() => return Err(errors.join(" ")),
+                    outcome => outcome.unwrap_or_default(),
                 }
-                if !restarts {
-                    return Ok(Vec::new());
-                }
-                text!("clients.effect.update")
             }
-            ClientsOrder::Switch { client, programs } => self.switch(setup, client, programs).await?,
+            ClientsOrder::Switch { client, programs, resync } => {
+                self.switch(setup, client, programs, resync == Some(true)).await?
+            }
+            ClientsOrder::Options { layer, add, drop, reset } => {
+                change_options(setup.client_mut(layer), &add, &drop, reset)?
+            }
+            ClientsOrder::Proceed { layer } => proceed(setup.client_mut(layer))?,
+            ClientsOrder::Cancel { layer } => cancel(setup.client_mut(layer))?,
             ClientsOrder::Resync { layer } => {
                 if layer == ClientLayer::Consensus {
                     setup.checkpoint.distrust(&setup.network);
                 }
                 setup.resync(layer);
-                match layer {
-                    ClientLayer::Execution => {
-                        text!("clients.effect.resyncExecution", name = setup.client(layer).package.name())
-                    }
-                    ClientLayer::Consensus => {
-                        text!("clients.effect.resyncConsensus", name = setup.client(layer).package.name())
-                    }
-                }
+                Outcome::interruption(resync_effect(layer, setup.client(layer).package.name()))
             }
             ClientsOrder::Remove => {
                 setup.wanted = Wanted::Removed;
-                text!("clients.effect.remove", path = setup.folder.display())
+                Outcome::interruption(text!("clients.effect.remove", path = setup.folder.display()))
             }
         };
-        Ok(std::iter::once(effect).chain(on_cluster).collect())
-    }
-
-    async fn switch(
-        &mut self,
-        setup: &mut Setup,
-        client: Option<String>,
-        programs: Vec<String>,
-    ) -> Result<String, String> {
-        self.catalogue_cache.refresh(MINUTE_MS, now_ms()).await;
-        let catalogue = self.catalogue_cache.recipes(now_ms());
-        let before = setup.clone();
-        let check = move || {
-            let own = OwnPrograms::find(&programs, &catalogue)?;
-            let [recipe] = wanted(&catalogue, &before.network.name, client.as_slice(), &own)?[..] else {
-                return Err(text!("clients.switchOne"));
-            };
-            let layer =
-                if recipe.layer == Layer::Execution { ClientLayer::Execution } else { ClientLayer::Consensus };
-            let old = before.client(layer);
-            let name = recipe.name.as_str();
-            let from = old.package.name();
-            if name == from && programs.is_empty() && old.next.as_ref().is_some_and(|next| !next.in_turn) {
-                return Ok((layer, None, text!("clients.effect.cancel", name)));
-            }
-            let package = own.package(recipe, &catalogue)?;
-            if package == old.package {
-                return Err(text!("clients.runsAlready", name));
-            }
-            let freed = if layer == ClientLayer::Execution {
-                used_bytes(&before.folder.join(&old.data)) / GIB
-            } else {
-                0
-            };
-            let free_gib = free_gib(&before.folder).unwrap_or_default() + freed;
-            let needed_gib = RESERVE_GIB + space_gib(recipe, &before.network, before.short_history);
-            let effect = match layer {
-                _ if name == from => text!("clients.effect.program", name),
-                _ if free_gib < needed_gib => return Err(text!("clients.noSpace", needed_gib, free_gib)),
-                ClientLayer::Execution => text!("clients.effect.switchExecution", name, from),
-                ClientLayer::Consensus => text!("clients.effect.switchConsensus", name, from),
-            };
-            let terms = recipe.terms.as_ref().map(|url| format!(" {}", text!("clients.terms", name, url)));
-            Ok((layer, Some(package), effect + &terms.unwrap_or_default()))
-        };
-        let (layer, package, effect) = blocking(check).await.map_err(|error| error.to_string())??;
-        setup.client_mut(layer).next = package.map(|package| Next { package, in_turn: false });
-        Ok(effect)
+        outcome.effects.extend(on_cluster.filter(|_| outcome.interrupts));
+        Ok(outcome)
     }
 }

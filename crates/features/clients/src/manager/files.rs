@@ -9,10 +9,11 @@ use hearth_text::text;
 
 use super::blocking;
 use crate::download::Downloading;
+use crate::package::Package;
 use crate::probe::Web;
 use crate::removal::FOLDERS;
 pub(super) use crate::removal::remove_empty;
-use crate::setup::{DATA, JWT, Piece, Setup, Wanted};
+use crate::setup::{DATA, JWT, Piece, Setup, Wanted, pieces_of};
 use crate::volume::{free_gib, remove};
 
 /// Free space for a download. It is less than the reserve, so that a smaller client can replace one that fills the disk.
@@ -20,6 +21,8 @@ const MIN_GIB: u64 = 3;
 /// Pause after the first failed download. It doubles with each one, up to this number of times.
 const FIRST_PAUSE_MS: u64 = 2_000;
 const MAX_DOUBLINGS: u32 = 11;
+/// Repetitions of a failed download before the other files get a try.
+const SAME_FILE_TRIES: u32 = 3;
 
 /// State of the folder.
 #[derive(Default)]
@@ -74,6 +77,10 @@ impl Files {
         pieces.iter().all(|piece| self.present.contains(&piece.target))
     }
 
+    pub(super) fn has_package(&self, package: &Package) -> bool {
+        self.has(&Vec::from_iter(pieces_of(package)))
+    }
+
     pub(super) const fn is_idle(&self) -> bool {
         self.downloading.is_none()
     }
@@ -90,12 +97,13 @@ impl Files {
         percent.and_then(|percent| percent.try_into().ok()).unwrap_or(100).min(100)
     }
 
-    /// Ends a download that is finished or not needed, and begins the next one.
-    pub(super) async fn download(&mut self, setup: &Setup, web: &Web, now_ms: u64) {
+    /// Ends a download that is finished or not needed, and begins the next one. Returns a program whose proof is
+    /// wrong, with a sentence.
+    pub(super) async fn download(&mut self, setup: &Setup, web: &Web, now_ms: u64) -> Option<(Piece, String)> {
         let may = setup.wanted == Wanted::Running
             && !self.is_missing
             && self.free_gib.is_none_or(|free| free >= MIN_GIB);
-        let mut missing = Vec::from_iter(setup.pieces().into_iter().filter(|_| may));
+        let mut missing = Vec::from_iter(setup.wanted_pieces().into_iter().filter(|_| may));
         missing.retain(|piece| !self.present.contains(&piece.target));
         if let Some(downloading) = self.downloading.take_if(|downloading| downloading.is_finished()) {
             let piece = downloading.piece.clone();
@@ -105,6 +113,10 @@ impl Files {
                     missing.retain(|other| other.target != piece.target);
                     self.present.insert(piece.target);
                 }
+                Err(error) if error.is_refused && piece.recipe.is_some() => {
+                    let sentence = text!("clients.problem.refused", name = piece.download.name, error);
+                    return Some((piece, sentence));
+                }
                 Err(error) => {
                     let sentence = text!("clients.download.failed", name = piece.download.name, error);
                     let again_ms = now_ms.saturating_add(FIRST_PAUSE_MS << times.min(MAX_DOUBLINGS));
@@ -112,7 +124,9 @@ impl Files {
                 }
             }
         }
-        match (&self.downloading, missing.first()) {
+        // A file that keeps failing must not hold back the client that replaces it.
+        let skipped = self.failure.as_ref().map_or(0, |failure| failure.times.saturating_sub(SAME_FILE_TRIES));
+        match (&self.downloading, missing.iter().cycle().nth(skipped as usize)) {
             (Some(downloading), _) if !missing.contains(&downloading.piece) => downloading.cancel(),
             (None, Some(piece)) if self.failure.as_ref().is_none_or(|failure| now_ms >= failure.again_ms) => {
                 self.downloading = Some(Downloading::start(web, setup.folder.clone(), piece.clone()));
@@ -120,6 +134,7 @@ impl Files {
             (None, None) => self.failure = None,
             _ => {}
         }
+        None
     }
 
     /// Deletes the unused paths, and takes them off the list. Those on a missing disk stay on it until a removal.

@@ -4,8 +4,9 @@ use hearth_api::clients::ClientLayer;
 use hearth_status::FillTrend;
 
 use super::confirm::begin_check;
-use super::{Host, Manager, blocking};
+use super::{ALERT_LINES, Host, Manager, blocking};
 use crate::checkpoint::CheckpointStage;
+use crate::log::Log;
 use crate::orders::Orders;
 use crate::probe::{Seen, Web};
 use crate::setup::Setup;
@@ -32,6 +33,9 @@ pub(super) struct Following {
     trend: FillTrend,
     /// Start of the consensus client with its current data.
     loading_ms: Option<u64>,
+    /// Providers in a row from which it has loaded no state, and its last lines with the latest one.
+    pub(super) failed_loads: usize,
+    pub(super) loading_lines: Vec<String>,
     placed_ms: u64,
     /// Times and sizes of the execution client's data while it catches up: the first and the latest.
     growth: Option<[(u64, u64); 2]>,
@@ -65,12 +69,16 @@ impl<H: Host> Manager<H> {
                 following.loading_ms.is_some_and(|since_ms| now_ms.saturating_sub(since_ms) > LOADING_MS);
 
             if following.seen.slot.is_some() {
+                following.failed_loads = 0;
                 begin_check(setup, web).await;
             } else if has_exited || is_late {
                 tracing::info!(
                     provider = setup.checkpoint.source(&setup.network),
                     "trying next checkpoint provider"
                 );
+                let log = Log::of(&setup.folder, ClientLayer::Consensus);
+                following.loading_lines = blocking(move || log.last(ALERT_LINES)).await.unwrap_or_default();
+                following.failed_loads += 1;
                 setup.resync(ClientLayer::Consensus);
             }
         }

@@ -39,6 +39,7 @@ pub fn stop_without_node(data_folder: &Path) -> io::Result<Option<impl Fn() -> b
         record.setup.wanted = Wanted::Stopped;
     }
     record.orders.launches.clear();
+    record.orders.test = None;
     record.orders.revision += 1;
     StateFile::new(data_folder, CLIENTS).write(&record)?;
     Ok(Some(move || Report::read(data_folder).is_none_or(|report| report.has_only(&record.orders))))
@@ -51,7 +52,7 @@ impl<H: Host> Manager<H> {
         let before = self.record.as_ref().ok().and_then(Option::as_ref);
         let revision = before.map_or(0, |record| record.orders.revision);
         let hidden = [self.places.data_folder.clone(), self.places.state_folder.clone()];
-        let runs = setup.wanted == Wanted::Running && self.run.files.has(&setup.needed());
+        let runs = setup.wanted == Wanted::Running && setup.is_tested() && self.run.files.has(&setup.needed());
         // New data waits for the space of the old data. A running client does not.
         let has_space = !setup.unused().iter().any(|path| path.starts_with(DATA));
         let launches = ClientLayer::ALL.into_iter().map(|layer| (layer, setup.launch(layer, &hidden)));
@@ -62,12 +63,19 @@ impl<H: Host> Manager<H> {
         };
         let launches =
             launches.filter(|(layer, launch)| runs && (has_space || was_started(layer, &launch.home)));
-        let orders = Orders { revision, folder: setup.folder.clone(), launches: BTreeMap::from_iter(launches) };
+        // The time keeps it apart from that of an earlier installation.
+        let next_revision = (revision + 1).max(crate::now_ms());
+        let due = |layer| setup.due_test(layer, &hidden, |package| self.run.files.has_package(package));
+        let test = ClientLayer::ALL.into_iter().find_map(due).filter(|_| setup.wanted == Wanted::Running);
+        let test = test.map(|order| {
+            let same = before.and_then(|record| record.orders.test.as_ref()).filter(|(_, old)| *old == order);
+            (same.map_or(next_revision, |(number, _)| *number), order)
+        });
+        let orders =
+            Orders { revision, folder: setup.folder.clone(), launches: BTreeMap::from_iter(launches), test };
         let mut record = Record { orders, setup };
         if before != Some(&record) {
-            // The time keeps it apart from that of an earlier installation.
-            record.orders.revision = (revision + 1).max(crate::now_ms());
-
+            record.orders.revision = next_revision;
             let file = StateFile::new(&self.places.data_folder, CLIENTS);
             let stored = record.clone();
             blocking(move || file.write(&stored)).await??;

@@ -8,11 +8,12 @@ use hearth_text::{listed, text};
 
 use super::record::Record;
 use super::updates::{FORK_DUE_MS, is_withdrawn, missing_operators, unknown_fork};
-use super::{Host, Manager};
+use super::{Host, Manager, show_versions};
 use crate::checkpoint::CheckpointStage;
 use crate::keeper::can_confine;
 use crate::offer::alternatives;
-use crate::setup::{Installed, Setup, Wanted};
+use crate::orders::Orders;
+use crate::setup::{Installed, Setup, TestStart, Wanted};
 use crate::turn::Turn;
 use crate::{DAY_MS, HOUR_MS, MINUTE_MS, RESERVE_GIB};
 
@@ -40,7 +41,7 @@ impl<H: Host> Manager<H> {
         let run = &self.run;
         let catalogue = self.catalogue_cache.recipes(now_ms);
         let client = |layer| {
-            let Installed { package, failed, .. } = setup.client(layer);
+            let installed @ Installed { package, failed, next, options, .. } = setup.client(layer);
             let process = run.report.as_ref().and_then(|report| report.clients.get(&layer));
             let is_current =
                 orders.launches.get(&layer).is_none_or(|it| process.is_some_and(|own| own.id == it.id));
@@ -55,18 +56,25 @@ impl<H: Host> Manager<H> {
                     ClientLayer::Consensus => run.following.seen.consensus_peers,
                 },
                 alternatives: alternatives(&catalogue, &setup.network.name, &package.client.recipe),
+                update: installed.update().and_then(|update| update.describe(now_ms)),
+                replacement: next.as_ref().filter(|next| next.is_of_owner()).map(|next| next.package.title()),
+                remedy: show_versions::remedy(setup, layer),
+                added_options: options.added_names(),
+                dropped_options: options.dropped.clone(),
             }
         };
         let clients = Vec::from(ClientLayer::ALL.map(client));
         let (stage, sentence) = self.stage(setup, &clients);
         let (percent, left_ms) = match (stage, run.following.estimate(setup)) {
-            (ClientsStage::Download, _) => (Some(run.files.percent(&setup.needed())), None),
+            (ClientsStage::Download, _) => (Some(run.files.percent(&setup.wanted_pieces())), None),
             (ClientsStage::CatchingUp, Some((percent, left_ms))) => (Some(percent), left_ms),
             _ => (None, None),
         };
-        let mut problems = self.problems(setup, now_ms);
+        let mut problems = self.problems(setup, orders, now_ms);
         problems.sort_by_key(|problem| Reverse(problem.severity));
         let updates = ClientLayer::ALL.into_iter().filter_map(|layer| self.update_of(setup, layer, now_ms));
+        let silent =
+            ClientLayer::ALL.into_iter().find_map(|layer| show_versions::silence(setup.client(layer), now_ms));
         ClientsView {
             stage,
             sentence,
@@ -79,7 +87,7 @@ impl<H: Host> Manager<H> {
             free_gib: run.files.free_gib,
             full_in_days: run.following.full_in_days,
             confined: can_confine(),
-            updates: updates.chain(self.catalogue_cache.error.clone()).collect(),
+            updates: updates.chain(silent).chain(self.catalogue_cache.error.clone()).collect(),
             problems,
         }
     }
@@ -94,6 +102,12 @@ impl<H: Host> Manager<H> {
         let name = setup.client(ClientLayer::Consensus).package.name();
         let source = setup.checkpoint.source(&setup.network).unwrap_or_default();
         let is_stopping = clients.iter().any(|client| client.running);
+        let untested = ClientLayer::ALL.into_iter().map(|layer| setup.client(layer));
+        let untested =
+            Vec::from_iter(untested.filter(|it| it.test != TestStart::Passed).map(Installed::latest));
+        let coming = listed(&Vec::from_iter(untested.iter().map(|(package, _)| package.name())));
+        let stuck =
+            Vec::from_iter(untested.iter().filter(|(_, test)| test.needs_owner()).map(|(it, _)| it.name()));
         match (setup.wanted, setup.checkpoint.stage) {
             (Wanted::Removed, _) => (ClientsStage::Removing, text!("clients.stage.removing", names)),
             (Wanted::Stopped, _) if is_stopping => {
@@ -102,6 +116,15 @@ impl<H: Host> Manager<H> {
             (Wanted::Stopped, _) => (ClientsStage::Stopped, text!("clients.stage.stopped", names)),
             _ if self.run.files.is_missing => (ClientsStage::Stopped, text!("clients.stage.missing", names)),
             _ if self.is_disk_full() => (ClientsStage::Stopped, text!("clients.stage.full", names)),
+            _ if !stuck.is_empty() => {
+                (ClientsStage::Stopped, text!("clients.stage.stuck", names = listed(&stuck)))
+            }
+            _ if untested.iter().any(|(package, _)| !self.run.files.has_package(package)) => {
+                (ClientsStage::Download, text!("clients.stage.download", names = coming))
+            }
+            _ if !untested.is_empty() => {
+                (ClientsStage::Download, text!("clients.stage.testing", names = coming))
+            }
             _ if !self.run.files.has(&setup.needed()) => {
                 (ClientsStage::Download, text!("clients.stage.download", names))
             }
@@ -115,12 +138,16 @@ impl<H: Host> Manager<H> {
     }
 
     fn update_of(&self, setup: &Setup, layer: ClientLayer, now_ms: u64) -> Option<String> {
-        let next = &setup.client(layer).next.as_ref()?.package;
-        let name = format!("{} {}", next.name(), next.version().map(ToString::to_string).unwrap_or_default());
-        let name = name.trim_end();
+        let client = setup.client(layer);
+        // Otherwise the stage or a problem describes it.
+        let next =
+            client.next.as_ref().filter(|next| client.test == TestStart::Passed && !next.test.needs_owner())?;
+        let name = next.package.title();
         Some(match self.run.updating.turns.get(&layer).filter(|_| setup.wanted == Wanted::Running) {
             None if setup.wanted != Wanted::Running => text!("clients.update.afterStart", name),
-            None => text!("clients.update.download", name),
+            None if !self.run.files.has_package(&next.package) => text!("clients.update.download", name),
+            None if next.test == TestStart::Due => text!("clients.stage.testing", names = name),
+            None => text!("clients.update.unlisted", name),
             Some(Turn::Own) => match missing_operators(&self.host.view()).as_slice() {
                 [] => text!("clients.update.own", name),
                 missing => text!("clients.update.needed", name, operators = listed(missing)),
@@ -138,7 +165,7 @@ impl<H: Host> Manager<H> {
         })
     }
 
-    fn problems(&self, setup: &Setup, now_ms: u64) -> Vec<ClientsProblem> {
+    fn problems(&self, setup: &Setup, orders: &Orders, now_ms: u64) -> Vec<ClientsProblem> {
         let run = &self.run;
         let mut problems = Vec::new();
         let mut add = |topic, is_critical, reason: Option<String>| {
@@ -155,6 +182,13 @@ impl<H: Host> Manager<H> {
         let is_unsupervised =
             run.unsupervised_ms.is_some_and(|since_ms| now_ms.abs_diff(since_ms) >= UNSUPERVISED_MS);
         add(ClientsTopic::Program, false, is_unsupervised.then(|| text!("clients.problem.unsupervised")));
+        let is_old = run.report.as_ref().is_some_and(|report| report.ignores_test(orders));
+        add(ClientsTopic::Program, false, is_old.then(|| text!("clients.problem.oldSupervisor")));
+        let has_tried_all = setup.checkpoint.stage == CheckpointStage::Loading
+            && run.following.failed_loads >= setup.checkpoint.providers(&setup.network).count().max(1);
+        let name = setup.client(ClientLayer::Consensus).package.name();
+        let lines = run.following.loading_lines.join(" | ");
+        add(ClientsTopic::Program, false, has_tried_all.then(|| text!("clients.problem.noState", name, lines)));
         // One interruption is no problem.
         let failure = run.files.failure.as_ref().filter(|failure| failure.times > 1);
         add(ClientsTopic::Program, false, failure.map(|failure| failure.sentence.clone()));
@@ -201,6 +235,9 @@ impl<H: Host> Manager<H> {
                 false,
                 given_up.map(|version| text!("clients.problem.givenUp", name, version)),
             );
+        }
+        for layer in ClientLayer::ALL {
+            problems.extend(show_versions::problems(setup.client(layer), now_ms));
         }
         problems
     }

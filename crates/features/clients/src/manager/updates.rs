@@ -9,13 +9,13 @@ use hearth_update::Version;
 use super::{Host, Manager};
 use crate::catalogue::{Catalogue, Fork};
 use crate::orders::Orders;
-use crate::package::{OwnPrograms, Package};
-use crate::setup::{Installed, Next, Setup, pieces_of};
+use crate::package::Package;
+use crate::setup::{Installed, Setup, TestStart};
 use crate::turn::{PeerClient, Turn, Update, Urgency};
 use crate::{DAY_MS, HOUR_MS, MINUTE_MS};
 
-/// Time between two requests for the catalogue.
-const REFRESH_MS: u64 = HOUR_MS;
+/// Time without signatures after which an update needs no turn. A moment without them is no reason to skip a trial.
+const IDLE_MS: u64 = MINUTE_MS;
 /// Exits of a new version after which it has failed.
 const TRIAL_EXITS: u32 = 3;
 /// Time before a fork from which on all operators update.
@@ -33,6 +33,8 @@ pub(super) struct Updating {
     /// Turns of the versions that wait.
     pub(super) turns: BTreeMap<ClientLayer, Turn>,
     is_asking: bool,
+    /// Start of the time in which a restart of the clients would cost no duty.
+    idle_ms: Option<u64>,
     /// Latest change of a version during an absence.
     changed_ms: Option<u64>,
 }
@@ -43,9 +45,11 @@ impl Updating {
     }
 }
 
-/// Next fork that the installed version does not know. A download of the owner may know any.
+/// Next fork that the installed version does not know. Only a catalogue says which ones it knows.
 pub(super) fn unknown_fork<'a>(setup: &'a Setup, package: &Package, now_ms: u64) -> Option<&'a Fork> {
-    package.version()?;
+    if !package.is_listed() {
+        return None;
+    }
     let unknown = setup.network.forks.iter().filter(|fork| !package.client.recipe.forks.contains(&fork.name));
     // Recipes name only the latest forks.
     unknown.filter(|fork| fork.from_ms.saturating_add(30 * DAY_MS) > now_ms).min_by_key(|fork| fork.from_ms)
@@ -57,13 +61,19 @@ pub(super) fn is_withdrawn(catalogue: &Catalogue, package: &Package) -> bool {
     recipe.zip(package.version()).is_some_and(|(recipe, version)| recipe.withdrawn.contains(version))
 }
 
-/// Newer version that the publisher has tried.
-pub(super) fn newer(catalogue: &Catalogue, network: &str, client: &Installed) -> Option<Package> {
-    let recipe =
-        catalogue.named(client.package.name()).filter(|recipe| recipe.tried && recipe.knows(network))?;
-    let version = recipe.version.as_ref()?;
-    let is_newer = version > client.package.version()? && !recipe.withdrawn.contains(version);
-    OwnPrograms::default().package(recipe, catalogue).ok().filter(|_| is_newer)
+/// Whether this node may be signing for a cluster that performs duties. Anything unknown counts as working.
+fn needs_turn(view: &NodeView) -> bool {
+    let has_beacon_node = view.beacons.iter().any(|beacon| beacon.state.usable() != Some(false));
+    let works = |cluster: &ClusterView| {
+        // Only this node's own observation counts, and no report of a peer.
+        let is_absent =
+            |seat: &OperatorStatus| matches!(seat.state, OperatorState::Offline | OperatorState::NotSigning);
+        let present = cluster.seats.iter().filter(|seat| seat.me || !is_absent(seat)).count();
+        matches!(cluster.stage, ClusterStage::Active | ClusterStage::Unknown)
+            && cluster.refuses.is_none()
+            && present >= usize::from(cluster.needed)
+    };
+    has_beacon_node && view.clusters.iter().any(works)
 }
 
 /// Whether another operator signs. Its own report shows failed clients long before its missing signatures do.
@@ -112,7 +122,6 @@ fn peers(view: &NodeView, name: &str) -> Vec<PeerClient> {
 
 impl<H: Host> Manager<H> {
     pub(super) async fn update(&mut self, setup: &mut Setup, orders: &Orders, now_ms: u64) {
-        self.catalogue_cache.refresh(REFRESH_MS, now_ms).await;
         let catalogue = self.catalogue_cache.signed(now_ms);
         let view = self.host.view();
         if let Some(network) = catalogue.as_ref().and_then(|catalogue| catalogue.network(&setup.network.name)) {
@@ -122,7 +131,10 @@ impl<H: Host> Manager<H> {
                 setup.network.providers.clone_from(&network.providers);
             }
         }
-        self.run.updating.turns.clear();
+        let updating = &mut self.run.updating;
+        updating.turns.clear();
+        updating.idle_ms = (!needs_turn(&view)).then(|| updating.idle_ms.unwrap_or(now_ms));
+        let is_idle = updating.idle_ms.is_some_and(|since_ms| now_ms.abs_diff(since_ms) >= IDLE_MS);
         let mut due = Vec::new();
         for layer in ClientLayer::ALL {
             let process = self.run.report.as_ref().and_then(|report| report.of(layer, orders));
@@ -134,25 +146,29 @@ impl<H: Host> Manager<H> {
                 tracing::info!(client = setup.client(layer).package.name(), "new version keeps exiting");
                 self.run.updating.changed_ms = self.run.updating.changed_ms.map(|_| now_ms);
             }
-            let newest = catalogue.as_ref().and_then(|it| newer(it, &setup.network.name, setup.client(layer)));
             let client = setup.client_mut(layer);
-            if client.next.as_ref().is_none_or(|next| next.in_turn) {
-                let newest = newest.filter(|package| package.version() != client.failed.as_ref());
-                // Without a catalogue, a downloaded version waits on the disk.
-                if catalogue.is_some() {
-                    client.next = newest.map(|package| Next { package, in_turn: true });
-                }
+            // A version that follows the chain again has not failed.
+            if self.run.following.is_ready
+                && process.is_some_and(|it| it.exits == 0)
+                && client.way_back().is_some()
+            {
+                client.failed = None;
             }
-            let Some(Next { package, in_turn }) = client.next.clone() else { continue };
-            if !self.run.files.has(&Vec::from_iter(pieces_of(&package))) {
+            let Some(next) = &client.next else { continue };
+            let is_backed = next.is_of_owner() || catalogue.is_some();
+            if !is_backed || next.test != TestStart::Passed || !self.run.files.has_package(&next.package) {
                 continue;
             }
-            if !in_turn {
-                setup.replace(layer, now_ms);
-            } else if let Some(catalogue) = &catalogue {
-                let turn = turn(setup, layer, catalogue, &view, now_ms);
-                due.extend((turn == Turn::Own).then_some(layer));
-                self.run.updating.turns.insert(layer, turn);
+            match next.in_turn.then(|| turn(setup, layer, catalogue.as_deref(), &view, now_ms)) {
+                Some(turn) if !is_idle || matches!(turn, Turn::Failed(_)) => {
+                    due.extend((turn == Turn::Own).then_some(layer));
+                    self.run.updating.turns.insert(layer, turn);
+                }
+                _ => {
+                    setup.replace(layer, now_ms);
+                    self.run.following.is_ready = false;
+                    self.run.following.failed_loads = 0;
+                }
             }
         }
         self.take_turn(setup, &due, now_ms).await;
@@ -171,8 +187,11 @@ impl<H: Host> Manager<H> {
         let is_broken =
             self.run.report.iter().flat_map(|it| it.clients.values()).any(|it| it.keeps_exiting(now_ms));
         let must = is_broken || due.iter().any(|layer| is_for_fork(setup, *layer, FORK_FORCED_MS, now_ms));
-        // One absence serves both clients, so it waits for the second download.
-        let may = self.run.files.is_idle() && missing_operators(&self.host.view()).is_empty();
+        // One absence serves both clients, so it waits for the second download and its test start.
+        let is_testing = ClientLayer::ALL
+            .into_iter()
+            .any(|layer| setup.due_test(layer, &[], |it| self.run.files.has_package(it)).is_some());
+        let may = self.run.files.is_idle() && !is_testing && missing_operators(&self.host.view()).is_empty();
         if due.is_empty() || !(must || may) {
             return self.end_absence().await;
         }
@@ -197,13 +216,19 @@ impl<H: Host> Manager<H> {
 }
 
 /// Turn of the next version of a client.
-fn turn(setup: &mut Setup, layer: ClientLayer, catalogue: &Catalogue, view: &NodeView, now_ms: u64) -> Turn {
+fn turn(
+    setup: &mut Setup,
+    layer: ClientLayer,
+    catalogue: Option<&Catalogue>,
+    view: &NodeView,
+    now_ms: u64,
+) -> Turn {
     let Installed { package, next: Some(next), .. } = setup.client(layer) else { return Turn::Own };
     let recipe = next.package.client.recipe.clone();
     let Some(version) = next.package.version().cloned() else { return Turn::Own };
     let urgency = if is_for_fork(setup, layer, FORK_DUE_MS, now_ms) {
         Urgency::Fork
-    } else if recipe.urgent || is_withdrawn(catalogue, package) {
+    } else if recipe.urgent || catalogue.is_some_and(|catalogue| is_withdrawn(catalogue, package)) {
         Urgency::Urgent
     } else {
         Urgency::Usual
@@ -215,6 +240,8 @@ fn turn(setup: &mut Setup, layer: ClientLayer, catalogue: &Catalogue, view: &Nod
 
 #[cfg(test)]
 mod tests {
+    use hearth_api::beacons::{BeaconState, BeaconView};
+
     use super::*;
     use crate::setup::tests::{package, setup};
 
@@ -239,6 +266,36 @@ mod tests {
     }
 
     #[test]
+    fn only_a_node_that_may_be_signing_for_a_working_cluster_needs_a_turn() {
+        fn set(view: &mut NodeView, operators: usize, state: OperatorState) {
+            view.clusters[0].seats[1..=operators].iter_mut().for_each(|seat| seat.state = state);
+        }
+        let needs = |change: fn(&mut NodeView)| {
+            let seat = |number| OperatorStatus {
+                number,
+                me: number == 1,
+                state: OperatorState::Here,
+                // All claim that their clients are not ready.
+                managed_clients: vec![hearth_types::ManagedClient::default()],
+                ..OperatorStatus::default()
+            };
+            let cluster = ClusterView { seats: (1..=4).map(seat).collect(), ..hearth_testkit::cluster_view() };
+            let beacons = vec![BeaconView { state: BeaconState::Ready, ..BeaconView::default() }];
+            let mut view = NodeView { clusters: vec![cluster], beacons, ..NodeView::default() };
+            change(&mut view);
+            needs_turn(&view)
+        };
+        assert!(needs(|view| set(view, 1, OperatorState::Offline)));
+        assert!(needs(|view| set(view, 3, OperatorState::Unknown)));
+        assert!(needs(|view| view.clusters[0].stage = ClusterStage::Unknown));
+        assert!(!needs(|view| set(view, 2, OperatorState::NotSigning)));
+        assert!(!needs(|view| view.clusters[0].stage = ClusterStage::Queued));
+        assert!(!needs(|view| view.clusters[0].refuses = Some("it is paused".into())));
+        assert!(!needs(|view| view.beacons[0].state = BeaconState::Syncing));
+        assert!(!needs(|view| view.clusters.clear()));
+    }
+
+    #[test]
     fn update_is_for_a_fork_only_if_the_next_version_knows_it_and_it_is_near() {
         let mut setup = setup(package("Geth", 1), package("Prysm", 1));
         setup.network.forks = vec![Fork { name: "heze".into(), from_ms: 9 * DAY_MS }];
@@ -247,7 +304,7 @@ mod tests {
         {
             let mut package = package("Geth", 2);
             package.client.recipe.forks.extend(knows.then(|| "heze".into()));
-            setup.client_mut(ClientLayer::Execution).next = Some(Next { package, in_turn: true });
+            setup.client_mut(ClientLayer::Execution).approve(package, true);
             assert_eq!(is_for_fork(&setup, ClientLayer::Execution, FORK_FORCED_MS, now_ms), is_forced);
         }
     }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use hearth_api::clients::ClientLayer;
 
-use super::{Installed, JWT, NETWORK, Setup};
+use super::{Installed, JWT, NETWORK, OwnOptions, Setup};
 use crate::checkpoint::CheckpointStage;
 use crate::keeper::{CHAIN, TMP};
 use crate::orders::Launch;
@@ -24,7 +24,7 @@ impl Setup {
 
     /// Start of a client. `hidden`: folders that it must not read.
     pub(crate) fn launch(&self, layer: ClientLayer, hidden: &[PathBuf]) -> Launch {
-        let Installed { package, data, .. } = self.client(layer);
+        let Installed { package, data, options, .. } = self.client(layer);
         let recipe = &package.client.recipe;
         let ports = self.ports.of(layer);
         let home = self.folder.join(data);
@@ -55,19 +55,22 @@ impl Setup {
         ];
         let conditions: Vec<&str> = conditions.into_iter().flatten().collect();
         // A command that lacks a value is left out as a whole.
-        let line = |templates: &Templates| {
-            let filled = templates.under(&conditions).map(|template| fill(template, value));
-            filled.collect::<Option<Vec<_>>>().unwrap_or_default()
+        let line = |templates: &Templates, keeps: &dyn Fn(&str) -> bool| {
+            let kept = templates.under(&conditions).filter(|template| keeps(template));
+            kept.map(|template| fill(template, value)).collect::<Option<Vec<_>>>().unwrap_or_default()
         };
+        let mut arguments = line(&recipe.arguments, &|it| !options.drops(it) && !options.adds(it));
+        arguments.extend(options.added.iter().filter_map(|template| fill(template, value)));
+        let changes = if *options == OwnOptions::default() { String::new() } else { format!(" {options:?}") };
         let variables = recipe.environment.iter();
         let programs = Vec::from_iter(package.programs().map(|program| program.file()));
         let readable =
             package.programs().map(|program| program.readable()).chain([JWT, NETWORK].map(PathBuf::from));
         Launch {
-            id: format!("{data:?} {programs:?}{}", hidden_port.map_or("", |_| " unconfirmed")),
+            id: format!("{data:?} {programs:?}{changes}{}", hidden_port.map_or("", |_| " unconfirmed")),
             program: self.folder.join(package.started().file()),
-            prepare: line(&recipe.prepare),
-            arguments: line(&recipe.arguments),
+            prepare: line(&recipe.prepare, &|it| !options.drops(it)),
+            arguments,
             environment: variables.filter_map(|(name, it)| Some((name.clone(), fill(it, value)?))).collect(),
             readable: readable.map(|path| self.folder.join(path)).collect(),
             hidden: hidden.to_vec(),

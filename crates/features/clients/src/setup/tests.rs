@@ -2,6 +2,7 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::Catalogue;
+use crate::orders::Verdict;
 use crate::package::{Origin, Program};
 use crate::recipe::{Layer, Recipe};
 use crate::release::Release;
@@ -32,11 +33,14 @@ pub(crate) fn setup(execution: Package, consensus: Package) -> Setup {
     let network = Catalogue::built_in().network("hoodi").unwrap().clone();
     let mut setup = Setup::new("/disk".into(), network, [execution, consensus], false, Ports::default(), 0);
     setup.created = setup.used();
+    setup.execution.test = TestStart::Passed;
+    setup.consensus.test = TestStart::Passed;
     setup
 }
 
 fn replace(setup: &mut Setup, layer: ClientLayer, package: Package) {
-    setup.client_mut(layer).next = Some(Next { package, in_turn: false });
+    setup.client_mut(layer).next =
+        Some(Next { test: TestStart::Passed, ..setup.client(layer).successor(package) });
     setup.replace(layer, 0);
     setup.created.extend(setup.used());
 }
@@ -93,6 +97,116 @@ fn every_client_gets_a_complete_command_line_with_and_without_a_checkpoint() {
         assert_eq!(id != unconfirmed, layer == Consensus, "{} moves to its port, and only it", recipe.name);
         setup.fee_recipient = Some("0x11".into());
         assert_eq!((names_source(&setup), setup.launch(layer, &[]).id), (false, id), "{}", recipe.name);
+    }
+}
+
+#[test]
+fn client_and_data_stay_unless_exactly_the_replacement_has_passed_its_test_start() {
+    for (tested, verdict, runs) in [
+        (2, Verdict::Starts, "Reth"),
+        (1, Verdict::Starts, "Geth"),
+        (2, Verdict::Lacks(vec!["--http".into()]), "Geth"),
+        (2, Verdict::Fails("It is for another processor.".into()), "Geth"),
+    ] {
+        let mut setup = setup(package("Geth", 1), package("Prysm", 1));
+        setup.execution.approve(package("Reth", tested), false);
+        let order = setup.due_test(Execution, &[], |_| true).unwrap();
+        setup.execution.approve(package("Reth", 2), false);
+        setup.record_test(&order, &verdict);
+        setup.replace(Execution, 0);
+        assert_eq!((setup.execution.package.name(), unused_data(&setup).is_empty()), (runs, runs == "Geth"));
+    }
+}
+
+#[test]
+fn refused_file_is_downloaded_again_only_when_the_owner_asks() {
+    let mut setup = setup(package("Geth", 1), package("Prysm", 1));
+    setup.execution.approve(package("Geth", 2), true);
+    let piece = pieces_of(&package("Geth", 2)).next().unwrap();
+    setup.refuse(&piece, "Another key has signed it.");
+    assert!(setup.is_tested() && !setup.wanted_pieces().contains(&piece));
+    setup.test_again();
+    assert!(setup.wanted_pieces().contains(&piece));
+}
+
+#[test]
+fn version_before_a_failed_one_stays_until_the_owner_goes_back_with_new_data() {
+    let mut setup = setup(package("Geth", 0), package("Prysm", 1));
+    let data = setup.execution.data.clone();
+    replace(&mut setup, Execution, package("Geth", 2));
+    setup.give_up(Execution);
+    setup.expire(9 * KEPT_MS);
+    let former = setup.execution.way_back().unwrap().clone();
+    setup.execution.next =
+        Some(Next { test: TestStart::Passed, resyncs: true, ..setup.execution.successor(former) });
+    setup.replace(Execution, 0);
+    setup.execution.plan_unasked(Some(package("Geth", 2)));
+    assert_eq!((setup.execution.latest().0.title(), unused_data(&setup)), ("Geth 1.0.0".into(), vec![data]));
+}
+
+#[test]
+fn options_of_the_owner_restart_a_client_and_survive_an_update_but_not_a_switch() {
+    let mut setup = setup(package("Geth", 1), package("Prysm", 1));
+    let before = setup.launch(Execution, &[]);
+    let add = ["--nat=upnp".into(), "--renamed={api_port}".into()];
+    let recipe = &setup.execution.package.client.recipe;
+    setup.execution.options = OwnOptions::default().change(recipe, &add, &["--http".into()]).unwrap();
+    assert_ne!(setup.launch(Execution, &[]).id, before.id);
+
+    replace(&mut setup, Execution, package("Geth", 2));
+    let mut expected = before.arguments;
+    expected.retain(|argument| argument != "--http" && argument != "--nat=none");
+    expected.extend(["--nat=upnp".into(), "--renamed=8545".into()]);
+    assert_eq!(setup.launch(Execution, &[]).arguments, expected);
+    replace(&mut setup, Execution, package("Reth", 1));
+    assert_eq!(setup.execution.options, OwnOptions::default());
+}
+
+#[test]
+fn malformed_option_is_refused_without_its_value() {
+    let recipe = package("Geth", 1).client.recipe;
+    for option in ["", "--", "removedb", "--relay secret", "--relay={secret}", "--relay=secret\n"] {
+        let options = [option.to_owned()];
+        for (add, drop) in [(&options[..], &[][..]), (&[], &options)] {
+            let error = OwnOptions::default().change(&recipe, add, drop).unwrap_err();
+            assert!(!error.contains("secret"), "{error}");
+        }
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn link_of_a_package_manager_is_followed_to_each_version() {
+    let folder = tempfile::tempdir().unwrap();
+    let link = folder.path().join("nethermind");
+    let install = |version: &str| {
+        let home = folder.path().canonicalize().unwrap().join(version);
+        std::fs::create_dir(&home).unwrap();
+        hearth_files::write::create(&home.join("nethermind"), b"", 0o700).unwrap();
+        crate::volume::remove(&link).unwrap();
+        std::os::unix::fs::symlink(home.join("nethermind"), &link).unwrap();
+        home
+    };
+    let old = install("1");
+    let found = crate::package::own_programs(&[link.display().to_string()], &Catalogue::built_in()).unwrap();
+    let setup = setup(Package { client: found[0].clone(), runtime: None }, package("Prysm", 1));
+    let new = install("2");
+    std::fs::remove_dir_all(old).unwrap();
+    let launch = setup.launch(Execution, &[]);
+    assert_eq!((launch.program, &launch.readable[0]), (link, &new));
+}
+
+#[test]
+#[cfg(unix)]
+fn recorded_clients_of_an_earlier_version_keep_their_processes_programs_and_data() {
+    let text = include_str!("../../../../../tests/recorded/c73fb448/clients/clients.json");
+    let orders: crate::orders::Orders = serde_json::from_str(text).unwrap();
+    let record: serde_json::Value = serde_json::from_str(text).unwrap();
+    let setup: Setup = serde_json::from_value(record["setup"].clone()).unwrap();
+    assert!(setup.is_tested() && setup.unused().is_empty(), "{:?}", setup.unused());
+    for layer in ClientLayer::ALL {
+        let recorded = &orders.launches[&layer];
+        assert_eq!(&setup.launch(layer, &recorded.hidden), recorded);
     }
 }
 

@@ -1,6 +1,9 @@
 //! Offers and the state of the clients as text.
 
-use hearth_api::clients::{ClientLayer, ClientsOffer, ClientsStage, ClientsView};
+use hearth_api::alerts::Severity;
+use hearth_api::clients::{
+    ClientLayer, ClientRelease, ClientRemedy, ClientView, ClientsOffer, ClientsStage, ClientsView,
+};
 
 use super::super::words::span;
 
@@ -19,14 +22,47 @@ fn named(name: &str, version: Option<&str>) -> String {
     format!("{name} {}", version.unwrap_or("(your download)"))
 }
 
+fn release(release: &ClientRelease) -> impl Iterator<Item = String> {
+    std::iter::once(&release.description).chain(&release.notes).map(|line| row("", line))
+}
+
+/// Commands for the decisions that a client waits for.
+fn decisions(client: &ClientView) -> Vec<String> {
+    let layer = job(client.layer).trim_end_matches(" client");
+    let name = client.name.to_lowercase();
+    let mut lines = match &client.remedy {
+        None => Vec::new(),
+        Some(ClientRemedy::Switch { client }) => {
+            vec![format!("To use {client} instead: hearth clients switch {}", client.to_lowercase())]
+        }
+        Some(ClientRemedy::GoBack { version }) => {
+            vec![format!("To go back and sync again: hearth clients switch {name}@{version} --resync")]
+        }
+        Some(ClientRemedy::Proceed) => vec![
+            format!("To start it anyway: hearth clients proceed {layer}"),
+            format!("To leave an option out: hearth clients options {layer} --drop OPTION"),
+        ],
+    };
+    lines.extend(
+        client
+            .replacement
+            .iter()
+            .map(|next| format!("To cancel the change to {next}: hearth clients cancel {layer}")),
+    );
+    lines
+}
+
 pub(super) fn offer(offer: &ClientsOffer) -> String {
     let names = Vec::from_iter(offer.clients.iter().map(|client| client.name.as_str()));
     let mut lines = vec![format!("{} for {}. {}\n", names.join(" and "), offer.network, offer.reason)];
     for client in &offer.clients {
-        lines.push(row(
-            job(client.layer),
-            format!("{}, {}", named(&client.name, client.version.as_deref()), client.license),
-        ));
+        let name = if client.needs_program {
+            client.name.clone()
+        } else {
+            named(&client.name, client.version.as_deref())
+        };
+        lines.push(row(job(client.layer), format!("{name}, {}", client.license)));
+        lines.extend(client.release.iter().flat_map(release));
     }
     lines.push(row("folder", &offer.folder));
     lines.push(row("space", format!("{} GiB needed, {} GiB free", offer.needed_gib, offer.free_gib)));
@@ -51,7 +87,7 @@ pub(super) fn against(offer: &ClientsOffer) -> Vec<String> {
         lines.extend(reasons.iter().map(|reason| format!("  {reason}")));
     }
     if offer.clients.iter().any(|client| client.needs_program) {
-        lines.push("\nName each download with --program PATH.".into());
+        lines.push("\nYou can also download a client yourself, and name it with --program PATH.".into());
     }
     lines
 }
@@ -67,7 +103,8 @@ pub(in super::super) fn progress(view: &ClientsView) -> String {
 
 pub(super) fn state(view: &ClientsView) -> String {
     let mut lines = vec![progress(view)];
-    lines.extend(view.problems.iter().map(|problem| format!("Problem: {}", problem.reason)));
+    let problems = view.problems.iter().filter(|problem| problem.severity > Severity::Info);
+    lines.extend(problems.map(|problem| format!("Problem: {}", problem.reason)));
     lines.push(String::new());
     for client in &view.clients {
         let state = match client.peers {
@@ -79,6 +116,9 @@ pub(super) fn state(view: &ClientsView) -> String {
             job(client.layer),
             format!("{}, {state}", named(&client.name, client.version.as_deref())),
         ));
+        for (word, options) in [("with", &client.added_options), ("without", &client.dropped_options)] {
+            lines.extend((!options.is_empty()).then(|| row("", format!("{word} {}", options.join(" ")))));
+        }
     }
     lines.extend([
         row("network", &view.network),
@@ -88,5 +128,11 @@ pub(super) fn state(view: &ClientsView) -> String {
     let days = view.full_in_days.map(|days| format!(", enough for about {days} days")).unwrap_or_default();
     lines.extend(view.free_gib.map(|free| row("disk", format!("{free} GiB free{days}"))));
     lines.extend(view.updates.iter().map(|sentence| row("update", sentence)));
+    for (name, update) in view.clients.iter().filter_map(|it| Some((&it.name, it.update.as_ref()?))) {
+        lines.push(row("update", format!("{name} {} is available: hearth clients update", update.version)));
+        lines.extend(release(update));
+    }
+    let decisions = Vec::from_iter(view.clients.iter().flat_map(decisions));
+    lines.extend((!decisions.is_empty()).then(|| format!("\n{}", decisions.join("\n"))));
     lines.join("\n")
 }

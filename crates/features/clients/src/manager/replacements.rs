@@ -1,0 +1,262 @@
+//! Decisions of the owner that replace a program or its options.
+
+use std::sync::Arc;
+
+use hearth_api::clients::ClientLayer;
+use hearth_text::{listed, text};
+
+use super::{Host, Manager, blocking};
+use crate::choice::space_gib;
+use crate::offer::{Wishes, missing_logs, never_run};
+use crate::options::OwnOptions;
+use crate::package::Package;
+use crate::recipe::Layer;
+use crate::setup::{Installed, Next, Setup, TestStart};
+use crate::supply::{explain, is_tag_of};
+use crate::volume::{free_gib, used_bytes};
+use crate::{GIB, MINUTE_MS, RESERVE_GIB, now_ms};
+
+/// Facts about a decision that the owner should know before.
+#[derive(Debug, Default)]
+pub(super) struct Outcome {
+    pub(super) effects: Vec<String>,
+    /// Ids of the files that it installs.
+    pub(super) files: Vec<String>,
+    /// Whether it stops a client without regard to the other operators.
+    pub(super) interrupts: bool,
+}
+
+impl Outcome {
+    pub(super) fn interruption(effect: String) -> Self {
+        Self { effects: vec![effect], files: Vec::new(), interrupts: true }
+    }
+
+    fn add_package(&mut self, package: &Package) {
+        let release = package.describe(now_ms());
+        self.effects.extend(release.map(|it| format!("{}. {}", package.title(), it.description)));
+        self.files.extend(package.files());
+    }
+}
+
+pub(super) fn resync_effect(layer: ClientLayer, name: &str) -> String {
+    match layer {
+        ClientLayer::Execution => text!("clients.effect.resyncExecution", name),
+        ClientLayer::Consensus => text!("clients.effect.resyncConsensus", name),
+    }
+}
+
+/// Approves the new versions, or only those with the `seen` files. `None`: there is none.
+pub(super) fn approve_updates(setup: &mut Setup, now: bool, seen: Option<&[String]>) -> Option<Outcome> {
+    let mut outcome = Outcome { interrupts: now, ..Outcome::default() };
+    for layer in ClientLayer::ALL {
+        let client = setup.client_mut(layer);
+        let is_update = |next: &&Next| next.in_turn || client.news.newer.as_ref() == Some(&next.package);
+        let waiting = client.next.as_ref().filter(is_update).filter(|_| now).map(|next| &next.package);
+        let is_seen = |package: &&Package| seen.is_none_or(|seen| package.is_among(seen));
+        let package = client.update().into_iter().chain(waiting).find(is_seen).cloned();
+        if let Some(package) = package {
+            outcome.add_package(&package);
+            client.approve(package, !now);
+        }
+    }
+    outcome.effects.push(if now { text!("clients.effect.update") } else { text!("clients.effect.inTurn") });
+    Some(outcome).filter(|outcome| !outcome.files.is_empty())
+}
+
+/// Changes the options of the replacement that waits. Without one, the client replaces itself.
+pub(super) fn change_options(
+    client: &mut Installed,
+    add: &[String],
+    drop: &[String],
+    reset: bool,
+) -> Result<Outcome, String> {
+    let next = client.next.clone().unwrap_or_else(|| client.successor(client.package.clone()));
+    let recipe = &next.package.client.recipe;
+    let before = if reset { OwnOptions::default() } else { next.options.clone() };
+    let options = before.change(recipe, add, drop)?;
+    if options == next.options {
+        return Err(text!("clients.option.same"));
+    }
+    let name = next.package.title();
+    let mut effects = vec![if next.package == client.package {
+        text!("clients.effect.options", name)
+    } else {
+        text!("clients.effect.optionsOfNext", name)
+    }];
+    effects.extend(options.overrules(recipe).then(|| text!("clients.effect.overruled")));
+    let interrupts = !next.in_turn;
+    client.next = Some(Next { options, test: TestStart::Due, is_approved: true, ..next });
+    Ok(Outcome { effects, files: Vec::new(), interrupts })
+}
+
+pub(super) fn proceed(client: &mut Installed) -> Result<Outcome, String> {
+    let (package, TestStart::Lacks(options)) = client.latest() else { return Err(text!("clients.noQuestion")) };
+    let mut effects = vec![text!("clients.effect.proceed", name = package.title(), options = listed(options))];
+    let replaces_data =
+        package.name() != client.package.name() && package.client.recipe.layer == Layer::Execution;
+    if replaces_data && client.test == TestStart::Passed {
+        effects.push(text!(
+            "clients.effect.switchExecution",
+            name = package.name(),
+            from = client.package.name()
+        ));
+    }
+    let files = package.files();
+    *client.latest_test_mut() = TestStart::Passed;
+    Ok(Outcome { effects, files, interrupts: client.next.as_ref().is_some_and(|next| !next.in_turn) })
+}
+
+pub(super) fn cancel(client: &mut Installed) -> Result<Outcome, String> {
+    client.next.take_if(|next| next.is_of_owner()).ok_or_else(|| text!("clients.noReplacement"))?;
+    Ok(Outcome {
+        effects: vec![text!("clients.effect.cancel", name = client.package.title())],
+        ..Outcome::default()
+    })
+}
+
+impl<H: Host> Manager<H> {
+    pub(super) async fn switch(
+        &mut self,
+        setup: &mut Setup,
+        client: Option<String>,
+        programs: Vec<String>,
+        resyncs: bool,
+    ) -> Result<Outcome, String> {
+        self.catalogue_cache.refresh(MINUTE_MS, now_ms()).await;
+        let supply = self.catalogue_cache.supply(&self.answers, now_ms()).await?;
+        let catalogue = Arc::clone(&supply.catalogue);
+        let network = setup.network.name.clone();
+        let read = move || {
+            let wishes = Wishes::read(&catalogue, &network, client.as_slice(), &programs)?;
+            let [recipe] = wishes.recipes[..] else { return Err(text!("clients.switchOne")) };
+            Ok(wishes.request(recipe))
+        };
+        let mut request = blocking(read).await.map_err(|error| error.to_string())??;
+        let layer = if request.recipe.layer == Layer::Execution {
+            ClientLayer::Execution
+        } else {
+            ClientLayer::Consensus
+        };
+        let old = setup.client(layer);
+        let is_same_client = request.recipe.name == old.package.name();
+        let is_bare = request.tag.is_none() && request.given.is_empty();
+        if is_same_client && is_bare && old.next.as_ref().is_some_and(|next| !next.in_turn) {
+            return cancel(setup.client_mut(layer));
+        }
+
+        // The version before is on the disk, so the way back needs no server.
+        let is_named = |package: &Package| {
+            request.tag.as_ref().zip(package.version()).is_some_and(|(tag, it)| is_tag_of(tag, it))
+        };
+        let former = old.former.as_ref().filter(|former| is_same_client && is_named(&former.package));
+        request.given.extend(former.iter().flat_map(|former| former.package.programs()).cloned());
+        let package = supply.package(&request).await.map_err(|lack| explain(&lack, now_ms()))?;
+        let name = package.name();
+        let is_older =
+            is_same_client && package.version().is_some() && package.version() < old.package.version();
+        if package == old.package {
+            return Err(text!("clients.runsAlready", name));
+        }
+        if is_older && request.tag.is_none() {
+            return Err(text!("clients.onlyOlder", name = package.title()));
+        }
+
+        let mut next = Next { resyncs, ..old.successor(package.clone()) };
+        if let Some(former) = former {
+            next.options = former.options.clone();
+        }
+        let mut outcome = Outcome { interrupts: true, ..Outcome::default() };
+        let from = old.package.name();
+        outcome.effects.push(match layer {
+            _ if old.test != TestStart::Passed => {
+                text!("clients.effect.substitute", name = package.title(), from = old.package.title())
+            }
+            _ if is_same_client && resyncs => resync_effect(layer, name),
+            _ if is_older => text!("clients.effect.older", name),
+            _ if is_same_client => text!("clients.effect.program", name),
+            ClientLayer::Execution => text!("clients.effect.switchExecution", name, from),
+            ClientLayer::Consensus => text!("clients.effect.switchConsensus", name, from),
+        });
+        outcome.add_package(&package);
+        let recipe = &request.recipe;
+        if !is_same_client {
+            next.short_history = history_for(setup, layer, &package).await?;
+            outcome.effects.extend(next.short_history.and_then(|is_short| missing_logs(recipe, is_short)));
+            outcome.effects.extend(never_run(&[recipe]));
+            outcome
+                .effects
+                .extend((old.options != next.options).then(|| text!("clients.effect.optionsLost", from)));
+        }
+        outcome.effects.extend(recipe.terms.as_ref().map(|url| text!("clients.terms", name, url)));
+        setup.client_mut(layer).next = Some(next);
+        Ok(outcome)
+    }
+}
+
+/// Whether another execution client gets a short history. `None` for a consensus client. Errors: it does not fit.
+async fn history_for(setup: &Setup, layer: ClientLayer, package: &Package) -> Result<Option<bool>, String> {
+    let is_execution = layer == ClientLayer::Execution;
+    let folder = setup.folder.clone();
+    let data = ClientLayer::ALL.map(|layer| folder.join(&setup.client(layer).data));
+    let measure = move || (free_gib(&folder).unwrap_or_default(), data.map(|data| used_bytes(&data) / GIB));
+    let (mut free_gib, [of_execution, of_consensus]) =
+        blocking(measure).await.map_err(|error| error.to_string())?;
+    if is_execution {
+        let consensus = &setup.client(ClientLayer::Consensus).package.client.recipe;
+        let growth_gib = space_gib(consensus, &setup.network, false).saturating_sub(of_consensus);
+        free_gib = (free_gib + of_execution).saturating_sub(growth_gib);
+    }
+    let needed = |is_short| RESERVE_GIB + space_gib(&package.client.recipe, &setup.network, is_short);
+    let is_short = if is_execution { needed(false) > free_gib } else { setup.short_history };
+    if free_gib < needed(is_short) {
+        return Err(text!("clients.noSpace", needed_gib = needed(is_short), free_gib));
+    }
+    Ok(is_execution.then_some(is_short))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::setup::tests::{package, setup};
+
+    #[test]
+    fn approval_holds_only_for_the_file_that_the_owner_has_seen() {
+        let mut setup = setup(package("Geth", 1), package("Prysm", 1));
+        let planned = |setup: &Setup| ClientLayer::ALL.map(|layer| setup.client(layer).latest().0.title());
+        setup.client_mut(ClientLayer::Execution).set_newest(Some(package("Geth", 3)), 0);
+        setup.client_mut(ClientLayer::Consensus).set_newest(Some(package("Prysm", 2)), 0);
+        for now in [false, true] {
+            assert!(approve_updates(&mut setup, now, Some(&package("Geth", 2).files())).is_none());
+        }
+        let seen = package("Geth", 3).files();
+        approve_updates(&mut setup, false, Some(&seen)).unwrap();
+
+        let geth = setup.client_mut(ClientLayer::Execution);
+        geth.set_newest(Some(package("Geth", 4)), 0);
+        geth.plan_unasked(Some(package("Geth", 4)));
+        assert!(approve_updates(&mut setup, true, Some(&seen)).unwrap().interrupts);
+        assert_eq!(planned(&setup), ["Geth 1.3.0", "Prysm 1.1.0"]);
+    }
+
+    #[test]
+    fn missing_option_waits_until_the_owner_proceeds_or_drops_it_and_a_failure_cannot_be_overruled() {
+        let waiting = |test| {
+            let mut geth =
+                setup(package("Geth", 1), package("Prysm", 1)).client(ClientLayer::Execution).clone();
+            geth.approve(package("Geth", 2), true);
+            *geth.latest_test_mut() = test;
+            geth
+        };
+        let nat = vec!["--nat".to_owned()];
+        assert!(proceed(&mut waiting(TestStart::Failed(String::new()))).is_err());
+        assert!(proceed(&mut waiting(TestStart::Due)).is_err());
+        let mut geth = waiting(TestStart::Lacks(nat.clone()));
+        proceed(&mut geth).unwrap();
+        assert_eq!(geth.latest().1, &TestStart::Passed);
+
+        change_options(&mut geth, &[], &nat, false).unwrap();
+        let next = geth.next.unwrap();
+        assert_eq!((next.options.dropped, next.test, next.in_turn), (nat, TestStart::Due, true));
+        assert_eq!(geth.options, OwnOptions::default());
+    }
+}

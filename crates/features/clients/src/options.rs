@@ -1,0 +1,81 @@
+//! The owner's changes to the command line of a recipe.
+
+use hearth_api::text::plain;
+use hearth_text::text;
+use serde::{Deserialize, Serialize};
+
+use crate::recipe::{Recipe, Templates, option_name};
+
+/// Most added options, and most bytes of one.
+const MAX_OPTIONS: usize = 32;
+const MAX_BYTES: usize = 4_096;
+
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct OwnOptions {
+    /// Templates, as in a recipe.
+    pub(crate) added: Vec<String>,
+    /// Names of options of the recipe.
+    pub(crate) dropped: Vec<String>,
+}
+
+impl OwnOptions {
+    /// Errors: a sentence about the first option that makes no sense. It has no value, which may be secret.
+    pub(crate) fn change(mut self, recipe: &Recipe, add: &[String], drop: &[String]) -> Result<Self, String> {
+        for name in drop.iter().map(|option| option_name(option)) {
+            if self.adds(name) {
+                self.added.retain(|added| option_name(added) != name);
+            } else if !has_option(recipe, name) {
+                return Err(text!("clients.option.unknown", name = recipe.name, option = shown(name)));
+            } else if !self.drops(name) {
+                self.dropped.push(name.to_owned());
+            }
+        }
+        if let Some(wrong) = add.iter().find(|option| !is_option(recipe, option)) {
+            return Err(text!("clients.option.malformed", option = shown(wrong)));
+        }
+        self.added.retain(|old| add.iter().all(|new| option_name(new) != option_name(old)));
+        self.added.extend_from_slice(add);
+        if self.added.len() > MAX_OPTIONS {
+            return Err(text!("clients.option.many", most = MAX_OPTIONS));
+        }
+        Ok(self)
+    }
+
+    /// Whether the owner has added an option with the name of this argument.
+    pub(crate) fn adds(&self, argument: &str) -> bool {
+        self.added.iter().any(|added| option_name(added) == option_name(argument))
+    }
+
+    pub(crate) fn drops(&self, argument: &str) -> bool {
+        self.dropped.iter().any(|dropped| dropped == option_name(argument))
+    }
+
+    /// Whether an option of the recipe is dropped or replaced.
+    pub(crate) fn overrules(&self, recipe: &Recipe) -> bool {
+        self.added.iter().chain(&self.dropped).any(|option| has_option(recipe, option_name(option)))
+    }
+
+    pub(crate) fn added_names(&self) -> Vec<String> {
+        self.added.iter().map(|option| option_name(option).to_owned()).collect()
+    }
+}
+
+fn shown(option: &str) -> String {
+    plain(option.split(['=', ' ']).next().unwrap_or_default(), 60)
+}
+
+fn has_option(recipe: &Recipe, name: &str) -> bool {
+    let mut templates = recipe.arguments.0.values().chain(recipe.prepare.0.values()).flatten();
+    name.starts_with("--") && templates.any(|template| option_name(template) == name)
+}
+
+fn is_option(recipe: &Recipe, option: &str) -> bool {
+    let name = option_name(option).strip_prefix("--").unwrap_or_default();
+    let arguments = Templates([(String::new(), vec![option.to_owned()])].into());
+    let has_known_placeholders = Recipe { arguments, ..recipe.clone() }.is_valid();
+    !name.is_empty()
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.'))
+        && option.len() <= MAX_BYTES
+        && !option.contains(char::is_control)
+        && has_known_placeholders
+}

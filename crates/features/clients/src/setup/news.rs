@@ -1,0 +1,88 @@
+//! New versions of an installed client, and the owner's say about them.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Installed, Next};
+use crate::HOUR_MS;
+use crate::makers::{Lack, NoRelease};
+use crate::package::Package;
+
+/// Time between two questions to a maker, and after one without an answer.
+pub(crate) const ASKING_MS: u64 = 6 * HOUR_MS;
+const RETRY_MS: u64 = HOUR_MS;
+
+/// Latest answer of the maker or the catalogue.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default)]
+pub(crate) struct News {
+    /// Version above the installed one.
+    pub(crate) newer: Option<Package>,
+    /// Start of the time in which there has been one.
+    pub(crate) behind_ms: Option<u64>,
+    /// Start of the time without an answer, and the latest reason as a sentence.
+    pub(crate) silence: Option<(u64, String)>,
+    /// Time of the next question.
+    pub(crate) due_ms: u64,
+}
+
+impl News {
+    pub(crate) const fn is_due(&self, now_ms: u64) -> bool {
+        // The clock may have been set back.
+        now_ms >= self.due_ms || self.due_ms - now_ms > ASKING_MS
+    }
+}
+
+impl Installed {
+    /// Notes the newest version. One that is not above the installed one is never offered.
+    pub(crate) fn set_newest(&mut self, newest: Option<Package>, now_ms: u64) {
+        let installed = self.package.version();
+        let is_newer =
+            |it: &Package| it.name() == self.package.name() && installed.is_some() && it.version() > installed;
+        self.news.newer = newest.filter(is_newer);
+        self.news.behind_ms = self.news.newer.as_ref().map(|_| self.news.behind_ms.unwrap_or(now_ms));
+        self.news.silence = None;
+    }
+
+    /// Notes the answer of the maker.
+    pub(crate) fn record_answer(&mut self, answer: Result<Package, NoRelease>, now_ms: u64) {
+        let pause_ms = match answer {
+            Ok(package) => {
+                self.set_newest(Some(package), now_ms);
+                ASKING_MS
+            }
+            Err(NoRelease { sentence, kind }) => {
+                let since_ms = self.news.silence.as_ref().map_or(now_ms, |(since_ms, _)| *since_ms);
+                self.news.silence = Some((since_ms, sentence));
+                if kind == Lack::Unsuitable { ASKING_MS } else { RETRY_MS }
+            }
+        };
+        self.news.due_ms = now_ms.saturating_add(pause_ms);
+    }
+
+    /// Newer version that waits for the owner. There is none during a switch, unless that has failed.
+    pub(crate) fn update(&self) -> Option<&Package> {
+        let newer = self.news.newer.as_ref()?;
+        let is_free = |next: &Next| next.package != *newer && (next.in_turn || next.test.needs_owner());
+        self.next.as_ref().is_none_or(is_free).then_some(newer)
+    }
+
+    /// Plans the version that a catalogue installs unasked, or none. A decision of the owner stays.
+    pub(crate) fn plan_unasked(&mut self, package: Option<Package>) {
+        let package = package.filter(|package| package.version() != self.failed.as_ref());
+        let stays = |next: &Next| next.is_of_owner() || Some(&next.package) == package.as_ref();
+        if !self.next.as_ref().is_some_and(stays) {
+            self.next =
+                package.map(|package| Next { in_turn: true, is_approved: false, ..self.successor(package) });
+        }
+    }
+
+    /// Plans a version that the owner has approved. One that waits already keeps its options, and a passed test.
+    pub(crate) fn approve(&mut self, package: Package, in_turn: bool) {
+        let waiting = self.next.take().filter(|next| next.package == package);
+        let mut next = waiting.unwrap_or_else(|| self.successor(package));
+        if next.test.has_failed() {
+            next.test = super::TestStart::Due;
+        }
+        self.next = Some(Next { in_turn, is_approved: true, ..next });
+    }
+}

@@ -1,0 +1,133 @@
+//! No program runs as a client, and none replaces one, before it has passed its test start.
+
+use std::path::PathBuf;
+
+use hearth_api::clients::ClientLayer;
+use serde::{Deserialize, Serialize};
+
+use super::{Installed, Piece, Setup, pieces_of};
+use crate::orders::{TestOrder, Verdict};
+use crate::package::Package;
+
+/// State of the test start of a package.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum TestStart {
+    #[default]
+    Due,
+    Passed,
+    /// Its help does not list these options. The owner decides.
+    Lacks(Vec<String>),
+    /// It does not start, or its download is refused. Has a sentence.
+    Failed(String),
+}
+
+impl TestStart {
+    /// State of a client that an earlier version has installed.
+    pub(super) const fn passed() -> Self {
+        Self::Passed
+    }
+
+    pub(crate) const fn has_failed(&self) -> bool {
+        matches!(self, Self::Failed(_))
+    }
+
+    pub(crate) const fn needs_owner(&self) -> bool {
+        matches!(self, Self::Lacks(_) | Self::Failed(_))
+    }
+}
+
+impl Installed {
+    /// The replacement, or else the client itself.
+    pub(crate) fn latest(&self) -> (&Package, &TestStart) {
+        self.next.as_ref().map_or((&self.package, &self.test), |next| (&next.package, &next.test))
+    }
+
+    pub(crate) fn latest_test_mut(&mut self) -> &mut TestStart {
+        self.next.as_mut().map_or(&mut self.test, |next| &mut next.test)
+    }
+
+    fn tests_mut(&mut self) -> impl Iterator<Item = (&Package, &mut TestStart)> {
+        let next = self.next.as_mut().map(|next| (&next.package, &mut next.test));
+        std::iter::once((&self.package, &mut self.test)).chain(next)
+    }
+}
+
+impl Setup {
+    /// Whether both clients may run.
+    pub(crate) fn is_tested(&self) -> bool {
+        ClientLayer::ALL.into_iter().all(|layer| self.client(layer).test == TestStart::Passed)
+    }
+
+    /// Test that a client or its replacement waits for. The client comes first, if it is on the disk.
+    pub(crate) fn due_test(
+        &self,
+        layer: ClientLayer,
+        hidden: &[PathBuf],
+        is_on_disk: impl Fn(&Package) -> bool,
+    ) -> Option<TestOrder> {
+        let client = self.client(layer);
+        let is_due = |test: &TestStart, package: &Package| *test == TestStart::Due && is_on_disk(package);
+        let (package, options, short_history) = if is_due(&client.test, &client.package) {
+            (&client.package, &client.options, None)
+        } else {
+            let next = client.next.as_ref().filter(|next| is_due(&next.test, &next.package))?;
+            (&next.package, &next.options, next.short_history)
+        };
+        Some(TestOrder {
+            package: package.clone(),
+            options: options.clone(),
+            network: self.network.name.clone(),
+            short_history: short_history.unwrap_or(self.short_history),
+            hidden: hidden.to_vec(),
+        })
+    }
+
+    /// Applies a verdict to exactly the package and the options that were tested.
+    pub(crate) fn record_test(&mut self, order: &TestOrder, verdict: &Verdict) {
+        let result = match verdict.clone() {
+            Verdict::Starts => TestStart::Passed,
+            Verdict::Lacks(options) => TestStart::Lacks(options),
+            Verdict::Fails(sentence) => TestStart::Failed(sentence),
+        };
+        let tested = (&order.package, &order.options, &TestStart::Due);
+        for client in [&mut self.execution, &mut self.consensus] {
+            if (&client.package, &client.options, &client.test) == tested {
+                // The owner has picked this file, and it replaces nothing. It may be a script without any help.
+                let is_excused = matches!(verdict, Verdict::Lacks(_)) && client.package.version().is_none();
+                client.test = if is_excused { TestStart::Passed } else { result.clone() };
+            }
+            if let Some(next) = client.next.as_mut().filter(|it| (&it.package, &it.options, &it.test) == tested)
+            {
+                next.test = result.clone();
+            }
+        }
+    }
+
+    /// Gives up the packages that need a file whose proof is wrong.
+    pub(crate) fn refuse(&mut self, piece: &Piece, sentence: &str) {
+        for (package, test) in self.execution.tests_mut().chain(self.consensus.tests_mut()) {
+            if pieces_of(package).any(|own| own == *piece) {
+                *test = TestStart::Failed(sentence.to_owned());
+            }
+        }
+    }
+
+    /// Repeats the downloads and tests that have failed.
+    pub(crate) fn test_again(&mut self) {
+        for (_, test) in self.execution.tests_mut().chain(self.consensus.tests_mut()) {
+            if test.needs_owner() {
+                *test = TestStart::Due;
+            }
+        }
+    }
+
+    /// Files that are worth a download: all but those that only failed packages need.
+    pub(crate) fn wanted_pieces(&self) -> Vec<Piece> {
+        let clients = [&self.execution, &self.consensus].into_iter();
+        let packages = clients.flat_map(|client| [(&client.package, &client.test), client.latest()]);
+        let usable = packages.filter(|(_, test)| !test.has_failed());
+        let usable = Vec::from_iter(usable.flat_map(|(package, _)| pieces_of(package)));
+        self.pieces().into_iter().filter(|piece| piece.recipe.is_none() || usable.contains(piece)).collect()
+    }
+}

@@ -1,0 +1,70 @@
+//! Makes the test starts that the node orders.
+//!
+//! A test must have the limits of the real start. The node's service forbids code that is compiled at run time, which
+//! Java, .NET and Node.js need.
+
+use std::path::Path;
+use std::thread::JoinHandle;
+
+use hearth_text::text;
+use tokio_util::sync::CancellationToken;
+
+use crate::options::OwnOptions;
+use crate::orders::{Orders, TestOrder, Verdict};
+use crate::trial::Trial;
+
+#[derive(Default)]
+pub(super) struct Tester {
+    /// Number of the latest test.
+    number: Option<u64>,
+    running: Option<(JoinHandle<Option<Verdict>>, CancellationToken)>,
+    verdict: Option<Verdict>,
+}
+
+impl Tester {
+    /// Follows the orders. Returns the number of their test, with its verdict if it has one.
+    pub(super) fn step(
+        &mut self,
+        hearth: &Path,
+        orders: &Orders,
+        is_ending: bool,
+    ) -> Option<(u64, Option<Verdict>)> {
+        let wanted = orders.test.as_ref().filter(|_| !is_ending);
+        let number = wanted.map(|(number, _)| *number);
+        if number != self.number {
+            if let Some((thread, stop)) = self.running.take() {
+                stop.cancel();
+                let _outdated = thread.join();
+            }
+            self.number = number;
+            self.verdict = None;
+            self.running = wanted.map(|(_, order)| start(hearth, &orders.folder, order.clone()));
+        }
+        if let Some((thread, _)) = self.running.take_if(|(thread, _)| thread.is_finished()) {
+            let verdict = thread.join().ok().flatten();
+            self.verdict = verdict.or_else(|| Some(Verdict::Fails(text!("clients.problem.testAborted"))));
+        }
+        Some((number?, self.verdict.clone()))
+    }
+}
+
+fn start(hearth: &Path, folder: &Path, order: TestOrder) -> (JoinHandle<Option<Verdict>>, CancellationToken) {
+    let TestOrder { package, options: OwnOptions { added, dropped }, network, short_history, hidden } = order;
+    let trial = Trial {
+        hearth: hearth.into(),
+        folder: folder.into(),
+        package,
+        network,
+        short_history,
+        added,
+        dropped,
+        hidden,
+    };
+    let stop = CancellationToken::new();
+    let stopped = stop.clone();
+    let thread = std::thread::spawn(move || {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
+        runtime.block_on(stopped.run_until_cancelled(trial.run()))
+    });
+    (thread, stop)
+}

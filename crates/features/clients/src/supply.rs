@@ -1,0 +1,182 @@
+//! Finds the files for a client: the owner's, those of a catalogue, or those of its maker.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use futures::future::OptionFuture;
+use hearth_api::clients::ClientRelease;
+use hearth_api::web_pages::is_linked_page;
+use hearth_text::text;
+use hearth_update::Version;
+
+use crate::catalogue::Catalogue;
+use crate::makers::{Lack, Makers, NoRelease, Wish};
+use crate::package::{Origin, Package, Program};
+use crate::recipe::Recipe;
+use crate::release::{Evidence, Release};
+use crate::setup::ASKING_MS;
+use crate::{DAY_MS, HOUR_MS, MINUTE_MS, now_ms};
+
+/// Time in which a maker must answer. A request of the owner ends after 30 s.
+const ANSWER_TIME: Duration = Duration::from_secs(20);
+
+/// Client that is looked for.
+#[derive(Clone, Debug)]
+pub(crate) struct Request {
+    pub(crate) recipe: Recipe,
+    /// Version that the owner has named. `None`: the newest stable one.
+    pub(crate) tag: Option<String>,
+    /// Programs that need no search.
+    pub(crate) given: Vec<Program>,
+    pub(crate) network: String,
+}
+
+/// Client, network and tag.
+type Question = (String, String, Option<String>);
+/// Answers with their times.
+type AnswerMap = BTreeMap<Question, (u64, Result<Release, NoRelease>)>;
+
+/// Recent answers of the makers. GitHub allows 60 questions an hour. Clones share them.
+#[derive(Clone, Default)]
+pub(crate) struct Answers(Arc<Mutex<AnswerMap>>);
+
+impl Answers {
+    /// Those that still hold.
+    fn current(&self, now_ms: u64) -> MutexGuard<'_, AnswerMap> {
+        let mut answers = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        answers.retain(|_, (at_ms, answer)| {
+            let age_ms = now_ms.abs_diff(*at_ms);
+            match answer.as_ref().map_err(|lack| &lack.kind) {
+                Ok(_) => age_ms < ASKING_MS,
+                Err(Lack::Limited { until_ms }) => now_ms < *until_ms && age_ms < HOUR_MS,
+                Err(Lack::Unsuitable) => age_ms < 10 * MINUTE_MS,
+                Err(Lack::Unreachable) => false,
+            }
+        });
+        answers
+    }
+
+    /// Lets the next questions reach the makers, unless they have asked for a pause.
+    pub(crate) fn forget(&self) {
+        self.current(now_ms())
+            .retain(|_, (_, answer)| matches!(answer, Err(NoRelease { kind: Lack::Limited { .. }, .. })));
+    }
+}
+
+/// All sources of programs. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct Supply {
+    /// A signed one, or the built-in recipes.
+    pub(crate) catalogue: Arc<Catalogue>,
+    pub(crate) makers: Makers,
+    pub(crate) answers: Answers,
+}
+
+impl Supply {
+    /// Downloads nothing. Safe to drop.
+    pub(crate) async fn package(&self, request: &Request) -> Result<Package, NoRelease> {
+        let runtime = request.recipe.runtime.as_ref().map(|name| {
+            let unknown = || NoRelease { sentence: text!("clients.otherSystem", name), kind: Lack::Unsuitable };
+            self.catalogue.named(name).ok_or_else(unknown)
+        });
+        let runtime =
+            OptionFuture::from(runtime.transpose()?.map(|recipe| self.program(recipe, None, request)));
+        let (client, runtime) =
+            tokio::join!(self.program(&request.recipe, request.tag.as_deref(), request), runtime);
+        Ok(Package { client: client?, runtime: runtime.transpose()? })
+    }
+
+    async fn program(
+        &self,
+        recipe: &Recipe,
+        tag: Option<&str>,
+        request: &Request,
+    ) -> Result<Program, NoRelease> {
+        if let Some(given) = request.given.iter().find(|given| given.recipe.name == recipe.name) {
+            return Ok(given.clone());
+        }
+        if let Some(listed) = recipe.listed().filter(|it| tag.is_none_or(|tag| is_tag_of(tag, &it.version))) {
+            return Ok(Program { recipe: recipe.clone().into(), origin: Origin::Release(listed) });
+        }
+        let release = self.ask(recipe, tag, &request.network).await?;
+        // A catalogue states that only for its own version.
+        let recipe = Recipe { oldest_reader: None, ..recipe.clone() };
+        Ok(Program { recipe: recipe.into(), origin: Origin::Release(release) })
+    }
+
+    async fn ask(&self, recipe: &Recipe, tag: Option<&str>, network: &str) -> Result<Release, NoRelease> {
+        let now_ms = now_ms();
+        let question = (recipe.name.clone(), network.to_owned(), tag.map(str::to_owned));
+        let known = self.answers.current(now_ms).get(&question).cloned();
+        if let Some((_, answer)) = known {
+            return answer;
+        }
+        let wish = tag.map_or(Wish::Newest { network }, Wish::Named);
+        let answer = tokio::time::timeout(ANSWER_TIME, self.makers.release(recipe, wish, now_ms)).await;
+        let late = || NoRelease {
+            sentence: text!("clients.release.late", name = recipe.name),
+            kind: Lack::Unreachable,
+        };
+        let answer = answer.unwrap_or_else(|_| Err(late()));
+        self.answers.current(now_ms).insert(question, (now_ms, answer.clone()));
+        answer
+    }
+}
+
+pub(crate) fn is_tag_of(tag: &str, version: &Version) -> bool {
+    tag.strip_prefix('v').unwrap_or(tag) == version.to_string()
+}
+
+/// The reason in whole sentences, with the end of a pause.
+pub(crate) fn explain(NoRelease { sentence, kind }: &NoRelease, now_ms: u64) -> String {
+    let Lack::Limited { until_ms } = kind else { return sentence.clone() };
+    let n = until_ms.saturating_sub(now_ms).clamp(1, HOUR_MS).div_ceil(MINUTE_MS);
+    text!("clients.release.limited", sentence, n)
+}
+
+impl Package {
+    /// Name with version.
+    pub(crate) fn title(&self) -> String {
+        self.version().map_or_else(|| self.name().to_owned(), |version| format!("{} {version}", self.name()))
+    }
+
+    /// Whether it comes from a catalogue.
+    pub(crate) fn is_listed(&self) -> bool {
+        self.client.download().is_some_and(|file| matches!(file.evidence, Evidence::Catalogue { .. }))
+    }
+
+    /// Ids of the files that Hearth downloads for it.
+    pub(crate) fn files(&self) -> Vec<String> {
+        self.programs().filter_map(|program| Some(program.download()?.id())).collect()
+    }
+
+    /// Whether an owner who has seen these files has seen all of its own.
+    pub(crate) fn is_among(&self, files: &[String]) -> bool {
+        self.files().iter().all(|file| files.contains(file))
+    }
+
+    /// `None`: the owner has downloaded it.
+    pub(crate) fn describe(&self, now_ms: u64) -> Option<ClientRelease> {
+        let Release { version, published_ms, notes, file } = self.client.release()?;
+        let age = published_ms.map(|at_ms| match now_ms.saturating_sub(at_ms) / DAY_MS {
+            0 => text!("clients.release.today"),
+            n => text!("clients.release.age", n),
+        });
+        let proof = match file.evidence {
+            Evidence::Catalogue { .. } => text!("clients.release.catalogue"),
+            Evidence::Digest { .. } => text!("clients.release.digest"),
+            Evidence::Signature { .. } => text!("clients.release.signature"),
+        };
+        let runtime = self.runtime.as_ref().and_then(|it| {
+            Some(text!("clients.release.runtime", name = it.recipe.name, version = it.release()?.version))
+        });
+        Some(ClientRelease {
+            version: version.to_string(),
+            published_ms: *published_ms,
+            notes: notes.clone().filter(|url| is_linked_page(url)),
+            description: Vec::from_iter([age, Some(proof), runtime].into_iter().flatten()).join(" "),
+            files: self.files(),
+        })
+    }
+}
