@@ -110,7 +110,14 @@ describe("a staker without friends", () => {
       const split = page.getByRole("button", { name: "Make the key shares" });
       expect(await split.getAttribute("aria-disabled")).toBe("true");
       await page.getByRole("checkbox").check();
+      expect(await split.getAttribute("aria-disabled"), "no validator is named").toBe("true");
+      await field(page, "Validators to split").fill("1234567");
       await split.click();
+      const step = await page.getByRole("dialog").innerText();
+      for (const part of ["1234567", "/home/sam/validator_keys", "slashing"]) expect(step).toContain(part);
+      for (let second = 0; second < 11; second += 1) await window.advance(1_000);
+      await page.getByLabel("keys removed").fill("keys removed");
+      await page.getByRole("button", { name: "I have removed these keys" }).click();
       await finishTask(window);
       await page.getByRole("alert").getByText("its slashing protection file is missing").waitFor();
       const history = field(page, "Slashing protection file");
@@ -134,6 +141,7 @@ describe("a staker without friends", () => {
       await page.getByRole("radio", { name: "Existing" }).check();
       await field(page, "Folder with the keystores").fill("/home/sam/validator_keys");
       await field(page, "File with the key shares").fill("/home/sam/keyshares.json");
+      await field(page, "Validators to split").fill("all");
       await page.getByRole("checkbox").check();
       await page.getByRole("radio", { name: "SSV Network" }).check();
       expect(await field(page, "Slashing protection file").count()).toBe(0);

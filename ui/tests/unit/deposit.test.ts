@@ -30,7 +30,7 @@ test.each([
 
 test("collected deposits are summed up with what is missing", () => {
   expect(fetchedSummary({ files: ["/a.json"], incomplete: 0, elsewhere: 0 })).toBe(
-    "New deposits are in the files of this cluster.",
+    "Your node has stored new deposits. Pay only through Hearth, which checks each one first.",
   );
   expect(fetchedSummary({ files: [], incomplete: 2, elsewhere: 1 })).toMatch(
     /^There are no new deposits\. 2 deposits need .* Call/,

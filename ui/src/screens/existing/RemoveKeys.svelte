@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { Forming } from "$api";
+  import type { KeysToRemove } from "$api";
 
   import Dialog from "../../components/Dialog.svelte";
   import Facts from "../../components/Facts.svelte";
@@ -7,13 +7,25 @@
   import TypedPhrase from "../../components/TypedPhrase.svelte";
   import { short } from "../../lib/format";
   import { t } from "../../lib/messages";
-  import { splitOf } from "../forming/plan";
 
   /** Step of a split in which the owner removes the keys from the old validator client. */
-  let { forming, onremoved, onclose }: { forming: Forming; onremoved: () => void; onclose: () => void } = $props();
-  const keys = $derived(forming.keys_to_remove);
+  let {
+    pubkeys,
+    keys,
+    after,
+    onremoved,
+    onclose,
+  }: {
+    /** Empty for all validators of the folder. */
+    pubkeys: readonly string[];
+    keys: KeysToRemove | undefined;
+    /** Sentences about the time after the removal. */
+    after: string;
+    onremoved: () => void;
+    onclose: () => void;
+  } = $props();
   const validators = $derived(
-    splitOf(forming.plan).map((pubkey) => {
+    pubkeys.map((pubkey) => {
       const index = keys?.validators.find((one) => one.pubkey === pubkey)?.index;
       const term = index === undefined ? t("formed.key") : t("split.validator", { index });
       return { term, value: short(pubkey), mono: true, copy: pubkey };
@@ -25,13 +37,14 @@
 <Dialog title={t("split.remove.title")} {onclose}>
   <div class="stack">
     <Notice tone="warning"><p>{t("split.remove.slashing")}</p></Notice>
+    {#if pubkeys.length === 0}<p><strong>{t("split.remove.all")}</strong></p>{/if}
     <Facts narrow facts={[...validators, ...folder]} />
     <ol>
       <li>{t("split.remove.copy")}</li>
       <li>{t("split.remove.delete")}</li>
       <li>{t("split.remove.check")}</li>
     </ol>
-    <p>{t("split.neverAgain")}</p>
+    <p>{after}</p>
     <TypedPhrase phrase={t("split.remove.phrase")} act={t("split.remove.done")} busy={false} onact={onremoved} />
   </div>
 </Dialog>

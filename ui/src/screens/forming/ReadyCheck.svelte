@@ -96,7 +96,13 @@
   </div>
 </Card>
 {#if removal === "shown"}
-  <RemoveKeys {forming} onremoved={() => (removal = "done")} onclose={() => (removal = "due")} />
+  <RemoveKeys
+    pubkeys={splitOf(forming.plan)}
+    keys={forming.keys_to_remove}
+    after={`${t("split.remove.stop")} ${t("split.neverAgain")}`}
+    onremoved={() => (removal = "done")}
+    onclose={() => (removal = "due")}
+  />
 {/if}
 
 <style>

@@ -1,35 +1,87 @@
 <script lang="ts">
-  import { SSV_PAGES } from "$api";
+  import { type KeysToRemove, SSV_PAGES } from "$api";
 
   import ConfirmForm from "../../components/ConfirmForm.svelte";
   import Disclosure from "../../components/Disclosure.svelte";
   import Segmented from "../../components/Segmented.svelte";
   import TextField from "../../components/TextField.svelte";
   import WebLink from "../../components/WebLink.svelte";
-  import { textIn } from "../../lib/input";
+  import { listIn, textIn } from "../../lib/input";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
+  import { useApp } from "../../model/app.svelte";
+  import { Query } from "../../model/query.svelte";
   import type { SsvModel } from "../../model/ssv.svelte";
+  import RemoveKeys from "../existing/RemoveKeys.svelte";
   import type { SsvPlan } from "./plan.svelte";
 
   /** Validators whose keystores the owner has. The node opens them, so that no key gets into the window. */
   let { plan, model, missingBefore }: { plan: SsvPlan; model: SsvModel; missingBefore: string | null } = $props();
   /** Whether the validators ran in SSV Network before. */
   const returns = $derived(plan.input.ran === "ssv");
+  const names = $derived(listIn(plan.input.named.toLowerCase()));
+  const stake = new Query(useApp().backend, "stake");
+  /** Without public keys, the split takes the whole folder. */
+  interface Choice {
+    pubkeys: string[];
+    keys: KeysToRemove;
+  }
+  let isUnknown = $state(false);
+  let toRemove = $state.raw<Choice | null>(null);
+  /** The latest confirmed removal, so that a second attempt does not ask again. */
+  let removed: Choice | null = null;
   const missing = $derived(
     missingBefore ??
       (plan.input.keystores.trim() === ""
         ? t("ssv.needsKeystores")
-        : plan.input.file.trim() === ""
-          ? t("ssv.needsFile")
-          : null),
+        : names.length === 0
+          ? t("ssv.needsNamed")
+          : plan.input.file.trim() === ""
+            ? t("ssv.needsFile")
+            : null),
   );
 
-  function split(): void {
-    const { keystores, history, file } = plan.input;
+  /** `null`: the node cannot find one of the validators. */
+  async function lookUp(): Promise<Choice | null> {
+    const keys: KeysToRemove = { folder: plan.input.keystores.trim(), validators: [] };
+    const pubkeys: string[] = [];
+    if (names.join() === t("ssv.named.all")) return { pubkeys, keys };
+
+    for (const validator of names) {
+      // The chain lacks a validator without a deposit.
+      if (/^0x[0-9a-f]{96}$/.test(validator)) {
+        pubkeys.push(validator);
+        continue;
+      }
+      await stake.ask({ validator });
+      if (stake.answer.kind !== "done") return null;
+      const { pubkey, index } = stake.answer.reply;
+      pubkeys.push(pubkey);
+      if (index !== null) keys.validators.push({ pubkey, index });
+    }
+    return { pubkeys: [...new Set(pubkeys)], keys };
+  }
+
+  async function begin(): Promise<void> {
+    const choice = await lookUp();
+    isUnknown = choice === null;
+    if (choice === null) return;
+    if (returns || JSON.stringify(choice) === JSON.stringify(removed)) split(choice);
+    else toRemove = choice;
+  }
+
+  function confirmRemoval(): void {
+    removed = toRemove;
+    toRemove = null;
+    if (removed !== null) split(removed);
+  }
+
+  function split({ pubkeys, keys: { folder } }: Choice): void {
+    const { history, file } = plan.input;
     const earlier = returns ? null : textIn(history);
     const keys = {
-      keystores: keystores.trim(),
+      keystores: folder,
+      ...(pubkeys.length > 0 ? { validators: pubkeys } : {}),
       password: plan.password,
       history: earlier,
       file: file.trim(),
@@ -48,10 +100,10 @@
   statement={returns ? t("ssv.existing.removed") : t("ssv.existing.statement")}
   {missing}
   next={t("ssv.existing.next")}
-  busy={model.busy}
-  error={null}
+  busy={model.busy || stake.busy}
+  error={isUnknown ? stake.error : null}
   act={t("ssv.existing.split")}
-  onact={split}
+  onact={() => void begin()}
 >
   <p>{t("ssv.existing.text")}</p>
   <TextField
@@ -60,6 +112,12 @@
     label={t("ssv.keystores")}
     hint={t("ssv.keystoresHint")}
     bind:value={plan.input.keystores}
+  />
+  <TextField
+    mono
+    label={t("ssv.named")}
+    hint={t("ssv.namedHint", { all: t("ssv.named.all") })}
+    bind:value={plan.input.named}
   />
   <TextField kind="password" label={t("ssv.password")} hint={t("ssv.passwordHint")} bind:value={plan.password} />
   <div class="row">
@@ -105,6 +163,14 @@
     </ol>
   </Disclosure>
 </ConfirmForm>
+{#if toRemove !== null}
+  <RemoveKeys
+    {...toRemove}
+    after={t("ssv.existing.afterRemoval")}
+    onremoved={confirmRemoval}
+    onclose={() => (toRemove = null)}
+  />
+{/if}
 
 <style>
   ol {

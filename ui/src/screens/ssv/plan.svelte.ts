@@ -23,6 +23,8 @@ const EMPTY = {
   withdrawal: "",
   folder: "",
   keystores: "",
+  /** Existing validators to split. */
+  named: "",
   /** Where existing validators ran: `elsewhere`, or `ssv` for SSV Network. */
   ran: "elsewhere",
   history: "",
