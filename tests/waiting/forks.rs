@@ -5,6 +5,7 @@
 use std::process::Command;
 use std::time::Duration;
 
+use hearth_api::alerts::Severity;
 use hearth_api::duty::{DutyMark, Mark};
 use hearth_api::view::NodeView;
 use hearth_crypto::bls::PublicKey;
@@ -75,6 +76,46 @@ async fn nodes_sign_after_a_fork_that_was_scheduled_while_they_ran() {
         assert!(node.wait(), "{}", node.log());
     }
     assert_eq!(chain.lock().slashable_pairs(), []);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
+async fn operator_with_an_old_beacon_node_is_warned_and_the_others_see_it() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    create_cluster(folder.path(), "family", OPERATORS, GENESIS_FORK_VERSION, &[]);
+    let old = new_chain(1_000, 1);
+    let mut forks = old.forks.forks().to_vec();
+    forks.push(ScheduledFork {
+        name: ForkName::Gloas,
+        epoch: Epoch::new(100_000),
+        version: ForkVersion::new([7, 0, 0, 0x42]),
+    });
+    let mut new = old.clone();
+    new.forks = ForkSchedule::new(forks, Epoch::FAR_FUTURE).expect("in order");
+    let serve = |spec| Server::start(SharedChain::new(Chain::new(spec, Vec::new())));
+    let beacons = [serve(old).await.expect("a port is free"), serve(new).await.expect("a port is free")];
+    let urls = beacons.each_ref().map(Server::url);
+
+    let home = |operator: usize| folder.path().join(format!("node{operator}"));
+    let start = |(operator, command): (usize, Command)| {
+        std::fs::write(home(operator).join("disclosure.json"), r#"{"announced":true}"#).expect("written");
+        Running::start(command, &home(operator).with_extension("log"))
+    };
+    let commands = node_commands(folder.path(), OPERATORS, |operator| &urls[operator.min(1)]);
+    let mut nodes: Vec<Running> = commands.into_iter().enumerate().map(start).collect();
+
+    for (operator, code, severity, name) in [
+        (0, "fork_missing", Severity::Critical, "operator 3"),
+        (1, "operators_lack_fork", Severity::Info, "operator 1"),
+    ] {
+        let mut window = open_window(&home(operator), &mut nodes[operator]).await;
+        let has_alert = |view: &NodeView| {
+            view.alerts
+                .iter()
+                .any(|it| it.kind.code() == code && it.severity == severity && it.text.contains(name))
+        };
+        wait_for_view(&mut window, code, has_alert).await;
+    }
 }
 
 /// Runs a cluster of this network. Returns the number of its attestations in blocks before Gloas and since.
