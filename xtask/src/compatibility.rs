@@ -33,7 +33,7 @@ pub(crate) fn run(program: Option<PathBuf>) -> Result<()> {
         Some(program) => {
             std::fs::canonicalize(&program).with_context(|| format!("--program {}", program.display()))?
         }
-        None => built(&mut runner)?,
+        None => built(&mut runner, OLDEST)?,
     };
     runner.step("Building hearth", compile::hearth())?;
 
@@ -64,8 +64,8 @@ pub(crate) fn run(program: Option<PathBuf>) -> Result<()> {
     Ok(())
 }
 
-/// The old program, built from its own sources in `target/compatibility`.
-fn built(runner: &mut Runner) -> Result<PathBuf> {
+/// The program of a commit, built from its own sources in `target/compatibility`.
+pub(crate) fn built(runner: &mut Runner, commit: &str) -> Result<PathBuf> {
     let sources = root().join("target/compatibility");
     if !sources.join(".git").exists() {
         let mut clone = Command::new("git");
@@ -73,13 +73,13 @@ fn built(runner: &mut Runner) -> Result<PathBuf> {
         ensure!(clone.status()?.success(), "cannot copy the repository to {}", sources.display());
     }
     let mut checkout = Command::new("git");
-    checkout.current_dir(&sources).args(["checkout", "--quiet", "--detach", OLDEST]);
-    runner.step(&format!("Checking out {OLDEST}"), checkout)?;
+    checkout.current_dir(&sources).args(["checkout", "--quiet", "--detach", commit]);
+    runner.step(&format!("Checking out {commit}"), checkout)?;
     // Its own toolchain, not that of this task.
     let mut build = Command::new("cargo");
     build.current_dir(&sources).env_remove("RUSTUP_TOOLCHAIN");
     build.args(["build", "--workspace", "--bin", "hearth", "--target-dir", "target"]);
-    runner.step(&format!("Building hearth of {OLDEST} (takes minutes the first time)"), build)?;
+    runner.step(&format!("Building hearth of {commit} (takes minutes the first time)"), build)?;
     Ok(sources.join("target/debug").join(format!("hearth{}", std::env::consts::EXE_SUFFIX)))
 }
 

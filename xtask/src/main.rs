@@ -8,6 +8,7 @@ mod demo;
 mod devnet;
 mod homes;
 mod realchain;
+mod system;
 mod test;
 #[cfg(target_os = "linux")]
 mod update_demo;
@@ -113,6 +114,10 @@ enum Task {
         #[command(flatten)]
         tools: windows::Tools,
     },
+    /// Install the package in a booted Debian: sign-out, reboot, a closed keychain, stop, upgrade and removal.
+    ///
+    /// Needs Linux, root and a mirror of Debian's packages.
+    System(system::Arguments),
     /// Build hearth as a release does, and compare it with a program that another person has built. Needs Linux.
     #[command(disable_help_flag = true)]
     Reproduce(Passed),
@@ -187,6 +192,7 @@ fn perform(task: Task) -> Result<()> {
         Task::Catalogue(Passed { arguments }) => catalogue::run(&arguments),
         Task::Soak(Passed { arguments }) => soak(&arguments),
         Task::Windows { installer, only, tools } => windows::run(installer, only, &tools),
+        Task::System(arguments) => system::run(arguments),
         Task::Screens => window::screens(),
         Task::Compatibility { program } => compatibility::run(program),
         #[cfg(target_os = "linux")]
