@@ -1,4 +1,4 @@
-# Checks whose result changes without a commit: tests with new seeds, and advisories of dependencies.
+# Checks whose result changes without a commit: tests with new seeds, releases of Ethereum clients, and advisories of dependencies.
 # Each run has its own 100,000 seeds. A repeated job keeps them.
 name: nightly
 on:
@@ -46,6 +46,25 @@ jobs:
       part: ${{ matrix.part }}
       cache: crates
       seed: ${{ format('{0}00000', github.run_number) }}
+  # Finds, downloads, proves and test-starts each maker's newest release, with the code of a node.
+  # It runs foreign programs, so it has no secret and saves no cache.
+  clients:
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [ubuntu-latest, windows-latest, macos-latest]
+    runs-on: ${{ matrix.system }}
+    # It may wait an hour for GitHub's rate limit.
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+        with:
+          cache: other-systems
+          save: "false"
+      - run: cargo xtask catalogue --only-this-system --out target/newest-clients
   advisories:
     runs-on: ubuntu-latest
     timeout-minutes: 20

@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use hearth_clients::{
-    Artifact, Catalogue, Evidence, Layer, Makers, Origin, Package, Piece, Program, Recipe, Release, Trial,
-    Verdict, Wish, download, unpack,
+    Artifact, Catalogue, Evidence, Lack, Layer, Makers, NoRelease, Origin, Package, Piece, Program, Recipe,
+    Release, Trial, Verdict, Wish, download, unpack,
 };
 use hearth_update::{Timestamp, this_system};
 use sha2::{Digest, Sha256};
@@ -20,7 +21,6 @@ pub(crate) struct Checker<'a> {
     cache: PathBuf,
     makers: Makers,
     networks: Vec<String>,
-    now_ms: u64,
     /// Runtimes for this system, by their names in lower case.
     runtimes: BTreeMap<String, Program>,
     /// Sentences about missing checks, which the signers must read.
@@ -28,13 +28,12 @@ pub(crate) struct Checker<'a> {
 }
 
 impl<'a> Checker<'a> {
-    pub(crate) fn new(arguments: &'a Arguments, catalogue: &Catalogue, now: Timestamp) -> Result<Self> {
+    pub(crate) fn new(arguments: &'a Arguments, catalogue: &Catalogue) -> Result<Self> {
         Ok(Self {
             arguments,
             cache: std::path::absolute(&arguments.cache)?,
             makers: Makers::new().map_err(|error| anyhow!(error))?,
             networks: catalogue.networks.iter().map(|network| network.name.clone()).collect(),
-            now_ms: now.as_millisecond().unsigned_abs(),
             runtimes: BTreeMap::new(),
             gaps: BTreeSet::new(),
         })
@@ -91,7 +90,7 @@ impl<'a> Checker<'a> {
             return Ok(Release { version, published_ms: None, notes: None, file: file.into() });
         }
         // The list needs fewer of GitHub's 60 requests an hour than a tag does.
-        let ask = |wish| self.makers.release_for(system, recipe, wish, self.now_ms);
+        let ask = |wish| self.ask(system, recipe, wish);
         let version = recipe.version.as_ref().map(ToString::to_string);
         let found = match (ask(Wish::Newest { network: "mainnet" }).await, &version) {
             (Ok(newest), Some(version)) if newest.version.to_string() == *version => Ok(newest),
@@ -99,6 +98,20 @@ impl<'a> Checker<'a> {
             (newest, None) => newest,
         };
         found.map_err(|lack| anyhow!(lack.sentence))
+    }
+
+    /// Waits once for the end of a rate limit, which others with the same address may have used up.
+    async fn ask(&self, system: &str, recipe: &Recipe, wish: Wish<'_>) -> Result<Release, NoRelease> {
+        let now_ms = Timestamp::now().as_millisecond().unsigned_abs();
+        match self.makers.release_for(system, recipe, wish, now_ms).await {
+            Err(NoRelease { sentence, kind: Lack::Limited { until_ms } }) => {
+                let wait = Duration::from_millis(until_ms.saturating_sub(now_ms));
+                println!("  {sentence} Waiting for {} seconds.", wait.as_secs());
+                tokio::time::sleep(wait).await;
+                self.makers.release_for(system, recipe, wish, until_ms).await
+            }
+            found => found,
+        }
     }
 
     /// Path of a file that has passed this proof.

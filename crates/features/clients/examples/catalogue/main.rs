@@ -68,7 +68,7 @@ async fn run(arguments: &Arguments, now: Timestamp) -> Result<String> {
         fs::remove_file(&draft).with_context(|| draft.display().to_string())?;
     }
     let mut catalogue = recipes::read(&arguments.recipes, &arguments.tried)?;
-    let mut checker = Checker::new(arguments, &catalogue, now)?;
+    let mut checker = Checker::new(arguments, &catalogue)?;
     let mut failures = Vec::new();
     let mut recipes = Vec::from_iter(&mut catalogue.clients);
     recipes.sort_by_key(|recipe| recipe.layer != Layer::Runtime);
