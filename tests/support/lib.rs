@@ -3,7 +3,11 @@
 pub mod charon;
 pub mod client_balances;
 pub mod inclusion;
+#[cfg(target_os = "linux")]
+pub mod isolation;
 pub mod lodestar;
+#[cfg(target_os = "linux")]
+pub mod makers;
 pub mod proxy;
 pub mod publisher;
 pub mod ratio;

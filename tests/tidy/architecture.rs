@@ -24,6 +24,7 @@ const HOMES: &[(&str, &[&str])] = &[
     ("discv5", &["hearth-ssv-gossip"]),
     ("prost", &["hearth-obol"]),
     ("rsa", &["hearth-ssv"]),
+    ("pgp", &["hearth-clients"]),
     ("ring", &["hearth-ssv"]),
     ("ed25519-dalek", &["hearth-update"]),
     // Operators of SSV Network have certificates that no one vouches for. No other client may accept those.

@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "helpers of a test fail as tests do")]
 
+mod makers;
 mod world;
 
 use std::path::Path;

@@ -54,8 +54,8 @@ const fn program(need: Need, name: &'static str, debian: &'static str) -> Tool {
 const TOOLS: &[Tool] = &[
     // Debian 12 has an older Node.js than the screens need, so `check` installs none.
     Tool { need: Need::Browser, sign: Sign::Chromium, debian: "chromium" },
-    // For the tool that makes a catalogue of clients.
     program(Need::System, "curl", "curl"),
+    // It signs for the stand-in of the makers' servers.
     program(Need::System, "gpg", "gnupg"),
     program(Need::System, "git", "git"),
 ];

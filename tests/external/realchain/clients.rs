@@ -1,5 +1,8 @@
 //! Four operators let Hearth run Geth and Prysm, attest with them, and update them in turn.
 
+#[cfg(target_os = "linux")]
+mod makers;
+
 use std::process::Command;
 
 use hearth_api::clients::{ClientsStage, ClientsView};

@@ -13,34 +13,13 @@ use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_testkit::LATE;
 use hearth_testkit::network::works;
+pub(crate) use hearth_tests::isolation::isolated;
 use hearth_tests::publisher::{Publisher, archive};
 use hearth_tests::{
     GENESIS_FORK_VERSION, PAUSE, Running, TIMEOUT, copy, create_cluster, hearth, new_chain, node_commands,
     open_window, output_text, pubkeys, wait_for_view,
 };
 use hearth_types::{Root, Slot};
-
-const INSIDE: &str = "HEARTH_TEST_ISOLATED";
-
-/// Runs a test again with its own network, mounts and processes. So the usual ports are free, and no client outlives it.
-pub(crate) fn isolated(test: impl Future<Output = ()>) {
-    if std::env::var_os(INSIDE).is_some() {
-        return tokio::runtime::Runtime::new().unwrap().block_on(test);
-    }
-    let namespaces = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
-    if let Err(command) = works(&format!("unshare {} ip link set lo up", namespaces.join(" "))) {
-        return hearth_testkit::missing(format_args!("namespaces need root and ip; failed: {command}"));
-    }
-    let mut command = Command::new("unshare");
-    command.args(namespaces).args(["sh", "-c", "ip link set lo up && \"$@\"; exit", "sh"]);
-    command.arg(std::env::current_exe().unwrap()).args([
-        "--include-ignored",
-        "--exact",
-        std::thread::current().name().unwrap(),
-    ]);
-    let output = command.env(INSIDE, "1").env("HEARTH_PROGRAM", hearth()).output().unwrap();
-    assert!(output.status.success() && output_text(&output).contains("1 passed"), "{}", output_text(&output));
-}
 
 pub(crate) struct World {
     pub(crate) publisher: Publisher,

@@ -1,0 +1,39 @@
+//! Tests in their own namespaces. Needs Linux and root.
+
+#![allow(clippy::unwrap_used, clippy::print_stdout, reason = "helpers of a test fail and print as tests do")]
+
+use std::process::Command;
+
+use hearth_testkit::network::works;
+
+use crate::{hearth, output_text};
+
+const INSIDE: &str = "HEARTH_TEST_ISOLATED";
+
+/// Runs a test again with its own network, mounts and processes. So the usual ports are free, and no client outlives it.
+pub fn isolated(test: impl Future<Output = ()>) {
+    isolated_with(|_| {}, test);
+}
+
+/// The same. `prepare` sets the environment of the second run.
+pub(crate) fn isolated_with(prepare: impl FnOnce(&mut Command), test: impl Future<Output = ()>) {
+    if std::env::var_os(INSIDE).is_some() {
+        return tokio::runtime::Runtime::new().unwrap().block_on(test);
+    }
+    let namespaces = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
+    if let Err(command) = works(&format!("unshare {} ip link set lo up", namespaces.join(" "))) {
+        return hearth_testkit::missing(format_args!("namespaces need root and ip; failed: {command}"));
+    }
+    let mut command = Command::new("unshare");
+    command.args(namespaces).args(["sh", "-c", "ip link set lo up && \"$@\"; exit", "sh"]);
+    command.arg(std::env::current_exe().unwrap()).args([
+        "--include-ignored",
+        "--nocapture",
+        "--exact",
+        std::thread::current().name().unwrap(),
+    ]);
+    prepare(&mut command);
+    let output = command.env(INSIDE, "1").env("HEARTH_PROGRAM", hearth()).output().unwrap();
+    assert!(output.status.success() && output_text(&output).contains("1 passed"), "{}", output_text(&output));
+    println!("{}", output_text(&output));
+}

@@ -1,0 +1,238 @@
+//! Clients from a stand-in for their makers' servers. `tests/external/realchain/clients/makers.rs` has the real clients.
+
+use std::path::Path;
+
+use hearth_clients::{
+    DownloadError, Lack, Makers, NoRelease, Origin, Package, Piece, Program, Recipe, Release, Trial, Verdict,
+    Wish, download,
+};
+use hearth_tests::hearth;
+use hearth_tests::makers::{Owner, TestKey, recipe, script, with_makers};
+use hearth_tests::publisher::archive;
+use hearth_update::Timestamp;
+
+const NEWEST: Wish<'_> = Wish::Newest { network: "hoodi" };
+
+fn now_ms() -> u64 {
+    Timestamp::now().as_millisecond().unsigned_abs()
+}
+
+async fn find(recipe: &Recipe, wish: Wish<'_>) -> Result<Release, NoRelease> {
+    Makers::new().unwrap().release(recipe, wish, now_ms()).await
+}
+
+/// Installs the newest release. Its folder exists exactly if that succeeds.
+async fn install(recipe: Recipe, folder: &Path) -> Result<Program, DownloadError> {
+    let program =
+        Program { origin: Origin::Release(find(&recipe, NEWEST).await.unwrap()), recipe: recipe.into() };
+    let piece = Piece::of(&program).unwrap();
+    let outcome = download(folder, piece.clone()).await;
+    assert_eq!(folder.join(piece.target).exists(), outcome.is_ok(), "{outcome:?}");
+    outcome.map(|()| program)
+}
+
+/// Recipe with a key that is not built in, as that of Nethermind.
+fn signed_by(client: &str, key: &TestKey) -> Recipe {
+    let mut recipe = recipe(client);
+    recipe.maker.as_mut().unwrap().signature.as_mut().unwrap().key = key.fingerprint();
+    recipe
+}
+
+fn key_url(fingerprint: &str) -> String {
+    format!("https://keyserver.ubuntu.com/pks/lookup?op=get&options=mr&search=0x{fingerprint}")
+}
+
+// Shows: makers-proof
+#[test]
+fn default_build_refuses_a_test_key_installs_by_a_digest_and_starts_without_the_makers() {
+    with_makers(async |makers| {
+        let key = TestKey::generate();
+        for client in ["Geth", "Prysm", "Erigon", "Lodestar"] {
+            makers.publish(client, "v90.0.0", script(client).as_bytes(), Some(&key));
+        }
+        let mut owner = Owner::start(&hearth(), makers.folder.join("owner")).await;
+        owner.install("geth", "prysm");
+        owner.sees("", "not signed with the key that Hearth knows", 2).await;
+        assert_eq!(owner.programs(), 0);
+        assert!(!makers.served().requests.iter().any(|url| url.contains("keyserver")));
+        owner.succeeds("remove --yes");
+
+        let offer = owner.install("erigon", "lodestar");
+        assert!(offer.contains("90.0.0") && offer.contains("does not sign"), "{offer}");
+        owner.sees("logs", "started with", 2).await;
+
+        owner.succeeds("stop --yes");
+        makers.served().pages.clear();
+        owner.restart().await;
+        owner.succeeds("start");
+        owner.sees("logs -n 200", "started with", 4).await;
+    });
+}
+
+#[test]
+fn prerelease_or_older_version_needs_its_name_and_a_late_file_leads_to_the_release_before() {
+    with_makers(async |makers| {
+        for (client, tags) in [
+            ("Grandine", &["2.0.6", "3.0.0-rc.2"][..]),
+            ("Prysm", &["v90.1.0", "v90.0.1", "v91.0.0-rc.0"]),
+            ("Geth", &["v90.0.0"]),
+            ("Java", &["25.0.4+101.0.LTS"]),
+        ] {
+            tags.iter().for_each(|tag| drop(makers.publish(client, tag, b"program", None)));
+        }
+        let late = makers.publish("Geth", "v90.0.1", b"program", None);
+        makers.served().pages.remove(&late);
+        for (client, wish, expected) in [
+            ("Prysm", NEWEST, Ok("90.1.0")),
+            ("Prysm", Wish::Named("90.0.1"), Ok("90.0.1")),
+            ("Prysm", Wish::Named("v91.0.0-rc.0"), Ok("91.0.0-rc.0")),
+            ("Prysm", Wish::Named("../tags/v90.0.1"), Err("has no version")),
+            ("Grandine", NEWEST, Err("is 2.0.6, but hoodi needs")),
+            ("Grandine", Wish::Newest { network: "mainnet" }, Ok("2.0.6")),
+            ("Grandine", Wish::Named("3.0.0-rc.2"), Ok("3.0.0-rc.2")),
+            ("Geth", NEWEST, Ok("90.0.0")),
+            ("Geth", Wish::Named("90.0.1"), Err("has no version")),
+            ("Java", NEWEST, Ok("25.0.4+101.0.LTS")),
+            ("Teku", NEWEST, Err("No recent stable release")),
+        ] {
+            match (find(&recipe(client), wish).await, expected) {
+                (Ok(release), Ok(version)) => assert_eq!(release.version.to_string(), version),
+                (Err(lack), Err(words)) => {
+                    assert!(lack.kind == Lack::Unsuitable && lack.sentence.contains(words), "{lack:?}")
+                }
+                (found, _) => unreachable!("{client} {wish:?}: {found:?}"),
+            }
+        }
+    });
+}
+
+#[test]
+fn list_that_is_unreadable_too_long_unprotected_or_limited_names_no_release() {
+    with_makers(async |makers| {
+        let list = "https://api.github.com/repos/besu-eth/besu/releases?per_page=30";
+        makers.put("https://github.com/page", "<html>");
+        makers.put("https://github.com/long", vec![b' '; 17 << 20]);
+        makers.put("http://github.com/plain", "[]");
+        for (to, words) in [
+            ("https://github.com/page", "unknown form"),
+            ("https://github.com/long", "too long"),
+            ("http://github.com/plain", "without HTTPS"),
+            ("https://localhost/", "certificate"),
+            (list, "too often"),
+        ] {
+            makers.redirect(list, to);
+            let lack = find(&recipe("Besu"), NEWEST).await.unwrap_err();
+            assert!(lack.kind == Lack::Unreachable && lack.sentence.contains(words), "{to}: {lack:?}");
+        }
+        makers.served().requests_left = 0;
+        let earliest_ms = now_ms() + 1_799_000;
+        let lack = find(&recipe("Besu"), NEWEST).await.unwrap_err();
+        assert!(matches!(lack.kind, Lack::Limited { until_ms } if until_ms >= earliest_ms), "{lack:?}");
+    });
+}
+
+// Shows: makers-proof
+#[test]
+fn changed_byte_other_key_missing_signature_or_plain_http_installs_nothing() {
+    with_makers(async |makers| {
+        let [key, other] = [(); 2].map(|()| TestKey::generate());
+        let key_url = key_url(&key.fingerprint());
+        makers.put(&key_url, key.public());
+        // The three kinds of proof: a signature, a signature with a digest, a digest.
+        let recipes = [signed_by("Geth", &key), signed_by("Prysm", &key), recipe("Grandine")];
+        let urls = recipes.each_ref().map(|it| makers.publish(&it.name, "v90.0.0", b"program", Some(&key)));
+        let [geth, prysm, grandine] = &urls;
+        let signature = format!("{prysm}.sig");
+        let plain = |url: &str| {
+            let page = makers.served().pages[url].clone();
+            makers.served().pages.insert("http://github.com/plain".into(), page);
+            makers.redirect(url, "http://github.com/plain");
+        };
+        let faults: [(usize, &dyn Fn(), &str); 12] = [
+            (0, &|| makers.put(geth, archive("top/geth", b"prograM")), "differs"),
+            (1, &|| makers.put(prysm, "prograM"), "differs"),
+            (2, &|| makers.put(grandine, "prograM"), "differs"),
+            (1, &|| makers.put(&signature, key.sign(b"an older program", false)), "differs"),
+            (1, &|| makers.put(&signature, other.sign(b"program", false)), "not signed with the key"),
+            (1, &|| makers.put(&signature, ""), "unreadable"),
+            (1, &|| drop(makers.served().pages.remove(&signature)), "signature is not available"),
+            (1, &|| makers.put(&key_url, other.public()), "has not sent its maker's key"),
+            (1, &|| plain(prysm), "without HTTPS"),
+            (1, &|| plain(&signature), "without HTTPS"),
+            (1, &|| plain(&key_url), "without HTTPS"),
+            (2, &|| plain(grandine), "without HTTPS"),
+        ];
+        let honest = makers.served().pages.clone();
+        for (number, (client, fault, words)) in faults.into_iter().enumerate() {
+            let folder = makers.folder.join(number.to_string());
+            fault();
+            let error = install(recipes[client].clone(), &folder).await.unwrap_err();
+            assert!(error.cause.contains(words), "fault {number}: {error}");
+            assert_eq!(error.is_refused, words.starts_with("not signed"), "fault {number}");
+            // The fault leaves nothing that blocks the honest file.
+            makers.served().pages.clone_from(&honest);
+            install(recipes[client].clone(), &folder).await.unwrap();
+        }
+        assert!(makers.served().requests.iter().all(|url| url.starts_with("https://")));
+    });
+}
+
+#[test]
+fn key_from_the_key_server_is_kept_until_a_new_subkey_signs() {
+    with_makers(async |makers| {
+        let key = TestKey::generate();
+        let url = key_url(&key.fingerprint());
+        for (tag, has_new_subkey, requests) in
+            [("v90.0.0", false, 1), ("v90.0.1", false, 1), ("v90.0.2", true, 2)]
+        {
+            if has_new_subkey {
+                key.add_subkey();
+            }
+            makers.put(&url, key.public());
+            makers.publish("Reth", tag, b"program", Some(&key));
+            install(signed_by("Reth", &key), &makers.folder).await.unwrap();
+            assert_eq!(makers.served().requests.iter().filter(|it| **it == url).count(), requests, "{tag}");
+        }
+    });
+}
+
+#[test]
+fn test_start_names_missing_options_and_the_last_lines_of_a_failure() {
+    with_makers(async |makers| {
+        let key = TestKey::generate();
+        makers.put(&key_url(&key.fingerprint()), key.public());
+        let java = script("Teku").replace("*--help", "*/programs/teku-*/lib/*' tech.pegasys.teku.Teku --help'");
+        makers.publish("Java", "25.0.4+1", java.as_bytes(), Some(&key));
+        let java = install(signed_by("Java", &key), &makers.folder).await.unwrap();
+        let nimbus = script("Nimbus");
+        let cases = [
+            ("Teku", "not started".into(), "Starts"),
+            ("Nimbus", nimbus.replace("--log-format", ""), "Starts"),
+            (
+                "Nimbus",
+                nimbus.replace("--rest=", "").replace("--backfill", ""),
+                r#"Lacks(["--backfill", "--rest"])"#,
+            ),
+            ("Nimbus", format!("{nimbus}echo GLIBC_2.38 not found >&2; exit 1"), "GLIBC_2.38 not found"),
+            ("Nimbus", "#!/no/such/loader".into(), "Nimbus does not start"),
+            ("Nimbus", "#!/bin/sh\nexec yes".into(), "Nimbus does not start"),
+        ];
+        for (number, (client, program, words)) in cases.into_iter().enumerate() {
+            makers.publish(client, &format!("90.0.{number}"), program.as_bytes(), None);
+            let client = install(recipe(client), &makers.folder).await.unwrap();
+            let trial = Trial {
+                hearth: hearth(),
+                folder: makers.folder.clone(),
+                package: Package { runtime: client.recipe.runtime.as_ref().map(|_| java.clone()), client },
+                network: "hoodi".into(),
+                short_history: false,
+                added: Vec::new(),
+                dropped: Vec::new(),
+                hidden: Vec::new(),
+            };
+            let verdict: Verdict = trial.run().await;
+            assert!(format!("{verdict:?}").contains(words), "case {number}: {verdict:?}");
+            assert!(!makers.folder.join("trial").exists());
+        }
+    });
+}
