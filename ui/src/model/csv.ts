@@ -101,20 +101,18 @@ export function validatorsCsv(rows: readonly ValidatorRow[], coin: Coin): string
 
 /** Earnings of each day of UTC as CSV, with amounts in coins. */
 export function earningsCsv(days: readonly EarnedDay[], coin: Coin): string {
-  const lines = days.map(
-    ({ from_ms: fromMs, since_ms: sinceMs, earned }) => {
-const { gwei, withdrawn, deposited, moved, unknown_hours: unknown } = earned;
-      const amounts = [gwei, withdrawn, deposited, moved].map((one) => exact(one, coin));
-      return [
-        new Date(fromMs).toISOString().slice(0, 10),
-        coin.symbol,
-        ...amounts,
-        unknown,
-        new Date(sinceMs).toISOString(),
-        note(unknown, hasEstimate(earned)),
-      ];
-    },
-  );
+  const lines = days.map(({ from_ms: fromMs, since_ms: sinceMs, earned }) => {
+    const { gwei, withdrawn, deposited, moved, unknown_hours: unknown } = earned;
+    const amounts = [gwei, withdrawn, deposited, moved].map((one) => exact(one, coin));
+    return [
+      new Date(fromMs).toISOString().slice(0, 10),
+      coin.symbol,
+      ...amounts,
+      unknown,
+      new Date(sinceMs).toISOString(),
+      note(unknown, hasEstimate(earned)),
+    ];
+  });
   return csv([
     ["day_utc", "currency", "earned", "withdrawn", "deposited", "moved", "unknown_hours", "covers_from", "note"],
     ...lines,

@@ -352,7 +352,9 @@ export const SCENARIOS = {
   unannounced: (world: World) => {
     const reason = "The stake of validator 1284311 moves to validator 77, which has another withdrawal address.";
     world.stake.unannounced = [{ severity: "critical", reason }];
-    world.alerts.push(alert({ code: "unannounced_request", reason, requests: [] }, "critical", null, START_MS - 9 * MINUTE));
+    world.alerts.push(
+      alert({ code: "unannounced_request", reason, requests: [] }, "critical", null, START_MS - 9 * MINUTE),
+    );
   },
   abandoned: (world: World) => {
     ACTS["maya-dark"](world, START_MS - 40 * 60 * MINUTE);
