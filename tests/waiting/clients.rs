@@ -13,7 +13,7 @@ use hearth_api::clients::{ClientsStage, ClientsView};
 use hearth_api::view::NodeView;
 use hearth_clients::Fork;
 use hearth_testkit::network::works;
-use hearth_tests::publisher::archive;
+use hearth_tests::publisher::{Publisher, archive};
 use hearth_tests::wait_for_view;
 use hearth_types::{Root, ValidatorIndex};
 use hearth_update::{Version, this_system};
@@ -317,6 +317,45 @@ fn download_of_the_owner_is_replaced_by_one_of_the_catalogue_which_warns_of_a_fo
         );
         world.succeeds(0, "clients remove --yes");
         assert!(own.exists() && !world.clients(0).exists());
+    });
+}
+
+#[test]
+fn failed_starts_lead_to_a_way_out_and_an_update_waits_for_an_owner_who_has_turned_updates_off() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        let broken = world.publisher.file("reth", b"#!/bin/sh\necho GLIBC not found; exit 1".to_vec());
+        world.catalogue.clients.push(Publisher::recipe("Reth", broken, &[]));
+        world.publisher.served().files.retain(|path, _| !path.ends_with("/state"));
+        let mut window = world.start(&["--no-updates"]).await;
+        let told = world.ask(0, "clients install --yes --anyway --folder", Some(&world.clients(0)));
+        assert!(told.contains("GLIBC not found") && told.contains("hearth clients switch geth"), "{told}");
+
+        world.succeeds(0, "clients switch geth --yes");
+        let says = |words: &'static str| {
+            move |view: &ClientsView| view.problems.iter().any(|it| it.reason.contains(words))
+        };
+        clients_are(&mut window, "the last lines of Prysm", says("the provider has no state")).await;
+        for name in ["a", "b", "c"] {
+            world.publisher.provider(name, world.real, true);
+        }
+        ready(&mut window).await;
+
+        release(&mut world, false);
+        let told = world.ask(0, "clients update", None);
+        assert!(told.contains("Geth 1.1.0") && told.contains("Nothing was changed"), "{told}");
+        assert!(alert(&mut window, "client_version").await.contains("waits for your approval"));
+        world.succeeds(0, "clients switch reth --yes");
+        clients_are(&mut window, "a failed switch", says("Geth 1.0.0 stays as it is. Reth does not start"))
+            .await;
+        world.succeeds(0, "clients cancel execution");
+        world.succeeds(0, "clients options execution --add --typo=1 --yes");
+        clients_are(&mut window, "a question", says("does not list --typo")).await;
+        assert_eq!(world.starts("execution").len(), 1);
+        assert!(!names_in(&world.clients(0).join("programs")).concat().contains("1.1.0"));
+
+        world.succeeds(0, "clients update --now --yes");
+        clients_are(&mut window, "the approved version", geth_is("1.1.0")).await;
     });
 }
 

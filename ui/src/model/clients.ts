@@ -22,7 +22,7 @@ export function isOnTheWay(clients: ClientsView | null): boolean {
   return CLIENTS_STEPS.some((step) => step !== "ready" && step === clients?.stage);
 }
 
-/** Paths of the fields that are not empty. */
-export function givenPaths(fields: readonly string[]): string[] {
-  return fields.map((path) => path.trim()).filter((path) => path !== "");
+/** Texts of the fields that are not empty. */
+export function filledIn(fields: readonly string[]): string[] {
+  return fields.map((text) => text.trim()).filter((text) => text !== "");
 }

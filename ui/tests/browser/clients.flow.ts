@@ -82,7 +82,30 @@ test("a doubt about Ethereum clients needs one tick", () =>
     await window.page.getByText("Downloading Geth and Prysm.").waitFor();
   }));
 
-test("Ethereum clients without a catalogue need the owner's downloads", () =>
+test("a new version of a client needs one click, which a look for updates does not replace", () =>
+  within({ scenario: "clients-update", at: "/settings/clients" }, async (window) => {
+    const { page } = window;
+    await press(window, "Look for updates");
+    await page.getByText("Released 2 days ago.").waitFor();
+    await press(window, "Update Geth");
+    await page.getByText("Maya tries Geth 1.17.10 first.").waitFor();
+    expect(await page.getByRole("dialog").count()).toBe(0);
+
+    await press(window, "Options…");
+    await page.getByLabel("Add an option").fill("--cache=4096");
+    await page.keyboard.press("Enter");
+    await press(window, "Change the options");
+    await page.getByText("--cache", { exact: true }).waitFor();
+  }));
+
+test("a client that cannot start leads to the next one", () =>
+  within({ scenario: "clients-failed-start", at: "/settings/clients" }, async (window) => {
+    await press(window, "Use Nethermind instead…");
+    await press(window, "Use Nethermind instead");
+    await window.page.getByText("Downloading Nethermind and Prysm.").waitFor();
+  }));
+
+test("Ethereum clients whose makers do not answer can run from the owner's downloads", () =>
   within({ scenario: "clients-programs", at: "/settings/clients" }, async (window) => {
     const { page } = window;
     const enter = async (name: string, path: string): Promise<void> => {

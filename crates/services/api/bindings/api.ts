@@ -1,7 +1,7 @@
 // Made from crates/services/api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 14;
+export const LEVEL = 15;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const REAL_MONEY_WARNING = "Do not use real money yet.";
@@ -162,6 +162,8 @@ export type AddressShare = {
   address: string,
   /** Number of validators that use it. */
   validators: number, };
+
+export type AfterReboot = "unknown" | "at_boot" | "without_key" | "at_sign_in" | "never";
 
 export type Alert = {
   /** Kind of the alert, with its data. */
@@ -334,7 +336,17 @@ export type AlertKind = { "code": "not_signing",
   /** Whether enough operators remain for attestations. */
   attests: boolean,
   /** Whether one program has enough operators for blocks. */
-  proposes: boolean, } | { "code": "no_builders",
+  proposes: boolean, } | { "code": "fork_missing",
+  /** Start of the upgrade. */
+  from_ms: number,
+  /** The source of that date and the beacon nodes, in sentences. */
+  reason: string, } | { "code": "operators_lack_fork",
+  /** Start of the upgrade. */
+  from_ms: number,
+  /** These operators. */
+  names: Array<string>,
+  /** Operators that report nothing. */
+  unknown: Array<string>, } | { "code": "no_builders",
   /** Start of the upgrade. */
   from_ms: number, } | { "code": "relay_only",
   /** Number of the operator. */
@@ -512,7 +524,9 @@ export type BeaconView = {
   /** Delay from the start of a slot until the node has that slot's block, in 19 of the last 20 cases. */
   head_delay_ms: number | null,
   /** Its latest error message. */
-  last_error: string | null, };
+  last_error: string | null,
+  /** Starts of the network upgrades in its schedule. Empty: unknown. */
+  forks_ms?: Array<number>, };
 
 export type BeginCeremonyRequest = {
   /** For a split: whether the old validator client can no longer sign with these keys. */
@@ -541,6 +555,8 @@ export type ChangeCharterRequest = {
 export type ChangeClientsReply = {
   /** Its effects on the data and on the clusters, a sentence each. Empty: it disturbs nothing. */
   effects: Array<string>,
+  /** Ids of the files that it installs; `None` if there are none. */
+  files?: Array<string>,
   /** The new state; `None` without clients. */
   clients: ClientsView | null, };
 
@@ -548,7 +564,9 @@ export type ChangeClientsRequest = {
   /** The decision. */
   order: ClientsOrder,
   /** Whether to apply it. Otherwise it is only checked. */
-  confirmed: boolean, };
+  confirmed: boolean,
+  /** Ids of the files that the owner has seen in an offer or a reply. The decision then installs no others. */
+  files?: Array<string>, };
 
 export type ChangeDisplayRequest = {
   /** New names. An empty one removes the name. Validators that are not listed keep theirs. */
@@ -774,6 +792,24 @@ export type ClientMessage = { "hello": Hello } | { "call": {
   /** Number that the program chooses. The events have the same one. */
   id: number, } };
 
+export type ClientRelease = {
+  /** The version. */
+  version: string,
+  /** Time of its publication. */
+  published_ms: number | null,
+  /** Address of its release notes. */
+  notes: string | null,
+  /** Its age and its kind of proof, in whole sentences. */
+  description: string,
+  /** Ids of its file and of that of its runtime, for [`ChangeClientsRequest::files`]. */
+  files: Array<string>, };
+
+export type ClientRemedy = { "kind": "switch",
+  /** Its name. */
+  client: string, } | { "kind": "go_back",
+  /** That version. */
+  version: string, } | { "kind": "proceed" };
+
 export type ClientView = {
   /** Its name. */
   name: string,
@@ -788,7 +824,17 @@ export type ClientView = {
   /** Its peers; `None` if it does not answer. */
   peers: number | null,
   /** Clients that can replace it on this system. */
-  alternatives: Array<string>, };
+  alternatives: Array<string>,
+  /** Newer version that waits for the owner's approval. */
+  update: ClientRelease | null,
+  /** Name and version of a replacement that the owner has asked for, and can cancel. */
+  replacement: string | null,
+  /** Way out of a start that has failed or is in doubt. */
+  remedy: ClientRemedy | null,
+  /** Names of the options that the owner has added. Their values may be secret. */
+  added_options: Array<string>,
+  /** Names of the options that the owner has dropped. */
+  dropped_options: Array<string>, };
 
 export type ClientsOffer = {
   /** Name of the network. */
@@ -807,6 +853,8 @@ export type ClientsOffer = {
   free_gib: number,
   /** Size of the programs that are downloaded. */
   download_mib: number,
+  /** Ids of their files, for [`ChangeClientsRequest::files`]. */
+  files?: Array<string>,
   /** Estimated time until they follow the chain. */
   hours: number,
   /** Facts that the owner should know before. */
@@ -821,12 +869,14 @@ export type ClientsOptions = {
   network: string | null,
   /** Folder for programs and data. Hearth makes one of its own in a folder that has other files. */
   folder: string | null,
-  /** Names of clients. */
+  /** Names of clients, each with an optional version: `geth`, `geth@1.17.5`. */
   clients: Array<string>,
   /** Paths of programs that the owner has downloaded. The name of the file tells the client. */
   programs: Array<string>,
   /** Number of this operator. Default: that in the cluster or the lobby, or 1. */
-  seat: number | null, };
+  seat: number | null,
+  /** Whether the owner needs all logs of the chain, for SSV Network. Default: if the node uses that network. */
+  for_ssv?: boolean, };
 
 export type ClientsOrder = { "kind": "install",
   /** The choices. */
@@ -835,10 +885,24 @@ export type ClientsOrder = { "kind": "install",
   anyway: boolean, } | { "kind": "start" } | { "kind": "stop" } | { "kind": "update",
   /** Whether to install them at once, instead of in turn with the other operators. */
   now: boolean, } | { "kind": "switch",
-  /** Name of the new client. Default: that of the program. */
+  /** Name of the new client, with an optional version after `@`. Default: that of the program. */
   client: string | null,
   /** Paths of programs that the owner has downloaded. */
-  programs: Array<string>, } | { "kind": "resync",
+  programs: Array<string>,
+  /** Whether the client syncs again, because that version cannot read the data. */
+  resync?: boolean, } | { "kind": "options",
+  /** The client. */
+  layer: ClientLayer,
+  /** Options to add, each as `--name` or `--name=value`. One replaces those with the same name. */
+  add: Array<string>,
+  /** Names of options to leave out. */
+  drop: Array<string>,
+  /** Whether to undo all earlier changes first. */
+  reset: boolean, } | { "kind": "proceed",
+  /** The client. */
+  layer: ClientLayer, } | { "kind": "cancel",
+  /** The client. */
+  layer: ClientLayer, } | { "kind": "resync",
   /** The client. */
   layer: ClientLayer, } | { "kind": "remove" };
 
@@ -2081,7 +2145,9 @@ export type Measured = { "check": "clock",
   /** Mains or battery. */
   source: PowerSource,
   /** Minutes until the battery is empty. */
-  minutes_left: number | null, };
+  minutes_left: number | null, } | { "check": "reboot",
+  /** Its next start. */
+  starts: AfterReboot, };
 
 export type MissCost = {
   /** Attestation of one validator, with the mean effective balance of the cluster's validators. */
@@ -2182,7 +2248,9 @@ export type NodeCondition = {
   /** Numbers of the operators that it has not seen for some minutes. `None`: not reported. */
   unseen: Array<number> | null,
   /** Whether its owner has tested a backup. `None`: not reported. */
-  backup_tested: boolean | null, };
+  backup_tested: boolean | null,
+  /** Start of the newest network upgrade that one of its beacon nodes has. `None`: not reported. */
+  newest_fork_ms?: number, };
 
 export type NodeFact = "consensus_client" | "execution_client" | "signer" | "system" | "provider" | "country" | "connection" | "wake" | "old_key_shares" | "program" | "alerts" | "checks" | "beacon_nodes" | "disk" | "backup" | "unseen";
 
@@ -2320,7 +2388,9 @@ export type OfferedClient = {
   /** Whether Hearth cannot download it, so that it needs a download of the owner. */
   needs_program: boolean,
   /** Name of another program that it runs on, such as Java. */
-  runtime: string | null, };
+  runtime: string | null,
+  /** Its release; `None` for a download of the owner. */
+  release: ClientRelease | null, };
 
 export type OfflineTogether = {
   /** Their numbers. */
@@ -3414,7 +3484,9 @@ export type StakeAddressReply = {
   /** Owners, roles, recipients and advice, one to a line. */
   details: Array<string>,
   /** Whether the summary is a reason to think again. */
-  warning: boolean, };
+  warning: boolean,
+  /** Synced execution client next to a beacon node, if the settings name none. The owner decides about its use. */
+  found_client?: string, };
 
 export type StakeAddressRequest = {
   /** The address. */

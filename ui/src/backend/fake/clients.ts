@@ -2,16 +2,19 @@ import type {
   ChangeClientsReply,
   ChangeClientsRequest,
   ClientLayer,
+  ClientRelease,
   ClientsOffer,
   ClientsOrder,
   ClientsStage,
   ClientsView,
   ClientsOptions,
+  ClientView,
 } from "$api";
 
 import { names } from "../../lib/format";
 import { CLIENTS_STEPS } from "../../model/clients";
 import { Failure } from "../backend";
+import { START_MS } from "./clocks";
 import { beacon, HOODI, type World } from "./world";
 
 const FOLDER = "/home/sam/.local/share/hearth-clients";
@@ -23,7 +26,28 @@ const KNOWN: Record<ClientLayer, [string, ...string[]]> = {
   consensus: ["Prysm", "Lighthouse", "Nimbus", "Teku"],
 };
 const RUNTIMES: Record<string, string> = { Besu: "Java", Teku: "Java" };
-const VERSIONS: Record<string, string> = { Geth: "1.17.5", Prysm: "7.1.8" };
+const VERSIONS: Record<string, string> = { Geth: "1.17.9", Prysm: "7.2.1", Reth: "2.7.0" };
+
+const UNSIGNED = ["Besu", "Nimbus", "Teku"];
+
+/** Release that is some days old; see supply.rs of hearth-clients. */
+export function clientRelease(name: string, version: string, days: number): ClientRelease {
+  const proof = UNSIGNED.includes(name)
+    ? "Its maker does not sign it, so Hearth checks only GitHub's checksum."
+    : "Hearth checks its maker's signature.";
+  return {
+    version,
+    published_ms: START_MS - days * 86_400_000,
+    notes: `https://releases.example/${name}/${version}`,
+    description: `Released ${days} days ago. ${proof}`,
+    files: [`${name}-${version}`],
+  };
+}
+
+/** Changes some facts of one client. */
+export function patchClient(view: ClientsView, layer: ClientLayer, facts: Partial<ClientView>): ClientsView {
+  return { ...view, clients: view.clients.map((one) => (one.layer === layer ? { ...one, ...facts } : one)) };
+}
 
 function refused(remedy: string): Failure {
   return new Failure({
@@ -56,12 +80,14 @@ export function suggest({ clientsOffer }: World, options: ClientsOptions): Clien
   const clients = LAYERS.map((layer) => described(layer, options.clients)).map((client) => ({
     ...client,
     version: downloads ? client.version : null,
+    release: downloads ? clientRelease(client.name, client.version, client.layer === "execution" ? 12 : 5) : null,
     license: "GPL-3.0",
     terms: client.name === "Prysm" ? "https://github.com/OffchainLabs/prysm/blob/develop/TERMS_OF_SERVICE.md" : null,
     runtime: RUNTIMES[client.name] ?? null,
     needs_program: !downloads && !options.programs.some((path) => path.includes(client.name.toLowerCase())),
   }));
   const missing = clients.filter((client) => client.needs_program);
+  const untried = clients.map(({ name }) => name).filter((name) => name !== "Geth" && name !== "Prysm");
   const network = options.network ?? "hoodi";
   const [needed, free] = [network === "mainnet" ? 1_190 : 240, options.folder?.includes("usb") === true ? 58 : 1_730];
   return {
@@ -76,17 +102,18 @@ export function suggest({ clientsOffer }: World, options: ClientsOptions): Clien
     needed_gib: needed,
     free_gib: free,
     download_mib: downloads ? 212 : 0,
+    files: clients.flatMap(({ release }) => release?.files ?? []),
     hours: 3,
     notes: [
-      "On a disk below 2 TB, the clients keep a short history. Checks about SSV Network need another execution client.",
+      ...(untried.length > 0
+        ? [`Hearth's tests have never run ${names(untried)}. The options follow the makers' manuals.`]
+        : []),
       "The other operators learn the versions of the clients that Hearth updates, so that you update in turn.",
     ],
     doubts: clientsOffer === "doubt" ? ["The clients need 17 GiB of memory, and this computer has 16 GiB."] : [],
     obstacles: [
-      ...(missing.length > 0 ? ["This build of Hearth has no current catalogue of downloads."] : []),
       ...missing.map(
-        ({ name }) =>
-          `Download ${name} from https://downloads.example/${name.toLowerCase()}/releases, check it as its makers describe, and unpack it.`,
+        ({ name }) => `The server with the releases of ${name} does not answer. Check your internet connection.`,
       ),
       ...(free < needed
         ? [`The clients need ${needed} GiB, and ${free} GiB are free. Choose a folder on a larger SSD.`]
@@ -105,6 +132,11 @@ export function runClients(
   const clients = LAYERS.map((layer, index) => ({
     ...described(layer, wanted),
     failed_version: null,
+    update: null,
+    replacement: null,
+    remedy: null,
+    added_options: [],
+    dropped_options: [],
     running,
     peers: running ? 34 + 37 * index : null,
   }));
@@ -149,7 +181,7 @@ export function advanceClients(world: World): void {
   if (stage === "removing") world.clients = null;
 }
 
-export function changeClients(world: World, { order, confirmed }: ChangeClientsRequest): ChangeClientsReply {
+export function changeClients(world: World, { order, confirmed, files }: ChangeClientsRequest): ChangeClientsReply {
   if (order.kind === "install") {
     if (world.clients !== null) throw refused("Hearth runs clients for this node already.");
     const { obstacles, doubts, network, folder } = suggest(world, order.options);
@@ -159,7 +191,7 @@ export function changeClients(world: World, { order, confirmed }: ChangeClientsR
     return { effects: [], clients: world.clients };
   }
   if (world.clients === null) throw refused("Hearth runs no Ethereum clients for this node.");
-  const [effect, apply] = planned(world, world.clients, order);
+  const [effect, apply] = planned(world, world.clients, order, files ?? []);
   if (confirmed) apply();
   const onClusters = world.clusters.map(
     ({ name }) => `${name} continues without this node: 3 other operators are online, 3 are needed.`,
@@ -172,6 +204,7 @@ function planned(
   world: World,
   now: ClientsView,
   order: Exclude<ClientsOrder, { kind: "install" }>,
+  files: string[],
 ): [string | null, () => unknown] {
   const to = (stage: ClientsStage, wanted?: string[]) => () => runClients(world, stage, wanted);
   switch (order.kind) {
@@ -179,17 +212,44 @@ function planned(
       return [null, to("catching_up")];
     case "stop":
       return ["The clients stay stopped until you start them, also after a restart of the computer.", to("stopped")];
-    case "update":
-      if (!order.now || now.updates.length === 0) return [null, () => null];
+    case "update": {
+      const client = now.clients.find(({ update }) => update?.files.every((file) => order.now || files.includes(file)));
+      const replacement = `${client?.name ?? ""} ${client?.update?.version ?? ""}`;
+      const updates = order.now ? [] : [`Maya tries ${replacement} first. This node follows in about 20 hours.`];
+      const facts = order.now ? { version: client?.update?.version ?? null } : { replacement };
+      if (client === undefined && (!order.now || now.updates.length === 0)) return [null, () => null];
+      const approved = client === undefined ? now : patchClient(now, client.layer, { ...facts, update: null });
       return [
-        "The clients restart with the new version, whatever the other operators do.",
-        () => (world.clients = { ...now, updates: [] }),
+        "After a test start, the clients restart with the new version, whatever the other operators do.",
+        () => (world.clients = { ...approved, updates }),
       ];
+    }
+    case "options": {
+      const facts = { added_options: order.add.map((one) => one.replace(/=.*/, "")), dropped_options: order.drop };
+      return [
+        "After a test start, the client restarts with these options.",
+        () => (world.clients = patchClient(now, order.layer, facts)),
+      ];
+    }
+    case "proceed":
+    case "cancel": {
+      const decided = patchClient(now, order.layer, { remedy: null, replacement: null });
+      return [
+        order.kind === "proceed" ? "If its maker has removed an option, the client exits or ignores it." : null,
+        () => (world.clients = { ...decided, updates: [], problems: [] }),
+      ];
+    }
     case "switch": {
       const name = order.client ?? "";
       const old = now.clients.find(({ alternatives }) => alternatives.includes(name));
       if (old === undefined) throw refused(`This version of ${name} runs already.`);
       const pair = now.clients.map((one) => (one === old ? name : one.name));
+      if (old.remedy?.kind === "switch") {
+        return [
+          `${name} takes the place of ${old.name}. No data is lost.`,
+          () => (runClients(world, "download", pair).problems = []),
+        ];
+      }
       return [
         `This deletes the data of ${old.name}. ${name} then syncs from the start, which takes hours or days.`,
         to("download", pair),

@@ -3,7 +3,7 @@ import type { AlertKind, ClientsStage, ClientsView, DepositStep, DrillView, SsvR
 import { CURRENT_DRILL, PROPOSED_DRILL } from "./absences";
 import { alert } from "./alerts";
 import { FINE } from "./checks";
-import { advanceClients, runClients } from "./clients";
+import { advanceClients, clientRelease, patchClient, runClients } from "./clients";
 import { START_MS } from "./clocks";
 import { signExit } from "./exits";
 import type { FormingStart } from "./forming";
@@ -446,7 +446,34 @@ export const SCENARIOS = {
     hasClients(world, "catching_up");
   },
   "clients-ready": (world: World) => {
-    hasClients(world, "ready").updates = ["Maya tries Prysm 7.1.9 first. This node follows in about 20 hours."];
+    hasClients(world, "ready").updates = ["Maya tries Prysm 7.2.2 first. This node follows in about 20 hours."];
+  },
+  "clients-update": (world: World) => {
+    world.clients = patchClient(hasClients(world, "ready"), "execution", {
+      update: clientRelease("Geth", "1.17.10", 2),
+    });
+  },
+  "clients-unlisted-option": (world: World) => {
+    const reason =
+      "Geth 1.17.9 stays as it is. The help of Geth 1.18.0 does not list --pcscdpath. Its release notes say whether such an option is removed or only hidden.";
+    world.clients = {
+      ...patchClient(hasClients(world, "ready"), "execution", {
+        replacement: "Geth 1.18.0",
+        remedy: { kind: "proceed" },
+      }),
+      problems: [{ topic: "version", severity: "warning", reason }],
+    };
+  },
+  "clients-failed-start": (world: World) => {
+    lacksClients(world, null);
+    const reason = "Reth does not start on this computer: libc.so.6: version `GLIBC_2.38' not found.";
+    world.clients = {
+      ...patchClient(runClients(world, "stopped", ["Reth"]), "execution", {
+        remedy: { kind: "switch", client: "Nethermind" },
+      }),
+      sentence: "Hearth has not started Reth, and needs your decision.",
+      problems: [{ topic: "program", severity: "warning", reason }],
+    };
   },
   "clients-stopped": (world: World) => {
     hasClients(world, "stopped");

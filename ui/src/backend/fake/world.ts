@@ -108,7 +108,7 @@ export class World {
   beaconAtHome = true;
   /** Ethereum clients that Hearth runs. */
   clients: ClientsView | null = null;
-  /** Difficulty with an offer of them: too little memory, or no catalogue of downloads. */
+  /** Difficulty with an offer of them: too little memory, or no answer from the makers. */
   clientsOffer: "doubt" | "programs" | null = null;
   leftOut: FailedCluster[] = [];
   channels: ChannelView[] = [];

@@ -18,23 +18,26 @@
     children,
   }: {
     title: string;
-    order: ClientsOrder;
+    /** `null`: the fields are empty. */
+    order: ClientsOrder | null;
     onclose: () => void;
     /** Fields that change the order. */
     children?: Snippet;
   } = $props();
   const change = new Query(useApp().backend, "change_clients");
-  const effects = $derived(change.answer.kind === "done" ? change.answer.reply.effects : null);
+  const effects = $derived(order !== null && change.answer.kind === "done" ? change.answer.reply.effects : null);
   /** An update without effects has found no new version. */
-  const isNeedless = $derived(order.kind === "update" && effects?.length === 0);
+  const isNeedless = $derived(order?.kind === "update" && effects?.length === 0);
 
   function check(): void {
-    void change.ask({ order, confirmed: false });
+    if (order !== null) void change.ask({ order, confirmed: false });
   }
   $effect(check);
 
   async function apply(): Promise<void> {
-    await change.ask({ order, confirmed: true });
+    if (order === null) return;
+    const files = change.latest?.files;
+    await change.ask({ order, confirmed: true, ...(files && { files }) });
     if (change.error === null) onclose();
   }
 </script>
@@ -42,7 +45,7 @@
 <Dialog {title} {onclose}>
   <div class="stack gap-4">
     {@render children?.()}
-    <ErrorCard error={change.error} onretry={check} />
+    <ErrorCard error={order === null ? null : change.error} onretry={check} />
     {#if change.busy}<Skeleton rows={2} />{/if}
     <div class="stack gap-2" role="status">
       {#each effects ?? [] as effect, index (index)}<p>{effect}</p>{/each}

@@ -4,7 +4,7 @@
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
-  import Facts from "../../components/Facts.svelte";
+  import Facts, { type Fact } from "../../components/Facts.svelte";
   import Notice from "../../components/Notice.svelte";
   import Steps from "../../components/Steps.svelte";
   import { grouped, howLong } from "../../lib/format";
@@ -14,6 +14,8 @@
   import { Query } from "../../model/query.svelte";
   import ChangeDialog from "./ChangeDialog.svelte";
   import ClientLog from "./ClientLog.svelte";
+  import Decisions from "./Decisions.svelte";
+  import OptionsDialog from "./OptionsDialog.svelte";
   import SwitchDialog from "./SwitchDialog.svelte";
 
   /** Clients that Hearth runs, with everything that the owner can do to them. */
@@ -21,12 +23,19 @@
   const { backend, node, toasts } = useApp();
   const change = new Query(backend, "change_clients");
   /** Open dialog. */
-  let open = $state.raw<{ order: ClientsOrder; title: string } | { log: ClientView } | { replaced: ClientView } | null>(
-    null,
-  );
+  let open = $state.raw<
+    | { order: ClientsOrder; title: string }
+    | { log: ClientView }
+    | { replaced: ClientView }
+    | { options: ClientView }
+    | null
+  >(null);
 
   const { stage, percent, left_ms: leftMs, free_gib: free, full_in_days: days } = $derived(clients);
   const disabled = $derived(stage === "removing" || change.busy);
+  /** A notice is about a new version, which has its own place. */
+  const problems = $derived(clients.problems.filter(({ severity }) => severity !== "info"));
+  const hasRemedy = $derived(clients.clients.some(({ remedy }) => remedy));
   const disk = $derived.by(() => {
     if (free === null) return "–";
     const words = { free: grouped(free) };
@@ -38,6 +47,16 @@
     if (!running) return t("ownClients.notRunning");
     return peers === null ? t("ownClients.running") : count("ownClients.peers", peers);
   }
+  /** A node of an earlier version lacks these fields. */
+  function optionsOf({ added_options: added = [], dropped_options: dropped = [] }: Partial<ClientView>): Fact[] {
+    return [
+      { term: t("ownClients.added"), value: added.join(" ") },
+      { term: t("ownClients.dropped"), value: dropped.join(" ") },
+    ].filter(({ value }) => value !== "");
+  }
+  function apply(order: ClientsOrder, files?: string[]): void {
+    void change.ask({ order, confirmed: true, ...(files && { files }) });
+  }
   function confirm(order: ClientsOrder, title: string): void {
     open = { order, title };
   }
@@ -45,18 +64,20 @@
     open = null;
   }
   function start(): void {
-    void change.ask({ order: { kind: "start" }, confirmed: true });
+    apply({ kind: "start" });
   }
   async function lookForUpdates(): Promise<void> {
     await change.ask({ order: { kind: "update", now: false }, confirmed: true });
-    if (change.error === null) toasts.show(change.latest?.clients?.updates[0] ?? t("ownClients.upToDate"));
+    const found = change.latest?.clients;
+    const isShown = found?.clients.some(({ update }) => update) === true;
+    if (change.error === null && !isShown) toasts.show(found?.updates[0] ?? t("ownClients.upToDate"));
   }
 </script>
 
 <Card>
   <div class="stack">
     <p class="lead" role="status">{node.stale ? t("state.notConnected") : clients.sentence}</p>
-    {#each clients.problems as { topic, severity, reason }, index (index)}
+    {#each problems as { topic, severity, reason }, index (index)}
       <Notice tone={severity === "critical" ? "error" : "warning"} announced={false}>
         <div class="stack gap-2">
           <p>{reason}</p>
@@ -86,10 +107,13 @@
       <p class="muted">{node.hasClusters ? t("ownClients.mayClose") : t("ownClients.meanwhile")}</p>
     {/if}
     {#each clients.updates as sentence, index (index)}<p>{sentence}</p>{/each}
+    {#each clients.clients as client (client.layer)}
+      <Decisions {client} {disabled} onconfirm={confirm} onapply={apply} />
+    {/each}
     <ErrorCard error={change.error} />
     <div class="buttons gap-2">
       {#if stage === "stopped"}
-        <Button small kind="first" {disabled} onclick={start}>{t("ownClients.start")}</Button>
+        <Button small kind={hasRemedy ? "plain" : "first"} {disabled} onclick={start}>{t("ownClients.start")}</Button>
       {:else}
         <Button
           small
@@ -102,17 +126,15 @@
         </Button>
       {/if}
       <Button small {disabled} onclick={() => void lookForUpdates()}>{t("ownClients.lookForUpdates")}</Button>
-      {#if clients.updates.length > 0}
-        <Button
-          small
-          {disabled}
-          onclick={() => {
-            confirm({ kind: "update", now: true }, t("ownClients.updateTitle"));
-          }}
-        >
-          {t("ownClients.update")}
-        </Button>
-      {/if}
+      <Button
+        small
+        {disabled}
+        onclick={() => {
+          confirm({ kind: "update", now: true }, t("ownClients.updateTitle"));
+        }}
+      >
+        {t("ownClients.update")}
+      </Button>
       <Button
         small
         {disabled}
@@ -130,10 +152,14 @@
     {@const { name, layer, version } = client}
     <Card title={`${name} ${version ?? t("ownClients.ownDownload")}`}>
       <div class="stack">
-        <Facts narrow facts={[{ term: t(`ownClients.layer.${layer}`), value: stateOf(client) }]} />
+        <Facts
+          narrow
+          facts={[{ term: t(`ownClients.layer.${layer}`), value: stateOf(client) }, ...optionsOf(client)]}
+        />
         <div class="buttons gap-2">
           <Button small onclick={() => (open = { log: client })}>{t("logs.title")}</Button>
           <Button small {disabled} onclick={() => (open = { replaced: client })}>{t("ownClients.switch")}</Button>
+          <Button small {disabled} onclick={() => (open = { options: client })}>{t("ownClients.options")}</Button>
           <Button
             small
             {disabled}
@@ -164,6 +190,8 @@
 {#if open !== null}
   {#if "log" in open}
     <ClientLog client={open.log} onclose={close} />
+  {:else if "options" in open}
+    <OptionsDialog client={open.options} onclose={close} />
   {:else if "replaced" in open}
     <SwitchDialog client={open.replaced} network={clients.network} onclose={close} />
   {:else}

@@ -7,7 +7,7 @@
   import { followSettings } from "../../model/settings.svelte";
   import Offer from "./Offer.svelte";
 
-  /** An offer requests the catalogue from the internet, so an owner with a beacon node has to ask for it. */
+  /** An offer asks the makers' servers, so an owner with a beacon node has to ask for it. */
   const app = useApp();
   const settings = followSettings(app);
   let offers = $state(false);

@@ -14,9 +14,10 @@
   import { grouped, howLong, names } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { givenPaths } from "../../model/clients";
+  import { filledIn } from "../../model/clients";
   import { Query } from "../../model/query.svelte";
   import Choice from "./Choice.svelte";
+  import Release from "./Release.svelte";
 
   /** Clients that Hearth would install, with the button that installs them. */
   const HOUR_MS = 3_600_000;
@@ -26,6 +27,7 @@
   const id = $props.id();
   let network = $state<string | null>(null);
   let folder = $state("");
+  let isForSsv = $state(false);
   const chosen = $state<Partial<Record<ClientLayer, string>>>({});
   const paths = $state({ execution: "", consensus: "", runtime: "" });
   /** The ticked doubts. Other ones need their own tick. */
@@ -47,10 +49,11 @@
   function ask(): void {
     asked = {
       network,
-      folder: givenPaths([folder])[0] ?? null,
+      folder: filledIn([folder])[0] ?? null,
       clients: Object.values(chosen),
-      programs: givenPaths(Object.values(paths)),
+      programs: filledIn(Object.values(paths)),
       seat: null,
+      ...(isForSsv && { for_ssv: true }),
     };
     void suggestion.ask(asked);
   }
@@ -71,7 +74,11 @@
   async function install(): Promise<void> {
     if (offer === null) return;
     const shown = { ...asked, network: offer.network, clients: offer.clients.map(({ name }) => name) };
-    await installation.ask({ order: { kind: "install", options: shown, anyway: doubts !== "" }, confirmed: true });
+    await installation.ask({
+      order: { kind: "install", options: shown, anyway: doubts !== "" },
+      confirmed: true,
+      ...(offer.files && { files: offer.files }),
+    });
     if (installation.error === null) document.querySelector("h1")?.focus();
     else ask();
   }
@@ -119,6 +126,17 @@
           {/if}
         </div>
       {/if}
+      <div class="columns">
+        {#each offer.clients as { layer, name, version, license, release } (layer)}
+          <div>
+            <strong>{name} {version}</strong>
+            <span class="small muted">
+              {t("ownClients.licensed", { name: t(`ownClients.layer.${layer}`), license })}
+            </span>
+            {#if release}<Release {name} {release} />{/if}
+          </div>
+        {/each}
+      </div>
       <Facts
         facts={[
           {
@@ -130,10 +148,6 @@
             : []),
           { term: t("ownClients.time"), value: t("ownClients.about", { long: howLong(offer.hours * HOUR_MS) }) },
           { term: t("keys.folder"), value: offer.folder },
-          ...offer.clients.map(({ layer, name, version, license }) => ({
-            term: t(`ownClients.layer.${layer}`),
-            value: t("ownClients.licensed", { name: `${name} ${version ?? ""}`.trim(), license: license }),
-          })),
         ]}
       />
       <ul class="small muted">
@@ -168,6 +182,16 @@
           choose={{ what: "folder" }}
           onchange={ask}
           bind:value={folder}
+        />
+        <Confirmation
+          text={t("ownClients.forSsv")}
+          bind:checked={
+            () => isForSsv,
+            (checked) => {
+              isForSsv = checked;
+              ask();
+            }
+          }
         />
       </Disclosure>
       <div class="stack gap-2 sticks">

@@ -1,0 +1,90 @@
+<script lang="ts">
+  import type { ClientRemedy, ClientsOrder, ClientView } from "$api";
+
+  import Button from "../../components/Button.svelte";
+  import { t } from "../../lib/messages";
+  import Release from "./Release.svelte";
+
+  /** Decisions that a client waits for: the way out of a failed start, and a new version. */
+  let {
+    client,
+    disabled,
+    onconfirm,
+    onapply,
+  }: {
+    client: ClientView;
+    disabled: boolean;
+    /** Shows the effects of an order first. */
+    onconfirm: (order: ClientsOrder, title: string) => void;
+    onapply: (order: ClientsOrder, files?: string[]) => void;
+  } = $props();
+  const { name, layer, remedy, replacement, update } = $derived(client);
+
+  function wayOut(remedy: ClientRemedy): { order: ClientsOrder; title: string } {
+    switch (remedy.kind) {
+      case "switch":
+        return {
+          order: { kind: "switch", client: remedy.client, programs: [] },
+          title: t("ownClients.instead", { name: remedy.client }),
+        };
+      case "go_back":
+        return {
+          order: { kind: "switch", client: `${name}@${remedy.version}`, programs: [], resync: true },
+          title: t("ownClients.goBack", { name, version: remedy.version }),
+        };
+      case "proceed":
+        return { order: { kind: "proceed", layer }, title: t("ownClients.proceed", { name: replacement ?? name }) };
+    }
+  }
+</script>
+
+<!-- A node of an earlier version lacks these fields. -->
+{#if remedy ?? replacement}
+  <div class="buttons gap-2">
+    {#if remedy}
+      {@const { order, title } = wayOut(remedy)}
+      <Button
+        small
+        kind="first"
+        {disabled}
+        onclick={() => {
+          onconfirm(order, title);
+        }}
+      >
+        {title}…
+      </Button>
+    {/if}
+    {#if replacement}
+      <Button
+        small
+        {disabled}
+        onclick={() => {
+          onapply({ kind: "cancel", layer });
+        }}
+      >
+        {t("ownClients.cancel", { name: replacement })}
+      </Button>
+    {/if}
+  </div>
+{/if}
+{#if update}
+  <div class="stack gap-2">
+    <div>
+      <strong>{t("ownClients.available", { name, version: update.version })}</strong>
+      <Release {name} release={update} />
+    </div>
+    <div class="row">
+      <Button
+        small
+        kind="first"
+        {disabled}
+        onclick={() => {
+          onapply({ kind: "update", now: false }, update.files);
+        }}
+      >
+        {t("ownClients.approve", { name })}
+      </Button>
+      <p class="small muted">{t("ownClients.approveHint")}</p>
+    </div>
+  </div>
+{/if}
