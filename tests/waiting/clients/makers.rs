@@ -70,6 +70,39 @@ fn default_build_refuses_a_test_key_installs_by_a_digest_and_starts_without_the_
 }
 
 #[test]
+fn offer_skips_clients_without_a_release_and_an_update_needs_an_approval_but_no_turn_without_a_cluster() {
+    with_makers(async |makers| {
+        let publish = |client, tag| makers.publish(client, tag, script(client).as_bytes(), None);
+        publish("Erigon", "v90.0.0");
+        publish("Grandine", "90.0.0");
+        let mut owner = Owner::start(&hearth(), makers.folder.join("owner")).await;
+        let offer = owner.succeeds("suggest");
+        for words in ["Erigon and Grandine for hoodi", "Released", "have never run", "Left out"] {
+            assert!(offer.contains(words), "{offer}");
+        }
+        owner.install("erigon", "grandine");
+        owner.sees("logs", "started with", 2).await;
+
+        let file = publish("Erigon", "v90.1.0");
+        assert!(owner.ask("update").contains("Nothing was changed"));
+        let requests = makers.served().requests.clone();
+        owner.restart().await;
+        owner.sees("", "Erigon 90.1.0 is available", 1).await;
+        assert!(makers.served().requests == requests && !requests.contains(&file));
+        owner.succeeds("update --yes");
+        owner.sees("", "Erigon 90.1.0, running", 1).await;
+
+        makers.served().pages.clear();
+        owner.succeeds("switch erigon@90.0.0 --yes");
+        owner.sees("", "Erigon 90.0.0, running", 1).await;
+        owner.succeeds("options consensus --add --builder-url=http://localhost:1 --yes");
+        owner.sees("", "hearth clients proceed consensus", 1).await;
+        owner.succeeds("proceed consensus --yes");
+        owner.sees("logs", "--builder-url=http://localhost:1", 1).await;
+    });
+}
+
+#[test]
 fn prerelease_or_older_version_needs_its_name_and_a_late_file_leads_to_the_release_before() {
     with_makers(async |makers| {
         for (client, tags) in [

@@ -137,17 +137,19 @@ pub(crate) async fn plan(
         let found: [_; 2] = tokio::join!(supply.package(&requests[0]), supply.package(&requests[1])).into();
         let known = node.unfit.len();
         for (Request { recipe, .. }, found) in requests.iter().zip(&found) {
-            if let Err(NoRelease { sentence, kind: Lack::Unsuitable }) = found
+            if let Err(NoRelease { kind: Lack::Unsuitable, .. }) = found
                 && !node.unfit.contains(&recipe.name)
             {
                 node.unfit.push(recipe.name.clone());
-                skipped.push(sentence.clone());
+                skipped.push(recipe.name.clone());
             }
         }
         plan.complete(found, crate::now_ms());
         if node.unfit.len() == known {
-            skipped.retain(|sentence| !plan.offer.obstacles.contains(sentence));
-            plan.offer.notes.extend(skipped);
+            skipped.retain(|name| plan.offer.clients.iter().all(|client| client.name != *name));
+            plan.offer
+                .notes
+                .extend((!skipped.is_empty()).then(|| text!("clients.note.skipped", names = listed(&skipped))));
             return Ok(plan);
         }
         earlier.get_or_insert(plan);

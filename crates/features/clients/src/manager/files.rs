@@ -114,7 +114,8 @@ impl Files {
                     self.present.insert(piece.target);
                 }
                 Err(error) if error.is_refused && piece.recipe.is_some() => {
-                    let sentence = text!("clients.problem.refused", name = piece.download.name, error);
+                    let page = piece.recipe.as_ref().and_then(|it| it.releases_page()).unwrap_or_default();
+                    let sentence = text!("clients.problem.refused", name = piece.download.name, error, page);
                     return Some((piece, sentence));
                 }
                 Err(error) => {

@@ -44,7 +44,7 @@ impl Tester {
             let verdict = thread.join().ok().flatten();
             self.verdict = verdict.or_else(|| Some(Verdict::Fails(text!("clients.problem.testAborted"))));
         }
-        Some((number?, self.verdict.clone()))
+        orders.test.as_ref().map(|(number, _)| (*number, self.verdict.clone()))
     }
 }
 
