@@ -167,6 +167,11 @@ mod tests {
                 running,
                 peers: None,
                 alternatives: Vec::new(),
+                update: None,
+                replacement: None,
+                remedy: None,
+                added_options: Vec::new(),
+                dropped_options: Vec::new(),
             };
             ClientsView { clients: vec![geth], ..ClientsView::default() }
         };
