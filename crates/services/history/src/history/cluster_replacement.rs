@@ -33,6 +33,7 @@ impl Store {
         let alerts = "UPDATE OR IGNORE alerts SET key = replace(key, ?1, ?2), alert = replace(alert, ?1, ?2)
                       WHERE instr(alert, ?1) > 0";
         transaction.execute(alerts, params![old.to_string(), new.to_string()])?;
+        count_inherited(&transaction, replacement)?;
         let old = old.as_bytes().as_slice();
         let new = new.as_bytes().as_slice();
         for table in
@@ -59,6 +60,22 @@ impl Store {
         while move_duties(&transaction, replacement)? > 0 {}
         transaction.commit()
     }
+}
+
+/// Stores for how many of the old cluster's duties each operator was a member. A new operator had none of them.
+fn count_inherited(transaction: &Transaction<'_>, replacement: &ClusterReplacement) -> rusqlite::Result<()> {
+    let old = replacement.old.as_bytes().as_slice();
+    let new = replacement.new.as_bytes().as_slice();
+    let insert = "INSERT OR IGNORE INTO inherited (cluster, hour, number, duties)
+        SELECT ?2, hour, ?4, duties
+            - coalesce((SELECT duties FROM inherited WHERE hour = hours.hour AND cluster = ?1 AND number = 0), 0)
+            + coalesce((SELECT duties FROM inherited WHERE hour = hours.hour AND cluster = ?1 AND number = ?3), 0)
+        FROM hours WHERE cluster = ?1 AND hour NOT IN (SELECT hour FROM hours WHERE cluster = ?2)";
+    for (before, after) in replacement.numbers.iter().chain([(&0, &0)]) {
+        transaction.execute(insert, params![old, new, before, after])?;
+    }
+    transaction.execute("DELETE FROM inherited WHERE cluster = ?1", params![old])?;
+    Ok(())
 }
 
 /// Moves some duties. Returns their number.

@@ -169,7 +169,8 @@ fn count_signers(transaction: &Transaction<'_>, record: &DutyRecord, hour: u64) 
 
 /// Removes rows older than the longest period.
 fn sweep(transaction: &Transaction<'_>, before: u64) -> rusqlite::Result<()> {
-    for table in ["duties", "validators", "operators", "hours", "absences", "alerts", "latencies"] {
+    for table in ["duties", "validators", "operators", "hours", "absences", "alerts", "latencies", "inherited"]
+    {
         transaction.execute(&format!("DELETE FROM {table} WHERE hour < ?1"), params![number(before)])?;
     }
     Ok(())

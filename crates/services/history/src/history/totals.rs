@@ -100,11 +100,14 @@ impl Store {
             |row| row.get::<_, f64>(0).map(|total| total as i64),
         )?;
         let mut operators = self.connection.prepare(&format!(
-            "SELECT number, sum(signed) FROM operators {OF_PERIOD} GROUP BY number ORDER BY number"
+            "SELECT number, sum(signed), (SELECT coalesce(sum(iif(number = 0, duties, -duties)), 0)
+                 FROM inherited {OF_PERIOD} AND number IN (0, operators.number))
+             FROM operators {OF_PERIOD} GROUP BY number ORDER BY number"
         ))?;
         let operators = operators.query_map(range, |row| {
             let signed = clamp(row.get(1)?);
-            Ok(OperatorTally { number: row.get(0)?, signed, of: clamp(duties) })
+            let before_joining: i64 = row.get(2)?;
+            Ok(OperatorTally { number: row.get(0)?, signed, of: clamp(duties.saturating_sub(before_joining)) })
         })?;
         let mut operators = operators.collect::<Result<Vec<_>, _>>()?;
         let steps = steps.collect::<Result<_, _>>()?;

@@ -16,10 +16,16 @@ use super::earnings::HAS_ESTIMATE;
 use super::store::{HOUR_MS, Store, clamp, number};
 
 /// Rows of `validator_earnings` are totals since `since_ms`, and are never removed.
+///
+/// `inherited` has the duties in `hours` from before the latest change of a cluster. Number 0 has all of them, and
+/// each operator those for which it was a member.
 pub(super) const TABLES: &str = "
     CREATE TABLE IF NOT EXISTS latencies (
         cluster BLOB NOT NULL, hour INTEGER NOT NULL, number INTEGER NOT NULL,
         samples INTEGER NOT NULL, sum_ms INTEGER NOT NULL,
+        PRIMARY KEY (hour, cluster, number)) WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS inherited (
+        cluster BLOB NOT NULL, hour INTEGER NOT NULL, number INTEGER NOT NULL, duties INTEGER NOT NULL,
         PRIMARY KEY (hour, cluster, number)) WITHOUT ROWID;
     CREATE TABLE IF NOT EXISTS validator_earnings (
         cluster BLOB NOT NULL, validator INTEGER NOT NULL, since_ms INTEGER NOT NULL, earned INTEGER NOT NULL,
@@ -135,10 +141,13 @@ impl Store {
             counts (hour, number, signed, absent, samples, sum_ms) AS (
                 SELECT hour, number, signed, 0, 0, 0 FROM operators WHERE cluster = ?1 AND hour >= ?2
                 UNION ALL SELECT hour, operator, 0, duties, 0, 0 FROM absences WHERE cluster = ?1 AND hour >= ?2
+                UNION ALL SELECT hour, number, 0, duties, 0, 0 FROM inherited WHERE cluster = ?1 AND hour >= ?2 AND number > 0
                 UNION ALL SELECT hour, number, 0, 0, samples, sum_ms FROM latencies WHERE cluster = ?1 AND hour >= ?2
                 UNION ALL SELECT hour, number, 0, 0, 0, 0 FROM hours, (SELECT DISTINCT number FROM operators WHERE cluster = ?1)
                     WHERE cluster = ?1 AND hour >= ?2),
-            due (day, duties) AS (SELECT hour / 24, sum(duties) FROM hours WHERE cluster = ?1 GROUP BY 1)
+            due (day, duties) AS (SELECT hour / 24, sum(duties) FROM (
+                SELECT hour, duties FROM hours WHERE cluster = ?1
+                UNION ALL SELECT hour, -duties FROM inherited WHERE cluster = ?1 AND number = 0) GROUP BY 1)
             SELECT hour / 24, number, sum(signed), sum(absent) + coalesce(max(duties), 0), sum(sum_ms) / sum(samples)
             FROM counts LEFT JOIN due ON day = hour / 24 GROUP BY 1, 2 ORDER BY 1, 2";
         self.rows(days, cluster, from, |row| {
@@ -174,6 +183,7 @@ fn unsigned(number: i64) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use hearth_api::history::{HistoryRequest, Period};
     use hearth_status::Settlement;
 
     use super::super::{BalanceUpdate, Balances, ClusterReplacement};
@@ -223,6 +233,33 @@ mod tests {
             (each, trends.validators_since_ms),
             (vec![(seven, 32, Some(55)), (eight, 31, Some(7))], Some(DAY))
         );
+    }
+
+    #[test]
+    fn duties_of_a_new_operator_count_from_its_change() {
+        let (_folder, mut store) = store();
+        let hour = DAY / HOUR_MS;
+        let id = |generation| ClusterId::new([generation; 32]);
+        // Each generation has 10 duties in the same hour. Then operator 1 leaves, and a new one becomes number 3.
+        for generation in 1..=3 {
+            let numbers = BTreeMap::from([(2, 1), (3, 2)]);
+            let change = ClusterReplacement { old: id(generation - 1), new: id(generation), numbers };
+            store.follow(&change).unwrap();
+            let key = format!("x'{}', {hour}", format!("0{generation}").repeat(32));
+            let rows = format!(
+                "INSERT INTO hours VALUES ({key}, 10) ON CONFLICT DO UPDATE SET duties = duties + 10;
+                 INSERT INTO operators VALUES ({key}, 1, 9), ({key}, 2, 9), ({key}, 3, 9)
+                     ON CONFLICT DO UPDATE SET signed = signed + 9;"
+            );
+            store.connection.execute_batch(&rows).unwrap();
+            store.follow(&change).unwrap();
+        }
+        let expected = [(27, 30), (18, 20), (9, 10)];
+        let days = store.trends(id(3), false, DAY).unwrap().operators;
+        assert_eq!(Vec::from_iter(days.iter().map(|day| (day.signed, day.of))), expected);
+        let request = HistoryRequest { cluster: Some(id(3)), period: Period::Day };
+        let totals = store.history(&request, DAY + HOUR_MS).unwrap().operators;
+        assert_eq!(Vec::from_iter(totals.iter().map(|total| (total.signed, total.of))), expected);
     }
 
     #[test]
