@@ -8,12 +8,15 @@
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
   import type { FormingModel } from "../../model/forming.svelte";
+  import { changeIn } from "../../model/key-shares";
   import { isOrganizer } from "./words";
 
   /** How friends reach this computer. If no way works, the owner can choose one here. */
   let { forming, model }: { forming: Forming; model: FormingModel } = $props();
   const reach = $derived(forming.reach);
-  const isStuck = $derived(reach.way === "none" || reach.needs_relay);
+  // A change keeps the way of its cluster, but a new operator may live elsewhere.
+  const mayLeaveHome = $derived(reach.way === "one_home" && changeIn(forming) !== null);
+  const isStuck = $derived(reach.way === "none" || reach.needs_relay || mayLeaveHome);
   const mayStayAtHome = $derived(reach.way === "none" || reach.way === "untested");
   const hasNoInvitation = $derived(isOrganizer(forming) && (reach.way === "none" || reach.way === "checking"));
   let relay = $state("");

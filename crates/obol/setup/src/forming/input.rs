@@ -156,6 +156,28 @@ pub(super) fn local_node(
     Ok(LocalNode { nickname, listen, chooses_port, addresses, relays, automatic, one_home: false })
 }
 
+/// The same for a change of a cluster with these settings. Its operators meet in the way that works for the cluster.
+pub(super) fn local_member(
+    home: &Path,
+    mut node: Settings,
+    cluster: &Settings,
+    input: &OwnSeat,
+    met_at: &[String],
+) -> Result<LocalNode, UiError> {
+    // A way that the owner enters replaces that of the cluster.
+    let keeps_way = input.relay.is_none() && input.address.is_none() && input.listen.is_none();
+    if keeps_way && met_at.is_empty() {
+        node.relays.extend(cluster.relays.iter().cloned());
+    }
+    let local = local_node(home, &node, input, met_at, true)?;
+    let is_near = |address: &String| {
+        // A computer at home often has public addresses of IPv6 as well.
+        address.parse::<SocketAddr>().is_ok_and(|at| at.is_ipv6() || !is_public_address(at.ip()))
+    };
+    let are_near = !cluster.peers.is_empty() && cluster.peers.values().flatten().all(is_near);
+    Ok(LocalNode { one_home: keeps_way && cluster.relays.is_empty() && are_near, ..local })
+}
+
 impl LocalNode {
     /// Looks up the current addresses of relays that are configured by URL, because invitations need literal
     /// addresses. Otherwise the connection of the lobby finds them.
@@ -256,6 +278,23 @@ mod tests {
     use hearth_crypto::k1::NodeKey;
 
     use super::*;
+
+    #[test]
+    fn change_uses_the_way_of_its_cluster() {
+        let home = tempfile::tempdir().unwrap();
+        let input = OwnSeat { nickname: "Sam".into(), ..OwnSeat::default() };
+        for (peer, relay, one_home) in [
+            ("192.168.1.7:3610", None, true),
+            ("maya.example:3610", None, false),
+            ("192.168.1.7:3610", Some("https://relay.example".to_owned()), false),
+        ] {
+            let peers = [(2, vec![peer.to_owned()])].into();
+            let cluster = Settings { peers, relays: Vec::from_iter(relay), ..Settings::default() };
+            let local = local_member(home.path(), Settings::default(), &cluster, &input, &[]).unwrap();
+            assert_eq!(local.one_home, one_home, "{peer}");
+            assert!(local.relays.starts_with(&cluster.relays), "{peer}");
+        }
+    }
 
     #[test]
     fn plan_with_unsafe_addresses_is_rejected() {

@@ -32,7 +32,7 @@ use hearth_text::text;
 use hearth_types::LockHash;
 
 use super::super::dkg_task::{ChangeCeremony, options, settle};
-use super::super::input::{LocalNode, local_node};
+use super::super::input::{LocalNode, local_member};
 use super::super::kept::Side;
 use super::super::own_cluster::{OwnCluster, fits_message};
 use super::super::{LobbyResources, show};
@@ -171,7 +171,8 @@ impl Lobby {
         let (own, node) = own.ok_or_else(|| UiError::because(ErrorCode::NotReady, text!("node.noCluster")))?;
         let terms = own.terms(request)?;
         let cluster = own.lock.lock_hash();
-        let local = local_node(&resources.home, &resources.settings.in_effect(), &request.seat, &[], true)?;
+        let local =
+            local_member(&resources.home, resources.settings.in_effect(), &own.settings, &request.seat, &[])?;
         let local = local.through_relays().await?;
         let organizer = (own.record(), local.nickname.clone());
         let others = own.others(request, names);
@@ -196,7 +197,8 @@ impl Lobby {
         seat: &OwnSeat,
     ) -> Result<Self, UiError> {
         let met_at = invite.rendezvous.clone();
-        let local = local_node(&resources.home, &resources.settings.in_effect(), seat, &met_at, true)?;
+        let local =
+            local_member(&resources.home, resources.settings.in_effect(), &own.settings, seat, &met_at)?;
         let local = local.through_relays().await?;
         let participant = Participant::new(invite, own.record(), local.nickname.clone());
         let side = Side::Participant(Box::new(participant));
