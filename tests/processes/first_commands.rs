@@ -186,12 +186,15 @@ fn pages_for_a_cluster_name_the_next_step_in_an_empty_home() {
         let output = User::new().run(&first_command(name));
         let text = output_text(&output);
         assert_eq!(output.status.code(), Some(1), "{name}.md: {text}");
-        let names_command = text.contains("Start the node: hearth run") || text.contains("(hearth dkg)");
+        let names_command = text.contains("Start the node: hearth run") || text.contains("`hearth invite`");
         assert!(names_command && text.contains("add --data-dir"), "{name}.md: {text}");
     }
 
     let text = output_text(&User::new().run("hearth run"));
-    assert!(text.contains("(hearth dkg)") && text.contains("add --wait-for-cluster"), "{text}");
+    assert!(
+        text.contains("`hearth invite` or `hearth join`") && text.contains("hearth run --wait-for-cluster"),
+        "{text}"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -175,7 +175,8 @@ pub(crate) fn only_cluster(data_folder: PathBuf, command: impl Fn(&Path) -> Stri
 pub(crate) fn no_cluster(folder: &Path) -> String {
     format!(
         "{} has no cluster. If your node has another folder, add --data-dir with it. Otherwise create a cluster with the other \
-         operators (hearth dkg), or import one (hearth import charon)",
+         operators: start `hearth run --wait-for-cluster`, then use `hearth invite` or `hearth join`. Or import one \
+         (hearth import charon)",
         folder.display()
     )
 }

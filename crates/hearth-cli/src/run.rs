@@ -261,7 +261,7 @@ fn explained(error: RunError, data_dir: &Path) -> anyhow::Error {
     if !has_none {
         return error;
     }
-    error.context(format!("{}. To start without a cluster, add --wait-for-cluster", no_cluster(data_dir)))
+    error.context(no_cluster(data_dir))
 }
 
 /// Whether a service address has a login or a path, where providers put their tokens.

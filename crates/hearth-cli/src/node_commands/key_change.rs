@@ -12,6 +12,7 @@ use hearth_api::forming::{
     BeginCeremonyRequest, ConfirmWordsRequest, Forming, FormingRequest, FormingSeat, FormingStage,
     LeaveFormingRequest, OwnSeat, PlanChangeRequest, PlanClusterRequest, SetReadyRequest, TakeSeatRequest,
 };
+use hearth_api::settings::SettingsRequest;
 use hearth_cluster::disclosure::announcement;
 use hearth_types::ClusterId;
 
@@ -30,7 +31,7 @@ const TURN_OFF: &str =
 const CONTACT: &str = "Have you spoken with the new operator yourself? Type yes to continue:";
 
 /// Options of each change.
-#[derive(Args)]
+#[derive(Args, Clone)]
 pub(super) struct Options {
     /// Name that the other operators see. Default: the one in the settings
     #[arg(long, value_name = "NAME", default_value = "")]
@@ -40,6 +41,25 @@ pub(super) struct Options {
     /// Forward its port to this node, which uses the first free TCP port from 3610 on.
     #[arg(long, value_name = "HOST:PORT")]
     address: Option<String>,
+}
+
+impl Options {
+    /// These options with a name. Asks for one if the settings have none either.
+    pub(super) async fn with_name(&self, node: &mut Client) -> anyhow::Result<Self> {
+        if !self.name.trim().is_empty() {
+            return Ok(self.clone());
+        }
+        let stored = node.settings(SettingsRequest { cluster: None }).await?;
+        let is_on_command_line = stored.command_line.iter().any(|field| field == "nickname");
+        if is_on_command_line || !stored.settings.nickname.trim().is_empty() {
+            return Ok(self.clone());
+        }
+        let asked =
+            std::io::stdin().is_terminal().then(|| super::answer("Your name, as the other operators see it:"));
+        let name = asked.flatten().unwrap_or_default().trim().to_owned();
+        anyhow::ensure!(!name.is_empty(), "the other operators need your name. Add --name NAME");
+        Ok(Self { name, ..self.clone() })
+    }
 }
 
 /// Part of this operator in a change.

@@ -157,6 +157,7 @@ pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
         }
         let addresses = Vec::from_iter(invite.plan.withdrawals.iter().map(|share| share.address.as_str()));
         mention(&arguments.node, &addresses, Some(&invite.plan.network)).await;
+        let options = &options.with_name(&mut node).await?;
         if !arguments.yes
             && !agreed("Do you know the organizer, and want this seat? Type yes to continue:", "yes")
         {

@@ -8,13 +8,15 @@ use hearth_api::absence::AbsencesView;
 use hearth_api::alerts::{Alert, Suppression};
 use hearth_api::beacons::{BeaconState, BeaconView};
 use hearth_api::client::{Client, Subscription};
-use hearth_api::commands::StatusRequest;
+use hearth_api::commands::{KeysReply, KeysRequest, StatusRequest};
 use hearth_api::deposit::DepositStep;
 use hearth_api::duty::Mark;
 use hearth_api::earnings::REAL_MONEY_WARNING;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::health::HealthState;
-use hearth_api::view::{ClusterView, ConnectionPath, FailedCluster, NodeView, OperatorState, OperatorStatus};
+use hearth_api::view::{
+    ClusterStage, ClusterView, ConnectionPath, FailedCluster, NodeView, OperatorState, OperatorStatus,
+};
 use hearth_types::ClockAccuracy;
 
 use super::words::{deposit_queue, duty, moment, now_ms, severity, span};
@@ -50,12 +52,33 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             print_json(&view);
         } else {
             output::line(text(&view, now_ms()));
+            for cluster in view.own_clusters().filter(|cluster| cluster.stage != ClusterStage::Exited) {
+                // A node that is starting has no reply.
+                let keys = node.keys(KeysRequest { cluster: Some(cluster.id) }).await.unwrap_or_default();
+                if let Some((task, command)) = backup_task(&keys) {
+                    output::line(format!(
+                        "\nTo do for {}: {task}: {}",
+                        cluster.name,
+                        arguments.node.command(command)
+                    ));
+                }
+            }
             if arguments.operators {
                 output::line(conditions(&view, now_ms()));
             }
         }
         Ok(exit_code(&view))
     })
+}
+
+/// Missing step to a tested backup, and its command.
+fn backup_task(keys: &KeysReply) -> Option<(&'static str, &'static str)> {
+    match (keys.backed_up_ms, keys.tested_ms) {
+        _ if keys.shares.is_empty() => None,
+        (_, Some(_)) => None,
+        (None, None) => Some(("back up your key share", "hearth backup create FILE")),
+        (Some(_), None) => Some(("test your backup", "hearth backup test FILE")),
+    }
 }
 
 /// Waits for the next view of a node.
