@@ -405,7 +405,9 @@ fn node_restored_from_a_backup_waits_before_it_signs() {
     let status = || output_text(&run(&["status", "--data-dir", &new]));
     wait_for("a node that waits", &|| {
         let status = status();
-        status.contains("Not signing: it was restored from a backup") && status.contains("It signs again in")
+        // The wait is calm until the node finds that its peers are offline.
+        let has_end = status.contains("This node waits until") || status.contains("It signs again in");
+        status.contains("it was restored from a backup") && has_end
     });
     // The demo's epochs have one slot of three seconds. Without peers, nothing shows who attests on its chain.
     wait_for("a node that has stopped waiting", &|| {

@@ -36,7 +36,7 @@ fn status(friends: &Friends) -> String {
 
 /// Whether a status has a reason why the node does not sign.
 fn is_paused(status: &str) -> bool {
-    status.contains("Not signing") || status.contains("This node does not sign")
+    ["Not signing", "This node does not sign", "This node waits"].iter().any(|words| status.contains(words))
 }
 
 fn signs(friends: &Friends) -> bool {
@@ -115,6 +115,8 @@ async fn new_cluster_signs_nothing_while_an_earlier_program_attests() {
         let reason = "the chain has recent attestations that this cluster may not have made";
         let waits = |friends: &Friends| friends.ask(number, &["status"]).contains(reason);
         friends.until("every operator notices the program", waits).await;
+        let duties = friends.ask(number, &["duties"]);
+        assert!(!duties.contains("done by the other operators"), "its votes count for the cluster: {duties}");
     }
     let signed = |friends: &Friends, number| signed_since(&friends.log(number), Slot::new(0)).first().copied();
     assert_eq!([1, 2, 3, 4].map(|number| signed(&friends, number)), [None; 4]);

@@ -3,8 +3,8 @@ import type { HealthState, NodeView } from "$api";
 import { t } from "../lib/messages";
 import type { Route } from "../lib/router";
 
-/** Ranks of tasks, the most urgent first. A note is no fault, and a question can wait. */
-export const RANKS = ["critical", "warning", "note", "question"] as const;
+/** Ranks of tasks, the most urgent first. A planned wait and a note are no faults, and a question can wait. */
+export const RANKS = ["critical", "wait", "warning", "note", "question"] as const;
 export type Rank = (typeof RANKS)[number];
 
 export type Action = { label: string } & ({ route: Route } | { copy: string } | { dialog: "awake" | "disclosure" });
@@ -53,7 +53,7 @@ export function verdictOn(view: NodeView | null, all: readonly Task[], id: strin
   // The bell counts further critical alerts. Nothing else would lead to a task of a lower rank.
   const rest = tasks.filter((task) => task !== first && task.actions.length > 0);
   const second = rest.find(({ rank }) => rank !== "critical") ?? rest[0] ?? null;
-  const isAmiss = first !== null && first.rank !== "note";
+  const isAmiss = first !== null && first.rank !== "note" && first.rank !== "wait";
   const flame = isAmiss && (isEmpty || health.flame === "lit") ? "needs_you" : isEmpty ? "unlit" : health.flame;
   const isWell =
     !isEmpty && view.clusters.some((cluster) => cluster.stage !== "exited" && (id === null || cluster.id === id));

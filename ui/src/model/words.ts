@@ -117,6 +117,7 @@ export function fixOf(kind: AlertKind): Fix {
     case "beacon_node_down":
     case "beacon_node_slow":
     case "other_chain":
+    case "no_finality":
       return "beacons";
     case "client_fails":
     case "clients_disk":

@@ -60,6 +60,7 @@ function anyWorld(seed: number): World {
     cluster.hasDuties = false;
     if (rarely())
       [cluster.stage, cluster.depositStep] = [pick("queued", "exited", "unknown"), pick({ kind: "unknown" }, ...STEPS)];
+    if (rarely()) cluster.pause = "This node waits.";
     if (rarely()) cluster.refuses = "the signing history is damaged";
     for (const { number, me } of cluster.seats) if (!me && rarely()) cluster.awaySinceMs.set(number, START_MS);
     cluster.seats = cluster.seats.map((seat) => ({ ...seat, asks_change: !seat.me && rarely() && rarely() }));
@@ -124,12 +125,37 @@ function verdictIn(scenario: keyof typeof SCENARIOS): Verdict {
   return verdictOn(facts.view, tasksIn(facts), null);
 }
 
+test("a planned wait is a calm banner above the chores", () => {
+  const { flame, first, second } = verdictIn("first-wait");
+  expect([flame, first?.rank, first?.actions, second?.text]).toEqual([
+    "working",
+    "wait",
+    [],
+    "Back up your key share.",
+  ]);
+});
+
+test("no second replacement is offered during a change", () => {
+  const offers = ({ tasks }: Verdict): boolean =>
+    tasks.some(({ actions }) => actions.some(({ label }) => label === "Replace…"));
+  expect([offers(verdictIn("dark")), offers(verdictIn("asked"))]).toEqual([true, false]);
+});
+
+test("an outage is not called harmless while the chain does not finalize", () => {
+  const world = new World();
+  for (const cluster of world.clusters)
+    for (const { number, me } of cluster.seats) if (!me) cluster.awaySinceMs.set(number, START_MS);
+  const view = world.view(START_MS);
+  const [outage] = tasksIn(known(world, { ...view, node: { ...view.node, lacks_finality: true } }));
+  expect(outage?.more).toMatch(/^The chain does not finalize/);
+});
+
 test.each([
   ["calm", GOOD, undefined],
   ["undisclosed", GOOD, "Tell the others which clients you run?"],
   ["unsaved", "Back up your key share.", undefined],
   ["dark", "Maya has been offline for 12 minutes.", undefined],
-  ["asked", "Tomás has been offline for 3 days.", "Maya asks to change the cluster."],
+  ["asked", "Maya asks to change the cluster.", "Tomás has been offline for 3 days."],
   ["blind", "Your node has no beacon node, so it performs no duties.", "Back up your key share."],
   [
     "other-network",

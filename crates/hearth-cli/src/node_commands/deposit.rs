@@ -104,6 +104,7 @@ struct Known {
     cluster: ClusterView,
     reply: DepositReply,
     backup_tested: bool,
+    lacks_finality: bool,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
@@ -231,7 +232,7 @@ fn withheld(known: &Known, verdict: Option<&DepositVerdict>) -> Option<String> {
 }
 
 fn state_json(known: &Known, verdict: Option<&DepositVerdict>) -> Value {
-    let Known { cluster, reply, backup_tested } = known;
+    let Known { cluster, reply, backup_tested, .. } = known;
     let withheld = reply.withheld.clone().or_else(|| withheld(known, verdict));
     let files = if withheld.is_some() { &[][..] } else { &reply.files };
 
@@ -254,7 +255,12 @@ async fn ask(node: &mut Client, which: &ClusterArguments) -> anyhow::Result<Know
     let view = node.status(StatusRequest {}).await?;
     let found = view.cluster(cluster)?.cloned();
     let Some(cluster) = found else { bail!("this node has no cluster") };
-    Ok(Known { cluster, reply, backup_tested: keys.tested_ms.is_some() })
+    Ok(Known {
+        cluster,
+        reply,
+        backup_tested: keys.tested_ms.is_some(),
+        lacks_finality: view.node.lacks_finality,
+    })
 }
 
 /// Amount from ETH.

@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
 use clap::Args;
-use hearth_api::client::Client;
 use hearth_api::commands::{DutiesReply, DutiesRequest, StatusRequest};
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark, Trace};
-use hearth_api::error::UiError;
+use hearth_api::view::ClusterView;
 use hearth_types::{ClusterId, DutyKind, ValidatorIndex};
 
 use super::which::ClusterArguments;
@@ -38,8 +37,9 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
         let mut node = arguments.node.connect().await?;
+        let wanted = arguments.which.of(&mut node).await?;
         let request = DutiesRequest {
-            cluster: arguments.which.of(&mut node).await?,
+            cluster: wanted,
             validator: arguments.validator.map(ValidatorIndex::new),
             only_misses: arguments.misses,
             before: None,
@@ -49,21 +49,31 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         if arguments.node.json {
             print_json(&reply);
         } else {
-            let names = names(&reply, &mut node).await?;
+            let mut clusters = node.status(StatusRequest {}).await?.clusters;
+            clusters.retain(|cluster| wanted.is_none_or(|id| id == cluster.id));
+            for wait in BTreeSet::from_iter(clusters.iter().filter_map(wait_line)) {
+                output::line(wait);
+            }
+            let names = names(&reply, clusters);
             output::line(text(&reply, &names, arguments.misses, now_ms()));
         }
         Ok(ExitCode::SUCCESS)
     })
 }
 
+/// Reason why the current duties of a cluster are missing in the list.
+fn wait_line(cluster: &ClusterView) -> Option<String> {
+    let sentence = if cluster.another_signs { &cluster.health.sentence } else { cluster.pause.as_ref()? };
+    Some(format!("{sentence}\nDuties of this wait are listed only if the other operators perform them.\n"))
+}
+
 /// Names of the clusters, if the duties belong to more than one.
-async fn names(reply: &DutiesReply, node: &mut Client) -> Result<BTreeMap<ClusterId, String>, UiError> {
+fn names(reply: &DutiesReply, known: Vec<ClusterView>) -> BTreeMap<ClusterId, String> {
     let clusters: BTreeSet<_> = reply.duties.iter().map(|duty| duty.cluster).collect();
     if clusters.len() < 2 {
-        return Ok(BTreeMap::new());
+        return BTreeMap::new();
     }
-    let known = node.status(StatusRequest {}).await?.clusters;
-    Ok(known.into_iter().map(|cluster| (cluster.id, cluster.name)).collect())
+    known.into_iter().map(|cluster| (cluster.id, cluster.name)).collect()
 }
 
 fn text(reply: &DutiesReply, names: &BTreeMap<ClusterId, String>, misses: bool, now_ms: u64) -> String {

@@ -294,7 +294,7 @@ export type AlertKind = { "code": "not_signing",
   /** Address in the plan. */
   planned: string, } | { "code": "signed_elsewhere",
   /** Number of affected validators. */
-  validators: number, } | { "code": "other_chain" } | { "code": "leaving",
+  validators: number, } | { "code": "other_chain" } | { "code": "no_finality" } | { "code": "leaving",
   /** Number of exiting validators. */
   validators: number,
   /** Whole days until the last of them has no more duties. */
@@ -1087,8 +1087,10 @@ export type ClusterView = {
   health: Health,
   /** Effects of the network upgrade Gloas. */
   gloas: GloasView,
-  /** Sentence about a planned pause in which no operator signs. */
+  /** Reason and end of a planned wait, in whole sentences, while it needs no alert. */
   pause: string | null,
+  /** Whether all operators wait, because another program seems to sign for the validators. */
+  another_signs: boolean,
   /** End of the last possible duty, if all validators have an exit on the chain. */
   needed_until_ms: number | null, };
 
@@ -2278,6 +2280,8 @@ export type NodeInfo = {
   started_ms: number,
   /** Whether it is within quiet hours, in which only critical alerts are sent. */
   quiet: boolean,
+  /** Whether its beacon node has reported that the chain does not finalize. */
+  lacks_finality: boolean,
   /** Unexpected exits and other incidents of its process. */
   incidents: NodeIncidents,
   /** Whether it keeps its computer awake. */

@@ -280,6 +280,8 @@ pub enum AlertKind {
     },
     /// The operators attest to a chain that this node's beacon nodes do not follow.
     OtherChain,
+    /// The chain does not finalize.
+    NoFinality,
     /// Validators are about to exit.
     Leaving {
         /// Number of exiting validators.

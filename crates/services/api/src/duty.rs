@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// Code of a duty that this node found on the chain afterwards, because it was off or had no beacon node.
 pub const DUTY_UNKNOWN: &str = "duty_unknown";
-/// Code of a duty in a planned pause for a change of key shares.
+/// Code of a duty in a planned wait of this node.
 pub const PLANNED_PAUSE: &str = "planned_pause";
 
 /// Whether blocks show the result of such a duty.

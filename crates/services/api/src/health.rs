@@ -17,7 +17,7 @@ pub enum HealthState {
     Low,
     /// Signing, but the owner has to do something.
     NeedsYou,
-    /// Starting or stopping.
+    /// Starting, stopping or in a planned wait.
     Working,
     /// Unknown.
     #[default]

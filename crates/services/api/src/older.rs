@@ -14,7 +14,7 @@ const DUTY: (&str, &str) = ("builder_auth", "proposer_preferences");
 /// Check that was added after level 0.
 const CHECK: &str = "reboot";
 /// Kinds of alerts that were added after level 0.
-const ALERTS: [&str; 34] = [
+const ALERTS: &[&str] = &[
     "alerts_not_sent",
     "budget",
     "change_requested",
@@ -27,6 +27,7 @@ const ALERTS: [&str; 34] = [
     "lido_exit",
     "local_socket_failed",
     "no_builders",
+    "no_finality",
     "node_away",
     "node_exited",
     "node_keeps_exiting",

@@ -88,6 +88,9 @@ pub struct NodeInfo {
     pub started_ms: u64,
     /// Whether it is within quiet hours, in which only critical alerts are sent.
     pub quiet: bool,
+    /// Whether its beacon node has reported that the chain does not finalize.
+    #[serde(default)]
+    pub lacks_finality: bool,
     /// Unexpected exits and other incidents of its process.
     #[serde(default)]
     pub incidents: NodeIncidents,
@@ -303,9 +306,12 @@ pub struct ClusterView {
     /// Effects of the network upgrade Gloas.
     #[serde(default)]
     pub gloas: GloasView,
-    /// Sentence about a planned pause in which no operator signs.
+    /// Reason and end of a planned wait, in whole sentences, while it needs no alert.
     #[serde(default)]
     pub pause: Option<String>,
+    /// Whether all operators wait, because another program seems to sign for the validators.
+    #[serde(default)]
+    pub another_signs: bool,
     /// End of the last possible duty, if all validators have an exit on the chain.
     #[serde(default)]
     pub needed_until_ms: Option<u64>,
@@ -355,6 +361,7 @@ pub(crate) fn cluster_view() -> ClusterView {
     ClusterView {
         needed_until_ms: None,
         pause: None,
+        another_signs: false,
         id: ClusterId::new([1; 32]),
         name: "four".into(),
         stage: ClusterStage::Active,

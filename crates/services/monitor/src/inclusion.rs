@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use hearth_api::performance::VoteSums;
-use hearth_beacon::{AttestationRewards, BeaconNodes, BlockId, ChainEvent, NodeStatus};
+use hearth_beacon::{AttestationRewards, BeaconNodes, BlockId, ChainEvent, NodeStatus, is_finalizing};
 use hearth_duties::BeaconFailure;
 use hearth_history::chain_search::{
     BalanceQuestion, BalanceSearch, DETAILED_EPOCHS, DueRewards, DutyQuery, EpochSearch, Found,
@@ -23,7 +23,7 @@ use hearth_types::{ChainSpec, ClusterId, Duty, DutyKind, Epoch, Slot, UnixMillis
 use tokio::sync::{mpsc, watch};
 
 use crate::metrics::Metrics;
-use crate::status::{Finding, StatusSender};
+use crate::status::{Finding, StatusEvent, StatusSender};
 
 /// Most blocks, and most payloads, requested in one slot. After an outage, the search catches up gradually.
 const BLOCKS: usize = 8;
@@ -181,7 +181,7 @@ pub async fn run_searches(
                         continue;
                     }
                     if reviewed.replace(epoch) != Some(epoch) {
-                        review(&mut search, &balances, beacon, epoch).await;
+                        review(&mut search, &balances, beacon, epoch, finds).await;
                     }
                     balances.set_watched(&watched.borrow());
                     let others = watches.question(epoch, &watched.borrow(), &balances.ours());
@@ -292,16 +292,37 @@ async fn duties_of(
 }
 
 /// Runs once in an epoch: follows finality, and looks for proposals that this node did not know.
-async fn review(search: &mut Search, balances: &BalanceSearch, beacon: &BeaconNodes, now: Epoch) {
+async fn review(
+    search: &mut Search,
+    balances: &BalanceSearch,
+    beacon: &BeaconNodes,
+    now: Epoch,
+    finds: &ResultReceivers,
+) {
     if !balances.ours().is_empty() {
         // The search for each known proposal of that epoch still waits for finality.
         add_proposals(search, balances, beacon, now.saturating_sub(2)).await;
     }
-    if search.awaits_finality()
-        && let Some(slot) = beacon.finalized_slot().await
-    {
-        search.finalize(slot);
+    if !search.awaits_finality() && finds.clusters.ids().is_empty() {
+        return;
     }
+    let head_of = |status: &NodeStatus| status.head_slot.filter(|_| status.usable() && !status.stalled);
+    let head = beacon.status().borrow().iter().filter_map(head_of).min();
+    let Some(finalized) = beacon.finalized_slot().await else { return };
+    if search.awaits_finality() {
+        search.finalize(finalized);
+    }
+    if let Some(finalizes) = head.and_then(|head| finalizes(balances.spec(), finalized, head)) {
+        finds.events.send(StatusEvent::Finalizes(finalizes));
+    }
+}
+
+/// Whether a chain with these blocks finalizes. The clock does not count, because it may be ahead. `None`: the chain
+/// is new, and has only its genesis as a checkpoint.
+fn finalizes(spec: &ChainSpec, finalized: Slot, head: Slot) -> Option<bool> {
+    // The block of a checkpoint is in the previous epoch if the first slot is empty.
+    let checkpoint = spec.epoch_of(Slot::new(finalized.get().checked_sub(1)?)).next();
+    Some(is_finalizing(checkpoint, spec.epoch_of(head)))
 }
 
 /// Searches for the blocks of our validators in a past epoch.
@@ -508,6 +529,21 @@ mod tests {
     use hearth_types::{ForkName, ForkSchedule, ForkVersion, Root, ScheduledFork};
 
     use super::*;
+
+    #[test]
+    fn chain_lacks_finality_five_epochs_after_its_checkpoint() {
+        let spec = hearth_testkit::chain_spec(hearth_types::ForkName::Fulu, 32);
+        for (name, finalized, head, expected) in [
+            ("healthy", 320, 384, Some(true)),
+            ("four epochs", 320, 479, Some(true)),
+            ("four epochs, and an empty first slot", 319, 479, Some(true)),
+            ("five epochs", 320, 480, Some(false)),
+            ("old report of the head", 320, 100, Some(true)),
+            ("new chain", 0, 480, None),
+        ] {
+            assert_eq!(finalizes(&spec, Slot::new(finalized), Slot::new(head)), expected, "{name}");
+        }
+    }
 
     #[test]
     fn each_slot_has_one_search_after_its_duties() {

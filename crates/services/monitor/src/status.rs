@@ -51,7 +51,7 @@ pub use chain_access::OwnChain;
 use cluster_state::ClusterState;
 pub use dependencies::Descriptions;
 pub use duty_finder::DutyFinder;
-use duty_log::{DutyResult, SEARCHED_EPOCHS, is_unsettled};
+use duty_log::{DutyResult, SEARCHED_EPOCHS, counts, is_unsettled};
 pub use event::{
     ClusterEvent, ClusterStatusSender, Followed, PlannedStart, SigningObstacle, StatusEvent, StatusSender,
 };
@@ -243,6 +243,7 @@ impl StatusTask {
                 }
             }
             StatusEvent::NoChain => {
+                self.view.node.lacks_finality = false;
                 self.view.network = None;
                 self.view.slot = None;
                 self.followed = None;
@@ -270,6 +271,7 @@ impl StatusTask {
                 self.followed_ms = now.get();
                 self.states.values().for_each(|state| self.search_duties(state.duty_log().newest_first(), now));
             }
+            StatusEvent::Finalizes(finalizes) => self.view.node.lacks_finality = !finalizes,
             StatusEvent::Machine(machine) => self.machine = machine,
             StatusEvent::Awake(awake) => self.view.node.awake = awake,
             StatusEvent::Updates(updates) => self.view.node.updates = *updates,
@@ -360,7 +362,9 @@ impl StatusTask {
             }
             Some(DutyResult::Corrected(record) | DutyResult::Unseen(record)) => record,
         };
-        if let Some(history) = &self.history {
+        if let Some(history) = &self.history
+            && counts(&record)
+        {
             history.keep(record);
         }
     }
@@ -478,8 +482,7 @@ impl StatusTask {
             let Some(state) = self.states.get_mut(&cluster.id) else { continue };
             cluster.gloas.from_ms = spec.and_then(gloas_from);
             cluster.asks_disclosure = state.asks_disclosure(cluster);
-            cluster.refuses = state.refuses(cluster.stage, spec, now);
-            cluster.pause = state.pause(now);
+            state.show_wait(cluster, spec, now);
             self.alerts.plan_pause(cluster.id, cluster.pause.is_some());
             self.alerts.set_stopped(cluster.id, state.stopped_validators());
             for record in spec.map(|spec| state.take_results(spec, now)).unwrap_or_default() {

@@ -11,6 +11,7 @@ mod computer;
 mod definition;
 mod duties;
 mod engine;
+mod finality;
 mod findings;
 mod forks;
 mod node;

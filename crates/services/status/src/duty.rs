@@ -76,7 +76,7 @@ mod tests {
         for (code, expected, suggested) in [
             ("fetch_bn_error", "Your beacon node did not respond", Some("Check your beacon node.")),
             (DUTY_UNKNOWN, "This node took no part", None),
-            (PLANNED_PAUSE, "The cluster paused", None),
+            (PLANNED_PAUSE, "This node waited", None),
             ("no_consensus", "The operators did not agree", None),
             ("no_local_vc_signature", "This node did not sign", Some("The details show the reason.")),
             ("no_peer_signatures", "Only 2 of the 3 needed", Some("Missing: Maya, operator 4.")),

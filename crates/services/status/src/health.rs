@@ -34,6 +34,10 @@ impl JudgedView {
 pub fn judge(mut view: NodeView) -> JudgedView {
     view.make_plain();
     set_health(&mut view);
+    if view.node.lacks_finality {
+        // The estimates lack the inactivity leak.
+        view.clusters.iter_mut().for_each(|cluster| cluster.earnings.miss = None);
+    }
     describe(&mut view);
     assess(&mut view);
     JudgedView { view }
@@ -112,8 +116,16 @@ const MISSES: usize = 2;
 /// slashing. Other nodes do not report why they do not sign.
 fn others_sign(cluster: &ClusterView) -> bool {
     let results = cluster.strip.iter().rev().filter(|duty| duty.mark != Mark::Waiting).take(MISSES);
-    let is_running = cluster.stage == ClusterStage::Active && cluster.slashed == 0;
+    let is_running = cluster.stage == ClusterStage::Active && cluster.slashed == 0 && !cluster.another_signs;
     is_running && results.filter(|duty| duty.mark == Mark::Missed).count() < MISSES
+}
+
+/// Whether an alert is open, more than information, and about this cluster or the whole node.
+fn affects(alert: &Alert, cluster: &ClusterView) -> bool {
+    alert.resolved_ms.or(alert.recovering_since_ms).is_none()
+        && !alert.is_resting()
+        && alert.severity > Severity::Info
+        && alert.cluster.is_none_or(|id| id == cluster.id)
 }
 
 impl HealthInputs {
@@ -129,13 +141,7 @@ impl HealthInputs {
             let seats = cluster.seats.iter().filter(may_sign).filter(|seat| wanted.contains(&seat.state));
             u8::try_from(seats.count()).unwrap_or(u8::MAX)
         };
-        let open = alerts.iter().filter(|alert| {
-            alert.resolved_ms.or(alert.recovering_since_ms).is_none()
-                && !alert.is_resting()
-                && alert.severity > Severity::Info
-                && alert.cluster.is_none_or(|id| id == cluster.id)
-        });
-        let open: Vec<&Alert> = open.collect();
+        let open: Vec<&Alert> = alerts.iter().filter(|alert| affects(alert, cluster)).collect();
         // Of several equally severe alerts, the first one that the owner can act on.
         let worst = open.iter().min_by_key(|alert| (Reverse(alert.severity), alert.action.is_none()));
         let with_action = open.iter().filter(|alert| alert.action.is_some());
@@ -163,8 +169,9 @@ impl HealthInputs {
 fn set_health(view: &mut NodeView) {
     for cluster in &mut view.clusters {
         cluster.health = HealthInputs::of(&view.node.state, cluster, &view.alerts).health();
-        // The other operators are connected then, and sign nothing either.
-        if let (Some(pause), NodeState::Running) = (&cluster.pause, &view.node.state) {
+        let is_urgent = |alert: &Alert| alert.severity == Severity::Critical && affects(alert, cluster);
+        let is_calm = view.node.state == NodeState::Running && !view.alerts.iter().any(is_urgent);
+        if is_calm && let Some(pause) = &cluster.pause {
             cluster.health.flame = HealthState::Working;
             cluster.health.sentence = pause.clone();
         }
@@ -363,6 +370,8 @@ mod tests {
             let cluster = ClusterView { refuses: Some("r".into()), seats, slashed, strip, ..cluster_view() };
             let health = HealthInputs::of(&NodeState::Running, &cluster, &[]).health();
             assert_eq!((health.flame, health.here, health.spare), (flame, 3, 0), "{name}: {}", health.sentence);
+            let waiting = ClusterView { another_signs: true, ..cluster };
+            assert_eq!(HealthInputs::of(&NodeState::Running, &waiting, &[]).health().flame, HealthState::Dark);
         }
     }
 

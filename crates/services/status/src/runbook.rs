@@ -55,6 +55,11 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         Steps::DiskLow => now.disk_low(),
         Steps::Clients(topic) => clients::steps(topic),
         Steps::OtherChain => now.other_chain(),
+        Steps::NoFinality => vec![
+            step(text!("runbook.stayOnline"), None, None),
+            step(text!("runbook.compareFinality"), None, None),
+            step(text!("runbook.finalizesAgain"), None, None),
+        ],
         Steps::SignedTwice => now.signed_twice(),
         Steps::Equivocated { name } => now.equivocated(name),
     };
@@ -67,6 +72,7 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
 /// Cost of waiting with the steps, as a sentence.
 pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
     match definition(kind).waiting {
+        Waiting::Misses if now.view.node.lacks_finality => text!("runbook.wait.leak"),
         Waiting::Misses => now.cost_of_misses(),
         Waiting::Slashing => text!("runbook.wait.slashing"),
         Waiting::Spare => text!("runbook.wait.spare"),

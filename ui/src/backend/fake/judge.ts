@@ -30,6 +30,7 @@ export function judge(state: NodeState, cluster: ClusterView, alerts: readonly A
   });
   if (state.kind === "starting") return verdict("working", `Starting: ${state.waiting_for}.`);
   if (state.kind === "stopping") return verdict("working", "Stopping: the node finishes the current duty first.");
+  if (cluster.pause !== null && first?.severity !== "critical") return verdict("working", cluster.pause);
   if (cluster.refuses !== null) {
     return here < needed
       ? verdict("dark", `Not signing: ${cluster.refuses}.`)

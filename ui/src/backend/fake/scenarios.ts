@@ -132,6 +132,15 @@ export const SCENARIOS = {
     world.node = { kind: "starting", waiting_for: "opening the key shares" };
     [world.clusters, world.beacons, world.network] = [[], [], null];
   },
+  "first-wait": (world: World) => {
+    world.backedUp = false;
+    for (const cluster of world.clusters) {
+      cluster.hasDuties = false;
+      cluster.refuses = "it checks its signing history with the other operators";
+      cluster.pause =
+        "Signing begins by 14:25. Until then, Hearth checks that no other program signs for the validators. Keep any earlier one stopped.";
+    }
+  },
   refusing: (world: World) => {
     const reason = "the signing history is damaged";
     for (const cluster of world.clusters) cluster.refuses = reason;

@@ -83,6 +83,7 @@ export type FakeCluster = {
   queue?: DepositQueue;
   /** Reason why the node must not sign for it. */
   refuses?: string;
+  pause?: string;
   /** State of exits, by validator index. */
   exits: Map<string, ExitDetail>;
   /** Fee recipient, if it differs from the cluster lock. */
@@ -183,6 +184,7 @@ export class World {
         state: this.node,
         started_ms: START_MS - 3 * 86_400_000,
         quiet: false,
+        lacks_finality: false,
         incidents: { exit: null, absence: null, channels_unreadable: null, socket_failed: null, signer_in_node: null },
         awake: this.awake,
         restart: restartTime(this.clusters, this.network, nowMs),
@@ -236,7 +238,8 @@ export class World {
     const duties = book?.until(nowMs) ?? [];
     const view: ClusterView = {
       id: cluster.id,
-      pause: null,
+      pause: cluster.pause ?? null,
+      another_signs: false,
       needed_until_ms: null,
       name: cluster.name,
       stage: cluster.stage,

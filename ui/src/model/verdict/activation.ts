@@ -19,6 +19,7 @@ export function nextStep(cluster: ClusterView, { view, validators, nowMs }: Know
   });
   if (step.kind === "elsewhere") return [{ ...says(t("activation.elsewhere")), rank: "critical" }];
   if (step.kind === "unknown") return [says(t("activation.unknown"))];
+  if (step.kind === "settling" && view.node.lacks_finality) return [says(t("activation.noFinality"))];
   if (step.kind === "settling")
     return [{ ...says(t("activation.settling")), ...(queue === null ? {} : { more: queueProgress(queue, nowMs) }) }];
   if (step.kind === "complete") {

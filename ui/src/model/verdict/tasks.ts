@@ -62,13 +62,14 @@ export function tasksIn(known: Known): Task[] {
   }
   // Any operator can keep requests open, so they get only one place before the other warnings.
   const asked = view.clusters.flatMap((cluster) => requests(cluster, known));
-  tasks.push(...view.clusters.flatMap((cluster) => offline(cluster, known)), ...asked.slice(0, 1));
+  tasks.push(...asked.slice(0, 1), ...view.clusters.flatMap((cluster) => offline(cluster, known)));
   for (const alert of view.alerts.filter((one) => isOpen(one) && !hasTask(one, known))) {
     const { severity, cluster, title } = alert;
     tasks.push({
       rank: severity === "critical" ? "critical" : "warning",
       cluster,
       text: `${title}.`,
+      ...(alert.kind.code === "no_finality" ? { more: alert.text } : {}),
       actions: [toAlerts(cluster)],
     });
   }
@@ -109,10 +110,13 @@ function opens(label: string, name: ClusterRoute["name"], { id }: ClusterView, o
 
 /** This node or the whole cluster does not sign. */
 function signing(cluster: ClusterView, { view, nowMs }: Known): Task[] {
+  if (cluster.health.sentence === cluster.pause)
+    return [{ rank: "wait", cluster: cluster.id, text: cluster.pause, actions: [] }];
   if (!isSilent(cluster)) return [];
   const { id, refuses: reason, health, needed } = cluster;
   const task = { rank: "critical", cluster: id, actions: [toAlerts(id)] } as const;
   if (cluster.stage !== "active") return [{ ...task, text: health.sentence }];
+  if (cluster.another_signs) return [{ ...task, text: t("paused.anotherSigns"), more: t("paused.stopIt") }];
   if (reason !== null) {
     const others = cluster.seats.filter(({ me, state }) => !me && (state === "here" || state === "slow")).length;
     // The cause may stop the other operators as well, such as a slashing.
@@ -129,18 +133,21 @@ function signing(cluster: ClusterView, { view, nowMs }: Known): Task[] {
     missing.length === 0 ? since : `${since} ${t("stopped.waiting", { names: names(missing.map(operatorName)) })}`;
   const cost =
     lost === null || view.network === null ? "" : t("stopped.lost", { amount: estimate(lost, view.network.coin) });
+  const risk = view.node.lacks_finality ? t("outcome.leak") : `${cost} ${t("stopped.cost")}`.trim();
   // An alert with an action has its cause on this computer.
   const own = alert?.action ?? null;
   const write =
     own === null && missing.length > 0 ? [{ label: t("note.copy"), copy: missingNote(missing, cluster, nowMs) }] : [];
-  return [{ ...task, text, more: own ?? `${cost} ${t("stopped.cost")}`.trim(), actions: [...write, ...task.actions] }];
+  return [{ ...task, text, more: own ?? risk, actions: [...write, ...task.actions] }];
 }
 
 /** Operators whose signatures are missing. */
-function offline(cluster: ClusterView, { view, nowMs }: Known): Task[] {
+function offline(cluster: ClusterView, { view, nowMs, forming, keys }: Known): Task[] {
   const { id, stage, health } = cluster;
   if (isSilent(cluster) && cluster.refuses === null) return [];
   const spare = health.spare === 0 ? t("verdict.noSpare") : count("cluster.spare", health.spare);
+  const isChanging =
+    forming !== null || switchIn(keys[id] ?? {}) !== null || cluster.seats.some((seat) => seat.asks_change);
   return missingOperators(cluster).flatMap((seat): Task[] => {
     const alerts = view.alerts.filter(
       (one) => one.cluster === id && "seat" in one.kind && one.kind.seat === seat.number && isOpen(one),
@@ -159,7 +166,7 @@ function offline(cluster: ClusterView, { view, nowMs }: Known): Task[] {
         ...(stage === "active" && ["lit", "low", "needs_you"].includes(health.flame) ? { more: spare } : {}),
         actions: [
           { label: t("note.copy"), copy: missingNote([seat], cluster, nowMs) },
-          opens(t("operators.replace"), "change-keys", cluster, seat.number),
+          ...(isChanging ? [] : [opens(t("operators.replace"), "change-keys", cluster, seat.number)]),
         ],
       },
     ];

@@ -48,6 +48,7 @@
     border-radius: var(--radius-card);
     background: var(--ok-soft);
   }
+  section.wait,
   section.note {
     --tone: var(--info);
     background: var(--info-soft);

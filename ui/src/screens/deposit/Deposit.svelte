@@ -107,7 +107,9 @@
       <p role="alert"><strong>{t("deposit.stopText")}</strong></p>
     </Card>
   {:else if step.kind === "settling"}
-    <Card title={t("deposit.settling")}><p role="status">{t("deposit.settlingText")}</p></Card>
+    <Card title={node.view?.node.lacks_finality === true ? t("deposit.noFinality") : t("deposit.settling")}>
+      <p role="status">{t("deposit.settlingText")}</p>
+    </Card>
   {:else if step.kind === "unknown"}
     <Card title={t("deposit.unknown")}><p role="status">{t("deposit.unknownText")}</p></Card>
   {:else if reply.withheld !== undefined}

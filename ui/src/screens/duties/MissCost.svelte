@@ -26,7 +26,9 @@
 </script>
 
 <p class="small">
-  {#if gwei !== null && coin !== null}
+  {#if node.view?.node.lacks_finality === true}
+    {t("outcome.leak")}
+  {:else if gwei !== null && coin !== null}
     {t("earnings.missCost", { amount: estimate(gwei, coin) })}
   {:else}
     {familyOf(duty.kind) === "propose" ? t("outcome.costBlock") : t("outcome.cost")}

@@ -11,7 +11,7 @@
   import { changeIn } from "../../model/key-shares";
   import AssignSeat from "./AssignSeat.svelte";
   import Invite from "./Invite.svelte";
-  import { checkWord, isOrganizer, nameIn, numberOf, seatName, seatState } from "./words";
+  import { checkWord, isOrganizer, nameIn, numberOf, reachOf, seatName, seatState } from "./words";
 
   /** Seats with their operators and progress. The organizer assigns the free seats here. `changed`: cluster of a change. */
   let {
@@ -21,6 +21,9 @@
   }: { forming: Forming; model: FormingModel; changed?: ClusterView | null } = $props();
   const change = $derived(changeIn(forming));
   const mayFree = $derived(isOrganizer(forming) && forming.stage !== "ceremony");
+  // The request contains the invitation, which needs a way to this node.
+  const isUnsent = $derived(isOrganizer(forming) && ["none", "checking"].includes(reachOf(forming)?.way ?? ""));
+  const asked = $derived(isUnsent ? t("seats.notAsked") : t("seats.asked"));
   let inviting = $state<number | null>(null);
   let naming = $state<number | null>(null);
   let freeing = $state<number | null>(null);
@@ -71,7 +74,7 @@
         <div class="row">
           <span class="number" aria-hidden="true">{numberOf(seat)}</span>
           <h3>{name}</h3>
-          <Tag tone={state.tone}>{!seat.taken && stays(seat) ? t("seats.asked") : state.word}</Tag>
+          <Tag tone={state.tone}>{!seat.taken && stays(seat) ? asked : state.word}</Tag>
           <!-- Nodes of earlier versions do not report it. -->
           {#if typeof seat.rtt_ms === "number"}<span class="small muted">
               {t("seats.latency", { ms: seat.rtt_ms })}

@@ -136,7 +136,7 @@ fn lock(seat: &OperatorStatus, cluster: &ClusterView) -> String {
 }
 
 /// State of the deposit on the chain.
-pub(super) fn step(Known { cluster, reply, .. }: &Known) -> String {
+pub(super) fn step(Known { cluster, reply, lacks_finality, .. }: &Known) -> String {
     let money = |amount: &Gwei| Coin::of(&reply.network).exact(amount.get());
     match &cluster.deposit.step {
         DepositStep::Unknown | DepositStep::First { .. } | DepositStep::Rest { .. } if reply.lido.is_some() => {
@@ -165,6 +165,9 @@ pub(super) fn step(Known { cluster, reply, .. }: &Known) -> String {
                 ""
             }
         ),
+        DepositStep::Settling { .. } if *lacks_finality => {
+            "The first deposit is in a new block. Wait until the chain finalizes again".into()
+        }
         DepositStep::Settling { .. } => {
             "The first deposit is in a new block. Wait until that is final, about 15 minutes".into()
         }
@@ -322,7 +325,7 @@ mod tests {
             deposit: DepositView { step, ..DepositView::default() },
             ..cluster_view()
         };
-        Known { cluster, reply, backup_tested: true }
+        Known { cluster, reply, backup_tested: true, lacks_finality: false }
     }
 
     /// Text with a verdict that allows the deposit.

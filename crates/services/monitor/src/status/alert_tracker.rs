@@ -63,7 +63,7 @@ impl AlertTracker {
         self.engine.refused(cluster, reason);
     }
 
-    /// Records whether this node signs nothing for a cluster because of a planned change.
+    /// Records whether this node signs nothing for a cluster because of a planned wait.
     pub(super) fn plan_pause(&mut self, cluster: ClusterId, is_planned: bool) {
         self.engine.plan_pause(cluster, is_planned);
     }

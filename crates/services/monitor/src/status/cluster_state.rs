@@ -2,6 +2,7 @@
 
 mod refusal;
 mod validators;
+mod wait;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,6 +26,7 @@ use hearth_types::{
     operators_needed,
 };
 use validators::{exiting_validators, follow_exits, needed_until, stage, update_validators};
+use wait::Wait;
 
 use super::absence;
 use super::dependencies::DependencyFacts;
@@ -45,6 +47,7 @@ pub(super) struct ClusterState {
     facts: ClusterReply,
     /// Progress of the signing gate, and its time.
     readiness: Option<(SigningReadiness, UnixMillis)>,
+    wait: Option<Wait>,
     /// Error of its latest request for past attestations.
     watch_failure: Option<String>,
     /// Latest time at which the new key shares of a changed cluster sign, if its operators switch as planned.
@@ -86,6 +89,7 @@ impl ClusterState {
             features: membership.features,
             facts: membership.facts,
             readiness: None,
+            wait: None,
             watch_failure: None,
             planned_start: None,
             awaited_operators: Vec::new(),

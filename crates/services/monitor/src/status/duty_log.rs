@@ -1,6 +1,7 @@
 //! Log of the latest duties, built from their events.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use hearth_api::commands::MAX_DUTIES;
 use hearth_api::duty::{
@@ -42,8 +43,8 @@ pub(super) struct DutyLog {
     records: BTreeMap<Duty, Box<DutyRecord>>,
     /// Duties with a result that the alerts do not know.
     unreported: BTreeSet<Duty>,
-    /// Latest time at which the cluster paused as planned.
-    pub(super) paused_until: Option<UnixMillis>,
+    /// Latest time in which this node signed nothing on purpose.
+    pub(super) waited: Option<RangeInclusive<UnixMillis>>,
     /// End of the last absence of this node.
     pub(super) away_until: Option<UnixMillis>,
 }
@@ -55,7 +56,7 @@ impl DutyLog {
             needed: membership.facts.needed,
             records: BTreeMap::new(),
             unreported: BTreeSet::new(),
-            paused_until: None,
+            waited: None,
             away_until: None,
         }
     }
@@ -108,7 +109,7 @@ impl DutyLog {
             }
             DutyEvent::Finished { duty, validators, failure, signers, fetched_ms, after_ms, .. } => {
                 let needed = self.needed;
-                let is_planned = Some(spec.due(*duty)) <= self.paused_until;
+                let is_planned = self.has_waited(spec.due(*duty));
                 self.unreported.insert(*duty);
                 let record = self.record(spec, *duty)?;
                 record.validator_count = count(&validators.len());
@@ -154,7 +155,7 @@ impl DutyLog {
         if self.records.get(&duty).is_some_and(|known| known.outcome != DutyOutcome::Waiting) {
             return self.on_chain(duty, on_chain);
         }
-        let code = if Some(spec.due(duty)) <= self.paused_until { PLANNED_PAUSE } else { DUTY_UNKNOWN };
+        let code = if self.has_waited(spec.due(duty)) { PLANNED_PAUSE } else { DUTY_UNKNOWN };
         let miss =
             Miss { stage: DutyStage::Fetch, code, detail: "", needed: self.needed, arrived: 0, missing: &[] };
         let record = DutyRecord {
@@ -181,7 +182,7 @@ impl DutyLog {
         }
         let was_missed = record.mark() == Mark::Missed;
         record.on_chain = Some(on_chain);
-        if record.mark() == Mark::Missed && !was_missed {
+        if record.mark() == Mark::Missed && !was_missed && counts(record) {
             tracing::warn!(%duty, validators = record.validator_count, "duty not on the chain");
             self.unreported.insert(duty);
         }
@@ -199,7 +200,11 @@ impl DutyLog {
         let records = &self.records;
         let taken =
             self.unreported.extract_if(.., |duty| !records.get(duty).is_some_and(|record| waits(record)));
-        taken.filter_map(|duty| records.get(&duty)).map(|record| &**record).collect()
+        taken
+            .filter_map(|duty| records.get(&duty))
+            .map(|record| &**record)
+            .filter(|record| counts(record))
+            .collect()
     }
 
     /// Duties without a result, newest first.
@@ -207,9 +212,26 @@ impl DutyLog {
         self.newest_first().filter(|record| record.outcome == DutyOutcome::Waiting)
     }
 
-    /// All duties in the log, newest first.
+    /// All duties in the log that count, newest first.
     pub(super) fn newest_first(&self) -> impl Iterator<Item = &DutyRecord> {
-        self.records.values().rev().map(|record| &**record)
+        self.records.values().rev().map(|record| &**record).filter(|record| counts(record))
+    }
+
+    /// Whether an attestation of the cluster has a result.
+    pub(super) fn has_attestations(&self) -> bool {
+        self.newest_first()
+            .any(|record| record.kind == DutyKind::Attester && record.outcome != DutyOutcome::Waiting)
+    }
+
+    /// Whether the chain has an attestation that was due in a wait, at `from` or later, while the cluster made none.
+    pub(super) fn has_foreign_vote(&self, from: UnixMillis) -> bool {
+        let is_vote = |record: &DutyRecord| record.kind == DutyKind::Attester && record.due_ms >= from.get();
+        let is_included = |record: &DutyRecord| record.on_chain.as_ref().and_then(OnChain::worst).is_some();
+        !self.has_attestations() && self.records.values().any(|record| is_vote(record) && is_included(record))
+    }
+
+    fn has_waited(&self, due: UnixMillis) -> bool {
+        self.waited.as_ref().is_some_and(|waited| waited.contains(&due))
     }
 
     /// Marks of the latest duties, oldest first.
@@ -232,6 +254,13 @@ impl DutyLog {
         }
         self.records.get_mut(&duty).map(|record| &mut **record)
     }
+}
+
+/// Whether a duty is listed and stored. One of a planned wait is neither missed nor done, unless the other operators
+/// have decided it. The chain cannot show which program has signed.
+pub(super) fn counts(record: &DutyRecord) -> bool {
+    let is_waited = matches!(&record.outcome, DutyOutcome::Missed { code, .. } if code == PLANNED_PAUSE);
+    !is_waited || record.trace.agreed_ms.is_some()
 }
 
 /// New record of a duty.
@@ -292,7 +321,7 @@ mod tests {
             needed: 3,
             records: BTreeMap::new(),
             unreported: BTreeSet::new(),
-            paused_until: None,
+            waited: None,
             away_until: None,
         };
         let taken = |kind| DutyEvent::Submitted {
@@ -330,7 +359,7 @@ mod tests {
                 needed: 3,
                 records: BTreeMap::new(),
                 unreported: BTreeSet::new(),
-                paused_until: None,
+                waited: None,
                 away_until: None,
             };
             for slot in (0..1_500).map(|number| Slot::new(number * slots_between)) {

@@ -47,6 +47,8 @@ pub enum StatusEvent {
     NoChain,
     /// The beacon nodes follow the network of no cluster. The text says so.
     OtherNetwork(String),
+    /// Whether the chain finalizes.
+    Finalizes(bool),
     /// A change has replaced this cluster.
     Replaced(ClusterId),
     /// The node performs duties, or has no cluster.

@@ -78,6 +78,7 @@ impl Membership {
             health: hearth_api::health::Health::default(),
             needed_until_ms: None,
             pause: None,
+            another_signs: false,
         }
     }
 }

@@ -72,6 +72,7 @@ pub(crate) enum Steps<'a> {
     DiskLow,
     Clients(ClientsTopic),
     OtherChain,
+    NoFinality,
     SignedTwice,
     Equivocated {
         name: &'a str,

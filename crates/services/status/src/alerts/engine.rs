@@ -29,7 +29,7 @@ use super::signatures::SignatureWatch;
 use super::ssv::{SsvCause, SsvReports};
 use super::track::{Track, Transition};
 use super::upgrades::{gloas_findings, new_rules_finding};
-use super::{budget, clients, computer, forks};
+use super::{budget, clients, computer, finality, forks};
 use crate::checks::{BEACON_SLOW_MS, no_beacon_node};
 
 pub(super) const SECOND: u64 = 1_000;
@@ -108,6 +108,7 @@ pub(super) enum Cause {
     Leaving(ClusterId),
     FeesWanted(ClusterId),
     ChangeRequested(ClusterId, u8),
+    NoFinality,
     NewRules,
     ForkMissing,
     OperatorsLackFork(ClusterId),
@@ -157,8 +158,10 @@ pub struct AlertEngine {
     pub(super) rejected: BTreeMap<ClusterId, Rejected>,
     /// Clusters whose missed duties are explained by another problem.
     excused: BTreeSet<ClusterId>,
-    /// Clusters for which this node signs nothing because of a planned change.
+    /// Clusters for which this node signs nothing because of a planned wait.
     pausing: BTreeSet<ClusterId>,
+    /// Whether the chain did not finalize in the latest view.
+    lacks_finality: bool,
     past: VecDeque<Alert>,
     updated_ms: Option<u64>,
 }
@@ -192,7 +195,7 @@ impl AlertEngine {
         self.signatures.entry(cluster).or_default().refuse(reason);
     }
 
-    /// Stores whether this node signs nothing for a cluster because of a planned change. This needs no alert.
+    /// Stores whether this node signs nothing for a cluster because of a planned wait. This needs no alert.
     pub fn plan_pause(&mut self, cluster: ClusterId, is_planned: bool) {
         if is_planned {
             self.pausing.insert(cluster);
@@ -237,6 +240,7 @@ impl AlertEngine {
             }
         }
         self.updated_ms = Some(now_ms);
+        self.lacks_finality = view.node.lacks_finality;
 
         let findings = self.findings(now_ms, view);
         let mut transitions = Vec::new();
@@ -281,6 +285,9 @@ impl AlertEngine {
     /// Current alerts, most severe first, then oldest first.
     pub fn current(&self) -> Vec<Alert> {
         let mut alerts: Vec<Alert> = self.tracks.values().filter_map(|track| track.alert().cloned()).collect();
+        if self.lacks_finality {
+            alerts.iter_mut().for_each(finality::state_leak);
+        }
         alerts.sort_by_key(|alert| (std::cmp::Reverse(alert.severity), alert.since_ms));
         alerts
     }
@@ -325,6 +332,7 @@ impl AlertEngine {
         );
         findings.push(node::start_finding(view, self.start_step, blind));
         findings.push(self.flood_finding());
+        findings.push(finality::finding(view, blind));
         findings.extend(forks::findings(now_ms, view));
         findings.extend(view.channels.iter().map(channel_finding));
         findings.extend(view.left_out.iter().map(left_out_finding));
@@ -479,7 +487,7 @@ impl AlertEngine {
         let absent =
             |seat: &&OperatorStatus| matches!(seat.state, OperatorState::Offline | OperatorState::NotSigning);
         let missing = cluster.seats.iter().filter(absent).map(OperatorStatus::called);
-        let explained = reason.is_some() && self.pausing.contains(&cluster.id);
+        let explained = self.pausing.contains(&cluster.id);
         let finding = Finding {
             cause: Cause::NotSigning(cluster.id),
             cluster: Some(cluster.id),

@@ -91,7 +91,8 @@ impl SignatureWatch {
             let in_drill = drills.iter().any(|drill| withholds_signatures(drill, seat, beacons));
             // The last duty of a drill can arrive together with its end.
             let was_in_drill = std::mem::replace(&mut operator.in_drill, in_drill);
-            if (!connected || in_drill || was_in_drill) && !operator.silent {
+            let waits = seat.me && cluster.pause.is_some();
+            if (!connected || waits || in_drill || was_in_drill) && !operator.silent {
                 // Its absence is known. After its return it has as much time as the others.
                 operator.at = now;
             }

@@ -262,6 +262,15 @@ pub(crate) fn definition(kind: &AlertKind) -> Definition<'_> {
             waiting: Waiting::Misses,
             recall: Recall::Duties,
         },
+        AlertKind::NoFinality => Definition {
+            title: text!("alert.noFinality.title"),
+            text: text!("alert.noFinality.text"),
+            action: None,
+            rule: Rule::when(text!("condition.noFinality")),
+            steps: Steps::NoFinality,
+            waiting: Waiting::Spare,
+            recall: Recall::Duties,
+        },
         AlertKind::Leaving { validators, days, unsigned, announced_by } => {
             let time = match days {
                 0 => text!("alert.exiting.today"),

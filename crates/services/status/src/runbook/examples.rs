@@ -32,6 +32,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::BudgetUsed { used: 17, allowed: 67 },
         AlertKind::LeftOut { folder: "clusters/family".into(), reason: reason.clone() },
         AlertKind::OtherChain,
+        AlertKind::NoFinality,
         AlertKind::ClockOff { offset_ms: 400 },
         AlertKind::NodeKeepsExiting { times: 3, latest: "14:03".into(), reason: None },
         AlertKind::SlowStart { waiting_for: text!("starting.keyShares") },

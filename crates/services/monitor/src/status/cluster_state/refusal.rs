@@ -46,13 +46,8 @@ impl ClusterState {
                 let operators: Vec<String> = self.awaited_operators.iter().map(u8::to_string).collect();
                 Some(text!("refuses.awaited", operators = listed(&operators)))
             }
-            (SigningReadiness::Waiting { gap: HistoryGap::Paused, last }, _)
-                if self.features.contains(&Feature::OperatorKey) =>
-            {
-                Some(text!("refuses.historyGap", gap = text!("historyGap.paused"), minutes = minutes(last)?))
-            }
             (SigningReadiness::Waiting { gap, last }, _) => {
-                Some(text!("refuses.historyGap", gap, minutes = minutes(last)?))
+                Some(text!("refuses.historyGap", gap = self.describe_gap(gap), minutes = minutes(last)?))
             }
             (SigningReadiness::Halted { .. }, _) => Some(text!("refuses.slashed")),
             (SigningReadiness::Watching { attested: true }, _) => Some(text!("refuses.attested")),
@@ -77,22 +72,14 @@ impl ClusterState {
         }
     }
 
-    /// Sentence about a planned pause of the cluster. Needed at each update, for the reason of its missed duties.
-    pub(in crate::status) fn pause(&mut self, now: UnixMillis) -> Option<String> {
-        let end = self.planned_start.filter(|_| self.pauses_as_planned(now))?.at;
-        self.duty_log.paused_until = Some(now);
-        Some(text!("health.plannedPause", time = hearth_home::clock::time_of_day(end, now)))
-    }
-
     /// Whether this node signs nothing only because the operators switch to new key shares, and not for longer than
     /// planned.
     pub(in crate::status) fn pauses_as_planned(&self, now: UnixMillis) -> bool {
         let is_switching =
             matches!(self.readiness, Some((SigningReadiness::Waiting { gap: HistoryGap::Renewed, .. }, _)));
-        let is_only_reason = self.duplicate.is_none() && self.obstacles.is_empty();
         let is_in_time = |PlannedStart { at, longest_ms }| {
             (1..=longest_ms).contains(&at.saturating_add(EARLY_RESTART_MS).millis_since(now))
         };
-        is_switching && is_only_reason && self.planned_start.is_some_and(is_in_time)
+        is_switching && self.has_only_gate() && self.planned_start.is_some_and(is_in_time)
     }
 }

@@ -1,0 +1,197 @@
+//! Planned waits: this node signs nothing on purpose, until a time that it announces once.
+//!
+//! A wait is calm, without an alert, while nothing else is wrong and that time has not passed. This module only
+//! describes the signing gate, and decides nothing for it.
+
+use hearth_api::feature::Feature;
+use hearth_api::view::{ClusterStage, ClusterView, OperatorState};
+use hearth_home::clock::time_of_day;
+use hearth_slashing::{HistoryGap, SigningReadiness};
+use hearth_text::text;
+use hearth_types::{ChainSpec, Epoch, UnixMillis};
+
+use super::ClusterState;
+
+/// Epochs from the first start to the first signature: the one with the last vote of an earlier program, two silent
+/// ones, and one for beacon nodes that report an epoch late.
+const FIRST_WAIT_EPOCHS: u64 = 4;
+/// Slots after the end of a wait in which the beacon node may still have to report the last epoch.
+const REPORT_SLOTS: u64 = 4;
+
+/// Time in which the signing gate stays closed without a sign of a fault.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Wait {
+    cause: Cause,
+    since: UnixMillis,
+    /// Announced end.
+    until: UnixMillis,
+    /// Whether this node knew no attestation of the cluster before.
+    is_first: bool,
+    /// Whether it is long enough to be shown. Each start has a short one.
+    is_shown: bool,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+enum Cause {
+    /// All operators switch to new key shares.
+    Switch,
+    /// The cluster is new, and an earlier program may have the keys.
+    EarlierProgram,
+    /// The signing history of this node may lack signatures. The other operators need not wait.
+    OwnHistory(HistoryGap),
+}
+
+impl ClusterState {
+    /// Adds to the view why this node does not sign, and whether that is planned. Needed at each update.
+    pub(in crate::status) fn show_wait(
+        &mut self,
+        cluster: &mut ClusterView,
+        spec: Option<&ChainSpec>,
+        now: UnixMillis,
+    ) {
+        cluster.refuses = self.refuses(cluster.stage, spec, now);
+        cluster.pause = None;
+        cluster.another_signs = false;
+        let Some(spec) = spec else { return };
+        self.wait = self.current_wait(cluster, spec, now);
+
+        // A vote in the epoch of the start can be the last one of a program that was stopped in time.
+        let keeps_signing = self.wait.is_some_and(|wait| {
+            let next_epoch = start_of(spec, epoch_at(spec, wait.since).next());
+            wait.cause == Cause::EarlierProgram && self.duty_log.has_foreign_vote(next_epoch)
+        });
+        let calm = self.wait.filter(|wait| !keeps_signing && self.is_calm(*wait, cluster, spec, now));
+        cluster.pause = calm.filter(|wait| wait.is_shown).map(|wait| self.announcement(wait, now));
+
+        // Without its peers, this node cannot tell their votes from those of another program.
+        let sees_cluster = offline(cluster) <= self.dispensable && self.has_only_gate();
+        if calm.is_none() && sees_cluster && (keeps_signing || self.sees_attestations()) {
+            cluster.another_signs = true;
+            cluster.refuses = Some(text!("refuses.anotherSigns", reason = text!("refuses.attested")));
+        }
+
+        let from = match self.wait {
+            Some(wait) if wait.is_first => UnixMillis::new(0),
+            _ if cluster.pause.is_none() && !cluster.another_signs => return,
+            // The node restarts for a switch.
+            Some(Wait { cause: Cause::Switch, since, .. }) => start_of(spec, epoch_at(spec, since)),
+            Some(wait) => wait.since,
+            None => self.readiness.map_or(now, |(_, since)| since),
+        };
+        self.duty_log.waited = Some(from..=now);
+    }
+
+    /// The wait that continues or begins now.
+    fn current_wait(&self, cluster: &ClusterView, spec: &ChainSpec, now: UnixMillis) -> Option<Wait> {
+        // The clock may have been ahead.
+        let known = self.wait.filter(|wait| wait.since <= now);
+        let begin = |cause, until| {
+            let is_first = !self.duty_log.has_attestations();
+            Wait { cause, since: now, until, is_first, is_shown: false }
+        };
+        if self.pauses_as_planned(now) {
+            let until = self.planned_start?.at;
+            let wait = known.unwrap_or_else(|| begin(Cause::Switch, until));
+            return Some(Wait { cause: Cause::Switch, until, is_shown: true, ..wait });
+        }
+
+        let (readiness, _) = self.readiness.filter(|_| cluster.stage == ClusterStage::Active)?;
+        let (gap, last) = match readiness {
+            SigningReadiness::Waiting { gap, last } if is_harmless(gap) => (Some(gap), Some(last)),
+            SigningReadiness::Asking { last, .. } => (None, Some(last)),
+            SigningReadiness::Watching { .. } => (None, None),
+            _ => return None,
+        };
+        let may_be_new = matches!(gap, None | Some(HistoryGap::New | HistoryGap::Foreign));
+        let wait = match known {
+            Some(wait) => wait,
+            None if may_be_new && !self.is_committee() && !self.duty_log.has_attestations() => {
+                let first = epoch_at(spec, now).saturating_add(FIRST_WAIT_EPOCHS);
+                begin(Cause::EarlierProgram, start_of(spec, first))
+            }
+            None => {
+                let first = last?.next();
+                // A later end comes from a clock that was ahead.
+                if first > epoch_at(spec, now).next().saturating_add(FIRST_WAIT_EPOCHS) {
+                    return None;
+                }
+                begin(Cause::OwnHistory(gap.unwrap_or(HistoryGap::Restarted)), start_of(spec, first))
+            }
+        };
+        Some(Wait { is_shown: wait.is_shown || cluster.refuses.is_some(), ..wait })
+    }
+
+    fn is_calm(&self, wait: Wait, cluster: &ClusterView, spec: &ChainSpec, now: UnixMillis) -> bool {
+        // The nodes of a switch restart, and reject each other for a while.
+        if self.pauses_as_planned(now) {
+            return true;
+        }
+        let tolerated_offline = match wait.cause {
+            // The other operators of a committee are not the owner's concern.
+            _ if self.is_committee() => usize::MAX,
+            Cause::Switch | Cause::EarlierProgram => self.dispensable,
+            // The others should sign without this node.
+            Cause::OwnHistory(_) => self.dispensable.saturating_sub(1),
+        };
+        let has_operators = offline(cluster) <= tolerated_offline && self.rejecting.len() <= self.dispensable;
+        let report_ms = if self.sees_attestations() { 0 } else { REPORT_SLOTS.saturating_mul(spec.slot_ms()) };
+        let is_in_time = now < wait.until.saturating_add(report_ms);
+        is_in_time && has_operators && self.has_only_gate()
+    }
+
+    fn announcement(&self, wait: Wait, now: UnixMillis) -> String {
+        let time = time_of_day(wait.until, now);
+        match wait.cause {
+            Cause::Switch => text!("health.plannedPause", time),
+            Cause::EarlierProgram => text!("health.firstWait", time),
+            Cause::OwnHistory(gap) => text!("health.ownWait", time, gap = self.describe_gap(gap)),
+        }
+    }
+
+    /// Whether nothing but the signing gate keeps this node from signing.
+    pub(super) fn has_only_gate(&self) -> bool {
+        self.duplicate.is_none() && self.obstacles.is_empty()
+    }
+
+    /// Reason for a gap. No operator of a committee can confirm a signing history.
+    pub(super) fn describe_gap(&self, gap: HistoryGap) -> String {
+        match gap {
+            HistoryGap::Paused | HistoryGap::Restarted if self.is_committee() => text!("historyGap.paused"),
+            _ => gap.to_string(),
+        }
+    }
+
+    fn is_committee(&self) -> bool {
+        self.features.contains(&Feature::OperatorKey)
+    }
+
+    const fn sees_attestations(&self) -> bool {
+        matches!(self.readiness, Some((SigningReadiness::Watching { attested: true }, _)))
+    }
+}
+
+/// Whether a gap follows from an ordinary step of the owner. New key shares are harmless only in a planned switch.
+const fn is_harmless(gap: HistoryGap) -> bool {
+    use HistoryGap::{
+        Foreign, Forgotten, Gone, Moved, New, Older, Paused, Renewed, Restarted, Restored, Shared,
+    };
+    match gap {
+        New | Foreign | Moved | Restored | Paused | Restarted => true,
+        Gone | Older | Forgotten | Shared | Renewed => false,
+    }
+}
+
+fn offline(cluster: &ClusterView) -> usize {
+    cluster.seats.iter().filter(|seat| !seat.me && seat.state == OperatorState::Offline).count()
+}
+
+fn epoch_at(spec: &ChainSpec, time: UnixMillis) -> Epoch {
+    spec.epoch_of(spec.slot_at(time).unwrap_or_default())
+}
+
+fn start_of(spec: &ChainSpec, epoch: Epoch) -> UnixMillis {
+    spec.slot_start(spec.first_slot(epoch))
+}
+
+#[cfg(test)]
+mod tests;
