@@ -95,7 +95,13 @@ async fn servers_starts_a_node_without_a_cluster() {
 #[test]
 fn clients_suggests_a_pair_without_a_node_and_writes_no_file() {
     let user = User::new();
-    let offer = user.succeeds(&first_command("clients"));
+    // The questions for the makers end at a proxy that closes each connection.
+    let proxy = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", proxy.local_addr().unwrap());
+    std::thread::spawn(move || proxy.incoming().for_each(drop));
+    let output = user.command(&first_command("clients")).env("HTTPS_PROXY", url).output().unwrap();
+    let offer = output_text(&output);
+    assert!(output.status.success() && offer.contains("cannot get the releases"), "{offer}");
     assert!(offer.contains("execution client") && offer.contains("consensus client"), "{offer}");
     assert_eq!(fs::read_dir(user.home()).unwrap().count(), 0);
     assert_eq!(fs::read_dir(user.work()).unwrap().count(), 1, "only {SECRET} is there");

@@ -133,12 +133,12 @@ test("an alert leads to the Ethereum clients, where the owner switches one", () 
     const { page } = window;
     await page.getByRole("link", { name: "Open Ethereum clients" }).click();
     await press(window, "Switch…");
-    await page.getByText("This deletes the data of Geth. Besu then syncs").waitFor();
+    await page.getByText("Once Besu has passed its test start, this deletes the data of Geth.").waitFor();
     const java = page.getByText("Your download of Java").first();
     await java.waitFor({ state: "attached" });
     await page.getByLabel("Execution client").selectOption("Reth");
     await java.waitFor({ state: "detached" });
-    await page.getByText("This deletes the data of Geth. Reth then syncs").waitFor();
+    await page.getByText("Once Reth has passed its test start, this deletes the data of Geth.").waitFor();
     await press(window, "Switch to Reth");
     await eventually(async () => {
       expect(await page.getByRole("dialog").count()).toBe(0);

@@ -251,7 +251,7 @@ function planned(
         ];
       }
       return [
-        `This deletes the data of ${old.name}. ${name} then syncs from the start, which takes hours or days.`,
+        `Once ${name} has passed its test start, this deletes the data of ${old.name}. The new sync takes hours or days.`,
         to("download", pair),
       ];
     }
