@@ -117,7 +117,7 @@ impl Notifier {
     /// Returns a notification for the first duty of each cluster that waited for it.
     fn first_duties(&mut self, view: &NodeView) -> Vec<Note> {
         let mut notes = Vec::new();
-        for cluster in &view.clusters {
+        for cluster in view.without_customers() {
             let id = cluster.id.to_string();
             if cluster.stage == ClusterStage::Queued {
                 self.waiting.insert(id);

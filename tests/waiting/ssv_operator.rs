@@ -158,9 +158,12 @@ async fn two_committees_and_a_cluster_attest_in_one_node_under_a_flood_until_eve
     let more = [(); 2].map(|()| SecretKey::generate(&mut rand::rng()));
     registry.add_validators(&[1, 2, 3, 4], &more).expect("a committee");
     chain.lock().logs.extend(registry.events.logs.pop());
-    let view = wait_for_view(&mut window, "the gap", |view| operator(view).problem.is_some()).await;
-    let refusing = view.clusters.iter().filter(|cluster| cluster.is_committee && cluster.refuses.is_some());
-    assert_eq!(refusing.count(), 2, "{view:#?}");
+    let refusing = |view: &NodeView| view.committees().filter(|committee| committee.refuses.is_some()).count();
+    let view =
+        wait_for_view(&mut window, "the gap", |view| operator(view).problem.is_some() && refusing(view) == 2)
+            .await;
+    assert!(view.own_part().obstacle().is_some(), "{view:#?}");
+    assert_eq!(view.without_customers().count(), 3, "the operator's account has registered the validators");
 }
 
 // Shows: committee-second-signer

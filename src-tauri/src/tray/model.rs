@@ -69,7 +69,7 @@ pub(crate) struct Model {
 /// Returns the content of the tray at `now_ms`.
 pub(crate) fn model(view: Option<&NodeView>, now_ms: u64, paused: bool) -> Model {
     let health = seen_at(view, now_ms);
-    let clusters = view.map(|view| view.clusters.as_slice()).unwrap_or_default();
+    let clusters = Vec::from_iter(view.into_iter().flat_map(NodeView::without_customers));
     let known = health.flame != HealthState::Ash;
     let state = if known || !clusters.is_empty() {
         let unseen = view.is_none_or(|view| health != view.health);
@@ -108,7 +108,7 @@ pub(crate) fn model(view: Option<&NodeView>, now_ms: u64, paused: bool) -> Model
     let turn = if health.flame == HealthState::Working { (now_ms / 1_000 % 4) as u8 } else { 0 };
     let mut tooltip = text!("tray.tooltip", state);
     // Tooltips are short, so that several clusters have no place.
-    if let [only] = clusters
+    if let [only] = clusters.as_slice()
         && known
         && !only.earnings.headline.is_empty()
     {
@@ -134,7 +134,7 @@ pub(crate) fn for_chat(view: Option<&NodeView>, now_ms: u64) -> String {
     let Some(view) = view.filter(|_| health.flame != HealthState::Ash) else {
         return text!("chat.node", sentence = health.sentence);
     };
-    let clusters = view.clusters.iter().map(|cluster| {
+    let clusters = view.without_customers().map(|cluster| {
         let offline =
             cluster.seats.iter().filter(|seat| seat.state == hearth_api::view::OperatorState::Offline);
         let offline: Vec<_> = offline.map(hearth_api::view::OperatorStatus::called).collect();
@@ -148,7 +148,8 @@ pub(crate) fn for_chat(view: Option<&NodeView>, now_ms: u64) -> String {
     });
     let alerts = view.alerts.iter().filter(|alert| alert.recovering_since_ms.is_none());
     let alerts = alerts.map(|alert| format!("- {}", view.title_of(alert)));
-    clusters.chain(alerts).collect::<Vec<_>>().join("\n")
+    let operator = view.node.ssv_operator.as_ref().map(|operator| operator.sentence.clone());
+    clusters.chain(operator).chain(alerts).collect::<Vec<_>>().join("\n")
 }
 
 #[cfg(test)]

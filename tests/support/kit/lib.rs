@@ -221,6 +221,7 @@ pub fn cluster_view() -> ClusterView {
         features: None,
         ignores_builder_urls: false,
         is_committee: false,
+        for_customers: false,
         asks_disclosure: false,
         budget: None,
         deposit: Default::default(),

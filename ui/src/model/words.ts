@@ -150,6 +150,8 @@ export function fixOf(kind: AlertKind): Fix {
     case "ssv_ignored":
     case "ssv_registry":
     case "ssv_left_out":
+    case "ssv_committees_fail":
+    case "ssv_copies_unknown":
     case "ssv_operator_left":
     case "ssv_fee_announced":
     case "ssv_unknown":

@@ -110,9 +110,10 @@ impl CopyWatch {
     pub async fn run(self: Arc<Self>, events: StatusSender) {
         let mut is_wanted = false;
         loop {
-            if let Some(copies) = self.poll(is_wanted).await {
-                events.send(StatusEvent::SsvCopies(copies));
-            }
+            events.send(match self.poll(is_wanted).await {
+                Ok(copies) => StatusEvent::SsvCopies(copies),
+                Err(reason) => StatusEvent::SsvCopiesUnknown(reason),
+            });
             is_wanted = timeout(PAUSE, self.wanted.notified()).await.is_ok();
         }
     }
@@ -180,23 +181,26 @@ impl CopyWatch {
         }
     }
 
-    /// Reads the network if there is a reason. Returns the copies that concern the owner. `None`: they are unknown.
-    async fn poll(&self, is_wanted: bool) -> Option<Vec<SsvCopy>> {
+    /// Reads the network if there is a reason. Returns the copies that concern the owner, or why they are unknown.
+    async fn poll(&self, is_wanted: bool) -> Result<Vec<SsvCopy>, String> {
         let Interests { owners, validators, execution_client, .. } = self.interests().await;
         if !is_wanted && owners.is_empty() && validators.is_empty() {
-            return Some(Vec::new());
+            return Ok(Vec::new());
         }
-        let client = execution_client?;
+        let client = execution_client.ok_or_else(|| text!("ssv.noExecutionClient"))?;
         if !self.state.borrow().is_recent(&client) {
             self.read(Vec::from_iter(owners), client).await;
         }
 
         let state = self.state.borrow();
+        if let Some(Attempt { error: Some(error), .. }) = &state.latest {
+            return Err(error.to_string());
+        }
         let all = state.copies.by_validator.values();
         let own = all.filter(|copy| copy.is_of_owner || validators.contains(&copy.shares.validator));
         let own = own
             .map(|copy| SsvCopy { validator: copy.shares.validator, is_acute: copy.risk == CopyRisk::Acute });
-        (!state.has_failed()).then(|| own.collect())
+        Ok(own.collect())
     }
 
     async fn read(&self, owners: Vec<OwnerAddress>, execution_client: String) {

@@ -59,6 +59,7 @@ impl SsvFollow {
         let settings = Settings { execution_client, ..self.settings.in_effect() };
         let read = tokio::task::spawn_blocking(move || accounts(&folder, &settings)).await;
         let Ok((owners, execution_client)) = read else { return before };
+        self.events.send(StatusEvent::FollowedAccounts(owners.iter().map(|owner| *owner.account()).collect()));
         if owners.is_empty() {
             return SsvStatus::default();
         }

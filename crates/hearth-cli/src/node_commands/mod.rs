@@ -24,6 +24,7 @@ mod log_file;
 mod logs;
 pub(crate) mod moved_keys;
 mod old_client;
+mod own_part;
 mod performance;
 mod reach;
 mod report;

@@ -15,7 +15,7 @@ use serde::Serialize;
 
 use super::which::{ClusterArguments, Names};
 use super::words::moment;
-use super::{NodeArguments, asking, print_json};
+use super::{NodeArguments, asking, own_part, print_json};
 use crate::data_folder::cluster_folder;
 use crate::given::path;
 use crate::output;
@@ -34,6 +34,9 @@ pub(crate) struct Arguments {
     /// Print the report as a table for web pages and chats that understand Markdown.
     #[arg(long, conflicts_with = "json")]
     markdown: bool,
+    /// Report the signatures of your operator in SSV Network. This is the default on a node without a cluster.
+    #[arg(long)]
+    ssv: bool,
     #[command(flatten)]
     node: NodeArguments,
     #[command(flatten)]
@@ -71,6 +74,21 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
         let mut node = arguments.node.connect().await?;
         let cluster = arguments.which.of(&mut node).await?;
+        let view = node.status(Default::default()).await?;
+        let is_about_operator = match cluster {
+            Some(id) => view.committees().any(|committee| committee.id == id),
+            None => view.node.ssv_operator.is_some() && view.without_committees().next().is_none(),
+        };
+        if arguments.ssv || is_about_operator {
+            let month = own_part::month(&view, arguments.month.as_deref())?;
+            if arguments.node.json {
+                print_json(month);
+            } else {
+                output::line(own_part::report(month, arguments.markdown));
+            }
+            return Ok(ExitCode::SUCCESS);
+        }
+
         let request = ReportRequest { cluster, month: arguments.month.clone(), notes_from: None };
         if arguments.node.json {
             print_json(&complete_report(&mut node, request).await?);

@@ -12,7 +12,7 @@ use hearth_ssv_node::OperatorKeyFile;
 use hearth_types::Gwei;
 
 use super::deposit::gwei;
-use super::{NodeArguments, agreed, asking, print_json};
+use super::{NodeArguments, agreed, asking, own_part, print_json};
 use crate::given::path;
 use crate::output;
 use crate::secret::secret;
@@ -23,7 +23,7 @@ use crate::wallet::WalletArguments;
 pub(crate) enum Command {
     /// Show the number, validators, peers, fee and earnings of your operator.
     ///
-    /// hearth status and hearth duties show each of its committees as a cluster.
+    /// It lists all committees, the failing ones first. hearth report --ssv shows a month.
     Status(NodeArguments),
     /// Make the key of a new operator, and write its backup.
     ///
@@ -224,6 +224,7 @@ async fn status(node: &NodeArguments) -> anyhow::Result<ExitCode> {
         print_json(operator);
     } else {
         output::line(describe(operator));
+        own_part::committee_rows(view.committees()).into_iter().for_each(output::line);
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -254,7 +255,11 @@ fn describe(operator: &SsvOperatorView) -> String {
             if terms.is_private { "accounts that you have admitted" } else { "everyone" }.to_owned(),
         );
         row("fee", format!("{} ETH a year for each 32 ETH", terms.yearly_fee));
-        row("earnings", format!("{} ETH", terms.earnings));
+        row("earnings", own_part::earnings(terms));
+    }
+    row("signed", own_part::signed(operator.record.day));
+    if operator.liquidated > 0 {
+        row("liquidated", output::counted(operator.liquidated as usize, "validator"));
     }
     row("peers", format!("{peers}, of which {inbound_peers} have reached your port"));
     row("address", address.clone());

@@ -112,7 +112,7 @@ async fn follow(node: Client, json: bool) -> Result<ExitCode, UiError> {
 
 fn exit_code(view: &NodeView) -> ExitCode {
     // The other operators may keep the validators running.
-    let refuses = view.clusters.iter().any(|cluster| cluster.refuses.is_some());
+    let refuses = view.without_customers().any(|cluster| cluster.refuses.is_some());
     match view.health.flame {
         HealthState::Lit | HealthState::Low | HealthState::NeedsYou if !refuses => ExitCode::SUCCESS,
         _ => ExitCode::from(NOT_SIGNING),
@@ -142,11 +142,9 @@ fn text(view: &NodeView, now_ms: u64) -> String {
         lines.push(format!("Warning: this network has real money. {warning}"));
     }
     lines.extend(view.node.clients.as_ref().map(super::clients::progress));
-    // Without a cluster, it is the first line.
-    let operator = view.node.ssv_operator.as_ref().filter(|_| !view.clusters.is_empty());
-    lines.extend(operator.map(|operator| operator.sentence.clone()));
-    let has_several = view.clusters.len() > 1;
-    for cluster in &view.clusters {
+    lines.extend(super::own_part::summary(view));
+    let has_several = view.without_customers().count() > 1;
+    for cluster in view.without_customers() {
         lines.push(String::new());
         lines.extend(cluster_lines(cluster, has_several, now_ms));
         lines.extend(earnings::lines(cluster, view.network.as_ref(), now_ms));
@@ -168,7 +166,7 @@ fn text(view: &NodeView, now_ms: u64) -> String {
 /// Conditions that the other operators' nodes report.
 fn conditions(view: &NodeView, now_ms: u64) -> String {
     let mut lines = Vec::new();
-    for cluster in &view.clusters {
+    for cluster in view.without_customers() {
         lines.push(format!("\nConditions of the nodes in {:?}", cluster.name));
         for seat in cluster.seats.iter().filter(|seat| !seat.me) {
             let Some(condition) = &seat.condition else {

@@ -24,7 +24,9 @@ impl ClusterArguments {
     pub(super) async fn of(&self, node: &mut Client) -> Result<Option<ClusterId>, UiError> {
         let Some(wanted) = &self.cluster else { return Ok(None) };
         let view = node.status(StatusRequest {}).await?;
-        pick(&view.clusters, wanted).map(Some)
+        // Any account can form a committee whose hash begins like that of an own cluster.
+        let own = Vec::from_iter(view.own_clusters().cloned());
+        pick(&own, wanted).or_else(|_| pick(&view.clusters, wanted)).map(Some)
     }
 }
 

@@ -475,6 +475,13 @@ pub enum AlertKind {
         /// Number of these validators.
         validators: u32,
     },
+    /// The operator of this node finds no fault in its own part, but signs in none of its committees.
+    SsvCommitteesFail,
+    /// The node cannot look for copies of the owner's key shares in SSV Network.
+    SsvCopiesUnknown {
+        /// The cause as a sentence without its full stop.
+        reason: String,
+    },
     /// An operator of validators in SSV Network has left it.
     SsvOperatorLeft {
         /// Number of the operator.

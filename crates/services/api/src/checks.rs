@@ -80,6 +80,26 @@ pub enum Measured {
         /// State of the port mapping on the router.
         router: RouterState,
     },
+    /// Connections of an operator of SSV Network.
+    SsvPeers {
+        /// Connected nodes.
+        peers: u32,
+        /// Those that have opened the connection.
+        inbound: u32,
+        /// Whether it has validators. Without any, it searches no peers.
+        needed: bool,
+        /// Its TCP port.
+        port: u16,
+        /// Its UDP port. 0: discovery is off.
+        discovery_port: u16,
+    },
+    /// Registry of such an operator.
+    SsvRegistry {
+        /// Whether the node has found the operator in it.
+        registered: bool,
+        /// Why it cannot be read.
+        problem: Option<String>,
+    },
     /// Space on the disk of the data folder.
     Disk {
         /// Free space.

@@ -11,8 +11,8 @@ const STATES: [(&str, &str); 4] =
     [("not_signing", "dark"), ("outdated", "syncing"), ("stalled", "syncing"), ("refusing", "silent")];
 /// Kind of duty that was added after level 0, with the closest older one.
 const DUTY: (&str, &str) = ("builder_auth", "proposer_preferences");
-/// Check that was added after level 0.
-const CHECK: &str = "reboot";
+/// Checks that were added after level 0.
+const CHECKS: [&str; 3] = ["reboot", "ssv_peers", "ssv_registry"];
 /// Kinds of alerts that were added after level 0.
 const ALERTS: &[&str] = &[
     "alerts_not_sent",
@@ -38,7 +38,9 @@ const ALERTS: &[&str] = &[
     "signer_in_node",
     "slow_start",
     "ssv_balance_low",
+    "ssv_committees_fail",
     "ssv_copied",
+    "ssv_copies_unknown",
     "ssv_fee_announced",
     "ssv_ignored",
     "ssv_left_out",
@@ -57,7 +59,9 @@ pub(crate) fn translate(message: &mut Value) {
     match message {
         Value::Array(items) => {
             items.retain(|item| !item.pointer("/kind/code").and_then(Value::as_str).is_some_and(is_new));
-            items.retain(|item| item.pointer("/measured/check").is_none_or(|check| check != CHECK));
+            items.retain(|item| {
+                item.pointer("/measured/check").is_none_or(|check| CHECKS.iter().all(|new| check != new))
+            });
             items.iter_mut().for_each(translate);
         }
         Value::Object(fields) => {

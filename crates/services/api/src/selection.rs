@@ -30,7 +30,7 @@ pub fn select<C: Selectable>(clusters: &[C], wanted: Option<ClusterId>) -> Resul
     let own: Vec<&C> = clusters.iter().filter(|cluster| cluster.has(Feature::OwnValidators)).collect();
     let candidates = if own.is_empty() { clusters.iter().collect() } else { own };
     if candidates.len() > 1 {
-        let names: Vec<_> = clusters.iter().map(|cluster| format!("\"{}\"", cluster.name())).collect();
+        let names: Vec<_> = candidates.iter().map(|cluster| format!("\"{}\"", cluster.name())).collect();
         return Err(UiError::value_refused(text!("node.nameCluster", names = listed(&names))));
     }
     Ok(candidates.first().copied())

@@ -33,6 +33,101 @@ pub struct SsvOperatorView {
     pub terms: Option<OperatorTerms>,
     /// Reason why the registry cannot be read, or is incomplete.
     pub problem: Option<String>,
+    /// State of its registry, peers and signer.
+    pub part: OwnPart,
+    /// TCP port for its peers.
+    pub port: u16,
+    /// UDP port for peer discovery. 0: discovery is off.
+    pub discovery_port: u16,
+    /// Number of further validators whose balance in the contract has run out.
+    pub liquidated: u32,
+    /// Those of them that its own account has registered.
+    pub own_liquidated: Vec<LiquidatedValidators>,
+    /// Its signatures in all committees.
+    pub record: OperatorRecord,
+}
+
+/// State of the parts that all committees need from this node. No single committee changes it.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum OwnPart {
+    /// The node knows no registration of the operator, and has never signed for it.
+    #[default]
+    Unregistered,
+    /// It performs the duties that it has.
+    Works,
+    /// It signs nothing, and will resume by itself.
+    Waits {
+        /// The cause as a sentence without its full stop.
+        reason: String,
+    },
+    /// It signs nothing because of a fault.
+    Fails {
+        /// The cause as a sentence without its full stop.
+        reason: String,
+    },
+}
+
+impl OwnPart {
+    /// Why a registered operator signs nothing.
+    pub fn obstacle(&self) -> Option<&str> {
+        match self {
+            Self::Unregistered | Self::Works => None,
+            Self::Waits { reason } | Self::Fails { reason } => Some(reason),
+        }
+    }
+}
+
+/// Liquidated validators with the same operators.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct LiquidatedValidators {
+    /// Numbers of the operators.
+    pub operators: Vec<u64>,
+    /// Number of validators.
+    pub validators: u32,
+}
+
+/// Signatures of an operator over time.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct OperatorRecord {
+    /// The last 24 hours.
+    pub day: OwnVotes,
+    /// Months with duties, newest first. At most 13.
+    pub months: Vec<OwnMonth>,
+}
+
+/// Signatures of an operator in a calendar month, by UTC.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct OwnMonth {
+    /// The month, such as `2026-11`.
+    pub month: String,
+    /// Its attestations.
+    pub votes: OwnVotes,
+}
+
+/// Attestations of an operator's validators, by its part in them.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct OwnVotes {
+    /// It signed them.
+    pub signed: u32,
+    /// It did not sign them while other operators did, or while it was off or could not sign.
+    pub missed: u32,
+    /// It was ready, but no operator of the committee signed.
+    pub undecided: u32,
+}
+
+impl OwnVotes {
+    /// Signed attestations in percent, without the undecided ones. Rounded down; `None` if there are none.
+    pub fn signed_percent(self) -> Option<String> {
+        let signed = u64::from(self.signed);
+        let permille = (signed * 1_000).checked_div(signed + u64::from(self.missed))?;
+        Some(format!("{}.{}", permille / 10, permille % 10))
+    }
 }
 
 /// Terms and earnings of an operator.
@@ -44,6 +139,8 @@ pub struct OperatorTerms {
     pub yearly_fee: String,
     /// ETH that its owner can withdraw.
     pub earnings: String,
+    /// SSV tokens that its owner can withdraw. `None`: the contract has not answered.
+    pub token_earnings: Option<String>,
     /// Whether it accepts only accounts that it has admitted.
     pub is_private: bool,
 }

@@ -30,6 +30,7 @@ use crate::history::Effectiveness;
 use crate::incidents::{Downtime, NodeIncidents};
 use crate::restart::RestartTime;
 use crate::selection::{Selectable, select};
+use crate::ssv_operator::OwnPart;
 use crate::stake::StakeView;
 use crate::text::plain;
 use crate::updates::UpdatesView;
@@ -274,6 +275,9 @@ pub struct ClusterView {
     /// Whether its validators belong to others. For programs of earlier versions, which know no features.
     #[serde(default)]
     pub is_committee: bool,
+    /// Whether it is a committee in which no account of this node's owner has a validator.
+    #[serde(default)]
+    pub for_customers: bool,
     /// Whether to ask the owner which facts about this node the other operators may see.
     #[serde(default)]
     pub asks_disclosure: bool,
@@ -380,6 +384,7 @@ pub(crate) fn cluster_view() -> ClusterView {
         features: None,
         ignores_builder_urls: false,
         is_committee: false,
+        for_customers: false,
         asks_disclosure: false,
         gloas: GloasView::default(),
         budget: None,
@@ -568,6 +573,26 @@ impl NodeView {
         self.clusters.iter().filter(|cluster| cluster.has(Feature::OwnValidators))
     }
 
+    /// Committees of the node's operator.
+    pub fn committees(&self) -> impl Iterator<Item = &ClusterView> {
+        self.clusters.iter().filter(|cluster| cluster.has(Feature::OperatorKey))
+    }
+
+    /// All other clusters. No registration in a contract changes them.
+    pub fn without_committees(&self) -> impl Iterator<Item = &ClusterView> {
+        self.clusters.iter().filter(|cluster| !cluster.has(Feature::OperatorKey))
+    }
+
+    /// Clusters and committees whose failure costs the owner's stake.
+    pub fn without_customers(&self) -> impl Iterator<Item = &ClusterView> {
+        self.clusters.iter().filter(|cluster| !cluster.for_customers)
+    }
+
+    /// State of the node's own part in its committees.
+    pub fn own_part(&self) -> &OwnPart {
+        self.node.ssv_operator.as_ref().map_or(&OwnPart::Unregistered, |operator| &operator.part)
+    }
+
     /// Start of the newest network upgrade that one of its beacon nodes has.
     pub fn newest_fork_ms(&self) -> Option<u64> {
         self.beacons.iter().flat_map(|beacon| &beacon.forks_ms).copied().max()
@@ -610,7 +635,7 @@ impl NodeView {
     /// Title of an alert. If the node runs several clusters, it names the affected one.
     pub fn title_of(&self, alert: &Alert) -> String {
         let affected = self.clusters.iter().find(|cluster| alert.cluster == Some(cluster.id));
-        match affected.filter(|_| self.clusters.len() > 1) {
+        match affected.filter(|cluster| cluster.for_customers || self.without_customers().count() > 1) {
             Some(cluster) => text!("cluster.sentence", name = cluster.name, sentence = alert.title),
             None => alert.title.clone(),
         }

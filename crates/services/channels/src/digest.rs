@@ -90,11 +90,13 @@ impl Digest {
         let mut alerts: Vec<&AlertEntry> = self.alerts.values().collect();
         alerts.sort_by_key(|entry| entry.since_ms);
         let missed =
-            view.clusters.iter().any(|cluster| cluster.effectiveness.day.is_some_and(|day| day < 1_000));
+            view.without_customers().any(|cluster| cluster.effectiveness.day.is_some_and(|day| day < 1_000));
         let mut lines = if now.is_monday() { week(view) } else { Vec::new() };
         let title = if lines.is_empty() { text!("digest.title") } else { text!("digest.weekTitle") };
-        if !alerts.is_empty() || missed {
-            lines.extend(view.clusters.iter().map(duties));
+        let own = view.node.ssv_operator.as_ref().map(|operator| operator.record.day).unwrap_or_default();
+        if !alerts.is_empty() || missed || own.missed > 0 {
+            lines.extend(own.signed_percent().map(|percent| text!("digest.operator", percent)));
+            lines.extend(view.without_customers().map(duties));
         }
         let line = |entry: &AlertEntry| {
             let end = entry.over_ms.unwrap_or(now_ms);
@@ -122,8 +124,8 @@ impl Digest {
 fn week(view: &NodeView) -> Vec<String> {
     let is_known =
         |earnings: &EarningsView| earnings.at_ms > earnings.since_ms && !earnings.sentence.is_empty();
-    let known = view.clusters.iter().filter(|cluster| is_known(&cluster.earnings));
-    let line = |cluster: &ClusterView| match view.clusters.len() {
+    let known = view.without_customers().filter(|cluster| is_known(&cluster.earnings));
+    let line = |cluster: &ClusterView| match view.without_customers().count() {
         1 => cluster.earnings.sentence.clone(),
         _ => text!("cluster.sentence", name = cluster.name, sentence = cluster.earnings.sentence),
     };

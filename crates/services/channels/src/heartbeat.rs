@@ -3,6 +3,7 @@
 
 use hearth_api::alerts::AlertKind;
 use hearth_api::health::HealthState;
+use hearth_api::ssv_operator::OwnPart;
 use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView};
 use hearth_text::text;
 
@@ -39,7 +40,7 @@ impl Heartbeat {
 ///
 /// There are no calls while the node starts, stops or keeps stopping, while it has no cluster, while one of its
 /// clusters does not run or does not sign, and while duties are missed. Other problems do not stop the calls,
-/// such as a slow beacon node or an offline operator.
+/// such as a slow beacon node or an offline operator. In committees, only the node's own part counts.
 pub fn withheld(view: &NodeView) -> Option<String> {
     match view.node.state {
         NodeState::Starting { .. } => return Some(text!("withheld.starting")),
@@ -49,7 +50,10 @@ pub fn withheld(view: &NodeView) -> Option<String> {
     if let Some(left_out) = view.left_out.first() {
         return Some(text!("withheld.clusterFailed", folder = left_out.folder));
     }
-    if view.clusters.is_empty() {
+    if let Some(reason) = view.own_part().obstacle() {
+        return Some(text!("withheld.operator", reason));
+    }
+    if view.without_committees().next().is_none() && *view.own_part() != OwnPart::Works {
         return Some(text!("withheld.noCluster"));
     }
     let silent = |cluster: &&ClusterView| {
@@ -57,7 +61,7 @@ pub fn withheld(view: &NodeView) -> Option<String> {
             && (cluster.refuses.is_some()
                 || matches!(cluster.health.flame, HealthState::Dark | HealthState::Ash))
     };
-    if let Some(cluster) = view.clusters.iter().find(silent) {
+    if let Some(cluster) = view.without_committees().find(silent) {
         let sentence = cluster.health.sentence.trim_end_matches('.');
         return Some(text!("cluster.sentence", name = cluster.name, sentence));
     }
@@ -72,7 +76,11 @@ pub fn withheld(view: &NodeView) -> Option<String> {
                 | AlertKind::NodeKeepsExiting { .. }
         )
     };
-    let mut lasting = view.alerts.iter().filter(|alert| alert.recovering_since_ms.is_none());
+    let is_of_committee = |cluster| view.committees().any(|committee| Some(committee.id) == cluster);
+    let mut lasting = view
+        .alerts
+        .iter()
+        .filter(|alert| alert.recovering_since_ms.is_none() && !is_of_committee(alert.cluster));
     lasting.find(|alert| stops_signing(&alert.kind)).map(|alert| view.title_of(alert))
 }
 

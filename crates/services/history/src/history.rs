@@ -13,6 +13,7 @@ mod earnings;
 mod hour_totals;
 mod hours;
 mod nicknames;
+mod own_votes;
 mod records;
 mod store;
 mod totals;

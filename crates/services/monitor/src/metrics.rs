@@ -3,7 +3,8 @@
 mod cluster;
 mod diversity;
 pub(crate) mod names;
-mod page;
+pub(crate) mod page;
+mod ssv_operator;
 mod ssv_runway;
 mod status;
 
@@ -18,6 +19,7 @@ use prometheus_client::registry::Registry;
 pub use cluster::Fraction;
 pub use cluster::Metrics;
 use diversity::DiversityMetrics;
+use ssv_operator::OperatorMetrics;
 pub use ssv_runway::SsvRunway;
 pub use status::StatusMetrics;
 pub(crate) use status::severity_label;
@@ -43,6 +45,11 @@ impl Registered {
     /// Adds the balances in SSV Network.
     pub fn ssv(&mut self, runway: &SsvRunway) {
         runway.register(&mut lock(&self.registry));
+    }
+
+    /// Adds the own part of an operator of SSV Network.
+    pub fn ssv_operator(&mut self, publisher: Publisher) {
+        lock(&self.registry).register_collector(Box::new(OperatorMetrics(publisher)));
     }
 
     /// Adds the risks that operators share.

@@ -19,7 +19,7 @@ pub trait RegistrationSource: Send + Sync {
     /// Registered validators of the cluster in this folder at the last check. `None`: they are unknown.
     fn recall(&self, folder: &Path) -> Option<BTreeSet<ValidatorPubkey>>;
 
-    /// Checks until the receiver is dropped. A failed check sends nothing. The channel closes if none can follow.
+    /// Checks until the receiver is dropped. A single failure sends nothing. The channel closes if none can follow.
     fn watch(&self, cluster: GuardedCluster) -> mpsc::Receiver<Finding>;
 }
 
@@ -43,6 +43,6 @@ pub enum Finding {
     Exactly(BTreeSet<ValidatorPubkey>),
     /// These are registered, or were at an earlier check. The others are unknown.
     AtLeast(BTreeSet<ValidatorPubkey>),
-    /// The execution client lacks events, or many are not read yet.
+    /// The execution client lacks events or keeps failing, or many are not read yet.
     EventsMissing,
 }

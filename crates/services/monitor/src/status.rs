@@ -7,6 +7,7 @@ mod absence;
 mod alert_tracker;
 mod chain_access;
 mod cluster_state;
+mod committees;
 mod dependencies;
 mod deposit;
 mod duty_finder;
@@ -49,6 +50,7 @@ use crate::channels::ChannelState;
 use alert_tracker::AlertTracker;
 pub use chain_access::OwnChain;
 use cluster_state::ClusterState;
+use committees::Committees;
 pub use dependencies::Descriptions;
 pub use duty_finder::DutyFinder;
 use duty_log::{DutyResult, SEARCHED_EPOCHS, counts, is_unsettled};
@@ -124,6 +126,7 @@ impl StatusView {
             add_up_at: Instant::now(),
             view,
             states: BTreeMap::new(),
+            committees: Committees::default(),
             publisher: publisher.clone(),
             alerts,
             alert_store: alert_store.clone(),
@@ -170,6 +173,7 @@ struct StatusTask {
     view: NodeView,
     /// State of each cluster in the view.
     states: BTreeMap<ClusterId, ClusterState>,
+    committees: Committees,
     publisher: Publisher,
     alerts: AlertTracker,
     alert_store: AlertStore,
@@ -230,10 +234,12 @@ impl StatusTask {
                 self.alerts.close(now.get(), id);
             }
             StatusEvent::SsvOperator(operator) => {
-                self.alerts.read_ssv_registry(operator.as_ref().and_then(|operator| operator.problem.clone()));
-                self.alerts.set_ssv_left_out(operator.as_ref().map_or(0, |operator| operator.unusable));
-                self.view.node.ssv_operator = operator.map(|operator| *operator);
+                self.view.node.ssv_operator = operator.map(|operator| *operator)
             }
+            StatusEvent::FollowedAccounts(accounts) => self.committees.followed = accounts,
+            StatusEvent::CommitteeAccounts(accounts) => self.committees.accounts = accounts,
+            StatusEvent::OperatorRecord(record) => self.committees.record = record,
+            StatusEvent::SsvCopiesUnknown(reason) => self.alerts.fail_ssv_copies(reason),
             StatusEvent::LeftOut(left_out) => self.view.left_out = left_out,
             StatusEvent::Beacon(progress) => {
                 let heard = connecting(progress);
@@ -353,6 +359,7 @@ impl StatusTask {
             None => return,
             Some(DutyResult::Finished(record)) => {
                 self.alerts.signers(&record);
+                self.committees.count(&self.view, &record);
                 self.search_duties(std::iter::once(&record), now);
                 record
             }
@@ -422,40 +429,56 @@ impl StatusTask {
         });
     }
 
-    /// Stores balances and earnings. The view shows them at once.
+    /// Stores balances and earnings. The view shows the owner's at once.
     fn store_balances(&mut self, cluster: ClusterId, update: BalanceUpdate) {
         if let Some(history) = &self.history {
             history.store_balances(cluster, update);
-            self.add_up_at = Instant::now();
+            if self.view.without_customers().any(|own| own.id == cluster) {
+                self.add_up_at = Instant::now();
+            }
         }
     }
 
     /// Stores round-trip times, and updates effectiveness and earnings from the history, when it is due.
     fn add_up(&mut self, now: UnixMillis) {
-        if Instant::now() < self.add_up_at || self.view.clusters.is_empty() {
+        let has_operator = self.view.node.ssv_operator.is_some();
+        if Instant::now() < self.add_up_at || (self.view.clusters.is_empty() && !has_operator) {
             return;
         }
         let Some(history) = self.history.clone() else { return };
         self.add_up_at = Instant::now() + ADD_UP;
-        for cluster in &self.view.clusters {
+        for cluster in self.view.without_committees() {
             let times = cluster.seats.iter().filter_map(|seat| Some((seat.number, seat.rtt_ms?)));
             history.add_latencies(cluster.id, now.get(), times.collect());
-            let history = history.clone();
-            let events = self.events.of(cluster.id);
-            let cluster = cluster.id;
-            tokio::spawn(async move {
+        }
+
+        let clusters = Vec::from_iter(self.view.clusters.iter().map(|cluster| cluster.id));
+        let events = self.events.clone();
+        // One request at a time, because those of many committees would fill the queue of the history.
+        tokio::spawn(async move {
+            if has_operator && let Ok(record) = history.operator_record(now.get()).await {
+                events.send(StatusEvent::OperatorRecord(record));
+            }
+            let mut findings = Vec::new();
+            for cluster in clusters {
                 if let Ok(effectiveness) = history.effectiveness(cluster, now.get()).await {
-                    events.found(Finding::Effectiveness(effectiveness));
+                    findings.push((cluster, Finding::Effectiveness(effectiveness)));
                 }
                 if let Ok(earnings) = history.earnings(cluster, now.get()).await {
-                    events.found(Finding::Earnings(Box::new(earnings)));
+                    findings.push((cluster, Finding::Earnings(Box::new(earnings))));
                 }
-            });
-        }
+            }
+            // Together, they cause one update of the view.
+            for (cluster, finding) in findings {
+                events.send(StatusEvent::Found(cluster, finding));
+            }
+        });
     }
 
     /// Updates everything that changes without an event, then publishes the view.
     fn show(&mut self, now: UnixMillis) {
+        self.committees.show(&mut self.view);
+        self.committees.save(self.history.as_ref());
         self.add_up(now);
         if let Some(Followed { spec, statuses, .. }) = &self.followed {
             self.view.slot = spec.slot_at(now);

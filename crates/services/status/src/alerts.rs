@@ -16,6 +16,7 @@ mod findings;
 mod forks;
 mod node;
 mod operators;
+mod own_part;
 mod recalled;
 mod rejections;
 mod signatures;

@@ -78,6 +78,13 @@ fn grade(measured: &Measured) -> Grade {
         Measured::Reachability { ref dialed_in, .. } if !dialed_in.is_empty() => Grade::Good,
         Measured::Reachability { direct: 0, relayed: 1.., .. } => Grade::Amber,
         Measured::Reachability { .. } => Grade::Unknown,
+        Measured::SsvPeers { inbound: 1.., .. } => Grade::Good,
+        Measured::SsvPeers { needed: false, .. } => Grade::Unknown,
+        Measured::SsvPeers { peers: 0, .. } => Grade::Red,
+        Measured::SsvPeers { .. } => Grade::Amber,
+        Measured::SsvRegistry { problem: Some(_), .. } => Grade::Red,
+        Measured::SsvRegistry { registered: true, .. } => Grade::Good,
+        Measured::SsvRegistry { .. } => Grade::Unknown,
         Measured::Disk { free_mib: None, .. } => Grade::Unknown,
         Measured::Disk { free_mib: Some(..=DISK_FULL_MIB), .. } => Grade::Red,
         Measured::Disk { free_mib: Some(..DISK_LOW_MIB), .. }
@@ -120,7 +127,23 @@ pub fn checks(view: &NodeView, machine: &Machine) -> Vec<Check> {
             replaced: false,
         });
     }
-    list.push(reachability(&view.clusters));
+    let clusters = Vec::from_iter(view.without_committees());
+    if !clusters.is_empty() || view.node.ssv_operator.is_none() {
+        list.push(reachability(&clusters));
+    }
+    if let Some(operator) = &view.node.ssv_operator {
+        list.push(Measured::SsvRegistry {
+            registered: operator.number.is_some(),
+            problem: operator.problem.clone(),
+        });
+        list.push(Measured::SsvPeers {
+            peers: operator.peers,
+            inbound: operator.inbound_peers,
+            needed: operator.validators > 0,
+            port: operator.port,
+            discovery_port: operator.discovery_port,
+        });
+    }
     list.push(Measured::Disk { free_mib: machine.free_mib, full_in_days: machine.full_in_days });
     list.push(Measured::Memory { available_mib: machine.available_mib });
     let awake = view.node.awake.clone();
@@ -171,7 +194,7 @@ fn beacon_node(beacon: &BeaconView, none_usable: bool) -> Measured {
     }
 }
 
-fn reachability(clusters: &[ClusterView]) -> Measured {
+fn reachability(clusters: &[&ClusterView]) -> Measured {
     let others = || clusters.iter().flat_map(|cluster| &cluster.seats).filter(|seat| !seat.me);
     let count = |reach: ConnectionPath| {
         let there = |state| matches!(state, OperatorState::Here | OperatorState::Slow);

@@ -10,6 +10,7 @@ use hearth_text::text;
 
 use crate::diversity::assess;
 use crate::earnings::describe;
+use crate::own_part::operator_health;
 
 /// View with a verdict: its health follows from the rest of it. Created only by [`judge`].
 ///
@@ -165,7 +166,8 @@ impl HealthInputs {
     }
 }
 
-/// Sets the health of all clusters of a view, and of the node. The node has that of its worst cluster.
+/// Sets the health of all clusters of a view, and of the node. The node has that of its operator, or of the worst
+/// cluster with the owner's validators.
 fn set_health(view: &mut NodeView) {
     for cluster in &mut view.clusters {
         cluster.health = HealthInputs::of(&view.node.state, cluster, &view.alerts).health();
@@ -176,9 +178,14 @@ fn set_health(view: &mut NodeView) {
             cluster.health.sentence = pause.clone();
         }
     }
-    let several = view.clusters.len() > 1;
+    if let Some(health) = operator_health(view) {
+        view.health = health;
+        return;
+    }
+    let clusters = Vec::from_iter(view.without_customers());
+    let several = clusters.len() > 1;
     // Of several worst clusters, the first in the list.
-    let worst = view.clusters.iter().rev().max_by_key(|cluster| cluster.health.flame);
+    let worst = clusters.into_iter().rev().max_by_key(|cluster| cluster.health.flame);
     view.health = match (worst, &view.node.state) {
         (Some(worst), NodeState::Running) if several => {
             let sentence = text!("cluster.sentence", name = worst.name, sentence = worst.health.sentence);
@@ -190,13 +197,7 @@ fn set_health(view: &mut NodeView) {
             let sentence = text!("health.clusterFailed", folders = folders.join(", "));
             Health { flame: HealthState::Dark, sentence, ..Health::default() }
         }
-        (None, NodeState::Running) => match &view.node.ssv_operator {
-            Some(operator) => {
-                let flame = if operator.problem.is_some() { HealthState::Dark } else { HealthState::default() };
-                Health { flame, sentence: operator.sentence.clone(), ..Health::default() }
-            }
-            None => Health { sentence: text!("health.noCluster"), ..Health::default() },
-        },
+        (None, NodeState::Running) => Health { sentence: text!("health.noCluster"), ..Health::default() },
         (None, state) => {
             let unknown = HealthInputs {
                 state: state.clone(),
@@ -216,7 +217,7 @@ fn set_health(view: &mut NodeView) {
 
 /// Effect on each cluster if this node stops, for the person who is about to stop it.
 pub fn without_this_node(view: &NodeView) -> String {
-    let at_work = view.clusters.iter().filter(|cluster| cluster.stage != ClusterStage::Exited);
+    let at_work = view.without_customers().filter(|cluster| cluster.stage != ClusterStage::Exited);
     let each = at_work.map(|cluster| {
         let name = &cluster.name;
         let needed = usize::from(cluster.needed);
@@ -233,7 +234,9 @@ pub fn without_this_node(view: &NodeView) -> String {
             text!("stopping.stops", name, here, needed)
         }
     });
-    each.collect::<Vec<_>>().join(" ")
+    let customers = view.committees().filter(|committee| committee.for_customers).count();
+    let customers = (customers > 0).then(|| text!("stopping.customers", n = customers));
+    each.chain(customers).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]

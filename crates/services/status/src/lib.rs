@@ -5,6 +5,7 @@
 //!
 //! ```text
 //! health.rs    computes the health of clusters and of the node
+//! own_part.rs  computes the health of an operator with committees
 //! alerts.rs    decides when alerts start and end; alerts/table.rs defines each kind
 //! checks.rs    grades the measurements of the node's surroundings
 //! runbook.rs   steps against each kind of alert; runbook/ has their commands and the handbook
@@ -37,6 +38,7 @@ mod explain;
 mod fill_trend;
 mod health;
 mod outages;
+mod own_part;
 mod performance;
 mod publish;
 mod replay;

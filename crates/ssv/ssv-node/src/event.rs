@@ -9,6 +9,7 @@ use hearth_runtime::DriverError;
 use hearth_ssv_duties::{Input, VerifiedMessage};
 
 use crate::operator::{BlockVotes, Operator, Reading, Roster};
+use crate::own_part::Liquidated;
 
 /// Most bytes of gossip that wait for the event loop.
 const MAX_WAITING_BYTES: usize = 32 << 20;
@@ -19,6 +20,7 @@ pub(crate) enum Event {
     Roster(Roster),
     /// Number of validators that name the operator, but are not in its roster.
     LeftOut(usize),
+    Liquidated(Liquidated),
     Reading(Reading),
     Terms(OperatorTerms),
     /// Answer to the request for a block. `None`: it has failed.

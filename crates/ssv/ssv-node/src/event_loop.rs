@@ -58,12 +58,14 @@ impl EventLoop {
                 Event::Input(input) => operator.step(input, self)?,
                 Event::Roster(roster) => {
                     self.number.send_replace(roster.me.map(|(number, _)| number));
+                    self.status.set_accounts(&roster);
                     operator.set_roster(roster, self)?;
                 }
                 Event::LeftOut(validators) => {
                     self.status.not_in_roster = validators;
                     shown = None;
                 }
+                Event::Liquidated(liquidated) => self.status.liquidated = liquidated,
                 Event::Reading(reading) => operator.set_reading(reading, self)?,
                 Event::Terms(terms) => (self.status.terms, shown) = (Some(terms), None),
                 Event::Block(votes) => operator.see_block(votes, self)?,

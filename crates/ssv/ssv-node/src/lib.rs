@@ -10,6 +10,7 @@
 //! event_loop    runs it with the clock, the beacon nodes and gossip
 //! status_reporter
 //!               committees and the operator in the status view
+//! own_part      state of registry, peers and signer for that view
 //! requests      commands of the owner: key, backup and transactions; signing_history has the others
 //! ceremony_server
 //!               answers the key ceremonies of owners
@@ -33,6 +34,7 @@ pub mod folder;
 mod key_file;
 mod moving_in;
 pub mod operator;
+mod own_part;
 mod registry;
 mod requests;
 mod signing_history;

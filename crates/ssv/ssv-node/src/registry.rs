@@ -28,6 +28,7 @@ pub(crate) use self::first_epochs::running_shares;
 use crate::event::{Event, Events};
 use crate::folder::REGISTRY;
 use crate::operator::Reading;
+use crate::own_part::Liquidated;
 
 /// Blocks for which the request of an owner is performed. Earlier ones have been.
 const RECENT_BLOCKS: u64 = 32;
@@ -190,6 +191,7 @@ impl RegistrySubscriber {
         self.message_validator.lock().unwrap_or_else(PoisonError::into_inner).directory =
             Arc::clone(&directory);
         self.directory.send_replace(directory);
+        self.events.send(Event::Liquidated(Liquidated::of(state)));
         self.events.send(Event::Roster(roster));
         self.events.send(Event::LeftOut(left_out.len()));
         for (validator, reason) in &left_out {
@@ -248,5 +250,11 @@ async fn terms(chain: &Chain) -> Option<OperatorTerms> {
     let contracts = Contracts::of(&chain.network);
     let facts = chain.answer(&contracts.operator(me)).await.ok()?;
     let earnings = short_ether(chain.answer(&contracts.earnings(me)).await.ok()?);
-    Some(OperatorTerms { yearly_fee: short_ether(yearly(facts.fee)), earnings, is_private: facts.is_private })
+    let token_earnings = chain.answer(&contracts.token_earnings(me)).await.ok().map(short_ether);
+    Some(OperatorTerms {
+        yearly_fee: short_ether(yearly(facts.fee)),
+        earnings,
+        token_earnings,
+        is_private: facts.is_private,
+    })
 }

@@ -199,6 +199,7 @@ impl OpenOperator {
                 status.node().clone(),
                 observer,
                 (key.to_string(), signer_in_node),
+                (settings.ssv.listen.port(), settings.ssv.discovery_port),
             ),
             number,
         };

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Instant;
 
 use hearth_api::cluster::{ClusterReply, OperatorDetail, ValidatorDetail, ValidatorStage};
 use hearth_api::feature::Feature;
-use hearth_api::ssv_operator::{OperatorTerms, SsvOperatorView};
+use hearth_api::ssv_operator::{OperatorRecord, OperatorTerms, SsvOperatorView};
 use hearth_duties::DutyEvent;
 use hearth_home::clock;
 use hearth_monitor::metrics::Metrics;
@@ -19,7 +20,8 @@ use hearth_text::{listed, text};
 use hearth_types::OperatorIndex;
 use hearth_types::typed::checksum_address;
 
-use crate::operator::{Operator, Reading, Standing};
+use crate::operator::{Operator, Reading, Roster, Standing};
+use crate::own_part::{Liquidated, OwnPartWatch};
 
 /// Features of this runner.
 const FEATURES: &[Feature] = &[Feature::OperatorKey, Feature::SigningHistory];
@@ -48,6 +50,10 @@ pub(crate) struct StatusReporter {
     pub(crate) terms: Option<OperatorTerms>,
     /// Number of validators that the registry has left out.
     pub(crate) not_in_roster: usize,
+    pub(crate) liquidated: Liquidated,
+    own_part: OwnPartWatch,
+    port: u16,
+    discovery_port: u16,
 }
 
 impl StatusReporter {
@@ -56,6 +62,7 @@ impl StatusReporter {
         node: StatusSender,
         observer: Arc<dyn Observer>,
         (public_key, signer_in_node): (String, Option<String>),
+        (port, discovery_port): (u16, u16),
     ) -> Self {
         Self {
             host,
@@ -67,11 +74,24 @@ impl StatusReporter {
             public_key,
             terms: None,
             not_in_roster: 0,
+            liquidated: Liquidated::default(),
+            own_part: OwnPartWatch::new(Instant::now()),
+            port,
+            discovery_port,
         }
     }
 
     pub(crate) fn host(&self) -> &dyn ClusterHost {
         &*self.host
+    }
+
+    /// Reports the accounts that have validators in each committee.
+    pub(crate) fn set_accounts(&self, roster: &Roster) {
+        let accounts = roster.committees.iter().map(|committee| {
+            let owners = committee.validators.keys().filter_map(|validator| roster.owners.get(validator));
+            (committee.seats.id().cluster(), owners.copied().collect())
+        });
+        self.node.send(StatusEvent::CommitteeAccounts(accounts.collect()));
     }
 
     /// Shows these committees, and no others.
@@ -154,6 +174,12 @@ impl StatusReporter {
     /// present while its topic has a peer and it took part in the last vote.
     pub(crate) fn refresh(&mut self, own: &Operator, peers: &Status) {
         let standing = own.standing();
+        // First, because an outage of the own part explains the state of each committee.
+        let operator = self.view(standing, peers);
+        if self.operator.as_ref() != Some(&operator) {
+            self.node.send(StatusEvent::SsvOperator(Some(Box::new(self.operator.insert(operator).clone()))));
+        }
+
         let epoch = own.epoch_at(clock::now());
         let unread =
             (!standing.is_read).then(|| standing.problem().unwrap_or_else(|| text!("ssvOperator.reading")));
@@ -189,13 +215,9 @@ impl StatusReporter {
             events.send(ClusterEvent::Obstacle(SigningObstacle::Registry, unread.clone()));
             events.send(ClusterEvent::Obstacle(SigningObstacle::Record, standing.unwritten.clone()));
         }
-        let operator = self.view(standing, peers);
-        if self.operator.as_ref() != Some(&operator) {
-            self.node.send(StatusEvent::SsvOperator(Some(Box::new(self.operator.insert(operator).clone()))));
-        }
     }
 
-    fn view(&self, standing: &Standing, peers: &Status) -> SsvOperatorView {
+    fn view(&mut self, standing: &Standing, peers: &Status) -> SsvOperatorView {
         let Standing { roster, reading, is_read, left_out, is_waiting, unwritten, .. } = standing;
         let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
         let validators = roster.shares.len().saturating_sub(left_out.len());
@@ -204,6 +226,9 @@ impl StatusReporter {
             (Reading::Behind(percent), _) if !is_read => text!("ssvOperator.state.reading", percent),
             _ if !is_read => text!("ssvOperator.state.unread"),
             (_, None) => text!("ssvOperator.state.unregistered"),
+            (_, Some((number, _))) if roster.shares.is_empty() && self.liquidated.validators > 0 => {
+                text!("ssvOperator.state.liquidated", number)
+            }
             (_, Some((number, _))) if roster.shares.is_empty() && unusable == 0 => {
                 text!("ssvOperator.state.idle", number)
             }
@@ -227,6 +252,13 @@ impl StatusReporter {
             inbound_peers: count(peers.inbound),
             address: peers.address.clone(),
             terms: self.terms.clone(),
+            part: self.own_part.update(Instant::now(), standing, !self.committees.is_empty(), peers.peers),
+            port: self.port,
+            discovery_port: self.discovery_port,
+            liquidated: self.liquidated.validators,
+            own_liquidated: self.liquidated.own.clone(),
+            // The monitor has the history.
+            record: OperatorRecord::default(),
             problem: standing.problem().or_else(|| standing.is_missed().then(|| text!("ssvOperator.reading"))),
         }
     }

@@ -28,6 +28,8 @@ use crate::registry::Registry;
 const PAUSE: Duration = Duration::from_secs(8 * 12 / 2);
 /// Most blocks of a usual check. Without events, the settled block can be more than one request behind the head.
 const MAX_USUAL_BLOCKS: u64 = 2 * WATCHED_BLOCKS;
+/// Failed checks in a row after which the last finding is outdated: about a quarter of an hour.
+const MAX_QUIET_FAILURES: u32 = 18;
 
 impl RegistrationSource for Registry {
     fn covers(&self, genesis: ForkVersion) -> bool {
@@ -59,7 +61,7 @@ fn start(
     let source = Source { url: execution_client.parse()?, network };
     let reader =
         Reader::new(registry, Part::Cluster { folder: folder.clone(), validators }, source, Pace::Node)?;
-    let guard = Guard { folder, findings: findings.clone(), has_failed: false };
+    let guard = Guard { folder, findings: findings.clone(), failures: 0 };
 
     let work = move || {
         block_on(async {
@@ -76,21 +78,22 @@ fn start(
 struct Guard {
     folder: PathBuf,
     findings: mpsc::Sender<Finding>,
-    has_failed: bool,
+    /// Failed checks in a row.
+    failures: u32,
 }
 
 impl Subscriber for Guard {
     async fn update(&mut self, reader: &mut Reader) -> Result<(), RegistryError> {
         let checked = self.check(reader).await;
+        self.failures = if checked.is_ok() { 0 } else { self.failures.saturating_add(1) };
         if let Err(error) = &checked {
-            if error.is_of_history() {
+            if error.is_of_history() || self.failures > MAX_QUIET_FAILURES {
                 self.send(Finding::EventsMissing).await;
             }
-            if !self.has_failed {
+            if self.failures == 1 {
                 tracing::warn!(%error, "cannot check registrations in SSV Network");
             }
         }
-        self.has_failed = checked.is_err();
         checked
     }
 

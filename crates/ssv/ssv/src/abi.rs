@@ -45,6 +45,7 @@ sol! {
     function getOperatorDeclaredFee(uint64 operatorId)
         returns (bool isDeclared, uint256 fee, uint64 begin, uint64 end);
     function getOperatorEarnings(uint64 operatorId) returns (uint256);
+    function getOperatorEarningsSSV(uint64 operatorId) returns (uint256);
     function getMinimumOperatorEthFee() returns (uint256);
     function getMaximumOperatorFee() returns (uint256);
     function getNetworkFee() returns (uint256);

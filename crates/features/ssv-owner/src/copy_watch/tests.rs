@@ -24,7 +24,7 @@ async fn owner_is_told_of_each_copy_and_a_later_one_prevents_only_a_split() {
         events.into_iter().for_each(|event| home.emit(event));
 
         let node = home.start(Some(&home.url));
-        assert_eq!(node.poll(false).await, Some(vec![SsvCopy { validator: home.key(), is_acute: is_first }]));
+        assert_eq!(node.poll(false).await, Ok(vec![SsvCopy { validator: home.key(), is_acute: is_first }]));
         let verdict = node.check(&[home.key()]).await;
         assert_eq!(verdict.for_deposit().is_ok_and(|warning| warning.is_some()), !is_first);
         assert_eq!(verdict.for_deposit().is_ok(), !is_first);
@@ -39,18 +39,18 @@ async fn cluster_reads_the_whole_network_only_if_its_validator_has_been_there() 
     let home = Home::new();
     let node = home.start(Some(&home.url));
     home.watch_cluster().await;
-    assert_eq!(node.poll(false).await, Some(Vec::new()));
+    assert_eq!(node.poll(false).await, Ok(Vec::new()));
     assert_eq!(node.check_own(&[home.key()]).await, CopyVerdict::Clear);
     assert!(node.state.borrow().latest.is_none());
 
     [Contract::add, Contract::take_out, Contract::add_copy].into_iter().for_each(|event| home.emit(event));
     home.watch_cluster().await;
-    assert_eq!(node.poll(false).await, Some(vec![SsvCopy { validator: home.key(), is_acute: true }]));
+    assert_eq!(node.poll(false).await, Ok(vec![SsvCopy { validator: home.key(), is_acute: true }]));
     assert!(node.check_own(&[home.key()]).await.for_deposit().is_err());
 
     home.contract.lock().unwrap().age_ms = 3_600_000;
     node.read(Vec::new(), home.url.clone()).await;
-    assert_eq!(node.poll(false).await, None, "a failure ends no alert");
+    assert!(node.poll(false).await.unwrap_err().contains("60 minutes old"), "a failure ends no alert");
     assert!(node.known(&[home.key()]).is_some(), "nor a refusal");
 }
 

@@ -43,7 +43,9 @@ pub(super) fn obstacles(
     });
     let is_other = |number| cluster.seats.iter().any(|seat| seat.number == number && !seat.me);
     let mut absences = cluster.absences.current.iter();
-    let several = kind == DrillKind::Unplug && view.clusters.len() > 1;
+    // An operator can get a committee at any time.
+    let shares_beacon_node = view.clusters.len() > 1 || view.node.ssv_operator.is_some();
+    let several = kind == DrillKind::Unplug && shares_beacon_node;
     let rules = [
         (cluster.stage != ClusterStage::Active).then(|| text!("drill.obstacle.noDuties")),
         cluster.refuses.is_some().then(|| text!("drill.obstacle.refuses")),

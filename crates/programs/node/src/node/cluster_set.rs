@@ -189,6 +189,7 @@ impl ClusterSet<'_> {
         let mut registered = Registered::default();
         registered.ssv(&status.ssv_runway);
         registered.diversity(status.publisher());
+        registered.ssv_operator(status.publisher());
         registered.status(&status.metrics);
         // Ends with this attempt, because the next one needs the address again.
         let serving = stop.child_token();

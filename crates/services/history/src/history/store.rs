@@ -132,6 +132,7 @@ impl Store {
         }
         connection.execute_batch(absence::TABLES)?;
         connection.execute_batch(nicknames::TABLE)?;
+        connection.execute_batch(super::own_votes::TABLE)?;
         connection.execute_batch(alerts::TABLE)?;
         earnings::create(&connection)?;
         connection.execute_batch(compared::TABLE)?;

@@ -10,7 +10,8 @@ use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
 use hearth_api::health::HealthState;
-use hearth_api::view::NodeView;
+use hearth_api::ssv_operator::OwnPart;
+use hearth_api::view::{NodeState, NodeView};
 use hearth_runtime::http_server::{self, Bounds};
 use hearth_status::Publisher;
 use hearth_text::text;
@@ -50,16 +51,21 @@ impl Registered {
     }
 }
 
-/// Whether the node can perform its duties, or the reason why it cannot.
-fn readiness(view: &NodeView) -> (StatusCode, String) {
-    let has_beacon_node = view.beacons.iter().any(|beacon| beacon.state.usable() == Some(true));
-    let signs = view.clusters.iter().all(|cluster| cluster.refuses.is_none());
-    match view.health.flame {
-        HealthState::Lit | HealthState::Low | HealthState::NeedsYou if signs => match has_beacon_node {
-            true => (StatusCode::OK, "ok".to_owned()),
-            false => (StatusCode::SERVICE_UNAVAILABLE, text!("alert.noBeaconNode.title")),
-        },
-        _ => (StatusCode::SERVICE_UNAVAILABLE, view.health.sentence.clone()),
+/// Whether the node can perform its duties, or the reason why it cannot. In committees, only its own part counts.
+pub(crate) fn readiness(view: &NodeView) -> (StatusCode, String) {
+    let operator_works = *view.own_part() == OwnPart::Works && view.left_out.is_empty();
+    let has_work = operator_works || view.without_committees().next().is_some();
+    let clusters_sign = view
+        .without_committees()
+        .all(|cluster| cluster.refuses.is_none() && cluster.health.flame <= HealthState::NeedsYou);
+    let is_running = view.node.state == NodeState::Running && view.own_part().obstacle().is_none();
+
+    if !(is_running && has_work && clusters_sign) {
+        (StatusCode::SERVICE_UNAVAILABLE, view.health.sentence.clone())
+    } else if view.beacons.iter().any(|beacon| beacon.state.usable() == Some(true)) {
+        (StatusCode::OK, "ok".to_owned())
+    } else {
+        (StatusCode::SERVICE_UNAVAILABLE, text!("alert.noBeaconNode.title"))
     }
 }
 
@@ -121,7 +127,8 @@ mod tests {
             (HealthState::Dark, BeaconState::Ready, None, 503),
         ] {
             let mut view = NodeView { clusters: vec![hearth_testkit::cluster_view()], ..NodeView::default() };
-            view.health.flame = flame;
+            view.node.state = NodeState::Running;
+            view.clusters[0].health.flame = flame;
             view.clusters[0].refuses = refuses.map(str::to_owned);
             view.beacons.push(BeaconView { state, ..BeaconView::default() });
             assert_eq!(readiness(&view).0, status, "{flame:?} {state:?} {refuses:?}");

@@ -41,8 +41,10 @@ impl StatusTask {
                 let (first, last) = epochs.into_inner();
                 let counted = spec.slot_at(now.saturating_sub(COUNTED_MS)).unwrap_or_default();
                 let first = first.max(spec.epoch_of(counted));
+                let hours = by_hour(spec, first..=last, validators.len());
+                self.committees.count_absence(*id, &hours);
                 if let Some(history) = &self.history {
-                    history.add_absence((*id, state.number()), by_hour(spec, first..=last, validators.len()));
+                    history.add_absence((*id, state.number()), hours);
                 }
                 let searched_from = first.max(last.saturating_sub(MAX_SEARCHED - 1));
                 let is_requested = chain_search.search_epochs(EpochsQuery {

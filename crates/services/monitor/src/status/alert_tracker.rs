@@ -97,14 +97,9 @@ impl AlertTracker {
         self.engine.set_ssv_copies(copies);
     }
 
-    /// Stores why this operator cannot read the registry of SSV Network. `None`: it can.
-    pub(super) fn read_ssv_registry(&mut self, problem: Option<String>) {
-        self.engine.read_ssv_registry(problem);
-    }
-
-    /// Stores the number of validators that this operator does not sign for.
-    pub(super) fn set_ssv_left_out(&mut self, validators: u32) {
-        self.engine.set_ssv_left_out(validators);
+    /// Stores why a search for copied key shares has failed.
+    pub(super) fn fail_ssv_copies(&mut self, reason: String) {
+        self.engine.fail_ssv_copies(reason);
     }
 
     /// Stores whether the node knows which validators of a cluster SSV Network runs.

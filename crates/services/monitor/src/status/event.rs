@@ -1,6 +1,6 @@
 //! Events for the status view.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use hearth_api::alerts::Alert;
 use hearth_api::checks::KeepAwake;
 use hearth_api::clients::ClientsView;
 use hearth_api::cluster::ValidatorDetail;
-use hearth_api::ssv_operator::SsvOperatorView;
+use hearth_api::ssv_operator::{OperatorRecord, SsvOperatorView};
 use hearth_api::stake::StakeView;
 use hearth_api::updates::UpdatesView;
 use hearth_api::view::{FailedCluster, StartStep};
@@ -73,6 +73,14 @@ pub enum StatusEvent {
     Ssv(SsvStatus),
     /// Validators of the owner whose key shares were copied there.
     SsvCopies(Vec<SsvCopy>),
+    /// The search for such copies has failed for this reason.
+    SsvCopiesUnknown(String),
+    /// Accounts that the owner follows.
+    FollowedAccounts(BTreeSet<ExecutionAddress>),
+    /// Accounts that have validators in each committee.
+    CommitteeAccounts(BTreeMap<ClusterId, BTreeSet<ExecutionAddress>>),
+    /// Signatures of this node in its committees, from the history.
+    OperatorRecord(OperatorRecord),
     /// State of this node as an operator of SSV Network. `None`: it runs none.
     SsvOperator(Option<Box<SsvOperatorView>>),
     /// Event of a cluster.

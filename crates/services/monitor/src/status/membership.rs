@@ -67,6 +67,7 @@ impl Membership {
             features: Some(self.features.to_vec()),
             ignores_builder_urls: false,
             is_committee: !self.features.contains(&Feature::OwnValidators),
+            for_customers: false,
             asks_disclosure: false,
             gloas: hearth_api::view::GloasView::default(),
             budget: None,

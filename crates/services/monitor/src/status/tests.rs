@@ -73,6 +73,7 @@ impl TestNode {
         let (statuses, watched_statuses) = watch::channel(beacons);
         let (chain_search, wanted) = ChainSearch::new();
         let mut task = StatusTask {
+            committees: Committees::default(),
             events,
             history,
             add_up_at: Instant::now() + ADD_UP,

@@ -35,6 +35,8 @@ pub(super) fn finding(check: &Check) -> Option<Finding> {
         Measured::BeaconNode { .. }
         | Measured::Reachability { .. }
         | Measured::Reboot { .. }
+        | Measured::SsvPeers { .. }
+        | Measured::SsvRegistry { .. }
         | Measured::Memory { .. }
         | Measured::Sleep { .. } => return None,
     };

@@ -10,6 +10,7 @@ use hearth_api::alerts::{Alert, AlertKind, MAX_CAUSE_BYTES, SetCauseRequest, Sev
 use hearth_api::beacons::{BeaconState, BeaconView};
 use hearth_api::clients::ClientsTopic;
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark};
+use hearth_api::feature::Feature;
 use hearth_api::text::plain;
 use hearth_api::view::{
     ClusterStage, ClusterView, NodeState, NodeView, OperatorState, OperatorStatus, StartStep,
@@ -24,6 +25,7 @@ use super::findings::{
 };
 use super::node::{self, NodeCause};
 use super::operators::{Known, seat_findings};
+use super::own_part::customer_findings;
 use super::rejections::Rejected;
 use super::signatures::SignatureWatch;
 use super::ssv::{SsvCause, SsvReports};
@@ -338,7 +340,8 @@ impl AlertEngine {
         findings.extend(view.left_out.iter().map(left_out_finding));
         let clock_error_ms = computer::clock_error_ms(&view.checks);
         findings.push(away::finding(now_ms, self.absence, clock_error_ms));
-        findings.extend(self.ssv.findings(now_ms));
+        let own_part_is_down = self.own_part(view, blind, epoch_ms, &mut findings);
+        findings.extend(self.ssv.findings(now_ms, view.node.ssv_operator.as_ref(), blind));
         findings.extend(
             view.network.as_ref().map(|network| new_rules_finding(now_ms, network, &view.node.updates)),
         );
@@ -346,19 +349,26 @@ impl AlertEngine {
         let misjudges = clock_error_ms >= slot_ms;
         self.excused.clear();
         for cluster in &view.clusters {
+            if cluster.for_customers {
+                findings.extend(customer_findings(cluster));
+                continue;
+            }
             findings.extend(key_findings(cluster));
             findings.push(withdrawal_finding(cluster));
             if cluster.stage == ClusterStage::Exited {
                 // It has no duties, so no operator needs to be online.
                 continue;
             }
+            let is_in_outage = own_part_is_down && cluster.has(Feature::OperatorKey);
+            let first_finding = findings.len();
             let stuck = self.not_signing(view, cluster, slot_ms, epoch_ms, &mut findings);
-            let may_be_explained = stuck || blind || misjudges;
+            let may_be_explained = stuck || blind || misjudges || is_in_outage;
             if may_be_explained {
                 self.excused.insert(cluster.id);
             }
             let explained_by_alert = self.has_alert(&Cause::NotSigning(cluster.id))
                 || self.has_alert(&Cause::NoBeaconNode)
+                || is_in_outage
                 || (misjudges && self.has_alert(&Cause::ClockOff));
             let is_pausing = self.pausing.contains(&cluster.id);
             let watch = self.duties.entry(cluster.id).or_default();
@@ -388,6 +398,8 @@ impl AlertEngine {
                 };
                 findings.extend(seat_findings(now_ms, cluster, seat, known));
             }
+            let of_cluster = findings.split_off(first_finding);
+            findings.extend(of_cluster.into_iter().map(|finding| finding.unless(is_in_outage)));
         }
         findings
     }
@@ -397,7 +409,7 @@ impl AlertEngine {
         finding.verdict == Verdict::Bad || self.has_alert(&finding.cause)
     }
 
-    fn has_alert(&self, cause: &Cause) -> bool {
+    pub(super) fn has_alert(&self, cause: &Cause) -> bool {
         self.tracks.get(cause).is_some_and(Track::explains)
     }
 

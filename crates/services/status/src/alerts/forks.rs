@@ -39,7 +39,8 @@ enum Source<'a> {
 /// One finding for the own beacon nodes, and one for the other operators of each cluster.
 pub(super) fn findings(now_ms: u64, view: &NodeView) -> impl Iterator<Item = Finding> {
     let newest_ms = view.newest_fork_ms();
-    let of_operators = view.clusters.iter().map(move |cluster| operators_finding(now_ms, cluster, newest_ms));
+    let of_operators =
+        view.without_customers().map(move |cluster| operators_finding(now_ms, cluster, newest_ms));
     of_operators.chain([own_finding(now_ms, view)])
 }
 

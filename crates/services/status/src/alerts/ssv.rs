@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::alerts::{AlertKind, Severity};
+use hearth_api::ssv_operator::SsvOperatorView;
 use hearth_types::{ClusterId, SSV_LOW_DAYS, SSV_URGENT_DAYS, ValidatorPubkey};
 
 use super::AlertEngine;
@@ -10,9 +11,6 @@ use super::engine::{AT_ONCE, Cause, DAY, Delays, Finding, MINUTE, Verdict};
 
 /// An execution client that restarts has an hour to return.
 const UNKNOWN: Delays = Delays { raise_ms: 60 * MINUTE, clear_ms: 0 };
-
-/// An operator stops after two epochs without the registry.
-const REGISTRY: Delays = Delays { raise_ms: 5 * MINUTE, clear_ms: 0 };
 
 /// Accounts in SSV Network that the owner follows. The default follows none.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -83,7 +81,10 @@ pub(super) enum SsvCause {
     FeeAnnounced(u64),
     Ignored(String),
     Copied,
+    CopiesUnknown,
     Registry,
+    Outage,
+    CommitteesFail,
     LeftOut,
     Unknown,
     Unread(ClusterId),
@@ -97,10 +98,8 @@ pub(super) struct SsvReports {
     copies: Option<Vec<SsvCopy>>,
     /// Clusters of this node for which the registrations are not known yet.
     unread: BTreeSet<ClusterId>,
-    /// Why the operator of this node cannot read the registry.
-    registry: Option<String>,
-    /// Number of validators that this operator does not sign for.
-    left_out: u32,
+    /// Why the latest search for copies has failed.
+    copies_unknown: Option<String>,
 }
 
 impl AlertEngine {
@@ -112,16 +111,12 @@ impl AlertEngine {
     /// Stores the validators of the owner whose key shares were copied.
     pub fn set_ssv_copies(&mut self, copies: Vec<SsvCopy>) {
         self.ssv.copies = Some(copies);
+        self.ssv.copies_unknown = None;
     }
 
-    /// Stores why the operator of this node cannot read the registry of SSV Network. `None`: it can.
-    pub fn read_ssv_registry(&mut self, problem: Option<String>) {
-        self.ssv.registry = problem;
-    }
-
-    /// Stores the number of validators that name the operator of this node, and that it does not sign for.
-    pub fn set_ssv_left_out(&mut self, validators: u32) {
-        self.ssv.left_out = validators;
+    /// Stores why a search for copied key shares has failed. The last result stays.
+    pub fn fail_ssv_copies(&mut self, reason: String) {
+        self.ssv.copies_unknown = Some(reason);
     }
 
     /// Stores whether the node knows which validators of a cluster SSV Network runs.
@@ -145,8 +140,8 @@ impl SsvReports {
         self.copies.is_some()
     }
 
-    /// Findings about the followed accounts.
-    pub(super) fn findings(&self, now_ms: u64) -> Vec<Finding> {
+    /// Findings about the followed accounts. `own`: the operator of this node. `blind`: no beacon node can be used.
+    pub(super) fn findings(&self, now_ms: u64, own: Option<&SsvOperatorView>, blind: bool) -> Vec<Finding> {
         let SsvStatus { clusters, operators, ignored, unknown } = &self.status;
         let mut findings: Vec<_> = clusters.iter().flat_map(|cluster| cluster.findings(now_ms)).collect();
         let left: Vec<u64> =
@@ -173,23 +168,43 @@ impl SsvReports {
             ));
         }
         findings.extend(self.copied());
-        let kind = AlertKind::SsvRegistry { reason: self.registry.clone().unwrap_or_default() };
-        findings.push(Finding {
-            verdict: Verdict::bad_if(Some(self.registry.is_some())),
-            delays: REGISTRY,
-            ..found(SsvCause::Registry, Severity::Warning, kind)
-        });
-        if self.left_out > 0 {
-            let kind = AlertKind::SsvLeftOut { validators: self.left_out };
-            findings.push(found(SsvCause::LeftOut, Severity::Warning, kind));
-        }
+        findings.extend(
+            own.into_iter()
+                .flat_map(|own| self.own_liquidated(own))
+                .flat_map(|cluster| cluster.findings(now_ms)),
+        );
+
+        // All of these need the execution client.
+        let lacks_registry = own.is_some_and(|own| own.problem.is_some());
+        let kind = AlertKind::SsvCopiesUnknown { reason: self.copies_unknown.clone().unwrap_or_default() };
+        let copies_unknown = Finding {
+            verdict: Verdict::bad_if(Some(self.copies_unknown.is_some())),
+            delays: UNKNOWN,
+            ..found(SsvCause::CopiesUnknown, Severity::Warning, kind)
+        };
+        findings.push(copies_unknown.unless(blind || lacks_registry || unknown.is_some()));
         let kind = AlertKind::SsvUnknown { reason: unknown.clone().unwrap_or_default() };
-        findings.push(Finding {
+        let accounts_unknown = Finding {
             verdict: Verdict::bad_if(Some(unknown.is_some())),
             delays: UNKNOWN,
             ..found(SsvCause::Unknown, Severity::Warning, kind)
-        });
+        };
+        findings.push(accounts_unknown.unless(lacks_registry));
         findings
+    }
+
+    /// Liquidated validators of the operator's account, unless the node follows that account anyway.
+    fn own_liquidated(&self, own: &SsvOperatorView) -> Vec<SsvCluster> {
+        let is_followed = |owner: &String| self.status.clusters.iter().any(|cluster| cluster.owner == *owner);
+        let Some(owner) = own.owner.as_ref().filter(|owner| !is_followed(owner)) else { return Vec::new() };
+        let clusters = own.own_liquidated.iter().map(|liquidated| SsvCluster {
+            owner: owner.clone(),
+            operators: liquidated.operators.clone(),
+            validators: liquidated.validators,
+            balance: SsvBalance::Liquidated,
+            removed: 0,
+        });
+        clusters.collect()
     }
 
     /// Any account can publish a copy, and it stays forever. So one that does no harm is only a note.
@@ -262,7 +277,7 @@ impl SsvCluster {
 }
 
 /// Existing problem of the node.
-fn found(cause: SsvCause, severity: Severity, kind: AlertKind) -> Finding {
+pub(super) fn found(cause: SsvCause, severity: Severity, kind: AlertKind) -> Finding {
     Finding {
         cause: Cause::Ssv(cause),
         cluster: None,
@@ -395,12 +410,12 @@ mod tests {
         let mut view = NodeView::default();
         view.node.state = NodeState::Running;
         assert_eq!(changes(engine.update(0, &view)), []);
-        engine.set_ssv_left_out(2);
+        view.node.ssv_operator = Some(SsvOperatorView { unusable: 2, ..SsvOperatorView::default() });
         assert_eq!(
             changes(engine.update(MINUTE, &view)),
             [("raised", "ssv_left_out".into(), Severity::Warning)]
         );
-        engine.set_ssv_left_out(0);
+        view.node.ssv_operator = Some(SsvOperatorView::default());
         assert_eq!(
             changes(engine.update(HOUR, &view)),
             [("resolved", "ssv_left_out".into(), Severity::Warning)]
@@ -425,6 +440,19 @@ mod tests {
         let ended =
             Vec::from_iter((120..130).flat_map(|minute| changes(restarted.update(minute * MINUTE, &view))));
         assert_eq!(ended, [("resolved", "ssv_copied".into(), Severity::Critical)]);
+    }
+
+    #[test]
+    fn failing_search_for_copies_is_reported_after_an_hour_until_one_succeeds() {
+        let mut engine = AlertEngine::default();
+        let mut view = NodeView::default();
+        view.node.state = NodeState::Running;
+        let code = "ssv_copies_unknown".to_owned();
+        engine.fail_ssv_copies("the execution client did not answer".into());
+        assert!((0..60).all(|minute| engine.update(minute * MINUTE, &view).is_empty()));
+        assert_eq!(changes(engine.update(HOUR, &view)), [("raised", code.clone(), Severity::Warning)]);
+        engine.set_ssv_copies(Vec::new());
+        assert_eq!(changes(engine.update(HOUR + 1, &view)), [("resolved", code, Severity::Warning)]);
     }
 
     #[test]

@@ -36,6 +36,28 @@ pub(super) fn of(measured: &Measured) -> Words {
             why: text!("check.reachability.why"),
             remedy: Some(reachability_remedy(router)),
         },
+        Measured::SsvPeers { peers, inbound, needed, port, discovery_port } => Words {
+            title: text!("check.ssvPeers.title"),
+            found: match (peers, needed) {
+                (0, false) => text!("check.ssvPeers.idle"),
+                _ => text!("check.ssvPeers.found", peers, inbound, port),
+            },
+            why: text!("check.ssvPeers.why"),
+            remedy: Some(match discovery_port {
+                0 => text!("check.ssvPeers.named", port),
+                _ => text!("check.ssvPeers.remedy", port, discovery_port),
+            }),
+        },
+        Measured::SsvRegistry { registered, problem } => Words {
+            title: text!("check.ssvRegistry.title"),
+            found: match problem {
+                Some(reason) => text!("check.ssvRegistry.failed", reason),
+                None if *registered => text!("check.ssvRegistry.current"),
+                None => text!("check.ssvRegistry.unregistered"),
+            },
+            why: text!("check.ssvRegistry.why"),
+            remedy: Some(text!("alert.ssvRegistry.action")),
+        },
         Measured::Disk { free_mib, full_in_days } => Words {
             title: text!("check.disk.title"),
             found: match (free_mib, full_in_days) {

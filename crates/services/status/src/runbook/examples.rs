@@ -104,6 +104,8 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::SsvIgnored { owner: owner(), validators, reason: reason.clone() },
         AlertKind::SsvRegistry { reason: reason.clone() },
         AlertKind::SsvLeftOut { validators },
+        AlertKind::SsvCommitteesFail,
+        AlertKind::SsvCopiesUnknown { reason: text!("runbook.aReason") },
         AlertKind::SsvUnknown { reason },
         AlertKind::SsvUnread,
     ];

@@ -71,7 +71,7 @@ pub(crate) struct Standing {
 
 impl Standing {
     /// `newest_target`: that of the signing history.
-    pub(super) fn new(newest_target: Epoch) -> Self {
+    pub(crate) fn new(newest_target: Epoch) -> Self {
         Self {
             roster: Roster::default(),
             reading: Reading::Behind(0),

@@ -85,6 +85,24 @@ async fn cluster_is_told_while_its_part_is_missing_or_far_behind() {
     assert_eq!(check(&home, &mut home.reader(home.cluster())).await, [Exactly([].into())]);
 }
 
+// Shows: ssv-unread
+#[tokio::test]
+async fn cluster_is_told_once_checks_keep_failing() {
+    let home = Home::new();
+    let mut reader = home.reader(home.cluster());
+    let (findings, mut received) = mpsc::channel(8);
+    let mut guard = Guard { folder: home.folder.path().to_owned(), findings, failures: 0 };
+    home.change(|contract| contract.age_ms = 3_600_000);
+    for earlier in 0..=MAX_QUIET_FAILURES {
+        assert!(guard.update(&mut reader).await.is_err());
+        assert_eq!(received.try_recv().ok(), (earlier == MAX_QUIET_FAILURES).then_some(EventsMissing));
+    }
+
+    home.change(|contract| contract.age_ms = 0);
+    guard.update(&mut reader).await.unwrap();
+    assert_eq!((received.try_recv().ok(), guard.failures), (Some(Exactly([].into())), 0));
+}
+
 type Fault = fn(&mut Contract);
 
 #[tokio::test]
@@ -160,7 +178,7 @@ async fn events_without_counts_keep_guarding_until_a_new_read_is_complete() {
 /// Findings of one check.
 async fn check(home: &Home, reader: &mut Reader) -> Vec<Finding> {
     let (findings, mut received) = mpsc::channel(8);
-    let mut guard = Guard { folder: home.folder.path().to_owned(), findings, has_failed: false };
+    let mut guard = Guard { folder: home.folder.path().to_owned(), findings, failures: 0 };
     let _in_findings = guard.update(reader).await;
     std::iter::from_fn(|| received.try_recv().ok()).collect()
 }

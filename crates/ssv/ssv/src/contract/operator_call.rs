@@ -95,6 +95,11 @@ impl Contracts {
         self.number(&abi::getOperatorEarningsCall { operatorId: operator.get() })
     }
 
+    /// The same for SSV tokens, which also have 18 decimals.
+    pub fn token_earnings(&self, operator: OperatorId) -> View<u128> {
+        self.number(&abi::getOperatorEarningsSSVCall { operatorId: operator.get() })
+    }
+
     /// Fees that the contract allows.
     pub fn fee_limits(&self) -> FeeLimits {
         FeeLimits {
@@ -128,6 +133,7 @@ mod tests {
             (call(OperatorAction::ConfirmFee(id)), format!("8932cee0{}", word(7))),
             (call(OperatorAction::Withdraw(id)), format!("008108d5{}", word(7))),
             (hex::encode(Contracts::of(&network).earnings(id).call.data), format!("6d0db0e4{}", word(7))),
+            (hex::encode(Contracts::of(&network).token_earnings(id).call.data), format!("214c217b{}", word(7))),
             (hex::encode(least.call.data), "fd8bfb1c".into()),
             (hex::encode(most.call.data), "df02ef7f".into()),
         ] {

@@ -1,0 +1,52 @@
+//! Health of an operator with committees. Any account can form a committee, so only the node's own part counts.
+
+use std::cmp::Reverse;
+
+use hearth_api::alerts::{Alert, AlertKind, Severity};
+use hearth_api::health::{Health, HealthState};
+use hearth_api::ssv_operator::{OwnPart, SsvOperatorView};
+use hearth_api::view::{NodeState, NodeView};
+use hearth_text::text;
+
+use crate::checks::no_beacon_node;
+
+/// Health of the node, if its operator decides it. The clusters must have theirs.
+pub(crate) fn operator_health(view: &NodeView) -> Option<Health> {
+    let operator = view.node.ssv_operator.as_ref().filter(|_| view.node.state == NodeState::Running)?;
+    let (flame, sentence) = verdict(operator, view);
+    let decides = match view.without_customers().map(|cluster| cluster.health.flame).max() {
+        Some(worst) => operator.part.obstacle().is_some() && flame > worst,
+        None => view.left_out.is_empty(),
+    };
+    decides.then(|| Health { flame, sentence, ..Health::default() })
+}
+
+fn verdict(operator: &SsvOperatorView, view: &NodeView) -> (HealthState, String) {
+    let is_open = |alert: &&Alert| {
+        alert.cluster.is_none()
+            && alert.severity > Severity::Info
+            && alert.recovering_since_ms.is_none()
+            && !alert.is_resting()
+    };
+    let open = || view.alerts.iter().filter(is_open);
+    let is_overdue =
+        open().any(|alert| matches!(alert.kind, AlertKind::NotSigning { .. } | AlertKind::SsvRegistry { .. }));
+    let stopped = |reason: &str| (HealthState::Dark, text!("health.operatorStopped", reason));
+    let sentence = operator.sentence.clone();
+
+    match &operator.part {
+        OwnPart::Unregistered if operator.problem.is_some() => (HealthState::Dark, sentence),
+        OwnPart::Unregistered => (HealthState::Ash, sentence),
+        _ if no_beacon_node(&view.beacons) == Some(true) => stopped(&text!("ownPart.noBeaconNode")),
+        OwnPart::Fails { reason } => stopped(reason),
+        OwnPart::Waits { reason } if is_overdue => stopped(reason),
+        OwnPart::Waits { reason } => (HealthState::Working, text!("health.operatorWaits", reason)),
+        OwnPart::Works => match open().min_by_key(|alert| (Reverse(alert.severity), alert.action.is_none())) {
+            Some(Alert { title, action: Some(_), .. }) => {
+                (HealthState::NeedsYou, text!("health.actionNeeded", action = title))
+            }
+            Some(Alert { title, .. }) => (HealthState::Low, text!("health.operatorWarning", sentence, title)),
+            None => (HealthState::Lit, sentence),
+        },
+    }
+}

@@ -1,0 +1,124 @@
+//! State of the operator apart from its committees, for the status view.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use hearth_api::ssv_operator::{LiquidatedValidators, OwnPart};
+use hearth_ssv::contract::NetworkState;
+use hearth_text::text;
+
+use crate::operator::Standing;
+
+/// Time in which discovery finds the first peer.
+const PEER_SEARCH: Duration = Duration::from_mins(2);
+
+/// Decides the state of registry, peers and signer.
+pub(crate) struct OwnPartWatch {
+    started: Instant,
+    /// Latest time without a committee. The node searches peers only for its committees.
+    idle_at: Option<Instant>,
+}
+
+impl OwnPartWatch {
+    pub(crate) const fn new(now: Instant) -> Self {
+        Self { started: now, idle_at: None }
+    }
+
+    /// Returns the state at `now`. Any peer counts, because the owner of a validator chooses its subnet.
+    pub(crate) fn update(
+        &mut self,
+        now: Instant,
+        standing: &Standing,
+        has_committees: bool,
+        peers: usize,
+    ) -> OwnPart {
+        if standing.is_read && !has_committees {
+            self.idle_at = Some(now);
+        }
+        let is_recent = |time: Instant| now.saturating_duration_since(time) < PEER_SEARCH;
+        let lacks_peers = peers == 0 && !self.idle_at.is_some_and(is_recent);
+
+        if standing.roster.me.is_none() && !standing.is_missed() {
+            OwnPart::Unregistered
+        } else if !standing.is_read {
+            match standing.problem() {
+                Some(error) => OwnPart::Fails { reason: text!("ownPart.registry", error) },
+                None => OwnPart::Waits { reason: text!("ssvOperator.reading") },
+            }
+        } else if let Some(error) = &standing.unwritten {
+            OwnPart::Fails { reason: text!("refuses.history", error) }
+        } else if lacks_peers && is_recent(self.started) {
+            OwnPart::Waits { reason: text!("ownPart.searching") }
+        } else if lacks_peers {
+            OwnPart::Fails { reason: text!("ownPart.noPeers") }
+        } else if standing.is_waiting {
+            OwnPart::Waits { reason: text!("ownPart.listening") }
+        } else {
+            OwnPart::Works
+        }
+    }
+}
+
+/// Validators of the operator whose balance in the contract has run out.
+#[derive(Default)]
+pub(crate) struct Liquidated {
+    pub(crate) validators: u32,
+    /// Those of the operator's own account.
+    pub(crate) own: Vec<LiquidatedValidators>,
+}
+
+impl Liquidated {
+    pub(crate) fn of(state: &NetworkState) -> Self {
+        let account = state.own_operator().and_then(|me| Some(state.operators().get(&me)?.owner));
+        let clusters = state.own_registrations().map(|(_, registration, _)| &registration.cluster);
+        let mut validators = 0;
+        let mut own = BTreeMap::<Vec<u64>, u32>::new();
+        for cluster in clusters.filter(|cluster| !state.cluster(cluster).is_active) {
+            validators += 1;
+            if account.as_ref() == Some(cluster.owner.account()) {
+                *own.entry(cluster.operators.ids().iter().map(|id| id.get()).collect()).or_default() += 1;
+            }
+        }
+        let own = own.into_iter().map(|(operators, validators)| LiquidatedValidators { operators, validators });
+        Self { validators, own: own.collect() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_ssv::OperatorId;
+    use hearth_types::{Epoch, ExecutionAddress};
+
+    use super::*;
+    use crate::operator::Reading;
+
+    #[test]
+    fn own_part_follows_registry_signer_and_peers_and_a_first_committee_has_time_to_find_them() {
+        let start = Instant::now();
+        let mut watch = OwnPartWatch::new(start);
+        let mut part = |minute, standing: &Standing, has_committees, peers| {
+            watch.update(start + Duration::from_mins(minute), standing, has_committees, peers)
+        };
+        let mut standing = Standing::new(Epoch::default());
+        assert_eq!(part(0, &standing, false, 0), OwnPart::Unregistered);
+        standing.roster.me = OperatorId::new(1).zip(Some(ExecutionAddress::new([1; 20])));
+        standing.is_read = true;
+        assert!(matches!(part(1, &standing, false, 0), OwnPart::Waits { .. }));
+
+        standing.is_waiting = false;
+        assert_eq!(part(60, &standing, false, 0), OwnPart::Works);
+        assert_eq!(part(61, &standing, true, 0), OwnPart::Works);
+        assert!(matches!(part(62, &standing, true, 0), OwnPart::Fails { .. }));
+
+        standing.reading = Reading::Failed("no answer".into());
+        assert_eq!(part(63, &standing, true, 1), OwnPart::Works, "the registry is still recent");
+        standing.unwritten = Some("disk full".into());
+        assert!(
+            matches!(part(64, &standing, true, 1), OwnPart::Fails { reason } if reason.contains("disk full"))
+        );
+        standing.is_read = false;
+        assert!(
+            matches!(part(80, &standing, true, 1), OwnPart::Fails { reason } if reason.contains("no answer"))
+        );
+    }
+}
