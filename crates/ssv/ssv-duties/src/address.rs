@@ -53,8 +53,10 @@ pub enum RunnerRole {
 
 /// Type of the partial signatures that follow a decision.
 pub(crate) const AFTER_DECISION: u64 = 0;
-/// Type of partial signatures for requests to builders. Hearth only relays them.
+/// Type of partial signatures for requests to builders.
 pub(crate) const BUILDER_REQUEST: u64 = 9;
+/// Most requests of an operator to builders for one proposal that peers relay.
+pub const MAX_BUILDER_REQUESTS: usize = 8;
 
 impl RunnerRole {
     /// All roles.

@@ -50,10 +50,13 @@ impl PartialSigContainer {
         self.messages.keys().copied()
     }
 
-    /// Stores the signatures of a message, unless its operator has sent `most` messages.
+    /// Stores the signatures of a message, unless its operator has sent `most` messages. A repetition does not count.
     pub(crate) fn add(&mut self, from: OperatorId, partials: &[PartialSignatureMessage], most: usize) {
         let messages = self.messages.entry(from).or_default();
-        if *messages < most {
+        let is_stored = |partial: &PartialSignatureMessage| {
+            self.received.get(&(partial.validator, partial.root)).is_some_and(|parts| parts.contains_key(&from))
+        };
+        if *messages < most && !partials.iter().all(is_stored) {
             *messages += 1;
             for PartialSignatureMessage { signature, root, validator, .. } in partials {
                 self.received.entry((*validator, *root)).or_default().entry(from).or_insert(*signature);

@@ -19,7 +19,7 @@ use crate::inbox::Inbox;
 use crate::message::VerifiedMessage;
 use crate::outcome::Outcomes;
 use crate::output::{Job, Output, RunId};
-use crate::run::{Context, DutyRunner, OperatorConfig};
+use crate::run::{Context, DutyRunner, OperatorConfig, SlotResults};
 use crate::seats::Committee;
 use crate::task::{EVENT_DELAY, Task};
 use crate::timing::{EVENT_LIFE, late_from};
@@ -43,7 +43,7 @@ pub enum OwnerEvent {
 #[derive(Clone, Copy)]
 pub(crate) struct Moment<'a> {
     pub(crate) spec: &'a ChainSpec,
-    pub(crate) config: OperatorConfig,
+    pub(crate) config: &'a OperatorConfig,
     pub(crate) now: UnixMillis,
     pub(crate) slot: Slot,
     /// Whether duties may begin.
@@ -147,7 +147,9 @@ impl CommitteeWork {
         let due = self.runs.iter().filter(|(_, run)| run.next_tick().is_some_and(|at| at <= moment.now));
         for id in due.map(|(id, _)| *id).collect::<Vec<_>>() {
             let vote = self.runs.get(&self.vote_of(id.slot)).and_then(DutyRunner::vote);
-            self.with_run(id, moment, out, |run, context| run.tick(vote, context));
+            let preferences = self.runs.get(&RunId { role: RunnerRole::Preferences, ..id });
+            let builders = preferences.map(|run| run.builders_to_ask(&moment.config.terms)).unwrap_or_default();
+            self.with_run(id, moment, out, |run, context| run.tick(SlotResults { vote, builders }, context));
         }
         out.extend(self.outcomes.finish(moment.spec, moment.now).into_iter().map(Output::Report));
     }
@@ -297,7 +299,7 @@ impl CommitteeWork {
             let timestamp_s = spec.slot_start(spec.first_slot(spec.epoch_of(slot))).get() / 1_000;
             let message = ValidatorRegistration {
                 fee_recipient,
-                gas_limit: config.gas_limit,
+                gas_limit: config.gas_limit(),
                 timestamp_s,
                 pubkey: *pubkey,
             };

@@ -46,7 +46,7 @@ mod value;
 pub mod wire;
 mod workflow;
 
-pub use address::{CommitteeId, Executor, MessageId, RunnerRole};
+pub use address::{CommitteeId, Executor, MAX_BUILDER_REQUESTS, MessageId, RunnerRole};
 pub use committee::OwnerEvent;
 pub use consensus::{Consensus, Step};
 pub use directory::{ChainFacts, Directory};

@@ -2,6 +2,7 @@
 //!
 //! Source: ssv-network.md 7, 11.1.
 
+mod builders;
 mod fetch;
 mod finish;
 mod value_check;
@@ -9,13 +10,14 @@ mod value_check;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use hearth_duties::{BeaconRequest, Deadlined, DutyEvent, DutyMessage, SignedDuty, Stage};
+use hearth_duties::{BeaconRequest, Deadlined, DutyEvent, DutyMessage, ProposalTerms, SignedDuty, Stage};
 use hearth_qbft::Round;
 use hearth_types::{
-    AttestationData, ChainSpec, Duty, DutyKind, ProposerPreferences, SignatureBytes, UnixMillis,
+    AttestationData, BuilderAuth, BuilderPreferences, ChainSpec, Duty, DutyKind, ProposerPreferences,
+    SignatureBytes, UnixMillis,
 };
 
-use crate::address::{AFTER_DECISION, BUILDER_REQUEST, MessageId, RunnerRole};
+use crate::address::{AFTER_DECISION, BUILDER_REQUEST, MAX_BUILDER_REQUESTS, MessageId, RunnerRole};
 use crate::collection::PartialSigContainer;
 use crate::consensus::{Consensus, Step};
 use crate::message::{Body, Draft, VerifiedMessage};
@@ -31,12 +33,12 @@ use crate::wire::{PartialSignatureMessage, PartialSignatureMessages};
 const MAX_PREFERENCES: usize = 4;
 
 /// Settings of an operator.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq)]
 pub struct OperatorConfig {
     /// The network.
     pub domain: [u8; 4],
-    /// Gas limit of registrations and preferences. All operators of a committee need the same.
-    pub gas_limit: u64,
+    /// Gas limit and builders. All operators of a committee need the same.
+    pub terms: ProposalTerms,
     /// Whether this operator asks builders for blocks.
     pub builders: bool,
 }
@@ -44,16 +46,29 @@ pub struct OperatorConfig {
 impl OperatorConfig {
     /// Gas limit of the other programs, unless their operators have set one.
     pub const USUAL_GAS_LIMIT: u64 = 36_000_000;
+
+    /// Gas limit of registrations and preferences.
+    pub(crate) fn gas_limit(&self) -> u64 {
+        self.terms.gas_limit.unwrap_or(Self::USUAL_GAS_LIMIT)
+    }
 }
 
 /// Context of a run in one step.
 pub(crate) struct Context<'a> {
     pub(crate) spec: &'a ChainSpec,
-    pub(crate) config: OperatorConfig,
+    pub(crate) config: &'a OperatorConfig,
     pub(crate) committee: &'a Committee,
     pub(crate) now: UnixMillis,
     pub(crate) outcomes: &'a mut Outcomes,
     pub(crate) out: &'a mut Vec<Output>,
+}
+
+/// Results of other duties in the same slot, which a duty needs for its request to the beacon nodes.
+pub(crate) struct SlotResults {
+    /// The vote that aggregates and contributions are about.
+    pub(crate) vote: Option<AttestationData>,
+    /// The builders that the validator can ask for its block.
+    pub(crate) builders: Vec<BuilderPreferences>,
 }
 
 /// State of one duty.
@@ -77,6 +92,9 @@ pub(crate) struct DutyRunner {
     unreported: Option<Arc<[u8]>>,
     /// Preferences that this operator has signed.
     preferred: Vec<ProposerPreferences>,
+    /// Partial signatures of the requests to builders, and their group signatures.
+    builder_partials: PartialSigContainer,
+    builder_signatures: BTreeMap<BuilderAuth, SignatureBytes>,
     publication: Publication,
     /// Whether its result is reported.
     is_expected: bool,
@@ -121,6 +139,8 @@ impl DutyRunner {
             agreed: None,
             unreported: None,
             preferred: Vec::new(),
+            builder_partials: PartialSigContainer::default(),
+            builder_signatures: BTreeMap::new(),
             publication: Publication::BlockPending { payload: None },
             is_expected: false,
         };
@@ -129,6 +149,7 @@ impl DutyRunner {
             run.note(context, |outcome| outcome.lacks_reveal = id.role == RunnerRole::Proposer);
         }
         run.sign_pre_consensus(run.task.pre_consensus_messages(spec, id.slot), context);
+        run.sign_builder_requests(context);
         run
     }
 
@@ -160,10 +181,10 @@ impl DutyRunner {
         self.unreported.take()
     }
 
-    /// Does what is due. `vote`: that of the same slot.
-    pub(crate) fn tick(&mut self, vote: Option<AttestationData>, context: &mut Context<'_>) {
+    /// Does what is due.
+    pub(crate) fn tick(&mut self, results: SlotResults, context: &mut Context<'_>) {
         if self.fetch_at.take_if(|at| *at <= context.now).is_some() {
-            self.fetch(vote, context);
+            self.fetch(results, context);
         }
         if self.round_ends.take_if(|at| *at <= context.now).is_some() {
             self.agree(Consensus::time_out, context);
@@ -175,10 +196,12 @@ impl DutyRunner {
         let seats = &context.committee.seats;
         match (&message.body, message.author()) {
             (Body::Consensus(..), _) => self.agree(|consensus| consensus.receive(seats, message), context),
-            (Body::Partials(PartialSignatureMessages { kind, items, .. }), Some(from))
-                if *kind != BUILDER_REQUEST =>
-            {
-                let max_count = if self.id.role == RunnerRole::Preferences { MAX_PREFERENCES } else { 1 };
+            (Body::Partials(PartialSignatureMessages { kind, items, .. }), Some(from)) => {
+                let max_count = match (self.id.role, *kind) {
+                    (_, BUILDER_REQUEST) => MAX_BUILDER_REQUESTS,
+                    (RunnerRole::Preferences, _) => MAX_PREFERENCES,
+                    _ => 1,
+                };
                 self.collection(*kind).add(from, items, max_count);
                 self.combine(*kind, context);
             }
@@ -229,7 +252,10 @@ impl DutyRunner {
                 }));
             }
         }
-        if !items.is_empty() {
+
+        // Each request to a builder needs its own message.
+        let per_message = if job.kind == BUILDER_REQUEST { 1 } else { usize::MAX };
+        for items in items.chunks(per_message).map(<[_]>::to_vec) {
             let body = Body::Partials(PartialSignatureMessages { kind: job.kind, slot: self.id.slot, items });
             context.out.push(Output::Send(Box::new(Draft::new(
                 signer,
@@ -241,7 +267,11 @@ impl DutyRunner {
     }
 
     const fn collection(&mut self, kind: u64) -> &mut PartialSigContainer {
-        if kind == AFTER_DECISION { &mut self.decided } else { &mut self.first }
+        match kind {
+            AFTER_DECISION => &mut self.decided,
+            BUILDER_REQUEST => &mut self.builder_partials,
+            _ => &mut self.first,
+        }
     }
 
     fn sign_pre_consensus(&mut self, messages: Vec<(Who, DutyMessage)>, context: &mut Context<'_>) {

@@ -48,7 +48,7 @@ pub enum Input {
 #[derive(Debug)]
 pub struct Workflow {
     spec: Arc<ChainSpec>,
-    config: OperatorConfig,
+    config: Arc<OperatorConfig>,
     /// Latest slot that has begun.
     slot: Slot,
     /// Last slot in which an earlier run of this program may have sent messages.
@@ -67,7 +67,7 @@ impl Workflow {
         let slot = spec.slot_at(now).unwrap_or_default();
         Self {
             spec,
-            config,
+            config: Arc::new(config),
             slot,
             started: slot,
             sends_from: None,
@@ -97,6 +97,7 @@ impl Workflow {
     /// Applies one input, and returns what to do for each committee, in order.
     pub fn step(&mut self, now: UnixMillis, input: Input) -> Vec<(CommitteeId, Output)> {
         let spec = Arc::clone(&self.spec);
+        let config = Arc::clone(&self.config);
         let mut all = Vec::new();
         let slot = spec.slot_at(now).unwrap_or_default();
         // After a small step back of the clock, no slot begins twice. After a large one, peers have ignored all.
@@ -116,7 +117,7 @@ impl Workflow {
         self.slot = self.slot.max(slot);
         let may_send =
             slot == self.slot && slot > self.started && self.sends_from.is_some_and(|from| slot >= from);
-        let moment = Moment { spec: &spec, config: self.config, now, slot: self.slot, may_send };
+        let moment = Moment { spec: &spec, config: &config, now, slot: self.slot, may_send };
         if has_begun {
             self.sent.retain(|(of, _)| of.saturating_add(COPY_SLOTS) >= slot);
             self.each(&mut all, |work, out| work.enter(moment, out));

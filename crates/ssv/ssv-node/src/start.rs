@@ -16,7 +16,9 @@ use hearth_settings::Settings;
 use hearth_signer_process::{OpenHistory, OpenOperatorKey, Registrations, SignerHandle, SignerPlace};
 use hearth_slashing_data::RunningHistory;
 use hearth_ssv::{OperatorId, OperatorPublicKey};
-use hearth_ssv_duties::{Input, MessageValidator, OperatorConfig, ValidationResult, wire};
+use hearth_ssv_duties::{
+    Input, MAX_BUILDER_REQUESTS, MessageValidator, OperatorConfig, ValidationResult, wire,
+};
 use hearth_ssv_gossip::{self as gossip, Gossip};
 use hearth_ssv_registry::{Pace, Part, Reader, Registry, Source};
 use hearth_types::{ChainSpec, ClusterId, OperatorIndex, SsvNetwork};
@@ -150,8 +152,11 @@ impl OpenOperator {
             registered,
             knows_previous: false,
         };
-        let gas_limit = settings.gas_limit.unwrap_or(OperatorConfig::USUAL_GAS_LIMIT);
-        let operator_config = OperatorConfig { domain: network.domain, gas_limit, builders: settings.builders };
+        let terms = settings.proposal_terms(&folder);
+        if terms.builders.len() > MAX_BUILDER_REQUESTS {
+            tracing::warn!(asked = MAX_BUILDER_REQUESTS, "too many builders for a committee");
+        }
+        let operator_config = OperatorConfig { domain: network.domain, terms, builders: settings.builders };
         let chain_spec = Arc::clone(&spec);
         let open = move || {
             let gossip = Gossip::start(config, judge)?;

@@ -24,7 +24,7 @@ use crate::operator::{Operator, Reading, Roster, Standing};
 use crate::own_part::{Liquidated, OwnPartWatch};
 
 /// Features of this runner.
-const FEATURES: &[Feature] = &[Feature::OperatorKey, Feature::SigningHistory];
+const FEATURES: &[Feature] = &[Feature::OperatorKey, Feature::SigningHistory, Feature::BuilderUrls];
 
 /// Committee in the view.
 struct Open {

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 
 use hearth_types::{
     Builder, BuilderAuth, BuilderPreferences, Duty, DutyKind, ExecutionAddress, Gwei, ProposerPreferences,
-    SignatureBytes, SignedBuilderRequestAuth, SignedObject, Slot, UnixMillis, faulty_tolerated,
+    SignatureBytes, SignedBuilderRequestAuth, SignedObject, Slot, UnixMillis, ValidatorPubkey,
+    faulty_tolerated,
 };
 
 use super::active_duty::ActiveDuty;
@@ -29,6 +30,36 @@ pub struct ProposalTerms {
     pub builders: Vec<Builder>,
     /// Largest part of a bid that may be a promise, which the chain does not enforce.
     pub max_execution_payment: Gwei,
+}
+
+impl ProposalTerms {
+    /// Requests of a slot's proposer to the builders.
+    pub fn builder_requests(&self, slot: Slot) -> impl Iterator<Item = DutyMessage> {
+        self.builders
+            .iter()
+            .filter_map(move |builder| builder.request(slot).reduced())
+            .map(DutyMessage::BuilderAuth)
+    }
+
+    /// The builders whose request has one of these group signatures. No block waits for the others.
+    pub fn builders_to_ask(
+        &self,
+        slot: Slot,
+        proposer_pubkey: ValidatorPubkey,
+        signatures: &BTreeMap<BuilderAuth, SignatureBytes>,
+    ) -> Vec<BuilderPreferences> {
+        let ready = |builder: &Builder| {
+            let message = builder.request(slot);
+            let signature = *signatures.get(&message.reduced()?)?;
+            Some(BuilderPreferences {
+                proposer_pubkey,
+                url: builder.url.as_bytes().to_vec(),
+                auth: SignedBuilderRequestAuth { message, signature },
+                max_execution_payment: self.max_execution_payment,
+            })
+        };
+        self.builders.iter().filter_map(ready).collect()
+    }
 }
 
 /// Signed messages of one proposal.
@@ -157,8 +188,7 @@ impl<D: DutyProtocol> Workflow<D> {
 
     /// Requests of a slot's proposer to the builders of this operator.
     pub(super) fn builder_requests(&self, slot: Slot) -> impl Iterator<Item = DutyMessage> {
-        let listed = self.terms.builders.iter().filter(|_| self.builders);
-        listed.filter_map(move |builder| builder.request(slot).reduced()).map(DutyMessage::BuilderAuth)
+        self.terms.builder_requests(slot).filter(|_| self.builders)
     }
 
     pub(super) fn sign_builder_requests(&mut self, duty: Duty, out: &mut Vec<Output>) {
@@ -200,19 +230,14 @@ impl<D: DutyProtocol> Workflow<D> {
         }
     }
 
-    /// The builders whose request has a group signature. No block waits for the others.
+    /// The builders whose request has a group signature.
     pub(super) fn builders_to_ask(&self, slot: Slot) -> Vec<BuilderPreferences> {
-        let ready = |builder: &Builder| {
-            let message = builder.request(slot);
-            let signature = *self.settled.preferred.get(&slot)?.requests.get(&message.reduced()?)?;
-            Some(BuilderPreferences {
-                proposer_pubkey: self.schedule.proposer(slot)?.pubkey,
-                url: builder.url.as_bytes().to_vec(),
-                auth: SignedBuilderRequestAuth { message, signature },
-                max_execution_payment: self.terms.max_execution_payment,
-            })
-        };
-        self.terms.builders.iter().filter_map(ready).collect()
+        match (self.schedule.proposer(slot), self.settled.preferred.get(&slot)) {
+            (Some(proposer), Some(preferred)) => {
+                self.terms.builders_to_ask(slot, proposer.pubkey, &preferred.requests)
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// Reports the operators that signed another fee recipient or gas limit. Returns the same for a failure.

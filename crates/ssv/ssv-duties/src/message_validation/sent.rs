@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hearth_qbft::MessageKind;
 use hearth_types::{ChainSpec, Epoch, Root, Slot, UnixMillis};
 
-use crate::address::{BUILDER_REQUEST, MessageId, RunnerRole};
+use crate::address::{BUILDER_REQUEST, MAX_BUILDER_REQUESTS, MessageId, RunnerRole};
 use crate::message::{Body, Judged, ValidationResult, VerifiedMessage, hash, ignore_if};
 use crate::timing::EVENT_LIFE;
 use crate::wire::{Encode, SignedSsvMessage};
@@ -80,7 +80,7 @@ impl Sent {
             let mut same = known.messages.iter().filter(|seen| seen.kind == kind && round == known.round);
             let most = match (kind, address.role) {
                 (Kind::QbftMessage(MessageKind::Decided), _) => MAX_DECISIONS,
-                (Kind::Partials(BUILDER_REQUEST), _) => 8,
+                (Kind::Partials(BUILDER_REQUEST), _) => MAX_BUILDER_REQUESTS,
                 (_, RunnerRole::Preferences) => 4,
                 _ => 1,
             };

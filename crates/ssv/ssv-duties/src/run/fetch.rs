@@ -5,18 +5,16 @@ use std::sync::Arc;
 use hearth_duties::{
     BeaconFailure, BeaconRequest, BeaconResponse, DutyEvent, DutyMessage, ProposalBasis, Stage,
 };
-use hearth_types::{
-    AggregateAndProof, AttestationData, ContributionAndProof, PayloadStatus, ProposerPreferences,
-};
+use hearth_types::{AggregateAndProof, ContributionAndProof, PayloadStatus, ProposerPreferences};
 
-use super::{Context, DutyRunner, MAX_PREFERENCES};
+use super::{Context, DutyRunner, MAX_PREFERENCES, SlotResults};
 use crate::output::Output;
 use crate::task::Task;
 use crate::value::Agreed;
 
 impl DutyRunner {
-    /// Asks for the data. `vote`: that of the same slot, which aggregates and contributions are about.
-    pub(super) fn fetch(&mut self, vote: Option<AttestationData>, context: &mut Context<'_>) {
+    /// Asks for the data.
+    pub(super) fn fetch(&mut self, SlotResults { vote, builders }: SlotResults, context: &mut Context<'_>) {
         let slot = self.id.slot;
         let now = context.now;
         let query = match (&self.task, vote, self.proofs.values().next()) {
@@ -25,7 +23,7 @@ impl DutyRunner {
                 // The first round of the others begins when they have their block, so it need not wait for ours.
                 let builders_until =
                     context.config.builders.then(|| now.saturating_add(context.spec.slot_ms() / 8));
-                BeaconRequest::Block { slot, randao_reveal: *reveal, builders_until, builders: Vec::new() }
+                BeaconRequest::Block { slot, randao_reveal: *reveal, builders_until, builders }
             }
             (Task::Aggregate(duty), Some(data), _) => {
                 BeaconRequest::Aggregates { data, committees: [duty.committee_index].into() }
@@ -153,7 +151,7 @@ impl DutyRunner {
             proposal_slot: self.id.slot,
             validator_index,
             fee_recipient: member.fee_recipient,
-            target_gas_limit: context.config.gas_limit,
+            target_gas_limit: context.config.gas_limit(),
         };
         self.preferred.push(preferences);
         self.sign_pre_consensus(vec![(who, DutyMessage::Preferences(preferences))], context);

@@ -6,7 +6,7 @@ use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, DutyEvent, DutyM
 use hearth_types::{Duty, DutyKind, Proposal, SignatureBytes, SignedObject, is_aggregator, is_sync_aggregator};
 
 use super::{Context, DutyRunner, Publication};
-use crate::address::AFTER_DECISION;
+use crate::address::{AFTER_DECISION, BUILDER_REQUEST};
 use crate::collection::Combined;
 use crate::output::Output;
 use crate::task::{Item, Task, batches};
@@ -23,6 +23,9 @@ impl DutyRunner {
         for operator in invalid.into_iter().filter_map(|id| seats.position(id)) {
             let reason = format!("sent an invalid partial signature for slot {}", self.id.slot);
             context.out.push(Output::Report(DutyEvent::Misbehaved { operator, reason }));
+        }
+        if kind == BUILDER_REQUEST {
+            return self.store_builder_requests(&complete, context);
         }
         let is_last = kind == AFTER_DECISION || self.id.role.last_round().is_none();
         if !is_last {

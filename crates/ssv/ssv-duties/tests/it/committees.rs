@@ -3,12 +3,15 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use hearth_crypto::{PublicKey, Signature};
 use hearth_duties::{DutyEvent, SignedDuty};
 use hearth_sim::chain::Chain;
 use hearth_ssv_duties::OwnerEvent;
 use hearth_ssv_node::operator::Reading;
 use hearth_testkit::chain_spec;
-use hearth_types::{DutyKind, Epoch, ForkName, ForkSchedule, Slot, ValidatorIndex};
+use hearth_types::{
+    Builder, DutyKind, Epoch, ForkName, ForkSchedule, NonSlashableMessage, Slot, ValidatorIndex,
+};
 
 use crate::keys::RECIPIENT;
 use crate::world::{FIRST, IN_SYNC, Program, World};
@@ -242,4 +245,40 @@ fn gloas_has_its_payloads_their_votes_and_preferences() {
         );
     assert_eq!((payloads, votes), ((FIRST..FIRST + 4).collect(), [FIRST].into()));
     assert!(preferences.is_superset(&(FIRST + 1..FIRST + 4).collect()), "{preferences:?}");
+}
+
+#[test]
+fn block_asks_the_builders_that_a_quorum_lists_and_waits_for_no_other() {
+    // Each letter is the host of a builder.
+    for (name, is_on, lists, expected) in [
+        ("lists differ", true, ["abc", "cba", "ad", "a"], "a"),
+        ("builders are off", false, ["a"; 4], ""),
+        ("more than peers relay", true, ["abcdefghi"; 4], "abcdefgh"),
+    ] {
+        let mut world = world(ForkName::Gloas, 4, 1, Chain::with_all_duties);
+        for (program, hosts) in lists.into_iter().enumerate() {
+            let builder = |host: char| Builder { url: format!("https://{host}"), host: host.into() };
+            world.programs[program].config.builders = is_on;
+            world.programs[program].config.terms.builders = hosts.chars().map(builder).collect();
+            world.start(program);
+        }
+        world.run_to(FIRST + 2);
+        assert_all_done(&world, FIRST..FIRST + 2);
+
+        let slot = Slot::new(FIRST + 1);
+        let requests: Vec<_> = world.asked_builders.iter().filter(|(of, _)| *of == slot).collect();
+        assert_eq!(requests.len(), 4, "{name}");
+        for (_, builders) in requests {
+            let hosts: Vec<u8> =
+                builders.iter().flat_map(|builder| builder.auth.message.data.clone()).collect();
+            assert_eq!(hosts, expected.as_bytes(), "{name}");
+            for builder in builders {
+                let request = builder.auth.message.reduced().unwrap();
+                let root = NonSlashableMessage::BuilderAuth(request).signing_root(&world.spec).unwrap();
+                let key = PublicKey::from_bytes(world.pubkey(0).as_bytes()).unwrap();
+                let signature = Signature::from_bytes(builder.auth.signature.as_bytes()).unwrap();
+                assert!(request.slot == slot && signature.verify(&key, &root), "{name}");
+            }
+        }
+    }
 }

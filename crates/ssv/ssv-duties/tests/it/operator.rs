@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use hearth_duties::{BeaconRequest, BeaconResponse, DutyEvent, Signable};
+use hearth_duties::{BeaconRequest, BeaconResponse, DutyEvent, ProposalTerms, Signable};
 use hearth_home::Installation;
 use hearth_signer_process::{OpenHistory, Registrations, SignerHandle, SignerState};
 use hearth_slashing::RollbackMarker;
@@ -13,11 +13,14 @@ use hearth_ssv_duties::wire::{Decode, PARTIALS, PartialSignatureMessages, Signed
 use hearth_ssv_duties::{Committee, CommitteeId, Input, MessageValidator, OperatorConfig, Output};
 use hearth_ssv_node::operator::{self, BlockQuery, BlockVotes, Environment, Reading, Roster};
 use hearth_types::{
-    ChainSpec, Epoch, SignatureBytes, SigningRoot, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
+    ChainSpec, Epoch, Gwei, SignatureBytes, SigningRoot, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
 
-pub(crate) const CONFIG: OperatorConfig =
-    OperatorConfig { domain: [0, 0, 0, 0x77], gas_limit: OperatorConfig::USUAL_GAS_LIMIT, builders: false };
+pub(crate) const CONFIG: OperatorConfig = OperatorConfig {
+    domain: [0, 0, 0, 0x77],
+    terms: ProposalTerms { gas_limit: None, builders: Vec::new(), max_execution_payment: Gwei::new(0) },
+    builders: false,
+};
 
 pub(crate) struct Operator {
     pub(crate) message_validator: MessageValidator,
@@ -64,6 +67,7 @@ impl Operator {
     /// Starts with the signing history in `folder`.
     pub(crate) fn start(
         spec: &Arc<ChainSpec>,
+        config: OperatorConfig,
         key: &OperatorPrivateKey,
         (folder, marker): (&Path, Option<RollbackMarker>),
         now: UnixMillis,
@@ -92,7 +96,7 @@ impl Operator {
             frozen_head: None,
             committees: 0,
             spec: Arc::clone(spec),
-            real: operator::Operator::new((Arc::clone(spec), CONFIG), signer, opened, in_use, now).unwrap(),
+            real: operator::Operator::new((Arc::clone(spec), config), signer, opened, in_use, now).unwrap(),
         }
     }
 

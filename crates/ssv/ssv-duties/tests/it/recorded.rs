@@ -10,7 +10,7 @@ use hearth_ssv_node::operator::{Reading, Roster};
 use hearth_testkit::bytes;
 use hearth_types::{AttesterDuty, Epoch, SignatureBytes, Slot, ValidatorPubkey};
 
-use crate::operator::{News, Operator};
+use crate::operator::{CONFIG, News, Operator};
 use crate::record::{EXIT_BLOCK, Record, SUBNET, lines};
 
 #[test]
@@ -111,7 +111,7 @@ fn hearth_in_a_recorded_seat_sends_the_same_bytes_and_submits_the_same_signature
     let spec = &record.spec;
     let folder = tempfile::tempdir().unwrap();
     let first = Epoch::new(2);
-    let mut operator = Operator::start(spec, &record.keys[0], (folder.path(), None), spec.genesis_time);
+    let mut operator = Operator::start(spec, CONFIG, &record.keys[0], (folder.path(), None), spec.genesis_time);
     let state = record.registry(16);
     let held = state.own_registrations().map(|(validator, _, data)| {
         let public = ValidatorPubkey::new(data.shares[0].public_key);

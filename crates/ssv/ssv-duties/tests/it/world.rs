@@ -9,11 +9,12 @@ use hearth_duties::{Announcement, BeaconRequest, BeaconResponse, DutyEvent, Sign
 use hearth_home::folder::SIGNING_HISTORY;
 use hearth_sim::chain::{Chain, ChainView};
 use hearth_ssv_duties::wire::{Encode, SignedSsvMessage};
-use hearth_ssv_duties::{ChainFacts, Directory, Input, OwnerEvent, Seats, ValidationResult};
+use hearth_ssv_duties::{ChainFacts, Directory, Input, OperatorConfig, OwnerEvent, Seats, ValidationResult};
 use hearth_ssv_node::operator::{BlockQuery, BlockVotes, Reading};
 use hearth_ssv_node::select_roster;
 use hearth_types::{
-    ChainSpec, Epoch, PayloadStatus, PtcDuty, SignatureBytes, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
+    BuilderPreferences, ChainSpec, Epoch, PayloadStatus, PtcDuty, SignatureBytes, Slot, UnixMillis,
+    ValidatorIndex, ValidatorPubkey,
 };
 use hearth_world::clients::{Clients, Route, syncing_response};
 use hearth_world::judge::{Judge, Signed};
@@ -24,7 +25,7 @@ use tempfile::TempDir;
 use crate::colluder::Colluder;
 use crate::contract::{Contract, Split};
 use crate::keys::{RECIPIENT, id, key, operator_set};
-use crate::operator::{Effects, News, Operator};
+use crate::operator::{CONFIG, Effects, News, Operator};
 
 /// Longest way of a message in a good network.
 pub(crate) const GOOD_NETWORK_MS: u64 = 100;
@@ -38,6 +39,8 @@ pub(crate) struct Program {
     pub(crate) position: usize,
     /// `None`: it is stopped.
     pub(crate) operator: Option<Operator>,
+    /// Settings for its next start.
+    pub(crate) config: OperatorConfig,
     folder: TempDir,
     marker: Option<hearth_slashing::RollbackMarker>,
     pub(crate) view: ChainView,
@@ -68,6 +71,8 @@ pub(crate) struct World {
     pub(crate) reports: Vec<DutyEvent>,
     /// Submissions of Gloas that the chain cannot judge.
     pub(crate) of_gloas: Vec<SignedDuty>,
+    /// Builders in each request for a block.
+    pub(crate) asked_builders: Vec<(Slot, Vec<BuilderPreferences>)>,
     /// Programs that have noticed another one with their key.
     pub(crate) copies: BTreeSet<usize>,
     /// All messages that were sent.
@@ -139,6 +144,7 @@ impl World {
             programs: Vec::new(),
             reports: Vec::new(),
             of_gloas: Vec::new(),
+            asked_builders: Vec::new(),
             copies: BTreeSet::new(),
             log: Vec::new(),
             travelling: BTreeMap::new(),
@@ -178,6 +184,7 @@ impl World {
         self.programs.push(Program {
             position,
             operator: None,
+            config: CONFIG,
             folder: tempfile::tempdir().unwrap(),
             marker: None,
             view: ChainView { number: u8::try_from(self.programs.len()).unwrap(), ..ChainView::default() },
@@ -227,6 +234,7 @@ impl World {
         let program = &mut self.programs[number];
         let operator = Operator::start(
             &self.spec,
+            program.config.clone(),
             key(program.position),
             (program.folder.path(), program.marker.take()),
             self.now,
@@ -393,6 +401,9 @@ impl World {
                 let Some(delay_ms) = clients.delay_ms(Route::of(&query)) else {
                     return (syncing_response(query), 0);
                 };
+                if let BeaconRequest::Block { slot, builders, .. } = &query {
+                    self.asked_builders.push((*slot, builders.clone()));
+                }
                 let response = answer(&mut self.chain, view, query, &mut self.of_gloas);
                 self.judge.see_response(number, &response);
                 (response, delay_ms)

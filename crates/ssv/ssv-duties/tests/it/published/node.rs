@@ -4,7 +4,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use hearth_duties::{
-    Announcement, BeaconFailure, BeaconRequest, BeaconResponse, DutyEvent, Signable, ValidatorRecord,
+    Announcement, BeaconFailure, BeaconRequest, BeaconResponse, DutyEvent, ProposalTerms, Signable,
+    ValidatorRecord,
 };
 use hearth_slashing::SlashingDb;
 use hearth_ssv::OperatorId;
@@ -15,8 +16,8 @@ use hearth_ssv_duties::{
 };
 use hearth_testkit::bytes;
 use hearth_types::{
-    AttestationData, ChainSpec, Checkpoint, CommitteeIndex, Duty, Epoch, ExecutionAddress, ProposerDuty, Root,
-    SignatureBytes, Slot, SyncDuty, UnixMillis, ValidatorIndex, ValidatorPubkey,
+    AttestationData, ChainSpec, Checkpoint, CommitteeIndex, Duty, Epoch, ExecutionAddress, Gwei, ProposerDuty,
+    Root, SignatureBytes, Slot, SyncDuty, UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
 use serde_json::Value;
 
@@ -24,7 +25,15 @@ use super::json::{SEATS, base64, items, number, partials, seats};
 use super::roots;
 use super::values::{attester, duty, task};
 
-const CONFIG: OperatorConfig = OperatorConfig { domain: [0, 0, 3, 1], gas_limit: 30_000_000, builders: false };
+const CONFIG: OperatorConfig = OperatorConfig {
+    domain: [0, 0, 3, 1],
+    terms: ProposalTerms {
+        gas_limit: Some(30_000_000),
+        builders: Vec::new(),
+        max_execution_payment: Gwei::new(0),
+    },
+    builders: false,
+};
 
 /// Start and expected signatures of a case.
 pub(super) struct Setup {
