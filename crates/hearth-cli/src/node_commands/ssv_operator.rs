@@ -6,13 +6,15 @@ use std::process::ExitCode;
 use anyhow::{Context, ensure};
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
-use hearth_api::ssv_operator::{OperatorChange, SsvOperatorRequest, SsvOperatorView};
+use hearth_api::ssv_operator::{FeeAnnouncement, OperatorChange, SsvOperatorRequest, SsvOperatorView};
 use hearth_api::wallet::WalletResult;
+use hearth_api::web_pages::SSV_PAGES;
 use hearth_ssv_node::OperatorKeyFile;
+use hearth_status::utc_date;
 use hearth_types::Gwei;
 
 use super::deposit::gwei;
-use super::{NodeArguments, agreed, asking, own_part, print_json};
+use super::{NodeArguments, agreed, asking, now_ms, own_part, print_json};
 use crate::given::path;
 use crate::output;
 use crate::secret::secret;
@@ -72,8 +74,8 @@ pub(crate) enum Command {
     Dismiss(AccountArguments),
     /// Change your fee.
     ///
-    /// A lower fee applies at once. A higher one is announced. Run the same command again after the contract's
-    /// wait, to confirm it.
+    /// A lower fee applies at once. A higher one is announced. To confirm it, run the same command again between the two
+    /// dates that hearth ssv operator status shows.
     Fee {
         /// Fee in ETH for a year and 32 ETH of stake.
         #[arg(value_name = "ETH", value_parser = gwei)]
@@ -225,6 +227,16 @@ async fn status(node: &NodeArguments) -> anyhow::Result<ExitCode> {
     } else {
         output::line(describe(operator));
         own_part::committee_rows(view.committees()).into_iter().for_each(output::line);
+        if operator.number.is_some() {
+            let pages = view
+                .network
+                .as_ref()
+                .and_then(|network| SSV_PAGES.into_iter().find(|pages| pages.network == network.name));
+            let address = pages.map_or_else(|| ".".to_owned(), |pages| format!(": {}", pages.app));
+            output::line(format!(
+                "\nTo leave, or to turn private or public, use the web app of SSV Network{address}"
+            ));
+        }
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -255,6 +267,7 @@ fn describe(operator: &SsvOperatorView) -> String {
             if terms.is_private { "accounts that you have admitted" } else { "everyone" }.to_owned(),
         );
         row("fee", format!("{} ETH a year for each 32 ETH", terms.yearly_fee));
+        terms.announced.iter().for_each(|announced| row("announced", announcement(announced, now_ms())));
         row("earnings", own_part::earnings(terms));
     }
     row("signed", own_part::signed(operator.record.day));
@@ -265,4 +278,33 @@ fn describe(operator: &SsvOperatorView) -> String {
     row("address", address.clone());
     row("key", public_key.clone());
     lines.join("\n")
+}
+
+/// Announced fee with the next step.
+fn announcement(announced: &FeeAnnouncement, now_ms: u64) -> String {
+    let fee = &announced.yearly_fee;
+    let until = utc_date(announced.until_ms);
+    let step = if now_ms > announced.until_ms {
+        format!("It expired on {until}. To announce it again")
+    } else {
+        format!("Confirm it between {} and {until}", utc_date(announced.from_ms))
+    };
+    format!("{fee} ETH a year. {step}: hearth ssv operator fee {fee}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn announced_fee_has_its_dates_until_it_expires() {
+        let announced = FeeAnnouncement { yearly_fee: "0.0105".into(), from_ms: 60_000, until_ms: 120_000 };
+        for (now_ms, step) in [
+            (120_000, "Confirm it between 1970-01-01 00:01 UTC and 1970-01-01 00:02 UTC"),
+            (120_001, "It expired on 1970-01-01 00:02 UTC. To announce it again"),
+        ] {
+            let expected = format!("0.0105 ETH a year. {step}: hearth ssv operator fee 0.0105");
+            assert_eq!(announcement(&announced, now_ms), expected);
+        }
+    }
 }

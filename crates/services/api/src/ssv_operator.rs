@@ -137,12 +137,28 @@ impl OwnVotes {
 pub struct OperatorTerms {
     /// Fee in ETH for a year and 32 ETH of stake.
     pub yearly_fee: String,
+    /// Higher fee that its owner has announced and not confirmed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub announced: Option<FeeAnnouncement>,
     /// ETH that its owner can withdraw.
     pub earnings: String,
     /// SSV tokens that its owner can withdraw. `None`: the contract has not answered.
     pub token_earnings: Option<String>,
     /// Whether it accepts only accounts that it has admitted.
     pub is_private: bool,
+}
+
+/// Fee that applies only if the owner confirms it between two times.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct FeeAnnouncement {
+    /// Fee in ETH for a year and 32 ETH of stake.
+    pub yearly_fee: String,
+    /// Earliest time of the confirmation.
+    pub from_ms: u64,
+    /// Latest time of the confirmation.
+    pub until_ms: u64,
 }
 
 /// Change of the operator in the contract. Fees are for a year and 32 ETH of stake.

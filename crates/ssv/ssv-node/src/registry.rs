@@ -14,9 +14,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use first_epochs::FirstEpochs;
-use hearth_api::ssv_operator::OperatorTerms;
+use hearth_api::ssv_operator::{FeeAnnouncement, OperatorTerms};
 use hearth_home::clock;
-use hearth_ssv::contract::{Contracts, Event as ContractEvent, NetworkState, short_ether, yearly};
+use hearth_ssv::contract::{Contracts, Event as ContractEvent, NetworkState, short_ether, yearly_fee_text};
 use hearth_ssv_duties::{Directory, Input, MessageValidator, OwnerEvent};
 use hearth_ssv_registry::{Applied, Chain, Reader, RegistryError, Subscriber, follow};
 use hearth_types::{ChainSpec, ContractLog, OwnerAddress, ValidatorPubkey};
@@ -251,8 +251,15 @@ async fn terms(chain: &Chain) -> Option<OperatorTerms> {
     let facts = chain.answer(&contracts.operator(me)).await.ok()?;
     let earnings = short_ether(chain.answer(&contracts.earnings(me)).await.ok()?);
     let token_earnings = chain.answer(&contracts.token_earnings(me)).await.ok().map(short_ether);
+    let announced =
+        chain.answer(&contracts.announced_fee(me)).await.ok().flatten().map(|announced| FeeAnnouncement {
+            yearly_fee: yearly_fee_text(announced.fee),
+            from_ms: announced.begins.get(),
+            until_ms: announced.expires.get(),
+        });
     Some(OperatorTerms {
-        yearly_fee: short_ether(yearly(facts.fee)),
+        yearly_fee: yearly_fee_text(facts.fee),
+        announced,
         earnings,
         token_earnings,
         is_private: facts.is_private,

@@ -2,15 +2,20 @@
 //!
 //! Source: ssv-network.md 14.
 
+use std::cmp::Ordering;
+
 use hearth_api::ssv_operator::OperatorChange;
 use hearth_api::wallet::{DataPart, Transaction};
 use hearth_beacon::{BeaconError, CallOutcome, ExecutionClient, NodeUrl};
+use hearth_home::clock;
 use hearth_settings::Settings;
 use hearth_ssv::contract::{
-    ContractRefusal, Contracts, FeeLimits, OperatorAction, View, fee_of_yearly, short_ether, yearly,
+    ContractRefusal, Contracts, FEE_STEP, FeeLimits, OperatorAction, OperatorFacts, View, fee_of_yearly,
+    yearly_fee_text,
 };
 use hearth_ssv::{OperatorId, OperatorPublicKey};
 use hearth_ssv_registry::RegistryError;
+use hearth_status::utc_date;
 use hearth_text::text;
 use hearth_types::typed::{PayeeAddress, checksum_address};
 use hearth_types::{ContractCall, ExecutionAddress, SsvNetwork};
@@ -53,9 +58,9 @@ pub(crate) async fn prepare(
                 return Err(refused(text!("ssvOperator.change.publicForNothing")));
             }
             let title = if *is_public {
-                text!("ssvOperator.change.public", fee = shown(fee))
+                text!("ssvOperator.change.public", fee = yearly_fee_text(fee))
             } else {
-                text!("ssvOperator.change.private", fee = shown(fee))
+                text!("ssvOperator.change.private", fee = yearly_fee_text(fee))
             };
             (
                 title,
@@ -70,7 +75,9 @@ pub(crate) async fn prepare(
         (change, Some(number)) => contract.of_registered(number, change).await?,
     };
     if let CallOutcome::Reverted(reason) = contract.client.try_call(&call, None).await.map_err(unanswered)? {
-        return Err(refused(text!("ssvOperator.change.refused", reason = ContractRefusal::read(&reason))));
+        let reason = ContractRefusal::read(&reason);
+        let explained = contract.explain(reason, number).await;
+        return Err(refused(explained.unwrap_or_else(|| text!("ssvOperator.change.refused", reason))));
     }
     let (function, arguments) = call.data.split_at_checked(4).unwrap_or_default();
     let part = |bytes: &[u8], meaning| DataPart { digits: hex::encode(bytes), meaning };
@@ -97,6 +104,9 @@ impl Contract {
         let facts = self.answer(&Contracts::of(&self.network).operator(number)).await?;
         let accounts;
         let (title, action) = match change {
+            OperatorChange::Admit { .. } | OperatorChange::Dismiss { .. } if !facts.is_private => {
+                return Err(refused(text!("ssvOperator.change.isPublic")));
+            }
             OperatorChange::Admit { account: text } | OperatorChange::Dismiss { account: text } => {
                 accounts = [account(text, self.network.chain_id)?];
                 let account = checksum_address(&accounts[0]);
@@ -110,40 +120,81 @@ impl Contract {
                     ),
                 }
             }
-            OperatorChange::SetFee { yearly_fee } => {
-                let fee = self.fee(yearly_fee.get()).await?;
-                let announced = self.answer(&Contracts::of(&self.network).announced_fee(number)).await?;
-                let is_announced = announced.is_some_and(|announced| {
-                    announced.fee == fee && announced.expires > hearth_home::clock::now()
-                });
-                match fee.cmp(&facts.fee) {
-                    std::cmp::Ordering::Equal => return Err(refused(text!("ssvOperator.change.sameFee"))),
-                    _ if fee == 0 && !facts.is_private => {
-                        return Err(refused(text!("ssvOperator.change.publicForNothing")));
-                    }
-                    _ if fee == 0 => {
-                        (text!("ssvOperator.change.toZero"), OperatorAction::LowerFee(number, fee))
-                    }
-                    std::cmp::Ordering::Less => (
-                        text!("ssvOperator.change.lower", fee = shown(fee)),
-                        OperatorAction::LowerFee(number, fee),
-                    ),
-                    _ if facts.fee == 0 => return Err(refused(text!("ssvOperator.change.fromZero"))),
-                    _ if is_announced => (
-                        text!("ssvOperator.change.confirm", fee = shown(fee)),
-                        OperatorAction::ConfirmFee(number),
-                    ),
-                    _ => (
-                        text!("ssvOperator.change.announce", fee = shown(fee)),
-                        OperatorAction::AnnounceFee(number, fee),
-                    ),
-                }
-            }
+            OperatorChange::SetFee { yearly_fee } => self.change_fee(number, facts, yearly_fee.get()).await?,
             OperatorChange::Withdraw | OperatorChange::Register { .. } => {
                 (text!("ssvOperator.change.withdraw"), OperatorAction::Withdraw(number))
             }
         };
         Ok((title, Contracts::of(&self.network).operator_transaction(facts.owner, action)))
+    }
+
+    /// Next step toward a fee, with its title.
+    async fn change_fee(
+        &self,
+        number: OperatorId,
+        facts: OperatorFacts,
+        yearly_gwei: u64,
+    ) -> Result<(String, OperatorAction<'static>), OperatorError> {
+        let fee = self.fee(yearly_gwei).await?;
+        let lower = OperatorAction::LowerFee(number, fee);
+        match fee.cmp(&facts.fee) {
+            Ordering::Equal => Err(refused(text!("ssvOperator.change.sameFee"))),
+            Ordering::Less if fee > 0 => {
+                Ok((text!("ssvOperator.change.lower", fee = yearly_fee_text(fee)), lower))
+            }
+            Ordering::Less if facts.is_private => Ok((text!("ssvOperator.change.toZero"), lower)),
+            Ordering::Less => Err(refused(text!("ssvOperator.change.publicForNothing"))),
+            Ordering::Greater if facts.fee == 0 => Err(refused(text!("ssvOperator.change.fromZero"))),
+            Ordering::Greater => self.raise_fee(number, fee).await,
+        }
+    }
+
+    /// Confirms the announced fee, or announces another.
+    async fn raise_fee(
+        &self,
+        number: OperatorId,
+        wanted: u128,
+    ) -> Result<(String, OperatorAction<'static>), OperatorError> {
+        let contracts = Contracts::of(&self.network);
+        let now = clock::now();
+        let fee = yearly_fee_text(wanted);
+        let pending = self.answer(&contracts.announced_fee(number)).await?.filter(|it| it.expires > now);
+        if pending.is_some_and(|pending| pending.fee == wanted) {
+            return Ok((text!("ssvOperator.change.confirm", fee), OperatorAction::ConfirmFee(number)));
+        }
+
+        let periods = self.answer(&contracts.fee_periods()).await?;
+        let begins = now.saturating_add(periods.wait_ms);
+        let from = utc_date(begins.get());
+        let until = utc_date(begins.saturating_add(periods.window_ms).get());
+        let title = match pending.map(|pending| yearly_fee_text(pending.fee)) {
+            Some(earlier) => text!("ssvOperator.change.announceAgain", fee, earlier, from, until),
+            None => text!("ssvOperator.change.announce", fee, from, until),
+        };
+        Ok((title, OperatorAction::AnnounceFee(number, wanted)))
+    }
+
+    /// Meaning of a refusal for a registered operator, with the contract's limits. `None`: no more is known.
+    async fn explain(&self, reason: ContractRefusal, number: Option<OperatorId>) -> Option<String> {
+        let contracts = Contracts::of(&self.network);
+        let number = number?;
+        match reason {
+            ContractRefusal::FeeStepTooLarge => {
+                let fee = self.answer(&contracts.operator(number)).await.ok()?.fee;
+                let limit = self.answer(&contracts.fee_increase_limit()).await.ok()?;
+                let most = yearly_fee_text(fee.checked_add(fee.checked_mul(limit)? / 10_000)?);
+                Some(text!("ssvOperator.change.stepTooLarge", most))
+            }
+            ContractRefusal::OutsideFeePeriod => {
+                let announced = self.answer(&contracts.announced_fee(number)).await.ok()??;
+                let from = utc_date(announced.begins.get());
+                let until = utc_date(announced.expires.get());
+                Some(text!("ssvOperator.change.outsidePeriod", from, until))
+            }
+            ContractRefusal::BalanceTooLow => Some(text!("ssvOperator.change.noEarnings")),
+            ContractRefusal::OperatorLeft => Some(text!("ssvOperator.change.hasLeft")),
+            _ => None,
+        }
     }
 
     /// Fee of the contract for a yearly amount. Errors: the contract allows no such fee.
@@ -154,10 +205,15 @@ impl Contract {
             return Ok(0);
         }
         // An amount that is rounded down to 0 could never be raised.
-        let least = self.answer(&least).await?.max(1);
+        let least = self.answer(&least).await?.max(FEE_STEP);
         let most = self.answer(&most).await?;
-        let outside =
-            || refused(text!("ssvOperator.change.feeLimits", least = shown(least), most = shown(most)));
+        let outside = || {
+            refused(text!(
+                "ssvOperator.change.feeLimits",
+                least = yearly_fee_text(least),
+                most = yearly_fee_text(most)
+            ))
+        };
         (least..=most).contains(&fee).then_some(fee).ok_or_else(outside)
     }
 
@@ -169,10 +225,6 @@ impl Contract {
 
 fn account(text: &str, chain_id: u64) -> Result<ExecutionAddress, OperatorError> {
     PayeeAddress::on_chain(text, chain_id).and_then(PayeeAddress::owned).map_err(refused)
-}
-
-fn shown(fee: u128) -> String {
-    short_ether(yearly(fee))
 }
 
 fn unanswered(error: BeaconError) -> OperatorError {
@@ -192,21 +244,36 @@ mod tests {
     const AMOUNTS: [u64; 3] = [2_628_000, 5_256_000, 7_884_000];
     const FEE: u128 = 1_000_000_000;
 
-    /// Function that a change calls on Hoodi, or the refusal. The operator is public, has `fee`, and has announced
-    /// the highest of the amounts. The contract refuses each withdrawal without a fee.
+    /// Number of the only private operator.
+    const PRIVATE: u64 = 8;
+
+    /// Function that a change calls, or the refusal.
     async fn function(number: u64, fee: u128, change: OperatorChange) -> Result<String, String> {
+        prepared(number, fee, change, None).await.map(|transaction| transaction.parts[0].digits.clone())
+    }
+
+    /// Transaction on Hoodi. The operator has `fee`, and has announced the highest of the amounts. A fee may rise by
+    /// 10 %. `error`: the contract's answer to each transaction.
+    async fn prepared(
+        number: u64,
+        fee: u128,
+        change: OperatorChange,
+        error: Option<&'static str>,
+    ) -> Result<Transaction, String> {
         let answer = move |body: String| async move {
             let request: Value = serde_json::from_str(&body).unwrap();
             let words =
                 |words: &[u128]| words.iter().fold("0x".to_owned(), |all, word| format!("{all}{word:064x}"));
             let result = match request["params"][0]["data"].as_str().map(|data| &data[2..10]) {
                 None => "0x88bb0".to_owned(),
-                Some("be3f058e") => words(&[7, fee, 0, 0, 0, 1]),
+                Some("be3f058e") => words(&[7, fee, 0, 0, (number == PRIVATE).into(), 1]),
                 Some("03b3d436") => words(&[1, 3 * FEE, 1, u32::MAX.into()]),
                 Some("fd8bfb1c") => words(&[10_000_000]),
                 Some("df02ef7f") => words(&[5_336_500_000]),
-                Some("008108d5") if fee == 0 => {
-                    let error = json!({ "code": 3, "message": "execution reverted", "data": "0xf4d678b8" });
+                Some("68465f7d") => words(&[1_000]),
+                Some("e6d2834d") => words(&[86_400, 3_600]),
+                Some(_) if error.is_some() => {
+                    let error = json!({ "code": 3, "message": "execution reverted", "data": error });
                     return json!({ "jsonrpc": "2.0", "id": request["id"], "error": error }).to_string();
                 }
                 Some(_) => words(&[]),
@@ -220,7 +287,7 @@ mod tests {
         let key = keys["operators"][0]["public"].as_str().unwrap().parse().unwrap();
         let settings = Settings { execution_client, ..Settings::default() };
         let prepared = prepare(&settings, &key, OperatorId::new(number), &change).await;
-        prepared.map(|transaction| transaction.parts[0].digits.clone()).map_err(|error| error.to_string())
+        prepared.map_err(|error| error.to_string())
     }
 
     #[tokio::test]
@@ -233,7 +300,11 @@ mod tests {
         let set = |gwei| OperatorChange::SetFee { yearly_fee: Gwei::new(gwei) };
         let [low, middle, high] = AMOUNTS;
         let limits = || {
-            Err(text!("ssvOperator.change.feeLimits", least = shown(10_000_000), most = shown(5_336_500_000)))
+            Err(text!(
+                "ssvOperator.change.feeLimits",
+                least = yearly_fee_text(10_000_000),
+                most = yearly_fee_text(5_336_500_000)
+            ))
         };
         for (number, fee, change, expected) in [
             (0, 0, register(low, true), Ok("c9bbc9fa")),
@@ -243,8 +314,21 @@ mod tests {
             (0, 0, register(10 * high, false), limits()),
             (0, 0, OperatorChange::Withdraw, Err(text!("ssvOperator.state.unregistered"))),
             (9, FEE, register(low, false), Err(text!("ssvOperator.change.registered", number = 9))),
-            (9, FEE, OperatorChange::Admit { account: OWNER.into() }, Ok("5d06ecb4")),
-            (9, FEE, OperatorChange::Dismiss { account: OWNER.into() }, Ok("4b2fd45e")),
+            (PRIVATE, FEE, OperatorChange::Admit { account: OWNER.into() }, Ok("5d06ecb4")),
+            (PRIVATE, FEE, OperatorChange::Dismiss { account: OWNER.into() }, Ok("4b2fd45e")),
+            (
+                9,
+                FEE,
+                OperatorChange::Admit { account: OWNER.into() },
+                Err(text!("ssvOperator.change.isPublic")),
+            ),
+            (
+                9,
+                FEE,
+                OperatorChange::Dismiss { account: OWNER.into() },
+                Err(text!("ssvOperator.change.isPublic")),
+            ),
+            (PRIVATE, FEE, set(0), Ok("190d82e4")),
             (9, 2 * FEE, set(low), Ok("190d82e4")),
             (9, FEE, set(middle), Ok("b317c35f")),
             (9, FEE, set(high), Ok("8932cee0")),
@@ -255,10 +339,34 @@ mod tests {
         ] {
             assert_eq!(function(number, fee, change.clone()).await, expected.map(str::to_owned), "{change:?}");
         }
-        let reason = ContractRefusal::read(&[0xf4, 0xd6, 0x78, 0xb8]);
-        assert_eq!(
-            function(9, 0, OperatorChange::Withdraw).await,
-            Err(text!("ssvOperator.change.refused", reason))
-        );
+    }
+
+    #[tokio::test]
+    async fn refusal_of_the_contract_names_its_cause_and_limits() {
+        let [_, middle, high] = AMOUNTS.map(|gwei| OperatorChange::SetFee { yearly_fee: Gwei::new(gwei) });
+        let register =
+            OperatorChange::Register { owner: OWNER.into(), yearly_fee: Gwei::new(0), is_public: false };
+        for (number, change, error, expected) in [
+            (9, middle, "0x958065d9", "at most 0.002891 ETH"),
+            (9, high, "0x97e4b518", "between 1970-01-01 00:00 UTC and 2106-02-07 06:28 UTC"),
+            (0, register, "0x289c9494", "this key is registered already"),
+            (9, OperatorChange::Withdraw, "0xf4d678b8", "no earnings"),
+            (9, OperatorChange::Withdraw, "0x01020304", "the error 0x01020304"),
+        ] {
+            let refusal = prepared(number, FEE, change, Some(error)).await.unwrap_err();
+            assert!(refusal.contains(expected), "{refusal}");
+        }
+    }
+
+    #[tokio::test]
+    async fn announcement_has_its_dates_and_names_the_one_that_it_replaces() {
+        let change = OperatorChange::SetFee { yearly_fee: Gwei::new(10_500_000) };
+        let before = clock::now().get();
+        let title = prepared(9, FEE, change, None).await.unwrap().title;
+
+        let dates =
+            |now: u64| format!("between {} and {}", utc_date(now + 86_400_000), utc_date(now + 90_000_000));
+        assert!((before..=clock::now().get()).any(|now| title.contains(&dates(now))), "{title}");
+        assert!(title.contains("0.0105 ETH a year in place of the announced 0.007884"), "{title}");
     }
 }

@@ -48,6 +48,8 @@ sol! {
     function getOperatorEarningsSSV(uint64 operatorId) returns (uint256);
     function getMinimumOperatorEthFee() returns (uint256);
     function getMaximumOperatorFee() returns (uint256);
+    function getOperatorFeeIncreaseLimit() returns (uint256);
+    function getOperatorFeePeriods() returns (uint64 wait, uint64 window);
     function getNetworkFee() returns (uint256);
     function getMinimumLiquidationCollateral() returns (uint256);
     function getMinimumLiquidationCollateralSSV() returns (uint256);
@@ -93,6 +95,11 @@ sol! {
     error ExceedValidatorLimitWithData(uint64 operatorId);
     error ValidatorAlreadyExistsWithData(bytes publicKey);
     error ValidatorAlreadyRegistered(bytes publicKey, address owner);
+
+    // Refusals of the transactions of an operator, as contract 2.0.0 has returned them.
+    error FeeExceedsIncreaseLimit();
+    error ApprovalNotWithinTimeframe();
+    error OperatorAlreadyExists();
 }
 
 /// Views that an earlier release answers in another form.

@@ -7,14 +7,14 @@ use alloy_sol_types::SolCall;
 use hearth_types::{ContractCall, ExecutionAddress};
 
 use super::contracts::Contracts;
-use super::funding::yearly;
+use super::funding::{ether, yearly};
 use super::view::View;
 use crate::abi;
 use crate::operator_key::OperatorPublicKey;
 use crate::operators::OperatorId;
 
 /// Each fee is a multiple of this, in wei.
-const FEE_STEP: u128 = 100_000;
+pub const FEE_STEP: u128 = 100_000;
 
 /// Action of the owner of an operator. Fees are in wei for each block and each 32 ETH of stake.
 #[derive(Clone, Copy, Debug)]
@@ -54,6 +54,14 @@ pub struct FeeLimits {
 /// Highest possible fee with which 32 ETH of stake pay at most this in a year.
 pub fn fee_of_yearly(wei: u128) -> u128 {
     wei / yearly(FEE_STEP) * FEE_STEP
+}
+
+/// Shortest yearly amount in ETH that gives this fee when it is typed. The fee is rounded down to a possible one.
+pub fn yearly_fee_text(fee: u128) -> String {
+    let fee = fee - fee % FEE_STEP;
+    let exact = yearly(fee);
+    let mut rounded_up = (0..=18).rev().filter_map(|zeros| exact.checked_next_multiple_of(10_u128.pow(zeros)));
+    ether(rounded_up.find(|wei| fee_of_yearly(*wei) == fee).unwrap_or(exact))
 }
 
 impl Contracts {
@@ -98,6 +106,11 @@ impl Contracts {
     /// The same for SSV tokens, which also have 18 decimals.
     pub fn token_earnings(&self, operator: OperatorId) -> View<u128> {
         self.number(&abi::getOperatorEarningsSSVCall { operatorId: operator.get() })
+    }
+
+    /// Largest rise of a fee in one step, in 1/10,000.
+    pub fn fee_increase_limit(&self) -> View<u128> {
+        self.number(&abi::getOperatorFeeIncreaseLimitCall {})
     }
 
     /// Fees that the contract allows.
@@ -145,5 +158,20 @@ mod tests {
     fn yearly_amount_is_rounded_down_to_a_possible_fee() {
         let fee = 17_788 * FEE_STEP;
         assert_eq!([0, 1].map(|less| fee_of_yearly(yearly(fee) - less)), [fee, fee - FEE_STEP]);
+    }
+
+    #[test]
+    fn each_shown_fee_can_be_typed_back() {
+        let typed = |text: &str| {
+            let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
+            assert!(decimals.len() <= 9, "{text}");
+            fee_of_yearly(format!("{whole}{decimals:0<18}").parse().unwrap())
+        };
+        for fee in (0..=53_365).map(|steps| steps * FEE_STEP) {
+            assert_eq!(typed(&yearly_fee_text(fee)), fee);
+        }
+        for text in ["0", "0.01", "0.0105", "0.00003"] {
+            assert_eq!(yearly_fee_text(typed(text)), text);
+        }
     }
 }

@@ -64,8 +64,19 @@ pub struct OperatorFacts {
 pub struct AnnouncedFee {
     /// Fee for each block and each 32 ETH of stake, in wei.
     pub fee: u128,
+    /// Time from which the operator can confirm it.
+    pub begins: UnixMillis,
     /// Time after which the operator can no longer confirm it.
     pub expires: UnixMillis,
+}
+
+/// Times for the confirmation of a higher fee.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct FeePeriods {
+    /// Time from the announcement until the operator can confirm it.
+    pub wait_ms: u64,
+    /// Time from then until the announcement expires.
+    pub window_ms: u64,
 }
 
 impl Contracts {
@@ -118,6 +129,18 @@ impl Contracts {
             }
         };
         View { call: view(self.views, &abi::getOperatorDeclaredFeeCall { operatorId: operator.get() }), decode }
+    }
+
+    /// Times for the confirmation of a higher fee.
+    pub fn fee_periods(&self) -> View<FeePeriods> {
+        let decode = |data: &[u8]| {
+            let seconds = abi::decode_returns::<abi::getOperatorFeePeriodsCall>(data)?;
+            Some(FeePeriods {
+                wait_ms: seconds.wait.checked_mul(1_000)?,
+                window_ms: seconds.window.checked_mul(1_000)?,
+            })
+        };
+        View { call: view(self.views, &abi::getOperatorFeePeriodsCall {}), decode }
     }
 
     /// Whether the owner has registered the validator and not removed it. The key shares may be invalid.
@@ -192,7 +215,11 @@ fn announcement(fee: U256, begin_seconds: u64, end_seconds: u64) -> Option<Optio
     match end_seconds {
         0 => Some(None),
         _ if begin_seconds > end_seconds => None,
-        _ => Some(Some(AnnouncedFee { fee, expires: UnixMillis::new(end_seconds.checked_mul(1_000)?) })),
+        _ => Some(Some(AnnouncedFee {
+            fee,
+            begins: UnixMillis::new(begin_seconds.checked_mul(1_000)?),
+            expires: UnixMillis::new(end_seconds.checked_mul(1_000)?),
+        })),
     }
 }
 
@@ -229,6 +256,18 @@ pub enum ContractRefusal {
     /// The cluster does not exist.
     #[error("the owner has no validator with these operators")]
     NoSuchCluster,
+    /// An operator raises its fee by too much.
+    #[error("the fee would rise by too much in one step. Choose a lower fee")]
+    FeeStepTooLarge,
+    /// An operator confirms its fee too early or too late.
+    #[error("the announced fee cannot be confirmed at this time")]
+    OutsideFeePeriod,
+    /// An operator has or had this key.
+    #[error(
+        "this key is registered already. Wait until your node has read the registration. The key of an \
+         operator that has left cannot be registered again"
+    )]
+    OperatorExists,
     /// Any other reason.
     #[error("the contract refuses it with the error 0x{}", hex::encode(.0))]
     Other([u8; 4]),
@@ -256,6 +295,9 @@ impl ContractRefusal {
             abi::ValidatorAlreadyExistsWithData::SELECTOR => Self::AlreadyRegistered,
             abi::ValidatorAlreadyRegistered::SELECTOR => Self::AlreadyRegistered,
             abi::ClusterDoesNotExist::SELECTOR => Self::NoSuchCluster,
+            abi::FeeExceedsIncreaseLimit::SELECTOR => Self::FeeStepTooLarge,
+            abi::ApprovalNotWithinTimeframe::SELECTOR => Self::OutsideFeePeriod,
+            abi::OperatorAlreadyExists::SELECTOR => Self::OperatorExists,
             other => Self::Other(other),
         }
     }

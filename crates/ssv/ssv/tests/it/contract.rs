@@ -500,7 +500,9 @@ fn registration_repeats_the_state_of_the_cluster() {
 /// Source: ssv-keyshares.md 5.2.
 #[test]
 fn announced_fee_is_read_in_every_known_form() {
-    let fee = |fee, until: u64| Some(AnnouncedFee { fee, expires: UnixMillis::new(until * 1_000) });
+    let fee = |fee, until: u64| {
+        Some(AnnouncedFee { fee, begins: UnixMillis::new(10_000), expires: UnixMillis::new(until * 1_000) })
+    };
     for (name, words, expected) in [
         ("with a flag", &[1, 5, 10, 20][..], Some(fee(5, 20))),
         ("with a flag, and none announced", &[0, 0, 0, 0], Some(None)),
