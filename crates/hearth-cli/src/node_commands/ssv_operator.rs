@@ -37,8 +37,8 @@ pub(crate) enum Command {
     /// Stop the other program first, permanently. Once Hearth has peers, it listens for the rest of the epoch and the
     /// next one. It sends nothing until then, and for as long as it hears that program.
     Import {
-        /// The key: encrypted_private_key.json, or a file with its text. With config.yaml of the SSV node, Hearth also
-        /// takes its ports, peers and other settings, unless you have set them.
+        /// The key: encrypted_private_key.json, or a file with its text. With config.yaml or ssv.env of the SSV node,
+        /// Hearth also takes its ports, peers and other settings, unless you have set them.
         #[arg(value_parser = path())]
         file: PathBuf,
         /// Read its password from a text file instead of the terminal.
@@ -184,7 +184,8 @@ async fn import(
     yes: bool,
     node: &NodeArguments,
 ) -> anyhow::Result<ExitCode> {
-    let is_sealed = OperatorKeyFile::read(file)?.is_sealed();
+    // For a folder, the node names the files to choose from.
+    let is_sealed = !file.is_dir() && OperatorKeyFile::read(file)?.is_sealed();
     if !yes
         && !agreed("Has every other program with this key stopped, permanently? Type yes to continue:", "yes")
     {
@@ -211,6 +212,9 @@ async fn change_key(node: &NodeArguments, request: SsvOperatorRequest, done: &st
             output::line(format!(
                 "Added to settings.toml: {names}. A node with clusters uses them after hearth restart."
             ));
+        }
+        for step in &reply.remaining {
+            output::line(format!("\n{step}"));
         }
     }
     Ok(ExitCode::SUCCESS)

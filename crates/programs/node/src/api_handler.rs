@@ -568,6 +568,7 @@ impl Handler for ApiHandler {
             Arc::clone(&self.installation),
             self.settings.in_effect(),
             number,
+            self.network(),
             request,
         );
         let hearth_ssv_node::Answer { mut reply, settings } = answer

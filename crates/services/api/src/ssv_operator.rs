@@ -211,7 +211,7 @@ pub enum SsvOperatorRequest {
     },
     /// Take the key of an operator.
     Import {
-        /// A backup, `encrypted_private_key.json` of another program, the key as text, or `config.yaml` of the SSV node.
+        /// A backup, `encrypted_private_key.json` of another program, the key as text, or the settings of the SSV node.
         file: String,
         /// Its password, if it has one.
         #[cfg_attr(test, ts(type = "string"))]
@@ -243,4 +243,7 @@ pub struct SsvOperatorReply {
     /// Names of the settings that an import has added to `settings.toml`.
     #[serde(default)]
     pub settings: Vec<String>,
+    /// Steps that remain before the operator with a new key can work, as sentences.
+    #[serde(default)]
+    pub remaining: Vec<String>,
 }

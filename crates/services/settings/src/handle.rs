@@ -137,6 +137,7 @@ impl SettingsHandle {
             for name in added.iter().filter(|_| in_effect.wait_for_cluster).collect::<Vec<_>>() {
                 match name.as_str() {
                     "beacon-nodes" => in_effect.beacon_nodes.clone_from(&new.beacon_nodes),
+                    "builders" => in_effect.builders |= new.builders,
                     "gas-limit" => in_effect.gas_limit = in_effect.gas_limit.or(new.gas_limit),
                     "graffiti" if in_effect.graffiti == Settings::default().graffiti => {
                         in_effect.graffiti.clone_from(&new.graffiti)

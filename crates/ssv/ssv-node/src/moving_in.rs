@@ -1,20 +1,24 @@
-//! Key and settings in `config.yaml` of the SSV node.
+//! Key and settings in `config.yaml` of the SSV node, or in a file with its environment variables.
 //!
 //! Its network key stays behind: gossip would hide the messages of that program from a node with the same key.
 //!
 //! Source: the manual and the help of that program, version 2.3.
 
+mod variables;
+
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use hearth_api::secret::Secret;
 use hearth_beacon::NodeUrl;
 use hearth_files::read::read_text;
 use hearth_settings::{Settings, check_gas_limit};
 use hearth_ssv::OperatorPrivateKey;
+use hearth_ssv_duties::OperatorConfig;
 use hearth_ssv_gossip::{read_boot_node, read_peer};
 use hearth_text::text;
+use hearth_types::SsvNetwork;
 use toml::{Table, Value};
 use yaml_rust2::parser::{Event, Parser};
 
@@ -25,35 +29,59 @@ const MAX_BYTES: u64 = 256 << 10;
 /// Most levels of a file. Real ones have three.
 const MAX_LEVELS: usize = 16;
 const GRAFFITI_BYTES: usize = 32;
+/// Volume of the SSV node in the compose setup ssv-stack.
+const STACK_VOLUME: &str = "ssv-node-data";
+const KEY_FILE: &str = "KeyStore.PrivateKeyFile";
+const BEACON_NODES: &str = "eth2.BeaconNodeAddr";
+const GAS_LIMIT: &str = "ssv.ValidatorOptions.ExperimentalGasLimit";
 
 /// Values of the file, by names such as `p2p.TcpPort`.
 pub(crate) struct NodeConfig {
     path: PathBuf,
+    format: Format,
     values: BTreeMap<String, Vec<String>>,
 }
 
+#[derive(Clone, Copy)]
+enum Format {
+    Yaml,
+    Variables,
+}
+
 impl NodeConfig {
-    /// Reads a file. `None`: its name is not that of YAML.
+    /// Reads a file. `None`: its name is not that of YAML or of environment variables.
     pub(crate) fn read(path: &Path) -> Result<Option<Self>, OperatorError> {
-        if !path.extension().is_some_and(|it| it.eq_ignore_ascii_case("yaml") || it.eq_ignore_ascii_case("yml"))
-        {
-            return Ok(None);
-        }
+        let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+        let format = match name.rsplit('.').next() {
+            Some("yaml" | "yml") => Format::Yaml,
+            _ if name.split('.').any(|part| part == "env") => Format::Variables,
+            _ => return Ok(None),
+        };
+
         let text = read_text(path, MAX_BYTES).map_err(|error| of_file(path)(error.into()))?;
-        let values = flatten(&text)
-            .map_err(|line| refused(text!("ssvOperator.config.noYaml", path = path.display(), line)))?;
-        Ok(Some(Self { path: path.to_owned(), values }))
+        let values = match format {
+            Format::Yaml => flatten(&text)
+                .map_err(|line| refused(text!("ssvOperator.config.noYaml", path = path.display(), line)))?,
+            Format::Variables => variables::read(&text),
+        };
+        Ok(Some(Self { path: path.to_owned(), format, values }))
     }
 
     /// The operator key. A `password` that is not empty replaces the file with the password.
     pub(crate) fn key(&self, password: &Secret) -> Result<OperatorPrivateKey, OperatorError> {
-        let Some(sealed) = self.file("KeyStore.PrivateKeyFile") else {
+        if self.list(KEY_FILE).next().is_none() {
             let missing = || refused(text!("ssvOperator.config.noKey", path = self.path.display()));
             let text = self.list("OperatorPrivateKey").next().ok_or_else(missing)?;
             return OperatorPrivateKey::parse(text).map_err(|_| self.wrong("OperatorPrivateKey"));
-        };
+        }
+        let sealed = self.file(KEY_FILE).ok_or_else(|| {
+            let name = self.spelled(KEY_FILE);
+            refused(text!("ssvOperator.config.keyElsewhere", name, path = self.path.display()))
+        })?;
+
         // The name of that file is not shown, because it may be the password.
-        let no_password = || refused(text!("ssvOperator.config.noPassword", path = self.path.display()));
+        let name = self.spelled("KeyStore.PasswordFile");
+        let no_password = || refused(text!("ssvOperator.config.noPassword", name, path = self.path.display()));
         let password = match self.file("KeyStore.PasswordFile").filter(|_| password.reveal().is_empty()) {
             Some(path) => read_text(&path, MAX_BYTES).map_err(|_| no_password())?.trim().into(),
             None if password.reveal().is_empty() => return Err(no_password()),
@@ -93,16 +121,39 @@ impl NodeConfig {
                 url.parse::<NodeUrl>().ok().map(|_| Value::from(url))
             };
             let beacon_nodes =
-                if own.beacon_nodes.is_empty() { self.parsed("eth2.BeaconNodeAddr", url)? } else { Vec::new() };
+                if own.beacon_nodes.is_empty() { self.parsed(BEACON_NODES, url)? } else { Vec::new() };
             settings.extend(table(&[
                 ("beacon-nodes", all(beacon_nodes)),
-                ("gas-limit", first(self.parsed("ssv.ValidatorOptions.ExperimentalGasLimit", limit)?)),
+                ("gas-limit", first(self.parsed(GAS_LIMIT, limit)?)),
                 ("graffiti", graffiti),
                 // The SSV node has no such setting, and takes a builder's block from its beacon node.
                 ("builders", Some(true.into())),
             ]));
         }
         Ok(settings)
+    }
+
+    /// Sentences about its settings that may not work here. `taken`: the result of [`Self::settings`].
+    pub(crate) fn differences(&self, own: &Settings, taken: &Table, network: Option<&str>) -> Vec<String> {
+        let mut sentences = Vec::new();
+        let earlier = self.list("ssv.Network").next().and_then(SsvNetwork::by_name).map(|earlier| earlier.name);
+        if let Some((earlier, network)) = earlier.zip(network)
+            && earlier != network
+        {
+            sentences.push(text!("ssvOperator.remaining.network", earlier, network));
+        }
+
+        if taken.contains_key("beacon-nodes") && self.list(BEACON_NODES).any(may_be_container) {
+            sentences.push(text!("ssvOperator.remaining.container"));
+        }
+
+        let usual = OperatorConfig::USUAL_GAS_LIMIT;
+        let earlier = self.list(GAS_LIMIT).next().and_then(|text| text.parse().ok()).unwrap_or(usual);
+        let limit = own.gas_limit.unwrap_or(if taken.contains_key("gas-limit") { earlier } else { usual });
+        if limit != earlier {
+            sentences.push(text!("ssvOperator.remaining.gasLimit", earlier, limit));
+        }
+        sentences
     }
 
     /// Items of a list, or of a text with semicolons.
@@ -115,18 +166,40 @@ impl NodeConfig {
         self.list(name).map(parse).collect::<Option<_>>().ok_or_else(|| self.wrong(name))
     }
 
-    /// A path may be one inside of a container, so a file of that name next to the settings counts too.
+    /// Existing file that a setting names. Its path may be one inside of a container, whose volumes are near the
+    /// settings. No other folder is searched, because it may have the key of another operator.
     fn file(&self, name: &str) -> Option<PathBuf> {
         let given = Path::new(self.list(name).next()?);
         let folder = self.path.parent()?;
-        let nearby = folder.join(given.file_name()?);
-        Some(if folder.join(given).exists() || !nearby.exists() { folder.join(given) } else { nearby })
+        let file = given.file_name()?;
+        let mut places = vec![folder.join(given), folder.join(file), folder.join(STACK_VOLUME).join(file)];
+        if let Some(Component::Normal(volume)) = given.components().nth_back(1) {
+            places.extend([folder, &folder.join("..")].map(|above| above.join(volume).join(file)));
+        }
+        places.into_iter().find(|place| place.is_file())
+    }
+
+    /// Name of a setting in the format of this file.
+    fn spelled<'a>(&self, name: &'a str) -> &'a str {
+        match self.format {
+            Format::Yaml => name,
+            Format::Variables => variables::name_of(name).unwrap_or(name),
+        }
     }
 
     /// The value is not shown, because it may be a secret.
     fn wrong(&self, name: &str) -> OperatorError {
+        let name = self.spelled(name);
         refused(text!("ssvOperator.config.wrong", name, path = self.path.display()))
     }
+}
+
+/// Whether the host of an address looks like a name that only containers resolve.
+fn may_be_container(address: &str) -> bool {
+    let rest = address.split_once("://").map_or(address, |(_, rest)| rest);
+    let host_and_port = rest.split('/').next().and_then(|start| start.rsplit('@').next()).unwrap_or_default();
+    let host = host_and_port.split(':').next().unwrap_or_default();
+    host == "host.docker.internal" || (host != "localhost" && !host.contains(['.', '[']))
 }
 
 /// Texts of a YAML document by their names. References are not followed. Errors: the line that is not understood.
@@ -243,6 +316,7 @@ Graffiti: one; two
     #[test]
     fn error_names_the_place_and_not_the_value() {
         let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("key.json"), "{}").unwrap();
         let error = |content: &str| {
             let config = read(folder.path(), content);
             let all =
@@ -252,6 +326,7 @@ Graffiti: one; two
         for (content, place) in [
             ("OperatorPrivateKey: secret", "OperatorPrivateKey"),
             ("KeyStore: {PrivateKeyFile: key.json, PasswordFile: secret}", "PasswordFile"),
+            ("KeyStore: {PrivateKeyFile: secret}", "PrivateKeyFile"),
             ("p2p: {TrustedPeers: [/ip4/192.0.2.1/tcp/1/p2p/secret]}", "p2p.TrustedPeers"),
             ("p2p: {Bootnodes: 'enr:-secret'}", "p2p.Bootnodes"),
             ("p2p: {TcpPort: secret}", "p2p.TcpPort"),
@@ -259,6 +334,60 @@ Graffiti: one; two
             (&"[".repeat(100), "line 1"),
         ] {
             assert!(error(content).contains(place) && !error(content).contains("secret"), "{}", error(content));
+        }
+    }
+
+    #[test]
+    fn key_is_found_in_the_volumes_of_a_container_or_the_error_says_where_to_put_it() {
+        let rng = &mut rand::rng();
+        let key = OperatorPrivateKey::generate(rng).unwrap();
+        let sealed = key.seal(&Password::new("c2FsdA/+="), Cost::Insecure, rng).unwrap();
+        let yaml = "KeyStore: {PrivateKeyFile: /ssv-secrets/key, PasswordFile: /ssv-secrets/password}";
+        let variables = "PRIVATE_KEY_FILE=/ssv-data/key\nPASSWORD_FILE=/ssv-data/password";
+        for (name, file, content, volume, refusal) in [
+            ("Stereum", "node/config.yaml", yaml, "ssv-secrets", None),
+            ("volume below the settings", "node/config.yml", yaml, "node/ssv-secrets", None),
+            ("ssv-stack", "node/ssv.env", variables, "node/ssv-node-data", None),
+            ("one folder", "node/.env", variables, "node", None),
+            ("copy of the settings", "node/ssv.env.txt", variables, "node/ssv-data", None),
+            ("another operator", "node/config.yaml", yaml, "other", Some("next to")),
+            ("unknown volume", "node/ssv.env", variables, "node/other", Some("PRIVATE_KEY_FILE")),
+            ("compose file", "node/compose.yaml", "services: {}", "node", Some("ssv.env")),
+        ] {
+            let root = tempfile::tempdir().unwrap();
+            let volume = root.path().join(volume);
+            std::fs::create_dir(root.path().join("node")).unwrap();
+            std::fs::create_dir_all(&volume).unwrap();
+            std::fs::write(volume.join("key"), &sealed).unwrap();
+            std::fs::write(volume.join("password"), "c2FsdA/+=\n").unwrap();
+            std::fs::write(root.path().join(file), content).unwrap();
+
+            let opened = NodeConfig::read(&root.path().join(file)).unwrap().unwrap().key(&"".into());
+            match refusal {
+                None => assert_eq!(opened.expect(name).public_key(), key.public_key()),
+                Some(words) => assert!(opened.unwrap_err().to_string().contains(words), "{name}"),
+            }
+        }
+    }
+
+    #[test]
+    fn settings_that_may_not_work_here_are_named() {
+        let folder = tempfile::tempdir().unwrap();
+        for (content, has_clusters, expected) in [
+            (CONFIG, false, None),
+            (CONFIG, true, Some("60000000")),
+            ("ssv: {Network: hoodi}", false, None),
+            ("ssv: {Network: mainnet}", false, Some("mainnet")),
+            ("eth2: {BeaconNodeAddr: 'http://stereum-1f:5052'}", false, Some("container")),
+            ("eth2: {BeaconNodeAddr: 'host.docker.internal:5052'}", false, Some("container")),
+            ("eth2: {BeaconNodeAddr: 'http://stereum-1f:5052'}", true, None),
+            ("eth2: {BeaconNodeAddr: 'http://user:word@[::1]:5052'}", false, None),
+        ] {
+            let own = Settings::default();
+            let config = read(folder.path(), content).unwrap();
+            let found = config.differences(&own, &config.settings(&own, has_clusters).unwrap(), Some("hoodi"));
+            assert_eq!(found.len(), usize::from(expected.is_some()), "{content}");
+            assert!(expected.is_none_or(|word| found[0].contains(word)), "{found:?}");
         }
     }
 }

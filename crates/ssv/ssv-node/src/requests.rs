@@ -15,7 +15,7 @@ use toml::Table;
 
 use crate::error::{OperatorError, refused};
 use crate::folder::{add_operator, operator_folder, private_key, public_key, write_backup};
-use crate::key_file::OperatorKeyFile;
+use crate::key_file::{KeyFileError, OperatorKeyFile};
 use crate::moving_in::NodeConfig;
 use crate::transactions::prepare;
 
@@ -30,26 +30,57 @@ pub struct Answer {
     pub settings: Table,
 }
 
+/// Effects of a new key on the node.
+#[derive(Default)]
+struct Arrival {
+    settings: Table,
+    /// Steps that remain for the owner.
+    remaining: Vec<String>,
+}
+
+impl Arrival {
+    /// Names the clients that neither the node nor these new settings have.
+    fn with(settings: Table, own: &Settings) -> Self {
+        let mut remaining = Vec::new();
+        if own.beacon_nodes.is_empty() && !settings.contains_key("beacon-nodes") {
+            remaining.push(text!("ssvOperator.remaining.beaconNode"));
+        }
+        if own.execution_client.is_none() {
+            remaining.push(text!("ssvOperator.remaining.executionClient"));
+        }
+        Self { settings, remaining }
+    }
+}
+
 /// Performs a request in a data folder. `number`: that of the operator, if the node has found its registration.
+/// `network`: that of its beacon nodes, if it is known.
 pub async fn answer(
     home: &Path,
     installation: Arc<Installation>,
     settings: Settings,
     number: Option<u64>,
+    network: Option<String>,
     request: SsvOperatorRequest,
 ) -> Result<Answer, OperatorError> {
-    let (transaction, settings) = if let SsvOperatorRequest::Prepare { change } = &request {
-        (
-            Some(prepare(&settings, &public_key(home)?, number.and_then(OperatorId::new), change).await?),
-            Table::new(),
-        )
-    } else {
-        let home = home.to_owned();
-        let used = tokio::task::spawn_blocking(move || use_key(&home, &installation, &settings, &request));
-        (None, used.await.map_err(|_| DriverError::Fault)??)
+    let (transaction, Arrival { settings, remaining }) =
+        if let SsvOperatorRequest::Prepare { change } = &request {
+            (
+                Some(prepare(&settings, &public_key(home)?, number.and_then(OperatorId::new), change).await?),
+                Arrival::default(),
+            )
+        } else {
+            let home = home.to_owned();
+            let used = tokio::task::spawn_blocking(move || {
+                use_key(&home, &installation, &settings, network.as_deref(), &request)
+            });
+            (None, used.await.map_err(|_| DriverError::Fault)??)
+        };
+    let reply = SsvOperatorReply {
+        public_key: public_key(home)?.to_string(),
+        transaction,
+        settings: Vec::new(),
+        remaining,
     };
-    let reply =
-        SsvOperatorReply { public_key: public_key(home)?.to_string(), transaction, settings: Vec::new() };
     Ok(Answer { reply, settings })
 }
 
@@ -57,8 +88,9 @@ fn use_key(
     home: &Path,
     installation: &Installation,
     own: &Settings,
+    network: Option<&str>,
     request: &SsvOperatorRequest,
-) -> Result<Table, OperatorError> {
+) -> Result<Arrival, OperatorError> {
     let path = |file: &str| absolute(file).map_err(|error| refused(error.remedy));
     let back_up = |key: &OperatorPrivateKey, file: &str, password: &Secret| {
         // Other programs differ in whether white space around it counts.
@@ -77,6 +109,7 @@ fn use_key(
                 .ok_or_else(|| refused(text!("ssvOperator.noKeyMade")))?;
             back_up(&key, file, password)?;
             add_operator(home, installation, &key)?;
+            Ok(Arrival::with(Table::new(), own))
         }
         SsvOperatorRequest::Import { file, password } => {
             let path = path(file)?;
@@ -84,15 +117,52 @@ fn use_key(
                 let has_clusters = !cluster_folders(home).is_ok_and(|folders| folders.is_empty());
                 let settings = config.settings(own, has_clusters)?;
                 add_operator(home, installation, &config.key(password)?)?;
-                return Ok(settings);
+                let mut arrival = Arrival::with(settings, own);
+                arrival.remaining.extend(config.differences(own, &arrival.settings, network));
+                return Ok(arrival);
             }
-            let key = OperatorKeyFile::read(&path).and_then(|file| file.open(password)).map_err(refused)?;
+            let no_key = |error: KeyFileError| refused(text!("ssvOperator.config.otherFile", error));
+            let file = OperatorKeyFile::read(&path).map_err(no_key)?;
+            let key = file
+                .open(password)
+                .map_err(|error| if file.is_sealed() { refused(error) } else { no_key(error) })?;
             add_operator(home, installation, &key)?;
+            Ok(Arrival::with(Table::new(), own))
         }
         SsvOperatorRequest::Backup { file, password } => {
             back_up(&private_key(home, installation)?, file, password)?;
+            Ok(Arrival::default())
         }
-        SsvOperatorRequest::Prepare { .. } => {}
+        SsvOperatorRequest::Prepare { .. } => Ok(Arrival::default()),
     }
-    Ok(Table::new())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn import_names_the_missing_clients_or_the_file_to_choose() {
+        let home = tempfile::tempdir().unwrap();
+        let installation = Installation::at(home.path().join("state"));
+        let key = OperatorPrivateKey::generate(&mut rand::rng()).unwrap().to_base64();
+        let variables = format!("OPERATOR_KEY={}\nBEACON_NODE_ADDR=localhost:5052", *key);
+        for (name, content) in [("key", key.as_str()), ("ssv.env", variables.as_str()), ("password", "words")] {
+            std::fs::write(home.path().join(name), content).unwrap();
+        }
+        let import = |name: &str, client: Option<&str>| {
+            let own = Settings { execution_client: client.map(str::to_owned), ..Settings::default() };
+            let file = home.path().join(name).display().to_string();
+            let request = SsvOperatorRequest::Import { file, password: "".into() };
+            use_key(home.path(), &installation, &own, None, &request).map(|arrival| arrival.remaining)
+        };
+
+        let both = [text!("ssvOperator.remaining.beaconNode"), text!("ssvOperator.remaining.executionClient")];
+        assert_eq!(import("key", None).unwrap(), both);
+        assert_eq!(import("ssv.env", None).unwrap(), both[1..]);
+        assert!(import("ssv.env", Some("http://localhost:8545")).unwrap().is_empty());
+        for name in ["password", "state"] {
+            assert!(import(name, None).unwrap_err().to_string().contains("config.yaml or ssv.env"), "{name}");
+        }
+    }
 }

@@ -30,7 +30,7 @@ export function ssvOperator(number: number | null, validators = 0): SsvOperatorV
 /** Performs a request about the operator of a fake node. */
 export function askOperator(world: World, request: SsvOperatorRequest): SsvOperatorReply {
   const { public_key } = (world.ssvOperator ??= ssvOperator(null));
-  if (request.action !== "prepare") return { public_key, transaction: null, settings: [] };
+  if (request.action !== "prepare") return { public_key, transaction: null, settings: [], remaining: [] };
   const { change } = request;
   const title =
     change.kind === "register"
@@ -51,5 +51,6 @@ export function askOperator(world: World, request: SsvOperatorRequest): SsvOpera
       parts,
     },
     settings: [],
+    remaining: [],
   };
 }
