@@ -153,6 +153,18 @@ async fn two_committees_and_a_cluster_attest_in_one_node_under_a_flood_until_eve
         wait_for_view(&mut window, "a cluster and two committees", |view| view.clusters.len() == 3).await;
     assert_eq!((operator(&view).validators, operator(&view).unusable), (2, 1));
 
+    let home = folder.path().join("node0").display().to_string();
+    let second = "SSV 1, 2, 3 and 5";
+    for (words, expected) in [
+        (&["validators", "--all"][..], second),
+        (&["diversity", "--cluster", second, "--operator", "5"], "5 SSV operator 5"),
+        (&["slashing", "show", "--cluster", second], "to slot"),
+    ] {
+        let output = tokio::task::block_in_place(|| run(&[words, &["--data-dir", &home]].concat()));
+        let text = output_text(&output);
+        assert!(output.status.success() && text.contains(expected), "{words:?}: {text}");
+    }
+
     // The execution client leaves out the first of two registrations.
     registry.events.block = committee::block(chain.lock().head().get() - 6);
     let more = [(); 2].map(|()| SecretKey::generate(&mut rand::rng()));

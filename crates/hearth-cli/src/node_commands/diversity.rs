@@ -13,7 +13,7 @@ use hearth_api::diversity::{
 use hearth_api::view::{ClusterView, OperatorStatus};
 use serde::Serialize;
 
-use super::which::ClusterArguments;
+use super::which::{ClusterArguments, operator_position};
 use super::{NodeArguments, asking, print_json};
 use crate::output;
 
@@ -29,7 +29,7 @@ pub(crate) struct Arguments {
     describe: Option<NamedPart>,
     /// Operator that has the part. Default: this node's
     #[arg(long, value_name = "NUMBER")]
-    operator: Option<u8>,
+    operator: Option<u64>,
     #[command(flatten)]
     node: NodeArguments,
     #[command(flatten)]
@@ -61,9 +61,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let wanted = arguments.which.of(&mut node).await?;
         let view = node.status(StatusRequest {}).await?;
         let Some(cluster) = view.cluster(wanted)? else { bail!("this node has no cluster") };
+        let operator = arguments.operator.map(|typed| operator_position(cluster, typed)).transpose()?;
         if let Some(NamedPart { on, name }) = arguments.describe.clone() {
             let me = cluster.seats.iter().find(|seat| seat.me).map(|seat| seat.number);
-            let operator = arguments.operator.or(me).unwrap_or_default();
+            let operator = operator.or(me).unwrap_or_default();
             let request = DescribeOperatorRequest { cluster: Some(cluster.id), operator, on, value: name };
             let reply = node.describe_operator(request).await?;
             if arguments.node.json {
@@ -73,7 +74,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             }
             return Ok(ExitCode::SUCCESS);
         }
-        let part = |NamedPart { on, name }| OtherPart { operator: arguments.operator, on, value: name };
+        let part = |NamedPart { on, name }| OtherPart { operator, on, value: name };
         let what_if = arguments.what_if.clone().map(part);
         let reply = node.diversity(DiversityRequest { cluster: Some(cluster.id), what_if }).await?;
         if arguments.node.json {
@@ -132,7 +133,7 @@ fn text(cluster: &ClusterView, reply: &DiversityReply, with_parts: bool) -> Stri
 
 fn name(seat: &OperatorStatus) -> String {
     let name = seat.nickname.as_deref().map(|name| format!(" {name}")).unwrap_or_default();
-    format!("{}{name}{}", seat.number, if seat.me { " (you)" } else { "" })
+    format!("{}{name}{}", seat.shown_number(), if seat.me { " (you)" } else { "" })
 }
 
 /// Names of a part, each with the numbers of its operators.
@@ -142,7 +143,7 @@ fn part_line(cluster: &ClusterView, reply: &DiversityReply, on: Dependency) -> S
     for seat in &cluster.seats {
         let known = seat.dependencies.iter().find(|known| known.on == on);
         let mark = known.is_some_and(|known| known.source == DependencySource::Owner);
-        let number = format!("{}{}", seat.number, if mark { "*" } else { "" });
+        let number = format!("{}{}", seat.shown_number(), if mark { "*" } else { "" });
         for name in known.map_or(&[None][..], |known| known.values.as_slice()) {
             let operators = match name {
                 Some(name) => names.entry(name.clone()).or_default(),

@@ -3,9 +3,11 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use hearth_api::commands::StatusRequest;
 use hearth_api::diversity::WhatIfRequest;
+use hearth_api::selection::unknown_cluster;
 
-use super::which::ClusterArguments;
+use super::which::{ClusterArguments, operator_position};
 use super::{NodeArguments, asking, live_drill, print_json};
 use crate::output;
 
@@ -36,7 +38,7 @@ pub(crate) struct WhatIfArguments {
 struct Failure {
     /// Number of an operator that is gone. Can be repeated.
     #[arg(long, value_name = "NUMBER")]
-    operator: Vec<u8>,
+    operator: Vec<u64>,
     /// Client that has failed. All operators that depend on it are gone.
     #[arg(long, value_name = "NAME")]
     client: Option<String>,
@@ -49,9 +51,13 @@ pub(crate) fn run(command: &Command) -> anyhow::Result<ExitCode> {
     };
     asking(async {
         let mut node = arguments.node.connect().await?;
+        let wanted = arguments.which.of(&mut node).await?;
+        let view = node.status(StatusRequest {}).await?;
+        let cluster = view.cluster(wanted)?.ok_or_else(unknown_cluster)?;
+        let operators = arguments.failure.operator.iter().map(|typed| operator_position(cluster, *typed));
         let request = WhatIfRequest {
-            cluster: arguments.which.of(&mut node).await?,
-            operators: arguments.failure.operator.clone(),
+            cluster: Some(cluster.id),
+            operators: operators.collect::<Result<_, _>>()?,
             client: arguments.failure.client.clone(),
         };
         let reply = node.what_if(request).await?;

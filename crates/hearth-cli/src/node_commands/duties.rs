@@ -1,15 +1,15 @@
 //! `hearth duties`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::process::ExitCode;
 
 use clap::Args;
 use hearth_api::commands::{DutiesReply, DutiesRequest, StatusRequest};
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark, Trace};
 use hearth_api::view::ClusterView;
-use hearth_types::{ClusterId, DutyKind, ValidatorIndex};
+use hearth_types::{DutyKind, ValidatorIndex};
 
-use super::which::ClusterArguments;
+use super::which::{ClusterArguments, shown_number};
 use super::words::{duty, moment, now_ms};
 use super::{NodeArguments, asking, print_json};
 use crate::output;
@@ -54,8 +54,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             for wait in BTreeSet::from_iter(clusters.iter().filter_map(wait_line)) {
                 output::line(wait);
             }
-            let names = names(&reply, clusters);
-            output::line(text(&reply, &names, arguments.misses, now_ms()));
+            output::line(text(&reply, &clusters, arguments.misses, now_ms()));
         }
         Ok(ExitCode::SUCCESS)
     })
@@ -67,23 +66,16 @@ fn wait_line(cluster: &ClusterView) -> Option<String> {
     Some(format!("{sentence}\nDuties of this wait are listed only if the other operators perform them.\n"))
 }
 
-/// Names of the clusters, if the duties belong to more than one.
-fn names(reply: &DutiesReply, known: Vec<ClusterView>) -> BTreeMap<ClusterId, String> {
-    let clusters: BTreeSet<_> = reply.duties.iter().map(|duty| duty.cluster).collect();
-    if clusters.len() < 2 {
-        return BTreeMap::new();
-    }
-    known.into_iter().map(|cluster| (cluster.id, cluster.name)).collect()
-}
-
-fn text(reply: &DutiesReply, names: &BTreeMap<ClusterId, String>, misses: bool, now_ms: u64) -> String {
+fn text(reply: &DutiesReply, clusters: &[ClusterView], misses: bool, now_ms: u64) -> String {
     if reply.duties.is_empty() {
         let nothing = if misses { "No duty was missed" } else { "There was no duty" };
         return format!("{nothing} in the last month.");
     }
+    let has_several = reply.duties.iter().map(|duty| duty.cluster).collect::<BTreeSet<_>>().len() > 1;
     let named = |record: &DutyRecord| {
-        let name = names.get(&record.cluster).map(|name| format!("  {name}")).unwrap_or_default();
-        record_lines(record, &name, now_ms)
+        let cluster = clusters.iter().find(|cluster| cluster.id == record.cluster);
+        let name = cluster.filter(|_| has_several).map(|cluster| format!("  {}", cluster.name));
+        record_lines(record, &name.unwrap_or_default(), &signers(record, cluster), now_ms)
     };
     let mut lines: Vec<String> = reply.duties.iter().map(named).collect();
     if reply.more {
@@ -92,7 +84,16 @@ fn text(reply: &DutiesReply, names: &BTreeMap<ClusterId, String>, misses: bool, 
     lines.join("\n")
 }
 
-fn record_lines(record: &DutyRecord, cluster: &str, now_ms: u64) -> String {
+/// Numbers of the operators that signed. Of a cluster that is gone, only their positions are known.
+fn signers(record: &DutyRecord, cluster: Option<&ClusterView>) -> String {
+    let number = |position: &u8| match cluster {
+        Some(cluster) => shown_number(cluster, *position).to_string(),
+        None => format!("position {position}"),
+    };
+    record.signers.iter().map(number).collect::<Vec<_>>().join(", ")
+}
+
+fn record_lines(record: &DutyRecord, cluster: &str, signers: &str, now_ms: u64) -> String {
     let validators =
         output::counted(usize::try_from(record.validator_count).unwrap_or(usize::MAX), "validator");
     let head = format!(
@@ -104,7 +105,6 @@ fn record_lines(record: &DutyRecord, cluster: &str, now_ms: u64) -> String {
     match &record.outcome {
         DutyOutcome::Waiting => format!("{head}: pending"),
         DutyOutcome::Sent => {
-            let signers = record.signers.iter().map(u8::to_string).collect::<Vec<_>>().join(", ");
             format!("{head}: sent{}; signed by {signers}{}", times(&record.trace), on_chain(record))
         }
         DutyOutcome::Missed { stage, code, sentence, suggestion, detail } => {

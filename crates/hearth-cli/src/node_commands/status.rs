@@ -288,7 +288,9 @@ fn operator_line(seat: &OperatorStatus, now_ms: u64) -> String {
     if let (OperatorState::Offline, Some(seen)) = (seat.state, seat.last_seen_ms) {
         facts.push(format!("last seen {}", moment(seen, now_ms)));
     }
-    format!("  {:>3}  {state}  {:<24}  {}", seat.number, seat.called(), facts.join(" · ")).trim_end().to_owned()
+    format!("  {:>3}  {state}  {:<24}  {}", seat.shown_number(), seat.called(), facts.join(" · "))
+        .trim_end()
+        .to_owned()
 }
 
 pub(super) const fn beacon_state(state: BeaconState) -> &'static str {

@@ -8,6 +8,7 @@ use hearth_api::client::Client;
 use hearth_api::cluster::{ClusterReply, ClusterRequest, ValidatorDetail, ValidatorStage};
 use hearth_api::commands::StatusRequest;
 use hearth_api::earnings::Coin;
+use hearth_api::feature::Feature;
 use hearth_api::trends::{TrendsReply, TrendsRequest, ValidatorFigures};
 use hearth_types::ClusterId;
 use serde_json::{Value, json};
@@ -17,6 +18,8 @@ use super::words::moment;
 use super::{Labels, NodeArguments, asking, now_ms, print_json};
 use crate::output;
 
+const TITLES: [&str; 6] = ["Index", "Key", "State", "Balance", "Earned", "Success"];
+
 /// Options of `hearth validators`.
 #[derive(Args)]
 pub(crate) struct Arguments {
@@ -24,6 +27,9 @@ pub(crate) struct Arguments {
     node: NodeArguments,
     #[command(flatten)]
     which: ClusterArguments,
+    /// Show the validators of all clusters and committees in one list.
+    #[arg(long, conflicts_with = "cluster")]
+    all: bool,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
@@ -34,7 +40,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let coin = view.network.as_ref().map(|network| network.coin.clone()).unwrap_or_default();
         let labels = arguments.node.labels();
 
-        if arguments.node.json || wanted.is_some() || view.cluster(None).is_ok() {
+        let is_about_one = wanted.is_some() || view.cluster(None).is_ok();
+        let has_own = view.clusters.iter().any(|cluster| cluster.has(Feature::OwnValidators));
+        let is_one_list = arguments.all || !(is_about_one || has_own);
+        if !is_one_list && (is_about_one || arguments.node.json) {
             let table = Table::read(&mut node, wanted).await?;
             if arguments.node.json {
                 print_json(&table.json());
@@ -44,18 +53,49 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             return Ok(ExitCode::SUCCESS);
         }
 
-        // No cluster is the default, so all are listed. JSON has one shape, and needs a cluster.
         let mut tables = Vec::new();
         for cluster in &view.clusters {
             tables.push(Table::read(&mut node, Some(cluster.id)).await?);
         }
-        for table in &tables {
-            output::line(format!("Cluster {:?}", table.facts.name));
-            table.print(&coin, &labels);
-            output::line("");
+        if arguments.node.json {
+            print_json(&json!({ "validators": tables.iter().flat_map(Table::json_rows).collect::<Vec<_>>() }));
+        } else if is_one_list {
+            print_one_list(&tables, &coin, &labels);
+        } else {
+            for table in &tables {
+                output::line(format!("Cluster {:?}", table.facts.name));
+                table.print(&coin, &labels);
+                output::line("");
+            }
         }
         Ok(ExitCode::SUCCESS)
     })
+}
+
+fn print_one_list(tables: &[Table], coin: &Coin, labels: &Labels) {
+    let title = "Cluster";
+    let width = tables.iter().map(|table| table.facts.name.chars().count()).fold(title.len(), usize::max);
+    output::line(format!("{title:<width$}  {}", columns(TITLES)));
+    for table in tables {
+        let name = output::plain(&table.facts.name);
+        for (validator, figures) in table.rows() {
+            output::line(format!("{name:<width$}  {}", line(validator, figures, coin, labels)));
+        }
+    }
+    print_notes(tables);
+}
+
+/// Explains the figures below a list.
+fn print_notes(tables: &[Table]) {
+    if let Some(since_ms) = tables.iter().filter_map(|table| table.trends.validators_since_ms).min() {
+        let since = moment(since_ms, now_ms());
+        output::line(format!("\nEarned: since {since}. Success: attestations of 30 days."));
+    }
+    if tables.iter().flat_map(|table| &table.trends.days).any(|day| day.earned.unknown_hours > 0) {
+        output::line(
+            "Incomplete: the earnings of some hours are not known. --json lists them by day, for one cluster.",
+        );
+    }
 }
 
 /// Validators of one cluster, with their figures.
@@ -76,28 +116,25 @@ impl Table {
         self.facts.validators.iter().map(move |validator| (validator, figures.get(&validator.index).copied()))
     }
 
+    fn json_rows(&self) -> impl Iterator<Item = Value> {
+        let cluster = self.facts.cluster;
+        self.rows().map(move |(validator, figures)| json!({ "cluster": cluster, "validator": validator, "figures": figures }))
+    }
+
     fn json(&self) -> Value {
-        let rows =
-            self.rows().map(|(validator, figures)| json!({ "validator": validator, "figures": figures }));
         json!({
             "cluster": self.facts.cluster,
             "name": self.facts.name,
-            "validators": rows.collect::<Vec<_>>(),
+            "validators": self.json_rows().collect::<Vec<_>>(),
             "earned_since_ms": self.trends.validators_since_ms,
             "days": self.trends.days,
         })
     }
 
     fn print(&self, coin: &Coin, labels: &Labels) {
-        output::line(columns(["Index", "Key", "State", "Balance", "Earned", "Success"]));
+        output::line(columns(TITLES));
         self.rows().for_each(|(validator, figures)| output::line(line(validator, figures, coin, labels)));
-        if let Some(since_ms) = self.trends.validators_since_ms {
-            let since = moment(since_ms, now_ms());
-            output::line(format!("\nEarned: since {since}. Success: attestations of 30 days."));
-        }
-        if self.trends.days.iter().any(|day| day.earned.unknown_hours > 0) {
-            output::line("Incomplete: the earnings of some hours are not known. --json lists them by day.");
-        }
+        print_notes(std::slice::from_ref(self));
     }
 }
 

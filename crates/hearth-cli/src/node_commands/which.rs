@@ -6,10 +6,11 @@ use clap::Args;
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::error::UiError;
-use hearth_api::view::ClusterView;
+use hearth_api::view::{ClusterView, OperatorStatus};
 use hearth_types::ClusterId;
 
 use crate::given::FreeText;
+use crate::output;
 
 /// Selects one of several clusters.
 #[derive(Args, Clone, Debug)]
@@ -58,6 +59,33 @@ impl Names {
     pub(super) fn given<const N: usize>(names: [&str; N]) -> Self {
         Self((1..).zip(names.map(str::to_owned)).collect())
     }
+}
+
+/// Position of the operator that `--operator` names, by that position or else by its number in a registry.
+pub(super) fn operator_position(cluster: &ClusterView, typed: u64) -> Result<u8, UiError> {
+    let by_position = cluster.seats.iter().find(|seat| u64::from(seat.number) == typed);
+    let by_registry = cluster.seats.iter().find(|seat| seat.registry_number == Some(typed));
+    if let Some((taken, other)) = by_position.zip(by_registry)
+        && taken.number != other.number
+    {
+        output::stderr_line(format!(
+            "{typed} counts as a position, which is {}. For {}, enter {}.",
+            taken.called(),
+            other.called(),
+            other.number
+        ));
+    }
+
+    by_position.or(by_registry).map(|seat| seat.number).ok_or_else(|| {
+        let numbers: Vec<_> = cluster.seats.iter().map(|seat| seat.shown_number().to_string()).collect();
+        UiError::value_refused(format!("Enter the number of an operator: {}.", numbers.join(", ")))
+    })
+}
+
+/// Number by which people know the operator at a position.
+pub(super) fn shown_number(cluster: &ClusterView, position: u8) -> u64 {
+    let seat = cluster.seats.iter().find(|seat| seat.number == position);
+    seat.map_or(position.into(), OperatorStatus::shown_number)
 }
 
 /// Selects a cluster by name, otherwise by hash. Rejects a text that fits several clusters or none.
@@ -116,5 +144,19 @@ mod tests {
         }
         assert!(pick(&clusters[..2], "x").unwrap_err().remedy.contains("\"family\" (0xabab"));
         assert!(pick(&[], "x").unwrap_err().remedy.contains("this node has none"));
+    }
+
+    #[test]
+    fn operator_is_named_by_its_position_or_its_number_in_the_registry() {
+        let seat = |(number, id)| OperatorStatus { number, registry_number: Some(id), ..Default::default() };
+        let committee =
+            ClusterView { seats: (1..).zip([4, 5, 220, 1_021]).map(seat).collect(), ..cluster_view() };
+        for (typed, position) in
+            [(1, Some(1)), (4, Some(4)), (5, Some(2)), (1_021, Some(4)), (0, None), (257, None)]
+        {
+            assert_eq!(operator_position(&committee, typed).ok(), position, "{typed}");
+        }
+        assert!(operator_position(&committee, 6).unwrap_err().remedy.contains("4, 5, 220, 1021"));
+        assert_eq!([1, 4].map(|position| shown_number(&committee, position)), [4, 1_021]);
     }
 }

@@ -55,7 +55,9 @@ impl Feature {
     pub fn refusal(self, cluster: Option<&str>) -> UiError {
         let cluster = cluster.map_or_else(|| text!("feature.anyCluster"), |name| format!("\"{name}\""));
         let message = text!("feature.missing", feature = self.title(), cluster);
-        UiError { message, ..UiError::value_refused(text!("feature.remedy")) }
+        let remedy =
+            if self == Self::Absences { text!("feature.remedyAbsences") } else { text!("feature.remedy") };
+        UiError { message, ..UiError::value_refused(remedy) }
     }
 
     /// Whether a cluster has it in a node of an earlier version, which states no features.

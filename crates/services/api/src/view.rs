@@ -438,6 +438,10 @@ pub enum ClusterStage {
 pub struct OperatorStatus {
     /// Number in the cluster, counted from 1: the share index.
     pub number: u8,
+    /// Number in the registry of its network, such as SSV Network.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub registry_number: Option<u64>,
     /// Name that the operator chose.
     pub nickname: Option<String>,
     /// Whether it is this node.
@@ -496,6 +500,11 @@ pub struct OperatorStatus {
 }
 
 impl OperatorStatus {
+    /// Number by which people know it.
+    pub fn shown_number(&self) -> u64 {
+        self.registry_number.unwrap_or(self.number.into())
+    }
+
     /// Name for display: the nickname, or else the number.
     pub fn called(&self) -> String {
         match &self.nickname {

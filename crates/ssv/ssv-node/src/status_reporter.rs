@@ -108,6 +108,8 @@ impl StatusReporter {
                 let starting = Some((membership.me, committee.validators.len()));
                 let present = BTreeSet::new();
                 let (events, metrics) = self.host.open(membership);
+                let numbers = seats.operators().ids().iter().map(|id| id.get()).collect();
+                events.send(ClusterEvent::RegistryNumbers(numbers));
                 let name = |number| text!("ssvOperator.seat", number);
                 events.send(ClusterEvent::Names(seats.operators().ids().iter().map(name).collect()));
                 self.committees.insert(

@@ -284,6 +284,11 @@ impl ClusterState {
                 self.facts.validators = members.into_iter().map(merge).collect();
                 cluster.validators = u32::try_from(self.facts.validators.len()).unwrap_or(u32::MAX);
             }
+            ClusterEvent::RegistryNumbers(numbers) => {
+                for (seat, number) in cluster.seats.iter_mut().zip(numbers) {
+                    seat.registry_number = Some(number);
+                }
+            }
             ClusterEvent::Names(names) => {
                 cluster.seats.iter_mut().zip(names).for_each(|(seat, name)| seat.nickname = Some(name))
             }

@@ -144,6 +144,8 @@ pub enum ClusterEvent {
     Members(Vec<ValidatorDetail>),
     /// Names of the operators, in their order.
     Names(Vec<String>),
+    /// Numbers of the operators in the registry of their network, in their order.
+    RegistryNumbers(Vec<u64>),
     /// State of the validators on the chain.
     Validators(Vec<ValidatorRecord>),
     /// Number of connections that this node rejected in the last minute, and the source of most of them.
