@@ -1659,6 +1659,14 @@ export type FailureEffect = "continues" | "stops" | "wrong_chain";
 
 export type Feature = "own_validators" | "operator_key" | "signing_history" | "peer_checks" | "peer_addresses" | "key_shares" | "key_changes" | "deposits" | "exits" | "fee_recipient" | "builder_urls" | "absences" | "live_drills" | "duty_explanations" | "charter" | "descriptions" | "disclosure" | "unknown";
 
+export type FeeAnnouncement = {
+  /** Fee in ETH for a year and 32 ETH of stake. */
+  yearly_fee: string,
+  /** Earliest time of the confirmation. */
+  from_ms: number,
+  /** Latest time of the confirmation. */
+  until_ms: number, };
+
 export type FeeRecipientProposal = {
   /** The address, with its checksum. */
   fee_recipient: string,
@@ -2536,6 +2544,8 @@ export type OperatorState = "here" | "slow" | "not_signing" | "dark" | "unknown"
 export type OperatorStatus = {
   /** Number in the cluster, counted from 1: the share index. */
   number: number,
+  /** Number in the registry of its network, such as SSV Network. */
+  registry_number?: number,
   /** Name that the operator chose. */
   nickname: string | null,
   /** Whether it is this node. */
@@ -2588,6 +2598,8 @@ export type OperatorTally = {
 export type OperatorTerms = {
   /** Fee in ETH for a year and 32 ETH of stake. */
   yearly_fee: string,
+  /** Higher fee that its owner has announced and not confirmed. */
+  announced?: FeeAnnouncement,
   /** ETH that its owner can withdraw. */
   earnings: string,
   /** Whether it accepts only accounts that it has admitted. */
@@ -3304,14 +3316,16 @@ export type SsvOperatorReply = {
   /** The prepared transaction. */
   transaction: Transaction | null,
   /** Names of the settings that an import has added to `settings.toml`. */
-  settings: Array<string>, };
+  settings: Array<string>,
+  /** Steps that remain before the operator with a new key can work, as sentences. */
+  remaining: Array<string>, };
 
 export type SsvOperatorRequest = { "action": "create",
   /** New file for the backup. */
   file: string,
   /** Its password. */
   password: string, } | { "action": "import",
-  /** A backup, `encrypted_private_key.json` of another program, the key as text, or `config.yaml` of the SSV node. */
+  /** A backup, `encrypted_private_key.json` of another program, the key as text, or the settings of the SSV node. */
   file: string,
   /** Its password, if it has one. */
   password: string, } | { "action": "backup",

@@ -25,7 +25,10 @@
 
 <Table
   label={t("diversity.parts")}
-  columns={[t("diversity.part"), ...cluster.seats.map((seat) => `${seat.number}. ${operatorTitle(seat)}`)]}
+  columns={[
+    t("diversity.part"),
+    ...cluster.seats.map((seat) => `${seat.registry_number ?? seat.number}. ${operatorTitle(seat)}`),
+  ]}
 >
   {#each PARTS as on (on)}
     {@const verdict = verdictOf(cluster, on)}

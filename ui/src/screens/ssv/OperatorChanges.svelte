@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { OperatorChange } from "$api";
+  import { type OperatorChange, SSV_PAGES } from "$api";
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
@@ -9,24 +9,35 @@
   import SubmitButton from "../../components/SubmitButton.svelte";
   import Switch from "../../components/Switch.svelte";
   import TextField from "../../components/TextField.svelte";
+  import WebLink from "../../components/WebLink.svelte";
+  import { when } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { gweiIn } from "../../model/currency";
   import { Query } from "../../model/query.svelte";
   import { addressIn } from "../forming/plan";
   import SignTransaction from "../stake/SignTransaction.svelte";
+  import { operatorOf, SSV_NETWORKS } from "./choice";
 
   /** Transactions of the account that owns the operator. */
   let { isRegistered }: { isRegistered: boolean } = $props();
   const KINDS = ["admit", "dismiss", "set_fee", "withdraw"] as const;
-  const query = new Query(useApp().backend, "ssv_operator");
+  const app = useApp();
+  const query = new Query(app.backend, "ssv_operator");
   let chosen = $state<(typeof KINDS)[number]>("admit");
   let typedAccount = $state("");
   let typedFee = $state("");
   let isPublic = $state(false);
   let stage = $state<"typing" | "signing" | "sent">("typing");
 
-  const kind = $derived(isRegistered ? chosen : "register");
+  const terms = $derived(operatorOf(app.node.view)?.terms);
+  const network = $derived(SSV_NETWORKS.find((name) => name === app.node.view?.network?.name));
+  /** A public operator accepts every account. */
+  const offered = $derived(
+    KINDS.filter((one) => terms?.is_private !== false || (one !== "admit" && one !== "dismiss")),
+  );
+  const selected = $derived(offered.includes(chosen) ? chosen : "set_fee");
+  const kind = $derived(isRegistered ? selected : "register");
   const [hasAccount, hasFee] = $derived([
     kind !== "set_fee" && kind !== "withdraw",
     kind === "register" || kind === "set_fee",
@@ -44,21 +55,51 @@
     stage !== "typing" && query.answer.kind === "done" ? query.answer.reply.transaction : null,
   );
 
-  async function prepare(): Promise<void> {
-    if (change !== null) await query.ask({ action: "prepare", change });
+  async function prepare(wanted: OperatorChange | null): Promise<void> {
+    if (wanted === null) return;
+    await query.ask({ action: "prepare", change: wanted });
     if (query.error === null) stage = "signing";
+  }
+
+  function confirmFee(announced: string): void {
+    const gwei = gweiIn("mainnet", announced);
+    if (gwei !== null) void prepare({ kind: "set_fee", yearly_fee: gwei });
   }
 </script>
 
 <Card title={isRegistered ? t("ssvSeat.change") : t("ssvSeat.register")}>
   {#if transaction === null}
     <Form>
+      {#if terms?.announced !== undefined}
+        {@const { yearly_fee: amount, from_ms: fromMs, until_ms: untilMs } = terms.announced}
+        {@const nowMs = app.node.nowMs}
+        {#if nowMs <= untilMs}
+          <p>
+            <strong>
+              {t("ssvSeat.announced", { amount, from: when(fromMs, nowMs), until: when(untilMs, nowMs) })}
+            </strong>
+          </p>
+          {#if nowMs >= fromMs}
+            <div>
+              <Button
+                onclick={() => {
+                  confirmFee(amount);
+                }}
+              >
+                {t("ssvSeat.confirmFee")}
+              </Button>
+            </div>
+          {/if}
+        {:else if kind === "set_fee"}
+          <p>{t("ssvSeat.expired", { amount, until: when(untilMs, nowMs) })}</p>
+        {/if}
+      {/if}
       {#if isRegistered}
         <div>
           <Segmented
             legend={t("ssvSeat.change")}
-            options={KINDS.map((value) => ({ value, label: t(`ssvSeat.kind.${value}`) }))}
-            value={chosen}
+            options={offered.map((value) => ({ value, label: t(`ssvSeat.kind.${value}`) }))}
+            value={selected}
             onchange={(one) => {
               chosen = one;
             }}
@@ -83,17 +124,23 @@
         </Switch>{/if}
       <ErrorCard error={query.error} />
       <SubmitButton
-        kind="first"
+        kind={isRegistered ? "plain" : "first"}
         busy={query.busy}
         missing={change !== null
           ? null
           : hasAccount && account === null
             ? t("ssvSeat.needsAccount")
             : t("ssvSeat.needsFee")}
-        onclick={() => void prepare()}
+        onclick={() => void prepare(change)}
       >
         {t("ssvSeat.prepare")}
       </SubmitButton>
+      {#if isRegistered}
+        <p class="small">
+          {t("ssvSeat.inWebApp")}
+          {#if network !== undefined}<WebLink url={SSV_PAGES[network].app} label={t("ssv.register.app")} />{/if}
+        </p>
+      {/if}
     </Form>
   {:else}
     <div class="stack gap-4">

@@ -7,7 +7,7 @@
   import { Query } from "../../model/query.svelte";
 
   /** Makes or imports the key of an operator, or writes another backup of it. */
-  let { hasKey }: { hasKey: boolean } = $props();
+  let { hasKey, onsaved }: { hasKey: boolean; onsaved?: (remaining: string[]) => void } = $props();
   const query = new Query(useApp().backend, "ssv_operator");
   let way = $state<"create" | "import">("create");
   let file = $state("");
@@ -25,6 +25,7 @@
   async function send(): Promise<void> {
     await query.ask({ action: hasKey ? "backup" : way, file: file.trim(), password });
     if (query.error === null) [password, again] = ["", ""];
+    if (query.answer.kind === "done") onsaved?.(query.answer.reply.remaining);
   }
 </script>
 

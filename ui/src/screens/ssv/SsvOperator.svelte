@@ -23,6 +23,8 @@
   const operator = $derived(operatorOf(app.node.view));
   const failed = $derived(app.node.view?.left_out.find(({ folder }) => folder.endsWith("ssv-operator")));
   const committees = $derived(app.node.view?.clusters.filter((cluster) => has(cluster, "operator_key")) ?? []);
+  /** Steps that the node has named for a new key. */
+  let remaining = $state<string[]>([]);
   const ceremonies = $derived(settings.reply?.settings.ssv_ceremonies ?? null);
 
   const facts = $derived.by((): Fact[] => {
@@ -59,13 +61,17 @@
 />
 <div class="stack gap-5">
   {#if failed !== undefined}<Notice tone="error"><p>{t("paused.reason", { reason: failed.reason })}</p></Notice>{/if}
+  {#each remaining as step (step)}<Notice tone="warning"><p>{step}</p></Notice>{/each}
   {#if operator === null}
     {#if app.node.view?.beacons.length === 0}
       <p>{t("beacons.none")} <a href={href({ name: "setup", step: "beacon" })}>{t("checks.fixBeacon")}</a></p>
     {/if}
-    {#if settings.hasExecutionClient}<OperatorKey hasKey={false} />{:else if settings.reply !== null}<ExecutionClient
-        {settings}
-      />{/if}
+    {#if settings.hasExecutionClient}<OperatorKey
+        hasKey={false}
+        onsaved={(steps) => {
+          remaining = steps;
+        }}
+      />{:else if settings.reply !== null}<ExecutionClient {settings} />{/if}
   {:else}
     {@const { number, problem, unusable } = operator}
     {#if problem !== null}<Notice tone="error"><p>{t("paused.reason", { reason: problem })}</p></Notice>{/if}
