@@ -324,6 +324,7 @@ fn between_nodes(recorded: &All, all: &mut All) {
         chain: None,
         peer_addresses: BTreeMap::new(),
         latest_fork: 0,
+        idle: None,
     };
     assert_eq!(PeerInfo::decode(&info.encode()), Ok(info.clone()));
     all.insert("peerinfo".into(), info.encode());

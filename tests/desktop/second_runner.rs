@@ -177,8 +177,9 @@ async fn runner_without_a_lock_is_in_the_status_and_the_metrics_and_raises_an_al
     })
     .await;
     let [cluster] = view.clusters.as_slice() else { panic!("{:?}", view.clusters) };
-    let states = [1, 2].map(|seat| cluster.seats[seat].state);
-    assert_eq!((states, cluster.strip.len()), ([OperatorState::Here, OperatorState::Offline], 1));
+    let states = [1, 2].map(|seat| cluster.seats[seat].is_online());
+    assert_eq!((states, cluster.strip.len()), ([true, false], 1));
+    assert_eq!(cluster.seats[2].state, OperatorState::Offline);
 
     let status = output_text(&run(&["status", "--data-dir", &folder.path().display().to_string()]));
     assert!(status.contains(NAME), "{status}");

@@ -10,6 +10,7 @@ mod drills;
 mod explained;
 mod false_proposals;
 mod lost_history;
+mod status;
 
 use std::collections::BTreeSet;
 

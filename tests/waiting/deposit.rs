@@ -10,6 +10,7 @@ use hearth_api::client::Client;
 use hearth_api::deposit::{
     AnnounceDepositRequest, ChainCheck, DepositFile, DepositProgress, DepositRequest, DepositStep, LockCheck,
 };
+use hearth_api::self_report::IdleReason;
 use hearth_api::stake::RequestStage;
 use hearth_api::view::{ClusterView, NodeView};
 use hearth_crypto::PublicKey;
@@ -37,6 +38,13 @@ struct Friends {
 
 impl Friends {
     async fn start() -> Self {
+        let mut friends = Self::prepare().await;
+        friends.run(OPERATORS);
+        friends
+    }
+
+    /// The same before any node runs.
+    async fn prepare() -> Self {
         let folder = tempfile::tempdir().expect("a temporary folder");
         create_cluster(folder.path(), "family", OPERATORS, GENESIS_FORK_VERSION, &[]);
         let keys = pubkeys(folder.path());
@@ -45,10 +53,7 @@ impl Friends {
         chain.deposits().expect(keys.iter().copied());
         let beacon = Server::start(chain.clone()).await.expect("a port is free");
         let validator = *keys.first().expect("one validator");
-        let mut friends =
-            Self { folder, _watch: SlashingWatch::of(&chain), chain, beacon, validator, nodes: Vec::new() };
-        friends.run(OPERATORS);
-        friends
+        Self { folder, _watch: SlashingWatch::of(&chain), chain, beacon, validator, nodes: Vec::new() }
     }
 
     /// Stops all nodes and starts this number of them.
@@ -95,6 +100,38 @@ fn step(view: &NodeView) -> Option<&DepositStep> {
 
 fn announce(progress: DepositProgress) -> AnnounceDepositRequest {
     AnnounceDepositRequest { cluster: None, progress }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn friend_without_a_beacon_node_is_connected_has_a_name_and_waits() {
+    let mut friends = Friends::prepare().await;
+    let port = hearth_tests::free_ports(1)[0];
+    let urls = [friends.beacon.url(), format!("http://127.0.0.1:{port}")];
+    let commands = node_commands(friends.folder.path(), 2, |number| urls[number].as_str());
+    for (mut command, name) in commands.into_iter().zip(["Maya", "Sam"]) {
+        command.args(["--nickname", name]);
+        friends.nodes.push(Running::start(command, &friends.folder.path().join(format!("{name}.log"))));
+    }
+    let mut maya = friends.window(0).await;
+    let mut sam = friends.window(1).await;
+    let seat = |view: &NodeView, name: &str| {
+        let seats = &view.clusters.first()?.seats;
+        seats.iter().find(|seat| seat.called() == name && seat.is_online()).cloned()
+    };
+
+    let view = wait_for_view(&mut maya, "Sam is connected", |view| seat(view, "Sam").is_some()).await;
+    let waiting = &only(&view).seats[1];
+    assert_eq!(waiting.self_report.as_ref().map(|report| report.reason), Some(IdleReason::BeaconNode));
+    assert!(!waiting.signs() && waiting.chain.prevents_deposit(), "{waiting:?}");
+    let status = output_text(&run(&["status", "--data-dir", &friends.home(0).display().to_string()]));
+    let is_row = |line: &str| line.contains("waits    Sam") && line.contains("waits for a beacon node");
+    assert!(status.lines().any(is_row), "{status}");
+    wait_for_view(&mut sam, "Maya is connected", |view| seat(view, "Maya").is_some()).await;
+
+    let _beacon = Server::start_at(friends.chain.clone(), port).await.expect("the port is free");
+    let is_ready =
+        |view: &NodeView| seat(view, "Sam").is_some_and(|sam| sam.signs() && sam.lock == LockCheck::Proven);
+    wait_for_view(&mut maya, "Sam's node has started on the same port", is_ready).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

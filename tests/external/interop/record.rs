@@ -219,6 +219,7 @@ impl Recorder {
             chain: None,
             peer_addresses: BTreeMap::new(),
             latest_fork: 0,
+            idle: None,
         };
         info.encode()
     }

@@ -6,14 +6,17 @@ mod makers;
 use std::process::Command;
 
 use hearth_api::clients::{ClientsStage, ClientsView};
+use hearth_api::self_report::IdleReason;
 use hearth_clients::Fork;
 use hearth_tests::output_text;
 use hearth_update::Version;
 
 use crate::realchain::chain::{SLOTS, now_ms};
 use crate::realchain::compare::{Blocks, Vote};
-use crate::realchain::life::OPERATORS;
-use crate::realchain::managed::{all_are, await_checkpoint, begin, end, install};
+use crate::realchain::life::{Life, OPERATORS};
+use crate::realchain::managed::{all_are, await_checkpoint, begin, end, install, is_confirmed, one_is};
+
+const LAST: usize = OPERATORS - 1;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
@@ -22,9 +25,10 @@ async fn clients_from_empty_folders_to_an_update() {
     let publisher = &servers.publisher;
     let catalogue = &mut servers.catalogue;
     await_checkpoint(&mut life).await;
-    for operator in 0..OPERATORS {
+    for operator in 0..LAST {
         install(&mut life, operator).await;
     }
+    absence_is_refused_while_the_last_operator_syncs(&mut life).await;
     all_are(&mut life, "all clients follow the chain", 2, |view| view.stage == ClientsStage::Ready).await;
     let sockets = output_text(&Command::new("ss").arg("-Hltn").output().expect("ss starts"));
     let public = sockets
@@ -79,4 +83,29 @@ async fn clients_from_empty_folders_to_an_update() {
     life.row("during the updates: blocks, if any were due", lost.is_empty(), &lost);
     blocks.expect_votes(&mut life, "during the updates", &updated, Vote::Included);
     end(life, "clients");
+}
+
+/// Three operators sign, and the last one installs its clients.
+async fn absence_is_refused_while_the_last_operator_syncs(life: &mut Life) {
+    await_wait(life, "three sign, and one waits for a beacon node", IdleReason::BeaconNode, 7).await;
+    let told = life.ask(LAST, "clients install --yes --anyway --no-wait");
+    life.row("hearth clients install", told.starts_with("exit status: 0"), &told);
+    await_wait(life, "the others see that its clients sync", IdleReason::Syncing, 2).await;
+
+    let told = life.ask(0, "away 30m");
+    let is_refused = !told.starts_with("exit status: 0") && told.contains("waits for the clients to sync");
+    life.row("hearth away is refused meanwhile", is_refused, &told);
+    one_is(life, LAST, "the checkpoint is confirmed", 2, is_confirmed).await;
+}
+
+/// Waits until the first node shows this reason for the last operator, and all others as signing.
+async fn await_wait(life: &mut Life, what: &str, reason: IdleReason, epochs: u64) {
+    let last_slot = life.chain.slot() + epochs * SLOTS;
+    life.expect(what, last_slot, async |life| {
+        let seats = life.cluster(0).await.map(|cluster| cluster.seats).unwrap_or_default();
+        let signing = seats.iter().filter(|seat| seat.signs()).count();
+        let reported = seats.last().and_then(|seat| seat.self_report.as_ref()).map(|report| report.reason);
+        (signing == LAST && reported == Some(reason), (signing, reported))
+    })
+    .await;
 }

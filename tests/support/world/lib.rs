@@ -3,7 +3,7 @@
 //! [`world`] runs the workflows of all operators, with faults. [`restarts`] does the same with the rules for absences
 //! of operators. The chain of `hearth-sim` judges both.
 //!
-//! [`bad_day`], [`clients`] and [`judge`] also serve the committee in the tests of `hearth-ssv-duties`.
+//! [`bad_day`], [`clients`], [`judge`] and [`status`] also serve the committee in the tests of `hearth-ssv-duties`.
 //!
 //! Invariant: nothing here uses a real clock, socket or random source.
 
@@ -11,4 +11,5 @@ pub mod bad_day;
 pub mod clients;
 pub mod judge;
 pub mod restarts;
+pub mod status;
 pub mod world;

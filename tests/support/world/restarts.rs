@@ -199,6 +199,7 @@ impl Run {
             now,
             epoch: epoch(now),
             present: &present,
+            reliable: &present,
             partners: &present,
             next_block: None,
             signed: member.signs_at.filter(|at| *at <= now).map(epoch),

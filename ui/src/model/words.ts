@@ -10,7 +10,6 @@ import type {
   Mark,
   Mode,
   ConnectionPath,
-  OperatorState,
   OperatorStatus,
   Severity,
 } from "$api";
@@ -28,7 +27,20 @@ export function operatorTitle(seat: OperatorStatus): string {
   return seat.nickname !== null && seat.nickname !== "" ? seat.nickname : t("seats.operator", { number: seat.number });
 }
 
-export function operatorStateWord(state: OperatorState): string {
+/** Whether an operator reports a wait. */
+export function operatorWaits({ self_report }: OperatorStatus): boolean {
+  return self_report !== undefined && self_report.reason !== "fault";
+}
+
+/** `seat`: `null` if the view is outdated. */
+export function operatorStateWord(seat: OperatorStatus | null): string {
+  if (seat === null) return t("operatorState.unknown");
+  const { state, connected, self_report } = seat;
+  if (state === "unknown" && connected === true) return t("operatorState.connected");
+  if (state === "not_signing" && operatorWaits(seat)) {
+    const percent = self_report?.percent ?? null;
+    return percent === null ? t("operatorState.waits") : t("operatorState.syncs", { percent });
+  }
   return t(`operatorState.${state}`);
 }
 

@@ -23,6 +23,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "settings-checks", at: "/settings/checks", answer: "[role=status]" },
   { name: "settings-options", at: "/settings/node", scenario: "with-options", answer: "text=Set on the command line" },
   { name: "cluster-dark", at: "/", scenario: "dark" },
+  { name: "cluster-friend-syncs", at: "/", scenario: "friend-syncs" },
   { name: "cluster-silent", at: "/", scenario: "silent" },
   { name: "cluster-not-signing", at: "/", scenario: "not-signing" },
   { name: "cluster-paused", at: "/", scenario: "refusing" },

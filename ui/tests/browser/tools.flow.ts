@@ -145,7 +145,7 @@ describe("a user who looks for a problem", () => {
       await page.click("tr:has-text('Consensus client') td:nth-of-type(2) button");
       await page.getByLabel("Another name").fill("Teku");
       await page.getByRole("button", { name: "What if…" }).click();
-      await page.getByRole("status").getByText("Any client, provider or connection can fail").waitFor();
+      await page.getByRole("status").getByText("It is unknown whether one failure can stop the validators.").waitFor();
       await page.keyboard.press("Escape");
       await page.getByRole("button", { name: "unknown, Consensus client of Tomás" }).click();
       await page.getByLabel("Another name").fill("Lighthouse");

@@ -62,7 +62,7 @@ describe("the check of an operator's beacon node", () => {
     if (cluster === undefined) throw new Error("the fake has a cluster");
     const summary = (...chains: string[]) => chainSummary({ ...cluster, seats: chains.map(of) });
     expect(summary("following", "following")).toBe("All 2 nodes follow the chain");
-    expect(summary("following", "not_reported")).toBe("Every node that reports it follows the chain");
+    expect(summary("following", "not_reported")).toBe("It is unknown whether all nodes follow the chain");
     expect(summary("syncing", "not_reported")).toBe("1 node cannot perform duties yet");
   });
 });

@@ -260,6 +260,7 @@ fn operator_line(seat: &OperatorStatus, now_ms: u64) -> String {
     let state = match seat.state {
         OperatorState::Here => "online ",
         OperatorState::Slow => "slow   ",
+        OperatorState::NotSigning if seat.waits() => "waits  ",
         OperatorState::NotSigning => "idle   ",
         OperatorState::Offline => "offline",
         OperatorState::Unknown => "unknown",
@@ -268,8 +269,13 @@ fn operator_line(seat: &OperatorStatus, now_ms: u64) -> String {
     if seat.me {
         facts.push("this node".to_owned());
     }
-    if seat.state == OperatorState::NotSigning {
-        facts.push("does not sign".into());
+    match (&seat.self_report, seat.state) {
+        (Some(report), _) => facts.push(report.text.clone()),
+        (None, OperatorState::NotSigning) => facts.push("does not sign".into()),
+        (None, OperatorState::Unknown) if seat.is_online() => {
+            facts.push("connected, no recent signature".into())
+        }
+        (None, _) => {}
     }
     match (seat.path, seat.rtt_ms) {
         (ConnectionPath::Direct, Some(rtt)) => facts.push(format!("direct, {rtt} ms")),

@@ -2,6 +2,7 @@
 
 mod features;
 mod old_history;
+mod standby;
 mod start;
 
 use std::path::Path;

@@ -14,7 +14,7 @@ use hearth_api::alerts::Severity;
 use hearth_api::contact::{AllowContactReply, AllowContactRequest, ContactView};
 use hearth_api::error::UiError;
 use hearth_api::publish::Watcher;
-use hearth_api::view::{ClusterView, NodeState, NodeView, OperatorState, OperatorStatus};
+use hearth_api::view::{ClusterView, NodeState, NodeView, OperatorStatus};
 use hearth_channels::{AlertMessage, AlertMessageKind, Contact, DeliveryError};
 use hearth_home::clock;
 use hearth_monitor::channels::ChannelsHandle;
@@ -120,7 +120,7 @@ impl ContactTask {
 
     async fn poll(&self, view: &NodeView, cluster: &ClusterView, notes: &OperatorNotes, outages: &mut Outages) {
         let now = clock::now();
-        let online = cluster.seats.iter().filter(|seat| is_online(seat)).count();
+        let online = cluster.seats.iter().filter(|seat| seat.is_online()).count();
         let operators = Operators {
             now,
             me: self.me,
@@ -135,7 +135,7 @@ impl ContactTask {
             let to = (cluster.id, seat.number);
             let subject = Subject {
                 operator,
-                is_online: is_online(seat),
+                is_online: seat.is_online(),
                 is_excused: cluster.absences.of(seat.number, now.get()).is_some(),
                 minute: minute_of_day(now, wake.utc_offset_minutes),
                 last_message: self.contacts.book.last_message(to),
@@ -171,10 +171,6 @@ impl ContactTask {
     }
 }
 
-fn is_online(seat: &OperatorStatus) -> bool {
-    matches!(seat.state, OperatorState::Here | OperatorState::Slow | OperatorState::NotSigning)
-}
-
 /// Minute of an operator's day. `utc_offset_minutes` comes from that operator.
 fn minute_of_day(at: UnixMillis, utc_offset_minutes: i32) -> u16 {
     let minutes = i64::try_from(at.get() / 60_000).unwrap_or_default();
@@ -199,7 +195,7 @@ fn offline_message(
         seat.map_or_else(|| text!("operator.number", number), OperatorStatus::called)
     };
     let names: Vec<String> = missed_by.iter().map(name).collect();
-    let others = cluster.seats.iter().filter(|other| other.number != seat.number && is_online(other));
+    let others = cluster.seats.iter().filter(|other| other.number != seat.number && other.is_online());
     let here = others.count();
     let needed = cluster.needed;
     let is_enough = here >= usize::from(cluster.needed);
@@ -227,6 +223,7 @@ fn back_message(since: &str) -> AlertMessage {
 
 #[cfg(test)]
 mod tests {
+    use hearth_api::view::OperatorState;
     use hearth_testkit::{cluster_view, operator};
 
     use super::*;

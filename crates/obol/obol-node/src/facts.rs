@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use hearth_api::checks::RouterState;
 use hearth_api::deposit::{ChainCheck, DepositWord};
+use hearth_api::self_report::{IdleReason, SelfReport};
 use hearth_api::stake::{StakeAnnouncement, StakeKind};
 use hearth_monitor::metrics::{Fraction, Metrics};
 use hearth_monitor::status::{GloasFit, KeyShareCheck, PeerProgram};
@@ -12,7 +13,7 @@ use hearth_obol::wire::deposit_note::{DepositNote, DepositProgress};
 use hearth_obol::wire::key_shares::KeySharesHeld;
 use hearth_obol::wire::stake_note::NotedRequest;
 use hearth_obol::wire::state_note::StateNote;
-use hearth_obol::wire::{ChainAccess, GloasSupport, Incompatible, PeerInfo};
+use hearth_obol::wire::{ChainAccess, GloasSupport, IdleReport, Incompatible, PeerInfo};
 use hearth_p2p::PortMappingState;
 use hearth_text::text;
 use hearth_types::{Gwei, LockHash, OperatorIndex, UnixMillis, ValidatorIndex};
@@ -39,6 +40,38 @@ pub(crate) fn program(info: PeerInfo, clock_offset_ms: i64, ours: LockHash) -> P
         nickname: info.nickname,
         client: info.client,
     }
+}
+
+/// Number of a reason on the wire.
+const fn reason_number(reason: IdleReason) -> u32 {
+    match reason {
+        IdleReason::Fault => 1,
+        IdleReason::BeaconNode => 2,
+        IdleReason::Syncing => 3,
+        IdleReason::SlashingProtection => 4,
+        IdleReason::OtherProgram => 5,
+        IdleReason::Drill => 6,
+    }
+}
+
+/// Report of this node, as peers receive it.
+pub(crate) fn idle_report(report: &SelfReport) -> IdleReport {
+    IdleReport {
+        reason: reason_number(report.reason),
+        until_ms: report.until_ms,
+        percent: report.percent.map(u32::from),
+    }
+}
+
+/// Report of a peer. Earlier versions send only their access to the chain.
+pub(crate) fn self_report(idle: Option<IdleReport>, chain: Option<ChainAccess>) -> Option<SelfReport> {
+    use IdleReason::{BeaconNode, Drill, Fault, OtherProgram, SlashingProtection, Syncing};
+    let Some(IdleReport { reason, until_ms, percent }) = idle else {
+        return IdleReason::of_chain(chain_check(chain?)).map(SelfReport::from);
+    };
+    let waits = [BeaconNode, Syncing, SlashingProtection, OtherProgram, Drill];
+    let reason = waits.into_iter().find(|wait| reason_number(*wait) == reason).unwrap_or(Fault);
+    Some(SelfReport { until_ms, percent: percent.and_then(|percent| percent.try_into().ok()), ..reason.into() })
 }
 
 /// Incompatibility of a peer's node with ours. The two still connect.
@@ -169,6 +202,20 @@ mod tests {
         for check in [Following, NoExecution, Syncing, NoBeaconNode] {
             assert_eq!(chain_check(chain_access(check)), check);
         }
+    }
+
+    #[test]
+    fn every_report_of_a_peer_is_read_also_from_other_versions() {
+        for (sent, read) in [(1, 1), (2, 2), (3, 3), (4, 4), (5, 5), (6, 6), (u32::MAX, 1)] {
+            let idle = IdleReport { reason: sent, until_ms: Some(7), percent: Some(43) };
+            assert_eq!(
+                idle_report(&self_report(Some(idle), None).unwrap()),
+                IdleReport { reason: read, ..idle }
+            );
+        }
+        assert_eq!(self_report(None, Some(ChainAccess::Syncing)), Some(IdleReason::Syncing.into()));
+        assert_eq!(self_report(None, Some(ChainAccess::Following)), None);
+        assert_eq!(self_report(None, None), None);
     }
 
     #[test]

@@ -46,8 +46,7 @@ use hearth_types::{ChainSpec, Duty, Epoch, LockHash, OperatorIndex, Slot};
 use key_shares::KeyShareProofs;
 use notes::NoteBook;
 pub(crate) use operator_notes::{OperatorNotes, ReportedDrill};
-use peer_info::PeerInfoHandle;
-pub(crate) use peer_info::runs_twice;
+pub(crate) use peer_info::{OwnProfile, PeerInfoHandle, runs_twice};
 use switch::{SwitchBook, SwitchEvent};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
@@ -232,13 +231,8 @@ impl PeerProtocols {
     ) -> Self {
         let nickname = settings.nickname.clone();
         let builders = settings.builders;
-        let profile = peer_info::OwnProfile {
-            lock_hash: id,
-            me: cluster.me,
-            operators: operators.to_vec(),
-            nickname,
-            builders,
-        };
+        let profile =
+            OwnProfile { lock_hash: id, me: cluster.me, operators: operators.to_vec(), nickname, builders };
         let instance = InstanceId { started: clock::now(), number: rand::random() };
         let votes = FeeRecipientVotes::new(id, operators.to_vec(), cluster.threshold);
         let has_client = settings.validator_api.is_some();

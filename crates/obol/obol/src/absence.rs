@@ -53,9 +53,11 @@ pub struct Situation<'a> {
     pub now: UnixMillis,
     /// Current epoch.
     pub epoch: Epoch,
-    /// Operators that are online and sign, with this one.
+    /// Operators that are online and may sign, with this one.
     pub present: &'a BTreeSet<OperatorIndex>,
-    /// Those of them whose program can permit absences, with this one.
+    /// Operators on which an absence can rely.
+    pub reliable: &'a BTreeSet<OperatorIndex>,
+    /// Present operators whose program can permit absences, with this one.
     pub partners: &'a BTreeSet<OperatorIndex>,
     /// Epoch of the next known block of the cluster.
     pub next_block: Option<Epoch>,
@@ -63,6 +65,12 @@ pub struct Situation<'a> {
     pub signed: Option<Epoch>,
     /// Random number.
     pub random: u64,
+}
+
+impl Situation<'_> {
+    fn reliable_without(&self, absent: OperatorIndex) -> usize {
+        self.reliable.iter().filter(|operator| **operator != absent).count()
+    }
 }
 
 /// Note that the caller signs and sends to the other operators.
@@ -287,13 +295,13 @@ impl AbsencePlanner {
     }
 
     fn may_permit(&self, by: OperatorIndex, note: &AbsenceNote, situation: &Situation<'_>) -> bool {
-        let Situation { epoch, present, next_block, .. } = *situation;
+        let Situation { epoch, next_block, .. } = *situation;
         // The request can begin before this epoch. So absences that are over count as well.
         let is_reserved = self.board.all().any(|known| {
             let is_mine = known.by == self.me || known.permitted_by.contains(&self.me);
             is_mine && known.note.excludes(note)
         });
-        let others = present.iter().filter(|operator| **operator != by).count();
+        let others = situation.reliable_without(by);
         let is_near = (self.earliest_start(epoch)..=epoch.saturating_add(DRAWN_EPOCHS)).contains(&note.first);
         let length = note.last.get().saturating_sub(note.first.get()).saturating_add(1);
         let may_agree = match note.reason {
@@ -414,7 +422,7 @@ impl AbsencePlanner {
                 Rule::Free => true,
                 Rule::Agreed => false,
                 Rule::Drawn => {
-                    let has_spare = situation.present.len() > usize::from(self.needed);
+                    let has_spare = situation.reliable_without(self.me) >= usize::from(self.needed);
                     (has_spare || self.operators <= self.needed)
                         && self.others(own.note, situation.epoch).next().is_none()
                 }

@@ -634,6 +634,11 @@ impl Handler for ApiHandler {
 
     async fn away(&self, request: AwayRequest) -> Result<AwayReply, UiError> {
         self.clusters.require(None, Feature::Absences)?;
+        if request.until_ms.is_some()
+            && let Some(obstacle) = hearth_status::absence_obstacle(&self.publisher.current())
+        {
+            return Err(UiError::value_refused(obstacle));
+        }
         self.clusters.absences.announce(request.until_ms).await
     }
 

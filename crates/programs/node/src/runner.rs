@@ -12,10 +12,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use hearth_api::publish::Watcher;
 use hearth_home::folder::{DataFolder, FolderError};
 use hearth_monitor::Services;
 use hearth_monitor::inclusion::ChainListener;
-use hearth_monitor::status::{Membership, StatusSender};
+use hearth_monitor::status::{ClusterStatusSender, Membership, StatusSender};
 use hearth_runtime::DriverError;
 use hearth_settings::Settings;
 use hearth_types::{ClusterId, ForkVersion};
@@ -66,6 +67,16 @@ pub trait Runner: Send + Sync {
     /// Waits until it fails before its start.
     fn failed(&self) -> BoxFuture<'_, DriverError> {
         Box::pin(std::future::pending())
+    }
+
+    /// Shows the other operators that it waits for a beacon node, until `stop`.
+    fn stand_by(
+        &self,
+        _events: ClusterStatusSender,
+        _view: Watcher,
+        _stop: CancellationToken,
+    ) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
     }
 
     /// Prepares its duties. They end after `stop`. A runner of one cluster cancels it to restart all runners.

@@ -370,7 +370,7 @@ pub enum ChainCheck {
     Syncing,
     /// None of its beacon nodes can be used.
     NoBeaconNode,
-    /// It is not connected. A node that has never had a beacon node does not connect either.
+    /// It is not connected.
     Offline,
     /// Its version does not fit this node.
     Incompatible,

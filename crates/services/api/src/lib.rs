@@ -119,6 +119,7 @@ pub mod restart;
 pub mod runbook;
 pub mod secret;
 pub mod selection;
+pub mod self_report;
 pub mod server;
 pub mod settings;
 mod severity;

@@ -30,6 +30,7 @@ use crate::history::Effectiveness;
 use crate::incidents::{Downtime, NodeIncidents};
 use crate::restart::RestartTime;
 use crate::selection::{Selectable, select};
+use crate::self_report::{IdleReason, SelfReport};
 use crate::ssv_operator::OwnPart;
 use crate::stake::StakeView;
 use crate::text::plain;
@@ -446,8 +447,16 @@ pub struct OperatorStatus {
     pub nickname: Option<String>,
     /// Whether it is this node.
     pub me: bool,
-    /// Whether it is online.
+    /// Whether it signs. `hearth-status` decides this from its connection, its signatures and its report.
     pub state: OperatorState,
+    /// Whether messages of another operator arrive; `None` until that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub connected: Option<bool>,
+    /// Its own report that it does not sign.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub self_report: Option<SelfReport>,
     /// Connection with it.
     pub path: ConnectionPath,
     /// Whether it has opened a connection to this node since this node's start, which proves that it can.
@@ -500,6 +509,35 @@ pub struct OperatorStatus {
 }
 
 impl OperatorStatus {
+    /// Whether the cluster can rely on its signature.
+    pub const fn signs(&self) -> bool {
+        matches!(self.state, OperatorState::Here | OperatorState::Slow)
+    }
+
+    /// Whether it is known not to sign.
+    pub const fn is_absent(&self) -> bool {
+        matches!(self.state, OperatorState::NotSigning | OperatorState::Offline)
+    }
+
+    /// Whether its node runs and is reached, with or without signatures.
+    pub fn is_online(&self) -> bool {
+        match self.state {
+            OperatorState::Here | OperatorState::Slow | OperatorState::NotSigning => true,
+            OperatorState::Offline => false,
+            OperatorState::Unknown => self.me || self.connected == Some(true),
+        }
+    }
+
+    /// Whether it signs, or is online and the next attestation may show that it does.
+    pub fn may_sign(&self) -> bool {
+        self.is_online() && !self.is_absent()
+    }
+
+    /// Whether it reports a wait.
+    pub fn waits(&self) -> bool {
+        self.self_report.as_ref().is_some_and(|report| report.reason != IdleReason::Fault)
+    }
+
     /// Number by which people know it.
     pub fn shown_number(&self) -> u64 {
         self.registry_number.unwrap_or(self.number.into())
@@ -522,16 +560,16 @@ impl OperatorStatus {
     }
 }
 
-/// Whether an operator is online.
+/// Whether an operator signs.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum OperatorState {
-    /// It responds.
+    /// It has signed the latest attestation. While no signature can be expected, it only has to respond.
     Here,
-    /// It responds slowly.
+    /// The same, but it responds slowly.
     Slow,
-    /// It responds, but its signatures are missing. It counts as absent.
+    /// It responds, but its signatures are missing, or it has a [`SelfReport`]. It counts as absent.
     NotSigning,
     /// It does not respond.
     #[serde(rename = "dark")]

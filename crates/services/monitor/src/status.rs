@@ -513,6 +513,7 @@ impl StatusTask {
             }
             state.show_deposit(cluster, own_chain);
             state.show_dependencies(cluster, &self.view.beacons);
+            state.show_self_reports(cluster, &self.view.beacons, self.view.node.clients.as_ref(), spec, now);
         }
         self.check_epochs(now);
         // Checks and alerts contain names and versions from peers.

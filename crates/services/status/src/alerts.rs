@@ -30,6 +30,7 @@ mod why;
 pub use away::Absence;
 pub(crate) use definition::{Definition, Steps, Waiting};
 pub use engine::AlertEngine;
+pub use signatures::withholds_signatures;
 pub use ssv::{SsvBalance, SsvCluster, SsvCopy, SsvOperator, SsvStatus};
 pub(crate) use table::definition;
 pub use track::Transition;

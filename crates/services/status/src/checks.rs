@@ -10,7 +10,7 @@ use hearth_api::beacons::{BeaconState, BeaconView};
 use hearth_api::checks::{
     AfterReboot, Check, ClockSource, Grade, KeepAwake, Measured, PowerSource, RouterState, SleepSetting,
 };
-use hearth_api::view::{ClusterView, ConnectionPath, NodeView, OperatorState};
+use hearth_api::view::{ClusterView, ConnectionPath, NodeView};
 use hearth_types::ClockAccuracy;
 
 /// Measurements of the node's computer. The rest of the list comes from the node's view.
@@ -197,8 +197,7 @@ fn beacon_node(beacon: &BeaconView, none_usable: bool) -> Measured {
 fn reachability(clusters: &[&ClusterView]) -> Measured {
     let others = || clusters.iter().flat_map(|cluster| &cluster.seats).filter(|seat| !seat.me);
     let count = |reach: ConnectionPath| {
-        let there = |state| matches!(state, OperatorState::Here | OperatorState::Slow);
-        let seats = others().filter(|seat| there(seat.state) && seat.path == reach);
+        let seats = others().filter(|seat| seat.is_online() && seat.path == reach);
         u8::try_from(seats.count()).unwrap_or(u8::MAX)
     };
     Measured::Reachability {

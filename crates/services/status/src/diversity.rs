@@ -69,7 +69,7 @@ pub fn diversity(cluster: &ClusterView) -> DiversityView {
     let uncertain = possible.iter().any(|(_, effect)| *effect > worst);
     let me = cluster.seats.iter().find(|seat| seat.me).map(|seat| seat.number);
     DiversityView {
-        sentence: text::verdict(risks.first(), uncertain),
+        sentence: text::verdict(cluster, risks.first(), uncertain),
         summary: text::summary(safe.len()),
         change: change::cheapest(&parts, size, me).map(|change| text::change(cluster, change)),
         risks,

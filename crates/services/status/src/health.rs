@@ -1,5 +1,7 @@
 //! Computes the health of a cluster and of the node.
 
+mod evidence;
+
 use std::cmp::Reverse;
 
 use hearth_api::alerts::{Alert, Severity};
@@ -114,7 +116,7 @@ pub fn sentence(facts: &HealthInputs) -> String {
 const MISSES: usize = 2;
 
 /// Whether the validators run and the latest results show no common cause that stops all operators, such as a
-/// slashing. Other nodes do not report why they do not sign.
+/// slashing.
 fn others_sign(cluster: &ClusterView) -> bool {
     let results = cluster.strip.iter().rev().filter(|duty| duty.mark != Mark::Waiting).take(MISSES);
     let is_running = cluster.stage == ClusterStage::Active && cluster.slashed == 0 && !cluster.another_signs;
@@ -170,7 +172,8 @@ impl HealthInputs {
 /// cluster with the owner's validators.
 fn set_health(view: &mut NodeView) {
     for cluster in &mut view.clusters {
-        cluster.health = HealthInputs::of(&view.node.state, cluster, &view.alerts).health();
+        cluster.health =
+            evidence::health_of(cluster, &HealthInputs::of(&view.node.state, cluster, &view.alerts));
         let is_urgent = |alert: &Alert| alert.severity == Severity::Critical && affects(alert, cluster);
         let is_calm = view.node.state == NodeState::Running && !view.alerts.iter().any(is_urgent);
         if is_calm && let Some(pause) = &cluster.pause {

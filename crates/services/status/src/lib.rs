@@ -6,6 +6,7 @@
 //! ```text
 //! health.rs    computes the health of clusters and of the node
 //! own_part.rs  computes the health of an operator with committees
+//! operator_state.rs decides whether an operator signs
 //! alerts.rs    decides when alerts start and end; alerts/table.rs defines each kind
 //! checks.rs    grades the measurements of the node's surroundings
 //! runbook.rs   steps against each kind of alert; runbook/ has their commands and the handbook
@@ -37,6 +38,7 @@ mod earnings;
 mod explain;
 mod fill_trend;
 mod health;
+mod operator_state;
 mod outages;
 mod own_part;
 mod performance;
@@ -47,6 +49,7 @@ mod runbook;
 
 pub use alerts::{
     Absence, AlertEngine, SsvBalance, SsvCluster, SsvCopy, SsvOperator, SsvStatus, Transition, utc_date,
+    withholds_signatures,
 };
 pub use charter::{describe_charters, describe_report};
 pub use checks::{Machine, check, checks};
@@ -56,9 +59,10 @@ pub use earnings::{Account, InBlocks, Interval, RewardRates, Settlement};
 pub use explain::duty_cause;
 pub use fill_trend::FillTrend;
 pub use health::{HealthInputs, JudgedView, health_state, judge, sentence, without_this_node};
+pub use operator_state::{describe_self_report, proof_slots};
 pub use outages::offline_together;
 pub use performance::{compare, vote_rewards, watch_result};
 pub use publish::Publisher;
 pub use replay::what_if;
-pub use restart::{RESTART_MS, can_spare_this_node, restart_time};
+pub use restart::{RESTART_MS, absence_obstacle, can_spare_this_node, restart_time};
 pub use runbook::{Situation, handbook, is_alert_code, runbook, waiting};

@@ -2,8 +2,10 @@
 
 use hearth_api::feature::Feature;
 use hearth_api::restart::RestartTime;
-use hearth_api::view::{ClusterStage, ClusterView, NetworkView, NodeState, NodeView, OperatorState};
+use hearth_api::view::{ClusterStage, ClusterView, NetworkView, NodeState, NodeView};
 use hearth_text::text;
+
+use crate::operator_state::absence_sentence;
 
 /// Longest usual time of a restart: the node finishes its duty, starts, and connects to the other operators.
 pub const RESTART_MS: u64 = 120_000;
@@ -75,10 +77,9 @@ fn busy(cluster: &ClusterView, network: &NetworkView, now_ms: u64) -> Option<Bus
     }
 }
 
-/// Whether enough of the other operators are online to sign without this node.
+/// Whether enough of the other operators sign to continue without this node.
 fn others_suffice(cluster: &ClusterView) -> bool {
-    let signs = |state| matches!(state, OperatorState::Here | OperatorState::Slow);
-    let others = cluster.seats.iter().filter(|seat| !seat.me && signs(seat.state)).count();
+    let others = cluster.seats.iter().filter(|seat| !seat.me && seat.signs()).count();
     others >= usize::from(cluster.needed)
 }
 
@@ -88,10 +89,22 @@ pub fn can_spare_this_node(view: &NodeView) -> bool {
     active.all(|cluster| others_suffice(cluster) || cluster.seats.len() <= usize::from(cluster.needed))
 }
 
+/// Reason to refuse an announced absence: a cluster signs, and other operators have taken its spare.
+pub fn absence_obstacle(view: &NodeView) -> Option<String> {
+    view.own_clusters().filter(|cluster| cluster.stage == ClusterStage::Active).find_map(|cluster| {
+        let (absent, remaining): (Vec<_>, Vec<_>) = cluster.seats.iter().partition(|seat| seat.is_absent());
+        let is_needed = remaining.len() == usize::from(cluster.needed) && remaining.iter().any(|seat| seat.me);
+        let causes: Vec<_> = absent.into_iter().map(absence_sentence).collect();
+        (is_needed && !causes.is_empty())
+            .then(|| text!("absence.needed", name = cluster.name, causes = causes.join(" ")))
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use hearth_api::absence::{AbsenceReason, AbsencesView, OperatorAbsence};
     use hearth_api::earnings::{SyncCommitteeTerm, UpcomingDuties};
+    use hearth_api::view::OperatorState;
     use hearth_api::view::{NextDuty, OperatorStatus};
     use hearth_testkit::cluster_view;
     use hearth_types::{DutyKind, Slot};
@@ -219,6 +232,20 @@ mod tests {
             ("no cluster", vec![], true),
         ] {
             assert_eq!(can_spare_this_node(&view(clusters, NOW)), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn absence_is_refused_only_if_it_takes_the_last_needed_operator() {
+        let obstacle = |cluster| absence_obstacle(&view(vec![cluster], NOW));
+        assert!(obstacle(cluster(2, None, None)).unwrap().contains("Operator 3 is offline."));
+        for (name, cluster) in [
+            ("one to spare", cluster(3, None, None)),
+            ("stopped already", cluster(1, None, None)),
+            ("no duties", ClusterView { stage: ClusterStage::Queued, ..cluster(2, None, None) }),
+            ("all are always needed", ClusterView { needed: 4, ..cluster(3, None, None) }),
+        ] {
+            assert_eq!(obstacle(cluster), None, "{name}");
         }
     }
 

@@ -221,9 +221,8 @@ impl Situation<'_> {
 
     /// Whether this computer is online: an operator or a time server answers.
     fn internet(&self) -> RunbookStep {
-        let others = self.view.clusters.iter().flat_map(|cluster| &cluster.seats).filter(|seat| !seat.me);
-        let is_here = |state| !matches!(state, OperatorState::Offline | OperatorState::Unknown);
-        let sees_operator = others.map(|seat| seat.state).any(is_here);
+        let mut others = self.view.clusters.iter().flat_map(|cluster| &cluster.seats).filter(|seat| !seat.me);
+        let sees_operator = others.any(OperatorStatus::is_online);
         let has_time = |measured: &Measured| matches!(measured, Measured::Clock { offset_ms: Some(_), .. });
         let is_online = sees_operator || self.view.checks.iter().any(|check| has_time(&check.measured));
         step(text!("runbook.internet"), Some(is_online), None)

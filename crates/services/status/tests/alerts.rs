@@ -256,7 +256,7 @@ fn agreed_absence_raises_no_alert_until_it_takes_longer() {
 fn connected_operator_without_signatures_counts_as_absent() {
     let mut owner = Owner::of(1);
     (0..7).for_each(|slot| owner.pass_slot_signed_by(slot, &[1, 2, 3]));
-    assert_eq!(owner.published().health.spare, 1, "seven signatures may be late");
+    assert_eq!(owner.published().health.spare, 0, "it has never signed");
     (7..100).for_each(|slot| owner.pass_slot_signed_by(slot, &[1, 2, 3]));
     let health = owner.published().health;
     assert_eq!((health.flame, health.here, health.spare), (HealthState::NeedsYou, 3, 0), "{}", health.sentence);
@@ -269,9 +269,9 @@ fn connected_operator_without_signatures_counts_as_absent() {
     assert!(alert.title.contains("Operator 4") && alert.severity == Severity::Critical, "{alert:?}");
 
     // One cause has one alert. The node's shutdown adds no other.
-    owner.view.clusters[0].seats[3].state = OperatorState::Offline;
+    owner.view.clusters[0].seats[3].connected = Some(false);
     (100..200).for_each(|slot| owner.pass_slot_signed_by(slot, &[1, 2, 3]));
-    owner.view.clusters[0].seats[3].state = OperatorState::Here;
+    owner.view.clusters[0].seats[3].connected = Some(true);
     (200..204).for_each(|slot| owner.pass_slot_signed_by(slot, &[1, 2, 3]));
     assert_eq!(owner.published().health.here, 3, "connected again, and still without a signature");
     (204..220).for_each(|slot| owner.pass_slot_signed_by(slot, &[1, 2, 3, 4]));
@@ -280,16 +280,28 @@ fn connected_operator_without_signatures_counts_as_absent() {
 }
 
 #[test]
-fn returning_operator_has_time_to_sign() {
+fn returning_operator_counts_only_with_a_new_signature() {
     let mut owner = Owner::of(1);
     (0..10).for_each(|slot| owner.pass_slot_signed_by(slot, &[1, 2, 3, 4]));
-    owner.view.clusters[0].seats[3].state = OperatorState::Offline;
+    owner.view.clusters[0].seats[3].connected = Some(false);
     (10..20).for_each(|slot| owner.pass_slot_signed_by(slot, &[1, 2, 3]));
-    owner.view.clusters[0].seats[3].state = OperatorState::Here;
-    (20..27).for_each(|slot| owner.pass_slot_signed_by(slot, &[1, 2, 3]));
-    assert_eq!(owner.view.clusters[0].seats[3].state, OperatorState::Here);
-    owner.pass_slot_signed_by(27, &[1, 2, 3]);
-    assert_eq!(owner.view.clusters[0].seats[3].state, OperatorState::NotSigning);
+    owner.view.clusters[0].seats[3].connected = Some(true);
+    for (slot, signers, state) in [
+        (20, &[1, 2, 3][..], OperatorState::Unknown),
+        (21, &[1, 2, 3], OperatorState::NotSigning),
+        (22, &[1, 2, 3, 4], OperatorState::Here),
+        (23, &[], OperatorState::Unknown),
+        (24, &[1, 2, 3, 4], OperatorState::Here),
+    ] {
+        owner.pass_slot_signed_by(slot, signers);
+        assert_eq!(owner.view.clusters[0].seats[3].state, state, "slot {slot}");
+    }
+
+    for connected in [false, true] {
+        owner.view.clusters[0].seats[3].connected = Some(connected);
+        owner.engine.set_operator_states(25 * SLOT_MS, &mut owner.view);
+    }
+    assert_eq!(owner.view.clusters[0].seats[3].state, OperatorState::Unknown, "a restart between two duties");
 }
 
 #[test]
@@ -1068,6 +1080,7 @@ impl Owner {
             number,
             me: number == 1,
             state: OperatorState::Here,
+            connected: Some(true),
             path: ConnectionPath::Direct,
             rtt_ms: Some(20),
             ..OperatorStatus::default()
@@ -1117,6 +1130,7 @@ impl Owner {
         let duty = DutyRecord { signers, ..record(slot, vec![ValidatorIndex::new(0)], false) };
         self.engine.signers(&duty);
         self.engine.duty(&duty);
+        self.engine.set_operator_states(slot * SLOT_MS, &mut self.view);
         self.pass(slot);
     }
 
@@ -1134,7 +1148,6 @@ impl Owner {
     fn pass(&mut self, slot: u64) {
         let now_ms = slot * SLOT_MS;
         self.view.at_ms = now_ms;
-        self.engine.show_silent(&mut self.view);
         for transition in self.engine.update(now_ms, &self.view) {
             let (what, alert) = match transition {
                 Transition::Raised(alert) => ("raised", alert),

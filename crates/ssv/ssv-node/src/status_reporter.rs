@@ -34,8 +34,8 @@ struct Open {
     events: ClusterStatusSender,
     metrics: Metrics,
     operators: u8,
-    /// Operators that took no part in the last vote.
-    absent: BTreeSet<OperatorIndex>,
+    /// Operators that took no part in the last vote. `None`: there was none.
+    absent: Option<BTreeSet<OperatorIndex>>,
 }
 
 /// Part of the view that an operator owns. Dropping it removes that part.
@@ -114,14 +114,7 @@ impl StatusReporter {
                 events.send(ClusterEvent::Names(seats.operators().ids().iter().map(name).collect()));
                 self.committees.insert(
                     id,
-                    Open {
-                        starting,
-                        present,
-                        events,
-                        metrics,
-                        operators: seats.count(),
-                        absent: BTreeSet::new(),
-                    },
+                    Open { starting, present, events, metrics, operators: seats.count(), absent: None },
                 );
             }
         }
@@ -169,7 +162,7 @@ impl StatusReporter {
     }
 
     pub(crate) fn set_absent(&mut self, committee: CommitteeId, absent: BTreeSet<OperatorIndex>) {
-        self.committees.entry(committee).and_modify(|open| open.absent = absent);
+        self.committees.entry(committee).and_modify(|open| open.absent = Some(absent));
     }
 
     /// Shows who is there, and whether this node signs. Messages come through any peer, so an operator counts as
@@ -188,7 +181,8 @@ impl StatusReporter {
         for (id, Open { starting, present, events, metrics, operators, absent }) in &mut self.committees {
             let is_reached = peers.reached.meets(Subnets::from_iter([id.subnet()]));
             for operator in OperatorIndex::all(*operators) {
-                let is_here = is_reached && !absent.contains(&operator);
+                let was_heard = absent.as_ref().map(|absent| !absent.contains(&operator));
+                let is_here = is_reached && was_heard == Some(true);
                 let has_changed = if is_here { present.insert(operator) } else { present.remove(&operator) };
                 if has_changed {
                     let event = if is_here {
@@ -200,6 +194,8 @@ impl StatusReporter {
                 }
                 events.send(if is_here {
                     ClusterEvent::Connected(operator, String::new())
+                } else if is_reached && was_heard.is_none() {
+                    ClusterEvent::Unheard(operator)
                 } else {
                     ClusterEvent::Away(operator)
                 });

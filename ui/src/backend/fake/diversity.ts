@@ -62,11 +62,15 @@ export function diversityOf({ seats, needed }: Pick<FakeCluster, "seats" | "need
   const possible = Math.min(...JUDGED.map((on) => EFFECTS.indexOf(effectOf(on, largest(on)))));
   const uncertain = possible < EFFECTS.indexOf(worst?.effect ?? "continues");
   const verdict = worst?.sentence ?? "Any client, provider or connection can fail, and enough of you are left.";
+  const doubt =
+    worst === undefined
+      ? "It is unknown whether one failure can stop the validators. Some clients, providers or connections are not known."
+      : `${verdict} That is as far as we know.`;
   return {
     risks,
     safe,
     uncertain,
-    sentence: uncertain ? `${verdict} That is as far as we know.` : verdict,
+    sentence: uncertain ? doubt : verdict,
     summary: `Safe in ${safe.length} of ${JUDGED.length} parts (execution client, consensus client, provider, connection)`,
     change:
       worst === undefined

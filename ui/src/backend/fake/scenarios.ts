@@ -81,6 +81,15 @@ export const SCENARIOS = {
     const kind = { code: "operator_not_signing", seat: 4, name: "Tomás", here: 3, needed: 3 } as const;
     world.alerts.push(alert(kind, "critical", cluster.id, START_MS - 90 * MINUTE));
   },
+  "friend-syncs": (world: World) => {
+    const cluster = world.clusters[0];
+    if (cluster === undefined) return;
+    const text = "waits for the clients to sync (43 %), until about 18:20";
+    const self_report = { reason: "syncing", percent: 43, until_ms: START_MS + 240 * MINUTE, text } as const;
+    cluster.seats = cluster.seats.map((one) => (one.number === 4 ? { ...one, self_report } : one));
+    cluster.awaySinceMs.set(4, START_MS - 90 * MINUTE);
+    cluster.silent = 4;
+  },
   "not-signing": (world: World) => {
     ACTS["maya-dark"](world, START_MS - 40 * MINUTE);
     ACTS["tomas-dark"](world, START_MS - 26 * MINUTE);

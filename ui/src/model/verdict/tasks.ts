@@ -13,7 +13,7 @@ import { lostSince } from "../outage";
 import { missingNote, missingOperators } from "../share";
 import type { KnownValidator } from "../validator-names";
 import type { Action, Rank, Task } from "../verdict";
-import { operatorName, operatorTitle } from "../words";
+import { operatorName, operatorTitle, operatorWaits } from "../words";
 import { nextStep } from "./activation";
 
 /** Everything that the verdict depends on. `asks`: whether the owner is asked for answers and backups, which a demo does not need. */
@@ -154,6 +154,10 @@ function offline(cluster: ClusterView, { view, nowMs, forming, keys }: Known): T
     );
     if (stage === "exited" && alerts.length === 0) return [];
     const [name, { last_seen_ms: seenMs }] = [operatorTitle(seat), seat];
+    if (seat.self_report !== undefined && operatorWaits(seat)) {
+      const text = t("operatorState.reported", { name, report: seat.self_report.text });
+      return [{ rank: stage === "active" ? "warning" : "note", cluster: id, text, actions: [] }];
+    }
     const away =
       seenMs === null
         ? t("verdict.offline", { name })

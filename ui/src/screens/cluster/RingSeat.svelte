@@ -4,7 +4,7 @@
   import Shape from "../../components/Shape.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
-  import { operatorTitle, operatorStateWord } from "../../model/words";
+  import { operatorTitle, operatorStateWord, operatorWaits } from "../../model/words";
   import { seatShape } from "./seat-shape";
 
   let {
@@ -24,18 +24,18 @@
 
 <a
   href={href({ name: "operators", cluster, operator: seat.number })}
-  class={[seat.state, upper && "upper"]}
+  class={[seat.state, operatorWaits(seat) && "waits", upper && "upper"]}
   data-seat={seat.number}
   style:--tint="var(--operator-{((seat.number - 1) % 7) + 1})"
 >
   <span class="disc">
     <span class="initial" aria-hidden="true">{initial}</span>
-    <span class="badge"><Shape shape={seatShape(seat.state)} size={18} /></span>
+    <span class="badge"><Shape shape={seatShape(seat)} size={18} /></span>
   </span>
   <span class="words">
     <span class="name">{seat.me ? t("seat.me") : name}</span>
     <span class={seat.state === "here" || seat.state === "unknown" ? "aside" : "path"}>
-      {operatorStateWord(seat.state)}
+      {operatorStateWord(seat)}
     </span>
   </span>
 </a>
@@ -105,6 +105,7 @@
   .dark .badge {
     color: var(--bad);
   }
+  .waits .badge,
   .unknown .badge {
     color: var(--ash);
   }

@@ -1,16 +1,20 @@
-import type { OperatorState } from "$api";
+import type { OperatorStatus } from "$api";
 
 import type { ShapeName } from "../../components/Shape.svelte";
 import { unreachable } from "../../lib/unreachable";
+import { operatorWaits } from "../../model/words";
 
-export function seatShape(state: OperatorState): ShapeName {
+/** `seat`: `null` if the view is outdated. */
+export function seatShape(seat: OperatorStatus | null): ShapeName {
+  if (seat === null) return "question";
+  const { state } = seat;
   switch (state) {
     case "here":
       return "full";
     case "slow":
       return "half";
     case "not_signing":
-      return "crossed";
+      return operatorWaits(seat) ? "half" : "crossed";
     case "dark":
       return "hollow";
     case "unknown":

@@ -156,7 +156,7 @@
             </div>
           </li>
           <li>
-            {@render mark(able)}
+            {@render mark(cluster.seats.every(({ chain }) => chain === "following"))}
             <div>
               <strong>{chainSummary(cluster)}</strong>
               {#each cluster.seats.filter(({ chain }) => chain !== "following") as seat (seat.number)}<p>

@@ -42,7 +42,7 @@
 {#if route.validator === null}
   <Head title={t("existing.title")} sentence={t("existing.sentence")} />
   <div class="stack gap-4">
-    <Requirements />
+    <Requirements isSplit />
     <Card>
       <Form>
         <TextField label={t("watch.index")} hint={t("existing.hint")} bind:value={typed} />

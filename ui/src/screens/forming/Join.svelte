@@ -136,7 +136,7 @@
       {#if invite !== null && invite.obstacle !== null}
         <p role="alert"><strong>{t("join.obstacle", { obstacle: invite.obstacle })}</strong></p>
       {:else if invite !== null}
-        {#if isNew}<Requirements network={invite.plan.network} />{/if}
+        {#if isNew}<Requirements network={invite.plan.network} isSplit={invite.plan.split.length > 0} />{/if}
         <ConfirmForm
           statement={t(request === undefined ? "join.statement" : "join.talked", { organizer })}
           missing={own.missing}

@@ -6,7 +6,7 @@
   import { clientsOf, isOnTheWay } from "../../model/clients";
 
   /** Requirements that this computer does not meet for a cluster of a network, shown before anyone takes a seat. */
-  let { network }: { network?: string } = $props();
+  let { network, isSplit = false }: { network?: string; isSplit?: boolean } = $props();
   const { node } = useApp();
   const view = $derived(node.stale ? null : node.view);
   const followed = $derived(view?.network?.name);
@@ -14,6 +14,7 @@
   const beacon = $derived.by(() => {
     if (isOther) return t("requirements.otherNetwork", { followed: followed ?? "", network: network ?? "" });
     if (view === null || view.beacons.some(({ state }) => state === "ready")) return null;
+    if (isSplit) return t("requirements.split");
     const isComing = isOnTheWay(clientsOf(view)) || view.beacons.some(({ state }) => state === "syncing");
     return isComing ? t("requirements.beaconSyncing") : t("requirements.noBeacon");
   });

@@ -70,14 +70,14 @@
       columns={[t("seat.name"), t("seat.state"), t("seat.path"), t("operators.uptime"), t("watch.change")]}
     >
       {#each seats as seat (seat.number)}
-        {@const [state, name] = [node.stale ? "unknown" : seat.state, operatorTitle(seat)] as const}
+        {@const [current, name] = [node.stale ? null : seat, operatorTitle(seat)] as const}
         <tr>
           <th scope="row">
             <a href={href({ name: "operators", cluster: id, operator: seat.number })}>
               {seat.me ? t("seats.you", { name }) : name}
             </a>
           </th>
-          <td><span class="row gap-2"><Shape shape={seatShape(state)} />{operatorStateWord(state)}</span></td>
+          <td><span class="row gap-2"><Shape shape={seatShape(current)} />{operatorStateWord(current)}</span></td>
           <td>{seat.me || seat.rtt_ms === null ? "–" : `${pathWord(seat.path)} · ${seat.rtt_ms} ms`}</td>
           <td class="number">{percent(uptime(days.filter(({ number }) => number === seat.number)))}</td>
           <td>

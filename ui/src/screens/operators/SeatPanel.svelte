@@ -8,7 +8,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { missingNote, missingOperators } from "../../model/share";
-  import { operatorName, pathWord, operatorStateWord } from "../../model/words";
+  import { operatorName, operatorTitle, pathWord, operatorStateWord } from "../../model/words";
   import SeatAbsence from "./SeatAbsence.svelte";
   import SeatCondition from "./SeatCondition.svelte";
   import { seatShape } from "../cluster/seat-shape";
@@ -16,7 +16,7 @@
   let { cluster, seat }: { cluster: ClusterView; seat: OperatorStatus } = $props();
   const { node, preferences } = useApp();
 
-  const state = $derived(node.stale ? "unknown" : seat.state);
+  const current = $derived(node.stale ? null : seat);
   const note = $derived(missingOperators(cluster).includes(seat) ? missingNote([seat], cluster, node.nowMs) : null);
   const facts = $derived.by(() => {
     const list: Fact[] = [];
@@ -49,7 +49,10 @@
 
 <div class="stack">
   <!-- Without the measurements, because a screen reader would read each change. -->
-  <p class="row lead" aria-live="polite"><Shape shape={seatShape(state)} size={18} />{operatorStateWord(state)}</p>
+  <p class="row lead" aria-live="polite"><Shape shape={seatShape(current)} size={18} />{operatorStateWord(current)}</p>
+  {#if current?.self_report}<p>
+      {t("operatorState.reported", { name: operatorTitle(seat), report: current.self_report.text })}
+    </p>{/if}
   {#if seat.misfit !== null}<p class="small">{seat.misfit}.</p>{/if}
   <SeatAbsence {cluster} {seat} nowMs={node.nowMs} />
   <Facts {facts} narrow />

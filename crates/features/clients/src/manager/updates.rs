@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hearth_api::clients::ClientLayer;
-use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorState, OperatorStatus};
+use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorStatus};
 use hearth_update::Version;
 
 use super::{Host, Manager};
@@ -66,8 +66,7 @@ fn needs_turn(view: &NodeView) -> bool {
     let has_beacon_node = view.beacons.iter().any(|beacon| beacon.state.usable() != Some(false));
     let works = |cluster: &ClusterView| {
         // Only this node's own observation counts, and no report of a peer.
-        let is_absent =
-            |seat: &OperatorStatus| matches!(seat.state, OperatorState::Offline | OperatorState::NotSigning);
+        let is_absent = |seat: &OperatorStatus| seat.is_absent() && seat.self_report.is_none();
         let present = cluster.seats.iter().filter(|seat| seat.me || !is_absent(seat)).count();
         matches!(cluster.stage, ClusterStage::Active | ClusterStage::Unknown)
             && cluster.refuses.is_none()
@@ -78,8 +77,7 @@ fn needs_turn(view: &NodeView) -> bool {
 
 /// Whether another operator signs. Its own report shows failed clients long before its missing signatures do.
 fn signs(seat: &OperatorStatus) -> bool {
-    matches!(seat.state, OperatorState::Here | OperatorState::Slow)
-        && seat.managed_clients.iter().all(|client| client.ready)
+    seat.signs() && seat.managed_clients.iter().all(|client| client.ready)
 }
 
 /// Operators that the others lack to sign alone. Empty if they can, or never could.
@@ -241,6 +239,7 @@ fn turn(
 #[cfg(test)]
 mod tests {
     use hearth_api::beacons::{BeaconState, BeaconView};
+    use hearth_api::view::OperatorState;
 
     use super::*;
     use crate::setup::tests::{package, setup};

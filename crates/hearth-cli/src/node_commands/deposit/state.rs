@@ -56,7 +56,7 @@ fn chain(seat: &OperatorStatus) -> &'static str {
         ChainCheck::NoExecution => "has a beacon node without an execution client. Start the execution client",
         ChainCheck::Syncing => "has a beacon node that is still syncing. Wait until it follows the chain",
         ChainCheck::NoBeaconNode => "has no beacon node that works. It cannot perform duties without one",
-        ChainCheck::Offline => "is offline. Its computer is off, or Hearth there still waits for a beacon node",
+        ChainCheck::Offline => "is offline. Its computer is off, or Hearth does not run there",
         ChainCheck::Incompatible => "runs a version that does not fit this node. Ask for an update",
         ChainCheck::NotReported => {
             "runs another program, so it is not known whether it follows the chain. Ask this operator"

@@ -7,7 +7,7 @@ use std::time::Duration;
 use hearth_api::drill::{DrillChoice, DrillKind, DrillReply, DrillView};
 use hearth_api::duty::DutyRecord;
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::view::{ClusterView, NodeView, OperatorState, OperatorStatus};
+use hearth_api::view::{ClusterView, NodeView, OperatorStatus};
 use hearth_duties::DrillEnd;
 use hearth_home::clock;
 use hearth_monitor::absences::turned_off;
@@ -378,8 +378,9 @@ fn drill_times(
 /// part in agreements.
 fn unasked(cluster: &ClusterView, situation: &ClusterSituation) -> Vec<u8> {
     let is_unasked = |seat: &&OperatorStatus| {
-        let is_online = matches!(seat.state, OperatorState::Here | OperatorState::Slow);
-        !seat.me && is_online && operator(seat).is_some_and(|operator| !situation.partners.contains(&operator))
+        !seat.me
+            && seat.may_sign()
+            && operator(seat).is_some_and(|operator| !situation.partners.contains(&operator))
     };
     cluster.seats.iter().filter(is_unasked).map(|seat| seat.number).collect()
 }

@@ -5,7 +5,7 @@ use std::ops::Range;
 use hearth_api::alerts::Severity;
 use hearth_api::drill::DrillKind;
 use hearth_api::duty::{DutyRecord, Mark};
-use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorState, OperatorStatus};
+use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorStatus};
 use hearth_duties::DRILL_MS;
 use hearth_text::text;
 
@@ -33,7 +33,7 @@ pub(super) fn obstacles(
     facts: DrillFacts,
 ) -> Vec<String> {
     let now_ms = view.at_ms;
-    let signs = |seat: &&OperatorStatus| matches!(seat.state, OperatorState::Here | OperatorState::Slow);
+    let signs = |seat: &&OperatorStatus| seat.signs();
     let online = cluster.seats.iter().filter(signs).count();
     let wanted = usize::from(cluster.needed).saturating_add(1);
     let committee = cluster.upcoming.sync_committee;
@@ -86,6 +86,7 @@ mod tests {
     use hearth_api::duty::{DutyOutcome, OnChain, Trace};
     use hearth_api::earnings::SyncCommitteeTerm;
     use hearth_api::view::NetworkView;
+    use hearth_api::view::OperatorState;
     use hearth_testkit::cluster_view;
     use hearth_types::{DutyKind, LockHash, Slot, ValidatorIndex};
 

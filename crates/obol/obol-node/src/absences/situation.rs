@@ -2,19 +2,25 @@
 
 use std::collections::BTreeSet;
 
-use hearth_api::view::{ClusterView, OperatorState, OperatorStatus};
+use hearth_api::duty::Mark;
+use hearth_api::view::{ClusterStage, ClusterView, OperatorStatus};
 use hearth_obol::absence::Situation;
-use hearth_types::{ChainSpec, Epoch, OperatorIndex, ShareIndex, UnixMillis};
+use hearth_types::{ChainSpec, DutyKind, Epoch, OperatorIndex, ShareIndex, UnixMillis};
+
+/// Missed attestations in a row which show that a cluster does not sign.
+const MISSES: usize = 2;
 
 /// Operators and duties of a cluster at one moment.
 #[derive(Debug)]
 pub(super) struct ClusterSituation {
     pub(super) now: UnixMillis,
     pub(super) epoch: Epoch,
-    /// Operators that are online and sign.
+    /// Operators that are online and may sign.
     present: BTreeSet<OperatorIndex>,
     /// Those of them whose program can permit absences.
     pub(super) partners: BTreeSet<OperatorIndex>,
+    /// Operators that sign. All of them, if there are no duties.
+    reliable: BTreeSet<OperatorIndex>,
     /// Epoch of the next known block of the cluster.
     next_block: Option<Epoch>,
     /// Latest epoch in which this node has signed since its start.
@@ -28,12 +34,19 @@ impl ClusterSituation {
         connected: &BTreeSet<OperatorIndex>,
         (spec, now): (&ChainSpec, UnixMillis),
     ) -> Option<Self> {
-        let signs = |seat: &&OperatorStatus| {
-            let is_online = matches!(seat.state, OperatorState::Here | OperatorState::Slow);
-            if seat.me { cluster.refuses.is_none() } else { is_online }
-        };
+        let has_duties = !matches!(cluster.stage, ClusterStage::Queued | ClusterStage::Exited);
+        // A cluster that fails confirms no operator. It must not wait for that before the restart that repairs it.
+        let results = cluster
+            .strip
+            .iter()
+            .rev()
+            .filter(|duty| duty.kind == DutyKind::Attester && duty.mark != Mark::Waiting);
+        let is_failing = results.take(MISSES).filter(|duty| duty.mark == Mark::Missed).count() == MISSES;
+        let is_present = |seat: &&OperatorStatus| if is_failing { seat.signs() } else { seat.may_sign() };
+        let reliable = cluster.seats.iter().filter(|seat| seat.signs() || !has_duties);
+
         let me = cluster.seats.iter().find(|seat| seat.me).and_then(operator);
-        let present: BTreeSet<_> = cluster.seats.iter().filter(signs).filter_map(operator).collect();
+        let present: BTreeSet<_> = cluster.seats.iter().filter(is_present).filter_map(operator).collect();
         let is_partner = |operator: &&OperatorIndex| Some(**operator) == me || connected.contains(*operator);
         let block = cluster.upcoming.block_ms.and_then(|due_ms| spec.slot_at(UnixMillis::new(due_ms)));
         Some(Self {
@@ -41,6 +54,7 @@ impl ClusterSituation {
             epoch: spec.epoch_of(spec.slot_at(now)?),
             partners: present.iter().filter(is_partner).copied().collect(),
             present,
+            reliable: reliable.filter_map(operator).collect(),
             next_block: block.map(|slot| spec.epoch_of(slot)),
             signed: cluster.absences.signed.map(|slot| spec.epoch_of(slot)),
         })
@@ -48,11 +62,12 @@ impl ClusterSituation {
 
     /// Input for the rules. `random`: chooses the times of restarts and repeated requests.
     pub(super) const fn with(&self, random: u64) -> Situation<'_> {
-        let Self { now, epoch, present, partners, next_block, signed } = self;
+        let Self { now, epoch, present, reliable, partners, next_block, signed } = self;
         Situation {
             now: *now,
             epoch: *epoch,
             present,
+            reliable,
             partners,
             next_block: *next_block,
             signed: *signed,
@@ -68,6 +83,7 @@ pub(super) fn operator(seat: &OperatorStatus) -> Option<OperatorIndex> {
 
 #[cfg(test)]
 mod tests {
+    use hearth_api::view::OperatorState;
     use hearth_testkit::{chain_spec, cluster_view, operator};
     use hearth_types::{ForkName, Slot};
 
@@ -96,7 +112,13 @@ mod tests {
         assert_eq!(*partners, [0, 3].map(operator).into());
         assert_eq!((epoch, next_block), (Epoch::new(7), Some(Epoch::new(9))));
         assert_eq!(signed, Some(Epoch::new(5)));
-        cluster.refuses = Some("r".into());
-        assert!(!at(&cluster, UnixMillis::new(0)).unwrap().with(0).present.contains(&operator(0)));
+
+        cluster.seats[3].state = OperatorState::Unknown;
+        cluster.seats[3].connected = Some(true);
+        let unconfirmed = at(&cluster, UnixMillis::new(0)).unwrap();
+        assert_eq!(unconfirmed.present, [0, 1, 3].map(operator).into(), "a restart still needs its turn");
+        assert_eq!(unconfirmed.reliable, [0, 1].map(operator).into());
+        cluster.stage = ClusterStage::Queued;
+        assert_eq!(at(&cluster, UnixMillis::new(0)).unwrap().reliable.len(), 4, "no duty can fail");
     }
 }

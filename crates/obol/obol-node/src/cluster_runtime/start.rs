@@ -57,7 +57,7 @@ pub struct ObolServices {
 }
 
 /// Network protocols of a cluster with this number of validators, without those of [`PeerProtocols`].
-fn protocols(validators: usize) -> [Protocol; 5] {
+pub(super) fn protocols(validators: usize) -> [Protocol; 5] {
     use Pattern::{OneWayCompressed, RequestResponse};
     [
         (CONSENSUS_PROTOCOL, CONSENSUS_FRAME_BYTES, OneWayCompressed),
@@ -228,6 +228,7 @@ impl OpenCluster {
         protocols.switch.follow(Arc::clone(beacon), view.clone());
         protocols.roots.follow(Arc::clone(beacon));
         protocols.peer_info.report_chain(OwnChain { statuses: beacon.status(), spec: Arc::clone(spec) });
+        protocols.peer_info.follow(view.clone());
         protocols.duty_accounts.open(AccountSource {
             duties: duties.clone(),
             settings: node.settings.clone(),
@@ -238,10 +239,9 @@ impl OpenCluster {
 
     /// Connections with the other operators, and with those who have left while they still take part in a switch.
     fn host_config(&self, exchanges: &mut PeerProtocols, spec: &ChainSpec) -> HostConfig {
-        let Self { member, settings, .. } = self;
+        let member = &self.member;
         let protocols =
             [protocols(member.cluster.validators.len()).as_slice(), &exchanges.protocols()].concat();
-        let longest = protocols.iter().map(|protocol| protocol.max_frame_bytes).max().unwrap_or_default();
         let guests =
             OperatorIndex::all(u8::MAX).skip(member.operators.len()).zip(exchanges.switch.guests(spec));
         let guests = guests.map(|(operator, key)| PeerConfig {
@@ -249,6 +249,13 @@ impl OpenCluster {
             public_key: key.to_bytes(),
             addresses: Vec::new(),
         });
+        self.host_config_with(protocols, guests.collect())
+    }
+
+    /// Connections with the other operators and these guests.
+    pub(super) fn host_config_with(&self, protocols: Vec<Protocol>, guests: Vec<PeerConfig>) -> HostConfig {
+        let Self { member, settings, .. } = self;
+        let longest = protocols.iter().map(|protocol| protocol.max_frame_bytes).max().unwrap_or_default();
         HostConfig {
             secret_key: member.identity.to_bytes(),
             listen: settings.listen.clone(),

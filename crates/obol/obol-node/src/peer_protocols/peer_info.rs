@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use hearth_api::publish::Watcher;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
 use hearth_home::clock;
 use hearth_monitor::NodeEvent;
-use hearth_monitor::status::{ClusterEvent, OwnChain};
+use hearth_monitor::status::{ClusterEvent, ClusterStatusSender, OwnChain};
 use hearth_obol::wire::duplicate_instance::{DuplicateDetector, InstanceId, PeerInstances, Presence};
 use hearth_obol::wire::{
-    CLIENT, PEERINFO_FRAME_BYTES, PEERINFO_PROTOCOL, PeerInfo, PeerInfoRejection, announced_version,
+    CLIENT, ChainAccess, IdleReport, PEERINFO_FRAME_BYTES, PEERINFO_PROTOCOL, PeerInfo, PeerInfoRejection,
+    announced_version,
 };
 use hearth_p2p::Reply;
 use hearth_text::text;
@@ -42,6 +44,8 @@ const ROUND: Duration = Duration::from_secs(60);
 const QUIET_EPOCHS: u64 = 2;
 /// Shortest such wait in rounds of requests.
 const QUIET_ROUNDS: u64 = 3;
+/// Time by which a message can overtake another one. An even older one shows that a clock was set back.
+const OVERTAKING_MS: u64 = 10_000;
 
 /// Sends peerinfo requests and replies to those of peers.
 pub(crate) struct PeerInfoHandle {
@@ -57,6 +61,12 @@ pub(crate) struct PeerInfoHandle {
     has_duplicate: bool,
     /// Beacon nodes whose state peers receive.
     chain: Option<OwnChain>,
+    /// View with the reason why this node does not sign.
+    view: Option<Watcher>,
+    /// Reason and access to the chain that all peers were sent.
+    sent: (Option<u32>, ChainAccess),
+    /// Time of the latest report of each peer, by its own clock.
+    reported_at: BTreeMap<OperatorIndex, UnixMillis>,
     programs: PeerPrograms,
     /// Latest time in a reply, by the clock of its sender.
     latest_time: UnixMillis,
@@ -71,24 +81,33 @@ fn quiet_ms(spec: &ChainSpec) -> u64 {
 }
 
 /// Peerinfo received from a peer.
-struct ReceivedPeerInfo {
-    info: PeerInfo,
+pub(crate) struct ReceivedPeerInfo {
+    pub(crate) info: PeerInfo,
     /// Lead of the peer's clock over ours.
-    offset_ms: i64,
+    pub(crate) offset_ms: i64,
     has_duplicate: bool,
 }
 
 impl PeerInfoHandle {
     /// `builders`: whether this node uses blocks of builders. `now`: start of this program. `number`: random
     /// number of this instance.
-    pub(crate) fn new(
+    pub(crate) fn new(profile: OwnProfile, spec: &ChainSpec, instance: InstanceId) -> Self {
+        Self::with_quiet_time(profile, quiet_ms(spec), instance)
+    }
+
+    /// The same for a node that knows no chain, and so signs nothing.
+    pub(crate) fn without_chain(profile: OwnProfile, instance: InstanceId) -> Self {
+        Self::with_quiet_time(profile, QUIET_ROUNDS * 1_000 * ROUND.as_secs(), instance)
+    }
+
+    fn with_quiet_time(
         OwnProfile { lock_hash, me, operators, nickname, builders }: OwnProfile,
-        spec: &ChainSpec,
+        quiet_ms: u64,
         instance: InstanceId,
     ) -> Self {
         let mut rounds = interval_at(Instant::now() + ROUND, ROUND);
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let duplicates = DuplicateDetector::new(instance, quiet_ms(spec));
+        let duplicates = DuplicateDetector::new(instance, quiet_ms);
         let instances = BTreeMap::new();
         let has_duplicate = false;
         let chain = None;
@@ -102,6 +121,9 @@ impl PeerInfoHandle {
             duplicates,
             has_duplicate,
             chain,
+            view: None,
+            sent: (None, ChainAccess::Following),
+            reported_at: BTreeMap::new(),
             programs: PeerPrograms::default(),
             latest_time: UnixMillis::default(),
             rounds,
@@ -111,6 +133,53 @@ impl PeerInfoHandle {
     /// Reports the state of these beacon nodes to the peers.
     pub(crate) fn report_chain(&mut self, chain: OwnChain) {
         self.chain = Some(chain);
+    }
+
+    /// Reports to the peers why this node does not sign, while this view has a reason.
+    pub(crate) fn follow(&mut self, view: Watcher) {
+        self.view = Some(view);
+    }
+
+    fn chain_access(&self, now: UnixMillis) -> ChainAccess {
+        self.chain.as_ref().map_or(ChainAccess::NoBeaconNode, |chain| facts::chain_access(chain.access(now)))
+    }
+
+    /// Whether the report of this node has changed since the last call.
+    pub(crate) fn take_change(&mut self) -> bool {
+        let current = (self.idle().map(|idle| idle.reason), self.chain_access(clock::now()));
+        std::mem::replace(&mut self.sent, current) != current
+    }
+
+    fn idle(&self) -> Option<IdleReport> {
+        let view = self.view.clone()?.current();
+        let cluster = view.clusters.iter().find(|cluster| cluster.id == self.lock_hash)?;
+        cluster.seats.get(self.me.position())?.self_report.as_ref().map(facts::idle_report)
+    }
+
+    /// Shows the report in a request or reply of a peer, unless a newer one has overtaken it.
+    fn show_report(&mut self, from: OperatorIndex, info: &PeerInfo, status: &ClusterStatusSender) {
+        let latest = self.reported_at.entry(from).or_default();
+        if !(1..=OVERTAKING_MS).contains(&latest.millis_since(info.sent_at)) {
+            *latest = info.sent_at;
+            status.send(ClusterEvent::SelfReport(from, facts::self_report(info.idle, info.chain)));
+        }
+    }
+
+    /// Shows the program of a peer and its report.
+    pub(crate) fn show(
+        &mut self,
+        from: OperatorIndex,
+        info: PeerInfo,
+        offset_ms: i64,
+        status: &ClusterStatusSender,
+    ) {
+        self.show_report(from, &info, status);
+        status.send(ClusterEvent::Program(from, Box::new(facts::program(info, offset_ms, self.lock_hash))));
+    }
+
+    /// Encodes a request.
+    pub(crate) fn question(&self, key: &NodeKey) -> Vec<u8> {
+        self.info(clock::now(), key, Vec::new(), BTreeMap::new())
     }
 
     /// Encodes our peerinfo. `duplicate`: last statement of a duplicate instance of the recipient. Only replies have
@@ -134,7 +203,8 @@ impl PeerInfoHandle {
             nickname: self.nickname.clone(),
             presence: presence.unwrap_or_default(),
             duplicate_instance: duplicate,
-            chain: self.chain.as_ref().map(|chain| facts::chain_access(chain.access(now))),
+            chain: Some(self.chain_access(now)),
+            idle: self.idle(),
             peer_addresses,
             latest_fork: ForkName::LATEST.number(),
         }
@@ -145,7 +215,7 @@ impl PeerInfoHandle {
     ///
     /// `peer_addresses`: public addresses of the connected peers. Two homes can get new addresses at the same time.
     /// Then neither finds the other by itself.
-    fn answer(
+    pub(crate) fn answer(
         &mut self,
         from: OperatorIndex,
         question: &[u8],
@@ -159,7 +229,7 @@ impl PeerInfoHandle {
     }
 
     /// Handles peerinfo from `from`. It may contain a statement of our own duplicate instance.
-    fn take(
+    pub(crate) fn take(
         &mut self,
         from: OperatorIndex,
         answer: &[u8],
@@ -253,8 +323,7 @@ impl PeerInfoHandle {
 
     /// Requests peerinfo from a peer.
     fn ask(&self, peer: OperatorIndex, node: &NodeContext<'_>) {
-        let info = self.info(clock::now(), node.identity, Vec::new(), BTreeMap::new());
-        node.request(peer, PEERINFO_PROTOCOL, info);
+        node.request(peer, PEERINFO_PROTOCOL, self.question(node.identity));
     }
 }
 
@@ -283,6 +352,9 @@ impl PeerProtocol for PeerInfoHandle {
         let addresses = links.map(|(operator, link)| (operator, link.addresses)).collect();
         let (answer, has_duplicate) = self.answer(from, question, addresses, clock::now(), node.identity);
         reply.send(answer);
+        if let Ok(info) = PeerInfo::decode(question) {
+            self.show_report(from, &info, node.status);
+        }
         report_peer(from, has_duplicate)
     }
 
@@ -300,8 +372,7 @@ impl PeerProtocol for PeerInfoHandle {
                     node.host.store_shared_addresses(from, *operator, addresses);
                 }
                 let accusation = self.programs.record(from, &info, offset_ms, node.spec);
-                node.status
-                    .send(ClusterEvent::Program(from, Box::new(facts::program(info, offset_ms, node.id))));
+                self.show(from, info, offset_ms, node.status);
                 // A duplicate instance explains two votes.
                 report_peer(from, has_duplicate).or(accusation.map(Effect::Accuse))
             }
@@ -312,6 +383,13 @@ impl PeerProtocol for PeerInfoHandle {
         };
         self.report_duplicate_instance(node);
         effect
+    }
+
+    /// A request carries the report of this node, so a change does not wait for the next round.
+    fn on_turn(&mut self, node: &NodeContext<'_>) {
+        if self.take_change() {
+            node.peers.iter().for_each(|peer| self.ask(*peer, node));
+        }
     }
 
     fn on_minute(&mut self, node: &NodeContext<'_>) {

@@ -135,6 +135,7 @@ mod tests {
             chain: None,
             peer_addresses: BTreeMap::new(),
             latest_fork: 0,
+            idle: None,
         }
     }
 

@@ -51,6 +51,7 @@ impl Group {
             now: UnixMillis::new(self.now_ms),
             epoch: Epoch::new(self.now_ms / self.epoch_ms),
             present: &self.online,
+            reliable: &self.online,
             partners: &self.partners,
             next_block: self.next_block,
             signed: self.signed.get(&me).copied(),

@@ -47,7 +47,7 @@ pub use hash::proto_hash;
 pub use payload::Malformed;
 pub(crate) use peerinfo::release_of;
 pub use peerinfo::{
-    CLIENT, ChainAccess, GloasSupport, Incompatible, PeerInfo, PeerInfoRejection, announced_version,
+    CLIENT, ChainAccess, GloasSupport, IdleReport, Incompatible, PeerInfo, PeerInfoRejection, announced_version,
 };
 pub use timing::{DutyGater, OutsideDutyWindow};
 

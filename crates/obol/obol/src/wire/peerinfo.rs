@@ -92,6 +92,19 @@ pub struct PeerInfo {
     pub peer_addresses: BTreeMap<OperatorIndex, Vec<String>>,
     /// Number of the newest fork that the node signs for. 0: other programs and earlier versions do not report it.
     pub latest_fork: u64,
+    /// Report that the node does not sign. Other programs and earlier versions send none.
+    pub idle: Option<IdleReport>,
+}
+
+/// Reason why a node does not sign. **Not checked.**
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct IdleReport {
+    /// Number of the reason, from 1. Source: hearth.md 8.
+    pub reason: u32,
+    /// Expected end, by the node's clock.
+    pub until_ms: Option<u64>,
+    /// Progress of its clients.
+    pub percent: Option<u32>,
 }
 
 /// How a program takes part from Gloas on.
@@ -166,6 +179,9 @@ impl PeerInfo {
             chain_access: self.chain.map_or(0, ChainAccess::number),
             peer_addresses: self.peer_addresses.iter().map(write_addresses).collect(),
             latest_fork: self.latest_fork,
+            idle_reason: self.idle.map_or(0, |idle| idle.reason),
+            idle_until_ms: self.idle.and_then(|idle| idle.until_ms),
+            sync_percent: self.idle.and_then(|idle| idle.percent),
         }
         .encode_to_vec()
     }
@@ -203,6 +219,11 @@ impl PeerInfo {
             chain: ChainAccess::from_number(read.chain_access),
             peer_addresses: read.peer_addresses.into_iter().filter_map(read_addresses).collect(),
             latest_fork: read.latest_fork,
+            idle: (read.idle_reason != 0).then_some(IdleReport {
+                reason: read.idle_reason,
+                until_ms: read.idle_until_ms,
+                percent: read.sync_percent,
+            }),
         })
     }
 

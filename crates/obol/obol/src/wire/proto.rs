@@ -181,6 +181,15 @@ pub(crate) struct PeerInfo {
     /// Only Hearth: number of the newest fork that the node signs for on every network. 0: not reported.
     #[prost(uint64, tag = "7005")]
     pub(crate) latest_fork: u64,
+    /// Only Hearth: number of the reason why the node does not sign. 0: it reports none.
+    #[prost(uint32, tag = "7006")]
+    pub(crate) idle_reason: u32,
+    /// Only Hearth: expected end of that reason.
+    #[prost(uint64, optional, tag = "7007")]
+    pub(crate) idle_until_ms: Option<u64>,
+    /// Only Hearth: progress of its clients.
+    #[prost(uint32, optional, tag = "7008")]
+    pub(crate) sync_percent: Option<u32>,
 }
 
 /// Public addresses of an operator's node.

@@ -4,8 +4,10 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use futures::future::BoxFuture;
+use hearth_api::publish::Watcher;
 use hearth_home::folder::cluster_folders;
 use hearth_monitor::Services;
+use hearth_monitor::status::ClusterStatusSender;
 use hearth_obol_node::{ObolServices, OpenCluster, SignerPlace};
 use hearth_runtime::DriverError;
 use tokio_util::sync::CancellationToken;
@@ -53,6 +55,15 @@ impl Runner for ObolRunner {
 
     fn failed(&self) -> BoxFuture<'_, DriverError> {
         Box::pin(self.cluster.signer_ended())
+    }
+
+    fn stand_by(
+        &self,
+        events: ClusterStatusSender,
+        view: Watcher,
+        stop: CancellationToken,
+    ) -> BoxFuture<'_, ()> {
+        Box::pin(self.cluster.stand_by(events, view, stop))
     }
 
     fn start(

@@ -12,7 +12,7 @@ use hearth_runtime::Mailbox;
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_setup::ClusterImporter;
 use hearth_setup::forming::{FormingHandle, LobbyResources};
-use hearth_status::{AlertEngine, Publisher, judge};
+use hearth_status::{Publisher, judge};
 use hearth_testkit::cluster_view;
 use hearth_types::{ClusterId, DutyKind, Slot};
 use hearth_update::{Before, Input, KnownVersions, Timing, UpdateTurn, Version};
@@ -44,7 +44,6 @@ struct Node {
     version: Version,
     started_ms: u64,
     known: KnownVersions,
-    alerts: AlertEngine,
     trial: Trial,
     duties: Vec<DutyRecord>,
     /// Whether the release has failed here.
@@ -58,7 +57,6 @@ impl Node {
             version: GOOD,
             started_ms: 0,
             known: KnownVersions::default(),
-            alerts: AlertEngine::default(),
             trial: Trial::new(0),
             duties: Vec::new(),
             has_failed: false,
@@ -95,7 +93,6 @@ impl Node {
             outcome: DutyOutcome::Sent,
             on_chain: None,
         };
-        self.alerts.duty(&duty);
         self.duties.push(duty);
     }
 
@@ -119,7 +116,6 @@ impl Node {
             ..NodeView::default()
         };
         view.node.state = NodeState::Running;
-        self.alerts.show_silent(&mut view);
         judge(view).into_view()
     }
 }

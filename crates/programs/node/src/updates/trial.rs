@@ -113,7 +113,10 @@ fn is_unable(Seen { view, battery_is_low, .. }: Seen<'_>, cluster: &ClusterView,
         || cluster.slashed > 0
         || (cluster.refuses.is_some() && !cluster.silent && is_early)
         || match cluster.stage {
-            ClusterStage::Active => cluster.health.here < cluster.needed,
+            // A version that confirms no operator may be the cause itself.
+            ClusterStage::Active => {
+                cluster.seats.iter().filter(|seat| seat.may_sign()).count() < cluster.needed.into()
+            }
             ClusterStage::Queued | ClusterStage::Exited => true,
             ClusterStage::Unknown => false,
         }
@@ -157,7 +160,7 @@ mod tests {
     use hearth_api::absence::OwnAbsenceRequest;
     use hearth_api::beacons::BeaconView;
     use hearth_api::duty::Trace;
-    use hearth_api::health::Health;
+    use hearth_api::view::{OperatorState, OperatorStatus};
     use hearth_testkit::cluster_view;
     use hearth_types::Slot;
 
@@ -188,7 +191,8 @@ mod tests {
 
     /// Cluster with so many operators online.
     fn cluster(here: u8) -> ClusterView {
-        ClusterView { health: Health { here, ..Health::default() }, ..cluster_view() }
+        let seat = OperatorStatus { state: OperatorState::Here, ..OperatorStatus::default() };
+        ClusterView { seats: vec![seat; here.into()], ..cluster_view() }
     }
 
     fn running(clusters: Vec<ClusterView>) -> NodeView {

@@ -112,10 +112,10 @@ impl AlertTracker {
         self.engine.store_rejections(cluster, count, source);
     }
 
-    /// Updates the alerts from the view, and marks operators in it that do not sign. The view lists the muted
+    /// Updates the alerts from the view, and sets the states of its operators. The view lists the muted
     /// kinds.
     pub(super) fn update(&mut self, now_ms: u64, view: &mut NodeView) {
-        self.engine.show_silent(view);
+        self.engine.set_operator_states(now_ms, view);
         for transition in self.engine.update(now_ms, view) {
             if let Transition::Resolved(alert) = transition {
                 self.unsaved.push(alert);

@@ -1,6 +1,7 @@
 //! State of a cluster for the status view, and the effect of each event on it.
 
 mod refusal;
+mod self_reports;
 mod validators;
 mod wait;
 
@@ -36,7 +37,7 @@ use super::epochs::{EpochCheck, Pause, Unchecked};
 use super::event::{ClusterEvent, PlannedStart, SigningObstacle};
 use super::finding::Finding;
 use super::membership::Membership;
-use super::peers::{away, connected, contradicted, describe, ping};
+use super::peers::{away, connected, contradicted, describe, ping, unheard};
 use super::view_part::ViewPart;
 
 /// Data of a cluster that its view does not contain.
@@ -313,6 +314,12 @@ impl ClusterState {
                 self.deposit.shown.remove(&operator.share().get());
                 self.deposit.chain.remove(&operator.share().get());
                 away(cluster, operator);
+            }
+            ClusterEvent::Unheard(operator) => unheard(cluster, operator),
+            ClusterEvent::SelfReport(operator, report) => {
+                if let Some(seat) = cluster.seats.get_mut(operator.position()) {
+                    seat.self_report = report;
+                }
             }
             ClusterEvent::Ping(operator, rtt, inbound) => ping(cluster, operator, rtt, inbound, now),
             ClusterEvent::Program(operator, program) => {

@@ -78,7 +78,7 @@ impl DepositFacts {
         if self.other_lock.contains(&seat.number) {
             return LockCheck::OtherLock;
         }
-        let here = matches!(seat.state, OperatorState::Here | OperatorState::Slow);
+        let here = seat.is_online();
         let check = match self.shown.get(&seat.number) {
             None => LockCheck::Unknown,
             Some(KeyShareCheck::Held) if here => LockCheck::Proven,

@@ -8,6 +8,7 @@ use hearth_api::alerts::Alert;
 use hearth_api::checks::KeepAwake;
 use hearth_api::clients::ClientsView;
 use hearth_api::cluster::ValidatorDetail;
+use hearth_api::self_report::SelfReport;
 use hearth_api::ssv_operator::{OperatorRecord, SsvOperatorView};
 use hearth_api::stake::StakeView;
 use hearth_api::updates::UpdatesView;
@@ -94,7 +95,13 @@ impl StatusEvent {
     pub(super) const fn is_frequent(&self) -> bool {
         matches!(
             self,
-            Self::Cluster(_, ClusterEvent::Duty(_) | ClusterEvent::Next { .. } | ClusterEvent::Ping(..))
+            Self::Cluster(
+                _,
+                ClusterEvent::Duty(_)
+                    | ClusterEvent::Next { .. }
+                    | ClusterEvent::Ping(..)
+                    | ClusterEvent::SelfReport(..)
+            )
         )
     }
 }
@@ -154,6 +161,10 @@ pub enum ClusterEvent {
     Connected(OperatorIndex, String),
     /// A peer disconnected.
     Away(OperatorIndex),
+    /// It is unknown whether a peer runs.
+    Unheard(OperatorIndex),
+    /// A peer reports why it does not sign. `None`: it reports no such reason.
+    SelfReport(OperatorIndex, Option<SelfReport>),
     /// A peer is online and rejects this node.
     Rejected(OperatorIndex),
     /// Round-trip time of a ping, and whether the peer had opened the connection.
@@ -208,6 +219,7 @@ impl ClusterEvent {
             self,
             Self::Ping(..)
                 | Self::Program(..)
+                | Self::SelfReport(..)
                 | Self::ConnectionsRejected(..)
                 | Self::Duty(DutyEvent::Misbehaved { .. } | DutyEvent::PrepareWithheld { .. })
         )

@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use hearth_api::deposit::ChainCheck;
-use hearth_api::view::{ClusterView, ConnectionPath, OperatorState, OperatorStatus};
+use hearth_api::feature::Feature;
+use hearth_api::view::{ClusterView, ConnectionPath, OperatorStatus};
 use hearth_types::{OperatorIndex, UnixMillis};
 
-/// A longer round-trip time counts as slow.
-const SLOW: Duration = Duration::from_millis(235);
 /// Silence after which a peer counts as offline.
 const SILENCE_MS: u64 = 60_000;
 /// The same for a peer that was never connected since the start.
@@ -19,7 +18,7 @@ fn seat(cluster: &mut ClusterView, operator: OperatorIndex) -> Option<&mut Opera
 
 pub(super) fn connected(cluster: &mut ClusterView, operator: OperatorIndex, address: &str, now: UnixMillis) {
     if let Some(seat) = seat(cluster, operator) {
-        seat.state = OperatorState::Here;
+        seat.connected = Some(true);
         seat.path = match address {
             // Its messages come by gossip.
             "" => ConnectionPath::None,
@@ -38,9 +37,17 @@ pub(super) fn contradicted(cluster: &mut ClusterView, operator: OperatorIndex, n
 
 pub(super) fn away(cluster: &mut ClusterView, operator: OperatorIndex) {
     if let Some(seat) = seat(cluster, operator) {
-        seat.state = OperatorState::Offline;
+        seat.connected = Some(false);
         seat.path = ConnectionPath::None;
         seat.rtt_ms = None;
+    }
+}
+
+pub(super) fn unheard(cluster: &mut ClusterView, operator: OperatorIndex) {
+    away(cluster, operator);
+    if let Some(seat) = seat(cluster, operator) {
+        seat.connected = None;
+        seat.last_seen_ms = None;
     }
 }
 
@@ -52,7 +59,7 @@ pub(super) fn ping(
     now: UnixMillis,
 ) {
     if let Some(seat) = seat(cluster, operator) {
-        seat.state = if rtt > SLOW { OperatorState::Slow } else { OperatorState::Here };
+        seat.connected = Some(true);
         seat.dialed_in |= inbound;
         seat.rtt_ms = u32::try_from(rtt.as_millis()).ok();
         seat.last_seen_ms = Some(now.get());
@@ -117,15 +124,17 @@ pub(super) fn describe(cluster: &mut ClusterView, operator: OperatorIndex, progr
 /// Marks silent peers as offline. There is no event for a peer that never connects, and other events can be
 /// lost.
 pub(super) fn mark_silent_peers(cluster: &mut ClusterView, started_ms: u64, now: UnixMillis) {
+    // In SSV Network, an operator without duties sends nothing.
+    let is_dialed = !cluster.has(Feature::OperatorKey);
     for seat in cluster.seats.iter_mut().filter(|seat| !seat.me) {
         // The clock may have been ahead.
         seat.last_seen_ms = seat.last_seen_ms.map(|seen| seen.min(now.get()));
         let gone = match seat.last_seen_ms {
             Some(seen) => now.get().saturating_sub(seen) > SILENCE_MS,
-            None => now.get().saturating_sub(started_ms) > FIRST_SEARCH_MS,
+            None => is_dialed && now.get().saturating_sub(started_ms) > FIRST_SEARCH_MS,
         };
-        if gone && seat.state != OperatorState::Offline {
-            seat.state = OperatorState::Offline;
+        if gone {
+            seat.connected = Some(false);
             seat.path = ConnectionPath::None;
             seat.rtt_ms = None;
         }
@@ -143,25 +152,31 @@ mod tests {
         UnixMillis::new(START + ms)
     }
 
-    fn states(cluster: &ClusterView) -> Vec<OperatorState> {
-        cluster.seats.iter().map(|seat| seat.state).collect()
+    fn states(cluster: &ClusterView) -> Vec<Option<bool>> {
+        cluster.seats.iter().skip(1).map(|seat| seat.connected).collect()
     }
 
     #[test]
     fn operator_is_unknown_until_it_connects_or_is_overdue() {
-        use OperatorState::{Here, Offline, Slow, Unknown};
         let mut cluster = cluster();
-        assert_eq!(states(&cluster), [Here, Unknown, Unknown, Unknown]);
+        assert_eq!(states(&cluster), [None, None, None]);
         connected(&mut cluster, operator(1), "/ip4/10.0.0.2/tcp/3610", at(10));
         away(&mut cluster, operator(2));
         ping(&mut cluster, operator(1), Duration::from_millis(236), false, at(20));
-        assert_eq!(states(&cluster), [Here, Slow, Offline, Unknown]);
+        assert_eq!(states(&cluster), [Some(true), Some(false), None]);
         mark_silent_peers(&mut cluster, START, at(FIRST_SEARCH_MS));
-        assert_eq!(states(&cluster), [Here, Slow, Offline, Unknown]);
+        assert_eq!(states(&cluster), [Some(true), Some(false), None]);
         mark_silent_peers(&mut cluster, START, at(FIRST_SEARCH_MS + 1));
-        assert_eq!(states(&cluster), [Here, Slow, Offline, Offline]);
+        assert_eq!(states(&cluster), [Some(true), Some(false), Some(false)]);
         mark_silent_peers(&mut cluster, START, at(SILENCE_MS + 21));
-        assert_eq!(states(&cluster), [Here, Offline, Offline, Offline]);
+        assert_eq!(states(&cluster), [Some(false), Some(false), Some(false)]);
+    }
+
+    #[test]
+    fn operator_of_a_committee_stays_unknown_without_a_message() {
+        let mut cluster = ClusterView { features: Some(vec![Feature::OperatorKey]), ..cluster() };
+        mark_silent_peers(&mut cluster, START, at(100 * SILENCE_MS));
+        assert_eq!(states(&cluster), [None; 3]);
     }
 
     #[test]

@@ -121,7 +121,7 @@ impl TestNode {
         for slot in slots {
             let now = UnixMillis::new(slot * SLOT_MS);
             for seat in &mut self.task.view.clusters[0].seats {
-                seat.state = OperatorState::Here;
+                seat.connected = Some(true);
                 seat.last_seen_ms = Some(slot * SLOT_MS);
             }
             if slot % SLOTS == 0 {
@@ -448,11 +448,9 @@ async fn silent_operators_are_offline_even_if_the_clock_was_ahead() {
     let ahead_ms = 2 * HOUR * SLOT_MS;
     node.task.view.node.started_ms = ahead_ms;
     let seat = &mut node.task.view.clusters[0].seats[1];
-    seat.state = OperatorState::Here;
+    seat.connected = Some(true);
     seat.last_seen_ms = Some(ahead_ms);
-    for (slot, expected) in
-        [(0, [OperatorState::Here, OperatorState::Unknown]), (6, [OperatorState::Offline; 2])]
-    {
+    for (slot, expected) in [(0, [OperatorState::Unknown; 2]), (6, [OperatorState::Offline; 2])] {
         node.task.show(UnixMillis::new(slot * SLOT_MS));
         let states = node.task.view.clusters[0].seats[1..3].iter().map(|seat| seat.state);
         assert_eq!(states.collect::<Vec<_>>(), expected, "slot {slot}");

@@ -12,9 +12,7 @@ use hearth_api::clients::ClientsTopic;
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark};
 use hearth_api::feature::Feature;
 use hearth_api::text::plain;
-use hearth_api::view::{
-    ClusterStage, ClusterView, NodeState, NodeView, OperatorState, OperatorStatus, StartStep,
-};
+use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView, OperatorStatus, StartStep};
 use hearth_types::{ClusterId, ValidatorIndex};
 
 use super::away::{self, Absence};
@@ -33,6 +31,7 @@ use super::track::{Track, Transition};
 use super::upgrades::{gloas_findings, new_rules_finding};
 use super::{budget, clients, computer, finality, forks};
 use crate::checks::{BEACON_SLOW_MS, no_beacon_node};
+use crate::operator_state::proof_slots;
 
 pub(super) const SECOND: u64 = 1_000;
 pub(super) const MINUTE: u64 = 60 * SECOND;
@@ -227,10 +226,15 @@ impl AlertEngine {
         self.absence = None;
     }
 
-    /// Marks operators in `view` that are connected but do not sign. Must be called before [`Self::update`].
-    pub fn show_silent(&mut self, view: &mut NodeView) {
+    /// Sets the state of each operator in `view`. Must be called before [`Self::update`].
+    pub fn set_operator_states(&mut self, now_ms: u64, view: &mut NodeView) {
+        let network = view.network.as_ref();
+        let proof_ms =
+            network.map_or(0, |network| proof_slots(network.slots_per_epoch).saturating_mul(network.slot_ms));
         for cluster in &mut view.clusters {
-            self.signatures.entry(cluster.id).or_default().show(cluster, &view.beacons);
+            let signatures = self.signatures.entry(cluster.id).or_default();
+            signatures.observe(cluster, &view.beacons, now_ms);
+            signatures.set_states(cluster, now_ms, proof_ms);
         }
     }
 
@@ -473,9 +477,10 @@ impl AlertEngine {
         findings: &mut Vec<Finding>,
     ) -> bool {
         let count =
-            |wanted: fn(OperatorState) -> bool| cluster.seats.iter().filter(|seat| wanted(seat.state)).count();
-        let here = count(|state| matches!(state, OperatorState::Here | OperatorState::Slow));
-        let unknown = count(|state| state == OperatorState::Unknown);
+            |wanted: fn(&OperatorStatus) -> bool| cluster.seats.iter().filter(|seat| wanted(seat)).count();
+        let here = count(OperatorStatus::may_sign);
+        // A wait alone raises no alert. The duties that it costs do.
+        let unknown = count(|seat| seat.waits() || !(seat.is_absent() || seat.is_online()));
         let needed = usize::from(cluster.needed);
         let reason = cluster.refuses.clone();
         let verdict = match &view.node.state {
@@ -496,9 +501,7 @@ impl AlertEngine {
             raise_ms: if reason.is_some() { 0 } else { NOT_SIGNING_SLOTS.saturating_mul(slot_ms) },
             clear_ms: if proved { 0 } else { PROOF_EPOCHS.saturating_mul(epoch_ms) },
         };
-        let absent =
-            |seat: &&OperatorStatus| matches!(seat.state, OperatorState::Offline | OperatorState::NotSigning);
-        let missing = cluster.seats.iter().filter(absent).map(OperatorStatus::called);
+        let missing = cluster.seats.iter().filter(|seat| seat.is_absent()).map(OperatorStatus::called);
         let explained = self.pausing.contains(&cluster.id);
         let finding = Finding {
             cause: Cause::NotSigning(cluster.id),

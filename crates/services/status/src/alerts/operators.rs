@@ -14,7 +14,7 @@ const PEER_SLOW: Delays = Delays { raise_ms: 10 * MINUTE, clear_ms: MINUTE };
 const RELAY_ONLY: Delays = Delays { raise_ms: 15 * MINUTE, clear_ms: 5 * MINUTE };
 /// Time for which an equivocation has an alert.
 const EQUIVOCATED_MS: u64 = 24 * 60 * MINUTE;
-const PEER_SLOW_MS: u32 = 235;
+const PEER_SLOW_MS: u32 = crate::operator_state::SLOW_MS;
 const PEER_FAST_MS: u32 = 200;
 
 /// Other problems that explain findings about the same operator.
@@ -45,8 +45,7 @@ pub(super) fn seat_findings(
     let is_excused = cluster.absences.of(seat.number, now_ms).is_some();
     let number = seat.number;
     let needed = cluster.needed;
-    let present = |seat: &&OperatorStatus| matches!(seat.state, OperatorState::Here | OperatorState::Slow);
-    let here = u8::try_from(cluster.seats.iter().filter(present).count()).unwrap_or(u8::MAX);
+    let here = u8::try_from(cluster.seats.iter().filter(|seat| seat.may_sign()).count()).unwrap_or(u8::MAX);
     let finding = |cause, kind, severity, verdict, delays| Finding {
         cause,
         cluster: Some(cluster.id),
@@ -57,9 +56,9 @@ pub(super) fn seat_findings(
         explained,
     };
     let offline = match seat.state {
-        OperatorState::Here | OperatorState::Slow | OperatorState::NotSigning => Verdict::Good,
+        _ if seat.is_online() => Verdict::Good,
         OperatorState::Offline => Verdict::Bad,
-        OperatorState::Unknown => Verdict::Unknown,
+        _ => Verdict::Unknown,
     };
     let lasting = known.silent_since.is_some_and(|since| now_ms.saturating_sub(since) >= TOLD_AFTER_MS);
     let not_signing = match seat.state {
@@ -85,11 +84,11 @@ pub(super) fn seat_findings(
     };
     let equivocated_ms = seat.contradicted_ms.or(known.equivocated_since);
     let equivocated = equivocated_ms.is_some_and(|at| now_ms.saturating_sub(at) < EQUIVOCATED_MS);
-    let misfit = match (&seat.misfit, seat.state) {
+    let misfit = match (&seat.misfit, seat.is_online()) {
         (Some(_), _) => Verdict::Bad,
         // Its node has not reported its version since the start of this one.
-        (None, OperatorState::Offline | OperatorState::Unknown) => Verdict::Unknown,
-        (None, _) => Verdict::Good,
+        (None, false) => Verdict::Unknown,
+        (None, true) => Verdict::Good,
     };
     let id = cluster.id;
     let name = seat.called();

@@ -1,17 +1,21 @@
-//! Operators that are connected but whose signatures are missing. They count as absent.
+//! Signatures of each operator in the latest attestations: the evidence for its state, and for its alert.
 
 use std::collections::BTreeMap;
 
 use hearth_api::beacons::BeaconView;
 use hearth_api::drill::{DrillKind, DrillView};
 use hearth_api::duty::DutyRecord;
-use hearth_api::view::{ClusterStage, ClusterView, OperatorState, OperatorStatus};
+use hearth_api::feature::Feature;
+use hearth_api::view::{ClusterStage, ClusterView, OperatorStatus};
 use hearth_text::text;
 use hearth_types::DutyKind;
 
 use super::engine::MINUTE;
+use crate::operator_state::{Signatures, operator_state};
 
 /// Attestation duties in a row without an operator's signature after which it counts as absent.
+const ABSENT_AFTER: u32 = 2;
+/// The same until an alert, and until a new connection no longer makes its state unknown.
 const MISSING: u32 = 8;
 /// The same for this node, whose own signatures need no message.
 const OWN_MISSING: u32 = 2;
@@ -24,6 +28,8 @@ pub(super) struct SignatureWatch {
     /// Duties with any signature.
     signed: u32,
     latest_ms: u64,
+    /// Due time of the latest duty, with or without signatures.
+    attempted_ms: u64,
     operators: BTreeMap<u8, Operator>,
     /// Latest reason why this node's signer refused.
     refused: Option<String>,
@@ -35,22 +41,54 @@ struct Operator {
     /// [`SignatureWatch::signed`] and [`SignatureWatch::latest_ms`] at its last signature.
     at: (u32, u64),
     silent: bool,
-    /// Whether it signed any duty since the start of this node.
-    has_signed: bool,
     /// Whether it signed nothing for a live drill, at the last update.
     in_drill: bool,
+    /// Due time of the latest duty that it signed.
+    signed_ms: Option<u64>,
+    /// Duties in a row that others signed without it, since it is connected and has no report.
+    skipped: u32,
+    /// Whether it was connected at the last update.
+    was_connected: bool,
+    /// End of its last connection. It may have returned with other clients or files.
+    lost_ms: Option<u64>,
 }
 
 impl Operator {
     const fn new(at: (u32, u64)) -> Self {
-        Self { at, silent: false, has_signed: false, in_drill: false }
+        Self {
+            at,
+            silent: false,
+            in_drill: false,
+            signed_ms: None,
+            skipped: 0,
+            was_connected: false,
+            lost_ms: None,
+        }
+    }
+
+    /// Follows its connection and its report.
+    fn observe(&mut self, seat: &OperatorStatus, now_ms: u64) {
+        let is_connected = seat.me || seat.connected == Some(true);
+        if self.was_connected && !is_connected {
+            self.lost_ms = Some(now_ms);
+        }
+        // The clock may have been ahead.
+        self.lost_ms = self.lost_ms.map(|lost_ms| lost_ms.min(now_ms));
+        self.was_connected = is_connected;
+        if !is_connected || seat.self_report.is_some() {
+            self.skipped = 0;
+        }
     }
 }
 
 impl SignatureWatch {
-    /// Adds a finished duty. A duty without any signature shows nothing about a single operator.
+    /// Adds a finished duty. A duty without any signature blames no operator, and confirms none.
     pub(super) fn take(&mut self, duty: &DutyRecord) {
-        if duty.kind != DutyKind::Attester || duty.signers.is_empty() {
+        if duty.kind != DutyKind::Attester {
+            return;
+        }
+        self.attempted_ms = duty.due_ms;
+        if duty.signers.is_empty() {
             return;
         }
         self.signed = self.signed.wrapping_add(1);
@@ -58,8 +96,18 @@ impl SignatureWatch {
         // The first duty sets the time.
         let unknown = self.operators.values_mut().filter(|operator| operator.at.1 == 0);
         unknown.for_each(|operator| operator.at.1 = duty.due_ms);
-        let operator = Operator { has_signed: true, ..Operator::new((self.signed, self.latest_ms)) };
-        self.operators.extend(duty.signers.iter().map(|number| (*number, operator)));
+
+        for operator in self.operators.values_mut() {
+            operator.skipped = operator.skipped.saturating_add(1);
+        }
+        let now = (self.signed, self.latest_ms);
+        for number in &duty.signers {
+            let operator = self.operators.entry(*number).or_insert(Operator::new(now));
+            operator.at = now;
+            operator.silent = false;
+            operator.signed_ms = Some(duty.due_ms);
+            operator.skipped = 0;
+        }
     }
 
     /// Stores why this node did not sign.
@@ -69,7 +117,7 @@ impl SignatureWatch {
 
     /// Whether an operator has signed any duty since the start of this node.
     pub(super) fn has_signed(&self, number: u8) -> bool {
-        self.operators.get(&number).is_some_and(|operator| operator.has_signed)
+        self.operators.get(&number).is_some_and(|operator| operator.signed_ms.is_some())
     }
 
     /// Time of an operator's last signature, if it has stopped signing.
@@ -77,22 +125,60 @@ impl SignatureWatch {
         self.operators.get(&number).filter(|operator| operator.silent).map(|operator| operator.at.1)
     }
 
-    /// Marks operators that do not sign. Adds why this node does not, unless another problem explains it.
-    pub(super) fn show(&mut self, cluster: &mut ClusterView, beacons: &[BeaconView]) {
+    /// Sets the state of each operator. `proof_ms`: time for which a signature counts.
+    pub(super) fn set_states(&self, cluster: &mut ClusterView, now_ms: u64, proof_ms: u64) {
+        let evidence = |seat: &OperatorStatus| match cluster.stage {
+            _ if seat.me && cluster.refuses.is_some() => Signatures::Missing,
+            ClusterStage::Exited => Signatures::NotDue,
+            // Gossip has no connection that could show an idle operator.
+            ClusterStage::Queued if !cluster.has(Feature::OperatorKey) => Signatures::NotDue,
+            _ => self.signatures(seat, now_ms.saturating_sub(proof_ms)),
+        };
+        let evidence: Vec<_> = cluster.seats.iter().map(evidence).collect();
+        for (seat, signatures) in cluster.seats.iter_mut().zip(evidence) {
+            seat.state = operator_state(seat, signatures);
+        }
+
+        let remaining: Vec<_> = cluster.seats.iter_mut().filter(|seat| !seat.is_absent()).collect();
+        if remaining.len() < usize::from(cluster.needed) {
+            for seat in remaining {
+                seat.state = operator_state(seat, Signatures::NotDue);
+            }
+        }
+    }
+
+    /// Evidence about an operator. Signatures before `oldest_ms` do not count.
+    fn signatures(&self, seat: &OperatorStatus, oldest_ms: u64) -> Signatures {
+        let Some(operator) = self.operators.get(&seat.number) else { return Signatures::Awaited };
+        let proof = operator.signed_ms.filter(|signed_ms| Some(*signed_ms) > operator.lost_ms);
+        let is_outdated = proof.is_some_and(|signed_ms| signed_ms < oldest_ms);
+        match operator.skipped {
+            _ if operator.silent => Signatures::Missing,
+            ABSENT_AFTER.. => Signatures::Missing,
+            1.. if is_outdated => Signatures::Missing,
+            // This node knows its own obstacles.
+            0 if seat.me => Signatures::Recent,
+            0 if proof == Some(self.attempted_ms) && !is_outdated => Signatures::Recent,
+            _ => Signatures::Awaited,
+        }
+    }
+
+    /// Follows the operators. Adds why this node does not sign, unless another problem explains it.
+    pub(super) fn observe(&mut self, cluster: &mut ClusterView, beacons: &[BeaconView], now_ms: u64) {
         cluster.silent = false;
         if cluster.stage == ClusterStage::Exited {
             return;
         }
         let now = (self.signed, self.latest_ms);
         let drills = &cluster.absences.drills;
-        for seat in &mut cluster.seats {
+        for seat in &cluster.seats {
             let operator = self.operators.entry(seat.number).or_insert(Operator::new(now));
-            let connected = !matches!(seat.state, OperatorState::Offline | OperatorState::Unknown);
+            operator.observe(seat, now_ms);
             let in_drill = drills.iter().any(|drill| withholds_signatures(drill, seat, beacons));
             // The last duty of a drill can arrive together with its end.
             let was_in_drill = std::mem::replace(&mut operator.in_drill, in_drill);
             let waits = seat.me && cluster.pause.is_some();
-            if (!connected || waits || in_drill || was_in_drill) && !operator.silent {
+            if (!operator.was_connected || waits || in_drill || was_in_drill) && !operator.silent {
                 // Its absence is known. After its return it has as much time as the others.
                 operator.at = now;
             }
@@ -113,19 +199,13 @@ impl SignatureWatch {
                     None => text!("refuses.silent", missing),
                 });
             }
-            let idle = operator.silent || (seat.me && cluster.refuses.is_some());
-            seat.state = match seat.state {
-                OperatorState::Here | OperatorState::Slow if idle => OperatorState::NotSigning,
-                OperatorState::NotSigning if !idle => OperatorState::Here,
-                state => state,
-            };
         }
     }
 }
 
 /// Whether an operator signs nothing because of this drill. Without its first beacon node, this node signs with
 /// the next one.
-fn withholds_signatures(drill: &DrillView, seat: &OperatorStatus, beacons: &[BeaconView]) -> bool {
+pub fn withholds_signatures(drill: &DrillView, seat: &OperatorStatus, beacons: &[BeaconView]) -> bool {
     let has_another = seat.me && drill.kind == DrillKind::Unplug && beacons.len() > 1;
     drill.running && drill.operator == seat.number && !has_another
 }

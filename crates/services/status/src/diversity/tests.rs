@@ -140,6 +140,13 @@ fn verdict_is_one_sentence() {
 }
 
 #[test]
+fn verdict_names_an_operator_that_does_not_sign() {
+    let mut cluster = cluster_of(Dependency::ConsensusClient, &[LIGHTHOUSE, NIMBUS, TEKU, LODESTAR]);
+    cluster.seats[1].state = hearth_api::view::OperatorState::NotSigning;
+    assert!(diversity(&cluster).sentence.ends_with("the cluster lacks Maya."));
+}
+
+#[test]
 fn unknown_client_makes_the_verdict_uncertain() {
     let on = Dependency::ConsensusClient;
     for (name, fourth, uncertain) in
@@ -147,7 +154,7 @@ fn unknown_client_makes_the_verdict_uncertain() {
     {
         let verdict = diversity(&cluster_of(on, &[LIGHTHOUSE, NIMBUS, TEKU, fourth]));
         assert_eq!((verdict.worst(on), verdict.uncertain), (FailureEffect::Continues, uncertain), "{name}");
-        assert_eq!(verdict.sentence.contains("as far as we know"), uncertain, "{name}");
+        assert_eq!(verdict.sentence.starts_with("It is unknown"), uncertain, "{name}");
         assert_eq!(verdict.safe.contains(&on), !uncertain, "{name}");
         let safe = if uncertain { "Safe in 3 of 4 parts" } else { "Safe in 4 of 4 parts" };
         let summary = format!("{safe} (execution client, consensus client, provider, connection)");

@@ -40,9 +40,16 @@ pub(super) fn risk(cluster: &ClusterView, size: ClusterSize, part: &SharedPart) 
 }
 
 /// Verdict on the cluster: its worst risk.
-pub(super) fn verdict(worst: Option<&SharedRisk>, uncertain: bool) -> String {
-    let sentence = worst.map_or_else(|| text!("diversity.continues"), |risk| risk.sentence.clone());
-    if uncertain { text!("diversity.uncertain", sentence) } else { sentence }
+pub(super) fn verdict(cluster: &ClusterView, worst: Option<&SharedRisk>, uncertain: bool) -> String {
+    let absent: Vec<u8> =
+        cluster.seats.iter().filter(|seat| seat.is_absent()).map(|seat| seat.number).collect();
+    match worst {
+        Some(risk) if uncertain => text!("diversity.uncertain", sentence = risk.sentence),
+        Some(risk) => risk.sentence.clone(),
+        None if uncertain => text!("diversity.unknown"),
+        None if absent.is_empty() => text!("diversity.continues"),
+        None => text!("diversity.absent", names = names(cluster, &absent)),
+    }
 }
 
 pub(super) fn summary(safe: usize) -> String {

@@ -1,7 +1,7 @@
 //! Steps against an offline operator. What the operators' nodes report answers the first questions.
 
 use hearth_api::runbook::{RunbookStep, StepPlace};
-use hearth_api::view::{OperatorState, OperatorStatus};
+use hearth_api::view::OperatorStatus;
 use hearth_text::text;
 
 use super::{Situation, copy, open, step};
@@ -35,10 +35,7 @@ impl Situation<'_> {
         let seats = || self.cluster.into_iter().flat_map(|cluster| &cluster.seats);
         let last_seen_ms = seats().find(|seat| seat.number == number).and_then(|seat| seat.last_seen_ms);
         let offline_ms = last_seen_ms.unwrap_or_default().max(self.view.node.started_ms);
-        let is_witness = |seat: &&OperatorStatus| {
-            let is_online = !matches!(seat.state, OperatorState::Offline | OperatorState::Unknown);
-            is_online && !seat.me && seat.number != number
-        };
+        let is_witness = |seat: &&OperatorStatus| seat.is_online() && !seat.me && seat.number != number;
         let mut reach = Vec::new();
         let mut miss = Vec::new();
         for seat in seats().filter(is_witness) {

@@ -13,5 +13,6 @@ mod published;
 mod record;
 mod recorded;
 mod signing_gate;
+mod status;
 mod validation;
 mod world;

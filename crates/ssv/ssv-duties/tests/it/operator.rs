@@ -13,7 +13,8 @@ use hearth_ssv_duties::wire::{Decode, PARTIALS, PartialSignatureMessages, Signed
 use hearth_ssv_duties::{Committee, CommitteeId, Input, MessageValidator, OperatorConfig, Output};
 use hearth_ssv_node::operator::{self, BlockQuery, BlockVotes, Environment, Reading, Roster};
 use hearth_types::{
-    ChainSpec, Epoch, Gwei, SignatureBytes, SigningRoot, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
+    ChainSpec, Epoch, Gwei, OperatorIndex, SignatureBytes, SigningRoot, Slot, UnixMillis, ValidatorIndex,
+    ValidatorPubkey,
 };
 
 pub(crate) const CONFIG: OperatorConfig = OperatorConfig {
@@ -52,6 +53,7 @@ pub(crate) struct Effects {
     pub(crate) sent: Vec<(CommitteeId, SignedSsvMessage)>,
     pub(crate) signed: Vec<(ValidatorIndex, Signable, SignatureBytes)>,
     pub(crate) reports: Vec<DutyEvent>,
+    pub(crate) absent: Option<BTreeSet<OperatorIndex>>,
     pub(crate) has_seen_copy: bool,
     pub(crate) wanted_block: Option<BlockQuery>,
     /// Answers of the beacon node, each with its delay in milliseconds.
@@ -202,6 +204,7 @@ impl<B: FnMut(BeaconRequest) -> (BeaconResponse, u64)> Environment for TestEnvir
                 self.asked.extend(job.messages().map(|(_, one)| (one.root(self.spec).unwrap(), one)))
             }
             Output::Report(report) => self.effects.reports.push(report.clone()),
+            Output::Absent(operators) => self.effects.absent = Some(operators.clone()),
             Output::Copy => self.effects.has_seen_copy = true,
             _ => {}
         }

@@ -13,8 +13,8 @@ use hearth_ssv_duties::{ChainFacts, Directory, Input, OperatorConfig, OwnerEvent
 use hearth_ssv_node::operator::{BlockQuery, BlockVotes, Reading};
 use hearth_ssv_node::select_roster;
 use hearth_types::{
-    BuilderPreferences, ChainSpec, Epoch, PayloadStatus, PtcDuty, SignatureBytes, Slot, UnixMillis,
-    ValidatorIndex, ValidatorPubkey,
+    BuilderPreferences, ChainSpec, Epoch, OperatorIndex, PayloadStatus, PtcDuty, SignatureBytes, Slot,
+    UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
 use hearth_world::clients::{Clients, Route, syncing_response};
 use hearth_world::judge::{Judge, Signed};
@@ -56,6 +56,10 @@ pub(crate) struct Program {
     /// Whether its computer sleeps.
     pub(crate) is_asleep: bool,
     pub(crate) is_honest: bool,
+    /// Events that no test has taken.
+    pub(crate) reports: Vec<DutyEvent>,
+    /// Operators that took no part in its last vote.
+    pub(crate) absent: Option<BTreeSet<OperatorIndex>>,
     /// Everything that it has ever signed.
     signed: Chain,
 }
@@ -195,6 +199,8 @@ impl World {
             is_asleep: false,
             lacks_blocks: false,
             is_honest: true,
+            reports: Vec::new(),
+            absent: None,
             signed: Chain::new((*self.spec).clone(), Vec::new()),
         });
     }
@@ -396,8 +402,8 @@ impl World {
             return;
         };
         let view = ChainView { branch: clients.beacon_branch, ..*view };
-        let Effects { sent, signed, reports, has_seen_copy, wanted_block, late_answers } =
-            operator.step(self.now, news, |query| {
+        let Effects { sent, signed, reports, absent, has_seen_copy, wanted_block, late_answers } = operator
+            .step(self.now, news, |query| {
                 let Some(delay_ms) = clients.delay_ms(Route::of(&query)) else {
                     return (syncing_response(query), 0);
                 };
@@ -409,7 +415,9 @@ impl World {
                 (response, delay_ms)
             });
         self.copies.extend(has_seen_copy.then_some(number));
-        let program = &self.programs[number];
+        let program = &mut self.programs[number];
+        program.reports.extend(reports.iter().cloned());
+        program.absent = absent.or(program.absent.take());
         if program.is_honest && program.position < self.seats.operators().ids().len() {
             self.reports.extend(reports);
             for (validator, signable, signature) in signed {

@@ -227,5 +227,6 @@ fn info() -> PeerInfo {
         chain: None,
         peer_addresses: BTreeMap::new(),
         latest_fork: 0,
+        idle: None,
     }
 }

@@ -1,8 +1,10 @@
 //! Waits for a beacon node of the clusters' network. The clusters are open meanwhile, so the owner sees them and
 //! can back them up.
 
+use std::time::Duration;
+
 use futures::FutureExt;
-use futures::future::select_all;
+use futures::future::{join_all, select_all};
 use hearth_api::view::StartStep;
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_settings::Settings;
@@ -13,6 +15,9 @@ use super::super::beacon_connection::{Connection, connect};
 use super::{Admitted, ClusterSet, News};
 use crate::known_chain::KnownChain;
 use crate::run_error::RunError;
+
+/// Time without a beacon node after which the clusters connect to their peers. A usual start connects only once.
+const STANDBY_AFTER: Duration = Duration::from_secs(5);
 
 impl ClusterSet<'_> {
     /// Connects, and ends the time in which settings apply at once. `None`: the node stops, or it has another setting
@@ -41,13 +46,33 @@ impl ClusterSet<'_> {
                 tokio::time::sleep(pause(1)).await;
             }
         };
-        let connection = tokio::select! {
-            connected = connecting => connected?,
-            (failure, ..) = select_all(opened.iter().map(|cluster| cluster.runner.failed())) => return Err(failure.into()),
-            () = stop.cancelled() => return Ok(None),
-            () = &mut *changed => None,
-            () = &mut *arrived => None,
+        let waited = CancellationToken::new();
+        let waiting = async {
+            let _ends_standby = waited.clone().drop_guard();
+            let failures = select_all(opened.iter().map(|cluster| cluster.runner.failed()));
+            tokio::select! {
+                connected = connecting => connected,
+                (failure, ..) = failures => Err(failure.into()),
+                () = stop.cancelled() => Ok(None),
+                () = &mut *changed => Ok(None),
+                () = &mut *arrived => Ok(None),
+            }
         };
+        let view = status.publisher().watch();
+        let standby = async {
+            if tokio::time::timeout(STANDBY_AFTER, waited.cancelled()).await.is_err() {
+                let mut clusters = Vec::new();
+                for Admitted { id, runner, .. } in opened {
+                    clusters.push(runner.stand_by(events.of(*id), view.clone(), waited.clone()));
+                }
+                join_all(clusters).await;
+            }
+        };
+        let (connection, ()) = tokio::join!(Box::pin(waiting), standby);
+        let connection = connection?;
+        if stop.is_cancelled() {
+            return Ok(None);
+        }
         if connection.is_some() {
             status.settings.set_waiting(false);
             if changed.now_or_never().is_none() {

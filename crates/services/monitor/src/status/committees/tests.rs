@@ -260,6 +260,7 @@ fn seats(others: OperatorState) -> Vec<OperatorStatus> {
             number,
             me,
             state: if me { OperatorState::Here } else { others },
+            connected: (others != OperatorState::Unknown).then_some(others != OperatorState::Offline),
             ..OperatorStatus::default()
         }
     };

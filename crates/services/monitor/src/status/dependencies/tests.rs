@@ -141,8 +141,8 @@ fn demo_shows_the_verdict_on_each_mix_of_clients() {
         ),
         (
             ["Lighthouse/Geth", "Nimbus/Nethermind", "Teku/Besu", "Lodestar/Erigon"],
-            "Any client, provider or connection can fail, and enough of you are left. \
-             That is as far as we know.",
+            "It is unknown whether one failure can stop the validators. \
+             Some clients, providers or connections are not known.",
         ),
     ] {
         let clients = clients.map(|pair| {

@@ -1,0 +1,111 @@
+//! Connections of a cluster that waits for its first beacon node. It exchanges peerinfo and nothing else, so the
+//! operators see each other's names and progress.
+
+use hearth_api::publish::Watcher;
+use hearth_home::clock;
+use hearth_monitor::status::{ClusterEvent, ClusterStatusSender};
+use hearth_obol::wire::duplicate_instance::InstanceId;
+use hearth_obol::wire::key_shares::{KEY_SHARES_FRAME_BYTES, KEY_SHARES_PROTOCOL};
+use hearth_obol::wire::{PEERINFO_FRAME_BYTES, PEERINFO_PROTOCOL};
+use hearth_p2p::{Event, Events, Host, Pattern, Protocol};
+use hearth_setup::{RelayQuery, find_relays};
+use tokio::task::JoinSet;
+use tokio::time::{Duration, Instant, sleep};
+use tokio_util::sync::CancellationToken;
+
+use super::OpenCluster;
+use super::start::protocols;
+use crate::peer_protocols::{OwnProfile, PeerInfoHandle};
+
+/// Longest time until a change of the report is sent.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+impl OpenCluster {
+    /// Stays connected to the other operators until `stop`. The ports are free when it returns, so do not drop the
+    /// future before a start.
+    pub async fn stand_by(&self, status: ClusterStatusSender, view: Watcher, stop: CancellationToken) {
+        // Peers take a node for another program if it lacks the protocols for its history and its key shares.
+        let mut served = protocols(self.member.cluster.validators.len()).to_vec();
+        for (id, max_frame_bytes) in
+            [(PEERINFO_PROTOCOL, PEERINFO_FRAME_BYTES), (KEY_SHARES_PROTOCOL, KEY_SHARES_FRAME_BYTES)]
+        {
+            served.push(Protocol { id, max_frame_bytes, pattern: Pattern::RequestResponse });
+        }
+        let config = self.host_config_with(served, Vec::new());
+        // The start of the cluster meets the same error, and reports it.
+        let Ok((host, events)) = hearth_p2p::start(config, stop.child_token()).await else { return };
+        let query = RelayQuery::new(self.member.lock_hash.as_bytes(), &self.member.uuid);
+        let _relays = find_relays(&host, &self.settings.relays, &query);
+
+        stop.run_until_cancelled(self.exchange_peer_info(&host, events, &status, view)).await;
+        host.shutdown().await;
+        self.peers.iter().for_each(|peer| status.send(ClusterEvent::Unheard(peer.operator)));
+    }
+
+    /// Runs until the host ends. Dropping the future is safe.
+    async fn exchange_peer_info(
+        &self,
+        host: &Host,
+        mut events: Events,
+        status: &ClusterStatusSender,
+        view: Watcher,
+    ) {
+        let key = &self.member.identity;
+        let profile = OwnProfile {
+            lock_hash: self.id(),
+            me: self.member.cluster.me,
+            operators: self.member.operators.clone(),
+            nickname: self.settings.nickname.clone(),
+            builders: self.settings.builders,
+        };
+        let mut peer_info = PeerInfoHandle::without_chain(
+            profile,
+            InstanceId { started: clock::now(), number: rand::random() },
+        );
+        peer_info.follow(view);
+
+        let mut replies = JoinSet::new();
+        let request = |peer, question: Vec<u8>| {
+            let host = host.clone();
+            async move {
+                let asked = Instant::now();
+                let answer = host.request(peer, PEERINFO_PROTOCOL, question).await.ok()?;
+                Some((peer, answer, asked.elapsed()))
+            }
+        };
+        let mut is_round_due = false;
+        loop {
+            if std::mem::take(&mut is_round_due) || peer_info.take_change() {
+                for peer in &self.peers {
+                    replies.spawn(request(peer.operator, peer_info.question(key)));
+                }
+            }
+            tokio::select! {
+                () = peer_info.next_round() => is_round_due = true,
+                () = sleep(POLL_INTERVAL) => {}
+                event = events.recv() => match event {
+                    None => return,
+                    Some(Event::Connected { operator, address }) => {
+                        status.send(ClusterEvent::Connected(operator, address));
+                        replies.spawn(request(operator, peer_info.question(key)));
+                    }
+                    Some(Event::Disconnected { operator }) => status.send(ClusterEvent::Away(operator)),
+                    Some(Event::Ping { operator, rtt, dialed_in }) => {
+                        status.send(ClusterEvent::Ping(operator, rtt, dialed_in));
+                    }
+                    Some(Event::Request { from, protocol: PEERINFO_PROTOCOL, bytes, reply }) => {
+                        let (answer, _) = peer_info.answer(from, &bytes, Default::default(), clock::now(), key);
+                        reply.send(answer);
+                    }
+                    Some(_) => {}
+                },
+                Some(reply) = replies.join_next() => {
+                    let Ok(Some((peer, answer, rtt))) = reply else { continue };
+                    if let Ok(received) = peer_info.take(peer, &answer, clock::now(), rtt) {
+                        peer_info.show(peer, received.info, received.offset_ms, status);
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! Report of an operator's node that it does not sign. No report says the opposite: only signatures do.
+
+use serde::{Deserialize, Serialize};
+
+use crate::deposit::ChainCheck;
+
+/// Reason why an operator does not sign, by its own word.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct SelfReport {
+    /// The reason.
+    pub reason: IdleReason,
+    /// Expected end.
+    pub until_ms: Option<u64>,
+    /// Progress of its clients.
+    pub percent: Option<u8>,
+    /// All this as the end of a sentence that begins with the operator's name.
+    pub text: String,
+}
+
+impl From<IdleReason> for SelfReport {
+    fn from(reason: IdleReason) -> Self {
+        Self { reason, until_ms: None, percent: None, text: String::new() }
+    }
+}
+
+/// Reason of a [`SelfReport`]. All but the last are waits.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum IdleReason {
+    /// It has no beacon node that works.
+    BeaconNode,
+    /// Its clients sync.
+    Syncing,
+    /// It waits until no earlier signature can conflict with a new one.
+    SlashingProtection,
+    /// It waits until no other program signs for the validators.
+    OtherProgram,
+    /// It is in a live drill.
+    Drill,
+    /// It cannot sign until its owner acts.
+    Fault,
+}
+
+impl IdleReason {
+    /// Reason of a node with this access to the chain, if that keeps it from signing.
+    pub const fn of_chain(chain: ChainCheck) -> Option<Self> {
+        match chain {
+            ChainCheck::Syncing => Some(Self::Syncing),
+            ChainCheck::NoBeaconNode | ChainCheck::NoExecution => Some(Self::BeaconNode),
+            _ => None,
+        }
+    }
+}

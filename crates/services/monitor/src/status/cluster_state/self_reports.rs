@@ -1,0 +1,99 @@
+//! Reports of the operators that they do not sign. The peers receive that of this node.
+
+use hearth_api::beacons::BeaconView;
+use hearth_api::clients::{ClientsStage, ClientsView};
+use hearth_api::deposit::ChainCheck;
+use hearth_api::self_report::{IdleReason, SelfReport};
+use hearth_api::view::ClusterView;
+use hearth_home::clock;
+use hearth_slashing::SigningReadiness;
+use hearth_status::{describe_self_report, withholds_signatures};
+use hearth_types::{ChainSpec, UnixMillis};
+
+use super::ClusterState;
+
+/// Precision of the estimated end of a sync.
+const ESTIMATE_MS: u64 = 600_000;
+
+impl ClusterState {
+    /// Adds the report of this node, words all reports, and drops those of peers that are not connected.
+    pub(in crate::status) fn show_self_reports(
+        &self,
+        cluster: &mut ClusterView,
+        beacons: &[BeaconView],
+        clients: Option<&ClientsView>,
+        spec: Option<&ChainSpec>,
+        now: UnixMillis,
+    ) {
+        let chain = ChainCheck::of(beacons.iter().map(|beacon| beacon.state));
+        let own = chain_report(chain, clients, now)
+            .or_else(|| drill_report(cluster, beacons))
+            .or_else(|| cluster.refuses.is_some().then(|| self.refusal_report(spec)));
+
+        let local = |at_ms| clock::time_of_day(UnixMillis::new(at_ms), now);
+        for seat in &mut cluster.seats {
+            let received = seat.self_report.as_ref().filter(|_| seat.connected == Some(true));
+            let report = if seat.me { own.as_ref() } else { received };
+            seat.self_report = report.map(|report| describe_self_report(report, now.get(), local));
+        }
+    }
+
+    /// Report of a node that must not sign.
+    fn refusal_report(&self, spec: Option<&ChainSpec>) -> SelfReport {
+        let has_fault = self.duplicate.is_some() || !self.obstacles.is_empty();
+        match self.readiness.filter(|_| !has_fault).map(|(readiness, _)| readiness) {
+            Some(SigningReadiness::Waiting { last, .. } | SigningReadiness::Asking { last, .. }) => {
+                SelfReport {
+                    until_ms: spec.map(|spec| spec.slot_start(spec.first_slot(last.next())).get()),
+                    ..IdleReason::SlashingProtection.into()
+                }
+            }
+            Some(SigningReadiness::SourceBehind | SigningReadiness::SourceUnconfirmed) => {
+                IdleReason::SlashingProtection.into()
+            }
+            Some(SigningReadiness::Watching { .. }) => IdleReason::OtherProgram.into(),
+            _ => IdleReason::Fault.into(),
+        }
+    }
+}
+
+/// Report of a node that does not follow the chain. `clients`: those that Hearth runs.
+fn chain_report(chain: ChainCheck, clients: Option<&ClientsView>, now: UnixMillis) -> Option<SelfReport> {
+    let reason = IdleReason::of_chain(chain)?;
+    let end = |left_ms| now.saturating_add(left_ms).get().checked_next_multiple_of(ESTIMATE_MS);
+    Some(match clients {
+        Some(ClientsView { stage: ClientsStage::CatchingUp, percent, left_ms, .. }) => {
+            SelfReport { percent: *percent, until_ms: left_ms.and_then(end), ..IdleReason::Syncing.into() }
+        }
+        Some(ClientsView { stage: ClientsStage::Download | ClientsStage::Checkpoint, .. }) => {
+            IdleReason::Syncing.into()
+        }
+        _ => reason.into(),
+    })
+}
+
+fn drill_report(cluster: &ClusterView, beacons: &[BeaconView]) -> Option<SelfReport> {
+    let me = cluster.seats.iter().find(|seat| seat.me)?;
+    let mut drills = cluster.absences.drills.iter();
+    drills.any(|drill| withholds_signatures(drill, me, beacons)).then(|| IdleReason::Drill.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn syncing_clients_report_their_progress_unless_another_beacon_node_works() {
+        let clients = ClientsView {
+            stage: ClientsStage::CatchingUp,
+            percent: Some(43),
+            left_ms: Some(700_000),
+            ..ClientsView::default()
+        };
+        let report = |chain| chain_report(chain, Some(&clients), UnixMillis::new(1));
+        let expected =
+            SelfReport { percent: Some(43), until_ms: Some(1_200_000), ..IdleReason::Syncing.into() };
+        assert_eq!(report(ChainCheck::NoBeaconNode), Some(expected));
+        assert_eq!(report(ChainCheck::Following), None);
+    }
+}

@@ -1,0 +1,115 @@
+//! Decides whether an operator signs. Every surface, and each rule for absences, uses this result.
+//!
+//! Invariant: an operator's report about itself can only lower its state.
+
+use hearth_api::self_report::{IdleReason, SelfReport};
+use hearth_api::view::{OperatorState, OperatorStatus};
+use hearth_text::text;
+
+/// A longer round-trip time counts as slow.
+pub(crate) const SLOW_MS: u32 = 235;
+
+/// Slots for which a signature shows that an operator signs. Two attestations of a validator are less than two
+/// epochs apart, and the result of the second takes a slot.
+pub const fn proof_slots(slots_per_epoch: u64) -> u64 {
+    slots_per_epoch.saturating_mul(2).saturating_add(1)
+}
+
+/// Partial signatures of an operator, as this node has received them.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Signatures {
+    /// It has signed the latest attestation, and was connected since.
+    Recent,
+    /// None can be expected: the cluster has no duties, or too few operators for consensus.
+    NotDue,
+    /// The next attestation has to show whether it signs.
+    Awaited,
+    /// The others sign without it.
+    Missing,
+}
+
+/// State of an operator. Ignores the state that `seat` has.
+pub(crate) fn operator_state(seat: &OperatorStatus, signatures: Signatures) -> OperatorState {
+    let connected = if seat.me { Some(true) } else { seat.connected };
+    match (connected, signatures) {
+        (None, _) => OperatorState::Unknown,
+        (Some(false), _) => OperatorState::Offline,
+        _ if seat.self_report.is_some() => OperatorState::NotSigning,
+        (_, Signatures::Missing) => OperatorState::NotSigning,
+        (_, Signatures::Awaited) => OperatorState::Unknown,
+        _ if seat.rtt_ms > Some(SLOW_MS) => OperatorState::Slow,
+        (_, Signatures::Recent | Signatures::NotDue) => OperatorState::Here,
+    }
+}
+
+/// Adds the text to a report, and drops numbers that cannot be true. `local` formats a time for people.
+pub fn describe_self_report(report: &SelfReport, now_ms: u64, local: impl Fn(u64) -> String) -> SelfReport {
+    const LONGEST_WAIT_MS: u64 = 30 * 86_400_000;
+    let until_ms =
+        report.until_ms.filter(|until| (1..=LONGEST_WAIT_MS).contains(&until.saturating_sub(now_ms)));
+    let percent = report.percent.filter(|percent| *percent <= 100);
+
+    let reason = match (report.reason, percent) {
+        (IdleReason::BeaconNode, _) => text!("selfReport.beaconNode"),
+        (IdleReason::Syncing, Some(percent)) => text!("selfReport.syncingAt", percent),
+        (IdleReason::Syncing, None) => text!("selfReport.syncing"),
+        (IdleReason::SlashingProtection, _) => text!("selfReport.slashingProtection"),
+        (IdleReason::OtherProgram, _) => text!("selfReport.otherProgram"),
+        (IdleReason::Drill, _) => text!("selfReport.drill"),
+        (IdleReason::Fault, _) => text!("selfReport.fault"),
+    };
+    let text = match until_ms {
+        Some(until_ms) => text!("selfReport.until", reason, at = local(until_ms)),
+        None => reason,
+    };
+    SelfReport { reason: report.reason, until_ms, percent, text }
+}
+
+/// Sentence about an operator that does not sign.
+pub(crate) fn absence_sentence(seat: &OperatorStatus) -> String {
+    let name = if seat.me { text!("absent.thisNode") } else { seat.called_first() };
+    match (&seat.self_report, seat.state) {
+        (_, OperatorState::Offline) => text!("absent.offline", name),
+        (Some(report), _) => text!("absent.reported", name, report = report.text),
+        (None, _) => text!("absent.silent", name),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn operator_signs_only_with_a_connection_and_a_signature_and_without_a_report() {
+        use OperatorState::{Here, NotSigning, Offline, Slow, Unknown};
+        use Signatures::{Awaited, Missing, NotDue, Recent};
+        for (connected, rtt_ms, signatures, without_report, with_report) in [
+            (None, 9, Recent, Unknown, Unknown),
+            (None, 9, NotDue, Unknown, Unknown),
+            (Some(false), 9, Recent, Offline, Offline),
+            (Some(true), 9, Recent, Here, NotSigning),
+            (Some(true), 236, Recent, Slow, NotSigning),
+            (Some(true), 9, NotDue, Here, NotSigning),
+            (Some(true), 236, Awaited, Unknown, NotSigning),
+            (Some(true), 9, Missing, NotSigning, NotSigning),
+        ] {
+            let mut seat = OperatorStatus { connected, rtt_ms: Some(rtt_ms), ..OperatorStatus::default() };
+            assert_eq!(operator_state(&seat, signatures), without_report, "{connected:?} {signatures:?}");
+            seat.self_report = Some(IdleReason::Syncing.into());
+            assert_eq!(operator_state(&seat, signatures), with_report, "{connected:?} {signatures:?}");
+        }
+    }
+
+    #[test]
+    fn report_shows_only_numbers_that_can_be_true() {
+        for (percent, until_ms, expected) in [
+            (43, 2_000, "waits for the clients to sync (43 %), until about 2000"),
+            (101, 1_000, "waits for the clients to sync"),
+            (255, u64::MAX, "waits for the clients to sync"),
+        ] {
+            let report =
+                SelfReport { percent: Some(percent), until_ms: Some(until_ms), ..IdleReason::Syncing.into() };
+            assert_eq!(describe_self_report(&report, 1_000, |at_ms| at_ms.to_string()).text, expected);
+        }
+    }
+}
