@@ -5,6 +5,8 @@
 pub(crate) const ALERT: &str = "hearth_alert";
 /// Operators that may go offline before signing stops.
 pub(crate) const SPARE: &str = "hearth_operators_spare";
+/// Whether a cluster is a committee without a validator of the owner.
+pub(crate) const CUSTOMER_COMMITTEE: &str = "hearth_ssv_customer_committee";
 /// Whether attestations and blocks may be signed.
 pub(crate) const MAY_SIGN: &str = "hearth_signer_may_sign";
 /// Attestations and blocks on the chain.

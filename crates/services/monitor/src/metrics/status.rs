@@ -29,6 +29,7 @@ struct ClusterLabel {
 pub struct StatusMetrics {
     alerts: Family<AlertLabel, Gauge>,
     spare: Family<ClusterLabel, Gauge>,
+    for_customers: Family<ClusterLabel, Gauge>,
 }
 
 /// Series that were shown before.
@@ -59,6 +60,11 @@ impl StatusMetrics {
             "Operators that may go offline before signing stops. 0 if it has stopped",
             self.spare.clone(),
         );
+        registry.register(
+            names::CUSTOMER_COMMITTEE,
+            "Whether it is a committee without a validator of the owner",
+            self.for_customers.clone(),
+        );
     }
 
     /// Follows the view until it ends.
@@ -85,18 +91,17 @@ impl StatusMetrics {
         }
         // Before the first duty and after the last one, no operator has to be online.
         let active = view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active);
-        let spare = active.map(|cluster| {
-            let cluster_hash = cluster.id.to_string();
-            let cluster_name = cluster.name.clone();
-            (ClusterLabel { cluster_hash, cluster_name }, cluster.health.spare)
-        });
         let mut current = BTreeSet::new();
-        for (label, spare) in spare {
-            self.spare.get_or_create(&label).set(spare.into());
+        for cluster in active {
+            let label =
+                ClusterLabel { cluster_hash: cluster.id.to_string(), cluster_name: cluster.name.clone() };
+            self.spare.get_or_create(&label).set(cluster.health.spare.into());
+            self.for_customers.get_or_create(&label).set(cluster.for_customers.into());
             current.insert(label);
         }
         for gone in shown.clusters.difference(&current) {
             self.spare.remove(gone);
+            self.for_customers.remove(gone);
         }
         shown.clusters = current;
     }
