@@ -3,7 +3,10 @@ import type { ClusterView, Feature } from "$api";
 import type { Route } from "../lib/router";
 
 /** Whether the runner of a cluster has a feature. */
-export function has(cluster: Partial<Pick<ClusterView, "features" | "is_committee">>, feature: Feature): boolean {
+export function has(
+  cluster: Partial<Pick<ClusterView, "features" | "is_committee" | "for_customers">>,
+  feature: Feature,
+): boolean {
   return cluster.features?.includes(feature) ?? isInEarlierNode(feature, cluster.is_committee ?? false);
 }
 
@@ -15,7 +18,11 @@ function isInEarlierNode(feature: Feature, isCommittee: boolean): boolean {
 
 /** Cluster of a page that names none. As in the node, one with own validators comes first. */
 export function defaultCluster<C extends Parameters<typeof has>[0]>(clusters: readonly C[]): C | undefined {
-  return clusters.find((cluster) => has(cluster, "own_validators")) ?? clusters[0];
+  return (
+    clusters.find((cluster) => has(cluster, "own_validators")) ??
+    clusters.find((cluster) => cluster.for_customers !== true) ??
+    clusters[0]
+  );
 }
 
 /** Feature that a page needs. Every cluster has the other pages. */
@@ -36,6 +43,8 @@ const NEEDS: Partial<Record<Route["name"], Feature>> = {
 
 /** Whether a cluster has the feature that a page needs. */
 export function hasPage(cluster: Parameters<typeof has>[0], page: Route["name"]): boolean {
+  // These pages are about rewards, which belong to the customers.
+  if (cluster.for_customers === true && (page === "earnings" || page === "compared")) return false;
   const feature = NEEDS[page];
   return feature === undefined || has(cluster, feature);
 }

@@ -3,6 +3,7 @@ import { untrack } from "svelte";
 import type { ChangeDisplayRequest, DisplaySettings, ValidatorDetail } from "$api";
 
 import type { Backend } from "../backend/backend";
+import { inBatches } from "../lib/batches";
 import { short } from "../lib/format";
 import type { App } from "./app.svelte";
 import { byId, labelsIn, type KnownValidator } from "./validator-names";
@@ -30,13 +31,16 @@ export class Validators {
     const load = ++this.#loads;
     // A node of an earlier version has no names, and a cluster that still starts has no details.
     const display = this.backend.call("display", {}).catch(() => null);
-    const details = clusters.map((cluster) =>
-      this.backend.call("cluster", { cluster }).then(
-        ({ validators }) => validators.map((one) => ({ ...one, cluster })),
-        () => [],
-      ),
+    const details = inBatches(
+      clusters,
+      (cluster) =>
+        this.backend.call("cluster", { cluster }).then(
+          ({ validators }) => validators.map((one) => ({ ...one, cluster })),
+          () => [],
+        ),
+      () => load === this.#loads,
     );
-    const [shown, all] = [await display, (await Promise.all(details)).flat()];
+    const [shown, all] = [await display, (await details).flat()];
     if (load === this.#loads) [this.#display, this.#details] = [shown, all];
   }
 

@@ -2,6 +2,7 @@ import type { HealthState, NodeView } from "$api";
 
 import { t } from "../lib/messages";
 import type { Route } from "../lib/router";
+import { ownPart } from "./own-part";
 
 /** Ranks of tasks, the most urgent first. A planned wait and a note are no faults, and a question can wait. */
 export const RANKS = ["critical", "wait", "warning", "note", "question"] as const;
@@ -44,7 +45,9 @@ export function verdictOn(view: NodeView | null, all: readonly Task[], id: strin
     return of === undefined ? task : { ...task, text: t("alert.titleOf", { cluster: of.name, title: task.text }) };
   };
   const tasks = all.filter(({ cluster }) => id === null || cluster === null || cluster === id).map(named);
-  const isEmpty = view.node.state.kind === "running" && view.clusters.length + view.left_out.length === 0;
+  const isOperator = ownPart(view).kind !== "unregistered";
+  const isEmpty =
+    !isOperator && view.node.state.kind === "running" && view.clusters.length + view.left_out.length === 0;
   if (health.flame !== "lit" && !isEmpty && tasks.every(({ rank }) => rank === "question")) {
     tasks.push({ rank: "note", cluster: id, text: health.sentence, actions: [] });
   }
@@ -55,7 +58,11 @@ export function verdictOn(view: NodeView | null, all: readonly Task[], id: strin
   const second = rest.find(({ rank }) => rank !== "critical") ?? rest[0] ?? null;
   const isAmiss = first !== null && first.rank !== "note" && first.rank !== "wait";
   const flame = isAmiss && (isEmpty || health.flame === "lit") ? "needs_you" : isEmpty ? "unlit" : health.flame;
+  // Committees of customers may fail meanwhile.
+  const good =
+    id === null && view.clusters.some((cluster) => cluster.for_customers) ? t("ssvHome.good") : t("verdict.good");
   const isWell =
-    !isEmpty && view.clusters.some((cluster) => cluster.stage !== "exited" && (id === null || cluster.id === id));
-  return { flame, sentence: first?.text ?? (isWell ? t("verdict.good") : health.sentence), first, second, tasks };
+    (isOperator && id === null) ||
+    view.clusters.some((cluster) => cluster.stage !== "exited" && (id === null || cluster.id === id));
+  return { flame, sentence: first?.text ?? (isWell ? good : health.sentence), first, second, tasks };
 }

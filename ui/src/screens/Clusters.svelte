@@ -6,6 +6,7 @@
   import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
   import { percent } from "../model/chart";
+  import { withoutCustomers } from "../model/own-part";
   import { clusterStage } from "../model/words";
   import Banner from "./cluster/Banner.svelte";
   import NoCluster from "./NoCluster.svelte";
@@ -13,7 +14,7 @@
 
   const app = useApp();
   const { node } = app;
-  const clusters = $derived(node.view?.clusters ?? null);
+  const clusters = $derived(node.view === null ? null : withoutCustomers(node.view));
   const leftOut = $derived(node.view?.left_out ?? []);
 </script>
 

@@ -3,7 +3,8 @@
   import { t } from "../lib/messages";
   import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
-  import { has, hasPage } from "../model/features";
+  import { hasPage } from "../model/features";
+  import { isOnlyOperator, withoutCustomers } from "../model/own-part";
   import { clusterOf, needsCluster } from "../shell/places";
   import About from "./About.svelte";
   import RestoreBackup from "./import/RestoreBackup.svelte";
@@ -50,13 +51,14 @@
   const { node } = app;
   const asked = $derived(clusterOf(route));
   // The home page shows a single cluster without a list.
-  const isSingle = $derived(route.name === "home" && node.view?.clusters.length === 1);
-  const cluster = $derived(needsCluster(route) || isSingle ? node.chosen(asked) : null);
+  const own = $derived(withoutCustomers(node.view));
+  const single = $derived(route.name === "home" && own.length === 1 && !isOnlyOperator(node.view) ? own[0] : undefined);
+  const cluster = $derived(needsCluster(route) ? node.chosen(asked) : (single ?? null));
 </script>
 
 {#snippet operatorLink()}
-  {#if cluster !== null && has(cluster, "operator_key")}
-    <p><a href={href({ name: "ssv-operator" })}>{t("ssvSeat.own")}</a></p>
+  {#if operatorOf(node.view) !== null}
+    <p class="operator"><a href={href({ name: "ssv-operator" })}>{t("ssvSeat.own")}</a></p>
   {/if}
 {/snippet}
 
@@ -106,10 +108,11 @@
   {/key}
 {:else if needsCluster(route)}
   <NoCluster {asked} />
-{:else if route.name === "home" && node.view?.clusters.length === 0 && node.view.left_out.length === 0 && operatorOf(node.view) !== null}
+{:else if (route.name === "home" || route.name === "clusters") && isOnlyOperator(node.view)}
   <SsvOperator />
 {:else if route.name === "home" || route.name === "clusters"}
   <Clusters />
+  {@render operatorLink()}
 {:else if route.name === "health"}
   <Health cluster={route.cluster} />
 {:else if route.name === "settings"}
@@ -151,3 +154,9 @@
 {:else}
   <NotFound path={route.path} />
 {/if}
+
+<style>
+  .operator {
+    margin-top: var(--space-3);
+  }
+</style>

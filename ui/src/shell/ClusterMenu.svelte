@@ -2,6 +2,7 @@
   import { t } from "../lib/messages";
   import type { Route } from "../lib/router";
   import { useApp } from "../model/app.svelte";
+  import { isOnlyOperator } from "../model/own-part";
   import { elsewhere } from "./places";
 
   /** Menu that opens another cluster, or the form for a new one. */
@@ -56,7 +57,7 @@
       event.currentTarget.value = shown ?? "";
     }}
   >
-    <option value="">{t("header.allClusters")}</option>
+    <option value="">{isOnlyOperator(node.view) ? t("ssvHome.allCommittees") : t("header.allClusters")}</option>
     {#each clusters as cluster (cluster.id)}<option value={cluster.id}>{cluster.name}</option>{/each}
     <optgroup label={t("header.another")}>
       <option value={JOIN}>{t("clusters.join")}</option>

@@ -11,6 +11,7 @@
   import { count, t } from "../lib/messages";
   import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
+  import { isOnlyOperator, withoutCustomers } from "../model/own-part";
   import { healthWord } from "../model/words";
   import { stageSentence } from "../screens/forming/words";
   import ClusterMenu from "./ClusterMenu.svelte";
@@ -19,9 +20,10 @@
   const app = useApp();
   const { node, newCluster, router } = app;
   const clusters = $derived(node.view?.clusters ?? []);
+  const own = $derived(isOnlyOperator(node.view) ? [] : withoutCustomers(node.view));
   const chosen = $derived(clusterOf(router.route, node.chosen(null)?.id));
   const shown = $derived(
-    chosen ?? (clusters.length === 1 && router.route.name !== "clusters" ? (clusters[0]?.id ?? null) : null),
+    chosen ?? (own.length === 1 && router.route.name !== "clusters" ? (own[0]?.id ?? null) : null),
   );
   const { flame } = $derived(app.verdict(null));
   const network = $derived(node.view?.network ?? null);

@@ -3,13 +3,19 @@
   import { t } from "../lib/messages";
   import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
+  import { hasPage } from "../model/features";
   import { clusterOf, isAt, needsCluster, sections } from "./places";
 
   /** Pages of the current entry of the menu. */
   const { node, router } = useApp();
   const here = $derived(router.route);
   const section = $derived(sections(clusterOf(here)).find(({ pages }) => pages.some((page) => isAt(here, page))));
-  const pages = $derived(section?.pages.filter(({ route }) => node.hasClusters || !needsCluster(route)) ?? []);
+  const cluster = $derived(node.chosen(clusterOf(here)));
+  const pages = $derived(
+    section?.pages.filter(({ route }) =>
+      cluster === null ? node.hasClusters || !needsCluster(route) : hasPage(cluster, route.name),
+    ) ?? [],
+  );
 </script>
 
 {#if pages.length > 1}

@@ -1,6 +1,7 @@
 import { t } from "../lib/messages";
 import { dutiesOf, href, type Route } from "../lib/router";
 import type { App } from "../model/app.svelte";
+import { hasPage } from "../model/features";
 import { statusForChat } from "../model/share";
 import { clusterOf, sections } from "./places";
 
@@ -18,13 +19,18 @@ export function commands(app: App): PaletteCommand[] {
     },
   });
   const place = (name: string): string => t("palette.goTo", { place: name });
+  const chosen = node.chosen(cluster);
+  const applies = ({ route }: { route: Route }): boolean => chosen === null || hasPage(chosen, route.name);
+  const ifApplies = (label: string, route: Route): PaletteCommand[] =>
+    applies({ route }) ? [opens(route.name, label, route)] : [];
   const list = sections(cluster).flatMap(({ label: section, pages }) =>
-    pages.map(({ label, route }) =>
-      opens(href(route), place(label === section ? label : `${section}, ${label}`), route),
-    ),
+    pages
+      .filter(applies)
+      .map(({ label, route }) => opens(href(route), place(label === section ? label : `${section}, ${label}`), route)),
   );
-  for (const { id, name } of node.view?.clusters ?? []) {
-    list.push(opens(id, place(name), { name: "cluster", cluster: id }));
+  for (const { id, name, for_customers: forCustomers } of node.view?.clusters ?? []) {
+    // Committees of customers are listed only in a search.
+    list.push({ ...opens(id, place(name), { name: "cluster", cluster: id }), ...(forCustomers ? { also: id } : {}) });
   }
   list.push(
     opens("clusters", place(t("header.allClusters")), { name: "clusters" }),
@@ -35,8 +41,8 @@ export function commands(app: App): PaletteCommand[] {
     opens("bring-back", t("restoreBackup.title"), { name: "bring-back" }),
     opens("existing", t("existing.title"), { name: "existing", validator: null, way: null }),
     opens("move-in", t("importCharon.title"), { name: "move-in" }),
-    opens("change-keys", t("palette.replace"), { name: "change-keys", cluster }),
-    opens("exit", t("exit.open"), { name: "exit", cluster }),
+    ...ifApplies(t("palette.replace"), { name: "change-keys", cluster }),
+    ...ifApplies(t("exit.open"), { name: "exit", cluster }),
     opens("setup", place(t("nav.setup")), { name: "setup", step: "welcome" }),
     opens("misses", t("palette.misses"), dutiesOf(cluster, { misses: true })),
     opens("watch", t("watch.title"), { name: "compared", cluster }),

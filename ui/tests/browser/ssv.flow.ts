@@ -213,6 +213,17 @@ describe("an operator of SSV Network", () => {
       await page.getByText("Register a private operator for 0.01 ETH a year").waitFor();
     }));
 
+  test("finds the failing one of 200 committees first, and no page about the stake of customers", () =>
+    within({ scenario: "ssv-large" }, async ({ page }) => {
+      const rows = page.getByRole("group", { name: "200 committees" }).locator("tbody tr");
+      expect(await rows.first().innerText()).toMatch(/371 and 1021\s+Not signing/);
+      await page.getByRole("button", { name: "Show all" }).click();
+      expect(await rows.count()).toBe(200);
+      await page.getByRole("link", { name: "Validators", exact: true }).click();
+      await page.getByText("3,000 validators", { exact: true }).waitFor();
+      expect(await page.getByRole("link", { name: /^(Earnings|Deposit|Exit)$/ }).count()).toBe(0);
+    }));
+
   test("begins a validator with itself among the operators", () =>
     within({ scenario: "ssv-operator", at: "/ssv-operator" }, async ({ page }) => {
       await page.getByRole("button", { name: "Run a validator with this operator" }).click();

@@ -135,6 +135,11 @@ test("a planned wait is a calm banner above the chores", () => {
   ]);
 });
 
+test("committees of customers give an operator no task, and its own outage gives one", () => {
+  expect(verdictIn("ssv-large")).toMatchObject({ flame: "lit", sentence: "Your node does its part.", tasks: [] });
+  expect(verdictIn("ssv-outage")).toMatchObject({ flame: "dark", tasks: [{ rank: "critical", cluster: null }] });
+});
+
 test("no second replacement is offered during a change", () => {
   const offers = ({ tasks }: Verdict): boolean =>
     tasks.some(({ actions }) => actions.some(({ label }) => label === "Replace…"));

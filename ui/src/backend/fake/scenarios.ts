@@ -8,7 +8,7 @@ import { START_MS } from "./clocks";
 import { signExit } from "./exits";
 import type { FormingStart } from "./forming";
 import { created, operatorsOf, registrationOf, watchedFor } from "./ssv";
-import { ssvOperator } from "./ssv-operator";
+import { committee, ssvOperator } from "./ssv-operator";
 import { advanceRequests, followed, SOLO } from "./stake";
 import { INSTALLED, RELEASE } from "./updates";
 import { beacon, friends, guild, MAINNET, type World } from "./world";
@@ -431,6 +431,21 @@ export const SCENARIOS = {
     usesSsv(world, { operators: operatorsOf([12, 220, 221, 223]) });
     world.clusters = [{ ...friends(), name: "SSV 12, 220, 221 and 1021", isCommittee: true }];
     world.ssvOperator = ssvOperator(1021, 2);
+  },
+  "ssv-large": (world: World) => {
+    usesSsv(world, {});
+    const offline: Record<number, number[]> = { 70: [3], 150: [1, 2, 3] };
+    world.clusters = Array.from({ length: 200 }, (_, place) => committee(place, offline[place]));
+    world.ssvOperator = { ...ssvOperator(1021, 3_000), liquidated: 4 };
+  },
+  "ssv-outage": (world: World) => {
+    usesSsv(world, {});
+    const reason = "your operator has no peers. Check its ports and its internet connection";
+    world.clusters = Array.from({ length: 200 }, (_, place) => committee(place, [1, 2, 3]));
+    world.ssvOperator = { ...ssvOperator(1021, 3_000), peers: 0, inbound_peers: 0, part: { kind: "fails", reason } };
+    world.alerts = [
+      alert({ code: "not_signing", here: 0, needed: 0, missing: [], reason }, "critical", null, START_MS),
+    ];
   },
   "ssv-waiting": (world: World) => {
     const error = {

@@ -93,6 +93,7 @@ export type FakeCluster = {
   /** Whether the owner has not decided yet which facts the other operators see. */
   asksDisclosure?: boolean;
   isCommittee?: boolean;
+  forCustomers?: boolean;
   /** Absences, live drills and contacts of the operators. */
   absences: AbsencesView;
 };
@@ -171,9 +172,10 @@ export class World {
 
   view(nowMs: number): NodeView {
     const clusters = this.clusters.map((cluster) => this.#cluster(cluster, nowMs));
-    const worst = [...clusters].sort((a, b) => RANK.indexOf(b.health.flame) - RANK.indexOf(a.health.flame))[0];
-    const health = worst?.health ?? { flame: "ash", sentence: "No cluster yet.", here: 0, spare: 0 };
-    const sentence = worst !== undefined && clusters.length > 1 ? `${worst.name}: ${health.sentence}` : health.sentence;
+    const own = clusters.filter((cluster) => !cluster.for_customers);
+    const worst = [...own].sort((a, b) => RANK.indexOf(b.health.flame) - RANK.indexOf(a.health.flame))[0];
+    const health = worst?.health ?? healthWithoutCluster(this.ssvOperator);
+    const sentence = worst !== undefined && own.length > 1 ? `${worst.name}: ${health.sentence}` : health.sentence;
     return {
       seq: this.seq,
       at_ms: nowMs,
@@ -258,6 +260,7 @@ export class World {
       features: cluster.isCommittee === true ? ["operator_key", "signing_history"] : null,
       ignores_builder_urls: false,
       is_committee: cluster.isCommittee ?? false,
+      for_customers: cluster.forCustomers ?? false,
       asks_disclosure: cluster.asksDisclosure ?? false,
       gloas: { from_ms: null, outdated: [], other_blocks: [], lacks_builders: false },
       budget: null,
@@ -293,6 +296,16 @@ export class World {
 }
 
 const RANK = ["lit", "low", "needs_you", "working", "ash", "dark"];
+
+function healthWithoutCluster(operator: SsvOperatorView | null): NodeView["health"] {
+  const flames = { unregistered: "ash", works: "lit", waits: "working", fails: "dark" } as const;
+  return {
+    flame: flames[operator?.part.kind ?? "unregistered"],
+    sentence: operator?.sentence ?? "No cluster yet.",
+    here: 0,
+    spare: 0,
+  };
+}
 
 function slotAt(network: NetworkView, nowMs: number): string {
   return String(Math.floor((nowMs - network.genesis_ms) / network.slot_ms));

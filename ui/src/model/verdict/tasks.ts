@@ -10,6 +10,7 @@ import { CLIENTS_TAB, clientsOf, isOnTheWay } from "../clients";
 import { has } from "../features";
 import { earlierIn, leftToDestroy, switchIn } from "../key-shares";
 import { lostSince } from "../outage";
+import { isOnlyOperator, ownPart, withoutCustomers } from "../own-part";
 import { missingNote, missingOperators } from "../share";
 import type { KnownValidator } from "../validator-names";
 import type { Action, Rank, Task } from "../verdict";
@@ -31,7 +32,12 @@ export type Known = {
 export function tasksIn(known: Known): Task[] {
   const { view, forming, asks, asksAwake } = known;
   const own = (rank: Rank, text: string, action: Action): Task => ({ rank, cluster: null, text, actions: [action] });
-  const tasks = view.clusters.flatMap((cluster) => signing(cluster, known));
+  const outage = operatorOutage(view);
+  // An outage of the operator explains the state of all its committees.
+  const judged = withoutCustomers(view).filter(
+    (cluster) => ownPart(view).kind !== "fails" || !has(cluster, "operator_key"),
+  );
+  const tasks = [...judged.flatMap((cluster) => signing(cluster, known)), ...outage];
   if (forming !== null) {
     const text = forming.plan.name === "" ? t("plan.busyUnnamed") : t("verdict.forming", { name: forming.plan.name });
     tasks.push(
@@ -62,7 +68,7 @@ export function tasksIn(known: Known): Task[] {
   }
   // Any operator can keep requests open, so they get only one place before the other warnings.
   const asked = view.clusters.flatMap((cluster) => requests(cluster, known));
-  tasks.push(...asked.slice(0, 1), ...view.clusters.flatMap((cluster) => offline(cluster, known)));
+  tasks.push(...asked.slice(0, 1), ...judged.flatMap((cluster) => offline(cluster, known)));
   for (const alert of view.alerts.filter((one) => isOpen(one) && !hasTask(one, known))) {
     const { severity, cluster, title } = alert;
     tasks.push({
@@ -90,7 +96,8 @@ export function tasksIn(known: Known): Task[] {
 /** Whether another task says the same as an alert, with names and better buttons. */
 function hasTask({ kind, cluster: id }: Alert, { view }: Known): boolean {
   const cluster = view.clusters.find((one) => one.id === id);
-  if (cluster === undefined) return false;
+  if (cluster === undefined)
+    return ownPart(view).kind === "fails" && (kind.code === "not_signing" || kind.code === "ssv_registry");
   if (kind.code === "operator_dark" || kind.code === "operator_not_signing")
     return missingOperators(cluster).some(({ number }) => number === kind.seat);
   return kind.code === "not_signing" ? isSilent(cluster) : kind.code === "change_requested";
@@ -106,6 +113,30 @@ function toAlerts(cluster: string | null): Action {
 
 function opens(label: string, name: ClusterRoute["name"], { id }: ClusterView, operator?: number): Action {
   return { label, route: { name, cluster: id, ...(operator === undefined ? {} : { operator }) } };
+}
+
+/** The operator signs in none of its committees. */
+function operatorOutage(view: NodeView): Task[] {
+  const part = ownPart(view);
+  // The alert begins after some minutes. The checks have their advice at once.
+  const hasAlert = view.alerts.some(({ cluster, severity }) => cluster === null && severity === "critical");
+  const toChecks = { label: t("paused.see"), route: { name: "settings", tab: "checks" } } as const;
+  const critical = { rank: "critical", cluster: null, actions: [hasAlert ? toAlerts(null) : toChecks] } as const;
+  if (part.kind === "unregistered") return [];
+  if (part.kind === "fails")
+    return [{ ...critical, text: t("ssvHome.stopped"), more: t("paused.reason", { reason: part.reason }) }];
+  if (view.health.flame === "dark" && isOnlyOperator(view) && withoutCustomers(view).length === 0)
+    return [{ ...critical, text: view.health.sentence }];
+  if (part.kind === "works") return [];
+  return [
+    {
+      rank: "wait",
+      cluster: null,
+      text: t("ssvHome.waits"),
+      more: t("paused.reason", { reason: part.reason }),
+      actions: [],
+    },
+  ];
 }
 
 /** This node or the whole cluster does not sign. */
@@ -170,7 +201,9 @@ function offline(cluster: ClusterView, { view, nowMs, forming, keys }: Known): T
         ...(stage === "active" && ["lit", "low", "needs_you"].includes(health.flame) ? { more: spare } : {}),
         actions: [
           { label: t("note.copy"), copy: missingNote([seat], cluster, nowMs) },
-          ...(isChanging ? [] : [opens(t("operators.replace"), "change-keys", cluster, seat.number)]),
+          ...(isChanging || !has(cluster, "key_changes")
+            ? []
+            : [opens(t("operators.replace"), "change-keys", cluster, seat.number)]),
         ],
       },
     ];

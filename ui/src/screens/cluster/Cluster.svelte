@@ -9,6 +9,7 @@
   import { useApp } from "../../model/app.svelte";
   import { percent } from "../../model/chart";
   import { stepOfCluster } from "../../model/cluster-steps";
+  import { has, hasPage } from "../../model/features";
   import RealMoney from "../RealMoney.svelte";
   import EarningsPlot from "../validators/EarningsPlot.svelte";
   import Banner from "./Banner.svelte";
@@ -24,7 +25,7 @@
   const { id, earnings, seats, strip } = $derived(cluster);
   const network = $derived(node.view?.network ?? null);
   const isTested = $derived((custody.keys[id]?.practised_ms ?? null) !== null);
-  const step = $derived(stepOfCluster(cluster, isTested));
+  const step = $derived(has(cluster, "deposits") ? stepOfCluster(cluster, isTested) : null);
   $effect(() => {
     if (step !== null) waitingForDuty.add(id);
   });
@@ -53,7 +54,7 @@
       </Card>
     {:else}
       <div class="stack gap-4">
-        {#if network !== null && earnings.balance !== null}
+        {#if network !== null && earnings.balance !== null && hasPage(cluster, "earnings")}
           <Card>
             <p class="row figure">
               <a href={href({ name: "earnings", cluster: id })}>{amount(earnings.balance, network.coin)}</a>

@@ -18,8 +18,12 @@
     upper: boolean;
   } = $props();
 
-  const name = $derived(operatorTitle(seat));
-  const initial = $derived(seat.nickname ? [...seat.nickname][0]?.toUpperCase() : String(seat.number));
+  const name = $derived(
+    seat.registry_number === undefined ? operatorTitle(seat) : t("ssvHome.seat", { number: seat.registry_number }),
+  );
+  const initial = $derived(
+    seat.registry_number ?? (seat.nickname ? [...seat.nickname][0]?.toUpperCase() : seat.number),
+  );
 </script>
 
 <a
@@ -29,7 +33,7 @@
   style:--tint="var(--operator-{((seat.number - 1) % 7) + 1})"
 >
   <span class="disc">
-    <span class="initial" aria-hidden="true">{initial}</span>
+    <span class={["initial", (seat.registry_number ?? 0) > 9 && "long"]} aria-hidden="true">{initial}</span>
     <span class="badge"><Shape shape={seatShape(seat)} size={18} /></span>
   </span>
   <span class="words">
@@ -112,6 +116,10 @@
   .dark .disc,
   .unknown .disc {
     border: 2px dashed var(--ash);
+  }
+  .initial.long {
+    translate: 0 -0.4em;
+    font-size: var(--size-1);
   }
   .dark .initial,
   .unknown .initial {

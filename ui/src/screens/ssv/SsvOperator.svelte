@@ -8,13 +8,17 @@
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import { has } from "../../model/features";
+  import { ownPart, partialOperator } from "../../model/own-part";
   import { followSettings } from "../../model/settings.svelte";
+  import Banner from "../cluster/Banner.svelte";
   import ExecutionClient from "../node/ExecutionClient.svelte";
   import ListSetting from "../node/ListSetting.svelte";
   import { numbersIn, operatorOf, toggled } from "./choice";
+  import Committees from "./Committees.svelte";
   import OperatorChanges from "./OperatorChanges.svelte";
+  import OperatorFigures from "./OperatorFigures.svelte";
   import OperatorKey from "./OperatorKey.svelte";
+  import OperatorMonths from "./OperatorMonths.svelte";
   import { SsvPlan } from "./plan.svelte";
 
   /** This node as an operator of SSV Network: the next step on the way there, or its state. */
@@ -22,20 +26,19 @@
   const [settings, plan] = [followSettings(app), new SsvPlan(app)];
   const operator = $derived(operatorOf(app.node.view));
   const failed = $derived(app.node.view?.left_out.find(({ folder }) => folder.endsWith("ssv-operator")));
-  const committees = $derived(app.node.view?.clusters.filter((cluster) => has(cluster, "operator_key")) ?? []);
+  const { record, liquidated = 0 } = $derived(partialOperator(app.node.view));
+  const isRegistered = $derived((operator?.number ?? null) !== null || ownPart(app.node.view).kind !== "unregistered");
   /** Steps that the node has named for a new key. */
   let remaining = $state<string[]>([]);
   const ceremonies = $derived(settings.reply?.settings.ssv_ceremonies ?? null);
 
   const facts = $derived.by((): Fact[] => {
     if (operator === null) return [];
-    const { owner, terms, peers, inbound_peers: inbound } = operator;
+    const { owner, terms } = operator;
     return [
-      { term: t("ssvSeat.peers"), value: t("ssvSeat.peersOf", { peers, inbound }) },
       ...(terms === null
         ? []
         : [
-            { term: t("ssvSeat.earnings"), value: `${terms.earnings} ETH` },
             { term: t("ssv.operators.fee"), value: `${terms.yearly_fee} ETH` },
             {
               term: t("ssv.operators.accepts"),
@@ -55,10 +58,14 @@
   }
 </script>
 
-<Head
-  title={operator === null ? t("ssvSeat.title") : t("ssvSeat.own")}
-  sentence={operator?.sentence ?? t("ssvSeat.sentence")}
-/>
+{#if isRegistered}
+  <h1 class="aside" tabindex="-1">{t("ssvSeat.own")}</h1>
+{:else}
+  <Head
+    title={operator === null ? t("ssvSeat.title") : t("ssvSeat.own")}
+    sentence={operator?.sentence ?? t("ssvSeat.sentence")}
+  />
+{/if}
 <div class="stack gap-5">
   {#if failed !== undefined}<Notice tone="error"><p>{t("paused.reason", { reason: failed.reason })}</p></Notice>{/if}
   {#each remaining as step (step)}<Notice tone="warning"><p>{step}</p></Notice>{/each}
@@ -74,15 +81,19 @@
       />{:else if settings.reply !== null}<ExecutionClient {settings} />{/if}
   {:else}
     {@const { number, problem, unusable } = operator}
+    {#if isRegistered}
+      <Banner cluster={null} praise={operator.sentence}>
+        <OperatorFigures {operator} />
+        <Committees />
+      </Banner>
+    {/if}
+    {#if liquidated > 0}<p>{count("ssvHome.liquidated", liquidated)}</p>{/if}
     {#if problem !== null}<Notice tone="error"><p>{t("paused.reason", { reason: problem })}</p></Notice>{/if}
     {#if unusable > 0}<Notice tone="warning"><p>{count("ssvSeat.unusable", unusable)}</p></Notice>{/if}
     {#if number !== null}
-      <Card>
+      <Card title={t("ssvHome.terms", { number })}>
         <div class="stack gap-4">
           <Facts {facts} />
-          {#each committees as { id, name, validators } (id)}
-            <p><a href={href({ name: "cluster", cluster: id })}>{name}</a> · {count("validators", validators)}</p>
-          {/each}
           <div>
             <Button
               onclick={() => {
@@ -96,6 +107,9 @@
       </Card>
     {/if}
     {#key number}<OperatorChanges isRegistered={number !== null} />{/key}
+    {#if record !== undefined && record.months.length > 0}
+      <Disclosure title={t("ssvHome.report")}><OperatorMonths months={record.months} /></Disclosure>
+    {/if}
     <Disclosure title={t("ssvSeat.ports")}>
       <div class="stack gap-4">
         <p>{t("ssvSeat.portsText")}</p>

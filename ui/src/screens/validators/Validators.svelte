@@ -6,6 +6,7 @@
   import Head from "../../components/Head.svelte";
   import SaveCsv from "../../components/SaveCsv.svelte";
   import Table from "../../components/Table.svelte";
+  import { inBatches } from "../../lib/batches";
   import { grouped, when } from "../../lib/format";
   import { count, t } from "../../lib/messages";
   import { amount, change } from "../../lib/money";
@@ -36,10 +37,14 @@
     void node.minuteMs;
     if (node.stale || ids === "") return;
     // A node of an earlier version has no figures.
-    const replies = ids
-      .split(",")
-      .map((id) => backend.call("trends", { cluster: id, validators: true }).catch(() => []));
-    void Promise.all(replies).then((all) => (trends = all.flat()));
+    const ask = (id: string) => backend.call("trends", { cluster: id, validators: true }).catch(() => []);
+    let isWanted = true;
+    void inBatches(ids.split(","), ask, () => isWanted).then((all) => {
+      if (isWanted) trends = all.flat();
+    });
+    return () => {
+      isWanted = false;
+    };
   });
 
   const watch = new Query(backend, "watch");
@@ -103,12 +108,13 @@
             </td>
             <td class="number">{percent(figures === null ? null : permille(figures))}</td>
             <td>
-              <a
-                href={href({ name: "stake", validator: pubkey })}
-                aria-label={t("stake.title", { name: validators.nameOf(pubkey) })}
-              >
-                {t("stake.link")}
-              </a>
+              {#if node.cluster(of)?.for_customers === true}<span class="muted">{t("ssvHome.customer")}</span>{:else}
+                <a
+                  href={href({ name: "stake", validator: pubkey })}
+                  aria-label={t("stake.title", { name: validators.nameOf(pubkey) })}
+                >
+                  {t("stake.link")}
+                </a>{/if}
             </td>
           </tr>
         {/each}
