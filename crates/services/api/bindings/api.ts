@@ -406,7 +406,9 @@ export type AlertKind = { "code": "not_signing",
   /** Whether that one can be slashed or miss its duties as it runs. */
   acute: boolean, } | { "code": "ssv_left_out",
   /** Number of these validators. */
-  validators: number, } | { "code": "ssv_operator_left",
+  validators: number, } | { "code": "ssv_committees_fail" } | { "code": "ssv_copies_unknown",
+  /** The cause as a sentence without its full stop. */
+  reason: string, } | { "code": "ssv_operator_left",
   /** Number of the operator. */
   operator: number,
   /** Whether the remaining operators of some validators are too few to sign. */
@@ -1063,6 +1065,8 @@ export type ClusterView = {
   ignores_builder_urls: boolean,
   /** Whether its validators belong to others. For programs of earlier versions, which know no features. */
   is_committee: boolean,
+  /** Whether it is a committee in which no account of this node's owner has a validator. */
+  for_customers: boolean,
   /** Whether to ask the owner which facts about this node the other operators may see. */
   asks_disclosure: boolean,
   /** Votes that the charter allows to be late or missing; `None` without a charter. */
@@ -1912,6 +1916,8 @@ export type HistoryRequest = {
   /** Period up to now. */
   period: Period, };
 
+export type IdleReason = "beacon_node" | "syncing" | "slashing_protection" | "other_program" | "drill" | "fault";
+
 export type ImportCharonRequest = {
   /** Path of the folder, on the node's computer. */
   path: string,
@@ -2019,7 +2025,9 @@ export type KeysReply = {
   /** Earlier key shares of the same validators, newest first. */
   earlier: Array<KeyGeneration>,
   /** New key shares that wait for the operators. */
-  switch: KeySwitch | null, };
+  switch: KeySwitch | null,
+  /** Key of the node's operator of SSV Network. It belongs to no cluster. */
+  operator_key?: OperatorKeyFacts, };
 
 export type KeysRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
@@ -2058,6 +2066,12 @@ export type LinkCode = {
   size: number,
   /** SVG path of the dark modules, each of size one. */
   path: string, };
+
+export type LiquidatedValidators = {
+  /** Numbers of the operators. */
+  operators: Array<number>,
+  /** Number of validators. */
+  validators: number, };
 
 export type LockCheck = "unknown" | "proven" | "confirmed" | "not_reported" | "older_version" | "in_validator_client" | "other_lock" | "no_key_share";
 
@@ -2139,7 +2153,21 @@ export type Measured = { "check": "clock",
   /** Other operators, in all clusters. */
   others: number,
   /** State of the port mapping on the router. */
-  router: RouterState, } | { "check": "disk",
+  router: RouterState, } | { "check": "ssv_peers",
+  /** Connected nodes. */
+  peers: number,
+  /** Those that have opened the connection. */
+  inbound: number,
+  /** Whether it has validators. Without any, it searches no peers. */
+  needed: boolean,
+  /** Its TCP port. */
+  port: number,
+  /** Its UDP port. 0: discovery is off. */
+  discovery_port: number, } | { "check": "ssv_registry",
+  /** Whether the node has found the operator in it. */
+  registered: boolean,
+  /** Why it cannot be read. */
+  problem: string | null, } | { "check": "disk",
   /** Free space. */
   free_mib: number | null,
   /** Days until it is full, at the rate of the last hours. */
@@ -2232,7 +2260,9 @@ export type NewClusterReply = {
   /** Warnings for the owner. */
   warnings: Array<string>,
   /** Whether the node must restart before it performs the cluster's duties. */
-  restart_needed: boolean, };
+  restart_needed: boolean,
+  /** Names of the settings that a restore has added to those of the node. */
+  settings: Array<string>, };
 
 export type NextDeposit = {
   /** Its validator. */
@@ -2511,6 +2541,20 @@ export type OperatorDetail = {
   /** ENR of its node. */
   enr: string, };
 
+export type OperatorKeyFacts = {
+  /** Its folder. */
+  folder: string,
+  /** Time of the latest backup, as far as this folder has a record of it. */
+  backed_up_ms: number | null,
+  /** Time of the latest backup test. */
+  tested_ms: number | null, };
+
+export type OperatorRecord = {
+  /** The last 24 hours. */
+  day: OwnVotes,
+  /** Months with duties, newest first. At most 13. */
+  months: Array<OwnMonth>, };
+
 export type OperatorReport = {
   /** Number of the operator. */
   operator: number,
@@ -2550,8 +2594,12 @@ export type OperatorStatus = {
   nickname: string | null,
   /** Whether it is this node. */
   me: boolean,
-  /** Whether it is online. */
+  /** Whether it signs. `hearth-status` decides this from its connection, its signatures and its report. */
   state: OperatorState,
+  /** Whether messages of another operator arrive; `None` until that is known. */
+  connected?: boolean,
+  /** Its own report that it does not sign. */
+  self_report?: SelfReport,
   /** Connection with it. */
   path: ConnectionPath,
   /** Whether it has opened a connection to this node since this node's start, which proves that it can. */
@@ -2602,6 +2650,8 @@ export type OperatorTerms = {
   announced?: FeeAnnouncement,
   /** ETH that its owner can withdraw. */
   earnings: string,
+  /** SSV tokens that its owner can withdraw. `None`: the contract has not answered. */
+  token_earnings: string | null,
   /** Whether it accepts only accounts that it has admitted. */
   is_private: boolean, };
 
@@ -2633,6 +2683,18 @@ export type OwnAbsenceRequest = {
   /** Its progress in a sentence. */
   sentence: string, };
 
+export type OwnMonth = {
+  /** The month, such as `2026-11`. */
+  month: string,
+  /** Its attestations. */
+  votes: OwnVotes, };
+
+export type OwnPart = { "kind": "unregistered" } | { "kind": "works" } | { "kind": "waits",
+  /** The cause as a sentence without its full stop. */
+  reason: string, } | { "kind": "fails",
+  /** The cause as a sentence without its full stop. */
+  reason: string, };
+
 export type OwnSeat = {
   /** Name that the other operators see. */
   nickname: string,
@@ -2643,6 +2705,14 @@ export type OwnSeat = {
   /** Additional relay through which they reach it, `/ip4/…/tcp/…/p2p/<id>`. Relays from the node's settings
  * are always used. Without any, the node uses those of the publisher of this program. */
   relay: string | null, };
+
+export type OwnVotes = {
+  /** It signed them. */
+  signed: number,
+  /** It did not sign them while other operators did, or while it was off or could not sign. */
+  missed: number,
+  /** It was ready, but no operator of the committee signed. */
+  undecided: number, };
 
 export type PeerAddresses = {
   /** The operator's number in the cluster. */
@@ -2996,6 +3066,16 @@ export type SeatCheckKind = "clock" | "disk" | "folder" | "version" | "reach";
 
 export type Secret = string;
 
+export type SelfReport = {
+  /** The reason. */
+  reason: IdleReason,
+  /** Expected end. */
+  until_ms: number | null,
+  /** Progress of its clients. */
+  percent: number | null,
+  /** All this as the end of a sentence that begins with the operator's name. */
+  text: string, };
+
 export type ServerMessage = { "hello": Hello } | { "reply": {
   /** Number of the call. */
   id: number,
@@ -3332,6 +3412,14 @@ export type SsvOperatorRequest = { "action": "create",
   /** New file. */
   file: string,
   /** Its password. */
+  password: string, } | { "action": "backup_with_settings",
+  /** New file. */
+  file: string,
+  /** Its password. */
+  password: string, } | { "action": "test_backup",
+  /** The backup. */
+  file: string,
+  /** Its password. */
   password: string, } | { "action": "prepare",
   /** Its effect. */
   change: OperatorChange, };
@@ -3358,7 +3446,19 @@ export type SsvOperatorView = {
   /** Its terms and earnings. `None`: the contract has not answered. */
   terms: OperatorTerms | null,
   /** Reason why the registry cannot be read, or is incomplete. */
-  problem: string | null, };
+  problem: string | null,
+  /** State of its registry, peers and signer. */
+  part: OwnPart,
+  /** TCP port for its peers. */
+  port: number,
+  /** UDP port for peer discovery. 0: discovery is off. */
+  discovery_port: number,
+  /** Number of further validators whose balance in the contract has run out. */
+  liquidated: number,
+  /** Those of them that its own account has registered. */
+  own_liquidated: Array<LiquidatedValidators>,
+  /** Its signatures in all committees. */
+  record: OperatorRecord, };
 
 export type SsvOperators = {
   /** Requested numbers. Empty: the operators with the most validators. */

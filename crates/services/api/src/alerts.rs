@@ -477,7 +477,7 @@ pub enum AlertKind {
     },
     /// The operator of this node finds no fault in its own part, but signs in none of its committees.
     SsvCommitteesFail,
-    /// The node cannot look for copies of the owner's key shares in SSV Network.
+    /// The node cannot look for copies of own key shares in SSV Network.
     SsvCopiesUnknown {
         /// The cause as a sentence without its full stop.
         reason: String,

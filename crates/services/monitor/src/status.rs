@@ -359,7 +359,9 @@ impl StatusTask {
             None => return,
             Some(DutyResult::Finished(record)) => {
                 self.alerts.signers(&record);
-                self.committees.count(&self.view, &record);
+                if counts(&record) {
+                    self.committees.count(&self.view, &record);
+                }
                 self.search_duties(std::iter::once(&record), now);
                 record
             }

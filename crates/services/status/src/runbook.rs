@@ -120,7 +120,8 @@ impl Situation<'_> {
     fn refuses(&self, reason: &str) -> Vec<RunbookStep> {
         let mut steps = vec![step(text!("runbook.reason", reason), None, None), self.clock()];
         let may_resume = |cluster: &ClusterView| cluster.slashed > 0 || cluster.signed_elsewhere > 0;
-        if self.cluster.is_none_or(may_resume) {
+        // An outage of an operator has no cluster, and nothing to resume.
+        if self.cluster.map_or(self.view.own_part().obstacle().is_none(), may_resume) {
             steps.push(step(text!("runbook.resumeIfKnown"), None, run(self.resume())));
         }
         steps.push(step(text!("runbook.signsAgain"), None, open(StepPlace::Log)));

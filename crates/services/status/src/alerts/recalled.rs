@@ -46,7 +46,9 @@ impl AlertEngine {
 
     /// Assigns an alert from before the start to the first finding with its subject.
     pub(super) fn adopt(&mut self, finding: &Finding) {
-        if !self.tracks.keys().any(|cause| matches!(cause, Cause::Recalled(_))) {
+        // This runs for each finding, and an operator with many committees has thousands.
+        let first_recalled = self.tracks.range(Cause::Recalled(String::new())..).next();
+        if !matches!(first_recalled, Some((Cause::Recalled(_), _))) {
             return;
         }
         let subject = finding.kind.subject(finding.cluster);

@@ -162,20 +162,7 @@ fn vote_that_no_operator_signed_counts_against_this_one_only_in_its_outage() {
     ] {
         let mut node = Node::new();
         node.operator().part = part;
-        let duty = DutyRecord {
-            cluster: node.register(1, CUSTOMER).id,
-            slot: Slot::new(1),
-            kind: DutyKind::Attester,
-            due_ms: HOUR_MS,
-            validator_count: 3,
-            validators: Vec::new(),
-            trace: Trace::default(),
-            leader: None,
-            round: None,
-            signers,
-            outcome: DutyOutcome::Sent,
-            on_chain: None,
-        };
+        let duty = attestation(node.register(1, CUSTOMER).id, HOUR_MS, signers);
         node.committees.count(&node.facts, &duty);
         assert_eq!(node.committees.unsaved, [(1, OwnVotes { signed, missed, undecided })].into(), "{duty:?}");
     }
@@ -235,6 +222,11 @@ impl Node {
         self.committees.show(&mut view);
         for _ in 0..minutes {
             self.now_ms += 60_000;
+            for cluster in &view.clusters {
+                let signers =
+                    cluster.seats.iter().filter(|seat| seat.connected == Some(true)).map(|seat| seat.number);
+                self.alerts.signers(&attestation(cluster.id, self.now_ms, signers.collect()));
+            }
             self.alerts.update(self.now_ms, &mut view);
             view.alerts = self.alerts.current();
             let open = view
@@ -270,4 +262,22 @@ fn seats(others: OperatorState) -> Vec<OperatorStatus> {
 fn stop(committee: &mut ClusterView) {
     committee.seats = seats(OperatorState::Offline);
     committee.strip.iter_mut().for_each(|duty| duty.mark = Mark::Missed);
+}
+
+/// Attestation of three validators.
+fn attestation(cluster: ClusterId, due_ms: u64, signers: Vec<u8>) -> DutyRecord {
+    DutyRecord {
+        cluster,
+        slot: Slot::new(1),
+        kind: DutyKind::Attester,
+        due_ms,
+        validator_count: 3,
+        validators: Vec::new(),
+        trace: Trace::default(),
+        leader: None,
+        round: None,
+        signers,
+        outcome: DutyOutcome::Sent,
+        on_chain: None,
+    }
 }

@@ -4,6 +4,7 @@ use hearth_ssv::contract::LeftOutBecause::{self, BoundTo, Mismatched};
 use hearth_ssv::contract::NetworkState;
 
 use super::network::{Folder, HONEST, Network, OWNER, Split, THIEF, key};
+use crate::own_part::Liquidated;
 
 /// Checks the roster of the first operator, which reads all events at once or restarts after each.
 fn assert_roster(network: &Network, signing: &[&Split], left_out: &[(&Split, LeftOutBecause)]) {
@@ -28,6 +29,20 @@ fn key_shares_that_do_not_give_their_key_bind_nothing_even_if_they_come_first() 
     network.register(THIEF, &copy);
     network.register(OWNER, &victim);
     assert_roster(&network, &[&victim], &[(&copy, Mismatched)]);
+}
+
+#[test]
+fn liquidated_validators_are_counted_and_those_of_the_own_account_are_named() {
+    let mut network = Network::new(1);
+    let folder = Folder::new(1);
+    for (account, expected) in [(THIEF, (1, vec![])), (OWNER, (2, vec![HONEST.to_vec()]))] {
+        let split = network.split();
+        network.register(account, &split);
+        network.set_active(account, &split, false);
+        folder.read(network.logs(), 0);
+        let Liquidated { validators, own } = Liquidated::of(&folder.state());
+        assert_eq!((validators, Vec::from_iter(own.into_iter().map(|own| own.operators))), expected);
+    }
 }
 
 // Shows: first-registration
