@@ -215,6 +215,8 @@ fn the_recorded_backup_is_tested_and_restored() {
     let from = [backup.to_str().unwrap(), "--passphrase-file", words.to_str().unwrap()];
     work.succeeds("backup", &[&["practise"], &from[..]].concat());
     work.succeeds("backup restore --yes --data-dir restored", &from);
+    let notes = json(&fs::read(work.path("restored/backup-notes.json")).unwrap());
+    assert!(notes["practised_ms"].is_u64(), "a restore counts as a test: {notes}");
     for name in ["cluster-lock.json", "charon-enr-private-key", "deposit-data.json"] {
         assert_eq!(
             fs::read(work.path("restored").join(name)).unwrap(),

@@ -1,13 +1,19 @@
 //! `hearth backup`.
 
+mod operator;
+
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::bail;
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
-use hearth_cluster::{BackupFacts, BackupNotes, back_up, restore, stated_lock_hash, test_backup};
-use hearth_home::folder::{LOCK, cluster_folders};
+use hearth_cluster::{BackupFacts, Restored, VerifyOptions, back_up, restore, stated_lock_hash, test_backup};
+use hearth_home::BackupNotes;
+use hearth_home::folder::{LOCK, cluster_folders, home_of};
+use hearth_ssv_node::backup::{is_backup, next_to};
+use hearth_ssv_node::folder::operator_folder;
+use hearth_text::text;
 
 use crate::data_folder::{cluster_folder, data_folder, no_cluster};
 use crate::given::path;
@@ -22,7 +28,9 @@ use crate::{output, secret};
 pub(crate) enum Command {
     /// Write an encrypted backup with the node key, the key shares, the cluster files and the settings.
     ///
-    /// The node can keep running. The program age (age-encryption.org) can open the file as well.
+    /// The node can keep running. The program age (age-encryption.org) can open the backup of a cluster as well.
+    ///
+    /// The key of an operator of SSV Network gets a second file, FILE.ssv-operator.json. Without a cluster, it is in FILE.
     Create(CreateArguments),
     /// Prove that each key share in a backup can be restored, without restoring it.
     #[command(visible_alias = "practise")]
@@ -31,6 +39,8 @@ pub(crate) enum Command {
     ///
     /// Do this only if the old node will never run again. The restored node waits for three epochs, about 20
     /// minutes, before it signs.
+    ///
+    /// The key of an operator of SSV Network can also go into the folder of a stopped node. It waits as after an import.
     Restore(RestoreArguments),
 }
 
@@ -114,26 +124,24 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
 fn create(arguments: &CreateArguments) -> anyhow::Result<ExitCode> {
     let CreateArguments { file, data_dir, passphrase, verify } = arguments;
     let data_dir = &cluster_folder(data_folder(data_dir.as_deref()))?;
-    if matches!(data_dir.join(LOCK).try_exists(), Ok(false)) {
+    let home = home_of(data_dir);
+    let has_cluster = !matches!(data_dir.join(LOCK).try_exists(), Ok(false));
+    let has_operator = operator_folder(home).is_some();
+    if !has_cluster && !has_operator {
         bail!("{}", no_cluster(data_dir));
     }
     warn_after_sudo(data_dir);
     let verify = verify.for_own(data_dir)?;
-    let installation = installation();
     let passphrase = passphrase.get(true)?;
-    let now_ms = now_ms();
-    let made = work("Opening the key shares", |progress| {
-        back_up(data_dir, file, &passphrase, &verify, &installation, now_ms, progress)
-            .map_err(anyhow::Error::from)
-    })??;
-    BackupNotes { made_ms: Some(now_ms), ..BackupNotes::of(data_dir) }.keep(data_dir);
-    output::line(format!("Wrote {}.\n{}", file.display(), describe(&made)));
-    output::line(made.sheet.map_or_else(
-        || "The emergency sheet was not written. To print it: hearth stake sheet VALIDATOR".into(),
-        |sheet| {
-            format!("Wrote {}. With it, the wallet of the withdrawal address can exit alone.", sheet.display())
-        },
-    ));
+
+    if has_cluster {
+        back_up_cluster(data_dir, file, &passphrase, &verify)?;
+    }
+    if has_operator {
+        let file = if has_cluster { next_to(file) } else { file.clone() };
+        operator::create(home, &file, &passphrase)?;
+    }
+
     // The test is noted in the folder of the node.
     let given = arguments.data_dir.as_deref();
     let folder = given.map(|folder| format!(" --data-dir {}", output::argument(folder))).unwrap_or_default();
@@ -145,11 +153,37 @@ fn create(arguments: &CreateArguments) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
+fn back_up_cluster(
+    data_dir: &Path,
+    file: &Path,
+    passphrase: &Secret,
+    verify: &VerifyOptions,
+) -> anyhow::Result<()> {
+    let installation = installation();
+    let now_ms = now_ms();
+    let made = work("Opening the key shares", |progress| {
+        back_up(data_dir, file, passphrase, verify, &installation, now_ms, progress)
+            .map_err(anyhow::Error::from)
+    })??;
+    BackupNotes { made_ms: Some(now_ms), ..BackupNotes::of(data_dir) }.keep(data_dir);
+    output::line(format!("Wrote {}.\n{}", file.display(), describe(&made)));
+    output::line(made.sheet.map_or_else(
+        || "The emergency sheet was not written. To print it: hearth stake sheet VALIDATOR".into(),
+        |sheet| {
+            format!("Wrote {}. With it, the wallet of the withdrawal address can exit alone.", sheet.display())
+        },
+    ));
+    Ok(())
+}
+
 fn run_test(arguments: &TestArguments) -> anyhow::Result<ExitCode> {
     let TestArguments { file, data_dir, passphrase, verify } = arguments;
     let data_dir = data_folder(data_dir.as_deref());
     let verify = verify.for_foreign(Path::new(""));
     let passphrase = passphrase.get(false)?;
+    if is_backup(file) {
+        return operator::test(home_of(&data_dir), file, &passphrase);
+    }
     let facts = work("Opening the key shares", |progress| {
         test_backup(file, &passphrase, &verify, progress).map_err(anyhow::Error::from)
     })??;
@@ -166,6 +200,10 @@ fn run_test(arguments: &TestArguments) -> anyhow::Result<ExitCode> {
                 .to_owned(),
         ]);
     }
+    let of_operator = next_to(file);
+    if of_operator.exists() {
+        return operator::test(home_of(&data_dir), &of_operator, &passphrase);
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -181,17 +219,40 @@ fn run_restore(arguments: &RestoreArguments) -> anyhow::Result<ExitCode> {
     let verify = verify.for_foreign(Path::new(""));
     let installation = installation();
     let passphrase = passphrase.get(false)?;
-    let facts = work("Opening the key shares", |progress| {
+    if is_backup(file) {
+        return operator::restore(home_of(data_dir), file, &passphrase);
+    }
+    let Restored { facts, node_settings } = work("Opening the key shares", |progress| {
         restore(file, data_dir, &passphrase, &verify, &installation, progress).map_err(anyhow::Error::from)
     })??;
+    let home = home_of(data_dir);
     output::line(format!(
         "Restored the backup to {}.\n{}\n\nThe node waits for three epochs after its first start, about 20 minutes, before it signs. The backup \
          does not\nhave the last messages that the old node signed. Start the node in the app, or with: hearth run --data-dir {}",
         data_dir.display(),
         describe(&facts),
-        output::argument(data_dir)
+        output::argument(home)
     ));
+    add_settings(home, &node_settings);
+    let of_operator = next_to(file);
+    if is_backup(&of_operator) && operator_folder(home).is_none() {
+        output::line(format!(
+            "\nThe old node also had an operator of SSV Network. Restore its key before the start:\n\n  hearth backup restore {} --data-dir {}",
+            output::argument(&of_operator),
+            output::argument(home)
+        ));
+    }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Adds the settings of the old node that a data folder lacks. Prints only their names, because addresses can
+/// contain secrets.
+fn add_settings(home: &Path, values: &toml::Table) {
+    match hearth_settings::add_missing(home, values) {
+        Ok((names, _)) if names.is_empty() => {}
+        Ok((names, _)) => output::line(format!("\nAdded to settings.toml: {}.", names.join(", "))),
+        Err(_) => output::warnings(&[text!("import.settingsNotAdded")]),
+    }
 }
 
 fn describe(facts: &BackupFacts) -> String {

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use hearth_home::{Installation, RollbackMarkerFile};
 use hearth_keystore::Password;
@@ -12,6 +13,7 @@ use hearth_ssv::{OperatorId, OperatorPrivateKey};
 use hearth_ssv_node::folder::{network_key, operator_folder};
 use hearth_ssv_node::select_roster;
 use hearth_ssv_registry::{Pace, Part, Reader, Registry, Source};
+use hearth_tests::{hearth, output_text};
 use hearth_types::{Epoch, LockHash, OperatorIndex, SigningRoot, Slot, ValidatorPubkey};
 use sha2::{Digest as _, Sha256};
 use tempfile::TempDir;
@@ -71,6 +73,27 @@ fn recorded_operator_has_its_keys_and_its_network() {
     assert_eq!(among_peers, text_of("ssv/folder/ssv-operator/network-key"));
     let settings = Settings::load(&operator.path("folder")).unwrap();
     assert_eq!(settings.ssv.network.map(|network| network.chain_id), Some(3_735_928));
+}
+
+#[test]
+fn recorded_backup_of_the_operator_is_restored_and_a_new_one_has_the_settings() {
+    let operator = Operator::new();
+    let backup = |verb: &[&str], file: &str, folder: &str| {
+        let mut command = Command::new(hearth());
+        command.current_dir(operator.path("")).env("HEARTH_STATE_DIR", operator.path("state"));
+        command.arg("backup").args(verb).args([file, "--data-dir", folder, "--passphrase-file"]);
+        let output = command.arg(recorded("passphrase.txt")).output().unwrap();
+        assert!(output.status.success(), "{}", output_text(&output));
+    };
+    backup(&["create"], "new.hearthbackup", "folder");
+    for (file, folder, has_settings) in [("key.json", "first", false), ("new.hearthbackup", "second", true)] {
+        backup(&["test"], file, "folder");
+        backup(&["restore", "--yes"], file, folder);
+        let home = operator.path(folder);
+        let key = open_operator_key(&operator_folder(&home).unwrap(), &operator.installation()).unwrap();
+        assert_eq!(key.public_key(), operator.key().public_key(), "{file}");
+        assert_eq!(Settings::load(&home).unwrap().ssv.network.is_some(), has_settings, "{file}");
+    }
 }
 
 #[test]

@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 use hearth_api::commands::StatusRequest;
 use hearth_api::keys::{
     ConfirmClientRequest, ConfirmLostShareRequest, DestroyOldSharesReply, DestroyOldSharesRequest,
-    KeyGeneration, KeySwitch, KeysReply, KeysRequest, OldKeyShare,
+    KeyGeneration, KeySwitch, KeysReply, KeysRequest, OldKeyShare, OperatorKeyFacts,
 };
 use hearth_api::view::NodeState;
 
@@ -162,14 +162,37 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 /// Replaces the list while the node opens its clusters, because it does not know their key shares yet.
 fn starting_text(keys: &KeysReply, state: &NodeState) -> Option<String> {
     match state {
-        NodeState::Starting { waiting_for } if keys.shares.is_empty() => Some(format!(
-            "The node is starting: {waiting_for}. It lists the key shares once it has opened its clusters."
-        )),
+        NodeState::Starting { waiting_for } if keys.shares.is_empty() && keys.operator_key.is_none() => {
+            Some(format!(
+                "The node is starting: {waiting_for}. It lists the key shares once it has opened its clusters."
+            ))
+        }
         _ => None,
     }
 }
 
 fn text(keys: &KeysReply, now_ms: u64) -> String {
+    match &keys.operator_key {
+        None => shares_text(keys, now_ms),
+        Some(key) if keys.shares.is_empty() => operator_text(key, now_ms),
+        Some(key) => format!("{}\n\n{}", shares_text(keys, now_ms), operator_text(key, now_ms)),
+    }
+}
+
+fn operator_text(key: &OperatorKeyFacts, now_ms: u64) -> String {
+    let when = |ms| moment(ms, now_ms);
+    let backup = match (key.backed_up_ms.map(when), key.tested_ms.map(when)) {
+        (None, _) => "no backup is known. Make one: hearth backup create FILE".to_owned(),
+        (Some(made), None) => format!("last backup: {made}. Test it: hearth backup test FILE"),
+        (Some(made), Some(tested)) => format!("last backup: {made}, last tested: {tested}"),
+    };
+    format!(
+        "SSV operator key in {}\n  opens only on this computer, and can never be replaced\n  {backup}",
+        key.folder
+    )
+}
+
+fn shares_text(keys: &KeysReply, now_ms: u64) -> String {
     let when = |ms: Option<u64>| ms.map_or_else(|| "never".to_owned(), |ms| moment(ms, now_ms));
     let opens = match (keys.sealed, keys.in_keychain) {
         (true, true) => "only on this computer, with a key in the keychain of the system",
@@ -263,6 +286,17 @@ mod tests {
         assert!(text.contains("starting: opening the key shares."), "{text}");
         assert_eq!(starting_text(&known, &starting), None, "it waits for its beacon node");
         assert_eq!(starting_text(&KeysReply::default(), &NodeState::Running), None, "it has no cluster");
+    }
+
+    #[test]
+    fn operator_key_is_listed_with_and_without_a_cluster() {
+        let mut keys = KeysReply { operator_key: Some(OperatorKeyFacts::default()), ..KeysReply::default() };
+        let alone = text(&keys, 0);
+        assert!(alone.starts_with("SSV operator key") && alone.contains("hearth backup create"), "{alone}");
+        keys.shares
+            .push(KeyShare { validator: ValidatorPubkey::new([1; 48]), share: ValidatorPubkey::new([2; 48]) });
+        let both = text(&keys, 0);
+        assert!(both.starts_with("Key shares of") && both.ends_with(&alone), "{both}");
     }
 
     #[test]

@@ -12,18 +12,18 @@ mod document;
 use std::path::{Path, PathBuf};
 
 use age::secrecy::SecretString;
-use document::{CheckedDocument, Document, gather};
+use document::{CheckedDocument, Document, gather, settings_in};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::secret::Secret;
 use hearth_files::passphrase::{UnclearPassphrase, readings, words};
-use hearth_files::state::{BACKUP_NOTES, PREVIOUS, SWITCH_STEPS, StateFile};
-use hearth_home::Installation;
+use hearth_files::state::{PREVIOUS, SWITCH_STEPS};
 use hearth_home::draft::{Draft, Unwritable, put, put_whole, refuse_occupied};
-use hearth_home::folder::{BACKUP_MARK, LOCK, RESTORED};
+use hearth_home::folder::{BACKUP_MARK, LOCK, RESTORED, home_of};
+use hearth_home::{BackupNotes, Installation, clock};
+use hearth_settings::{add_missing, portable};
 use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, LoadError, Passwords, WriteError};
 use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex};
-use serde::{Deserialize, Serialize};
 use thiserror::Error;
 use zeroize::Zeroizing;
 
@@ -114,6 +114,14 @@ pub struct BackupFacts {
     pub sheet: Option<PathBuf>,
 }
 
+/// A restored cluster.
+pub struct Restored {
+    /// Facts about its backup.
+    pub facts: BackupFacts,
+    /// Settings of its old node, for the caller to add to the new one. They can contain secrets.
+    pub node_settings: toml::Table,
+}
+
 /// Progress callback: opened key shares and their total. Returns `false` to stop.
 type Opened<'a> = &'a mut dyn FnMut(u64, u64) -> bool;
 
@@ -134,7 +142,10 @@ pub fn back_up(
     if passphrase.chars().count() < SHORTEST {
         return Err(BackupError::WeakPassphrase);
     }
-    let document = gather(folder, options, installation, now_ms)?;
+    let mut document = gather(folder, options, installation, now_ms)?;
+    if home_of(folder) != folder {
+        document.node_settings = Some(settings_in(home_of(folder))?.unwrap_or_default());
+    }
     let whole = document.check(folder, options, 0, opened)?;
     let sealed = seal(&whole.document, &passphrase).map_err(|reason| malformed(to, reason))?;
     put_whole(to, &sealed, 0o600)?;
@@ -161,7 +172,7 @@ pub fn test_backup(
 
 /// Restores a backup to the data directory `to`, which must be absent or empty. The passwords are sealed to
 /// this computer. The node waits some epochs before it signs, because the latest signatures of the lost one are
-/// unknown.
+/// unknown. The backup counts as tested.
 pub fn restore(
     file: &Path,
     to: &Path,
@@ -169,7 +180,7 @@ pub fn restore(
     options: &VerifyOptions,
     installation: &Installation,
     opened: Opened<'_>,
-) -> Result<BackupFacts, BackupError> {
+) -> Result<Restored, BackupError> {
     refuse_occupied(to).map_err(BackupError::Occupied)?;
     let whole = unseal(file, passphrase, options, opened)?;
     let draft = Draft::of(to)?;
@@ -178,9 +189,7 @@ pub fn restore(
     for (name, content) in &whole.document.files {
         put(&folder.join(name), content.as_bytes(), if name == LOCK { 0o400 } else { 0o444 })?;
     }
-    if let Some(settings) = &whole.document.settings {
-        put(&folder.join(hearth_settings::FILE_NAME), settings.as_bytes(), 0o600)?;
-    }
+    let node_settings = restore_settings(&whole.document, &folder, home_of(to) != to)?;
     let key = installation.sealing_key().map_err(OpenClusterError::from)?;
     let keystores = KeystoreFolder { folder: &folder.join(FOLDER_NAME), passwords: Passwords::Sealed(&key) };
     whole.keys.put(keystores, &mut rand::rng())?;
@@ -191,8 +200,24 @@ pub fn restore(
         put(&folder.join(SWITCH_STEPS), steps, 0o600)?;
     }
     put(&folder.join(RESTORED), BACKUP_MARK, 0o600)?;
+    BackupNotes { made_ms: Some(whole.facts.made_ms), tested_ms: Some(clock::now().get()) }.keep(&folder);
     draft.publish_folder(&folder, to, LOCK)?;
-    Ok(whole.facts)
+    Ok(Restored { facts: whole.facts, node_settings })
+}
+
+/// Writes the settings of the cluster, and returns those for its node. `is_nested`: the node has a file of its own.
+fn restore_settings(document: &Document, folder: &Path, is_nested: bool) -> Result<toml::Table, BackupError> {
+    if let Some(settings) = &document.settings {
+        put(&folder.join(hearth_settings::FILE_NAME), settings.as_bytes(), 0o600)?;
+    }
+    // Invalid settings must not cost the key shares. They stay unchanged, and the node names the fault.
+    let _adapted = match &document.node_settings {
+        Some(of_node) => add_missing(folder, &portable::of_cluster(of_node)).map(drop),
+        None if is_nested => portable::remove_clients(folder),
+        None => Ok(()),
+    };
+    let of_node = document.node_settings.as_deref().or(document.settings.as_deref());
+    Ok(portable::of_node(of_node.unwrap_or_default()))
 }
 
 /// Checks that the node key and the keystores in the folder of a cluster can be read, and their passwords opened.
@@ -284,31 +309,6 @@ pub fn read_any(bytes: &[u8], passphrase: &Secret) -> [Result<(), BackupError>; 
     let file = Path::new("backup");
     let inside = |text: &[u8]| read_document(file, text)?.fit(file, &VerifyOptions::default()).map(drop);
     [open(file, bytes, passphrase, 4).and_then(|(text, _)| inside(&text)), inside(bytes)]
-}
-
-/// Times of the last backup of a folder and of its last test.
-#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(default)]
-pub struct BackupNotes {
-    /// Time of the last backup, in milliseconds since 1970.
-    pub made_ms: Option<u64>,
-    /// Time of the last test, in milliseconds since 1970.
-    #[serde(rename = "practised_ms")]
-    pub tested_ms: Option<u64>,
-}
-
-impl BackupNotes {
-    /// Reads the notes of a folder. They are empty if the file is absent or damaged.
-    pub fn of(folder: &Path) -> Self {
-        StateFile::new(folder, BACKUP_NOTES).load().unwrap_or_default()
-    }
-
-    /// Writes the notes. If this fails, the owner only gets an unneeded reminder.
-    pub fn keep(self, folder: &Path) {
-        if let Err(error) = StateFile::new(folder, BACKUP_NOTES).write(&self) {
-            tracing::warn!(%error, "cannot store the backup time");
-        }
-    }
 }
 
 impl From<BackupError> for UiError {
@@ -432,14 +432,16 @@ mod tests {
         let file = world.path("b.hearthbackup");
         let restored =
             restore(&file, &to, &PASSPHRASE.into(), &world.options, &elsewhere, &mut |_, _| true).unwrap();
-        assert_eq!(restored, made);
+        assert_eq!(restored.facts, made);
+        let notes = BackupNotes::of(&to);
+        assert!(notes.made_ms == Some(7) && notes.tested_ms.is_some(), "a restore is a test: {notes:?}");
         let folder = DataFolder::open(&to).unwrap();
         let member = ClusterMember::open(&folder, &world.options, &elsewhere, |_| {}).unwrap();
         assert_eq!((member.lock_hash, member.keyring.validators().len()), (made.lock_hash, 2));
         assert!(!to.join("slashing.sqlite").exists() && to.join(RESTORED).exists());
         assert!(!to.join(FOLDER_NAME).join("keystore-insecure-0.txt").exists(), "passwords are sealed");
         let again = restore(&file, &to, &PASSPHRASE.into(), &world.options, &elsewhere, &mut |_, _| true);
-        let again = again.unwrap_err();
+        let again = again.map(drop).unwrap_err();
         assert!(
             matches!(again, BackupError::Occupied(_)) && again.to_string().contains("move the folder away")
         );
@@ -563,7 +565,7 @@ mod tests {
         let world = world();
         let state = world.installation("state");
         type Change = fn(&mut Document);
-        let changes: [(&str, Change); 8] = [
+        let changes: [(&str, Change); 9] = [
             ("another format", |document| document.hearth_backup = 2),
             ("another key", |document| document.identity = "11".repeat(32)),
             ("no lock", |document| drop(document.files.remove(LOCK))),
@@ -574,6 +576,7 @@ mod tests {
                 document.files.insert("deposit-data/../../outside.json".into(), String::new());
             }),
             ("settings that would fill the memory", |document| document.settings = Some("a.".repeat(9_000))),
+            ("such settings of the node", |document| document.node_settings = Some("a.".repeat(9_000))),
             ("a missing key share", |document| drop(document.keystores.pop())),
             ("the same key share twice", |document| {
                 let first = document.keystores[0].keystore.clone();

@@ -256,13 +256,14 @@ pub(crate) fn bytes_for(key_shares: usize) -> u64 {
 
 #[cfg(test)]
 pub(crate) mod tests {
+    use hearth_home::BackupNotes;
     use std::fs;
 
     use hearth_crypto::k1::NodeKey;
     use hearth_types::ForkVersion;
 
     use super::*;
-    use crate::{BackupNotes, Creation, Keys};
+    use crate::{Creation, Keys};
 
     fn key() -> SealingKey {
         let place = tempfile::tempdir().unwrap();

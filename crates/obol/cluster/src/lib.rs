@@ -69,7 +69,7 @@ pub use activation::{ExpectedStart, QueueState};
 #[doc(hidden)]
 pub use backup::read_any as read_any_backup;
 pub use backup::{
-    BackupError, BackupFacts, BackupNotes, back_up, check_key_files, has_usable_keys, restore, test_backup,
+    BackupError, BackupFacts, Restored, back_up, check_key_files, has_usable_keys, restore, test_backup,
 };
 pub use change::{
     Change, ChangeError, ChangeMember, ChangePlan, ChangeRefusal, NewValidators, Participant, Removal, Role,

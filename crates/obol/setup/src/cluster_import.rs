@@ -7,13 +7,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::keys::{ImportCharonRequest, NewClusterReply, RestoreBackupRequest};
 use hearth_cluster::{
-    BackupFacts, ClientHistory, ClusterFileError, ImportError, Imported, VerifyOptions, has_usable_keys,
-    hide_lock, import_charon, restore, stated_lock_hash, test_backup,
+    BackupFacts, ClientHistory, ClusterFileError, ImportError, Imported, Restored, VerifyOptions,
+    has_usable_keys, hide_lock, import_charon, restore, stated_lock_hash, test_backup,
 };
 use hearth_home::Installation;
 use hearth_home::folder::{CLUSTERS, DataFolder, FolderError, LOCK, cluster_folders};
 use hearth_runtime::{absolute, run_blocking};
-use hearth_settings::testnet_described_in;
+use hearth_settings::{SettingsHandle, testnet_described_in};
 use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex};
 use tokio::sync::{Mutex, Notify};
@@ -66,7 +66,12 @@ impl ClusterImporter {
     }
 
     /// Restores a backup on a computer that replaces a lost one, or has lost its key shares.
-    pub async fn bring_back(&self, request: RestoreBackupRequest) -> Result<NewClusterReply, UiError> {
+    /// Adds the settings of the old node that `settings` lack.
+    pub async fn bring_back(
+        &self,
+        request: RestoreBackupRequest,
+        settings: SettingsHandle,
+    ) -> Result<NewClusterReply, UiError> {
         let RestoreBackupRequest { path, passphrase, confirmed } = request;
         refuse_unless(confirmed, text!("import.confirmBackup"))?;
         let path = absolute(&path)?;
@@ -75,9 +80,15 @@ impl ClusterImporter {
             // Opened before anything is written, to learn which cluster it belongs to.
             let facts = test_backup(&path, &passphrase, options, &mut |_, _| true)?;
             let Place { folder, replaced } = inner.place_for(facts.lock_hash)?;
-            let facts = restore(&path, &folder, &passphrase, options, installation, &mut |_, _| true)?;
+            let Restored { facts, node_settings } =
+                restore(&path, &folder, &passphrase, options, installation, &mut |_, _| true)?;
             let BackupFacts { name, lock_hash, operator, validators, .. } = facts;
-            Ok(ImportedCluster { folder, name, lock_hash, operator, validators, warnings: hide(&replaced) })
+            let mut warnings = hide(&replaced);
+            let settings = settings.add_missing_now(&node_settings).unwrap_or_else(|_| {
+                warnings.push(text!("import.settingsNotAdded"));
+                Vec::new()
+            });
+            Ok(ImportedCluster { folder, name, lock_hash, operator, validators, settings, warnings })
         })
         .await
     }
@@ -99,7 +110,15 @@ impl ClusterImporter {
             let imported = import_charon(&path, &folder, history, &options, &inner.installation, progress)?;
             let Imported { lock_hash, name, operator, validators, mut warnings, .. } = imported;
             warnings.extend(hide(&replaced));
-            Ok(ImportedCluster { folder, name, lock_hash, operator, validators, warnings })
+            Ok(ImportedCluster {
+                folder,
+                name,
+                lock_hash,
+                operator,
+                validators,
+                warnings,
+                settings: Vec::new(),
+            })
         })
         .await
     }
@@ -116,7 +135,7 @@ impl ClusterImporter {
             ErrorCode::Unwritable => UiError { remedy: text!("settings.notStored"), ..error },
             _ => error,
         });
-        let ImportedCluster { folder, name, lock_hash, operator, validators, warnings } = imported?;
+        let ImportedCluster { folder, name, lock_hash, operator, validators, warnings, settings } = imported?;
         self.report_import();
         Ok(NewClusterReply {
             folder: folder.display().to_string(),
@@ -126,6 +145,7 @@ impl ClusterImporter {
             validators: u32::try_from(validators).unwrap_or(u32::MAX),
             warnings,
             restart_needed: false,
+            settings,
         })
     }
 }
@@ -159,6 +179,8 @@ struct ImportedCluster {
     operator: OperatorIndex,
     validators: usize,
     warnings: Vec<String>,
+    /// Names of the settings that the node got with it.
+    settings: Vec<String>,
 }
 
 /// Place for an imported cluster.
@@ -242,7 +264,10 @@ mod tests {
             let importer = ClusterImporter::new(&home, options.clone(), installation(name));
             let path = file.display().to_string();
             importer
-                .bring_back(RestoreBackupRequest { path, passphrase: PASSPHRASE.into(), confirmed: true })
+                .bring_back(
+                    RestoreBackupRequest { path, passphrase: PASSPHRASE.into(), confirmed: true },
+                    SettingsHandle::new(&home, Settings::default()),
+                )
                 .await
         };
         let first = restore_at("old").await.unwrap();
@@ -254,6 +279,43 @@ mod tests {
         assert_eq!((second.cluster, second.warnings.len()), (first.cluster, 0));
         assert_eq!(cluster_folders(&home).unwrap(), [PathBuf::from(&second.folder)]);
         assert!(Path::new(&first.folder).join("validator_keys").exists(), "nothing is deleted");
+    }
+
+    #[tokio::test]
+    async fn restored_node_has_its_name_and_clients_unless_the_owner_chose_others() {
+        let place = tempfile::tempdir().unwrap();
+        let installation = Arc::new(Installation::at(place.path().join("state")));
+        let creation = Creation::for_tests(&place.path().join("made"), 4, ForkVersion::new([0, 0xde, 0x30, 1]));
+        let first = create_cluster(&creation, Keys::Fresh(1), &mut |_, _| true).unwrap().folders.remove(0);
+        let options = VerifyOptions::of(&Settings::load(&first).unwrap());
+        let old = "nickname = 'Maya'\nbeacon-nodes = ['http://old.example/secret']\nexecution-client = 'http://old.example'";
+        hearth_settings::add_missing(&first, &old.parse().unwrap()).unwrap();
+
+        // The first backup is of a data folder, and the second one of a folder in `clusters`.
+        let mut folder = first;
+        for (name, own) in [("second", "execution-client = 'http://new.example'"), ("third", "")] {
+            let home = place.path().join(name);
+            let file = home.with_extension("hearthbackup");
+            back_up(&folder, &file, &PASSPHRASE.into(), &options, &installation, 7, &mut |_, _| true).unwrap();
+            std::fs::create_dir(&home).unwrap();
+            std::fs::write(home.join(hearth_settings::FILE_NAME), own).unwrap();
+            let settings = SettingsHandle::new(&home, Settings::load(&home).unwrap());
+            settings.set_waiting(true);
+
+            let importer = ClusterImporter::new(&home, options.clone(), Arc::clone(&installation));
+            let path = file.display().to_string();
+            let request = RestoreBackupRequest { path, passphrase: PASSPHRASE.into(), confirmed: true };
+            let reply = importer.bring_back(request, settings.clone()).await.unwrap();
+            assert!(
+                reply.settings.contains(&"beacon-nodes".into()) && !format!("{reply:?}").contains("secret")
+            );
+
+            folder = reply.folder.into();
+            let restored = settings.in_effect().of_cluster(&folder).unwrap();
+            assert_eq!(settings.in_effect().nickname, "Maya", "{name}");
+            assert_eq!(restored.beacon_nodes, ["http://old.example/secret"], "{name}");
+            assert_eq!(restored.execution_client.as_deref(), Some("http://new.example"), "{name}");
+        }
     }
 
     #[test]

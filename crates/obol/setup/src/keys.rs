@@ -10,10 +10,8 @@ use hearth_api::keys::{
     DestroyOldSharesRequest, KeyShare, KeysReply, TestBackupRequest,
 };
 use hearth_api::secret::Secret;
-use hearth_cluster::{
-    BackupFacts, BackupNotes, VerifyOptions, back_up, checked_deposits, known_backups, test_backup,
-};
-use hearth_home::{Installation, clock};
+use hearth_cluster::{BackupFacts, VerifyOptions, back_up, checked_deposits, known_backups, test_backup};
+use hearth_home::{BackupNotes, Installation, clock};
 use hearth_runtime::{absolute, run_blocking};
 use hearth_signer::folder::{FOLDER_NAME, is_sealed};
 use hearth_slashing_data::ClusterKeys;
@@ -72,6 +70,7 @@ impl KeysHandle {
                 tested_ms: notes.tested_ms,
                 in_keychain: inner.installation.is_in_keychain(),
                 backups: old_keys::paths(&known_backups(&inner.folder)),
+                operator_key: None,
                 earlier: old_keys::earlier(&inner.folder),
                 switch: inner.cluster.as_ref().and_then(|(id, _)| old_keys::waiting(&inner.folder, *id)),
             })

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::keys::{DestroyOldSharesReply, KeyGeneration, KeySwitch, OldKeyShare};
 use hearth_cluster::{
-    BackupNotes, LONGEST_SWITCH_MS, LostKeyShare, OldGeneration, PreviousOperator, StoredChange,
-    destroy_key_shares, destroy_unused_changes, known_backups, waiting_change_of,
+    LONGEST_SWITCH_MS, LostKeyShare, OldGeneration, PreviousOperator, StoredChange, destroy_key_shares,
+    destroy_unused_changes, known_backups, waiting_change_of,
 };
-use hearth_home::{Installation, clock};
+use hearth_home::{BackupNotes, Installation, clock};
 use hearth_obol::wire::switch::SignedSwitch;
 use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex, ShareIndex, UnixMillis};

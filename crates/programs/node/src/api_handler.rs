@@ -1,5 +1,6 @@
 //! Handler of requests over the local socket.
 
+mod backups;
 mod copies;
 mod new_keys;
 
@@ -327,11 +328,7 @@ impl Handler for ApiHandler {
     }
 
     async fn keys(&self, request: KeysRequest) -> Result<KeysReply, UiError> {
-        if let Some(left_out) = self.clusters.kept(request.cluster) {
-            return left_out.show().await;
-        }
-        let keys = self.clusters.keys_or_none(request.cluster)?.show().await?;
-        self.complete_keys(keys, request.cluster).await
+        self.all_keys(request.cluster).await
     }
 
     async fn confirm_client(&self, request: ConfirmClientRequest) -> Result<KeysReply, UiError> {
@@ -360,12 +357,13 @@ impl Handler for ApiHandler {
     }
 
     async fn practise_restore(&self, request: TestBackupRequest) -> Result<BackupReply, UiError> {
+        backups::refuse_operator_backup(&request.path).await?;
         let left_out = self.clusters.kept(request.cluster);
         left_out.map_or_else(|| self.clusters.keys_or_none(request.cluster), Ok)?.test_backup(request).await
     }
 
     async fn bring_back(&self, request: RestoreBackupRequest) -> Result<NewClusterReply, UiError> {
-        self.importer.bring_back(request).await
+        self.restore_cluster(request).await
     }
 
     async fn move_in(&self, request: ImportCharonRequest) -> Result<NewClusterReply, UiError> {

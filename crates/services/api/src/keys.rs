@@ -43,6 +43,22 @@ pub struct KeysReply {
     /// New key shares that wait for the operators.
     #[serde(default)]
     pub switch: Option<KeySwitch>,
+    /// Key of the node's operator of SSV Network. It belongs to no cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub operator_key: Option<OperatorKeyFacts>,
+}
+
+/// Public data of an operator key.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct OperatorKeyFacts {
+    /// Its folder.
+    pub folder: String,
+    /// Time of the latest backup, as far as this folder has a record of it.
+    pub backed_up_ms: Option<u64>,
+    /// Time of the latest backup test.
+    pub tested_ms: Option<u64>,
 }
 
 /// Key shares that were replaced. Any `needed` of them always give the validator keys.
@@ -250,6 +266,9 @@ pub struct NewClusterReply {
     pub warnings: Vec<String>,
     /// Whether the node must restart before it performs the cluster's duties.
     pub restart_needed: bool,
+    /// Names of the settings that a restore has added to those of the node.
+    #[serde(default)]
+    pub settings: Vec<String>,
 }
 
 /// Content of a backup.

@@ -225,6 +225,22 @@ pub enum SsvOperatorRequest {
         #[cfg_attr(test, ts(type = "string"))]
         password: Secret,
     },
+    /// Write a backup of the key and of the settings of the node.
+    BackupWithSettings {
+        /// New file.
+        file: String,
+        /// Its password.
+        #[cfg_attr(test, ts(type = "string"))]
+        password: Secret,
+    },
+    /// Check that a backup opens, and has the key of this operator.
+    TestBackup {
+        /// The backup.
+        file: String,
+        /// Its password.
+        #[cfg_attr(test, ts(type = "string"))]
+        password: Secret,
+    },
     /// Prepare a transaction.
     Prepare {
         /// Its effect.

@@ -13,7 +13,7 @@ use hearth_text::text;
 use hearth_types::typed::{bare, items};
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, value};
 
-use crate::settings::{FILE_NAME, Settings, read_text};
+use crate::settings::{FILE_NAME, Settings, check_size, read_text};
 
 /// Longest nickname, in bytes. Source: Charon's limit.
 const NICKNAME_BYTES: usize = 32;
@@ -38,13 +38,16 @@ pub(crate) fn change(folder: &Path, request: &ChangeSettingsRequest) -> Result<S
 }
 
 /// Adds the values that the file lacks. Returns their names, and the new settings.
-pub(crate) fn add_missing(folder: &Path, values: &toml::Table) -> Result<(Vec<String>, Settings), UiError> {
+pub fn add_missing(folder: &Path, values: &toml::Table) -> Result<(Vec<String>, Settings), UiError> {
     fn merge(own: &mut dyn TableLike, other: &dyn TableLike, prefix: &str, added: &mut Vec<String>) {
         for (name, item) in other.iter() {
+            if is_placeholder(name, item) {
+                continue;
+            }
             if let Some(inner) = item.as_table_like() {
                 let own = own.entry(name).or_insert_with(toml_edit::table).as_table_like_mut();
-                own.into_iter().for_each(|own| merge(own, inner, &format!("{name}."), added));
-            } else if !own.contains_key(name) {
+                own.into_iter().for_each(|own| merge(own, inner, &format!("{prefix}{name}."), added));
+            } else if own.get(name).is_none_or(|item| is_placeholder(name, item)) {
                 own.insert(name, item.clone());
                 added.push(format!("{prefix}{name}"));
             }
@@ -57,9 +60,26 @@ pub(crate) fn add_missing(folder: &Path, values: &toml::Table) -> Result<(Vec<St
     let settings = rewrite(folder, |text, _| {
         let mut file = read(text)?;
         merge(file.as_table_mut(), read(&values.to_string())?.as_table(), "", &mut added);
-        Ok(file.to_string())
+        let text = file.to_string();
+        check_size(&text).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+        Ok(text)
     })?;
+    // There can be thousands of labels.
+    for name in added.iter_mut().filter(|name| name.starts_with("labels.")) {
+        name.truncate("labels".len());
+    }
+    added.dedup();
     Ok((added, settings))
+}
+
+/// Whether a value is no choice of the owner. Other empty values are one: they turn something off.
+fn is_placeholder(name: &str, item: &Item) -> bool {
+    match name {
+        // A cluster without relays uses those of its node.
+        "beacon-nodes" | "relays" => item.as_array().is_some_and(Array::is_empty),
+        "nickname" => item.as_str() == Some(""),
+        _ => false,
+    }
 }
 
 /// Replaces the text of the file. `changed` gets the present text and its settings.

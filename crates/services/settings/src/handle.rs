@@ -13,6 +13,7 @@ use tokio::sync::Notify;
 
 use crate::file::{add_missing, change, read, without_secret};
 use crate::obol_relays::{OBOL_RELAYS, relay_learns};
+use crate::portable::apply_added;
 use crate::settings::{FILE_NAME, Settings};
 
 /// Shows and changes the settings of a node. Cheap to clone.
@@ -124,30 +125,29 @@ impl SettingsHandle {
         run_blocking(move || handle.change_now(request)).await
     }
 
-    /// Adds those of an operator's settings that the file lacks. Returns their names. A waiting node applies them at once.
+    /// Adds the imported or restored settings that the file lacks. Returns their names. A waiting node applies them at once.
     pub async fn add_missing(&self, values: toml::Table) -> Result<Vec<String>, UiError> {
+        let handle = self.clone();
+        run_blocking(move || handle.add_missing_now(&values)).await
+    }
+
+    /// Same as [`Self::add_missing`]. Blocks.
+    pub fn add_missing_now(&self, values: &toml::Table) -> Result<Vec<String>, UiError> {
         if values.is_empty() {
             return Ok(Vec::new());
         }
-        let handle = self.clone();
-        run_blocking(move || {
-            let _turn = handle.0.changing.lock().unwrap_or_else(PoisonError::into_inner);
-            let (added, new) = add_missing(&handle.0.folder, &values)?;
-            let in_effect = &mut handle.state().in_effect;
-            for name in added.iter().filter(|_| in_effect.wait_for_cluster).collect::<Vec<_>>() {
-                match name.as_str() {
-                    "beacon-nodes" => in_effect.beacon_nodes.clone_from(&new.beacon_nodes),
-                    "builders" => in_effect.builders |= new.builders,
-                    "gas-limit" => in_effect.gas_limit = in_effect.gas_limit.or(new.gas_limit),
-                    "graffiti" if in_effect.graffiti == Settings::default().graffiti => {
-                        in_effect.graffiti.clone_from(&new.graffiti)
-                    }
-                    _ => in_effect.ssv.clone_from(&new.ssv),
-                }
+        let _turn = self.0.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let (added, new) = add_missing(&self.0.folder, values)?;
+
+        let in_effect = &mut self.state().in_effect;
+        if in_effect.wait_for_cluster {
+            let lacked_beacon_node = in_effect.beacon_nodes.is_empty();
+            added.iter().for_each(|name| apply_added(in_effect, name, &new));
+            if lacked_beacon_node && !in_effect.beacon_nodes.is_empty() {
+                self.0.changed.notify_waiters();
             }
-            Ok::<_, UiError>(added)
-        })
-        .await
+        }
+        Ok(added)
     }
 
     /// Changes the file, then the settings in effect. Blocks.

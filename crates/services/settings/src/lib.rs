@@ -6,6 +6,7 @@
 //! file                changes of the file
 //! handle              settings of a running node, shown and changed
 //! display             names of validators and links to an explorer, in the same file
+//! portable            settings that a backup takes to another computer
 //! obol_relays         public relays that the settings offer
 //! ```
 //!
@@ -18,12 +19,13 @@ mod file;
 pub mod fuzz;
 mod handle;
 pub mod obol_relays;
+pub mod portable;
 mod settings;
 mod testnet;
 
 pub use check::check_settings;
 pub use display::DisplayHandle;
-pub use file::{rewrite, url_remedy};
+pub use file::{add_missing, rewrite, url_remedy};
 pub use handle::SettingsHandle;
 pub use settings::{
     FILE_NAME, PROPOSER_CONFIG, PrivateSsvNetwork, Settings, SettingsError, SsvSettings, TooLarge, builders_at,

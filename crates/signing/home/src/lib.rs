@@ -7,6 +7,7 @@
 //! history_start  what a folder shows about its signing history before it is opened
 //! rollback_marker  newest state of a signing history, outside of its folder
 //! damage         damaged files that only the operator can restore
+//! backup_notes   times of the last backup and of its test
 //! draft          atomic creation of folders
 //! resolve_path   paths that a person types
 //! clock          time and time zone
@@ -14,6 +15,7 @@
 //!
 //! All functions block. This crate knows no protocol, no network and no async runtime, so the signer can use it.
 
+mod backup_notes;
 pub mod clock;
 mod damage;
 pub mod draft;
@@ -24,6 +26,7 @@ pub mod key_shares;
 mod resolve_path;
 mod rollback_marker;
 
+pub use backup_notes::BackupNotes;
 pub use damage::{DamagedFile, find as find_damaged};
 pub use history_start::{after_last_signer, gap_before_first_start};
 pub use installation::{

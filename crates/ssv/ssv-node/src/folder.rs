@@ -2,9 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_files::write::{create, replace_private};
+use hearth_files::write::replace_private;
 use hearth_home::Installation;
-use hearth_keystore::{Cost, Password};
 use hearth_signer_process::{OPERATOR_KEY, open_operator_key, seal_operator_key};
 use hearth_ssv::{OperatorPrivateKey, OperatorPublicKey};
 
@@ -67,12 +66,6 @@ pub fn add_operator(
     files.into_iter().try_for_each(|(name, bytes)| {
         replace_private(&folder.join(name), bytes).map_err(of_file(folder.join(name)))
     })
-}
-
-/// Writes the key to a new file under a password, in the format that all programs of the network read.
-pub(crate) fn write_backup(key: &OperatorPrivateKey, password: &str, path: &Path) -> Result<(), OperatorError> {
-    let json = key.seal(&Password::new(password), Cost::Standard, &mut rand::rng()).map_err(refused)?;
-    create(path, json.as_bytes(), 0o600).map_err(of_file(path))
 }
 
 /// Key of the node among its peers, made if it is missing or damaged.

@@ -11,7 +11,7 @@ use thiserror::Error;
 use zeroize::Zeroizing;
 
 /// Size limit of a file with an operator key. A sealed one has 4 KiB.
-const MAX_KEY_BYTES: u64 = 64 << 10;
+pub(crate) const MAX_KEY_BYTES: u64 = 64 << 10;
 
 /// Reason why a file gives no operator key.
 #[derive(Debug, Error)]
@@ -51,6 +51,11 @@ impl OperatorKeyFile {
     /// Whether the key needs a password.
     pub fn is_sealed(&self) -> bool {
         self.content.trim_start().starts_with('{')
+    }
+
+    /// Member of a sealed file, as JSON.
+    pub(crate) fn member(&self, name: &str) -> Option<String> {
+        Some(serde_json::from_str::<serde_json::Value>(&self.content).ok()?.get(name)?.to_string())
     }
 
     /// The key. `password` is used only if the key is sealed.

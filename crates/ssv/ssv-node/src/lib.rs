@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! folder        files of an operator, and its key
+//! backup        writes, tests and restores the backup of that key
 //! start         opens the signer, and starts the parts below
 //! registry      acts on the events of the contract; roster selects the key shares, first_epochs stores their starts
 //! chain_facts   duties of other committees, for the validation of their messages
@@ -24,6 +25,7 @@
 //! Invariants: only the signer has the operator key. No duty begins unless the registry is recent and has no gap.
 //! A key share is in the roster only for the validator that it is bound to.
 
+pub mod backup;
 mod block_votes;
 mod ceremony_server;
 mod chain_facts;

@@ -13,14 +13,12 @@ use hearth_ssv::{OperatorId, OperatorPrivateKey};
 use hearth_text::text;
 use toml::Table;
 
+use crate::backup::{self, OperatorBackup};
 use crate::error::{OperatorError, refused};
-use crate::folder::{add_operator, operator_folder, private_key, public_key, write_backup};
+use crate::folder::{add_operator, operator_folder, private_key, public_key};
 use crate::key_file::{KeyFileError, OperatorKeyFile};
 use crate::moving_in::NodeConfig;
 use crate::transactions::prepare;
-
-/// Fewest characters in the password of a backup.
-const MIN_CHARACTERS: usize = 12;
 
 /// Result of a request.
 pub struct Answer {
@@ -42,10 +40,12 @@ impl Arrival {
     /// Names the clients that neither the node nor these new settings have.
     fn with(settings: Table, own: &Settings) -> Self {
         let mut remaining = Vec::new();
-        if own.beacon_nodes.is_empty() && !settings.contains_key("beacon-nodes") {
+        let adds_beacon_node =
+            settings.get("beacon-nodes").is_some_and(|urls| urls.as_array().map(Vec::len) != Some(0));
+        if own.beacon_nodes.is_empty() && !adds_beacon_node {
             remaining.push(text!("ssvOperator.remaining.beaconNode"));
         }
-        if own.execution_client.is_none() {
+        if own.execution_client.is_none() && !settings.contains_key("execution-client") {
             remaining.push(text!("ssvOperator.remaining.executionClient"));
         }
         Self { settings, remaining }
@@ -93,12 +93,7 @@ fn use_key(
 ) -> Result<Arrival, OperatorError> {
     let path = |file: &str| absolute(file).map_err(|error| refused(error.remedy));
     let back_up = |key: &OperatorPrivateKey, file: &str, password: &Secret| {
-        // Other programs differ in whether white space around it counts.
-        let password = password.reveal().trim();
-        if password.chars().count() < MIN_CHARACTERS {
-            return Err(refused(text!("ssvOperator.shortPassword", n = MIN_CHARACTERS)));
-        }
-        write_backup(key, password, &path(file)?)
+        backup::write(key, &Table::new(), password.reveal(), &path(file)?)
     };
     match request {
         SsvOperatorRequest::Create { file, password } => {
@@ -109,6 +104,7 @@ fn use_key(
                 .ok_or_else(|| refused(text!("ssvOperator.noKeyMade")))?;
             back_up(&key, file, password)?;
             add_operator(home, installation, &key)?;
+            backup::note_backup(home);
             Ok(Arrival::with(Table::new(), own))
         }
         SsvOperatorRequest::Import { file, password } => {
@@ -123,14 +119,25 @@ fn use_key(
             }
             let no_key = |error: KeyFileError| refused(text!("ssvOperator.config.otherFile", error));
             let file = OperatorKeyFile::read(&path).map_err(no_key)?;
-            let key = file
-                .open(password)
-                .map_err(|error| if file.is_sealed() { refused(error) } else { no_key(error) })?;
+            if file.is_sealed() {
+                let settings = OperatorBackup::open(&path, password)?.restore(home, installation)?;
+                return Ok(Arrival::with(settings, own));
+            }
+            let key = file.open(password).map_err(no_key)?;
             add_operator(home, installation, &key)?;
             Ok(Arrival::with(Table::new(), own))
         }
         SsvOperatorRequest::Backup { file, password } => {
             back_up(&private_key(home, installation)?, file, password)?;
+            backup::note_backup(home);
+            Ok(Arrival::default())
+        }
+        SsvOperatorRequest::BackupWithSettings { file, password } => {
+            backup::back_up(home, installation, &path(file)?, password)?;
+            Ok(Arrival::default())
+        }
+        SsvOperatorRequest::TestBackup { file, password } => {
+            OperatorBackup::open(&path(file)?, password)?.note_test(home)?;
             Ok(Arrival::default())
         }
         SsvOperatorRequest::Prepare { .. } => Ok(Arrival::default()),

@@ -8,7 +8,7 @@ use hearth_files::state::{PREVIOUS, SWITCH_STEPS};
 use hearth_home::Installation;
 use hearth_home::folder::LOCK;
 use hearth_obol::cluster::UsableLock;
-use hearth_settings::Settings;
+use hearth_settings::{Settings, portable};
 use hearth_signer::Progress;
 use hearth_signer::folder::{EncryptedKeystore, EncryptedKeystores, FOLDER_NAME, LoadError};
 use hearth_signer::identity::{self, IdentityError};
@@ -36,6 +36,8 @@ pub(super) struct Document {
     /// Cluster files by name, including the lock.
     pub(super) files: BTreeMap<String, String>,
     pub(super) settings: Option<String>,
+    /// Settings of the node, if the cluster is in its folder `clusters`.
+    pub(super) node_settings: Option<String>,
     pub(super) keystores: Vec<DocumentKeystore>,
     /// Content of [`PREVIOUS`], if the cluster was changed. Not in `files`, because earlier versions refuse a backup
     /// with other files. They skip unknown fields.
@@ -55,6 +57,7 @@ impl Drop for Document {
     fn drop(&mut self) {
         self.identity.zeroize();
         self.settings.zeroize();
+        self.node_settings.zeroize();
         for keystore in &mut self.keystores {
             keystore.password.zeroize();
         }
@@ -97,12 +100,7 @@ pub(super) fn gather(
             files.insert(name, text);
         }
     }
-    let path = folder.join(hearth_settings::FILE_NAME);
-    let settings = match hearth_settings::read_text(folder) {
-        Ok(text) => Some(text),
-        Err(source) if source.kind() == std::io::ErrorKind::NotFound => None,
-        Err(source) => return Err(unreadable(&path, source)),
-    };
+    let settings = settings_in(folder)?;
     let read_optional = |name: &str| match std::fs::read(folder.join(name)) {
         Ok(content) => Ok(Some(content)),
         Err(source) if source.kind() == std::io::ErrorKind::NotFound => Ok(None),
@@ -124,10 +122,17 @@ pub(super) fn gather(
         identity: cluster.identity.to_hex().to_string(),
         files,
         settings,
+        node_settings: None,
         keystores: keystores.collect(),
         previous_cluster: previous.map(|text| String::from_utf8_lossy(&text).into_owned()),
         switch_steps,
     })
+}
+
+/// Text of the settings in a folder, if it has any.
+pub(super) fn settings_in(folder: &Path) -> Result<Option<String>, BackupError> {
+    let path = folder.join(hearth_settings::FILE_NAME);
+    portable::text_in(folder).map_err(|source| BackupError::Unreadable { path, source })
 }
 
 impl Document {
@@ -184,7 +189,7 @@ impl Document {
         if let Some(name) = self.files.keys().find(strange) {
             return Err(malformed(source, format!("it contains an unexpected file {name:?}")));
         }
-        let size = hearth_settings::check_size(self.settings.as_deref().unwrap_or_default());
+        let size = self.settings_texts().try_for_each(hearth_settings::check_size);
         size.map_err(|error| malformed(source, format!("{}: {error}", hearth_settings::FILE_NAME)))?;
         let options = &self.described(options);
         let malformed_key = |_| IdentityError::Malformed { path: source.join(identity::FILE_NAME) };
@@ -198,12 +203,17 @@ impl Document {
         Ok(CheckedParts { identity, lock, operator, keys })
     }
 
+    /// Settings of the cluster, then those of the node.
+    fn settings_texts(&self) -> impl Iterator<Item = &str> {
+        self.settings.iter().chain(&self.node_settings).map(String::as_str)
+    }
+
     /// Adds the testnet from the settings in the backup, if it is not a known network. No other setting is
     /// used.
     fn described(&self, given: &VerifyOptions) -> VerifyOptions {
-        let settings = self.settings.as_deref().and_then(|text| toml::from_str::<Settings>(text).ok());
+        let mut settings = self.settings_texts().filter_map(|text| toml::from_str::<Settings>(text).ok());
         let known = Networks::known();
-        let testnet = settings.and_then(|settings| settings.testnet);
+        let testnet = settings.find_map(|settings| settings.testnet);
         let testnet = testnet.filter(|testnet| known.by_fork_version(testnet.fork_version).is_none());
         VerifyOptions { testnet: given.testnet.clone().or(testnet), ..given.clone() }
     }

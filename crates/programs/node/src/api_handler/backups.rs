@@ -1,0 +1,59 @@
+//! Requests about keys and backups that concern both a cluster and the operator of SSV Network.
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::feature::Feature;
+use hearth_api::keys::{KeysReply, NewClusterReply, RestoreBackupRequest};
+use hearth_runtime::{absolute, run_blocking};
+use hearth_ssv_node::backup::{is_backup, key_facts, next_to};
+use hearth_text::text;
+use hearth_types::ClusterId;
+
+use super::ApiHandler;
+
+impl ApiHandler {
+    /// Key shares of a cluster, and the operator key.
+    pub(super) async fn all_keys(&self, cluster: Option<ClusterId>) -> Result<KeysReply, UiError> {
+        let home = self.folder.clone();
+        let operator_key = run_blocking(move || Ok::<_, UiError>(key_facts(&home))).await?;
+        let keys = if let Some(left_out) = self.clusters.kept(cluster) {
+            left_out.show().await?
+        } else if self.clusters.require(cluster, Feature::KeyShares).is_err() {
+            // All committees have the same key, so the owner need not choose one.
+            KeysReply::default()
+        } else {
+            self.complete_keys(self.clusters.keys_or_none(cluster)?.show().await?, cluster).await?
+        };
+        Ok(KeysReply { operator_key, ..keys })
+    }
+
+    /// Restores a cluster, and names the backup of an operator key that was made with it.
+    pub(super) async fn restore_cluster(
+        &self,
+        request: RestoreBackupRequest,
+    ) -> Result<NewClusterReply, UiError> {
+        refuse_operator_backup(&request.path).await?;
+        let home = self.folder.clone();
+        let other = next_to(&absolute(&request.path)?);
+        let reminder = run_blocking(move || {
+            let remains = is_backup(&other) && key_facts(&home).is_none();
+            Ok::<_, UiError>(remains.then(|| text!("import.operatorRemains", path = other.display())))
+        })
+        .await?;
+
+        let mut reply = self.importer.bring_back(request, self.settings.clone()).await?;
+        reply.warnings.extend(reminder);
+        Ok(reply)
+    }
+}
+
+/// Keeps the backup of an operator key from being reported as the damaged backup of a cluster.
+pub(super) async fn refuse_operator_backup(path: &str) -> Result<(), UiError> {
+    let path = absolute(path)?;
+    if run_blocking(move || Ok::<_, UiError>(is_backup(&path))).await? {
+        return Err(UiError {
+            remedy: text!("import.operatorBackup"),
+            ..UiError::new(ErrorCode::FileRefused, None)
+        });
+    }
+    Ok(())
+}

@@ -1,0 +1,199 @@
+//! Settings that a backup takes to another computer.
+//!
+//! Ports, tokens, and the choices about sleep and battery belong to one computer, and stay behind. Addresses can
+//! contain secrets, so replies and errors have only the names of settings.
+
+use std::io;
+use std::path::Path;
+
+use hearth_api::error::{ErrorCode, UiError};
+use toml::{Table, Value};
+use toml_edit::DocumentMut;
+
+use crate::file::rewrite;
+use crate::settings::{Settings, check_size, read_text};
+
+/// Settings for all clusters of a node.
+const OF_NODE: &[&str] = &[
+    "beacon-nodes",
+    "execution-client",
+    "nickname",
+    "graffiti",
+    "builders",
+    "builder-urls",
+    "trusted-payment-gwei",
+    "early-votes",
+    "if-leader-differs",
+    "time-servers",
+    "check-updates",
+    "preview-releases",
+    "explain-duties",
+    "obol-api",
+    "ssv-owners",
+    "explorer",
+    "labels",
+    "testnet",
+];
+/// Settings in the table `[ssv]`.
+const OF_SSV: &[&str] = &["peers", "boot-nodes", "network"];
+
+/// Text of the settings in a folder. `None`: it has no such file.
+pub fn text_in(folder: &Path) -> io::Result<Option<String>> {
+    match read_text(folder) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        text => text.map(Some),
+    }
+}
+
+/// Settings in the text of a node's file that go with a cluster to another node.
+pub fn of_node(text: &str) -> Table {
+    select(text, OF_NODE)
+}
+
+/// Settings in that text that go into the cluster's own file, so that it finds its operators on any node.
+pub fn of_cluster(text: &str) -> Table {
+    select(text, &["relays"])
+}
+
+/// Settings in that text that go with an operator of SSV Network to another node.
+pub fn of_operator(text: &str) -> Table {
+    let mut values = select(text, &[OF_NODE, &["gas-limit", "ssv"]].concat());
+    values.remove("labels");
+    if let Some(Value::Table(ssv)) = values.get_mut("ssv") {
+        ssv.retain(|name, _| OF_SSV.contains(&name));
+    }
+    values
+}
+
+/// Removes the clients from a file that was a node's and becomes a cluster's. They would hide those of its new node.
+pub fn remove_clients(folder: &Path) -> Result<(), UiError> {
+    let without = |text: &str, _: &Settings| {
+        let mut file: DocumentMut = text.parse().map_err(|_| UiError::new(ErrorCode::Unreadable, None))?;
+        file.remove("beacon-nodes");
+        file.remove("execution-client");
+        Ok(file.to_string())
+    };
+    rewrite(folder, without).map(drop)
+}
+
+/// Values with these names. Skips invalid ones, such as those of a later version, which would stop the node.
+fn select(text: &str, names: &[&str]) -> Table {
+    let all = check_size(text).ok().and_then(|_| text.parse::<Table>().ok()).unwrap_or_default();
+    let is_valid = |entry: &(String, Value)| {
+        toml::from_str::<Settings>(&Table::from_iter([entry.clone()]).to_string()).is_ok()
+    };
+    all.into_iter().filter(|(name, _)| names.contains(&name.as_str())).filter(is_valid).collect()
+}
+
+/// Applies a setting that was added to the file. A value from the command line stays.
+pub(crate) fn apply_added(in_effect: &mut Settings, name: &str, file: &Settings) {
+    fn fill<T: Clone + PartialEq>(in_effect: &mut T, default: &T, added: &T) {
+        if in_effect == default {
+            in_effect.clone_from(added);
+        }
+    }
+    let default = Settings::default();
+    match name.split('.').next().unwrap_or(name) {
+        "beacon-nodes" => fill(&mut in_effect.beacon_nodes, &default.beacon_nodes, &file.beacon_nodes),
+        "execution-client" => {
+            fill(&mut in_effect.execution_client, &default.execution_client, &file.execution_client)
+        }
+        "nickname" => fill(&mut in_effect.nickname, &default.nickname, &file.nickname),
+        "graffiti" => fill(&mut in_effect.graffiti, &default.graffiti, &file.graffiti),
+        "builders" => fill(&mut in_effect.builders, &default.builders, &file.builders),
+        "builder-urls" => fill(&mut in_effect.builder_urls, &default.builder_urls, &file.builder_urls),
+        "trusted-payment-gwei" => {
+            fill(&mut in_effect.trusted_payment_gwei, &default.trusted_payment_gwei, &file.trusted_payment_gwei)
+        }
+        "early-votes" => fill(&mut in_effect.early_votes, &default.early_votes, &file.early_votes),
+        "if-leader-differs" => {
+            fill(&mut in_effect.if_leader_differs, &default.if_leader_differs, &file.if_leader_differs)
+        }
+        "time-servers" => fill(&mut in_effect.time_servers, &default.time_servers, &file.time_servers),
+        "check-updates" => fill(&mut in_effect.check_updates, &default.check_updates, &file.check_updates),
+        "preview-releases" => {
+            fill(&mut in_effect.preview_releases, &default.preview_releases, &file.preview_releases)
+        }
+        "explain-duties" => fill(&mut in_effect.explain_duties, &default.explain_duties, &file.explain_duties),
+        "obol-api" => fill(&mut in_effect.obol_api, &default.obol_api, &file.obol_api),
+        "ssv-owners" => fill(&mut in_effect.ssv_owners, &default.ssv_owners, &file.ssv_owners),
+        "explorer" => fill(&mut in_effect.explorer, &default.explorer, &file.explorer),
+        "labels" => fill(&mut in_effect.labels, &default.labels, &file.labels),
+        "testnet" => fill(&mut in_effect.testnet, &default.testnet, &file.testnet),
+        "gas-limit" => fill(&mut in_effect.gas_limit, &default.gas_limit, &file.gas_limit),
+        "ssv" => in_effect.ssv.clone_from(&file.ssv),
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{FILE_NAME, SettingsHandle};
+
+    const OLD: &str = r#"
+        beacon-nodes = ["https://maya:secret@old.example"]
+        execution-client = "https://old.example/secret"
+        nickname = "Maya"
+        graffiti = "ours"
+        time-servers = ["time.example"]
+        check-updates = false
+        explain-duties = "a word of a later version"
+        gas-limit = 60000000
+        metrics = "0.0.0.0:3620"
+        no-verify = true
+        keep-awake = false
+        ssv = { public-ip = "192.0.2.1", peers = [] }
+    "#;
+
+    #[test]
+    fn settings_of_the_old_computer_and_invalid_ones_stay_behind() {
+        let mut names: Vec<_> = of_node(OLD).keys().cloned().collect();
+        names.sort();
+        assert_eq!(
+            names.join(" "),
+            "beacon-nodes check-updates execution-client graffiti nickname time-servers"
+        );
+        let operator = of_operator(OLD).to_string();
+        assert!(
+            operator.contains("gas-limit") && operator.contains("peers") && !operator.contains("public-ip")
+        );
+        for text in ["nickname = ", "ssv = 7", &"a.".repeat(9_000)] {
+            assert!(of_operator(text).is_empty());
+        }
+    }
+
+    #[test]
+    fn cluster_without_relays_keeps_those_of_its_old_node() {
+        for (own, expected) in
+            [("[]", "https://node.example"), ("['https://own.example']", "https://own.example")]
+        {
+            let folder = tempfile::tempdir().unwrap();
+            std::fs::write(folder.path().join(FILE_NAME), format!("relays = {own}")).unwrap();
+            let restored = of_cluster("relays = ['https://node.example']");
+            let (_, settings) = crate::add_missing(folder.path(), &restored).unwrap();
+            assert_eq!(settings.relays, [expected]);
+        }
+    }
+
+    #[test]
+    fn restored_settings_apply_at_once_and_replace_no_choice_of_the_owner() {
+        let home = tempfile::tempdir().unwrap();
+        let own = "beacon-nodes = []\nnickname = \"Sam\"\ntime-servers = []\n";
+        std::fs::write(home.path().join(FILE_NAME), own).unwrap();
+        let with_options = || Settings {
+            wait_for_cluster: true,
+            graffiti: "option".into(),
+            ..Settings::load(home.path()).unwrap()
+        };
+        let handle = SettingsHandle::new(home.path(), with_options());
+
+        let mut added = handle.add_missing_now(&of_node(OLD)).unwrap();
+        added.sort();
+        assert_eq!(added, ["beacon-nodes", "check-updates", "execution-client", "graffiti"]);
+        let in_effect = handle.in_effect();
+        assert_eq!(in_effect, with_options());
+        assert_eq!(in_effect.beacon_nodes, ["https://maya:secret@old.example"]);
+        assert!(in_effect.nickname == "Sam" && in_effect.time_servers.is_empty());
+    }
+}

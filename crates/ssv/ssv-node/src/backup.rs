@@ -1,0 +1,190 @@
+//! Backup of an operator key: the key file that all programs of the network read. All functions block.
+//!
+//! One more member of that file can hold the settings of the node, encrypted with the same password. The signing
+//! history is never in a backup. A restored key takes the path of an imported one, so it waits as long.
+
+use std::path::{Path, PathBuf};
+
+use hearth_api::keys::OperatorKeyFacts;
+use hearth_api::secret::Secret;
+use hearth_files::passphrase::{readings, words};
+use hearth_files::write::create;
+use hearth_home::folder::LOCK;
+use hearth_home::{BackupNotes, Installation, clock};
+use hearth_keystore::{Cost, Password, SealedText, seal_text};
+use hearth_settings::portable;
+use hearth_ssv::OperatorPrivateKey;
+use hearth_text::text;
+use serde_json::{Map, Value};
+use toml::Table;
+use zeroize::Zeroizing;
+
+use crate::error::{OperatorError, of_file, refused};
+use crate::folder::{add_operator, operator_folder, private_key, public_key};
+use crate::key_file::{MAX_KEY_BYTES, OperatorKeyFile};
+
+/// Fewest characters in the password of a backup.
+const MIN_CHARACTERS: usize = 12;
+/// Member of the file with the settings.
+const SETTINGS: &str = "hearth_settings";
+
+/// Content of a backup.
+pub struct OperatorBackup {
+    key: OperatorPrivateKey,
+    settings: Table,
+}
+
+impl OperatorBackup {
+    /// Opens a backup in memory. `password` was typed or is the text of a file.
+    pub fn open(path: &Path, password: &Secret) -> Result<Self, OperatorError> {
+        let file = OperatorKeyFile::read(path).map_err(refused)?;
+        if !file.is_sealed() {
+            return Err(refused(text!("ssvOperator.backup.otherFile", path = path.display())));
+        }
+        let attempt = |text: &str| file.open(&text.into()).map(|key| (key, Password::new(text)));
+        let typed = password.reveal();
+        let opened = attempt(typed).or_else(|error| {
+            let mut others = readings(typed).into_iter().filter(|text| text.as_str() != typed);
+            others.find_map(|text| attempt(&text).ok()).ok_or(error)
+        });
+        let (key, password) = opened.map_err(refused)?;
+
+        // Damaged settings must not cost the key. A restore names the clients that are missing.
+        let text = file
+            .member(SETTINGS)
+            .and_then(|json| SealedText::parse(json.as_bytes()).ok()?.open(&password).ok());
+        let settings = text.map(|text| portable::of_operator(&String::from_utf8_lossy(&text)));
+        Ok(Self { key, settings: settings.unwrap_or_default() })
+    }
+
+    /// Notes the test in a data folder. Errors: its operator has another key.
+    pub fn note_test(&self, home: &Path) -> Result<(), OperatorError> {
+        if public_key(home)? != *self.key.public_key() {
+            return Err(refused(text!("ssvOperator.backup.otherKey", path = home.display())));
+        }
+        let now_ms = Some(clock::now().get());
+        change_notes(home, |notes| BackupNotes { made_ms: notes.made_ms.or(now_ms), tested_ms: now_ms });
+        Ok(())
+    }
+
+    /// Adds the key to a data folder. Returns the settings of the old node, which can contain secrets.
+    pub fn restore(mut self, home: &Path, installation: &Installation) -> Result<Table, OperatorError> {
+        add_operator(home, installation, &self.key)?;
+        self.note_test(home)?;
+        // A cluster in the data folder itself would vote for it too.
+        if home.join(LOCK).exists() {
+            self.settings.remove("gas-limit");
+        }
+        Ok(self.settings)
+    }
+}
+
+/// Whether a file has the form of such a backup. That of a cluster does not.
+pub fn is_backup(path: &Path) -> bool {
+    OperatorKeyFile::read(path).is_ok_and(|file| file.member("cipher").is_some())
+}
+
+/// Place of the operator's backup if it is made together with that of a cluster.
+pub fn next_to(cluster_backup: &Path) -> PathBuf {
+    cluster_backup.with_added_extension("ssv-operator.json")
+}
+
+/// Operator key of a data folder, if it has one.
+pub fn key_facts(home: &Path) -> Option<OperatorKeyFacts> {
+    let folder = operator_folder(home)?;
+    let BackupNotes { made_ms, tested_ms } = BackupNotes::of(&folder);
+    Some(OperatorKeyFacts { folder: folder.display().to_string(), backed_up_ms: made_ms, tested_ms })
+}
+
+/// Writes the key and the settings of a data folder to a new file. The node can keep running.
+pub fn back_up(
+    home: &Path,
+    installation: &Installation,
+    to: &Path,
+    passphrase: &Secret,
+) -> Result<(), OperatorError> {
+    let password = words(passphrase.reveal()).map_err(refused)?;
+    let text = portable::text_in(home).map_err(of_file(home.join(hearth_settings::FILE_NAME)))?;
+    let settings = portable::of_operator(&text.unwrap_or_default());
+    write(&private_key(home, installation)?, &settings, &password, to)?;
+    note_backup(home);
+    Ok(())
+}
+
+/// Writes a new backup. Without settings, the file has nothing that is Hearth's own.
+pub(crate) fn write(
+    key: &OperatorPrivateKey,
+    settings: &Table,
+    password: &str,
+    to: &Path,
+) -> Result<(), OperatorError> {
+    // Other programs differ in whether white space around it counts.
+    let password = password.trim();
+    if password.chars().count() < MIN_CHARACTERS {
+        return Err(refused(text!("ssvOperator.shortPassword", n = MIN_CHARACTERS)));
+    }
+    let password = Password::new(password);
+
+    let json = key.seal(&password, Cost::Standard, &mut rand::rng()).map_err(refused)?;
+    let mut file: Map<String, Value> = serde_json::from_str(&json).map_err(refused)?;
+    if !settings.is_empty() {
+        let text = Zeroizing::new(settings.to_string());
+        let sealed =
+            seal_text(text.as_bytes(), &password, Cost::Standard, &mut rand::rng()).map_err(refused)?;
+        file.insert(SETTINGS.into(), sealed);
+    }
+
+    let json = Value::Object(file).to_string();
+    if json.len() as u64 > MAX_KEY_BYTES {
+        return Err(refused(text!("ssvOperator.backup.tooLarge")));
+    }
+    create(to, json.as_bytes(), 0o600).map_err(of_file(to))
+}
+
+/// Notes a new backup in a data folder.
+pub(crate) fn note_backup(home: &Path) {
+    change_notes(home, |notes| BackupNotes { made_ms: Some(clock::now().get()), ..notes });
+}
+
+fn change_notes(home: &Path, change: impl FnOnce(BackupNotes) -> BackupNotes) {
+    if let Some(folder) = operator_folder(home) {
+        change(BackupNotes::of(&folder)).keep(&folder);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn backup_restores_key_and_clients_and_counts_only_for_its_own_operator() {
+        let place = tempfile::tempdir().unwrap();
+        let [old, new, other, file] = ["old", "new", "other", "backup"].map(|name| place.path().join(name));
+        let [here, elsewhere] = ["here", "elsewhere"].map(|name| Installation::at(place.path().join(name)));
+        for home in [&old, &other] {
+            add_operator(home, &here, &OperatorPrivateKey::generate(&mut rand::rng()).unwrap()).unwrap();
+        }
+        let clients = "execution-client = \"https://old.example/secret\"\n";
+        std::fs::write(old.join(hearth_settings::FILE_NAME), clients).unwrap();
+        let noted = |home: &Path| {
+            let facts = key_facts(home).unwrap();
+            (facts.backed_up_ms.is_some(), facts.tested_ms.is_some())
+        };
+
+        assert!(back_up(&old, &here, &file, &"too short".into()).is_err());
+        assert_eq!(noted(&old), (false, false));
+        let saved = Secret::from("amber bridge\ncandle meadow\n");
+        back_up(&old, &here, &file, &saved).unwrap();
+        assert_eq!(noted(&old), (true, false));
+        assert!(is_backup(&file) && !std::fs::read_to_string(&file).unwrap().contains("old.example"));
+
+        assert!(OperatorBackup::open(&file, &"amber bridge".into()).is_err());
+        let backup = OperatorBackup::open(&file, &saved).unwrap();
+        assert!(backup.note_test(&other).is_err());
+        assert_eq!(noted(&other), (false, false));
+
+        assert_eq!(backup.restore(&new, &elsewhere).unwrap().to_string(), clients);
+        assert_eq!(*private_key(&new, &elsewhere).unwrap().public_key(), public_key(&old).unwrap());
+        assert_eq!(noted(&new), (true, true));
+    }
+}
