@@ -1,4 +1,4 @@
-//! Recipes and networks. The publisher of Hearth signs a catalogue with the keys of its releases.
+//! Recipes and networks. A publisher signs a catalogue in the same way as a release of Hearth.
 
 use hearth_update::{Download, Publisher, Rejection, SignedText, TextKind};
 use serde::{Deserialize, Serialize};
@@ -57,13 +57,13 @@ pub(crate) struct Seen {
     counter: u64,
 }
 
-/// Publisher of catalogues: the one that the environment names, or else that of this build.
+/// Publisher of the catalogue that the owner names in the environment.
 pub fn publisher() -> Option<Publisher> {
     let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-    match variable("HEARTH_CATALOGUE_URL") {
-        Some(url) => Some(Publisher::new(&url, &variable("HEARTH_CATALOGUE_KEYS").unwrap_or_default())),
-        None => Publisher::of_this_build().map(|publisher| publisher.with_file("clients.json")),
-    }
+    Some(Publisher::new(
+        &variable("HEARTH_CATALOGUE_URL")?,
+        &variable("HEARTH_CATALOGUE_KEYS").unwrap_or_default(),
+    ))
 }
 
 impl Catalogue {

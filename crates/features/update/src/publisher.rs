@@ -65,13 +65,6 @@ impl Publisher {
         self.url.replace(CHANNEL, if previews { "preview" } else { "stable" })
     }
 
-    /// The same publisher with another file in the folder of its stable manifest.
-    #[must_use]
-    pub fn with_file(self, file: &str) -> Self {
-        let manifest = self.url(false);
-        Self { url: format!("{}/{file}", manifest.rsplit_once('/').unwrap_or_default().0), ..self }
-    }
-
     /// Whether there are previews for owners who want them.
     pub(crate) fn has_previews(&self) -> bool {
         self.url.contains(CHANNEL)
