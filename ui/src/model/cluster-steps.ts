@@ -32,13 +32,9 @@ export function stepOfForming(stage: FormingStage): ClusterStep | null {
   }
 }
 
-/** Current step of a cluster with keys; `null` once its validators had duties. Without a beacon node, only the history shows that. */
-export function stepOfCluster(
-  { stage, deposit, effectiveness, earnings }: ClusterView,
-  backupTested: boolean,
-): ClusterStep | null {
-  if (stage !== "queued" && (stage !== "unknown" || effectiveness.month !== null || earnings.balance !== null))
-    return null;
+/** Current step of a cluster with keys; `null` unless the chain shows that its validators have not begun. */
+export function stepOfCluster({ stage, deposit }: ClusterView, backupTested: boolean): ClusterStep | null {
+  if (stage !== "queued") return null;
   if (deposit.step.kind === "complete") return "active";
   return backupTested ? "deposit" : "backup";
 }

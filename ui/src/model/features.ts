@@ -45,6 +45,7 @@ const NEEDS: Partial<Record<Route["name"], Feature>> = {
 export function hasPage(cluster: Parameters<typeof has>[0], page: Route["name"]): boolean {
   // These pages are about rewards, which belong to the customers.
   if (cluster.for_customers === true && (page === "earnings" || page === "compared")) return false;
+  if (page === "keys" && has(cluster, "operator_key")) return true;
   const feature = NEEDS[page];
   return feature === undefined || has(cluster, feature);
 }

@@ -107,6 +107,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "stake-move", at: "/stake/1234567", click: "text=Move into the cluster" },
   { name: "stake-exit", at: "/stake/1284311", click: "text=Force the exit" },
   { name: "keys", at: "/keys", scenario: "unsaved" },
+  { name: "keys-of-operator", at: "/keys", scenario: "ssv-operator" },
   { name: "keys-of-one", at: "/keys", scenario: "several" },
   { name: "keys-replaced", at: "/shares", scenario: "keys-replaced" },
   { name: "keys-destroy-old", at: "/shares", scenario: "keys-replaced", click: "button:has-text('Destroy my old')" },

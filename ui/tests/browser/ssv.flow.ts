@@ -224,6 +224,27 @@ describe("an operator of SSV Network", () => {
       expect(await page.getByRole("link", { name: /^(Earnings|Deposit|Exit)$/ }).count()).toBe(0);
     }));
 
+  test("backs up its key without a cluster, and tests the backup", () =>
+    within({ scenario: "ssv-unregistered", at: "/keys" }, async ({ page }) => {
+      await page.getByText("Your SSV operator key can never be replaced.").waitFor();
+      await field(page, "Save as").fill("/media/stick/ssv-operator.json");
+      for (const input of await page.locator("input[type=password]").all()) await input.fill("amber bridge");
+      await page.getByRole("button", { name: "Save backup" }).click();
+      await page.getByText("The backup was never tested.").waitFor();
+      await page.getByRole("button", { name: "Test backup" }).click();
+      await page.getByText("Backed up, and the backup was tested.").waitFor();
+    }));
+
+  test("restores its key from a backup on a new computer", () =>
+    within({ scenario: "empty", at: "/bring-back" }, async ({ page }) => {
+      await page.getByRole("radio", { name: "SSV operator key" }).check();
+      await field(page, "Backup file").fill("/media/stick/ssv-operator.json");
+      await field(page, "Passphrase").fill("amber bridge");
+      await page.getByLabel("The old computer is lost").check();
+      await page.getByRole("button", { name: "Restore the key" }).click();
+      await page.getByText("listens for about 13 minutes").waitFor();
+    }));
+
   test("begins a validator with itself among the operators", () =>
     within({ scenario: "ssv-operator", at: "/ssv-operator" }, async ({ page }) => {
       await page.getByRole("button", { name: "Run a validator with this operator" }).click();

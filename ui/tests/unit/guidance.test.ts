@@ -125,9 +125,13 @@ test("each stage of a new cluster has its step", () => {
 
 test("a deposit comes after the tested backup", () => {
   const { cluster } = clusterWith();
+  const noHistory = {
+    effectiveness: { ...cluster.effectiveness, month: null },
+    earnings: { ...cluster.earnings, balance: null },
+  };
   const at = (stage: ClusterView["stage"], kind: "unknown" | "complete", tested: boolean) =>
-    stepOfCluster({ ...cluster, stage, deposit: { ...cluster.deposit, step: { kind } } }, tested);
-  expect(at("unknown", "unknown", true), "the history has its duties").toBeNull();
+    stepOfCluster({ ...cluster, ...noHistory, stage, deposit: { ...cluster.deposit, step: { kind } } }, tested);
+  expect(at("unknown", "unknown", true), "a restored cluster may be active").toBeNull();
   expect([
     at("queued", "unknown", false),
     at("queued", "unknown", true),

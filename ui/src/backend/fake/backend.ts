@@ -224,7 +224,10 @@ export class FakeBackend implements Backend {
     set_cause: (request) => this.#setCause(request),
     remove_channel: ({ id }) => this.#channels.remove(id),
     test_channel: ({ id }) => this.#channels.test(id),
-    keys: (request) => this.#keysOf(request.cluster).show(),
+    keys: (request) => ({
+      ...this.#keysOf(request.cluster).show(),
+      ...(this.world.ssvOperator === null ? {} : { operator_key: { ...this.world.operatorKey } }),
+    }),
     back_up: (request) => this.#keysOf(request.cluster).backUp(request),
     practise_restore: (request) => this.#keysOf(request.cluster).testBackup(request),
     confirm_client: ({ cluster }) => this.#keysOf(cluster).confirmClient(),
@@ -285,7 +288,7 @@ export class FakeBackend implements Backend {
     ssv_start: (request) => this.#ssv.start(request),
     ssv_stop: () => this.#ssv.stop(),
     ssv_operator: (request) => {
-      const reply = askOperator(this.world, request);
+      const reply = askOperator(this.world, request, this.clock.now());
       this.#publish();
       return reply;
     },
@@ -547,6 +550,7 @@ export class FakeBackend implements Backend {
       folder,
       name: added.name,
       cluster: added.id,
+      settings: [],
       operator: 2,
       validators,
       warnings: [],

@@ -33,7 +33,7 @@ export class FakeKeys {
   }
 
   show(): KeysReply {
-    const validators = this.cluster()?.validators ?? [];
+    const validators = this.cluster()?.isCommittee === true ? [] : (this.cluster()?.validators ?? []);
     return {
       shares: validators.map((index) => ({ validator: pubkeyOf(index), share: pubkeyOf(`${index}7`) })),
       sealed: true,

@@ -59,8 +59,10 @@ export function committee(place: number, offline: readonly number[] = []): FakeC
 }
 
 /** Performs a request about the operator of a fake node. */
-export function askOperator(world: World, request: SsvOperatorRequest): SsvOperatorReply {
+export function askOperator(world: World, request: SsvOperatorRequest, nowMs: number): SsvOperatorReply {
   const { public_key } = (world.ssvOperator ??= ssvOperator(null));
+  if (request.action === "backup_with_settings") world.operatorKey.backed_up_ms = nowMs;
+  if (request.action === "test_backup") world.operatorKey.tested_ms = nowMs;
   if (request.action !== "prepare") return { public_key, transaction: null, settings: [], remaining: [] };
   const { change } = request;
   const title =

@@ -22,6 +22,7 @@ import type {
   NodeView,
   OperatorStatus,
   SnoozeRequest,
+  OperatorKeyFacts,
   SsvOperatorView,
   SsvReply,
   StakeView,
@@ -153,6 +154,11 @@ export class World {
   oldShares: OldSharesStart = null;
   /** Results of tasks for SSV Network when the window opens. */
   ssvOperator: SsvOperatorView | null = null;
+  operatorKey: OperatorKeyFacts = {
+    folder: "/home/sam/.local/share/hearth/ssv-operator",
+    backed_up_ms: null,
+    tested_ms: null,
+  };
   ssv: SsvReply = { running: null, failed: null, operators: null, made: null, checked: null, watched: null };
   stake: StakeView = { requests: [], announced: [], unannounced: [], lido: null };
   /** Whether the withdrawal address is a Safe. */

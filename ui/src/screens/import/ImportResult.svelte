@@ -12,6 +12,8 @@
   const app = useApp();
   /** Without a beacon node, the cluster has no duties yet. */
   const blind = $derived(app.node.view?.beacons.length === 0);
+  // A node of an earlier version names none.
+  const { settings = [] }: Partial<NewClusterReply> = $derived(reply);
   const facts = $derived([
     { term: t("imported.operator"), value: String(reply.operator) },
     { term: t("imported.validators"), value: count("validators", reply.validators) },
@@ -25,6 +27,7 @@
     {#each reply.warnings as warning (warning)}<p><strong>{warning}</strong></p>{/each}
     <p>{reply.restart_needed ? t("imported.restart") : blind ? t("imported.needsBeacon") : t("imported.starts")}</p>
     <p>{next}</p>
+    {#if settings.length > 0}<p>{t("imported.settings", { names: settings.join(", ") })}</p>{/if}
     <div>
       {#if blind}
         <Button

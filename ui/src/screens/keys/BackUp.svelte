@@ -13,10 +13,13 @@
 
   let {
     cluster,
+    ofOperator,
     onmade,
     ontest,
   }: {
     cluster: string | null;
+    /** Whether it saves the operator key in place of the cluster. */
+    ofOperator: boolean;
     /** Gets the path of the new file. */
     onmade: (path: string) => void;
     /** Opens the test of the new backup; `null` once it was tested. */
@@ -25,12 +28,14 @@
   const SHORTEST = 12;
   const app = useApp();
   const made = new Query(app.backend, "back_up");
+  const madeKey = new Query(app.backend, "ssv_operator");
+  const query = $derived(ofOperator ? madeKey : made);
   let path = $state("");
   let passphrase = $state("");
   let again = $state("");
   const missing = $derived.by(() => {
     // After a backup nothing is missing. The next one needs a new passphrase.
-    if (made.answer.kind === "done" && passphrase === "" && again === "") return "";
+    if (query.answer.kind === "done" && passphrase === "" && again === "") return "";
     if (path.trim() === "") return t("backup.needsPath");
     if ([...passphrase].length < SHORTEST) return t("backup.needsWords");
     if (passphrase !== again) return t("backup.needsSame");
@@ -38,10 +43,12 @@
   });
 
   async function write(): Promise<void> {
-    await made.ask({ cluster, path: path.trim(), passphrase });
-    if (made.answer.kind === "done") {
+    const file = path.trim();
+    if (ofOperator) await madeKey.ask({ action: "backup_with_settings", file, password: passphrase });
+    else await made.ask({ cluster, path: file, passphrase });
+    if (query.answer.kind === "done") {
       [passphrase, again] = ["", ""];
-      onmade(made.answer.reply.path);
+      onmade(made.latest?.path ?? file);
     }
   }
 </script>
@@ -50,7 +57,7 @@
   <Form>
     <TextField
       mono
-      choose={{ what: "new_file", name: t("backup.fileName") }}
+      choose={{ what: "new_file", name: ofOperator ? "ssv-operator.json" : t("backup.fileName") }}
       label={t("backup.path")}
       hint={t("backup.pathHint")}
       bind:value={path}
@@ -63,9 +70,9 @@
       bind:value={passphrase}
     />
     <TextField kind="password" autocomplete="new-password" label={t("backup.again")} bind:value={again} />
-    <ErrorCard error={made.error} />
+    <ErrorCard error={query.error} />
     <div role="status">
-      {#if made.busy}
+      {#if query.busy}
         <p>{t("backup.writing")}</p>
       {:else if made.answer.kind === "done"}
         {@const { path: at, bytes: size, validators, sheet } = made.answer.reply}
@@ -75,15 +82,17 @@
         </p>
         <p>{t("backup.keep")}</p>
         {#if typeof sheet === "string"}<p>{t("backup.sheet", { path: sheet })}</p>{/if}
-        {#if ontest !== null}<p>
-            <strong>{t("backup.testNow")}</strong>
-            <Button small onclick={ontest}>{t("backup.test")}</Button>
-          </p>{/if}
+      {:else if madeKey.answer.kind === "done"}
+        <p>{t("backup.operator.keep")}</p>
       {/if}
+      {#if query.answer.kind === "done" && ontest !== null}<p>
+          <strong>{t("backup.testNow")}</strong>
+          <Button small onclick={ontest}>{t("backup.test")}</Button>
+        </p>{/if}
     </div>
-    <SubmitButton kind="first" busy={made.busy} {missing} onclick={() => void write()}>
+    <SubmitButton kind="first" busy={query.busy} {missing} onclick={() => void write()}>
       {t("backup.write")}
     </SubmitButton>
-    <p class="small muted">{t("backup.text")}</p>
+    <p class="small muted">{ofOperator ? t("backup.operator.text") : t("backup.text")}</p>
   </Form>
 </Card>

@@ -2,8 +2,12 @@
   import BackUp from "./BackUp.svelte";
   import TestBackup from "./TestBackup.svelte";
 
-  /** Backup of a cluster and its test, which gets the file that was just written. */
-  let { cluster, onchange }: { cluster: string | null; onchange: () => void } = $props();
+  /** Backup of a cluster or of the operator key, and its test, which gets the file that was just written. */
+  let {
+    cluster,
+    ofOperator = false,
+    onchange,
+  }: { cluster: string | null; ofOperator?: boolean; onchange: () => void } = $props();
   let path = $state("");
   let tested = $state(false);
   let form = $state<HTMLElement>();
@@ -21,5 +25,5 @@
   }
 </script>
 
-<BackUp {cluster} {onmade} ontest={tested ? null : startTest} />
-<div bind:this={form}><TestBackup {cluster} bind:path {ontested} /></div>
+<BackUp {cluster} {ofOperator} {onmade} ontest={tested ? null : startTest} />
+<div bind:this={form}><TestBackup {cluster} {ofOperator} bind:path {ontested} /></div>

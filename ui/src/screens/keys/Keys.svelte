@@ -15,6 +15,7 @@
   import { custody, earlierIn, switchIn } from "../../model/key-shares";
   import { Query } from "../../model/query.svelte";
   import BackupAndTest from "./BackupAndTest.svelte";
+  import KeyChoice from "./KeyChoice.svelte";
   import KeySwitchNotice from "./KeySwitchNotice.svelte";
   import OldKeyShares from "./OldKeyShares.svelte";
   import ValidatorName from "../validators/ValidatorName.svelte";
@@ -23,7 +24,7 @@
   const TEST_AGAIN_MS = 90 * 86_400_000;
   /** Most key shares in the list. */
   const MAX_ROWS = 100;
-  /** Backup of a cluster, or its key shares. */
+  /** Backup of a cluster and of the operator key, or the key shares of the cluster. */
   let { cluster, page }: { cluster: string | null; page: "keys" | "shares" } = $props();
   const app = useApp();
   const { node } = app;
@@ -41,15 +42,22 @@
   });
 
   const kept = $derived(keys.latest);
+  const operatorKey = $derived(page === "keys" ? kept?.operator_key : undefined);
+  let choseOperator = $state(false);
+  const ofOperator = $derived(operatorKey !== undefined && (choseOperator || kept?.shares.length === 0));
   const pending = $derived(kept === null ? null : switchIn(kept));
   const earlier = $derived(kept === null ? [] : earlierIn(kept));
   const when = (ms: number | null): string => (ms === null ? t("keys.never") : ago(ms, node.nowMs));
+  function testSentence(testedMs: number | null): string {
+    if (testedMs === null) return t("keys.notTested");
+    return node.nowMs - testedMs > TEST_AGAIN_MS ? t("keys.testAgain") : t("keys.fine");
+  }
   const sentence = $derived.by(() => {
     if (kept === null) return undefined;
-    if (kept.shares.length === 0) return t("keys.none");
-    if (kept.backed_up_ms === null) return t("keys.notBackedUp");
-    if (kept.practised_ms === null) return t("keys.notTested");
-    return node.nowMs - kept.practised_ms > TEST_AGAIN_MS ? t("keys.testAgain") : t("keys.fine");
+    if (!ofOperator && kept.shares.length === 0) return t("keys.none");
+    if (!ofOperator && kept.backed_up_ms === null) return t("keys.notBackedUp");
+    if (operatorKey?.backed_up_ms === null) return t("keys.operatorNotBackedUp");
+    return testSentence(ofOperator ? (operatorKey?.tested_ms ?? null) : kept.practised_ms);
   });
   const facts = $derived(
     kept === null
@@ -70,7 +78,7 @@
 </script>
 
 <Head title={page === "keys" ? t("nav.keys") : t("keys.title")} sentence={page === "keys" ? sentence : t("keys.rule")}>
-  {#if shown !== null && stepOfCluster(shown, (kept?.practised_ms ?? null) !== null) === "deposit"}
+  {#if shown !== null && !ofOperator && stepOfCluster(shown, (kept?.practised_ms ?? null) !== null) === "deposit"}
     <Button
       kind="first"
       onclick={() => {
@@ -85,10 +93,11 @@
   <ErrorCard error={keys.error} onretry={ask} />
   {#if kept === null}
     {#if keys.error === null}<Skeleton rows={3} />{/if}
-  {:else if kept.shares.length === 0}
+  {:else if kept.shares.length === 0 && !ofOperator}
     <p>{t("keys.noneText")}</p>
   {:else if page === "keys"}
-    <div class="columns"><BackupAndTest {cluster} onchange={ask} /></div>
+    {#if operatorKey !== undefined && kept.shares.length > 0}<KeyChoice bind:ofOperator={choseOperator} />{/if}
+    {#key ofOperator}<div class="columns"><BackupAndTest {cluster} {ofOperator} onchange={ask} /></div>{/key}
   {:else}
     {#if pending !== null && shown !== null}<KeySwitchNotice {pending} cluster={shown} onchange={ask} />{/if}
     {#if earlier.length > 0 && shown !== null}<OldKeyShares generations={earlier} cluster={shown} onchange={ask} />{/if}
@@ -111,9 +120,11 @@
     </Card>
   {/if}
   <p>
-    <a href={href({ name: "key-shares" })}>{t("keys.custody")}</a> ·
+    {#if !ofOperator}
+      <a href={href({ name: "key-shares" })}>{t("keys.custody")}</a> ·{/if}
     <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a>
-    ·
-    <a href={href({ name: "move-in" })}>{t("importCharon.title")}</a>
+    {#if !ofOperator}
+      ·
+      <a href={href({ name: "move-in" })}>{t("importCharon.title")}</a>{/if}
   </p>
 </div>

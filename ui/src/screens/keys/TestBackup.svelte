@@ -11,22 +11,26 @@
 
   let {
     cluster,
+    ofOperator,
     path = $bindable(),
     ontested,
-  }: { cluster: string | null; path: string; ontested: () => void } = $props();
+  }: { cluster: string | null; ofOperator: boolean; path: string; ontested: () => void } = $props();
   const app = useApp();
   const opened = new Query(app.backend, "practise_restore");
+  const openedKey = new Query(app.backend, "ssv_operator");
+  const query = $derived(ofOperator ? openedKey : opened);
   let passphrase = $state("");
 
   // The node also refuses a path that is not absolute.
   const isWrong = $derived(opened.error?.code === "value_refused" && /^([~/\\]|[a-z]:)/i.test(path.trim()));
   const error = $derived(
-    opened.error !== null && isWrong ? { ...opened.error, message: t("testBackup.wrong") } : opened.error,
+    opened.error !== null && isWrong ? { ...opened.error, message: t("testBackup.wrong") } : query.error,
   );
 
   async function test(): Promise<void> {
-    await opened.ask({ cluster, path: path.trim(), passphrase });
-    if (opened.answer.kind === "done") {
+    if (ofOperator) await openedKey.ask({ action: "test_backup", file: path.trim(), password: passphrase });
+    else await opened.ask({ cluster, path: path.trim(), passphrase });
+    if (query.answer.kind === "done") {
       passphrase = "";
       ontested();
     }
@@ -35,7 +39,7 @@
 
 <Card title={t("testBackup.title")}>
   <Form>
-    <p>{t("testBackup.text")}</p>
+    <p>{ofOperator ? t("testBackup.operator.text") : t("testBackup.text")}</p>
     <BackupFields bind:path bind:passphrase />
     <ErrorCard {error} />
     <div role="status">
@@ -45,9 +49,11 @@
         {@const { cluster, operator, validators, made_ms: madeMs } = opened.answer.reply}
         <p><strong>{count("testBackup.done", validators)}</strong></p>
         <p>{t("testBackup.facts", { cluster, number: operator, ago: ago(madeMs, app.node.nowMs) })}</p>
+      {:else if openedKey.answer.kind === "done"}
+        <p><strong>{t("testBackup.operator.done")}</strong></p>
       {/if}
     </div>
-    <SubmitButton busy={opened.busy} missing={missingIn(path, passphrase)} onclick={() => void test()}>
+    <SubmitButton busy={query.busy} missing={missingIn(path, passphrase)} onclick={() => void test()}>
       {t("testBackup.open")}
     </SubmitButton>
   </Form>

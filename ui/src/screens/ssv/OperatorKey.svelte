@@ -6,8 +6,8 @@
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
 
-  /** Makes or imports the key of an operator, or writes another backup of it. */
-  let { hasKey, onsaved }: { hasKey: boolean; onsaved?: (remaining: string[]) => void } = $props();
+  /** Makes or imports the key of an operator. */
+  let { onsaved }: { onsaved: (remaining: string[]) => void } = $props();
   const query = new Query(useApp().backend, "ssv_operator");
   let way = $state<"create" | "import">("create");
   let file = $state("");
@@ -23,9 +23,9 @@
   );
 
   async function send(): Promise<void> {
-    await query.ask({ action: hasKey ? "backup" : way, file: file.trim(), password });
+    await query.ask({ action: way, file: file.trim(), password });
     if (query.error === null) [password, again] = ["", ""];
-    if (query.answer.kind === "done") onsaved?.(query.answer.reply.remaining);
+    if (query.answer.kind === "done") onsaved(query.answer.reply.remaining);
   }
 </script>
 
@@ -37,21 +37,19 @@
     {missing}
     busy={query.busy}
     error={query.error}
-    act={hasKey ? t("ssvSeat.backUp") : t(`ssvSeat.act.${way}`)}
+    act={t(`ssvSeat.act.${way}`)}
     onact={() => void send()}
   >
-    {#if !hasKey}
-      <div>
-        <Segmented
-          legend={t("ssvSeat.key")}
-          options={(["create", "import"] as const).map((value) => ({ value, label: t(`ssvSeat.way.${value}`) }))}
-          value={way}
-          onchange={(chosen) => {
-            way = chosen;
-          }}
-        />
-      </div>
-    {/if}
+    <div>
+      <Segmented
+        legend={t("ssvSeat.key")}
+        options={(["create", "import"] as const).map((value) => ({ value, label: t(`ssvSeat.way.${value}`) }))}
+        value={way}
+        onchange={(chosen) => {
+          way = chosen;
+        }}
+      />
+    </div>
     <p>{imports ? t("ssvSeat.importText") : t("ssvSeat.createText")}</p>
     <TextField
       mono

@@ -74,7 +74,6 @@
       <p>{t("beacons.none")} <a href={href({ name: "setup", step: "beacon" })}>{t("checks.fixBeacon")}</a></p>
     {/if}
     {#if settings.hasExecutionClient}<OperatorKey
-        hasKey={false}
         onsaved={(steps) => {
           remaining = steps;
         }}
@@ -123,6 +122,6 @@
         />
       </div>
     </Disclosure>
-    <Disclosure title={t("ssvSeat.backup")}><OperatorKey hasKey /></Disclosure>
+    <p><a href={href({ name: "keys", cluster: null })}>{t("ssvSeat.backup")}</a></p>
   {/if}
 </div>

@@ -1,0 +1,18 @@
+<script lang="ts">
+  import Segmented from "../../components/Segmented.svelte";
+  import { t } from "../../lib/messages";
+
+  /** Chooses between the backup of a cluster and that of the operator key. */
+  let { ofOperator = $bindable() }: { ofOperator: boolean } = $props();
+</script>
+
+<div>
+  <Segmented
+    legend={t("backup.of")}
+    options={(["cluster", "operator"] as const).map((value) => ({ value, label: t(`backup.of.${value}`) }))}
+    value={ofOperator ? "operator" : "cluster"}
+    onchange={(chosen) => {
+      ofOperator = chosen === "operator";
+    }}
+  />
+</div>
