@@ -283,7 +283,9 @@ impl Soak {
             duties.done += done;
             if lost > 0 {
                 self.facts.iter_mut().for_each(|operator| operator.lost_ms = now_ms);
-                self.unreported.push(now_ms);
+                // While all operators are online, a planned wait needs no message.
+                let is_planned = online == self.facts.len() && able < NEEDED;
+                self.unreported.extend((!is_planned).then_some(now_ms));
                 let reason = match (online < NEEDED, able < NEEDED) {
                     (true, _) => &mut duties.too_few,
                     (_, true) => &mut duties.waits,

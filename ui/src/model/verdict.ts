@@ -16,7 +16,7 @@ export type Task = {
   cluster: string | null;
   text: string;
   more?: string;
-  about?: "backup";
+  about?: "backup" | "change";
   actions: readonly Action[];
 };
 

@@ -181,7 +181,12 @@ fn set_health(view: &mut NodeView) {
             cluster.health.sentence = pause.clone();
         }
     }
-    if let Some(health) = operator_health(view) {
+    if let Some(mut health) = operator_health(view) {
+        // The committees know when the wait of their operator ends.
+        let is_waiting = health.flame == HealthState::Working && view.node.state == NodeState::Running;
+        if is_waiting && let Some(pause) = view.committees().find_map(|committee| committee.pause.clone()) {
+            health.sentence = pause;
+        }
         view.health = health;
         return;
     }

@@ -74,7 +74,7 @@ function words(kind: AlertKind): [string, string, string | null] {
       if (kind.reason !== null) {
         return [
           "Your node does not sign",
-          `Reason: ${kind.reason}. The other operators continue if enough of them are online.`,
+          `Reason: ${kind.reason}.`,
           "If the reason says when it signs again, wait until then. Otherwise check the node's log.",
         ];
       }

@@ -145,6 +145,10 @@ export const SCENARIOS = {
     world.backedUp = false;
     for (const cluster of world.clusters) {
       cluster.hasDuties = false;
+      const text = "waits for its slashing protection, until about 14:25";
+      const until_ms = START_MS + 20 * MINUTE;
+      const self_report = { reason: "slashing_protection", percent: null, until_ms, text } as const;
+      cluster.seats = cluster.seats.map((seat) => ({ ...seat, state: "not_signing", self_report }));
       cluster.refuses = "it checks its signing history with the other operators";
       cluster.pause =
         "Signing begins by 14:25. Until then, Hearth checks that no other program signs for the validators. Keep any earlier one stopped.";

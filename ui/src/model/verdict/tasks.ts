@@ -68,7 +68,14 @@ export function tasksIn(known: Known): Task[] {
   }
   // Any operator can keep requests open, so they get only one place before the other warnings.
   const asked = view.clusters.flatMap((cluster) => requests(cluster, known));
-  tasks.push(...asked.slice(0, 1), ...judged.flatMap((cluster) => offline(cluster, known)));
+  const absences = judged.flatMap((cluster) => offline(cluster, known));
+  // A change can be the remedy for an absence, so its request is as urgent.
+  const isRemedy = ({ about, cluster }: Task): boolean =>
+    about === "change" && absences.some((one) => one.cluster === cluster && one.rank === "critical");
+  tasks.push(
+    ...asked.slice(0, 1).map((task): Task => (isRemedy(task) ? { ...task, rank: "critical" } : task)),
+    ...absences,
+  );
   for (const alert of view.alerts.filter((one) => isOpen(one) && !hasTask(one, known))) {
     const { severity, cluster, title } = alert;
     tasks.push({
@@ -133,7 +140,9 @@ function operatorOutage(view: NodeView): Task[] {
       rank: "wait",
       cluster: null,
       text: t("ssvHome.waits"),
-      more: t("paused.reason", { reason: part.reason }),
+      more:
+        view.clusters.find((one) => has(one, "operator_key") && one.pause !== null)?.pause ??
+        t("paused.reason", { reason: part.reason }),
       actions: [],
     },
   ];
@@ -223,9 +232,13 @@ function requests(cluster: ClusterView, { view, validators, forming }: Known): T
   );
   const asking =
     forming === null ? cluster.seats.filter((seat) => seat.asks_change && !resting.includes(seat.number)) : [];
-  const tasks = asking.map((seat) =>
-    task(t("verdict.change", { name: operatorTitle(seat) }), opens(t("verdict.read"), "request", cluster, seat.number)),
-  );
+  const tasks = asking.map((seat): Task => ({
+    ...task(
+      t("verdict.change", { name: operatorTitle(seat) }),
+      opens(t("verdict.read"), "request", cluster, seat.number),
+    ),
+    about: "change",
+  }));
   const exits = validators.filter((one) => one.cluster === cluster.id && isAwaited(one, cluster.seats)).length;
   if (exits > 0) tasks.push(task(count("exit.awaited", exits), opens(t("exit.see"), "exit", cluster)));
   const proposers = cluster.seats.filter(({ number }) => cluster.fee_wish?.operators.includes(number) ?? false);

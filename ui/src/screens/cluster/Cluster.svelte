@@ -30,6 +30,12 @@
     if (step !== null) waitingForDuty.add(id);
   });
   const isNew = $derived(waitingForDuty.has(id) && strip.length < FEW && strip.some(({ mark }) => mark === "done"));
+  // In a planned wait, operators are online without signing.
+  const online = $derived(
+    cluster.pause === null
+      ? cluster.health.here
+      : seats.filter(({ state }) => state !== "dark" && state !== "unknown").length,
+  );
 </script>
 
 <h1 class="aside" tabindex="-1">{cluster.name}</h1>
@@ -37,10 +43,10 @@
   <div class="columns">
     <Card>
       <Ring {cluster} flame={node.healthOf(cluster).flame} stale={node.stale} />
-      <p class="lead online">
+      <p class="lead online" class:below={seats.some(({ me, state }) => me && state !== "here")}>
         {node.stale || seats.every(({ me, state }) => me || state === "unknown")
           ? t("operators.unknown")
-          : t("clusters.online", { here: cluster.health.here, operators: seats.length })}
+          : t("clusters.online", { here: online, operators: seats.length })}
       </p>
     </Card>
     {#if step !== null}
@@ -97,5 +103,9 @@
     color: var(--text);
     font: 500 var(--size-5) var(--font-head);
     text-decoration: none;
+  }
+  /* The own seat has a second line then. */
+  .online.below {
+    padding-top: var(--space-4);
   }
 </style>

@@ -46,9 +46,12 @@ impl AlertEngine {
 
         let kind =
             AlertKind::NotSigning { here: 0, needed: 0, missing: Vec::new(), reason: obstacle.map(Into::into) };
+        let is_waiting = matches!(operator.part, OwnPart::Waits { .. });
         let outage = Finding {
             verdict: Verdict::bad_if(Some(obstacle.is_some())),
-            delays: if matches!(operator.part, OwnPart::Waits { .. }) { overdue } else { OUTAGE },
+            delays: if is_waiting { overdue } else { OUTAGE },
+            // The wait after a restore is longer.
+            explained: is_waiting && view.committees().any(|committee| committee.pause.is_some()),
             ..found(SsvCause::Outage, Severity::Critical, kind)
         };
         findings.push(outage.unless(blind || operator.problem.is_some()));

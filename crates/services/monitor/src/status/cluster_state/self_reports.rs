@@ -28,6 +28,7 @@ impl ClusterState {
         let chain = ChainCheck::of(beacons.iter().map(|beacon| beacon.state));
         let own = chain_report(chain, clients, now)
             .or_else(|| drill_report(cluster, beacons))
+            .or_else(|| self.wait_report(cluster))
             .or_else(|| cluster.refuses.is_some().then(|| self.refusal_report(spec)));
 
         let local = |at_ms| clock::time_of_day(UnixMillis::new(at_ms), now);
@@ -36,6 +37,12 @@ impl ClusterState {
             let report = if seat.me { own.as_ref() } else { received };
             seat.self_report = report.map(|report| describe_self_report(report, now.get(), local));
         }
+    }
+
+    /// Report of a node in a planned wait, with the end that its owner sees.
+    fn wait_report(&self, cluster: &ClusterView) -> Option<SelfReport> {
+        let wait = self.wait.filter(|_| cluster.pause.is_some())?;
+        Some(SelfReport { until_ms: Some(wait.until.get()), ..IdleReason::SlashingProtection.into() })
     }
 
     /// Report of a node that must not sign.

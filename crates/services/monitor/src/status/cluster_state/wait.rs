@@ -24,7 +24,7 @@ pub(super) struct Wait {
     cause: Cause,
     since: UnixMillis,
     /// Announced end.
-    until: UnixMillis,
+    pub(super) until: UnixMillis,
     /// Whether this node knew no attestation of the cluster before.
     is_first: bool,
     /// Whether it is long enough to be shown. Each start has a short one.
