@@ -50,3 +50,8 @@ export function committeesOf(view: NodeView | null): ClusterView[] {
   const committees = view?.clusters.filter((cluster) => has(cluster, "operator_key")) ?? [];
   return committees.sort((one, other) => rank(one) - rank(other) || other.validators - one.validators);
 }
+
+/** Whether the duties of all committees are one list, unless a committee is chosen. */
+export function listsAllDuties(view: NodeView | null): boolean {
+  return isOnlyOperator(view) && (view?.clusters.length ?? 0) > 1;
+}

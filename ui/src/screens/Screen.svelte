@@ -4,7 +4,7 @@
   import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
   import { hasPage } from "../model/features";
-  import { isOnlyOperator, withoutCustomers } from "../model/own-part";
+  import { isOnlyOperator, listsAllDuties, withoutCustomers } from "../model/own-part";
   import { clusterOf, needsCluster } from "../shell/places";
   import About from "./About.svelte";
   import RestoreBackup from "./import/RestoreBackup.svelte";
@@ -16,6 +16,7 @@
   import Deposit from "./deposit/Deposit.svelte";
   import Diversity from "./diversity/Diversity.svelte";
   import Drills from "./drills/Drills.svelte";
+  import AllDuties from "./duties/AllDuties.svelte";
   import Compared from "./duties/Compared.svelte";
   import Duties from "./duties/Duties.svelte";
   import Existing from "./existing/Existing.svelte";
@@ -65,6 +66,8 @@
 {#if cluster !== null && !hasPage(cluster, route.name)}
   <Head title={cluster.name} sentence={t("cluster.lacksPage")} />
   {@render operatorLink()}
+{:else if route.name === "duties" && asked === null && listsAllDuties(node.view)}
+  <AllDuties {route} />
 {:else if route.name === "compared" && !node.isAwaited(asked)}
   <Compared cluster={cluster?.id ?? null} />
 {:else if (route.name === "keys" || route.name === "shares") && (!node.isAwaited(asked) || node.leftOut(asked) !== null)}

@@ -1,8 +1,8 @@
 <script lang="ts">
   import { t } from "../lib/messages";
-  import type { Route } from "../lib/router";
+  import { dutiesOf, type Route } from "../lib/router";
   import { useApp } from "../model/app.svelte";
-  import { isOnlyOperator } from "../model/own-part";
+  import { isOnlyOperator, listsAllDuties } from "../model/own-part";
   import { elsewhere } from "./places";
 
   /** Menu that opens another cluster, or the form for a new one. */
@@ -20,6 +20,7 @@
   function routeTo(value: string): Route {
     if (value === JOIN) return { name: "join", link: null };
     if (value === START) return { name: "plan" };
+    if (value === "" && router.route.name === "duties" && listsAllDuties(node.view)) return dutiesOf(null);
     return elsewhere(router.route, value === "" ? null : value);
   }
   /** Whether the arrow keys change the choice of the closed menu. They open no page, so that they reach every entry. Enter does. */

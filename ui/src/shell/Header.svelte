@@ -11,7 +11,7 @@
   import { count, t } from "../lib/messages";
   import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
-  import { isOnlyOperator, withoutCustomers } from "../model/own-part";
+  import { isOnlyOperator, listsAllDuties, withoutCustomers } from "../model/own-part";
   import { healthWord } from "../model/words";
   import { stageSentence } from "../screens/forming/words";
   import ClusterMenu from "./ClusterMenu.svelte";
@@ -21,7 +21,8 @@
   const { node, newCluster, router } = app;
   const clusters = $derived(node.view?.clusters ?? []);
   const own = $derived(isOnlyOperator(node.view) ? [] : withoutCustomers(node.view));
-  const chosen = $derived(clusterOf(router.route, node.chosen(null)?.id));
+  const hasOneList = $derived(router.route.name === "duties" && listsAllDuties(node.view));
+  const chosen = $derived(clusterOf(router.route, hasOneList ? null : node.chosen(null)?.id));
   const shown = $derived(
     chosen ?? (own.length === 1 && router.route.name !== "clusters" ? (own[0]?.id ?? null) : null),
   );

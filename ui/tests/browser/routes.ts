@@ -183,6 +183,8 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "ssv-register", at: "/ssv/register", scenario: "ssv" },
   { name: "ssv-operator-key", at: "/ssv-operator", scenario: "ssv", answer: "input" },
   { name: "ssv-operator-register", at: "/ssv-operator", scenario: "ssv-unregistered", answer: "input" },
+  { name: "ssv-fee", at: "/ssv-operator", scenario: "ssv-fee", answer: "dl" },
+  { name: "ssv-duties", at: "/duties", scenario: "ssv-large", answer: "tbody tr" },
   { name: "ssv-home-large", at: "/", scenario: "ssv-large", answer: "tbody tr" },
   { name: "ssv-home-outage", at: "/", scenario: "ssv-outage", answer: "dl" },
   { name: "ssv-home-committee", at: `/clusters/0x${"0".repeat(64)}`, scenario: "ssv-large" },

@@ -245,6 +245,32 @@ describe("an operator of SSV Network", () => {
       await page.getByText("listens for about 13 minutes").waitFor();
     }));
 
+  test("confirms an announced fee only between its dates, and admits no account while public", () =>
+    within({ scenario: "ssv-fee", at: "/ssv-operator" }, async (window) => {
+      const { page } = window;
+      const confirm = page.getByRole("button", { name: "Confirm the fee" });
+      await page.getByText("You have announced a fee of 0.0105 ETH a year.").waitFor();
+      expect(await confirm.count()).toBe(0);
+      expect(await page.getByText("Admit", { exact: true }).count()).toBe(0);
+      await window.advance(90_000);
+      await confirm.click();
+      await page.getByText("Set a fee of 0.0105 ETH a year").waitFor();
+      await page.getByRole("button", { name: "Back", exact: true }).click();
+      await window.advance(120_000);
+      await page.getByText("has expired").waitFor();
+      expect(await confirm.count()).toBe(0);
+    }));
+
+  test("lists the duties of all committees with the numbers of their signers", () =>
+    within({ scenario: "ssv-large", at: "/duties" }, async ({ page }) => {
+      await page
+        .getByRole("row", { name: /12, 220, 221, 1021/ })
+        .first()
+        .getByRole("link")
+        .click();
+      await page.locator(".signers").getByText("SSV operator 220").waitFor();
+    }));
+
   test("begins a validator with itself among the operators", () =>
     within({ scenario: "ssv-operator", at: "/ssv-operator" }, async ({ page }) => {
       await page.getByRole("button", { name: "Run a validator with this operator" }).click();

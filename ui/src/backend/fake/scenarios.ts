@@ -436,6 +436,12 @@ export const SCENARIOS = {
     world.clusters = [{ ...friends(), name: "SSV 12, 220, 221 and 1021", isCommittee: true }];
     world.ssvOperator = ssvOperator(1021, 2);
   },
+  "ssv-fee": (world: World) => {
+    usesSsv(world, {});
+    const operator = ssvOperator(1021);
+    const announced = { yearly_fee: "0.0105", from_ms: START_MS + MINUTE, until_ms: START_MS + 3 * MINUTE };
+    world.ssvOperator = { ...operator, terms: operator.terms && { ...operator.terms, is_private: false, announced } };
+  },
   "ssv-large": (world: World) => {
     usesSsv(world, {});
     const offline: Record<number, number[]> = { 70: [3], 150: [1, 2, 3] };

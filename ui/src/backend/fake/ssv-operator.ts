@@ -68,7 +68,9 @@ export function askOperator(world: World, request: SsvOperatorRequest, nowMs: nu
   const title =
     change.kind === "register"
       ? `Register a ${change.is_public ? "public" : "private"} operator for ${Number(change.yearly_fee) / 1e9} ETH a year`
-      : "Change your operator";
+      : change.kind === "set_fee"
+        ? `Set a fee of ${Number(change.yearly_fee) / 1e9} ETH a year`
+        : "Change your operator";
   const parts = [{ digits: "c9bbc9fa", meaning: "Function of SSV Network's contract" }];
   const to = "0x58410Bef803ECd7E63B23664C586A6DB72DAf59c";
   return {
