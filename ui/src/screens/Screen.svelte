@@ -4,7 +4,7 @@
   import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
   import { hasPage } from "../model/features";
-  import { isOnlyOperator, listsAllDuties, withoutCustomers } from "../model/own-part";
+  import { isOnlyOperator, ownPart, listsAllDuties, withoutCustomers } from "../model/own-part";
   import { clusterOf, needsCluster } from "../shell/places";
   import About from "./About.svelte";
   import RestoreBackup from "./import/RestoreBackup.svelte";
@@ -41,6 +41,7 @@
   import Setup from "./setup/Setup.svelte";
   import Slashing from "./slashing/Slashing.svelte";
   import { operatorOf } from "./ssv/choice";
+  import OperatorHome from "./ssv/OperatorHome.svelte";
   import Ssv from "./ssv/Ssv.svelte";
   import SsvOperator from "./ssv/SsvOperator.svelte";
   import Stake from "./stake/Stake.svelte";
@@ -112,7 +113,10 @@
 {:else if needsCluster(route)}
   <NoCluster {asked} />
 {:else if (route.name === "home" || route.name === "clusters") && isOnlyOperator(node.view)}
-  <SsvOperator />
+  {@const operator = operatorOf(node.view)}
+  {#if operator !== null && (operator.number !== null || ownPart(node.view).kind !== "unregistered")}<OperatorHome
+      {operator}
+    />{:else}<SsvOperator />{/if}
 {:else if route.name === "home" || route.name === "clusters"}
   <Clusters />
   {@render operatorLink()}

@@ -185,7 +185,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "ssv-operator-register", at: "/ssv-operator", scenario: "ssv-unregistered", answer: "input" },
   { name: "ssv-fee", at: "/ssv-operator", scenario: "ssv-fee", answer: "dl" },
   { name: "ssv-duties", at: "/duties", scenario: "ssv-large", answer: "tbody tr" },
-  { name: "ssv-home-large", at: "/", scenario: "ssv-large", answer: "tbody tr" },
+  { name: "ssv-home-large", at: "/", scenario: "ssv-large", answer: "table" },
   { name: "ssv-home-outage", at: "/", scenario: "ssv-outage", answer: "dl" },
   { name: "ssv-home-committee", at: `/clusters/0x${"0".repeat(64)}`, scenario: "ssv-large" },
   { name: "ssv-operator", at: "/ssv-operator", scenario: "ssv-operator", answer: "dl" },

@@ -8,9 +8,8 @@
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import { ownPart, partialOperator } from "../../model/own-part";
+  import { isOnlyOperator, partialOperator } from "../../model/own-part";
   import { followSettings } from "../../model/settings.svelte";
-  import Banner from "../cluster/Banner.svelte";
   import ExecutionClient from "../node/ExecutionClient.svelte";
   import ListSetting from "../node/ListSetting.svelte";
   import { numbersIn, operatorOf, toggled } from "./choice";
@@ -27,7 +26,6 @@
   const operator = $derived(operatorOf(app.node.view));
   const failed = $derived(app.node.view?.left_out.find(({ folder }) => folder.endsWith("ssv-operator")));
   const { record, liquidated = 0 } = $derived(partialOperator(app.node.view));
-  const isRegistered = $derived((operator?.number ?? null) !== null || ownPart(app.node.view).kind !== "unregistered");
   /** Steps that the node has named for a new key. */
   let remaining = $state<string[]>([]);
   const ceremonies = $derived(settings.reply?.settings.ssv_ceremonies ?? null);
@@ -58,14 +56,10 @@
   }
 </script>
 
-{#if isRegistered}
-  <h1 class="aside" tabindex="-1">{t("ssvSeat.own")}</h1>
-{:else}
-  <Head
-    title={operator === null ? t("ssvSeat.title") : t("ssvSeat.own")}
-    sentence={operator?.sentence ?? t("ssvSeat.sentence")}
-  />
-{/if}
+<Head
+  title={operator === null ? t("ssvSeat.title") : t("ssvSeat.own")}
+  sentence={operator?.sentence ?? t("ssvSeat.sentence")}
+/>
 <div class="stack gap-5">
   {#if failed !== undefined}<Notice tone="error"><p>{t("paused.reason", { reason: failed.reason })}</p></Notice>{/if}
   {#each remaining as step (step)}<Notice tone="warning"><p>{step}</p></Notice>{/each}
@@ -80,17 +74,16 @@
       />{:else if settings.reply !== null}<ExecutionClient {settings} />{/if}
   {:else}
     {@const { number, problem, unusable } = operator}
-    {#if isRegistered}
-      <Banner cluster={null} praise={operator.sentence}>
-        <OperatorFigures {operator} />
-        <Committees />
-      </Banner>
+    {#if number !== null}
+      <OperatorFigures {operator} />
+      <!-- Otherwise, Home has them. -->
+      {#if !isOnlyOperator(app.node.view)}<Committees />{/if}
     {/if}
     {#if liquidated > 0}<p>{count("ssvHome.liquidated", liquidated)}</p>{/if}
     {#if problem !== null}<Notice tone="error"><p>{t("paused.reason", { reason: problem })}</p></Notice>{/if}
     {#if unusable > 0}<Notice tone="warning"><p>{count("ssvSeat.unusable", unusable)}</p></Notice>{/if}
     {#if number !== null}
-      <Card title={t("ssvHome.terms", { number })}>
+      <Card>
         <div class="stack gap-4">
           <Facts {facts} />
           <div>

@@ -1,0 +1,20 @@
+<script lang="ts">
+  import type { SsvOperatorView } from "$api";
+
+  import { count, t } from "../../lib/messages";
+  import { href } from "../../lib/router";
+  import Banner from "../cluster/Banner.svelte";
+  import Committees from "./Committees.svelte";
+  import OperatorFigures from "./OperatorFigures.svelte";
+
+  /** Home of a node that runs a registered operator and no cluster. */
+  let { operator }: { operator: SsvOperatorView } = $props();
+</script>
+
+<h1 class="aside" tabindex="-1">{t("ssvSeat.own")}</h1>
+<Banner cluster={null} praise={operator.sentence}>
+  <OperatorFigures {operator} />
+  <Committees />
+  {#if operator.liquidated > 0}<p>{count("ssvHome.liquidated", operator.liquidated)}</p>{/if}
+  <p><a href={href({ name: "ssv-operator" })}>{t("ssvHome.manage")}</a></p>
+</Banner>
