@@ -238,6 +238,7 @@ impl Setup {
         };
         self.short_history = next.short_history.unwrap_or(self.short_history);
         let client = self.client_mut(layer);
+        let has_failed = client.way_back().is_some();
         let old = std::mem::replace(&mut client.package, next.package);
         let options = std::mem::replace(&mut client.options, next.options);
         let has_run = std::mem::replace(&mut client.test, TestStart::Passed) == TestStart::Passed;
@@ -255,7 +256,13 @@ impl Setup {
                 client.news.due_ms = 0;
             } else if old != client.package {
                 client.failed = None;
-                client.former = has_run.then_some(Former { package: old, options, until_ms });
+                // A version that has failed is no way back, so the one before it stays.
+                client.former = match client.former.take().filter(|_| has_failed) {
+                    Some(working) => {
+                        Some(Former { until_ms, ..working }).filter(|it| it.package != client.package)
+                    }
+                    None => has_run.then_some(Former { package: old, options, until_ms }),
+                };
             }
             if next.resyncs {
                 self.resync(layer);

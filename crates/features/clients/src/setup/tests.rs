@@ -235,3 +235,19 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn last_working_version_stays_the_way_back_after_two_failed_updates() {
+    let layer = ClientLayer::Execution;
+    let mut setup = setup(package("Geth", 1), package("Prysm", 1));
+    for (minor, now_ms) in [(2, 0), (3, 2 * KEPT_MS)] {
+        let mut update = package("Geth", minor);
+        update.client.recipe.oldest_reader = None;
+        setup.client_mut(layer).approve(update, false);
+        *setup.client_mut(layer).latest_test_mut() = TestStart::Passed;
+        setup.replace(layer, now_ms);
+        setup.expire(now_ms);
+        setup.give_up(layer);
+        assert_eq!(setup.client(layer).way_back(), Some(&package("Geth", 1)), "update {minor}");
+    }
+}
