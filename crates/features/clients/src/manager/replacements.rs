@@ -45,6 +45,18 @@ pub(super) fn resync_effect(layer: ClientLayer, name: &str) -> String {
     }
 }
 
+/// Warning that the replacement that waits deletes the data of a client that has run.
+fn loss_of_data(client: &Installed) -> Option<String> {
+    let next = client.next.as_ref().filter(|_| client.test == TestStart::Passed)?;
+    let (name, from) = (next.package.name(), client.package.name());
+    let is_execution = next.package.client.recipe.layer == Layer::Execution;
+    if name == from {
+        let layer = if is_execution { ClientLayer::Execution } else { ClientLayer::Consensus };
+        return next.resyncs.then(|| resync_effect(layer, name));
+    }
+    is_execution.then(|| text!("clients.effect.switchExecution", name, from))
+}
+
 /// Approves the new versions, or only those with the `seen` files. `None`: there is none.
 pub(super) fn approve_updates(setup: &mut Setup, now: bool, seen: Option<&[String]>) -> Option<Outcome> {
     let mut outcome = Outcome { interrupts: now, ..Outcome::default() };
@@ -84,6 +96,7 @@ pub(super) fn change_options(
         text!("clients.effect.optionsOfNext", name)
     }];
     effects.extend(options.overrules(recipe).then(|| text!("clients.effect.overruled")));
+    effects.extend(loss_of_data(client));
     let interrupts = !next.in_turn;
     client.next = Some(Next { options, test: TestStart::Due, is_approved: true, ..next });
     Ok(Outcome { effects, files: Vec::new(), interrupts })
@@ -92,15 +105,7 @@ pub(super) fn change_options(
 pub(super) fn proceed(client: &mut Installed) -> Result<Outcome, String> {
     let (package, TestStart::Lacks(options)) = client.latest() else { return Err(text!("clients.noQuestion")) };
     let mut effects = vec![text!("clients.effect.proceed", name = package.title(), options = listed(options))];
-    let replaces_data =
-        package.name() != client.package.name() && package.client.recipe.layer == Layer::Execution;
-    if replaces_data && client.test == TestStart::Passed {
-        effects.push(text!(
-            "clients.effect.switchExecution",
-            name = package.name(),
-            from = client.package.name()
-        ));
-    }
+    effects.extend(loss_of_data(client));
     let files = package.files();
     *client.latest_test_mut() = TestStart::Passed;
     Ok(Outcome { effects, files, interrupts: client.next.as_ref().is_some_and(|next| !next.in_turn) })
@@ -236,6 +241,27 @@ mod tests {
         geth.plan_unasked(Some(package("Geth", 4)));
         assert!(approve_updates(&mut setup, true, Some(&seen)).unwrap().interrupts);
         assert_eq!(planned(&setup), ["Geth 1.3.0", "Prysm 1.1.0"]);
+    }
+
+    #[test]
+    fn each_answer_that_releases_a_replacement_warns_of_the_data_that_it_deletes() {
+        let nat = vec!["--nat".to_owned()];
+        for (from, resyncs, effects) in [("Geth", false, 0), ("Geth", true, 1), ("Besu", false, 1)] {
+            let mut client =
+                setup(package("Geth", 1), package("Prysm", 1)).client(ClientLayer::Execution).clone();
+            client.package.client.recipe.name = from.into();
+            client.test = TestStart::Passed;
+            let test = TestStart::Lacks(nat.clone());
+            client.next = Some(Next { resyncs, test, ..client.successor(package("Geth", 2)) });
+            let warnings = [
+                resync_effect(ClientLayer::Execution, "Geth"),
+                text!("clients.effect.switchExecution", name = "Geth", from),
+            ];
+            for outcome in [proceed(&mut client.clone()), change_options(&mut client, &[], &nat, false)] {
+                let found = outcome.unwrap().effects.into_iter().filter(|it| warnings.contains(it)).count();
+                assert_eq!(found, effects, "from {from}, resyncs: {resyncs}");
+            }
+        }
     }
 
     #[test]
