@@ -4,7 +4,8 @@
 //! describes the signing gate, and decides nothing for it.
 
 use hearth_api::feature::Feature;
-use hearth_api::view::{ClusterStage, ClusterView, OperatorState};
+use hearth_api::self_report::IdleReason;
+use hearth_api::view::{ClusterStage, ClusterView, OperatorState, OperatorStatus};
 use hearth_home::clock::time_of_day;
 use hearth_slashing::{HistoryGap, SigningReadiness};
 use hearth_text::text;
@@ -126,14 +127,14 @@ impl ClusterState {
         if self.pauses_as_planned(now) {
             return true;
         }
-        let tolerated_offline = match wait.cause {
+        let has_enough = match wait.cause {
             // The other operators of a committee are not the owner's concern.
-            _ if self.is_committee() => usize::MAX,
-            Cause::Switch | Cause::EarlierProgram => self.dispensable,
+            _ if self.is_committee() => true,
+            Cause::Switch | Cause::EarlierProgram => offline(cluster) <= self.dispensable,
             // The others should sign without this node.
-            Cause::OwnHistory(_) => self.dispensable.saturating_sub(1),
+            Cause::OwnHistory(_) => failing(cluster) <= self.dispensable.saturating_sub(1),
         };
-        let has_operators = offline(cluster) <= tolerated_offline && self.rejecting.len() <= self.dispensable;
+        let has_operators = has_enough && self.rejecting.len() <= self.dispensable;
         let report_ms = if self.sees_attestations() { 0 } else { REPORT_SLOTS.saturating_mul(spec.slot_ms()) };
         let is_in_time = now < wait.until.saturating_add(report_ms);
         is_in_time && has_operators && self.has_only_gate()
@@ -183,6 +184,15 @@ const fn is_harmless(gap: HistoryGap) -> bool {
 
 fn offline(cluster: &ClusterView) -> usize {
     cluster.seats.iter().filter(|seat| !seat.me && seat.state == OperatorState::Offline).count()
+}
+
+/// Other operators that do not sign, except those in a planned wait of their own.
+fn failing(cluster: &ClusterView) -> usize {
+    let is_planned = |seat: &OperatorStatus| {
+        let reason = seat.self_report.as_ref().map(|report| report.reason);
+        matches!(reason, Some(IdleReason::SlashingProtection | IdleReason::OtherProgram))
+    };
+    cluster.seats.iter().filter(|seat| !seat.me && seat.is_absent() && !is_planned(seat)).count()
 }
 
 fn epoch_at(spec: &ChainSpec, time: UnixMillis) -> Epoch {

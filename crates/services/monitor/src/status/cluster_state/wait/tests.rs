@@ -131,3 +131,18 @@ fn wait_with_a_sign_of_a_fault_is_not_calm() {
         assert!(node.view.refuses.is_some() && !node.view.another_signs, "{name}");
     }
 }
+
+#[test]
+fn wait_after_a_restore_is_not_calm_while_a_needed_operator_cannot_sign() {
+    for (reason, expected) in [
+        (None, false),
+        (Some(IdleReason::Syncing), false),
+        (Some(IdleReason::Fault), false),
+        (Some(IdleReason::SlashingProtection), true),
+    ] {
+        let mut node = Node::new(FEATURES);
+        node.view.seats[3].state = OperatorState::NotSigning;
+        node.view.seats[3].self_report = reason.map(Into::into);
+        assert_eq!(node.is_calm(START, waiting(HistoryGap::Restored, 13)), expected, "{reason:?}");
+    }
+}
