@@ -1,6 +1,7 @@
 //! `hearth slashing`: the signing history of the running node. If no node runs, the command opens the data
 //! folder.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -16,7 +17,7 @@ use hearth_api::slashing::{
 };
 use hearth_api::slashings::{KnownSlashing, known_slashings};
 use hearth_node::{operator_folder, stopped_operator};
-use hearth_slashing_data::{StoppedNode, StoppedNodeError};
+use hearth_slashing_data::{StoppedNode, StoppedNodeError, read_file};
 use hearth_types::ClusterId;
 
 use super::which::ClusterArguments;
@@ -125,6 +126,9 @@ async fn export(arguments: &ExportArguments) -> anyhow::Result<ExitCode> {
     let (mut source, cluster) = Source::open(history).await?;
     let request = SlashingExportRequest { cluster, path: absolute(file)?, keys, complete: *complete };
     let reply = source.export(request).await?;
+    if *share_keys {
+        warn_of_unknown_shares(file, &source.show(SlashingRequest { cluster }).await?)?;
+    }
     if history.node.json {
         print_json(&reply);
     } else {
@@ -135,6 +139,20 @@ async fn export(arguments: &ExportArguments) -> anyhow::Result<ExitCode> {
         ));
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Names the validators that an export by key share has under their own keys.
+fn warn_of_unknown_shares(file: &Path, history: &SlashingReply) -> anyhow::Result<()> {
+    let written: BTreeSet<_> = read_file(file)?.data.into_iter().map(|entry| entry.pubkey).collect();
+    let unknown = history.validators.iter().filter(|validator| written.contains(&validator.pubkey));
+    let unknown: Vec<String> = unknown.map(|validator| validator.pubkey.to_string()).collect();
+    if !unknown.is_empty() {
+        output::warnings(&[format!(
+            "The node knows no key share of these validators, so the file has them under their own keys. A program that keeps its history by key share does not protect them:\n{}",
+            unknown.join("\n")
+        )]);
+    }
+    Ok(())
 }
 
 async fn import(arguments: &ImportArguments) -> anyhow::Result<ExitCode> {

@@ -46,6 +46,9 @@ pub enum SlashingDataError {
     /// The file contains no validator of this cluster.
     #[error("{}", text!("slashingDataError.strange", path = .0.display()))]
     Strange(PathBuf),
+    /// An export by key share would have no key share.
+    #[error("{}", text!("slashingDataError.noShares"))]
+    NoShares,
     /// The file names no chain.
     #[error("{}", text!("slashingDataError.noChain", path = path.display(), root = root_of(*expected)))]
     NoChain {
@@ -94,6 +97,7 @@ impl From<SlashingDataError> for UiError {
         let code = match error {
             SlashingDataError::Unreadable { .. } => ErrorCode::Unreadable,
             SlashingDataError::Unwritable(_) => ErrorCode::Unwritable,
+            SlashingDataError::NoShares => ErrorCode::ValueRefused,
             SlashingDataError::Storage(_)
             | SlashingDataError::Refused(hearth_slashing::ImportError::Storage(_)) => ErrorCode::Internal,
             SlashingDataError::Malformed { .. }
@@ -281,13 +285,24 @@ pub(crate) fn export_history(record: &SlashingDb, complete: bool) -> Result<Inte
     Ok(record.export(if complete { Form::Complete } else { Form::Minimal })?)
 }
 
-/// Identifies the validators of an export by these keys.
-#[must_use]
-pub fn rename(mut interchange: Interchange, cluster: &ClusterKeys, keys: RecordKeys) -> Interchange {
+/// Identifies the validators of an export by these keys. One without a known key share keeps its own key.
+/// Errors: that applies to all of them.
+pub fn rename(
+    mut interchange: Interchange,
+    cluster: &ClusterKeys,
+    keys: RecordKeys,
+) -> Result<Interchange, SlashingDataError> {
     if keys == RecordKeys::Shares {
-        interchange.data = cluster.under_shares(interchange.data);
+        let with_share: BTreeSet<_> = cluster.shares().map(|(_, validator)| validator).collect();
+        let (known, unknown): (Vec<_>, Vec<_>) =
+            interchange.data.into_iter().partition(|history| with_share.contains(&history.pubkey));
+        if known.is_empty() && !unknown.is_empty() {
+            return Err(SlashingDataError::NoShares);
+        }
+        interchange.data = cluster.under_shares(known);
+        interchange.data.extend(unknown);
     }
-    interchange
+    Ok(interchange)
 }
 
 /// Writes a new file that only its owner can read. Blocks.
@@ -387,7 +402,7 @@ mod tests {
         let same = read_in(vec![history(GROUP, 2, 10)]).add_to(&mut record, None, true).unwrap();
         assert_eq!((same.raised(), same.validators[0].after), (0, reach(5, 60)));
 
-        let exported = rename(export_history(&record, false).unwrap(), &keys(), RecordKeys::Shares);
+        let exported = rename(export_history(&record, false).unwrap(), &keys(), RecordKeys::Shares).unwrap();
         assert_eq!(
             exported.data,
             [history(SHARE, 5, 60)].map(|mut history| {
@@ -433,5 +448,14 @@ mod tests {
             let refused = read(path, &keys()).err().map(|error| UiError::from(error).code);
             assert_eq!(refused, Some(code), "{}", path.display());
         }
+    }
+
+    #[test]
+    fn export_by_key_share_drops_no_validator_and_needs_a_known_share() {
+        let renamed = |data| rename(Interchange::new(CHAIN, data), &keys(), RecordKeys::Shares);
+        let mixed = renamed(vec![history(GROUP, 5, 50), history(UNKNOWN, 6, 60)]).unwrap();
+        assert_eq!(mixed.data, [history(SHARE, 5, 50), history(UNKNOWN, 6, 60)]);
+        assert!(matches!(renamed(vec![history(UNKNOWN, 6, 60)]), Err(SlashingDataError::NoShares)));
+        assert!(renamed(Vec::new()).unwrap().data.is_empty());
     }
 }

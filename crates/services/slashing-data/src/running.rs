@@ -69,7 +69,7 @@ impl RunningHistory {
         let path = absolute(&request.path)?;
         let keys = self.runner.keys().await?;
         let interchange = self.between_duties(self.runner.export(request.complete)).await?;
-        run_blocking(move || write(&path, &rename(interchange, &keys, request.keys))).await
+        run_blocking(move || write(&path, &rename(interchange, &keys, request.keys)?)).await
     }
 
     /// Imports an interchange file, or returns its effect.

@@ -87,7 +87,7 @@ impl StoppedNode {
         request: &SlashingExportRequest,
     ) -> Result<SlashingExportReply, StoppedNodeError> {
         let interchange = interchange::export_history(&self.history()?, request.complete)?;
-        let interchange = interchange::rename(interchange, &self.keys, request.keys);
+        let interchange = interchange::rename(interchange, &self.keys, request.keys)?;
         Ok(interchange::write(Path::new(&request.path), &interchange)?)
     }
 
