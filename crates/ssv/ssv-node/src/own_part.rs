@@ -37,6 +37,7 @@ impl OwnPartWatch {
         }
         let is_recent = |time: Instant| now.saturating_duration_since(time) < PEER_SEARCH;
         let lacks_peers = peers == 0 && !self.idle_at.is_some_and(is_recent);
+        let signer_fault = standing.signer_fault.as_ref().map(|(_, error)| error);
 
         if standing.roster.me.is_none() && !standing.is_missed() {
             OwnPart::Unregistered
@@ -45,7 +46,7 @@ impl OwnPartWatch {
                 Some(error) => OwnPart::Fails { reason: text!("ownPart.registry", error) },
                 None => OwnPart::Waits { reason: text!("ssvOperator.reading") },
             }
-        } else if let Some(error) = &standing.unwritten {
+        } else if let Some(error) = standing.unwritten.as_ref().or(signer_fault) {
             OwnPart::Fails { reason: text!("refuses.history", error) }
         } else if lacks_peers && is_recent(self.started) {
             OwnPart::Waits { reason: text!("ownPart.searching") }
@@ -112,6 +113,10 @@ mod tests {
 
         standing.reading = Reading::Failed("no answer".into());
         assert_eq!(part(63, &standing, true, 1), OwnPart::Works, "the registry is still recent");
+        standing.signer_fault = Some((Epoch::default(), "damaged".into()));
+        assert!(
+            matches!(part(63, &standing, true, 1), OwnPart::Fails { reason } if reason.contains("damaged"))
+        );
         standing.unwritten = Some("disk full".into());
         assert!(
             matches!(part(64, &standing, true, 1), OwnPart::Fails { reason } if reason.contains("disk full"))

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_duties::Signable;
 use hearth_runtime::DriverError;
-use hearth_signer_process::{CloseGap, DutyMessages, Message, SetSourceBounds, Sign, StoreGap};
+use hearth_signer_process::{CloseGap, DutyMessages, Message, Refusal, SetSourceBounds, Sign, StoreGap};
 use hearth_slashing::{RecordedVote, SigningGate, SigningReadiness};
 use hearth_ssv_duties::{CommitteeId, Job};
 use hearth_text::text;
@@ -44,8 +44,15 @@ impl Operator {
         let signatures = self.call(Sign(DutyMessages { messages, decision: None }))?;
 
         for ((validator, signable), signature) in job.messages().zip(&signatures) {
+            if signature.is_ok() && !matches!(signable, Signable::Free(_)) {
+                self.standing.signer_fault = None;
+            }
             match (signable, signature) {
                 (_, Ok(_)) => self.decisions.mark_signed(validator, signable),
+                // A committee can provoke the other refusals, so they do not count for the own part.
+                (_, Err(Refusal::Storage(error))) => {
+                    self.standing.signer_fault = Some((self.spec.epoch_of(job.slot()), error.to_string()));
+                }
                 (Signable::Vote(vote, _), Err(refusal)) if refusal.is_source_behind() => {
                     self.gate.see_refused_source_of(&validator, vote.source);
                 }

@@ -55,6 +55,8 @@ pub(crate) struct Standing {
     pub(crate) is_waiting: bool,
     /// Reason why the signing history cannot be written.
     pub(crate) unwritten: Option<String>,
+    /// Epoch and reason of a recent signature that the signer could not store, if it has stored none since.
+    pub(crate) signer_fault: Option<(Epoch, String)>,
     /// Whether the signing history had validators at the start.
     has_past: bool,
     /// Slot of the newest block when the registry was last complete.
@@ -79,6 +81,7 @@ impl Standing {
             left_out: BTreeSet::new(),
             is_waiting: true,
             unwritten: None,
+            signer_fault: None,
             has_past: newest_target > Epoch::default(),
             read_in: None,
             pruned_in: None,
@@ -201,6 +204,8 @@ impl Operator {
             self.store_fence(reached)?;
         }
         self.send_source_bounds()?;
+        // Each validator attests once in an epoch, so a lasting fault repeats in this time.
+        self.standing.signer_fault.take_if(|(failed_in, _)| failed_in.saturating_add(2) < epoch);
         self.standing.is_read = is_read;
         self.standing.is_waiting = !self.gate.may_sign(epoch);
         self.standing.reviewed = Some(slot);
