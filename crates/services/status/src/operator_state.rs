@@ -2,12 +2,16 @@
 //!
 //! Invariant: an operator's report about itself can only lower its state.
 
+use hearth_api::duty::Mark;
 use hearth_api::self_report::{IdleReason, SelfReport};
-use hearth_api::view::{OperatorState, OperatorStatus};
+use hearth_api::view::{ClusterView, OperatorState, OperatorStatus};
 use hearth_text::text;
+use hearth_types::DutyKind;
 
 /// A longer round-trip time counts as slow.
 pub(crate) const SLOW_MS: u32 = 235;
+/// Missed attestations in a row which show that a cluster does not sign.
+const MISSES: usize = 2;
 
 /// Slots for which a signature shows that an operator signs. Two attestations of a validator are less than two
 /// epochs apart, and the result of the second takes a slot.
@@ -40,6 +44,13 @@ pub(crate) fn operator_state(seat: &OperatorStatus, signatures: Signatures) -> O
         _ if seat.rtt_ms > Some(SLOW_MS) => OperatorState::Slow,
         (_, Signatures::Recent | Signatures::NotDue) => OperatorState::Here,
     }
+}
+
+/// Whether the latest attestations of a cluster show that it does not sign.
+pub fn misses_attestations(cluster: &ClusterView) -> bool {
+    let latest = cluster.strip.iter().rev();
+    let results = latest.filter(|duty| duty.kind == DutyKind::Attester && duty.mark != Mark::Waiting);
+    results.take(MISSES).filter(|duty| duty.mark == Mark::Missed).count() == MISSES
 }
 
 /// Adds the text to a report, and drops numbers that cannot be true. `local` formats a time for people.

@@ -21,9 +21,10 @@ use hearth_api::channels::{ChannelKind, ChannelView, Delivery};
 use hearth_api::checks::{Check, ClockSource, Grade, Measured, PowerSource};
 use hearth_api::deposit::DepositStep;
 use hearth_api::drill::{DrillKind, DrillView};
-use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Trace};
+use hearth_api::duty::{DutyMark, DutyOutcome, DutyRecord, DutyStage, Mark, Trace};
 use hearth_api::feature::Feature;
 use hearth_api::health::{Health, HealthState};
+use hearth_api::self_report::IdleReason;
 use hearth_api::stake::UnannouncedRequest;
 use hearth_api::view::{
     ClusterStage, ClusterView, ConnectionPath, ExitingValidators, FailedCluster, NetworkView, NodeState,
@@ -302,6 +303,32 @@ fn returning_operator_counts_only_with_a_new_signature() {
         owner.engine.set_operator_states(25 * SLOT_MS, &mut owner.view);
     }
     assert_eq!(owner.view.clusters[0].seats[3].state, OperatorState::Unknown, "a restart between two duties");
+}
+
+#[test]
+fn brief_report_erases_no_missing_signatures() {
+    let mut owner = Owner::of(1);
+    (0..4).for_each(|slot| owner.pass_slot_signed_by(slot, &[1, 2, 3]));
+    for reason in [None, Some(IdleReason::Syncing), None] {
+        owner.view.clusters[0].seats[3].self_report = reason.map(Into::into);
+        owner.engine.set_operator_states(4 * SLOT_MS, &mut owner.view);
+        assert_eq!(owner.view.clusters[0].seats[3].state, OperatorState::NotSigning);
+    }
+}
+
+#[test]
+fn reported_waits_are_calm_only_until_they_cost_attestations() {
+    for (mark, has_alert) in [(Mark::Done, false), (Mark::Missed, true)] {
+        let mut owner = Owner::of(1);
+        let cluster = &mut owner.view.clusters[0];
+        cluster.strip = vec![DutyMark { slot: Slot::new(0), kind: DutyKind::Attester, mark, delay: None }; 2];
+        for seat in &mut cluster.seats[2..] {
+            seat.state = OperatorState::NotSigning;
+            seat.self_report = Some(IdleReason::SlashingProtection.into());
+        }
+        (0..20).for_each(|slot| owner.pass(slot));
+        assert_eq!(owner.told.iter().any(|(_, code, _)| code == "not_signing"), has_alert, "{mark:?}");
+    }
 }
 
 #[test]

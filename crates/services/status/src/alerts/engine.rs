@@ -480,7 +480,8 @@ impl AlertEngine {
             |wanted: fn(&OperatorStatus) -> bool| cluster.seats.iter().filter(|seat| wanted(seat)).count();
         let here = count(OperatorStatus::may_sign);
         // A wait alone raises no alert. The duties that it costs do.
-        let unknown = count(|seat| seat.waits() || !(seat.is_absent() || seat.is_online()));
+        let waiting = if crate::misses_attestations(cluster) { 0 } else { count(OperatorStatus::waits) };
+        let unknown = waiting + count(|seat| !(seat.is_absent() || seat.is_online()));
         let needed = usize::from(cluster.needed);
         let reason = cluster.refuses.clone();
         let verdict = match &view.node.state {

@@ -45,8 +45,10 @@ struct Operator {
     in_drill: bool,
     /// Due time of the latest duty that it signed.
     signed_ms: Option<u64>,
-    /// Duties in a row that others signed without it, since it is connected and has no report.
+    /// Duties in a row that others signed without it, since it is connected. Those during a report do not count.
     skipped: u32,
+    /// Whether it had a report at the last update.
+    had_report: bool,
     /// Whether it was connected at the last update.
     was_connected: bool,
     /// End of its last connection. It may have returned with other clients or files.
@@ -61,6 +63,7 @@ impl Operator {
             in_drill: false,
             signed_ms: None,
             skipped: 0,
+            had_report: false,
             was_connected: false,
             lost_ms: None,
         }
@@ -75,7 +78,9 @@ impl Operator {
         // The clock may have been ahead.
         self.lost_ms = self.lost_ms.map(|lost_ms| lost_ms.min(now_ms));
         self.was_connected = is_connected;
-        if !is_connected || seat.self_report.is_some() {
+        self.had_report = seat.self_report.is_some();
+        // The report of a peer erases no evidence against it.
+        if !is_connected || (seat.me && self.had_report) {
             self.skipped = 0;
         }
     }
@@ -97,7 +102,7 @@ impl SignatureWatch {
         let unknown = self.operators.values_mut().filter(|operator| operator.at.1 == 0);
         unknown.for_each(|operator| operator.at.1 = duty.due_ms);
 
-        for operator in self.operators.values_mut() {
+        for operator in self.operators.values_mut().filter(|operator| !operator.had_report) {
             operator.skipped = operator.skipped.saturating_add(1);
         }
         let now = (self.signed, self.latest_ms);
