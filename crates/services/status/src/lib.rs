@@ -59,7 +59,7 @@ pub use earnings::{Account, InBlocks, Interval, RewardRates, Settlement};
 pub use explain::duty_cause;
 pub use fill_trend::FillTrend;
 pub use health::{HealthInputs, JudgedView, health_state, judge, sentence, without_this_node};
-pub use operator_state::{describe_self_report, misses_attestations, proof_slots};
+pub use operator_state::{describe_self_report, has_stopped, misses_attestations, proof_slots};
 pub use outages::offline_together;
 pub use performance::{compare, vote_rewards, watch_result};
 pub use publish::Publisher;

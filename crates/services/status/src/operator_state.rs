@@ -53,6 +53,15 @@ pub fn misses_attestations(cluster: &ClusterView) -> bool {
     results.take(MISSES).filter(|duty| duty.mark == Mark::Missed).count() == MISSES
 }
 
+/// Whether too few operators sign for a cluster. A report shows that only together with missed attestations.
+pub fn has_stopped(cluster: &ClusterView) -> bool {
+    let is_failing = misses_attestations(cluster);
+    let counts = |seat: &&OperatorStatus| {
+        if is_failing { seat.signs() } else { !seat.is_absent() || seat.self_report.is_some() }
+    };
+    cluster.seats.iter().filter(counts).count() < usize::from(cluster.needed)
+}
+
 /// Adds the text to a report, and drops numbers that cannot be true. `local` formats a time for people.
 pub fn describe_self_report(report: &SelfReport, now_ms: u64, local: impl Fn(u64) -> String) -> SelfReport {
     const LONGEST_WAIT_MS: u64 = 30 * 86_400_000;

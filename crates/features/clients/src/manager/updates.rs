@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use hearth_api::clients::ClientLayer;
 use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorStatus};
+use hearth_status::has_stopped;
 use hearth_update::Version;
 
 use super::{Host, Manager};
@@ -65,12 +66,9 @@ pub(super) fn is_withdrawn(catalogue: &Catalogue, package: &Package) -> bool {
 fn needs_turn(view: &NodeView) -> bool {
     let has_beacon_node = view.beacons.iter().any(|beacon| beacon.state.usable() != Some(false));
     let works = |cluster: &ClusterView| {
-        // Only this node's own observation counts, and no report of a peer.
-        let is_absent = |seat: &OperatorStatus| seat.is_absent() && seat.self_report.is_none();
-        let present = cluster.seats.iter().filter(|seat| seat.me || !is_absent(seat)).count();
         matches!(cluster.stage, ClusterStage::Active | ClusterStage::Unknown)
             && cluster.refuses.is_none()
-            && present >= usize::from(cluster.needed)
+            && !has_stopped(cluster)
     };
     has_beacon_node && view.clusters.iter().any(works)
 }

@@ -2,13 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use hearth_api::duty::Mark;
 use hearth_api::view::{ClusterStage, ClusterView, OperatorStatus};
 use hearth_obol::absence::Situation;
-use hearth_types::{ChainSpec, DutyKind, Epoch, OperatorIndex, ShareIndex, UnixMillis};
-
-/// Missed attestations in a row which show that a cluster does not sign.
-const MISSES: usize = 2;
+use hearth_status::{has_stopped, misses_attestations};
+use hearth_types::{ChainSpec, Epoch, OperatorIndex, ShareIndex, UnixMillis};
 
 /// Operators and duties of a cluster at one moment.
 #[derive(Debug)]
@@ -36,23 +33,25 @@ impl ClusterSituation {
     ) -> Option<Self> {
         let has_duties = !matches!(cluster.stage, ClusterStage::Queued | ClusterStage::Exited);
         // A cluster that fails confirms no operator. It must not wait for that before the restart that repairs it.
-        let results = cluster
-            .strip
-            .iter()
-            .rev()
-            .filter(|duty| duty.kind == DutyKind::Attester && duty.mark != Mark::Waiting);
-        let is_failing = results.take(MISSES).filter(|duty| duty.mark == Mark::Missed).count() == MISSES;
+        let is_failing = misses_attestations(cluster);
         let is_present = |seat: &&OperatorStatus| if is_failing { seat.signs() } else { seat.may_sign() };
         let reliable = cluster.seats.iter().filter(|seat| seat.signs() || !has_duties);
 
         let me = cluster.seats.iter().find(|seat| seat.me).and_then(operator);
-        let present: BTreeSet<_> = cluster.seats.iter().filter(is_present).filter_map(operator).collect();
+        let mut present: BTreeSet<_> = cluster.seats.iter().filter(is_present).filter_map(operator).collect();
         let is_partner = |operator: &&OperatorIndex| Some(**operator) == me || connected.contains(*operator);
+        let partners = present.iter().filter(is_partner).copied().collect();
+        // With too few present, this node would leave without a turn. The word of a peer is not enough for that.
+        let may_be_needed = has_duties && me.is_some_and(|me| present.contains(&me)) && !has_stopped(cluster);
+        if may_be_needed && present.len() < usize::from(cluster.needed) {
+            present.extend(cluster.seats.iter().filter(|seat| seat.self_report.is_some()).filter_map(operator));
+        }
+
         let block = cluster.upcoming.block_ms.and_then(|due_ms| spec.slot_at(UnixMillis::new(due_ms)));
         Some(Self {
             now,
             epoch: spec.epoch_of(spec.slot_at(now)?),
-            partners: present.iter().filter(is_partner).copied().collect(),
+            partners,
             present,
             reliable: reliable.filter_map(operator).collect(),
             next_block: block.map(|slot| spec.epoch_of(slot)),
@@ -83,9 +82,11 @@ pub(super) fn operator(seat: &OperatorStatus) -> Option<OperatorIndex> {
 
 #[cfg(test)]
 mod tests {
+    use hearth_api::duty::{DutyMark, Mark};
+    use hearth_api::self_report::IdleReason;
     use hearth_api::view::OperatorState;
     use hearth_testkit::{chain_spec, cluster_view, operator};
-    use hearth_types::{ForkName, Slot};
+    use hearth_types::{DutyKind, ForkName, Slot};
 
     use super::*;
 
@@ -120,5 +121,27 @@ mod tests {
         assert_eq!(unconfirmed.reliable, [0, 1].map(operator).into());
         cluster.stage = ClusterStage::Queued;
         assert_eq!(at(&cluster, UnixMillis::new(0)).unwrap().reliable.len(), 4, "no duty can fail");
+    }
+
+    #[test]
+    fn report_of_a_peer_frees_a_restart_only_with_missed_attestations() {
+        let spec = chain_spec(ForkName::Fulu, 32);
+        let seat = |number| OperatorStatus {
+            number,
+            me: number == 1,
+            state: OperatorState::Here,
+            ..OperatorStatus::default()
+        };
+        let mut cluster = ClusterView { seats: (1..=4).map(seat).collect(), ..cluster_view() };
+        cluster.seats[2].state = OperatorState::Offline;
+        cluster.seats[3].state = OperatorState::NotSigning;
+        cluster.seats[3].self_report = Some(IdleReason::Syncing.into());
+        for (mark, present) in [(Mark::Done, 3), (Mark::Missed, 2)] {
+            cluster.strip =
+                vec![DutyMark { slot: Slot::new(0), kind: DutyKind::Attester, mark, delay: None }; 2];
+            let situation =
+                ClusterSituation::new(&cluster, &BTreeSet::new(), (&spec, UnixMillis::new(0))).unwrap();
+            assert_eq!((situation.present.len(), situation.reliable.len()), (present, 2), "{mark:?}");
+        }
     }
 }
