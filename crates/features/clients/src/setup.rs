@@ -254,6 +254,7 @@ impl Setup {
                 // The other operators still need the report about a failed version.
                 client.former = None;
                 client.news.due_ms = 0;
+                client.news.declined = client.news.declined.take().max(old.version().cloned());
             } else if old != client.package {
                 client.failed = None;
                 // A version that has failed is no way back, so the one before it stays.

@@ -13,7 +13,9 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::catalogue_cache::CatalogueCache;
 use super::files::{create_all, remove_new};
-use super::replacements::{Outcome, approve_updates, cancel, change_options, proceed, resync_effect};
+use super::replacements::{
+    Outcome, approve_updates, cancel, change_options, implied_files, proceed, resync_effect,
+};
 use super::{Host, Manager, blocking};
 use crate::offer::{Circumstances, Plan, plan};
 use crate::ports::Ports;
@@ -240,10 +242,15 @@ impl<H: Host> Manager<H> {
             ClientsOrder::Update { now } => {
                 // Without named files, only a version that the view has shown may be installed.
                 let installs = now && request.confirmed;
+                let before = setup.clone();
                 let errors = self.look_at_once(setup, !installs).await;
                 self.store(setup.clone()).await.map_err(|error| text!("clients.stepFailed", error))?;
-                let mut preview = setup.clone();
-                match approve_updates(if installs { setup } else { &mut preview }, now, None) {
+                match approve_updates(&mut setup.clone(), now, None) {
+                    Some(_) if installs => {
+                        let files = implied_files(&before, setup);
+                        let outcome = approve_updates(setup, now, Some(&files));
+                        outcome.ok_or_else(|| text!("clients.release.changed"))?
+                    }
                     None if !errors.is_empty() => return Err(errors.join(" ")),
                     outcome => outcome.unwrap_or_default(),
                 }

@@ -75,6 +75,17 @@ pub(super) fn approve_updates(setup: &mut Setup, now: bool, seen: Option<&[Strin
     Some(outcome).filter(|outcome| !outcome.files.is_empty())
 }
 
+/// Files that a request without files approves: those of the updates that were shown `before` it, and those that are
+/// planned without it.
+pub(super) fn implied_files(before: &Setup, setup: &Setup) -> Vec<String> {
+    let mut files = Vec::new();
+    for layer in ClientLayer::ALL {
+        files.extend(before.client(layer).news.newer.iter().flat_map(Package::files));
+        files.extend(setup.client(layer).next.iter().flat_map(|next| next.package.files()));
+    }
+    files
+}
+
 /// Changes the options of the replacement that waits. Without one, the client replaces itself.
 pub(super) fn change_options(
     client: &mut Installed,
@@ -98,7 +109,7 @@ pub(super) fn change_options(
     effects.extend(options.overrules(recipe).then(|| text!("clients.effect.overruled")));
     effects.extend(loss_of_data(client));
     let interrupts = !next.in_turn;
-    client.next = Some(Next { options, test: TestStart::Due, is_approved: true, ..next });
+    client.next = Some(Next { options, test: TestStart::Due, ..next });
     Ok(Outcome { effects, files: Vec::new(), interrupts })
 }
 
@@ -284,5 +295,28 @@ mod tests {
         let next = geth.next.unwrap();
         assert_eq!((next.options.dropped, next.test, next.in_turn), (nat, TestStart::Due, true));
         assert_eq!(geth.options, OwnOptions::default());
+    }
+
+    #[test]
+    fn request_without_files_approves_only_a_shown_or_planned_version() {
+        let before = setup(package("Geth", 1), package("Prysm", 1));
+        let mut after = before.clone();
+        after.client_mut(ClientLayer::Execution).set_newest(Some(package("Geth", 2)), 0);
+        assert!(implied_files(&before, &after).is_empty());
+        assert_eq!(implied_files(&after, &after), package("Geth", 2).files());
+        after.client_mut(ClientLayer::Execution).plan_unasked(Some(package("Geth", 2)));
+        assert_eq!(implied_files(&before, &after), package("Geth", 2).files());
+    }
+
+    #[test]
+    fn options_approve_no_update_of_a_catalogue_and_pass_to_its_next_one() {
+        let mut geth = setup(package("Geth", 1), package("Prysm", 1)).client(ClientLayer::Execution).clone();
+        let nat = vec!["--nat".to_owned()];
+        geth.plan_unasked(Some(package("Geth", 2)));
+        change_options(&mut geth, &[], &nat, false).unwrap();
+        geth.plan_unasked(Some(package("Geth", 3)));
+        let next = geth.next.unwrap();
+        assert!(!next.is_of_owner());
+        assert_eq!((next.package, next.options.dropped), (package("Geth", 3), nat));
     }
 }

@@ -1,5 +1,6 @@
 //! New versions of an installed client, and the owner's say about them.
 
+use hearth_update::Version;
 use serde::{Deserialize, Serialize};
 
 use super::{Installed, Next};
@@ -23,6 +24,9 @@ pub(crate) struct News {
     pub(crate) silence: Option<(u64, String)>,
     /// Time of the next question.
     pub(crate) due_ms: u64,
+    /// Highest version from which the owner has gone back. A catalogue installs only later ones unasked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) declined: Option<Version>,
 }
 
 impl News {
@@ -69,10 +73,16 @@ impl Installed {
     /// Plans the version that a catalogue installs unasked, or none. A decision of the owner stays.
     pub(crate) fn plan_unasked(&mut self, package: Option<Package>) {
         let package = package.filter(|package| package.version() != self.failed.as_ref());
+        let package = package.filter(|package| package.version() > self.news.declined.as_ref());
         let stays = |next: &Next| next.is_of_owner() || Some(&next.package) == package.as_ref();
         if !self.next.as_ref().is_some_and(stays) {
-            self.next =
-                package.map(|package| Next { in_turn: true, is_approved: false, ..self.successor(package) });
+            let options = self.next.as_ref().map_or(&self.options, |next| &next.options).clone();
+            self.next = package.map(|package| Next {
+                in_turn: true,
+                is_approved: false,
+                options,
+                ..self.successor(package)
+            });
         }
     }
 

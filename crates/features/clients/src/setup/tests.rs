@@ -145,6 +145,17 @@ fn version_before_a_failed_one_stays_until_the_owner_goes_back_with_new_data() {
 }
 
 #[test]
+fn catalogue_does_not_reinstall_a_version_from_which_the_owner_has_gone_back() {
+    let mut setup = setup(package("Geth", 2), package("Prysm", 1));
+    setup.execution.news = serde_json::from_str(r#"{"due_ms":1}"#).unwrap();
+    replace(&mut setup, Execution, package("Geth", 1));
+    for (listed, planned) in [(2, "Geth 1.1.0"), (3, "Geth 1.3.0")] {
+        setup.execution.plan_unasked(Some(package("Geth", listed)));
+        assert_eq!(setup.execution.latest().0.title(), planned);
+    }
+}
+
+#[test]
 fn options_of_the_owner_restart_a_client_and_survive_an_update_but_not_a_switch() {
     let mut setup = setup(package("Geth", 1), package("Prysm", 1));
     let before = setup.launch(Execution, &[]);
