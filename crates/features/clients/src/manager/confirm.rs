@@ -24,12 +24,15 @@ fn is_forged(network: &str, (time_s, root): (u64, Root)) -> bool {
 
 /// Whether operators may still connect, after this time with a beacon node and this time with a running cluster.
 fn awaits_operators(view: &NodeView, checking_ms: u64, connecting_ms: u64) -> bool {
-    let mut seats = view.clusters.iter().take(1).flat_map(|cluster| &cluster.seats);
-    let is_early = match &view.network {
-        Some(network) => connecting_ms < network.slot_ms.saturating_mul(CONNECTING_SLOTS),
-        None => checking_ms < STARTING_MS,
-    };
-    is_early && seats.any(|seat| !seat.me && seat.path == ConnectionPath::None)
+    let mut others = view.clusters.iter().take(1).flat_map(|cluster| &cluster.seats).filter(|seat| !seat.me);
+    match &view.network {
+        Some(network) => {
+            connecting_ms < network.slot_ms.saturating_mul(CONNECTING_SLOTS)
+                && others.any(|seat| seat.path == ConnectionPath::None)
+        }
+        // Without a chain the cluster has connections, but cannot ask for a root.
+        None => checking_ms < STARTING_MS && others.next().is_some(),
+    }
 }
 
 /// Ends the loading of a state.
@@ -82,7 +85,20 @@ impl<H: Host> Manager<H> {
 
 #[cfg(test)]
 mod tests {
+    use hearth_api::view::{ClusterView, OperatorStatus};
+    use hearth_testkit::cluster_view;
+
     use super::*;
+
+    #[test]
+    fn check_waits_for_the_start_of_a_cluster_that_is_connected_already() {
+        let seat = |me| OperatorStatus { me, path: ConnectionPath::Direct, ..OperatorStatus::default() };
+        let cluster = ClusterView { seats: vec![seat(true), seat(false)], ..cluster_view() };
+        let view = NodeView { clusters: vec![cluster], ..NodeView::default() };
+        assert!(awaits_operators(&view, 0, 0));
+        assert!(!awaits_operators(&view, STARTING_MS, 0));
+        assert!(!awaits_operators(&NodeView::default(), 0, 0));
+    }
 
     #[test]
     fn genesis_of_a_public_network_needs_its_time_and_its_root() {
