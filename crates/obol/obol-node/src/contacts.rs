@@ -120,12 +120,12 @@ impl ContactTask {
 
     async fn poll(&self, view: &NodeView, cluster: &ClusterView, notes: &OperatorNotes, outages: &mut Outages) {
         let now = clock::now();
-        let online = cluster.seats.iter().filter(|seat| seat.is_online()).count();
+        let signers = cluster.seats.iter().filter(|seat| seat.may_sign()).count();
         let operators = Operators {
             now,
             me: self.me,
             faulty: faulty_tolerated(u8::try_from(cluster.seats.len()).unwrap_or(u8::MAX)),
-            has_spare: online > usize::from(cluster.needed),
+            has_spare: signers > usize::from(cluster.needed),
             states: &notes.states,
         };
         for seat in cluster.seats.iter().filter(|seat| !seat.me) {
@@ -195,7 +195,7 @@ fn offline_message(
         seat.map_or_else(|| text!("operator.number", number), OperatorStatus::called)
     };
     let names: Vec<String> = missed_by.iter().map(name).collect();
-    let others = cluster.seats.iter().filter(|other| other.number != seat.number && other.is_online());
+    let others = cluster.seats.iter().filter(|other| other.number != seat.number && other.may_sign());
     let here = others.count();
     let needed = cluster.needed;
     let is_enough = here >= usize::from(cluster.needed);
@@ -254,7 +254,9 @@ mod tests {
         let sent = message(&cluster);
         assert_eq!(sent.kind, AlertMessageKind::Alert(Severity::Warning));
         assert!(sent.text.starts_with("Maya and Priya have not seen your node since 14:02."), "{}", sent.text);
-        cluster.seats[2].state = OperatorState::Offline;
-        assert_eq!(message(&cluster).kind, AlertMessageKind::Alert(Severity::Critical));
+        for state in [OperatorState::Offline, OperatorState::NotSigning] {
+            cluster.seats[2].state = state;
+            assert_eq!(message(&cluster).kind, AlertMessageKind::Alert(Severity::Critical));
+        }
     }
 }
