@@ -42,7 +42,7 @@ impl OpenCluster {
         self.peers.iter().for_each(|peer| status.send(ClusterEvent::Unheard(peer.operator)));
     }
 
-    /// Runs until the host ends. Dropping the future is safe.
+    /// Runs until the host ends, or a copy of this node runs the cluster. Dropping the future is safe.
     async fn exchange_peer_info(
         &self,
         host: &Host,
@@ -75,6 +75,11 @@ impl OpenCluster {
         };
         let mut is_round_due = false;
         loop {
+            // Peers use one connection for each operator, so this node would take the messages of the copy.
+            if peer_info.gives_way(clock::now()).is_some() {
+                tracing::warn!("duplicate instance runs the cluster, disconnecting from peers");
+                return;
+            }
             if std::mem::take(&mut is_round_due) || peer_info.take_change() {
                 for peer in &self.peers {
                     replies.spawn(request(peer.operator, peer_info.question(key)));

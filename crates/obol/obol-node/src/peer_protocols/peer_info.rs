@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use hearth_api::publish::Watcher;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
+use hearth_duties::Input;
 use hearth_home::clock;
 use hearth_monitor::NodeEvent;
 use hearth_monitor::status::{ClusterEvent, ClusterStatusSender, OwnChain};
@@ -57,6 +58,8 @@ pub(crate) struct PeerInfoHandle {
     operators: Vec<NodePublicKey>,
     instances: BTreeMap<OperatorIndex, PeerInstances>,
     duplicates: DuplicateDetector,
+    /// Whether the cluster runs. Only then it sends statements, because they stop a copy that signs.
+    runs_cluster: bool,
     /// Whether a duplicate instance was reported to the owner.
     has_duplicate: bool,
     /// Beacon nodes whose state peers receive.
@@ -97,7 +100,8 @@ impl PeerInfoHandle {
 
     /// The same for a node that knows no chain, and so signs nothing.
     pub(crate) fn without_chain(profile: OwnProfile, instance: InstanceId) -> Self {
-        Self::with_quiet_time(profile, QUIET_ROUNDS * 1_000 * ROUND.as_secs(), instance)
+        let quiet_ms = QUIET_ROUNDS * 1_000 * ROUND.as_secs();
+        Self { runs_cluster: false, ..Self::with_quiet_time(profile, quiet_ms, instance) }
     }
 
     fn with_quiet_time(
@@ -119,6 +123,7 @@ impl PeerInfoHandle {
             operators,
             instances,
             duplicates,
+            runs_cluster: true,
             has_duplicate,
             chain,
             view: None,
@@ -191,7 +196,8 @@ impl PeerInfoHandle {
         duplicate: Vec<u8>,
         peer_addresses: BTreeMap<OperatorIndex, Vec<String>>,
     ) -> Vec<u8> {
-        let presence = self.duplicates.presence(now).map(|presence| presence.sign(self.lock_hash, key));
+        let presence = self.duplicates.presence(now).filter(|_| self.runs_cluster);
+        let presence = presence.map(|presence| presence.sign(self.lock_hash, key));
         PeerInfo {
             version: announced_version(),
             client: CLIENT.into(),
@@ -327,6 +333,11 @@ impl PeerInfoHandle {
     }
 }
 
+/// Whether a peer is connected without running its cluster. No round of consensus needs to wait for it.
+fn stands_by(info: &PeerInfo) -> bool {
+    info.presence.is_empty() && info.chain == Some(ChainAccess::NoBeaconNode)
+}
+
 /// Reports a peer that has a duplicate instance.
 fn report_peer(peer: OperatorIndex, has_duplicate: bool) -> Option<Effect> {
     has_duplicate.then(|| Effect::Misbehaved(peer, "two programs use its node key".to_owned()))
@@ -372,9 +383,10 @@ impl PeerProtocol for PeerInfoHandle {
                     node.host.store_shared_addresses(from, *operator, addresses);
                 }
                 let accusation = self.programs.record(from, &info, offset_ms, node.spec);
+                let absence = stands_by(&info).then_some(Effect::Input(Input::Disconnected(from)));
                 self.show(from, info, offset_ms, node.status);
                 // A duplicate instance explains two votes.
-                report_peer(from, has_duplicate).or(accusation.map(Effect::Accuse))
+                report_peer(from, has_duplicate).or(accusation.map(Effect::Accuse)).or(absence)
             }
             Err(error) => {
                 tracing::debug!(peer = %from, %error, "invalid peerinfo");
@@ -480,6 +492,32 @@ mod tests {
         }
         let then = 1_130 + (quiet / 60 + 1) * 60;
         assert!(waits(&maya, then) && !waits(&copy, then), "the newer one resumes");
+    }
+
+    fn without_chain(me: OperatorIndex, started: u64) -> PeerInfoHandle {
+        let operators = [MAYA, SAM].map(|of| key(of).public()).to_vec();
+        let profile = OwnProfile { lock_hash: LOCK, me, operators, nickname: String::new(), builders: false };
+        PeerInfoHandle::without_chain(profile, InstanceId { started: at(started), number: [7; 16] })
+    }
+
+    #[tokio::test]
+    async fn copy_without_a_chain_gives_way_to_the_node_that_signs() {
+        let mut sam = handle(SAM, 0);
+        let mut maya = handle(MAYA, 0);
+        let mut copy = without_chain(MAYA, 1_000);
+        assert!(!asks(&mut maya, &mut sam, 990) && !asks(&mut copy, &mut sam, 1_001));
+        assert!(copy.gives_way(at(1_001)).is_none(), "this looks like a restart");
+        assert!(!asks(&mut maya, &mut sam, 1_050) && !asks(&mut copy, &mut sam, 1_061));
+        assert!(maya.gives_way(at(1_061)).is_none());
+        assert!(copy.gives_way(at(1_061)).is_some());
+    }
+
+    #[tokio::test]
+    async fn only_a_peer_whose_cluster_has_not_started_stands_by() {
+        let sent = |node: PeerInfoHandle| PeerInfo::decode(&request(&node, SAM, 1)).unwrap();
+        assert!(stands_by(&sent(without_chain(SAM, 0))));
+        assert!(!stands_by(&sent(handle(SAM, 0))), "it runs, and has lost its beacon node");
+        assert!(!stands_by(&PeerInfo { chain: None, ..sent(without_chain(SAM, 0)) }), "another program");
     }
 
     // Shows: two-address-changes
