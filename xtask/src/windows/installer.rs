@@ -185,16 +185,16 @@ pub(super) fn try_out(toolchain: &Toolchain, package: &Path, place: &Place) -> R
 
 /// Without a screen, Wine creates no window. The app must then end with a message.
 fn app_ends_without_a_window(toolchain: &Toolchain, app: &Path) -> Result<()> {
+    // The node that the app starts outlives it, and would keep a pipe open.
+    let log = tempfile::NamedTempFile::new()?;
     // The installer has started the app too. While that one runs, a second one ends without an error.
-    let output = eventually("an app that reports its failure", || {
-        let output = toolchain.run(app).stdin(Stdio::null()).output()?;
-        Ok((!output.status.success()).then_some(output))
+    let status = eventually("an app that reports its failure", || {
+        let mut command = toolchain.run(app);
+        let status = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log.reopen()?).status()?;
+        Ok((!status.success()).then_some(status))
     })?;
-    let log = String::from_utf8_lossy(&output.stderr);
-    ensure!(
-        output.status.code() == Some(1) && log.contains("cannot open the window"),
-        "the app crashed: {log}"
-    );
+    let log = String::from_utf8_lossy(&fs::read(log.path())?).into_owned();
+    ensure!(status.code() == Some(1) && log.contains("cannot open the window"), "the app crashed: {log}");
     Ok(())
 }
 
