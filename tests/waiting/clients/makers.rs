@@ -3,22 +3,22 @@
 use std::path::Path;
 
 use hearth_clients::{
-    DownloadError, Lack, Makers, NoRelease, Origin, Package, Piece, Program, Recipe, Release, Trial, Verdict,
-    Wish, download,
+    DownloadError, Lack, Makers, NoRelease, Origin, Package, Piece, Program, Recipe, Release, ReleaseQuery,
+    Trial, Verdict, download,
 };
 use hearth_tests::hearth;
 use hearth_tests::makers::{Owner, TestKey, recipe, script, with_makers};
 use hearth_tests::publisher::archive;
 use hearth_update::Timestamp;
 
-const NEWEST: Wish<'_> = Wish::Newest { network: "hoodi" };
+const NEWEST: ReleaseQuery<'_> = ReleaseQuery::Newest { network: "hoodi" };
 
 fn now_ms() -> u64 {
     Timestamp::now().as_millisecond().unsigned_abs()
 }
 
-async fn find(recipe: &Recipe, wish: Wish<'_>) -> Result<Release, NoRelease> {
-    Makers::new().unwrap().release(recipe, wish, now_ms()).await
+async fn find(recipe: &Recipe, query: ReleaseQuery<'_>) -> Result<Release, NoRelease> {
+    Makers::new().unwrap().release(recipe, query, now_ms()).await
 }
 
 /// Installs the newest release. Its folder exists exactly if that succeeds.
@@ -115,25 +115,25 @@ fn prerelease_or_older_version_needs_its_name_and_a_late_file_leads_to_the_relea
         }
         let late = makers.publish("Geth", "v90.0.1", b"program", None);
         makers.served().pages.remove(&late);
-        for (client, wish, expected) in [
+        for (client, query, expected) in [
             ("Prysm", NEWEST, Ok("90.1.0")),
-            ("Prysm", Wish::Named("90.0.1"), Ok("90.0.1")),
-            ("Prysm", Wish::Named("v91.0.0-rc.0"), Ok("91.0.0-rc.0")),
-            ("Prysm", Wish::Named("../tags/v90.0.1"), Err("has no version")),
+            ("Prysm", ReleaseQuery::Named("90.0.1"), Ok("90.0.1")),
+            ("Prysm", ReleaseQuery::Named("v91.0.0-rc.0"), Ok("91.0.0-rc.0")),
+            ("Prysm", ReleaseQuery::Named("../tags/v90.0.1"), Err("has no version")),
             ("Grandine", NEWEST, Err("is 2.0.6, but hoodi needs")),
-            ("Grandine", Wish::Newest { network: "mainnet" }, Ok("2.0.6")),
-            ("Grandine", Wish::Named("3.0.0-rc.2"), Ok("3.0.0-rc.2")),
+            ("Grandine", ReleaseQuery::Newest { network: "mainnet" }, Ok("2.0.6")),
+            ("Grandine", ReleaseQuery::Named("3.0.0-rc.2"), Ok("3.0.0-rc.2")),
             ("Geth", NEWEST, Ok("90.0.0")),
-            ("Geth", Wish::Named("90.0.1"), Err("has no version")),
+            ("Geth", ReleaseQuery::Named("90.0.1"), Err("has no version")),
             ("Java", NEWEST, Ok("25.0.4+101.0.LTS")),
             ("Teku", NEWEST, Err("No recent stable release")),
         ] {
-            match (find(&recipe(client), wish).await, expected) {
+            match (find(&recipe(client), query).await, expected) {
                 (Ok(release), Ok(version)) => assert_eq!(release.version.to_string(), version),
                 (Err(lack), Err(words)) => {
                     assert!(lack.kind == Lack::Unsuitable && lack.sentence.contains(words), "{lack:?}")
                 }
-                (found, _) => unreachable!("{client} {wish:?}: {found:?}"),
+                (found, _) => unreachable!("{client} {query:?}: {found:?}"),
             }
         }
     });

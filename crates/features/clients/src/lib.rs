@@ -71,7 +71,7 @@ pub use download::{DownloadError, download};
 pub use history::prunes_logs;
 pub use keeper::keep;
 pub use log::client_log;
-pub use makers::{Lack, Makers, NoRelease, Wish};
+pub use makers::{Lack, Makers, NoRelease, ReleaseQuery};
 pub use manager::{ClientsHandle, ClusterPlace, Host, Manager, Places, offer_without_node, stop_without_node};
 pub use orders::Verdict;
 pub use package::{Origin, Package, Program};

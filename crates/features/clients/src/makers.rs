@@ -37,7 +37,7 @@ pub struct Makers {
 
 /// Release that the caller asks for.
 #[derive(Clone, Copy, Debug)]
-pub enum Wish<'a> {
+pub enum ReleaseQuery<'a> {
     /// The highest stable version that has a file for the system.
     Newest {
         /// Network whose minimum version applies.
@@ -83,8 +83,13 @@ impl Makers {
     }
 
     /// Release of a program for this system.
-    pub async fn release(&self, recipe: &Recipe, wish: Wish<'_>, now_ms: u64) -> Result<Release, NoRelease> {
-        self.release_for(&this_system(), recipe, wish, now_ms).await
+    pub async fn release(
+        &self,
+        recipe: &Recipe,
+        query: ReleaseQuery<'_>,
+        now_ms: u64,
+    ) -> Result<Release, NoRelease> {
+        self.release_for(&this_system(), recipe, query, now_ms).await
     }
 
     /// Release of a program for any system.
@@ -92,7 +97,7 @@ impl Makers {
         &self,
         system: &str,
         recipe: &Recipe,
-        wish: Wish<'_>,
+        query: ReleaseQuery<'_>,
         now_ms: u64,
     ) -> Result<Release, NoRelease> {
         let name = &recipe.name;
@@ -100,13 +105,13 @@ impl Makers {
             Sought::of(recipe, system).ok_or_else(|| unsuitable(text!("clients.otherSystem", name)))?;
         let page = sought.maker.page();
         let lookup = Lookup { client: &self.client, name, sought, now_ms };
-        let found = tokio::time::timeout(LOOKUP_TIME, Box::pin(lookup.find(wish))).await;
+        let found = tokio::time::timeout(LOOKUP_TIME, Box::pin(lookup.find(query))).await;
         let found = found.map_err(|_| lookup.unreachable(text!("clients.download.late")))??;
-        match wish {
-            Wish::Named(tag) => found
+        match query {
+            ReleaseQuery::Named(tag) => found
                 .filter(|release| version_of(tag).as_ref() == Some(&release.version))
                 .ok_or_else(|| unsuitable(text!("clients.maker.noVersion", name, tag = plain(tag, 40), page))),
-            Wish::Newest { network } => {
+            ReleaseQuery::Newest { network } => {
                 let release = found.ok_or_else(|| unsuitable(text!("clients.maker.noFile", name, page)))?;
                 let version = &release.version;
                 match recipe.minimum_for(network).filter(|minimum| version < *minimum) {
@@ -129,21 +134,21 @@ struct Lookup<'a> {
 }
 
 impl Lookup<'_> {
-    async fn find(&self, wish: Wish<'_>) -> Result<Option<Release>, NoRelease> {
+    async fn find(&self, query: ReleaseQuery<'_>) -> Result<Option<Release>, NoRelease> {
         match &self.sought.maker.hosting {
             Hosting::Assets => {
-                Ok(self.candidates(wish).await?.iter().find_map(|it| self.sought.among_assets(it)))
+                Ok(self.candidates(query).await?.iter().find_map(|it| self.sought.among_assets(it)))
             }
             Hosting::Store(store) => {
-                for candidate in self.candidates(wish).await?.iter().take(STORE_ATTEMPTS) {
+                for candidate in self.candidates(query).await?.iter().take(STORE_ATTEMPTS) {
                     if let Some(release) = self.in_store(store, candidate).await? {
                         return Ok(Some(release));
                     }
                 }
                 Ok(None)
             }
-            Hosting::Adoptium(query) => {
-                let request = self.client.get(format!("{query}&{}", self.sought.source));
+            Hosting::Adoptium(url) => {
+                let request = self.client.get(format!("{url}&{}", self.sought.source));
                 let list: Vec<AdoptiumRelease> = self.json(request).await?.unwrap_or_default();
                 Ok(list.first().and_then(|newest| self.sought.of_adoptium(newest)))
             }
@@ -151,9 +156,9 @@ impl Lookup<'_> {
     }
 
     /// Releases on GitHub that may be the wanted one, the best first.
-    async fn candidates(&self, wish: Wish<'_>) -> Result<Vec<GitHubRelease>, NoRelease> {
+    async fn candidates(&self, query: ReleaseQuery<'_>) -> Result<Vec<GitHubRelease>, NoRelease> {
         const JSON: &str = "application/vnd.github+json";
-        let Wish::Named(tag) = wish else {
+        let ReleaseQuery::Named(tag) = query else {
             // `releases/latest` is the one that the maker marks, which can lack the file.
             return Ok(stable(self.json(self.github("releases?per_page=30", JSON)).await?.unwrap_or_default()));
         };

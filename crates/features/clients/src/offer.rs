@@ -62,14 +62,14 @@ pub(crate) fn alternatives(catalogue: &Catalogue, network: &str, recipe: &Recipe
 }
 
 /// Clients that the owner has named or downloaded.
-pub(crate) struct Wishes<'a> {
+pub(crate) struct Selection<'a> {
     pub(crate) recipes: Vec<&'a Recipe>,
     tags: Vec<(&'a str, &'a str)>,
     own: Vec<Program>,
     network: &'a str,
 }
 
-impl<'a> Wishes<'a> {
+impl<'a> Selection<'a> {
     /// `names`: such as `geth` or `geth@1.17.5`. Blocks. Errors: a sentence about one that cannot be used.
     pub(crate) fn read(
         catalogue: &'a Catalogue,
@@ -186,8 +186,8 @@ fn draft(
         options.network.as_ref().or(node.network.as_ref()).or(networks.first()).cloned().unwrap_or_default();
     let unknown = || text!("clients.unknownNetwork", name = plain(&name, 40), known = listed(&networks));
     let network = catalogue.network(&name).ok_or_else(unknown)?;
-    let wishes = Wishes::read(catalogue, &network.name, &options.clients, &options.programs)?;
-    let wanted = &wishes.recipes;
+    let selection = Selection::read(catalogue, &network.name, &options.clients, &options.programs)?;
+    let wanted = &selection.recipes;
     let folder = own_folder(options.folder.as_ref().map_or_else(|| node.default_folder.clone(), PathBuf::from));
     if !folder.is_absolute() {
         return Err(text!("path.absolute"));
@@ -245,7 +245,7 @@ fn draft(
         obstacles: of_place(&folder, &volume, situation.needed_gib(pair)).collect(),
     };
     let plan = Plan { offer, folder, network: network.clone(), short_history, packages: None };
-    Ok((plan, pair.0.map(|recipe| wishes.request(recipe))))
+    Ok((plan, pair.0.map(|recipe| selection.request(recipe))))
 }
 
 /// Sentence about the recipes that no test and no publisher has run with the real client.

@@ -284,7 +284,8 @@ impl Setup {
         }
         match earlier {
             Some(earlier) => {
-                (self.consensus.data, self.checkpoint.stage) = (earlier.data, CheckpointStage::Checking)
+                self.consensus.data = earlier.data;
+                self.checkpoint.stage = CheckpointStage::Checking;
             }
             None => self.resync(layer),
         }

@@ -11,7 +11,7 @@ use hearth_text::text;
 use hearth_update::Version;
 
 use crate::catalogue::Catalogue;
-use crate::makers::{Lack, Makers, NoRelease, Wish};
+use crate::makers::{Lack, Makers, NoRelease, ReleaseQuery};
 use crate::package::{Origin, Package, Program};
 use crate::recipe::Recipe;
 use crate::release::{Evidence, Release};
@@ -112,8 +112,8 @@ impl Supply {
         if let Some((_, answer)) = known {
             return answer;
         }
-        let wish = tag.map_or(Wish::Newest { network }, Wish::Named);
-        let answer = tokio::time::timeout(ANSWER_TIME, self.makers.release(recipe, wish, now_ms)).await;
+        let query = tag.map_or(ReleaseQuery::Newest { network }, ReleaseQuery::Named);
+        let answer = tokio::time::timeout(ANSWER_TIME, self.makers.release(recipe, query, now_ms)).await;
         let late = || NoRelease {
             sentence: text!("clients.release.late", name = recipe.name),
             kind: Lack::Unreachable,

@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, bail};
 use hearth_clients::{
     Artifact, Catalogue, Evidence, Lack, Layer, Makers, NoRelease, Origin, Package, Piece, Program, Recipe,
-    Release, Trial, Verdict, Wish, download, unpack,
+    Release, ReleaseQuery, Trial, Verdict, download, unpack,
 };
 use hearth_update::{Timestamp, this_system};
 use sha2::{Digest, Sha256};
@@ -90,25 +90,25 @@ impl<'a> Checker<'a> {
             return Ok(Release { version, published_ms: None, notes: None, file: file.into() });
         }
         // The list needs fewer of GitHub's 60 requests an hour than a tag does.
-        let ask = |wish| self.ask(system, recipe, wish);
+        let ask = |query| self.ask(system, recipe, query);
         let version = recipe.version.as_ref().map(ToString::to_string);
-        let found = match (ask(Wish::Newest { network: "mainnet" }).await, &version) {
+        let found = match (ask(ReleaseQuery::Newest { network: "mainnet" }).await, &version) {
             (Ok(newest), Some(version)) if newest.version.to_string() == *version => Ok(newest),
-            (_, Some(version)) => ask(Wish::Named(version)).await,
+            (_, Some(version)) => ask(ReleaseQuery::Named(version)).await,
             (newest, None) => newest,
         };
         found.map_err(|lack| anyhow!(lack.sentence))
     }
 
     /// Waits once for the end of a rate limit, which others with the same address may have used up.
-    async fn ask(&self, system: &str, recipe: &Recipe, wish: Wish<'_>) -> Result<Release, NoRelease> {
+    async fn ask(&self, system: &str, recipe: &Recipe, query: ReleaseQuery<'_>) -> Result<Release, NoRelease> {
         let now_ms = Timestamp::now().as_millisecond().unsigned_abs();
-        match self.makers.release_for(system, recipe, wish, now_ms).await {
+        match self.makers.release_for(system, recipe, query, now_ms).await {
             Err(NoRelease { sentence, kind: Lack::Limited { until_ms } }) => {
                 let wait = Duration::from_millis(until_ms.saturating_sub(now_ms));
                 println!("  {sentence} Waiting for {} seconds.", wait.as_secs());
                 tokio::time::sleep(wait).await;
-                self.makers.release_for(system, recipe, wish, until_ms).await
+                self.makers.release_for(system, recipe, query, until_ms).await
             }
             found => found,
         }

@@ -7,7 +7,7 @@ use hearth_text::{listed, text};
 
 use super::{Host, Manager, blocking};
 use crate::choice::space_gib;
-use crate::offer::{Wishes, missing_logs, never_run};
+use crate::offer::{Selection, missing_logs, never_run};
 use crate::options::OwnOptions;
 use crate::package::Package;
 use crate::recipe::Layer;
@@ -48,7 +48,8 @@ pub(super) fn resync_effect(layer: ClientLayer, name: &str) -> String {
 /// Warning that the replacement that waits deletes the data of a client that has run.
 fn loss_of_data(client: &Installed) -> Option<String> {
     let next = client.next.as_ref().filter(|_| client.test == TestStart::Passed)?;
-    let (name, from) = (next.package.name(), client.package.name());
+    let name = next.package.name();
+    let from = client.package.name();
     let is_execution = next.package.client.recipe.layer == Layer::Execution;
     if name == from {
         let layer = if is_execution { ClientLayer::Execution } else { ClientLayer::Consensus };
@@ -143,9 +144,9 @@ impl<H: Host> Manager<H> {
         let catalogue = Arc::clone(&supply.catalogue);
         let network = setup.network.name.clone();
         let read = move || {
-            let wishes = Wishes::read(&catalogue, &network, client.as_slice(), &programs)?;
-            let [recipe] = wishes.recipes[..] else { return Err(text!("clients.switchOne")) };
-            Ok(wishes.request(recipe))
+            let selection = Selection::read(&catalogue, &network, client.as_slice(), &programs)?;
+            let [recipe] = selection.recipes[..] else { return Err(text!("clients.switchOne")) };
+            Ok(selection.request(recipe))
         };
         let mut request = blocking(read).await.map_err(|error| error.to_string())??;
         let layer = if request.recipe.layer == Layer::Execution {
