@@ -359,6 +359,32 @@ fn failed_starts_lead_to_a_way_out_and_an_update_waits_for_an_owner_who_has_turn
     });
 }
 
+#[test]
+fn client_that_only_prints_its_help_gives_way_to_the_old_one_with_its_data() {
+    isolated(async {
+        let mut world = World::new(3).await;
+        let script = b"#!/bin/sh\ncase \"$*\" in *--help*) exit 0;; esac; echo invalid value; exit 1";
+        let broken = world.publisher.file("reth", script.to_vec());
+        world.catalogue.clients.push(Publisher::recipe("Reth", broken, &[]));
+        let mut window = world.start(&[]).await;
+        world.ask(0, "clients install --client geth --yes --anyway --folder", Some(&world.clients(0)));
+        ready(&mut window).await;
+        let block = world.clients(0).join("data/geth-1/block");
+        std::fs::write(&block, "").unwrap();
+
+        let says = |words: &'static str| {
+            move |view: &ClientsView| view.problems.iter().any(|it| it.reason.contains(words))
+        };
+        world.succeeds(0, "clients switch reth --yes");
+        clients_are(&mut window, "a question", says("does not list")).await;
+        world.succeeds(0, "clients proceed execution --yes");
+        clients_are(&mut window, "the last lines of Reth", says("invalid value")).await;
+        clients_are(&mut window, "the old client", geth_is("1.0.0")).await;
+        ready(&mut window).await;
+        assert!(block.exists());
+    });
+}
+
 // Shows: clients-in-turn
 #[test]
 #[ignore = "waits for agreed absences: `cargo xtask test --long` runs it"]

@@ -133,12 +133,12 @@ test("an alert leads to the Ethereum clients, where the owner switches one", () 
     const { page } = window;
     await page.getByRole("link", { name: "Open Ethereum clients" }).click();
     await press(window, "Switch…");
-    await page.getByText("Once Besu has passed its test start, this deletes the data of Geth.").waitFor();
+    await page.getByText("Once Besu has started, or if the disk is full, this deletes the data of Geth.").waitFor();
     const java = page.getByText("Your download of Java").first();
     await java.waitFor({ state: "attached" });
     await page.getByLabel("Execution client").selectOption("Reth");
     await java.waitFor({ state: "detached" });
-    await page.getByText("Once Reth has passed its test start, this deletes the data of Geth.").waitFor();
+    await page.getByText("Once Reth has started, or if the disk is full, this deletes the data of Geth.").waitFor();
     await press(window, "Switch to Reth");
     await eventually(async () => {
       expect(await page.getByRole("dialog").count()).toBe(0);

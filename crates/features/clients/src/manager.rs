@@ -7,6 +7,7 @@ mod catalogue_cache;
 mod commands;
 mod confirm;
 mod files;
+mod first_start;
 mod follow;
 mod news;
 mod record;
@@ -129,6 +130,7 @@ struct Run {
     unsupervised_ms: Option<u64>,
     files: Files,
     following: Following,
+    answering: BTreeMap<ClientLayer, first_start::Answering>,
     updating: Updating,
     asking: news::Asking,
     /// Error of the last step, as a sentence.
@@ -236,6 +238,7 @@ impl<H: Host> Manager<H> {
             self.update(&mut setup, &orders, now_ms).await;
         } else {
             self.run.following = Following::default();
+            self.run.answering.clear();
             self.end_absence().await;
         }
         let orders = self.store(setup.clone()).await?;

@@ -35,6 +35,7 @@ pub(crate) struct Web {
 /// Answers of the two clients.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct Seen {
+    pub(crate) execution_answers: bool,
     pub(crate) execution_peers: Option<u32>,
     pub(crate) consensus_peers: Option<u32>,
     /// Current slot. `None`: the beacon node does not answer.
@@ -93,6 +94,7 @@ impl Web {
         let is_set = |flag: &&str| syncing.get(*flag).and_then(Value::as_bool) == Some(true);
         let hex_number = |value: Value| u32::from_str_radix(value.as_str()?.strip_prefix("0x")?, 16).ok();
         Seen {
+            execution_answers: importing.is_some(),
             execution_peers: peers.and_then(hex_number),
             consensus_peers: connected.and_then(|data| number(&data, "/connected")?.try_into().ok()),
             slot: head.zip(distance).map(|(head, distance)| head.saturating_add(distance)),

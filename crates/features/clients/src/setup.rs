@@ -2,6 +2,7 @@
 //!
 //! Nothing is deleted here. A change makes a path unused, and the manager deletes it once no client runs with it.
 
+mod fallback;
 mod launch;
 mod news;
 mod test_start;
@@ -25,6 +26,7 @@ use crate::piece::KEYS;
 pub(crate) use crate::piece::{DOWNLOADS, Piece};
 use crate::ports::Ports;
 use crate::turn::FirstSeen;
+use fallback::Fallback;
 pub(crate) use news::{ASKING_MS, News};
 pub(crate) use test_start::TestStart;
 
@@ -82,6 +84,9 @@ pub(crate) struct Installed {
     pub(crate) next: Option<Next>,
     /// Version that it has replaced within a day, or before it has failed.
     pub(crate) former: Option<Former>,
+    /// Client that it has replaced, until it has started.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) fallback: Option<Box<Fallback>>,
     /// Version that kept exiting.
     pub(crate) failed: Option<Version>,
     /// Start of another operator's trial.
@@ -108,6 +113,11 @@ impl Installed {
             resyncs: false,
             short_history: None,
         }
+    }
+
+    /// The client and its fallback.
+    pub(crate) fn with_fallback(&self) -> impl Iterator<Item = &Self> {
+        std::iter::once(self).chain(self.fallback.as_ref().map(|fallback| &fallback.client))
     }
 
     /// Version before one that has failed and still runs.
@@ -179,6 +189,7 @@ impl Setup {
                 data,
                 next: None,
                 former: None,
+                fallback: None,
                 failed: None,
                 tried: None,
                 test: TestStart::Due,
@@ -225,18 +236,16 @@ impl Setup {
     pub(crate) fn resync(&mut self, layer: ClientLayer) {
         self.folders += 1;
         let name = format!("{}-{}", self.client(layer).package.name().to_lowercase(), self.folders);
-        self.client_mut(layer).data = Path::new(DATA).join(name);
+        let client = self.client_mut(layer);
+        client.fallback.take_if(|fallback| fallback.client.data == client.data);
+        client.data = Path::new(DATA).join(name);
         if layer == ClientLayer::Consensus {
             self.checkpoint.begin_again();
         }
     }
 
-    /// Replaces a client by its next package, if that has passed its test start. Another client gets other data.
-    pub(crate) fn replace(&mut self, layer: ClientLayer, now_ms: u64) {
-        let Some(next) = self.client_mut(layer).next.take_if(|next| next.test == TestStart::Passed) else {
-            return;
-        };
-        self.short_history = next.short_history.unwrap_or(self.short_history);
+    /// Puts a package in the place of a client. Another client gets other data.
+    fn install(&mut self, layer: ClientLayer, next: Next, now_ms: u64) {
         let client = self.client_mut(layer);
         let has_failed = client.way_back().is_some();
         let old = std::mem::replace(&mut client.package, next.package);
@@ -276,6 +285,7 @@ impl Setup {
         let kept = KeptData { client: old.name().to_owned(), data: client.data.clone(), until_ms };
         // Two execution clients do not fit on one disk.
         if layer == ClientLayer::Execution {
+            self.short_history = next.short_history.unwrap_or(self.short_history);
             return self.resync(layer);
         }
         let earlier = self.kept.take_if(|earlier| earlier.client == name);
@@ -342,7 +352,9 @@ impl Setup {
         }
         let mut used = BTreeSet::from([LOGS, JWT, KEYS, TRIAL].map(PathBuf::from));
         used.extend(self.pieces().into_iter().flat_map(|piece| [piece.workplace(), piece.target]));
-        for Installed { data, former, .. } in [&*self.execution, &*self.consensus] {
+        let clients = self.execution.with_fallback().chain(self.consensus.with_fallback());
+        for Installed { package, data, former, .. } in clients {
+            used.extend(pieces_of(package).map(|piece| piece.target));
             used.insert(data.clone());
             used.extend(former.iter().flat_map(|former| pieces_of(&former.package)).map(|piece| piece.target));
         }

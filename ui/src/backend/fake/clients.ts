@@ -251,7 +251,7 @@ function planned(
         ];
       }
       return [
-        `Once ${name} has passed its test start, this deletes the data of ${old.name}. The new sync takes hours or days.`,
+        `Once ${name} has started, or if the disk is full, this deletes the data of ${old.name}. The new sync takes hours or days.`,
         to("download", pair),
       ];
     }

@@ -262,7 +262,7 @@ impl<H: Host> Manager<H> {
                 change_options(setup.client_mut(layer), &add, &drop, reset)?
             }
             ClientsOrder::Proceed { layer } => proceed(setup.client_mut(layer))?,
-            ClientsOrder::Cancel { layer } => cancel(setup.client_mut(layer))?,
+            ClientsOrder::Cancel { layer } => cancel(setup, layer)?,
             ClientsOrder::Resync { layer } => {
                 if layer == ClientLayer::Consensus {
                     setup.checkpoint.distrust(&setup.network);

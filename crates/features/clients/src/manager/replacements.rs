@@ -1,5 +1,7 @@
 //! Decisions of the owner that replace a program or its options.
 
+use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use hearth_api::clients::ClientLayer;
@@ -123,7 +125,14 @@ pub(super) fn proceed(client: &mut Installed) -> Result<Outcome, String> {
     Ok(Outcome { effects, files, interrupts: client.next.as_ref().is_some_and(|next| !next.in_turn) })
 }
 
-pub(super) fn cancel(client: &mut Installed) -> Result<Outcome, String> {
+/// Cancels the replacement that waits, or else undoes the one that has not started.
+pub(super) fn cancel(setup: &mut Setup, layer: ClientLayer) -> Result<Outcome, String> {
+    let is_waiting = setup.client(layer).next.as_ref().is_some_and(Next::is_of_owner);
+    if !is_waiting && setup.fall_back(layer).is_some() {
+        let name = setup.client(layer).package.title();
+        return Ok(Outcome::interruption(text!("clients.effect.fallBack", name)));
+    }
+    let client = setup.client_mut(layer);
     client.next.take_if(|next| next.is_of_owner()).ok_or_else(|| text!("clients.noReplacement"))?;
     Ok(Outcome {
         effects: vec![text!("clients.effect.cancel", name = client.package.title())],
@@ -158,7 +167,7 @@ impl<H: Host> Manager<H> {
         let is_same_client = request.recipe.name == old.package.name();
         let is_bare = request.tag.is_none() && request.given.is_empty();
         if is_same_client && is_bare && old.next.as_ref().is_some_and(|next| !next.in_turn) {
-            return cancel(setup.client_mut(layer));
+            return cancel(setup, layer);
         }
 
         // The version before is on the disk, so the way back needs no server.
@@ -214,8 +223,10 @@ impl<H: Host> Manager<H> {
 async fn history_for(setup: &Setup, layer: ClientLayer, package: &Package) -> Result<Option<bool>, String> {
     let is_execution = layer == ClientLayer::Execution;
     let folder = setup.folder.clone();
-    let data = ClientLayer::ALL.map(|layer| folder.join(&setup.client(layer).data));
-    let measure = move || (free_gib(&folder).unwrap_or_default(), data.map(|data| used_bytes(&data) / GIB));
+    let data = ClientLayer::ALL
+        .map(|layer| BTreeSet::from_iter(setup.client(layer).with_fallback().map(|it| folder.join(&it.data))));
+    let used_gib = |data: BTreeSet<PathBuf>| data.iter().map(|path| used_bytes(path) / GIB).sum::<u64>();
+    let measure = move || (free_gib(&folder).unwrap_or_default(), data.map(used_gib));
     let (mut free_gib, [of_execution, of_consensus]) =
         blocking(measure).await.map_err(|error| error.to_string())?;
     if is_execution {

@@ -17,8 +17,8 @@ use crate::{DAY_MS, HOUR_MS, MINUTE_MS};
 
 /// Time without signatures after which an update needs no turn. A moment without them is no reason to skip a trial.
 const IDLE_MS: u64 = MINUTE_MS;
-/// Exits of a new version after which it has failed.
-const TRIAL_EXITS: u32 = 3;
+/// Exits of a new program after which it has failed.
+pub(super) const TRIAL_EXITS: u32 = 3;
 /// Time before a fork from which on all operators update.
 pub(super) const FORK_DUE_MS: u64 = 3 * DAY_MS;
 /// Time before a fork from which on an update needs no agreement. A short outage costs less than a lost chain.
@@ -133,6 +133,9 @@ impl<H: Host> Manager<H> {
         let is_idle = updating.idle_ms.is_some_and(|since_ms| now_ms.abs_diff(since_ms) >= IDLE_MS);
         let mut due = Vec::new();
         for layer in ClientLayer::ALL {
+            if self.watch_first_start(setup, layer, orders, now_ms).await {
+                continue;
+            }
             let process = self.run.report.as_ref().and_then(|report| report.of(layer, orders));
             let before = setup.client(layer).failed.clone();
             if process.is_some_and(|process| process.exits >= TRIAL_EXITS) {

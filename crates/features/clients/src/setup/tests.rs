@@ -38,7 +38,13 @@ pub(crate) fn setup(execution: Package, consensus: Package) -> Setup {
     setup
 }
 
+/// Replaces a client by one that starts.
 fn replace(setup: &mut Setup, layer: ClientLayer, package: Package) {
+    begin_replacement(setup, layer, package);
+    setup.client_mut(layer).fallback = None;
+}
+
+fn begin_replacement(setup: &mut Setup, layer: ClientLayer, package: Package) {
     setup.client_mut(layer).next =
         Some(Next { test: TestStart::Passed, ..setup.client(layer).successor(package) });
     setup.replace(layer, 0);
@@ -114,8 +120,54 @@ fn client_and_data_stay_unless_exactly_the_replacement_has_passed_its_test_start
         setup.execution.approve(package("Reth", 2), false);
         setup.record_test(&order, &verdict);
         setup.replace(Execution, 0);
+        assert!(unused_data(&setup).is_empty());
+        setup.execution.fallback = None;
         assert_eq!((setup.execution.package.name(), unused_data(&setup).is_empty()), (runs, runs == "Geth"));
     }
+}
+
+#[test]
+fn replacement_that_does_not_start_costs_nothing_and_waits_for_the_owner() {
+    for (layer, name, minor, resyncs) in [
+        (Execution, "Reth", 1, false),
+        (Execution, "Geth", 0, true),
+        (Execution, "Geth", 1, false),
+        (Consensus, "Teku", 1, false),
+        (Consensus, "Prysm", 0, true),
+    ] {
+        let mut before = setup(package("Geth", 1), package("Prysm", 1));
+        before.checkpoint.stage = CheckpointStage::Confirmed;
+        let mut next = before.client(layer).successor(package(name, minor));
+        next.resyncs = resyncs;
+        next.short_history = (layer == Execution).then_some(name == "Reth");
+        next.options.added.push("--cache=much".into());
+        let mut setup = before.clone();
+        setup.client_mut(layer).next = Some(Next { test: TestStart::Passed, ..next.clone() });
+        setup.replace(layer, 0);
+        setup.expire(9 * KEPT_MS);
+        assert_ne!(setup.launch(layer, &[]), before.launch(layer, &[]), "{name}");
+        assert!(setup.unused().iter().all(|path| path.starts_with(DOWNLOADS)), "{:?}", setup.unused());
+
+        let mut setup: Setup = serde_json::from_str(&serde_json::to_string(&setup).unwrap()).unwrap();
+        setup.fail_start(layer, "It exits.".into());
+        assert_eq!(setup.launch(layer, &[]), before.launch(layer, &[]), "{name}");
+        assert_eq!(
+            setup.client(layer).next,
+            Some(Next { test: TestStart::Failed("It exits.".into()), ..next })
+        );
+    }
+}
+
+#[test]
+fn data_outlasts_several_replacements_that_never_start_but_has_no_fallback_after_an_update() {
+    let mut setup = setup(package("Geth", 1), package("Prysm", 1));
+    let data = setup.execution.data.clone();
+    for (name, minor) in [("Reth", 1), ("Reth", 2), ("Besu", 1), ("Geth", 2)] {
+        begin_replacement(&mut setup, Execution, package(name, minor));
+        assert!(setup.used().contains(&data), "{name}");
+    }
+    assert_eq!(setup.execution.data, data);
+    assert_eq!(setup.fall_back(Execution), None);
 }
 
 #[test]
@@ -140,6 +192,7 @@ fn version_before_a_failed_one_stays_until_the_owner_goes_back_with_new_data() {
     setup.execution.next =
         Some(Next { test: TestStart::Passed, resyncs: true, ..setup.execution.successor(former) });
     setup.replace(Execution, 0);
+    setup.execution.fallback = None;
     setup.execution.plan_unasked(Some(package("Geth", 2)));
     assert_eq!((setup.execution.latest().0.title(), unused_data(&setup)), ("Geth 1.0.0".into(), vec![data]));
 }

@@ -1,0 +1,97 @@
+//! Watches the first real start of a replacement, and then deletes its fallback or returns to it.
+
+use hearth_api::clients::ClientLayer;
+use hearth_text::text;
+
+use super::updates::TRIAL_EXITS;
+use super::{ALERT_LINES, Host, Manager, blocking};
+use crate::MINUTE_MS;
+use crate::log::Log;
+use crate::orders::{Orders, Process};
+use crate::setup::Setup;
+
+/// Time for which a process must answer. A client may open its API before another part of it fails.
+const STARTED_MS: u64 = MINUTE_MS;
+
+/// Process that answers, with the time since which it has.
+#[derive(Default)]
+pub(super) struct Answering(Option<(Process, u64)>);
+
+impl Answering {
+    /// Notes the process that answers at this time, if any. Returns whether it has started.
+    fn record(&mut self, process: Option<&Process>, now_ms: u64) -> bool {
+        self.0.take_if(|(known, _)| process != Some(&*known));
+        let Some(process) = process else { return false };
+        let (_, since_ms) = self.0.get_or_insert_with(|| (process.clone(), now_ms));
+        now_ms.saturating_sub(*since_ms) >= STARTED_MS
+    }
+}
+
+impl<H: Host> Manager<H> {
+    /// Returns whether the fallback has taken the place of the client.
+    pub(super) async fn watch_first_start(
+        &mut self,
+        setup: &mut Setup,
+        layer: ClientLayer,
+        orders: &Orders,
+        now_ms: u64,
+    ) -> bool {
+        let client = setup.client(layer);
+        let Some((fallback, report)) = client.fallback.as_ref().zip(self.run.report.as_ref()) else {
+            self.run.answering.remove(&layer);
+            return false;
+        };
+        let process = report.of(layer, orders);
+        let following = &mut self.run.following;
+        let providers = setup.checkpoint.providers(&setup.network).count();
+        let finds_no_state = layer == ClientLayer::Consensus && following.failed_loads >= providers.max(1);
+        if finds_no_state || process.is_some_and(|process| process.exits >= TRIAL_EXITS) {
+            let log = Log::of(&setup.folder, layer);
+            let lines = blocking(move || log.last(ALERT_LINES)).await.unwrap_or_default().join(" | ");
+            let name = client.package.title();
+            tracing::info!(client = client.package.name(), "replacement does not start, undoing it");
+            setup.fail_start(layer, text!("clients.problem.firstStart", name, lines));
+            following.is_ready = false;
+            following.failed_loads = 0;
+            return true;
+        }
+
+        let answers = match layer {
+            ClientLayer::Execution => following.seen.execution_answers,
+            ClientLayer::Consensus => following.seen.slot.is_some(),
+        };
+        let answering = process.filter(|process| process.is_running && answers);
+        let has_started = self.run.answering.entry(layer).or_default().record(answering, now_ms);
+        // Neither client can run on a full disk, and a smaller one is the way out.
+        let needs_space = report.disk_is_full && fallback.client.data != client.data;
+        if has_started || needs_space {
+            setup.client_mut(layer).fallback = None;
+        }
+        false
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn client_has_started_once_one_process_has_answered_for_a_minute() {
+        // Exits so far of the process that answers, at every half minute.
+        for (answers, expected) in [
+            ([Some(0), Some(0), Some(0)], true),
+            ([None, Some(0), Some(0)], false),
+            ([Some(0), None, Some(0)], false),
+            ([Some(0), Some(1), Some(1)], false),
+            ([None, None, None], false),
+        ] {
+            let mut answering = Answering::default();
+            let mut has_started = false;
+            for (step, exits) in (0..).zip(answers) {
+                let process = exits.map(|exits| Process { exits, ..Process::default() });
+                has_started |= answering.record(process.as_ref(), step * STARTED_MS / 2);
+            }
+            assert_eq!(has_started, expected, "{answers:?}");
+        }
+    }
+}
