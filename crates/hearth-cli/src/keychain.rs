@@ -14,6 +14,8 @@ const SERVICE: &str = "org.hearth.app";
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// Longest wait for the state of the keychain. The start of the node waits for it.
 const STATE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Time between two checks of a locked keychain.
+const POLL_INTERVAL: Duration = Duration::from_secs(15);
 
 /// Keychain of the user who runs this process.
 pub(crate) struct SystemKeychain;
@@ -162,6 +164,29 @@ pub(crate) fn place_secret(installation: &Installation, data_folder: &Path, is_s
     if let Err(error) = installation.place_secret(&SystemKeychain, &start) {
         tracing::warn!(%error, "cannot move the sealing key");
     }
+}
+
+/// Loads the secret in the background once a locked keychain opens.
+pub(crate) fn unlock_when_open(installation: Installation) {
+    // The library looks for the Secret Service only once in a process.
+    #[cfg(target_os = "linux")]
+    let keychain = SeparateKeychain;
+    #[cfg(not(target_os = "linux"))]
+    let keychain = SystemKeychain;
+    if !installation.awaits_keychain() {
+        return;
+    }
+    std::thread::spawn(move || {
+        let mut pause = POLL_INTERVAL;
+        while installation.awaits_keychain() {
+            std::thread::sleep(pause);
+            if SystemKeychain.is_open() {
+                installation.unlock_again(&keychain);
+                // macOS may ask the user each time.
+                pause = pause.saturating_mul(2);
+            }
+        }
+    });
 }
 
 /// Makes the secret available to a node that starts before its user signs in.

@@ -26,7 +26,7 @@ use tokio_util::sync::CancellationToken;
 use crate::data_folder::{data_folder, new_folder, no_cluster};
 use crate::given::{FreeText, path, socket};
 use crate::installation::{after_sudo, installation};
-use crate::keychain::place_secret;
+use crate::keychain::{place_secret, unlock_when_open};
 use crate::logging::{self, LogArguments};
 use crate::output;
 use crate::relay_options::RelayArguments;
@@ -220,6 +220,7 @@ fn run_node(
     if data_dir.is_dir() {
         place_secret(&installation, data_dir, start.is_signed_in);
     }
+    unlock_when_open(installation.clone());
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     let observer: Arc<dyn Observer> = if arguments.events {
         event_printer()

@@ -12,7 +12,7 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::{fs, io};
 
 use hearth_files::state::{KEYCHAIN, StateFile};
@@ -71,8 +71,8 @@ pub(super) enum SecretState {
     Unknown,
     /// It stays usable if another process moves it.
     Loaded(Arc<SealingSecret>),
-    /// The keychain did not return it.
-    Locked(KeychainError),
+    /// The keychain did not return it at first. All clones share its later answer.
+    Locked(KeychainError, Arc<OnceLock<Arc<SealingSecret>>>),
 }
 
 /// Entry in the keychain.
@@ -118,6 +118,20 @@ impl Installation {
             Ok(None) => Note::read(&self.folder).map_or(SecretState::Unknown, |note| load(keychain, &note)),
         };
         Self { secret, ..self }
+    }
+
+    /// Whether the key is missing because the keychain has not returned it.
+    pub fn awaits_keychain(&self) -> bool {
+        matches!(&self.secret, SecretState::Locked(_, late) if late.get().is_none()) && self.is_in_keychain()
+    }
+
+    /// Asks a keychain again that has not returned the secret. All clones get it. The system may ask the user.
+    pub fn unlock_again(&self, keychain: &dyn Keychain) {
+        if let SecretState::Locked(_, late) = &self.secret
+            && let SecretState::Loaded(secret) = self.clone().unlock(keychain).secret
+        {
+            late.get_or_init(|| secret);
+        }
     }
 
     /// Moves the secret to the place from which the next start of all nodes can load it, by one step. Every node
@@ -170,10 +184,13 @@ impl Installation {
         match &self.secret {
             SecretState::Loaded(secret) => Ok(secret),
             // There was no entry, or the owner has deleted the note of a lost one.
-            SecretState::Locked(_) | SecretState::Unknown if !note.try_exists().unwrap_or(true) => {
+            SecretState::Locked(..) | SecretState::Unknown if !note.try_exists().unwrap_or(true) => {
                 Err(InstallationError::NoKey(self.secret_file()))
             }
-            SecretState::Locked(source) => Err(InstallationError::Keychain { note, source: source.clone() }),
+            SecretState::Locked(source, late) => late
+                .get()
+                .map(Arc::as_ref)
+                .ok_or_else(|| InstallationError::Keychain { note, source: source.clone() }),
             // Another process has moved the secret. A second one must not replace it.
             SecretState::Unknown => {
                 Err(InstallationError::Keychain { note, source: KeychainError("it was not asked".into()) })
@@ -266,10 +283,11 @@ fn compare(keychain: &dyn Keychain, note: &Note, secret: &SealingSecret) -> Resu
 fn load(keychain: &dyn Keychain, note: &Note) -> SecretState {
     let text = match keychain.load(&note.entry) {
         Ok(text) => text,
-        Err(error) => return SecretState::Locked(error),
+        Err(error) => return SecretState::Locked(error, Arc::default()),
     };
     let secret = text.and_then(|text| SealingSecret::from_text(text.as_bytes()));
-    let missing = || SecretState::Locked(KeychainError(format!("it has no entry {}", note.entry)));
+    let missing =
+        || SecretState::Locked(KeychainError(format!("it has no entry {}", note.entry)), Arc::default());
     secret.map_or_else(missing, |secret| SecretState::Loaded(Arc::new(secret)))
 }
 
@@ -452,6 +470,22 @@ mod tests {
         assert!(running.opening_key().is_ok(), "a running node keeps its secret");
         let folder = setup.place.path().join("state");
         assert!(Installation::at(folder).sealing_key().is_err(), "the keychain was not asked");
+    }
+
+    #[test]
+    fn all_parts_of_a_running_node_get_the_key_once_the_keychain_opens() {
+        let mut setup = Setup::new();
+        (1..=2).for_each(|day| setup.start("data", true, day));
+        setup.keychain.is_locked = true;
+        let running = setup.installation();
+        let of_channels = running.clone();
+        for is_locked in [true, false] {
+            setup.keychain.is_locked = is_locked;
+            running.unlock_again(&setup.keychain);
+            assert_eq!(running.awaits_keychain(), is_locked);
+            let opens = of_channels.opening_key().is_ok_and(|key| key.open(b"x", &setup.sealed).is_ok());
+            assert_eq!(opens, !is_locked);
+        }
     }
 
     #[test]
