@@ -1,7 +1,7 @@
 //! Turns of the operators of a cluster: few of them try a new version first. Pure.
 //!
-//! All operators may run Hearth, so a bad release could stop all of them at once. A version that the cluster has
-//! known for less than a day therefore runs on so few nodes that the others can sign without them.
+//! All operators may run Hearth, so a bad release could stop all of them at once. A version with which no operator
+//! has signed for a day therefore runs on so few nodes that the others can sign without them.
 
 use std::collections::BTreeMap;
 
@@ -21,6 +21,8 @@ pub struct OperatorProgram {
     pub number: u8,
     /// Its version.
     pub version: Version,
+    /// Whether it signs. `None`: it is offline, or that is unknown.
+    pub signs: Option<bool>,
 }
 
 /// Programs of a cluster's other operators.
@@ -32,6 +34,12 @@ pub struct ClusterPrograms {
     pub operators: Vec<OperatorProgram>,
     /// Operators that the cluster can spare.
     pub spare: usize,
+}
+
+impl ClusterPrograms {
+    fn running(&self, version: &Version) -> impl Iterator<Item = &OperatorProgram> {
+        self.operators.iter().filter(move |operator| operator.version == *version)
+    }
 }
 
 /// Versions that were seen on other nodes.
@@ -52,6 +60,9 @@ struct SeenProgram {
     version: Version,
     /// Time at which this node first saw it. An operator can report any time.
     since_ms: u64,
+    /// Time since which the operator has signed with it whenever it was online.
+    #[serde(default)]
+    signing_ms: Option<u64>,
     /// Version that the operator has given up soon after its update.
     given_up: Option<Version>,
 }
@@ -72,6 +83,8 @@ pub enum UpdateTurn {
         /// When this node may follow.
         from_ms: u64,
     },
+    /// Others have it, and none of them signs. The version may be the cause.
+    Untried,
     /// An operator has gone back to the version before.
     GivenUp,
 }
@@ -86,6 +99,7 @@ impl KnownVersions {
             seen.given_up.take_if(|given_up| given_up == version);
             if seen.version == *version {
                 seen.since_ms = now_ms;
+                seen.signing_ms = seen.signing_ms.map(|_| now_ms);
             }
         }
     }
@@ -95,13 +109,21 @@ impl KnownVersions {
         let before = self.clone();
         for ClusterPrograms { cluster, operators, .. } in clusters {
             let known = self.seen.entry(cluster.clone()).or_default();
-            for OperatorProgram { number, version } in operators {
-                let new = |given_up| SeenProgram { version: version.clone(), since_ms: now_ms, given_up };
+            for OperatorProgram { number, version, signs } in operators {
+                let new = |given_up| SeenProgram {
+                    version: version.clone(),
+                    since_ms: now_ms,
+                    signing_ms: None,
+                    given_up,
+                };
                 let seen = known.entry(*number).or_insert_with(|| new(None));
                 if seen.version != *version {
                     let is_given_up =
                         seen.version > *version && now_ms.saturating_sub(seen.since_ms) < TRIED_MS;
                     *seen = new(if is_given_up { Some(seen.version.clone()) } else { seen.given_up.take() });
+                }
+                if let Some(signs) = signs {
+                    seen.signing_ms = signs.then_some(seen.signing_ms.unwrap_or(now_ms));
                 }
             }
         }
@@ -120,21 +142,30 @@ impl KnownVersions {
             return UpdateTurn::GivenUp;
         }
         let tried_ms = if security { epoch_ms.saturating_mul(TRIED_EPOCHS) } else { TRIED_MS };
-        let since_ms = seen().filter(|seen| seen.version == *version).map(|seen| seen.since_ms).min();
-        let Some(since_ms) = since_ms else { return UpdateTurn::Own };
+        let trial = self.longest_trial(clusters, version);
+        let has_no_spare = |cluster: &ClusterPrograms| cluster.running(version).count() >= cluster.spare.max(1);
+        if !clusters.iter().any(has_no_spare) {
+            return UpdateTurn::Own;
+        }
+        let Some((since_ms, cluster, operator)) = trial else { return UpdateTurn::Untried };
         let from_ms = since_ms.saturating_add(tried_ms);
-        for ClusterPrograms { cluster, operators, spare } in clusters {
-            let mut first = operators.iter().filter(|operator| operator.version == *version);
-            if now_ms < from_ms
-                && first.clone().count() >= (*spare).max(1)
-                && let Some(operator) = first.next()
-            {
-                let cluster = cluster.clone();
-                let operator = operator.number;
-                return UpdateTurn::Later { cluster, operator, since_ms, from_ms };
-            }
+        if now_ms < from_ms {
+            return UpdateTurn::Later { cluster, operator, since_ms, from_ms };
         }
         UpdateTurn::Own
+    }
+
+    /// Start, cluster and operator of the longest trial, among the operators that sign with a version.
+    fn longest_trial(&self, clusters: &[ClusterPrograms], version: &Version) -> Option<(u64, String, u8)> {
+        let mut trials = Vec::new();
+        for programs in clusters {
+            for operator in programs.running(version).filter(|operator| operator.signs == Some(true)) {
+                let seen = self.seen.get(&programs.cluster).and_then(|known| known.get(&operator.number));
+                let since_ms = seen.filter(|seen| seen.version == *version).and_then(|seen| seen.signing_ms);
+                trials.extend(since_ms.map(|since_ms| (since_ms, programs.cluster.clone(), operator.number)));
+            }
+        }
+        trials.into_iter().min()
     }
 }
 
@@ -155,6 +186,7 @@ mod tests {
         let operator = |(position, minor): (usize, &u64)| OperatorProgram {
             number: u8::try_from(position + 2).unwrap(),
             version: version(*minor),
+            signs: Some(true),
         };
         let operators = versions.iter().enumerate().map(operator).collect();
         vec![ClusterPrograms { cluster: "family".into(), operators, spare }]
@@ -181,6 +213,29 @@ mod tests {
             known.see(&clusters, START_MS);
             let turn = known.turn(&clusters, (&version(2), security), (START_MS + after_ms, EPOCH_MS));
             assert_eq!(turn != UpdateTurn::Own, waits, "{name}: {turn:?}");
+        }
+    }
+
+    #[test]
+    fn version_is_tried_only_by_an_operator_that_signs() {
+        // State of the operator at every half day.
+        for (name, states, is_tried) in [
+            ("waits for a beacon node", [Some(false), Some(false), Some(false)], false),
+            ("has waited", [Some(false), Some(true), Some(true)], false),
+            ("has failed in between", [Some(true), Some(false), Some(true)], false),
+            ("has not returned", [Some(true), None, None], false),
+            ("was off at night", [Some(true), None, Some(true)], true),
+        ] {
+            let mut clusters = cluster(1, &[2, 1, 1]);
+            // A record of an earlier version, which says nothing about signatures.
+            let record = r#"{"seen":{"family":{"2":{"version":"0.2.0","since_ms":1,"given_up":null}}}}"#;
+            let mut known: KnownVersions = serde_json::from_str(record).unwrap();
+            for (step, signs) in (0..).zip(states) {
+                clusters[0].operators[0].signs = signs;
+                known.see(&clusters, START_MS + step * TRIED_MS / 2);
+            }
+            let turn = known.turn(&clusters, (&version(2), false), (START_MS + TRIED_MS, EPOCH_MS));
+            assert_eq!(turn == UpdateTurn::Own, is_tried, "{name}: {turn:?}");
         }
     }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hearth_api::duty::{DutyRecord, Mark};
-use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorStatus};
+use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorState, OperatorStatus};
 use hearth_home::clock;
 use hearth_monitor::status::Question;
 use hearth_runtime::Mailbox;
@@ -23,7 +23,8 @@ pub(super) fn programs(view: &NodeView) -> Vec<ClusterPrograms> {
         let version =
             seat.version.as_deref().filter(|_| !seat.me && seat.client.as_deref() == Some("hearth"))?;
         let version = Version::parse(version.trim_start_matches('v')).ok()?;
-        Some(OperatorProgram { number: seat.number, version })
+        let is_known = seat.signs() || seat.state == OperatorState::NotSigning;
+        Some(OperatorProgram { number: seat.number, version, signs: is_known.then_some(seat.signs()) })
     };
     let active = view.own_clusters().filter(|cluster| cluster.stage == ClusterStage::Active);
     let of_cluster = |cluster: &ClusterView| ClusterPrograms {
@@ -57,6 +58,7 @@ impl TriedByOthers {
     ) -> Option<String> {
         let (cluster, number, since_ms, from_ms) = match of(updater, view) {
             UpdateTurn::Own => return None,
+            UpdateTurn::Untried => return Some(text!("update.turn.untried")),
             UpdateTurn::GivenUp => return Some(text!("update.turn.givenUp")),
             UpdateTurn::Later { cluster, operator, since_ms, from_ms } => {
                 (cluster, operator, since_ms, from_ms)
