@@ -169,6 +169,27 @@ async fn known_release_is_not_fetched_after_a_catalogue_has_revoked_its_keys() {
 }
 
 #[test]
+fn folder_from_before_the_shared_record_keeps_its_revocation_and_passes_it_on() {
+    let second = certified(first_certificate(), &[2, 3], &[6, 7], 2 * NOW);
+    let current = signed_by(&release(1), &second, &[6, 7]);
+    let stolen = signed_by(&release(7), &first_certificate(), &[4, 5]);
+    let mut learned = Memory::default();
+    offer(&mut learned, current.clone()).unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let record = serde_json::json!({"certificate": learned.certificate, "counter": 1});
+    std::fs::write(folder.path().join("updates.json"), record.to_string()).unwrap();
+
+    let mut memory = ProgramFiles::new(folder.path().join("hearth"), folder.path(), Disk::default()).load();
+    assert!(offer(&mut memory, stolen.clone()).unwrap_err().contains("revoked"));
+    let known = KnownCertificates::new(folder.path(), &publisher("http://h"));
+    known.learn(&stolen, memory.certificate.as_deref()).unwrap();
+    assert!(!folder.path().join("certificates.json").exists());
+    known.check(&current).unwrap();
+    known.learn(&current, memory.certificate.as_deref()).unwrap();
+    assert!(known.check(&stolen).is_err());
+}
+
+#[test]
 fn expired_certificate_signs_no_release() {
     let file = signed_by(&release(7), &certified(Certificates::default(), &[1, 2], &[4, 5], NOW), &[4, 5]);
     assert!(

@@ -88,6 +88,27 @@ fn duties_are_counted_by_step_by_validator_and_by_operator() {
 }
 
 #[test]
+fn recorded_file_without_inherited_duties_and_own_votes_keeps_its_duties_and_gets_both_tables() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("history.sqlite");
+    let recorded = include_bytes!("../../../../../../tests/recorded/c73fb448/folder/history.sqlite");
+    std::fs::write(&path, recorded).unwrap();
+    let rows = |connection: &rusqlite::Connection| {
+        ["duties", "inherited", "own_votes"].map(|table| {
+            connection.query_row(&format!("SELECT count(*) FROM {table}"), [], |row| row.get::<_, i64>(0)).ok()
+        })
+    };
+    let before = rows(&rusqlite::Connection::open(&path).unwrap());
+    assert!(matches!(before, [Some(1..), None, None]), "{before:?}");
+
+    let mut store = Store::open(&path).unwrap();
+    assert_eq!(rows(&store.connection), [before[0], Some(0), Some(0)]);
+    store.keep(&duty(1, DAY, &[7], false)).unwrap();
+    let reply = store.history(&of(Period::Day), DAY + HOUR_MS).unwrap();
+    assert_eq!(Vec::from_iter(reply.operators.iter().map(|it| (it.signed, it.of))), [(1, 1); 3]);
+}
+
+#[test]
 fn duties_of_a_cluster_are_read_in_the_order_of_their_slots() {
     let selection = |slot| DutyRecord { kind: DutyKind::PrepareAggregator, ..duty(slot, DAY, &[7], false) };
     let (_folder, store) = store_with(&[
