@@ -7,6 +7,7 @@ mod clients;
 mod committee;
 mod compare;
 mod deposit;
+mod discovery;
 mod duties;
 mod genesis;
 mod guards;

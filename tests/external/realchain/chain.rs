@@ -29,6 +29,9 @@ const SECONDS_TO_GENESIS: u64 = 30;
 pub(crate) const PRYSM: &str = "--accept-terms-of-use --chain-config-file config.yaml --disable-monitoring \
     --disable-log-colors --disable-ephemeral-log-file";
 
+/// Option of a beacon node. Without it, two peers exchange only 64 blocks in 30 s.
+pub(crate) const SYNC_FROM_ONE_PEER: &str = "--block-batch-limit-burst-factor=64";
+
 pub(crate) struct Chain {
     /// Running programs by name: `validator`, and `geth` and `beacon` with the number of their pair.
     running: BTreeMap<String, Running>,
@@ -149,11 +152,16 @@ impl Chain {
         self.running.insert(name, running);
     }
 
-    /// Settings with which a Geth connects to the first one.
-    pub(crate) fn geth_peers(&self) -> String {
+    /// Address of the first Geth for its peers.
+    pub(crate) fn first_geth(&self) -> Option<String> {
         let log = self.running.get("geth0").map(Running::log).unwrap_or_default();
         let peer = log.split_once("self=").and_then(|(_, rest)| rest.split_whitespace().next());
-        format!("[Node.P2P]\nStaticNodes = {:?}\n", Vec::from_iter(peer.map(|peer| peer.trim_matches('"'))))
+        peer.map(|peer| peer.trim_matches('"').to_owned())
+    }
+
+    /// Settings with which a Geth connects to the first one.
+    pub(crate) fn geth_peers(&self) -> String {
+        format!("[Node.P2P]\nStaticNodes = {:?}\n", Vec::from_iter(self.first_geth()))
     }
 
     /// Address of the first beacon node for its peers.
@@ -185,7 +193,7 @@ impl Chain {
             "beacon-chain {PRYSM} --datadir beacon{pair} --genesis-state genesis.ssz --contract-deployment-block 0 \
              --execution-endpoint http://127.0.0.1:{engine} --jwt-secret jwt.hex --no-discovery --bootstrap-node= \
              --disable-quic --p2p-local-ip 127.0.0.1 --p2p-tcp-port {peers} --disable-peer-scorer --min-sync-peers {pair} \
-             --p2p-colocation-whitelist 127.0.0.0/8 --minimum-peers-per-subnet 0 \
+             --p2p-colocation-whitelist 127.0.0.0/8 --minimum-peers-per-subnet 0 {SYNC_FROM_ONE_PEER} \
              --subscribe-all-subnets --supernode --http-port {http} --rpc-port {grpc}{}",
             peer.unwrap_or_default()
         );

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use hearth_api::beacons::BeaconView;
-use hearth_api::clients::{ClientsStage, ClientsView};
+use hearth_api::clients::ClientsView;
 use hearth_testkit::network::works;
 use hearth_tests::output_text;
 use hearth_types::Root;
@@ -13,7 +13,7 @@ use hearth_update::{Version, this_system};
 use crate::realchain::chain::SLOTS;
 use crate::realchain::life::{Life, OPERATORS};
 use crate::realchain::managed::{
-    Servers, all_are, await_checkpoint, begin, clients, end, install, is_confirmed, one_is,
+    Servers, all_are, await_checkpoint, begin, clients, end, install, is_confirmed, is_ready, one_is,
 };
 use hearth_tests::publisher::{NETWORK, archive};
 
@@ -61,10 +61,6 @@ fn has_problem(words: &str) -> impl Fn(&ClientsView) -> bool {
 
 fn answer(view: &ClientsView) -> bool {
     view.clients.iter().all(|client| client.running && client.peers.is_some())
-}
-
-fn is_ready(view: &ClientsView) -> bool {
-    view.stage == ClientsStage::Ready
 }
 
 async fn bad_downloads(life: &mut Life, Servers { publisher, catalogue, .. }: &mut Servers, disk: &Disk) {
@@ -170,7 +166,6 @@ async fn stops(life: &mut Life, disk: &Disk) {
     disk.resize(20);
     one_is(life, 0, "with more space they return", 1, answer).await;
     let told = life.ask(0, "clients stop --yes") + &life.ask(0, "clients start");
-    // With a single peer, Prysm takes about 100 s for that.
     one_is(life, 0, "they follow the chain again after a stop", 3, is_ready).await;
     let log = life.ask(0, "clients logs execution -n 2000");
     life.row(

@@ -2,7 +2,6 @@
 
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 /// Forwards connections to a port.
 pub(crate) struct Link {
@@ -13,18 +12,12 @@ pub(crate) struct Link {
 
 impl Link {
     pub(crate) fn to(target: u16) -> Self {
-        Self::slow(target, Duration::ZERO)
-    }
-
-    /// The same, where each new connection takes this time.
-    pub(crate) fn slow(target: u16, delay: Duration) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port is free");
         let link = Self { port: listener.local_addr().expect("it listens").port(), open: Arc::default() };
         link.mend();
         let open = Arc::clone(&link.open);
         std::thread::spawn(move || {
             for near in listener.incoming().flatten() {
-                std::thread::sleep(delay);
                 let mut open = open.lock().expect("no thread panics");
                 let (Some(open), Ok(far)) = (open.as_mut(), TcpStream::connect(("127.0.0.1", target))) else {
                     continue;

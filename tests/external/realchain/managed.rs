@@ -2,18 +2,17 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
 
 use hearth_api::clients::{ClientsStage, ClientsView};
 use hearth_clients::Catalogue;
 use hearth_tests::proxy::Proxy;
 use hearth_tests::{hearth, node_commands, pubkeys};
 
-use crate::realchain::chain::{BEACON, CHAIN_ID, Chain, PEERS, SLOTS, get};
+use crate::realchain::chain::{BEACON, CHAIN_ID, Chain, SLOTS, SYNC_FROM_ONE_PEER, get};
+use crate::realchain::discovery::Discovery;
 use crate::realchain::genesis::Fillers;
 use crate::realchain::http::number;
 use crate::realchain::life::{Life, OPERATORS, create};
-use crate::realchain::link::Link;
 use hearth_tests::publisher::{NETWORK, Publisher, archive};
 
 /// Ends the supervisors and clients in a folder, which outlive their nodes.
@@ -39,16 +38,10 @@ fn catalogue(publisher: &Publisher, chain: &Chain, folder: &Path, providers: Vec
         ["init", "--datadir={data}", "{network}/genesis.json"].map(String::from).into(),
     );
     let prysm = publisher.file("beacon-chain-linux-amd64", read(chain.programs.join("beacon-chain")));
-    // Prysm dials its peer before it is ready to greet it. On loopback the dial can win, and it then never has a peer.
-    let link = Link::slow(PEERS, Duration::from_millis(1_500));
     let private = format!(
         "--chain-config-file={{network}}/config.yaml --contract-deployment-block=0 --no-discovery --bootstrap-node= \
          --p2p-local-ip=127.0.0.1 --disable-peer-scorer --min-sync-peers=1 --p2p-colocation-whitelist=127.0.0.0/8 \
-         --minimum-peers-per-subnet=0 --peer={}",
-        chain
-            .first_beacon()
-            .expect("it runs")
-            .replace(&format!("/tcp/{PEERS}/"), &format!("/tcp/{}/", link.port))
+         --minimum-peers-per-subnet=0 {SYNC_FROM_ONE_PEER}"
     );
     let prysm = Publisher::recipe("Prysm", prysm, &Vec::from_iter(private.split(' ')));
     let mut files =
@@ -82,6 +75,7 @@ pub(crate) struct Servers {
     /// It is published.
     pub(crate) catalogue: Catalogue,
     _providers: [Proxy; 3],
+    _discovery: Discovery,
     _leftovers: Leftovers,
 }
 
@@ -103,7 +97,9 @@ pub(crate) async fn begin() -> (Life, Servers) {
         command
     };
     let commands = node_commands(&place, OPERATORS, |_| "").into_iter().map(without_beacon_node).collect();
-    let servers = Servers { publisher, catalogue, _providers: providers, _leftovers: leftovers };
+    let discovery = Discovery::start(&chain);
+    let servers =
+        Servers { publisher, catalogue, _providers: providers, _discovery: discovery, _leftovers: leftovers };
     (Life::with(folder, chain, commands), servers)
 }
 
@@ -133,6 +129,10 @@ pub(crate) async fn one_is(
 
 pub(crate) fn is_confirmed(view: &ClientsView) -> bool {
     matches!(view.stage, ClientsStage::CatchingUp | ClientsStage::Ready)
+}
+
+pub(crate) fn is_ready(view: &ClientsView) -> bool {
+    view.stage == ClientsStage::Ready
 }
 
 /// Installs the clients of one operator. The next one on this computer then finds the ports taken.
