@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 
-use hearth_crypto::{PartialOrigin, SlotJob, SlotOutcome, ValidatorPartials};
+use hearth_crypto::{PartialOrigin, Signature, SlotJob, SlotOutcome, ValidatorPartials};
 use hearth_types::{
-    ChainSpec, Duty, DutyKind, OperatorIndex, ShareIndex, SignatureBytes, SigningRoot, ValidatorPubkey,
+    ChainSpec, Duty, DutyKind, Epoch, OperatorIndex, ShareIndex, SignatureBytes, SigningRoot, ValidatorPubkey,
 };
 use thiserror::Error;
 
 use crate::equivocation::{Equivocation, SignedData};
 use crate::message::DutyMember;
-use crate::{Cluster, DutyEvent, DutyMessage, Partial, PeerSignature, sign};
+use crate::{Cluster, DutyEvent, DutyMessage, Partial, PeerSignature, SignerSamples, sign};
 
 /// Most times that one share may replace its proposer preferences. It does so after a reorg or a change of
 /// settings.
@@ -82,6 +82,7 @@ struct Stored {
 struct Combining {
     root: SigningRoot,
     members: Vec<DutyMember>,
+    shares: BTreeSet<ShareIndex>,
 }
 
 /// Partial signatures of one duty: at most one for each share and member. For proposer preferences it is the
@@ -102,6 +103,8 @@ pub(crate) struct Collection {
     /// Number of replaced partial signatures, by share.
     replaced: BTreeMap<ShareIndex, u8>,
     uncombinable: BTreeSet<DutyMember>,
+    /// Shares of attestations that a combination has verified.
+    verified: BTreeSet<ShareIndex>,
 }
 
 /// A verified group signature and its message.
@@ -144,6 +147,7 @@ impl Collection {
             complete: BTreeMap::new(),
             replaced: BTreeMap::new(),
             uncombinable: BTreeSet::new(),
+            verified: BTreeSet::new(),
         }
     }
 
@@ -277,7 +281,8 @@ impl Collection {
         for member in &members {
             self.ready.remove(member);
         }
-        self.combining = Some(Combining { root, members });
+        let shares = job.validators.iter().flat_map(|of| &of.partials).map(|partial| partial.share).collect();
+        self.combining = Some(Combining { root, members, shares });
         Some(job)
     }
 
@@ -286,7 +291,10 @@ impl Collection {
     /// not tried again.
     pub(crate) fn completed(&mut self, cluster: &Cluster, outcome: &SlotOutcome) -> Combined {
         let mut combined = Combined::default();
-        let Some(Combining { root, members }) = self.combining.take() else { return combined };
+        let Some(Combining { root, members, shares }) = self.combining.take() else { return combined };
+        if self.duty.kind == DutyKind::Attester && outcome.signatures.iter().all(Option::is_some) {
+            self.verified.extend(shares);
+        }
         let mut with_invalid = BTreeSet::new();
         for (position, share) in &outcome.invalid {
             let of = members.get(*position).and_then(|member| self.partials.get_mut(member));
@@ -325,6 +333,36 @@ impl Collection {
     /// Shares with at least one partial signature that is not known to be invalid.
     pub(crate) fn signers(&self) -> BTreeSet<ShareIndex> {
         self.partials.values().flat_map(usable).map(|stored| stored.share).collect()
+    }
+
+    /// Shares that signed the message of the cluster, and have a valid sample in this epoch.
+    pub(crate) fn confirmed_signers(
+        &self,
+        cluster: &Cluster,
+        epoch: Epoch,
+        samples: &mut SignerSamples,
+    ) -> BTreeSet<ShareIndex> {
+        let mut candidates = BTreeMap::new();
+        for (member, shares) in &self.partials {
+            let own = self.stored(member, cluster.me.share()).map(|stored| stored.root);
+            let agreed = self.complete.get(member).copied().or(own);
+            for stored in usable(shares).filter(|stored| agreed.is_none_or(|root| root == stored.root)) {
+                candidates.entry(stored.share).or_insert((member, stored));
+            }
+        }
+        candidates.retain(|share, (member, stored)| {
+            samples.confirm(*share, epoch, || self.is_valid(cluster, member, stored))
+        });
+        candidates.into_keys().collect()
+    }
+
+    fn is_valid(&self, cluster: &Cluster, member: &DutyMember, stored: &Stored) -> bool {
+        if stored.check == Check::Own || self.verified.contains(&stored.share) {
+            return true;
+        }
+        let key = cluster.validators.get(&member.validator).and_then(|keys| keys.share_key(stored.share));
+        let signature = Signature::from_bytes(stored.signature.as_bytes()).ok();
+        signature.zip(key).is_some_and(|(signature, key)| signature.verify(&key, &stored.root))
     }
 
     /// Partial signatures of all shares but `own`, grouped by message.

@@ -148,8 +148,8 @@ pub enum DutyEvent {
         validators: Vec<ValidatorIndex>,
         /// Reason for the failure. `None`: the beacon node accepted everything.
         failure: Option<Failure>,
-        /// Shares with a partial signature that arrived, including ours. Signatures that were not needed are
-        /// not checked.
+        /// Shares with a partial signature that arrived, including ours. Those of an attestation are confirmed
+        /// by [`crate::SignerSamples`].
         signers: Vec<ShareIndex>,
         /// When the beacon node answered with the data to agree on.
         fetched_ms: Option<u64>,

@@ -25,6 +25,7 @@ mod pace;
 mod protocol;
 mod schedule;
 mod sign;
+mod signer_samples;
 mod values;
 mod workflow;
 
@@ -51,6 +52,7 @@ pub use message::{
 pub use protocol::{AgreedAttestation, AgreedValue, DutyProtocol, MalformedValue};
 pub use schedule::Schedule;
 pub use sign::{Signable, signable};
+pub use signer_samples::SignerSamples;
 pub use values::Values;
 pub use workflow::{
     Alarm, CheckReply, CheckRequest, Combination, Input, LeaderMismatchPolicy, Objection, Output,

@@ -38,7 +38,7 @@ use crate::schedule::Schedule;
 use crate::sign::{PaymentRules, Signable};
 use crate::{
     BeaconRequest, BeaconResponse, ClientSigned, Cluster, ConsensusDraft, ConsensusMessage, Deadlined,
-    DecisionProof, DutyEvent, DutyMessage, DutyProtocol, PartialSet, PeerSignature, Timer,
+    DecisionProof, DutyEvent, DutyMessage, DutyProtocol, PartialSet, PeerSignature, SignerSamples, Timer,
 };
 
 /// Number of begun duties that are remembered. An hour has fewer, with nine in each slot. So a clock that is
@@ -259,6 +259,7 @@ pub struct Workflow<D> {
     exits: Exits,
     heads: Heads,
     pace: Pace,
+    samples: SignerSamples,
     mismatch_policy: LeaderMismatchPolicy,
     /// Latest epoch in which this operator has signed an attestation of each validator, since its start.
     last_attested: BTreeMap<ValidatorPubkey, Epoch>,
@@ -320,6 +321,7 @@ impl<D: DutyProtocol> Workflow<D> {
             exits: Exits::default(),
             heads: Heads::default(),
             pace: Pace::default(),
+            samples: SignerSamples::default(),
             mismatch_policy: LeaderMismatchPolicy::default(),
             last_attested: BTreeMap::new(),
             builders: false,
@@ -520,7 +522,10 @@ impl<D: DutyProtocol> Workflow<D> {
         self.settled.forget_before(slot.saturating_sub(1));
         // No attestation is due for a third of a slot, and those of the previous slot have arrived. Late ones
         // are stored when the duty expires.
-        self.keep(Duty::attester(slot.saturating_sub(1)), out);
+        let previous = Duty::attester(slot.saturating_sub(1));
+        self.keep(previous, out);
+        // Its result is due together with the next attestation, which must not wait for the samples.
+        self.confirm_signers(previous);
         for query in self.schedule.at_slot(&self.spec, &self.cluster.validators, slot) {
             self.ask_within_slot(slot, query, out);
         }

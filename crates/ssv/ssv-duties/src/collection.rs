@@ -8,7 +8,7 @@ use hearth_crypto::{PublicKey, Signature, complete_all};
 use hearth_ssv::OperatorId;
 use hearth_types::{SignatureBytes, SigningRoot, ValidatorIndex};
 
-use crate::seats::Committee;
+use crate::seats::{Committee, Member};
 use crate::task::Item;
 use crate::wire::PartialSignatureMessage;
 
@@ -48,6 +48,19 @@ impl PartialSigContainer {
     /// Operators that have sent a message.
     pub(crate) fn signers(&self) -> impl Iterator<Item = OperatorId> {
         self.messages.keys().copied()
+    }
+
+    /// Partial signature of an operator for a validator. If `me` has signed for it, only the same messages count.
+    pub(crate) fn sample(
+        &self,
+        validator: ValidatorIndex,
+        operator: OperatorId,
+        me: OperatorId,
+    ) -> Option<(&SigningRoot, &SignatureBytes)> {
+        let messages = || self.received.iter().filter(move |((index, _), _)| *index == validator);
+        let has_own = messages().any(|(_, parts)| parts.contains_key(&me));
+        let mut agreed = messages().filter(|(_, parts)| !has_own || parts.contains_key(&me));
+        agreed.find_map(|((_, root), parts)| Some((root, parts.get(&operator)?)))
     }
 
     /// Stores the signatures of a message, unless its operator has sent `most` messages. A repetition does not count.
@@ -119,10 +132,22 @@ fn group_signatures(
 /// Removes the invalid partial signatures of a message. Returns their operators.
 fn remove_invalid(committee: &Committee, item: &Item, parts: &mut Parts) -> Vec<OperatorId> {
     let Some(validator) = committee.validators.get(&item.who.0) else { return Vec::new() };
-    let is_valid = |id: OperatorId, bytes: &SignatureBytes| {
-        let key =
-            PublicKey::from_bytes(validator.shares.get(committee.seats.position(id)?.position())?).ok()?;
-        Signature::from_bytes(bytes.as_bytes()).ok()?.verify(&key, &item.root).then_some(())
-    };
-    parts.extract_if(.., |id, bytes| is_valid(*id, bytes).is_none()).map(|(id, _)| id).collect()
+    parts
+        .extract_if(.., |id, bytes| !is_valid(committee, validator, *id, &item.root, bytes))
+        .map(|(id, _)| id)
+        .collect()
+}
+
+/// Whether this is the partial signature of an operator for a validator.
+pub(crate) fn is_valid(
+    committee: &Committee,
+    validator: &Member,
+    operator: OperatorId,
+    root: &SigningRoot,
+    bytes: &SignatureBytes,
+) -> bool {
+    let share = committee.seats.position(operator).and_then(|seat| validator.shares.get(seat.position()));
+    let key = share.and_then(|share| PublicKey::from_bytes(share).ok());
+    let signature = Signature::from_bytes(bytes.as_bytes()).ok();
+    signature.zip(key).is_some_and(|(signature, key)| signature.verify(&key, root))
 }

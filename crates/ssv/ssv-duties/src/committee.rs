@@ -7,11 +7,11 @@ mod decisions;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_duties::{BeaconResponse, Schedule};
+use hearth_duties::{BeaconResponse, DutyEvent, Schedule, SignerSamples};
 use hearth_ssv::OperatorId;
 use hearth_types::{
-    ChainSpec, SignatureBytes, SignedObject, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
-    ValidatorRegistration, VoluntaryExit,
+    ChainSpec, DutyKind, ShareIndex, SignatureBytes, SignedObject, Slot, UnixMillis, ValidatorIndex,
+    ValidatorPubkey, ValidatorRegistration, VoluntaryExit,
 };
 
 use crate::address::{Executor, RunnerRole};
@@ -63,6 +63,7 @@ pub(crate) struct CommitteeWork {
     /// Recent duties whose decision is reported.
     decided: BTreeSet<RunId>,
     outcomes: Outcomes,
+    samples: SignerSamples,
     /// Requests of owners, with the slots of their blocks.
     requests: Vec<(Slot, ValidatorPubkey, OwnerEvent)>,
     /// Slot of the latest registration of each validator. Peers ignore an earlier one.
@@ -84,6 +85,7 @@ impl CommitteeWork {
             inbox: Inbox::default(),
             decided: BTreeSet::new(),
             outcomes: Outcomes::default(),
+            samples: SignerSamples::default(),
             requests: Vec::new(),
             registered: BTreeMap::new(),
             registrations: BTreeMap::new(),
@@ -140,6 +142,8 @@ impl CommitteeWork {
         self.begin_duties(moment, out);
         self.follow_chain(moment, out);
         self.report_absent(moment, out);
+        // Its result is due together with the next vote, which must not wait for the samples.
+        self.confirm_signers(slot.saturating_sub(1), moment);
     }
 
     /// Does what is due.
@@ -151,7 +155,20 @@ impl CommitteeWork {
             let builders = preferences.map(|run| run.builders_to_ask(&moment.config.terms)).unwrap_or_default();
             self.with_run(id, moment, out, |run, context| run.tick(SlotResults { vote, builders }, context));
         }
-        out.extend(self.outcomes.finish(moment.spec, moment.now).into_iter().map(Output::Report));
+        for mut result in self.outcomes.finish(moment.spec, moment.now) {
+            if let DutyEvent::Finished { duty, signers, .. } = &mut result
+                && duty.kind == DutyKind::Attester
+            {
+                *signers = self.confirm_signers(duty.slot, moment);
+            }
+            out.push(Output::Report(result));
+        }
+    }
+
+    /// Shares that signed the attestations of a slot. Verifies the samples that are due.
+    fn confirm_signers(&mut self, slot: Slot, moment: Moment<'_>) -> Vec<ShareIndex> {
+        let Some(run) = self.runs.get(&self.vote_of(slot)) else { return Vec::new() };
+        run.confirmed_signers(&self.committee, moment.spec.epoch_of(slot), &mut self.samples)
     }
 
     /// Lets the vote of a slot begin, because the beacon nodes have its block.

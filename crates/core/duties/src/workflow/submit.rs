@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hearth_types::{
-    Duty, DutyKind, PayloadAttestationMessage, Proposal, SignedObject, SingleAttestation, Slot,
+    Duty, DutyKind, PayloadAttestationMessage, Proposal, ShareIndex, SignedObject, SingleAttestation, Slot,
     SyncCommitteeMessage, UnixMillis,
 };
 
@@ -192,6 +192,17 @@ impl<D: DutyProtocol> Workflow<D> {
         self.mark_begun(duty);
     }
 
+    /// Shares that signed a duty. For an attestation, this verifies the samples that are due.
+    pub(super) fn confirm_signers(&mut self, duty: Duty) -> Vec<ShareIndex> {
+        let Some(ActiveDuty { collection, .. }) = self.active_duties.get(&duty) else { return Vec::new() };
+        let signers = if duty.kind == DutyKind::Attester {
+            collection.confirmed_signers(&self.cluster, self.spec.epoch_of(duty.slot), &mut self.samples)
+        } else {
+            collection.signers()
+        };
+        signers.into_iter().collect()
+    }
+
     /// Reports the result of a duty, once. Duties that are not submitted need no report.
     pub(super) fn report_result(&mut self, duty: Duty, out: &mut Vec<Output>) {
         if let Some(selected) = selected_by(duty.kind) {
@@ -204,7 +215,9 @@ impl<D: DutyProtocol> Workflow<D> {
         let Some(active) = active.filter(|active| !active.progress.closed) else { return };
         active.progress.closed = true;
         active.progress.fetch_error = active.progress.fetch_error.take().or(unready);
-        let signers: Vec<_> = active.collection.signers().into_iter().collect();
+
+        let signers = self.confirm_signers(duty);
+        let Some(active) = self.active_duties.get(&duty) else { return };
         let mut validators: Vec<_> = active.members.values().copied().collect();
         validators.dedup();
         let least = active.collection.least(active.members.keys(), self.cluster.me.share()).unwrap_or_default();

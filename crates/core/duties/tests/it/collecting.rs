@@ -321,3 +321,19 @@ fn late_partials_count_as_signers_and_start_no_work() {
     assert!(operator.step(partials(4, &[0], data(SLOT, 1))).is_empty());
     assert_eq!(operator.verdict(SLOT), (None, vec![share(1), share(2), share(3), share(4)]));
 }
+
+#[test]
+fn useless_partial_makes_no_signer_even_if_it_is_not_needed() {
+    for (name, useless) in [
+        ("forged", forged(4, 0)),
+        ("no point of the curve", garbage(4, [7; 96])),
+        ("of another vote", partial(4, 0, data(SLOT, 2))),
+    ] {
+        let mut operator = signed(1);
+        let mut outputs = operator.step(partials(2, &[0], data(SLOT, 1)));
+        outputs.extend(operator.step(partials(3, &[0], data(SLOT, 1))));
+        let _ = operator.combine_all(outputs);
+        let _ = operator.step(set(4, SLOT, vec![useless]));
+        assert_eq!(operator.verdict(SLOT).1, [share(1), share(2), share(3)], "{name}");
+    }
+}

@@ -2,13 +2,19 @@
 
 use std::sync::Arc;
 
-use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, SignedDuty, Stage};
-use hearth_types::{Duty, DutyKind, Proposal, SignatureBytes, SignedObject, is_aggregator, is_sync_aggregator};
+use hearth_duties::{
+    Announcement, BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, SignedDuty, SignerSamples, Stage,
+};
+use hearth_types::{
+    Duty, DutyKind, Epoch, Proposal, ShareIndex, SignatureBytes, SignedObject, is_aggregator,
+    is_sync_aggregator,
+};
 
 use super::{Context, DutyRunner, Publication};
 use crate::address::{AFTER_DECISION, BUILDER_REQUEST};
-use crate::collection::Combined;
+use crate::collection::{Combined, is_valid};
 use crate::output::Output;
+use crate::seats::Committee;
 use crate::task::{Item, Task, batches};
 use crate::value::Agreed;
 
@@ -58,6 +64,30 @@ impl DutyRunner {
         for (duty, finished) in batches(complete) {
             self.submit(duty, finished, context);
         }
+    }
+
+    /// Shares that signed for an attester of this vote, and have a valid sample in this epoch.
+    pub(crate) fn confirmed_signers(
+        &self,
+        committee: &Committee,
+        epoch: Epoch,
+        samples: &mut SignerSamples,
+    ) -> Vec<ShareIndex> {
+        let Task::Votes(attesters, _) = &self.task else { return Vec::new() };
+        let confirmed = self.decided.signers().filter_map(|operator| {
+            let share = committee.seats.position(operator)?.share();
+            if operator == committee.me {
+                return Some(share);
+            }
+            let (validator, (root, signature)) = attesters.iter().find_map(|duty| {
+                let sample = self.decided.sample(duty.validator_index, operator, committee.me);
+                committee.validators.get(&duty.pubkey).zip(sample)
+            })?;
+            samples
+                .confirm(share, epoch, || is_valid(committee, validator, operator, root, signature))
+                .then_some(share)
+        });
+        confirmed.collect()
     }
 
     /// Stores group signatures that the value needs. Once all are there, the duty continues or ends.
