@@ -102,6 +102,7 @@ impl Runner for Committee {
             validators: vec![index],
             failure: None,
             signers: vec![operator(0).share()],
+            unheard: Vec::new(),
             fetched_ms: None,
             after_ms: None,
             other_chain: false,

@@ -12,6 +12,9 @@ use crate::{ConsensusDraft, ConsensusMessage, Digest, Proof, Value};
 /// Most early messages that are stored for one peer and duty. An honest peer sends a few each round.
 const EARLY_PER_PEER: usize = 24;
 
+/// Round by which each operator that takes part has had a whole round to send a ROUND_CHANGE.
+const ALL_HEARD_BY_ROUND: u64 = 3;
+
 /// Whether the operators reach consensus on the signed message.
 pub(crate) const fn is_agreed(kind: DutyKind) -> bool {
     matches!(
@@ -74,14 +77,22 @@ pub struct Agreement {
     instance: Qbft<Digest, Proof>,
     values: Values,
     detector: EquivocationDetector,
+    /// Other operators without a message in this instance.
+    unheard: BTreeSet<OperatorIndex>,
 }
 
 impl Agreement {
     /// Starts the instance with early messages.
     pub fn begin(duty: Duty, config: Config, early: Early) -> (Self, Vec<Step>) {
         let Early { values, messages } = early;
-        let mut agreement =
-            Self { duty, instance: Qbft::new(config), values, detector: EquivocationDetector::default() };
+        let unheard = OperatorIndex::all(config.operators).filter(|operator| *operator != config.me).collect();
+        let mut agreement = Self {
+            duty,
+            instance: Qbft::new(config),
+            values,
+            detector: EquivocationDetector::default(),
+            unheard,
+        };
         let mut steps = agreement.step(Input::Start);
         for (via, message) in messages {
             steps.extend(agreement.receive(via, message));
@@ -100,6 +111,7 @@ impl Agreement {
     /// After the decision, values no longer matter.
     pub fn receive(&mut self, via: OperatorIndex, received: ConsensusMessage) -> Vec<Step> {
         let ConsensusMessage { message, values, .. } = received;
+        self.unheard.remove(&message.signed.vote.from);
         let accused = self.detector.check(&message);
         let mut steps: Vec<_> = accused.into_iter().map(|(who, proof)| Step::Accuse(who, proof)).collect();
         let usable = self.instance.decided().is_some()
@@ -126,6 +138,12 @@ impl Agreement {
     /// Whether the cluster reached consensus.
     pub fn is_decided(&self) -> bool {
         self.instance.decided().is_some()
+    }
+
+    /// Other operators that take no part, if the instance is stuck.
+    pub(crate) fn unheard(&self) -> impl Iterator<Item = OperatorIndex> {
+        let is_stuck = !self.is_decided() && self.round().get() >= ALL_HEARD_BY_ROUND;
+        self.unheard.iter().copied().filter(move |_| is_stuck)
     }
 
     /// The current round.

@@ -113,6 +113,7 @@ mod tests {
             validators: Vec::new(),
             failure: (signers.len() < 3).then_some(failure),
             signers: signers.iter().filter_map(|share| ShareIndex::new(*share)).collect(),
+            unheard: Vec::new(),
             fetched_ms: None,
             after_ms: None,
             other_chain: false,

@@ -151,6 +151,10 @@ pub enum DutyEvent {
         /// Shares with a partial signature that arrived, including ours. Those of an attestation are confirmed
         /// by [`crate::SignerSamples`].
         signers: Vec<ShareIndex>,
+        /// Peers that sent no consensus message, if nothing was decided or signed. Empty for a committee of SSV
+        /// Network, where they count as not connected.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        unheard: Vec<ShareIndex>,
         /// When the beacon node answered with the data to agree on.
         fetched_ms: Option<u64>,
         /// When the beacon node accepted it.

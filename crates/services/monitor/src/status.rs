@@ -302,6 +302,11 @@ impl StatusTask {
             ClusterEvent::Duty(DutyEvent::Refused { duty, reason, .. }) if duty.kind == DutyKind::Attester => {
                 self.alerts.refused(id, reason);
             }
+            ClusterEvent::Duty(DutyEvent::Finished { duty, unheard, .. })
+                if duty.kind == DutyKind::Attester =>
+            {
+                self.alerts.unheard(id, unheard);
+            }
             _ => {}
         }
         let cluster = self.view.clusters.iter_mut().find(|cluster| cluster.id == id);

@@ -28,7 +28,7 @@ pub(crate) enum Signatures {
     NotDue,
     /// The next attestation has to show whether it signs.
     Awaited,
-    /// The others sign without it.
+    /// The others sign without it, or it takes no part in consensus.
     Missing,
 }
 

@@ -32,7 +32,7 @@ use hearth_api::view::{
 };
 use hearth_status::{Absence, AlertEngine, Machine, Miss, Transition, check, checks, judge};
 use hearth_testkit::cluster_view;
-use hearth_types::{ClusterId, DutyKind, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, ShareIndex, Slot, ValidatorIndex};
 
 const CLUSTER: ClusterId = ClusterId::new([7; 32]);
 const SLOT_MS: u64 = 12_000;
@@ -303,6 +303,38 @@ fn returning_operator_counts_only_with_a_new_signature() {
         owner.engine.set_operator_states(25 * SLOT_MS, &mut owner.view);
     }
     assert_eq!(owner.view.clusters[0].seats[3].state, OperatorState::Unknown, "a restart between two duties");
+}
+
+#[test]
+fn failed_consensus_names_the_operators_that_take_no_part() {
+    use OperatorState::{Here, NotSigning, Offline, Unknown};
+    for (name, connected, unheard, expected) in [
+        ("two are silent", 4, &[3, 4][..], [Here, NotSigning, NotSigning]),
+        ("this node may be cut off", 4, &[2, 3, 4], [Unknown; 3]),
+        ("the last peer takes part", 2, &[3, 4], [Here, Offline, Offline]),
+        ("the last peer is silent", 2, &[2, 3, 4], [NotSigning, Offline, Offline]),
+    ] {
+        let mut owner = Owner::of(1);
+        owner.view.clusters[0].seats[connected..].iter_mut().for_each(|seat| seat.connected = Some(false));
+        owner.pass_slot_signed_by(1, &[1, 2, 3, 4]);
+        let unheard: Vec<_> = unheard.iter().copied().filter_map(ShareIndex::new).collect();
+        for slot in [2, 3] {
+            owner.engine.unheard(CLUSTER, &unheard);
+            owner.pass_slot_signed_by(slot, &[]);
+        }
+        let states: Vec<_> = owner.view.clusters[0].seats[1..].iter().map(|seat| seat.state).collect();
+        assert_eq!(states, expected, "{name}");
+    }
+}
+
+#[test]
+fn operator_that_never_signs_is_named_two_epochs_after_it_connects() {
+    let mut owner = Owner::of(1);
+    owner.engine.set_operator_states(SLOT_MS, &mut owner.view);
+    owner.pass_slot_signed_by(SLOTS_PER_EPOCH, &[1, 2, 3]);
+    assert_eq!(owner.view.clusters[0].seats[3].state, OperatorState::Unknown);
+    owner.engine.set_operator_states((2 * SLOTS_PER_EPOCH + 3) * SLOT_MS, &mut owner.view);
+    assert_eq!(owner.view.clusters[0].seats[3].state, OperatorState::NotSigning);
 }
 
 #[test]

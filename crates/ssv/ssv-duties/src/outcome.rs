@@ -127,6 +127,7 @@ impl Outcomes {
                 validators: outcome.validators.iter().copied().collect(),
                 failure: outcome.failure(),
                 signers: outcome.signers.iter().copied().collect(),
+                unheard: Vec::new(),
                 fetched_ms: outcome.fetched_ms,
                 after_ms: outcome.accepted_after_ms,
                 other_chain: false,

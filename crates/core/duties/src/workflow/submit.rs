@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use hearth_types::{
-    Duty, DutyKind, PayloadAttestationMessage, Proposal, ShareIndex, SignedObject, SingleAttestation, Slot,
-    SyncCommitteeMessage, UnixMillis,
+    Duty, DutyKind, OperatorIndex, PayloadAttestationMessage, Proposal, ShareIndex, SignedObject,
+    SingleAttestation, Slot, SyncCommitteeMessage, UnixMillis,
 };
 
 use super::active_duty::{ActiveDuty, is_submitted, selected_by};
@@ -12,8 +12,8 @@ use super::{LeaderMismatchPolicy, Output, Workflow};
 use crate::collect::{GroupSignature, SignatureCount};
 use crate::duty_progress::Codes;
 use crate::{
-    BeaconFailure, BeaconRequest, Deadlined, DutyEvent, DutyMessage, DutyProtocol, Failure, FailureCode,
-    SignedDuty, Stage,
+    Agreement, BeaconFailure, BeaconRequest, Deadlined, DutyEvent, DutyMessage, DutyProtocol, Failure,
+    FailureCode, SignedDuty, Stage,
 };
 
 impl<D: DutyProtocol> Workflow<D> {
@@ -185,6 +185,7 @@ impl<D: DutyProtocol> Workflow<D> {
             validators,
             failure,
             signers,
+            unheard: Vec::new(),
             fetched_ms: None,
             after_ms: None,
             other_chain: false,
@@ -228,6 +229,8 @@ impl<D: DutyProtocol> Workflow<D> {
             detail: [vec![failure.detail], differences].concat().join("; "),
             ..failure
         });
+        let unsigned = active.agreement.iter().filter(|_| signers.is_empty());
+        let unheard = unsigned.flat_map(Agreement::unheard).map(OperatorIndex::share).collect();
         let fetched_ms = active.progress.fetched_after_ms;
         let after_ms = active.progress.accepted_after_ms;
         let is_compared = self.mismatch_policy == LeaderMismatchPolicy::Refuse || active.is_disputed();
@@ -237,6 +240,7 @@ impl<D: DutyProtocol> Workflow<D> {
             validators,
             failure,
             signers,
+            unheard,
             fetched_ms,
             after_ms,
             other_chain,

@@ -227,6 +227,7 @@ fn events_are_serialized_with_readable_names() {
         validators: both,
         failure: Some(failure),
         signers,
+        unheard: Vec::new(),
         fetched_ms: Some(3_100),
         after_ms: None,
         other_chain: false,

@@ -47,6 +47,7 @@ async fn registered() -> Registered {
         validators: Vec::new(),
         failure: Some(failure),
         signers: vec![leader.share()],
+        unheard: Vec::new(),
         fetched_ms: None,
         after_ms: None,
         other_chain: false,

@@ -11,7 +11,7 @@ use hearth_api::view::{NodeView, StartStep};
 use hearth_status::{Absence, AlertEngine, Situation, SsvCopy, SsvStatus, Transition, runbook, waiting};
 use hearth_text::text;
 use hearth_types::system::System;
-use hearth_types::{ClusterId, ValidatorIndex};
+use hearth_types::{ClusterId, ShareIndex, ValidatorIndex};
 
 /// Longest snooze: a week.
 const LONGEST_MS: u64 = 7 * 24 * 3_600_000;
@@ -56,6 +56,11 @@ impl AlertTracker {
     /// Records the operators that signed a duty.
     pub(super) fn signers(&mut self, duty: &DutyRecord) {
         self.engine.signers(duty);
+    }
+
+    /// Records the peers that took no part in the failed consensus on an attestation.
+    pub(super) fn unheard(&mut self, cluster: ClusterId, unheard: &[ShareIndex]) {
+        self.engine.unheard(cluster, unheard);
     }
 
     /// Records why the signer refused an attestation.

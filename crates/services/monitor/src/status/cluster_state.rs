@@ -595,6 +595,7 @@ mod tests {
                 validators,
                 failure: None,
                 signers,
+                unheard: Vec::new(),
                 fetched_ms: None,
                 after_ms: None,
                 other_chain,

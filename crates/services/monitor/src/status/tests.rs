@@ -145,6 +145,7 @@ impl TestNode {
                         validators: vec![ValidatorIndex::new(7)],
                         failure: None,
                         signers: signers.collect::<Vec<ShareIndex>>(),
+                        unheard: Vec::new(),
                         fetched_ms: Some(4),
                         after_ms: Some(9),
                         other_chain: false,

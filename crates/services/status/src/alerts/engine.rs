@@ -13,7 +13,7 @@ use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark};
 use hearth_api::feature::Feature;
 use hearth_api::text::plain;
 use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView, OperatorStatus, StartStep};
-use hearth_types::{ClusterId, ValidatorIndex};
+use hearth_types::{ClusterId, ShareIndex, ValidatorIndex};
 
 use super::away::{self, Absence};
 use super::duties::{DutyWatch, MissedStages};
@@ -171,6 +171,11 @@ impl AlertEngine {
     /// Adds the operators whose partial signatures of a duty have arrived.
     pub fn signers(&mut self, duty: &DutyRecord) {
         self.signatures.entry(duty.cluster).or_default().take(duty);
+    }
+
+    /// Adds the peers that took no part in the failed consensus on an attestation.
+    pub fn unheard(&mut self, cluster: ClusterId, unheard: &[ShareIndex]) {
+        self.signatures.entry(cluster).or_default().take_unheard(unheard);
     }
 
     /// Adds the result of a duty. Ignores one that is not known.

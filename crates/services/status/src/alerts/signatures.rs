@@ -8,7 +8,7 @@ use hearth_api::duty::DutyRecord;
 use hearth_api::feature::Feature;
 use hearth_api::view::{ClusterStage, ClusterView, OperatorStatus};
 use hearth_text::text;
-use hearth_types::DutyKind;
+use hearth_types::{DutyKind, ShareIndex};
 
 use super::engine::MINUTE;
 use crate::operator_state::{Signatures, operator_state};
@@ -31,6 +31,8 @@ pub(super) struct SignatureWatch {
     /// Due time of the latest duty, with or without signatures.
     attempted_ms: u64,
     operators: BTreeMap<u8, Operator>,
+    /// Operators needed to sign, at the last update.
+    needed: u8,
     /// Latest reason why this node's signer refused.
     refused: Option<String>,
 }
@@ -47,6 +49,10 @@ struct Operator {
     signed_ms: Option<u64>,
     /// Duties in a row that others signed without it, since it is connected. Those during a report do not count.
     skipped: u32,
+    /// The same for duties without a decision, in which it sent no consensus message.
+    unheard: u32,
+    /// Start of its latest connection, or end of a wait that it reported in time.
+    expected_since_ms: u64,
     /// Whether it had a report at the last update.
     had_report: bool,
     /// Whether it was connected at the last update.
@@ -63,6 +69,8 @@ impl Operator {
             in_drill: false,
             signed_ms: None,
             skipped: 0,
+            unheard: 0,
+            expected_since_ms: 0,
             had_report: false,
             was_connected: false,
             lost_ms: None,
@@ -75,6 +83,10 @@ impl Operator {
         if self.was_connected && !is_connected {
             self.lost_ms = Some(now_ms);
         }
+        let is_excused = self.had_report && self.skipped == 0 && self.unheard == 0;
+        if is_excused || !self.was_connected {
+            self.expected_since_ms = now_ms;
+        }
         // The clock may have been ahead.
         self.lost_ms = self.lost_ms.map(|lost_ms| lost_ms.min(now_ms));
         self.was_connected = is_connected;
@@ -82,6 +94,7 @@ impl Operator {
         // The report of a peer erases no evidence against it.
         if !is_connected || (seat.me && self.had_report) {
             self.skipped = 0;
+            self.unheard = 0;
         }
     }
 }
@@ -112,6 +125,23 @@ impl SignatureWatch {
             operator.silent = false;
             operator.signed_ms = Some(duty.due_ms);
             operator.skipped = 0;
+            operator.unheard = 0;
+        }
+    }
+
+    /// Adds the peers that took no part in the failed consensus on an attestation.
+    pub(super) fn take_unheard(&mut self, unheard: &[ShareIndex]) {
+        let connected = unheard
+            .iter()
+            .filter_map(|share| self.operators.get(&share.get()))
+            .filter(|operator| operator.was_connected);
+        // So many may sign among themselves, while this node has a wrong clock or follows another chain.
+        if unheard.is_empty() || connected.count() >= usize::from(self.needed) {
+            return;
+        }
+        for (number, operator) in self.operators.iter_mut().filter(|(_, operator)| !operator.had_report) {
+            let is_unheard = unheard.iter().any(|share| share.get() == *number);
+            operator.unheard = if is_unheard { operator.unheard.saturating_add(1) } else { 0 };
         }
     }
 
@@ -156,8 +186,8 @@ impl SignatureWatch {
     fn signatures(&self, seat: &OperatorStatus, oldest_ms: u64) -> Signatures {
         let Some(operator) = self.operators.get(&seat.number) else { return Signatures::Awaited };
         let proof = operator.signed_ms.filter(|signed_ms| Some(*signed_ms) > operator.lost_ms);
-        let is_outdated = proof.is_some_and(|signed_ms| signed_ms < oldest_ms);
-        match operator.skipped {
+        let is_outdated = proof.unwrap_or(operator.expected_since_ms) < oldest_ms;
+        match operator.skipped.saturating_add(operator.unheard) {
             _ if operator.silent => Signatures::Missing,
             ABSENT_AFTER.. => Signatures::Missing,
             1.. if is_outdated => Signatures::Missing,
@@ -170,6 +200,7 @@ impl SignatureWatch {
 
     /// Follows the operators. Adds why this node does not sign, unless another problem explains it.
     pub(super) fn observe(&mut self, cluster: &mut ClusterView, beacons: &[BeaconView], now_ms: u64) {
+        self.needed = cluster.needed;
         cluster.silent = false;
         if cluster.stage == ClusterStage::Exited {
             return;

@@ -113,6 +113,7 @@ mod tests {
                 validators,
                 failure,
                 signers,
+                unheard: Vec::new(),
                 fetched_ms: None,
                 after_ms: None,
                 other_chain: false,

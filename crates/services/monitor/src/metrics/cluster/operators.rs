@@ -95,6 +95,7 @@ mod tests {
                 validators: Vec::new(),
                 failure: None,
                 signers: signers.iter().copied().map(share).collect(),
+                unheard: Vec::new(),
                 fetched_ms: None,
                 after_ms: None,
                 other_chain: false,
