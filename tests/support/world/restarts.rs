@@ -201,6 +201,7 @@ impl Run {
             present: &present,
             reliable: &present,
             partners: &present,
+            has_duties: true,
             next_block: None,
             signed: member.signs_at.filter(|at| *at <= now).map(epoch),
             random,

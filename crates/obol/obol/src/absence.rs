@@ -59,6 +59,8 @@ pub struct Situation<'a> {
     pub reliable: &'a BTreeSet<OperatorIndex>,
     /// Present operators whose program can permit absences, with this one.
     pub partners: &'a BTreeSet<OperatorIndex>,
+    /// Whether the cluster has active validators.
+    pub has_duties: bool,
     /// Epoch of the next known block of the cluster.
     pub next_block: Option<Epoch>,
     /// Latest epoch in which this node has signed since its start.
@@ -100,7 +102,7 @@ pub enum Turn {
 /// Rule for the start of an absence.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Rule {
-    /// Too few operators are online to sign. Another absence changes nothing.
+    /// An absence changes nothing: too few operators are online to sign, or chance has no duties to protect.
     Free,
     /// Enough operators must permit it.
     Agreed,
@@ -262,14 +264,16 @@ impl AbsencePlanner {
         self.board.from_epoch(epoch).find(|known| known.by == self.me && known.note.reason.is_absence())
     }
 
-    fn rule(&self, Situation { present, partners, .. }: &Situation<'_>) -> Rule {
+    fn rule(&self, Situation { present, partners, has_duties, .. }: &Situation<'_>) -> Rule {
         let needed = usize::from(self.needed);
         if present.len() < needed {
             Rule::Free
         } else if partners.len() >= needed && self.operators > self.needed && !self.abstains {
             Rule::Agreed
-        } else {
+        } else if *has_duties {
             Rule::Drawn
+        } else {
+            Rule::Free
         }
     }
 

@@ -18,6 +18,7 @@ pub(super) struct ClusterSituation {
     pub(super) partners: BTreeSet<OperatorIndex>,
     /// Operators that sign. All of them, if there are no duties.
     reliable: BTreeSet<OperatorIndex>,
+    has_duties: bool,
     /// Epoch of the next known block of the cluster.
     next_block: Option<Epoch>,
     /// Latest epoch in which this node has signed since its start.
@@ -54,6 +55,7 @@ impl ClusterSituation {
             partners,
             present,
             reliable: reliable.filter_map(operator).collect(),
+            has_duties,
             next_block: block.map(|slot| spec.epoch_of(slot)),
             signed: cluster.absences.signed.map(|slot| spec.epoch_of(slot)),
         })
@@ -61,13 +63,14 @@ impl ClusterSituation {
 
     /// Input for the rules. `random`: chooses the times of restarts and repeated requests.
     pub(super) const fn with(&self, random: u64) -> Situation<'_> {
-        let Self { now, epoch, present, reliable, partners, next_block, signed } = self;
+        let Self { now, epoch, present, reliable, partners, has_duties, next_block, signed } = self;
         Situation {
             now: *now,
             epoch: *epoch,
             present,
             reliable,
             partners,
+            has_duties: *has_duties,
             next_block: *next_block,
             signed: *signed,
             random,

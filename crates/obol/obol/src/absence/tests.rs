@@ -53,6 +53,7 @@ impl Group {
             present: &self.online,
             reliable: &self.online,
             partners: &self.partners,
+            has_duties: true,
             next_block: self.next_block,
             signed: self.signed.get(&me).copied(),
             random: 0,
@@ -276,6 +277,19 @@ fn chance_keeps_absences_apart_next_to_charon() {
     assert_eq!(group.seen(0).last, Epoch::new(NOW + 3), "a started node waits next to Charon");
     group.online.remove(&operator(3));
     assert_eq!(group.turn(0), Turn::Drawn(Epoch::new(NOW)), "all others are needed");
+}
+
+#[test]
+fn cluster_without_duties_draws_no_time_next_to_charon() {
+    let mut group = Group::of_four();
+    group.partners = [operator(0)].into();
+    for (has_duties, expected) in [(true, Turn::Drawn(Epoch::new(NOW + 5))), (false, Turn::Granted)] {
+        let situation = Situation { has_duties, random: 5, ..group.situation(0) };
+        let mut planner = group.planners[0].clone();
+        planner.request(RESTART);
+        let _notes = planner.step(&situation);
+        assert_eq!(planner.turn(&situation), expected);
+    }
 }
 
 #[test]
