@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 use hearth_duties::DutyEvent;
 use hearth_sim::chain::Chain;
 use hearth_testkit::seeds;
-use hearth_world::status::{JudgedWorld, judge_status};
-use hearth_world::world::{Disturbance, World};
+use hearth_world::status::{FAULT_PAIRS, JudgedWorld, judge_status};
+use hearth_world::world::{Behaviour, Disturbance, World};
 
 /// Slot after the end of each story.
 const NEVER: u64 = 1_000;
 
 #[test]
 fn status_promises_only_duties_that_the_cluster_performs() {
-    for seed in seeds(16) {
+    for seed in seeds(FAULT_PAIRS) {
         let cluster = World::seeded(seed).operators(4).validators(if seed % 3 == 2 { 3 } else { 1 });
         let world = if seed % 5 == 0 { cluster.charon(4) } else { cluster }.start();
         judge_status(Cluster { world, stopped: BTreeSet::new() }, 0, seed);
@@ -46,6 +46,19 @@ impl JudgedWorld for Cluster {
 
     fn stop_beacon_node(&mut self, number: u8, slot: u64) {
         self.world.disturb(slot..NEVER, Disturbance::NoBeaconNode([number].into()));
+    }
+
+    fn start_node(&mut self, number: u8, slot: u64) {
+        self.stopped.remove(&number);
+        self.world.restart(number, slot, 0, 0);
+    }
+
+    fn mute(&mut self, number: u8) {
+        self.world.set_behaviour(number, Behaviour::Mute);
+    }
+
+    fn forge(&mut self, number: u8) {
+        self.world.set_behaviour(number, Behaviour::Forger);
     }
 
     fn chain(&self) -> &Chain {

@@ -134,6 +134,10 @@ impl Member {
         self.behaviour.is_honest()
     }
 
+    pub(super) const fn set_behaviour(&mut self, behaviour: Behaviour) {
+        self.behaviour = behaviour;
+    }
+
     /// Whether its program runs.
     pub(super) const fn is_running(&self) -> bool {
         self.workflow.is_some()

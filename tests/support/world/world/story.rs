@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use hearth_types::{OperatorIndex, ValidatorIndex};
 
-use super::{ChainEvent, Disturbance, Loss, Member, ProgramEvent, World, program_index};
+use super::{Behaviour, ChainEvent, Disturbance, Loss, Member, ProgramEvent, World, program_index};
 
 impl World {
     /// Disturbs the network in these slots.
@@ -26,6 +26,13 @@ impl World {
         let Some(program) = program_index(number) else { return };
         self.schedule(self.slot_start(slots.start), program, ProgramEvent::Crash);
         self.schedule(self.slot_start(slots.end), program, ProgramEvent::Start);
+    }
+
+    /// Changes what a running operator (from 1) sends.
+    pub fn set_behaviour(&mut self, number: u8, behaviour: Behaviour) {
+        if let Some(member) = program_index(number).and_then(|program| self.members.get_mut(program)) {
+            member.set_behaviour(behaviour);
+        }
     }
 
     /// Kills an operator within a slot, and starts it shortly after.

@@ -59,6 +59,22 @@ fn forge(world: &mut World, liar: usize) -> Option<SignedSsvMessage> {
     })
 }
 
+/// Replaces the partial signatures in a message of a program with the first one that was ever sent.
+pub(crate) fn spoil_partials(world: &mut World, program: usize, message: &mut SignedSsvMessage) {
+    let read = |message: &SignedSsvMessage| {
+        let content = &message.content;
+        (content.kind != CONSENSUS).then(|| PartialSignatureMessages::from_ssz_bytes(&content.data).unwrap())
+    };
+    let Some(mut partials) = read(message) else { return };
+    let other = world.log.iter().find_map(read).unwrap().items[0].signature;
+    partials.items.iter_mut().for_each(|item| item.signature = other);
+    message.content.data = partials.as_ssz_bytes();
+
+    let signature =
+        key(world.programs[program].position).sign_gossip(&message.content.as_ssz_bytes(), &mut world.rng);
+    message.signatures = bounded_list([signature.unwrap().to_vec()]);
+}
+
 fn disturb(world: &mut World) {
     let program = world.rng.random_range(0..world.programs.len());
     let validator = world.rng.random_range(0..2);

@@ -5,13 +5,13 @@ use hearth_sim::chain::Chain;
 use hearth_testkit::{chain_spec, seeds};
 use hearth_types::ForkName;
 use hearth_world::clients::{Route, RouteFault};
-use hearth_world::status::{JudgedWorld, judge_status};
+use hearth_world::status::{FAULT_PAIRS, JudgedWorld, judge_status};
 
 use crate::world::{FIRST, World};
 
 #[test]
 fn status_promises_only_duties_that_the_committee_performs() {
-    for seed in seeds(8) {
+    for seed in seeds(FAULT_PAIRS) {
         let world = World::new(seed, chain_spec(ForkName::Fulu, 4), 4, 1, |chain| chain);
         judge_status(world, FIRST, seed);
     }
@@ -43,6 +43,19 @@ impl JudgedWorld for World {
             .clients
             .faults
             .extend(routes.map(|route| (route, RouteFault::Fails)));
+    }
+
+    fn start_node(&mut self, number: u8, _slot: u64) {
+        self.programs[usize::from(number) - 1].absent = None;
+        self.start(usize::from(number) - 1);
+    }
+
+    fn mute(&mut self, number: u8) {
+        self.programs[usize::from(number) - 1].is_asleep = true;
+    }
+
+    fn forge(&mut self, number: u8) {
+        self.programs[usize::from(number) - 1].forges = true;
     }
 
     fn chain(&self) -> &Chain {

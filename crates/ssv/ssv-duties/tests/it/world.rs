@@ -25,6 +25,7 @@ use tempfile::TempDir;
 use crate::colluder::Colluder;
 use crate::contract::{Contract, Split};
 use crate::keys::{RECIPIENT, id, key, operator_set};
+use crate::liar::spoil_partials;
 use crate::operator::{CONFIG, Effects, News, Operator};
 
 /// Longest way of a message in a good network.
@@ -56,6 +57,8 @@ pub(crate) struct Program {
     /// Whether its computer sleeps.
     pub(crate) is_asleep: bool,
     pub(crate) is_honest: bool,
+    /// Whether its peers receive invalid partial signatures.
+    pub(crate) forges: bool,
     /// Events that no test has taken.
     pub(crate) reports: Vec<DutyEvent>,
     /// Operators that took no part in its last vote.
@@ -199,6 +202,7 @@ impl World {
             is_asleep: false,
             lacks_blocks: false,
             is_honest: true,
+            forges: false,
             reports: Vec::new(),
             absent: None,
             signed: Chain::new((*self.spec).clone(), Vec::new()),
@@ -374,7 +378,10 @@ impl World {
         self.publish(from, self.seats.id().subnet(), message);
     }
 
-    fn publish(&mut self, from: usize, subnet: u8, message: SignedSsvMessage) {
+    fn publish(&mut self, from: usize, subnet: u8, mut message: SignedSsvMessage) {
+        if self.programs[from].forges {
+            spoil_partials(self, from, &mut message);
+        }
         for to in (0..self.programs.len()).filter(|to| *to != from) {
             if self.programs[from].is_honest || (self.programs[to].is_honest && self.rng.random_bool(0.7)) {
                 let at = self.now.saturating_add(self.rng.random_range(1..=self.delay_ms));
