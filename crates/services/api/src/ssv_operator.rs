@@ -35,6 +35,9 @@ pub struct SsvOperatorView {
     pub problem: Option<String>,
     /// State of its registry, peers and signer.
     pub part: OwnPart,
+    /// Whether it worked without validators, and only has to join the peers of its first ones. Stays in the node.
+    #[serde(skip)]
+    pub is_joining: bool,
     /// TCP port for its peers.
     pub port: u16,
     /// UDP port for peer discovery. 0: discovery is off.

@@ -640,6 +640,16 @@ impl NodeView {
         self.node.ssv_operator.as_ref().map_or(&OwnPart::Unregistered, |operator| &operator.part)
     }
 
+    /// The own part for the heartbeat and `/readyz`. An idle operator needs no peers, and a customer cannot change that.
+    pub fn monitored_part(&self) -> &OwnPart {
+        let is_joining = self.node.ssv_operator.as_ref().is_some_and(|operator| operator.is_joining);
+        if is_joining && self.committees().all(|committee| committee.for_customers) {
+            &OwnPart::Works
+        } else {
+            self.own_part()
+        }
+    }
+
     /// Start of the newest network upgrade that one of its beacon nodes has.
     pub fn newest_fork_ms(&self) -> Option<u64> {
         self.beacons.iter().flat_map(|beacon| &beacon.forks_ms).copied().max()

@@ -1,7 +1,7 @@
 //! Regular calls to the owner's monitoring service. It raises an alarm when they stop, even if this computer
 //! has failed.
 
-use hearth_api::alerts::AlertKind;
+use hearth_api::alerts::{Alert, AlertKind};
 use hearth_api::health::HealthState;
 use hearth_api::ssv_operator::OwnPart;
 use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView};
@@ -50,10 +50,10 @@ pub fn withheld(view: &NodeView) -> Option<String> {
     if let Some(left_out) = view.left_out.first() {
         return Some(text!("withheld.clusterFailed", folder = left_out.folder));
     }
-    if let Some(reason) = view.own_part().obstacle() {
+    if let Some(reason) = view.monitored_part().obstacle() {
         return Some(text!("withheld.operator", reason));
     }
-    if view.without_committees().next().is_none() && *view.own_part() != OwnPart::Works {
+    if view.without_committees().next().is_none() && *view.monitored_part() != OwnPart::Works {
         return Some(text!("withheld.noCluster"));
     }
     let silent = |cluster: &&ClusterView| {
@@ -77,16 +77,21 @@ pub fn withheld(view: &NodeView) -> Option<String> {
         )
     };
     let is_of_committee = |cluster| view.committees().any(|committee| Some(committee.id) == cluster);
+    // The own part is judged above.
+    let is_of_operator = |alert: &Alert| {
+        view.node.ssv_operator.is_some()
+            && alert.cluster.is_none()
+            && matches!(alert.kind, AlertKind::NotSigning { .. })
+    };
     let mut lasting = view
         .alerts
         .iter()
         .filter(|alert| alert.recovering_since_ms.is_none() && !is_of_committee(alert.cluster));
-    lasting.find(|alert| stops_signing(&alert.kind)).map(|alert| view.title_of(alert))
+    lasting.find(|alert| stops_signing(&alert.kind) && !is_of_operator(alert)).map(|alert| view.title_of(alert))
 }
 
 #[cfg(test)]
 mod tests {
-    use hearth_api::alerts::Alert;
     use hearth_api::view::FailedCluster;
     use serde_json::json;
 

@@ -17,11 +17,13 @@ pub(crate) struct OwnPartWatch {
     started: Instant,
     /// Latest time without a committee. The node searches peers only for its committees.
     idle_at: Option<Instant>,
+    /// Whether it has worked without a committee, and not with the peers of one since.
+    was_idle: bool,
 }
 
 impl OwnPartWatch {
     pub(crate) const fn new(now: Instant) -> Self {
-        Self { started: now, idle_at: None }
+        Self { started: now, idle_at: None, was_idle: false }
     }
 
     /// Returns the state at `now`. Any peer counts, because the owner of a validator chooses its subnet.
@@ -58,6 +60,19 @@ impl OwnPartWatch {
             OwnPart::Works
         }
     }
+
+    /// Takes the result of [`Self::update`]. Returns whether the operator would work without its first committees.
+    /// `hears`: one of their topics has a peer.
+    pub(crate) fn follow_joining(&mut self, part: &OwnPart, standing: &Standing, hears: bool) -> bool {
+        let is_idle = standing.roster.owners.is_empty();
+        if is_idle {
+            self.was_idle = *part == OwnPart::Works;
+        } else if hears && *part == OwnPart::Works {
+            self.was_idle = false;
+        }
+        let has_signer = standing.unwritten.is_none() && standing.signer_fault.is_none();
+        self.was_idle && !is_idle && standing.is_read && has_signer
+    }
 }
 
 /// Validators of the operator whose balance in the contract has run out.
@@ -88,7 +103,7 @@ impl Liquidated {
 #[cfg(test)]
 mod tests {
     use hearth_ssv::OperatorId;
-    use hearth_types::{Epoch, ExecutionAddress};
+    use hearth_types::{Epoch, ExecutionAddress, ValidatorPubkey};
 
     use super::*;
     use crate::operator::Reading;
@@ -125,5 +140,31 @@ mod tests {
         assert!(
             matches!(part(80, &standing, true, 1), OwnPart::Fails { reason } if reason.contains("no answer"))
         );
+    }
+
+    #[test]
+    fn idle_operator_joins_its_first_committee_until_it_has_worked_with_a_peer() {
+        let start = Instant::now();
+        let account = ExecutionAddress::new([1; 20]);
+        let mut watch = OwnPartWatch::new(start);
+        let mut standing = Standing::new(Epoch::default());
+        standing.roster.me = OperatorId::new(1).zip(Some(account));
+        let steps = [
+            ("starts with validators", true, 0, true, false, false),
+            ("idle", false, 0, true, false, false),
+            ("first validator", true, 0, true, false, true),
+            ("registry fails", true, 0, false, false, false),
+            ("listens after its first peer", true, 1, true, true, true),
+            ("works", true, 1, true, false, false),
+            ("loses its peers", true, 0, true, false, false),
+        ];
+        for (hour, (name, has_validator, peers, is_read, is_waiting, expected)) in (1..).zip(steps) {
+            standing.roster.owners =
+                has_validator.then(|| (ValidatorPubkey::new([1; 48]), account)).into_iter().collect();
+            standing.is_read = is_read;
+            standing.is_waiting = is_waiting;
+            let part = watch.update(start + Duration::from_hours(hour), &standing, has_validator, peers);
+            assert_eq!(watch.follow_joining(&part, &standing, peers > 0), expected, "{name}");
+        }
     }
 }

@@ -239,6 +239,8 @@ impl StatusReporter {
             (_, Some((number, _))) if *is_waiting => text!("ssvOperator.state.waiting", number),
             (_, Some((number, _))) => text!("ssvOperator.state.running", number, n = validators),
         };
+        let part = self.own_part.update(Instant::now(), standing, !self.committees.is_empty(), peers.peers);
+        let is_joining = self.own_part.follow_joining(&part, standing, peers.reached != Subnets::default());
         SsvOperatorView {
             sentence,
             public_key: self.public_key.clone(),
@@ -250,7 +252,8 @@ impl StatusReporter {
             inbound_peers: count(peers.inbound),
             address: peers.address.clone(),
             terms: self.terms.clone(),
-            part: self.own_part.update(Instant::now(), standing, !self.committees.is_empty(), peers.peers),
+            part,
+            is_joining,
             port: self.port,
             discovery_port: self.discovery_port,
             liquidated: self.liquidated.validators,

@@ -53,12 +53,12 @@ impl Registered {
 
 /// Whether the node can perform its duties, or the reason why it cannot. In committees, only its own part counts.
 pub(crate) fn readiness(view: &NodeView) -> (StatusCode, String) {
-    let operator_works = *view.own_part() == OwnPart::Works && view.left_out.is_empty();
+    let operator_works = *view.monitored_part() == OwnPart::Works && view.left_out.is_empty();
     let has_work = operator_works || view.without_committees().next().is_some();
     let clusters_sign = view
         .without_committees()
         .all(|cluster| cluster.refuses.is_none() && cluster.health.flame <= HealthState::NeedsYou);
-    let is_running = view.node.state == NodeState::Running && view.own_part().obstacle().is_none();
+    let is_running = view.node.state == NodeState::Running && view.monitored_part().obstacle().is_none();
 
     if !(is_running && has_work && clusters_sign) {
         (StatusCode::SERVICE_UNAVAILABLE, view.health.sentence.clone())

@@ -109,6 +109,21 @@ fn outage_of_200_committees_sends_one_critical_notification_and_stops_the_heartb
     }
 }
 
+// Shows: own-part
+#[test]
+fn first_customer_of_an_operator_without_peers_raises_an_alert_and_keeps_the_heartbeat() {
+    for (account, continues) in [(CUSTOMER, true), (OWNER, false), (FOLLOWED, false)] {
+        let mut node = Node::new();
+        node.facts.clusters.push(ClusterView { seats: seats(OperatorState::Here), ..cluster_view() });
+        stop(node.register(2, account));
+        node.operator().part = OwnPart::Fails { reason: "it has no peers".into() };
+        node.operator().is_joining = true;
+        let view = node.run(30);
+        assert_eq!((readiness(&view).0.is_success(), withheld(&view).is_none()), (continues, continues));
+        assert_eq!(node.notified, [("not_signing".to_owned(), Severity::Critical)]);
+    }
+}
+
 #[test]
 fn failing_committee_is_critical_only_with_a_validator_of_the_owner() {
     let critical = Some(("not_signing".to_owned(), Severity::Critical));
