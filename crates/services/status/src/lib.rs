@@ -64,5 +64,5 @@ pub use outages::offline_together;
 pub use performance::{compare, vote_rewards, watch_result};
 pub use publish::Publisher;
 pub use replay::what_if;
-pub use restart::{RESTART_MS, absence_obstacle, can_spare_this_node, restart_time};
+pub use restart::{AwaitedBlocks, RESTART_MS, absence_obstacle, can_spare_this_node, restart_time};
 pub use runbook::{Situation, handbook, is_alert_code, runbook, waiting};

@@ -1,5 +1,7 @@
 //! Finds a time at which a restart of this node disturbs no duty.
 
+use std::collections::BTreeSet;
+
 use hearth_api::feature::Feature;
 use hearth_api::restart::RestartTime;
 use hearth_api::view::{ClusterStage, ClusterView, NetworkView, NodeState, NodeView};
@@ -10,6 +12,31 @@ use crate::operator_state::absence_sentence;
 /// Longest usual time of a restart: the node finishes its duty, starts, and connects to the other operators.
 pub const RESTART_MS: u64 = 120_000;
 
+/// Most blocks of committees in an hour that delay a restart. Any account can add validators to a committee.
+const MAX_AWAITED_BLOCKS: usize = 3;
+const HOUR_MS: u64 = 3_600_000;
+
+/// Times of the blocks of committees that were a reason to wait in the last hour.
+#[derive(Debug, Default)]
+pub struct AwaitedBlocks(BTreeSet<u64>);
+
+impl AwaitedBlocks {
+    /// Adds the blocks that a restart would overlap. Returns whether a restart avoids the blocks of committees.
+    fn update(&mut self, view: &NodeView) -> bool {
+        let slot_ms = view.network.as_ref().map_or(0, |network| network.slot_ms);
+        let is_near = |block_ms: &u64| {
+            view.at_ms < block_ms.saturating_add(slot_ms) && *block_ms < view.at_ms.saturating_add(RESTART_MS)
+        };
+        self.0.retain(|block_ms| block_ms.abs_diff(view.at_ms) < HOUR_MS);
+        for block_ms in view.committees().filter_map(|committee| committee.upcoming.block_ms).filter(is_near) {
+            if self.0.len() < MAX_AWAITED_BLOCKS {
+                self.0.insert(block_ms);
+            }
+        }
+        self.0.len() < MAX_AWAITED_BLOCKS || self.0.iter().any(is_near)
+    }
+}
+
 /// Duties that a restart should avoid.
 #[derive(Clone, Copy, Debug)]
 struct Busy {
@@ -18,15 +45,19 @@ struct Busy {
 }
 
 /// Next good time for a restart; `None` while the node has no duties. `local` formats a time for people.
-pub fn restart_time(view: &NodeView, local: impl Fn(u64) -> String) -> Option<RestartTime> {
-    let (good, at_ms) = next(view)?;
+pub fn restart_time(
+    view: &NodeView,
+    awaited: &mut AwaitedBlocks,
+    local: impl Fn(u64) -> String,
+) -> Option<RestartTime> {
+    let (good, at_ms) = next(view, awaited.update(view))?;
     let at = local(at_ms);
     let sentence = if good { text!("restart.now", at) } else { text!("restart.wait", at) };
     Some(RestartTime { good, at_ms, sentence })
 }
 
 /// Whether the time is good, and when that changes.
-fn next(view: &NodeView) -> Option<(bool, u64)> {
+fn next(view: &NodeView, awaits_committees: bool) -> Option<(bool, u64)> {
     let network = view.network.as_ref()?;
     let now_ms = view.at_ms;
     let active = || view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active);
@@ -36,7 +67,8 @@ fn next(view: &NodeView) -> Option<(bool, u64)> {
     if let Some(until_ms) = active().filter_map(|cluster| others_absent_until(cluster, now_ms)).max() {
         return Some((false, until_ms));
     }
-    let duties = active().filter_map(|cluster| busy(cluster, network, now_ms));
+    let awaited = active().filter(|cluster| awaits_committees || !cluster.has(Feature::OperatorKey));
+    let duties = awaited.filter_map(|cluster| busy(cluster, network, now_ms));
     let first = duties.filter(|duty| duty.until_ms > now_ms).min_by_key(|duty| duty.from_ms);
     let over_ms = now_ms.saturating_add(RESTART_MS);
     if let Some(first) = first.filter(|first| first.from_ms < over_ms) {
@@ -207,7 +239,7 @@ mod tests {
             ("it waits for an absent operator", vec![with_absence(2)], NOW, (false, at(9))),
             ("its own absence does not matter", vec![with_absence(0)], NOW, (true, end)),
         ] {
-            assert_eq!(next(&view(clusters, now_ms)), Some(expected), "{name}");
+            assert_eq!(next(&view(clusters, now_ms), true), Some(expected), "{name}");
         }
     }
 
@@ -217,7 +249,7 @@ mod tests {
         let mut starting = view(vec![cluster(3, None, None)], NOW);
         starting.node.state = NodeState::default();
         for view in [view(vec![queued], NOW), view(vec![], NOW), starting] {
-            assert_eq!(next(&view), None);
+            assert_eq!(next(&view, true), None);
         }
     }
 
@@ -253,7 +285,9 @@ mod tests {
     fn sentence_has_the_local_time() {
         let sentence = |others| {
             let view = view(vec![cluster(others, Some(1), None)], NOW);
-            restart_time(&view, |at_ms| format!("+{} s", (at_ms - NOW) / 1_000)).unwrap().sentence
+            restart_time(&view, &mut AwaitedBlocks::default(), |at_ms| format!("+{} s", (at_ms - NOW) / 1_000))
+                .unwrap()
+                .sentence
         };
         assert_eq!(sentence(3), "Good time to restart: now until +384 s.");
         assert_eq!(sentence(2), "To miss no duty, restart after +72 s.");
@@ -265,8 +299,27 @@ mod tests {
             |block| view(vec![ClusterView { features: Some(Vec::new()), ..cluster(2, Some(1), block) }], NOW);
         assert!(can_spare_this_node(&of(None)));
         assert_eq!(
-            [None, Some(1)].map(|block| next(&of(block)).map(|(good, _)| good)),
+            [None, Some(1)].map(|block| next(&of(block), true).map(|(good, _)| good)),
             [Some(true), Some(false)]
         );
+    }
+
+    #[test]
+    fn blocks_of_a_committee_leave_two_epochs_for_a_restart_however_often_they_come() {
+        for slots_apart in 1..150 {
+            let mut awaited = AwaitedBlocks::default();
+            let is_good = Vec::from_iter((1..=900_u64).map(|slot| {
+                let mut committee =
+                    ClusterView { features: Some(vec![Feature::OperatorKey]), ..cluster(3, None, None) };
+                committee.upcoming.block_ms = Some(NOW + slot.next_multiple_of(slots_apart) * SLOT_MS);
+                let view = view(vec![committee], NOW + slot * SLOT_MS);
+                restart_time(&view, &mut awaited, |_| String::new()).unwrap().good
+            }));
+            for hour in is_good.chunks(300) {
+                assert!(hour.contains(&false), "{slots_apart}");
+                assert!(hour.split(|good| !good).any(|good| good.len() >= 64), "{slots_apart}");
+            }
+            assert!(is_good.split(|good| *good).all(|wait| wait.len() <= 35), "{slots_apart}");
+        }
     }
 }

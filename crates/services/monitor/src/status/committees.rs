@@ -7,6 +7,7 @@ use hearth_api::feature::Feature;
 use hearth_api::ssv_operator::{OperatorRecord, OwnPart, OwnVotes};
 use hearth_api::view::NodeView;
 use hearth_history::{DutyHistory, Missing};
+use hearth_status::AwaitedBlocks;
 use hearth_types::{ClusterId, DutyKind, ExecutionAddress};
 
 const HOUR_MS: u64 = 3_600_000;
@@ -19,6 +20,7 @@ pub(super) struct Committees {
     /// Accounts that have validators in each committee.
     pub(super) accounts: BTreeMap<ClusterId, BTreeSet<ExecutionAddress>>,
     pub(super) record: OperatorRecord,
+    pub(super) awaited_blocks: AwaitedBlocks,
     /// Attestations that the history lacks, by hour since 1970.
     unsaved: BTreeMap<u64, OwnVotes>,
 }
