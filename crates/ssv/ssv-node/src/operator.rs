@@ -2,6 +2,7 @@
 
 mod block_reader;
 mod history;
+mod refusals;
 mod resume;
 mod signing_gate;
 mod standing;

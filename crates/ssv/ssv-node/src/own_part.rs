@@ -50,6 +50,8 @@ impl OwnPartWatch {
             }
         } else if let Some(error) = standing.unwritten.as_ref().or(signer_fault) {
             OwnPart::Fails { reason: text!("refuses.history", error) }
+        } else if let Some(error) = standing.refusals.fault() {
+            OwnPart::Fails { reason: text!("ownPart.refused", error) }
         } else if lacks_peers && is_recent(self.started) {
             OwnPart::Waits { reason: text!("ownPart.searching") }
         } else if lacks_peers {

@@ -4,6 +4,7 @@ use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::duty::Mark;
 use hearth_api::ssv_operator::OwnPart;
 use hearth_api::view::{ClusterStage, ClusterView, NodeView};
+use hearth_types::DutyKind;
 
 use super::AlertEngine;
 use super::engine::{Cause, Delays, Finding, MINUTE, Verdict};
@@ -60,8 +61,9 @@ impl AlertEngine {
         // The committees of the owner have their own alerts.
         let mut active =
             view.committees().filter(|committee| committee.stage == ClusterStage::Active).peekable();
-        let all_fail =
-            active.peek().is_some() && active.all(|committee| committee.for_customers && fails(committee));
+        let all_fail = active.peek().is_some()
+            && active
+                .all(|committee| committee.for_customers && (fails(committee) || lacks_own_votes(committee)));
         let committees = Finding {
             verdict: Verdict::bad_if(Some(all_fail)),
             delays: overdue,
@@ -96,4 +98,11 @@ pub(super) fn customer_findings(committee: &ClusterView) -> [Finding; 2] {
 fn fails(committee: &ClusterView) -> bool {
     let results = committee.strip.iter().rev().filter(|duty| duty.mark != Mark::Waiting).take(MISSES);
     committee.refuses.is_some() || results.filter(|duty| duty.mark == Mark::Missed).count() == MISSES
+}
+
+/// Whether this node has signed none of the latest attestations. The other operators may have made them.
+fn lacks_own_votes(committee: &ClusterView) -> bool {
+    let votes =
+        committee.strip.iter().filter(|duty| duty.kind == DutyKind::Attester && duty.mark != Mark::Waiting);
+    votes.filter(|vote| Some(vote.slot) > committee.absences.signed).count() >= MISSES
 }

@@ -46,15 +46,19 @@ impl Operator {
         for ((validator, signable), signature) in job.messages().zip(&signatures) {
             if signature.is_ok() && !matches!(signable, Signable::Free(_)) {
                 self.standing.signer_fault = None;
+                self.standing.refusals.clear();
             }
             match (signable, signature) {
                 (_, Ok(_)) => self.decisions.mark_signed(validator, signable),
-                // A committee can provoke the other refusals, so they do not count for the own part.
                 (_, Err(Refusal::Storage(error))) => {
                     self.standing.signer_fault = Some((self.spec.epoch_of(job.slot()), error.to_string()));
                 }
-                (Signable::Vote(vote, _), Err(refusal)) if refusal.is_source_behind() => {
-                    self.gate.see_refused_source_of(&validator, vote.source);
+                (Signable::Vote(vote, _), Err(Refusal::Rule(rule))) => {
+                    let epoch = self.spec.epoch_of(job.slot());
+                    self.standing.refusals.add(&self.standing.roster, &validator, epoch, rule.to_string());
+                    if rule.is_source_behind() {
+                        self.gate.see_refused_source_of(&validator, vote.source);
+                    }
                 }
                 _ => {}
             }

@@ -10,6 +10,7 @@ use hearth_ssv_duties::{Committee, CommitteeId, Input};
 use hearth_text::text;
 use hearth_types::{Epoch, ExecutionAddress, Slot, ValidatorPubkey};
 
+use super::refusals::Refusals;
 use super::{Environment, Operator};
 
 /// Epochs for which duties continue after the newest block of the registry. An owner waits that long after a removal.
@@ -57,6 +58,7 @@ pub(crate) struct Standing {
     pub(crate) unwritten: Option<String>,
     /// Epoch and reason of a recent signature that the signer could not store, if it has stored none since.
     pub(crate) signer_fault: Option<(Epoch, String)>,
+    pub(crate) refusals: Refusals,
     /// Whether the signing history had validators at the start.
     has_past: bool,
     /// Slot of the newest block when the registry was last complete.
@@ -82,6 +84,7 @@ impl Standing {
             is_waiting: true,
             unwritten: None,
             signer_fault: None,
+            refusals: Refusals::default(),
             has_past: newest_target > Epoch::default(),
             read_in: None,
             pruned_in: None,
@@ -206,6 +209,7 @@ impl Operator {
         self.send_source_bounds()?;
         // Each validator attests once in an epoch, so a lasting fault repeats in this time.
         self.standing.signer_fault.take_if(|(failed_in, _)| failed_in.saturating_add(2) < epoch);
+        self.standing.refusals.expire(epoch);
         self.standing.is_read = is_read;
         self.standing.is_waiting = !self.gate.may_sign(epoch);
         self.standing.reviewed = Some(slot);

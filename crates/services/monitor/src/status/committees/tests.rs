@@ -145,7 +145,8 @@ fn failing_committee_is_critical_only_with_a_validator_of_the_owner() {
 #[test]
 fn faults_without_an_error_reach_the_owner() {
     type Fault = fn(&mut Node);
-    let faults: [(Fault, &str, Severity); 3] = [
+    let faults: [(Fault, &str, Severity); 4] = [
+        (|node| node.register(1, CUSTOMER).absences.signed = None, "ssv_committees_fail", Severity::Warning),
         (|node| stop(node.register(1, CUSTOMER)), "ssv_committees_fail", Severity::Warning),
         (
             |node| node.operator().part = OwnPart::Waits { reason: "a copy runs".into() },
@@ -228,6 +229,7 @@ impl Node {
         self.committees.accounts.entry(id).or_default().insert(account);
         let committee = self.facts.clusters.iter_mut().find(|cluster| cluster.id == id).unwrap();
         committee.validators += 15;
+        committee.absences.signed = Some(Slot::new(1));
         committee
     }
 
