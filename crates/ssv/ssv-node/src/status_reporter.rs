@@ -117,6 +117,9 @@ impl StatusReporter {
                     Open { starting, present, events, metrics, operators: seats.count(), absent: None },
                 );
             }
+            let first_epochs =
+                committee.validators.iter().map(|(validator, member)| (*validator, member.first));
+            self.send(id, ClusterEvent::FirstEpochs(first_epochs.collect()));
         }
     }
 

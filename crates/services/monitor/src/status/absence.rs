@@ -42,7 +42,8 @@ impl StatusTask {
                 let counted = spec.slot_at(now.saturating_sub(COUNTED_MS)).unwrap_or_default();
                 let first = first.max(spec.epoch_of(counted));
                 let hours = by_hour(spec, first..=last, validators.len());
-                self.committees.count_absence(*id, &hours);
+                let owed = if away.is_some() { validators.len() } else { state.owed_votes(last, &validators) };
+                self.committees.count_absence(*id, &by_hour(spec, first..=last, owed));
                 if let Some(history) = &self.history {
                     history.add_absence((*id, state.number()), hours);
                 }

@@ -23,8 +23,8 @@ use hearth_history::chain_search::BalancesQuery;
 use hearth_slashing::SigningReadiness;
 use hearth_status::Absence;
 use hearth_types::{
-    ChainSpec, Duty, DutyKind, ExecutionAddress, OperatorIndex, UnixMillis, ValidatorIndex, ValidatorPubkey,
-    operators_needed,
+    ChainSpec, Duty, DutyKind, Epoch, ExecutionAddress, OperatorIndex, UnixMillis, ValidatorIndex,
+    ValidatorPubkey, operators_needed,
 };
 use validators::{exiting_validators, follow_exits, needed_until, stage, update_validators};
 use wait::Wait;
@@ -67,6 +67,8 @@ pub(super) struct ClusterState {
     dispensable: usize,
     /// Checked validators by epoch.
     epochs: EpochCheck,
+    /// First epoch with duties for each validator of a committee.
+    first_epochs: BTreeMap<ValidatorPubkey, Epoch>,
     /// Balances before this start. `None`: not loaded yet.
     balances: Option<Option<Balances>>,
     /// Last absence of this node while validators had duties.
@@ -100,6 +102,7 @@ impl ClusterState {
             rejecting: BTreeSet::new(),
             dispensable: usize::from(membership.operators.saturating_sub(needed)),
             epochs: EpochCheck::default(),
+            first_epochs: BTreeMap::new(),
             balances: None,
             absence: None,
             disclosure_decided: true,
@@ -125,6 +128,18 @@ impl ClusterState {
             self.duty_log.newest_first().for_each(|duty| self.epochs.add_result(spec, duty));
         }
         self.epochs.poll(spec, now)
+    }
+
+    /// Number of these validators for which a running operator had to attest in an epoch.
+    pub(super) fn owed_votes(&self, epoch: Epoch, validators: &[ValidatorIndex]) -> usize {
+        if self.epochs.has_waited(epoch) {
+            return 0;
+        }
+        let has_begun = |validator: &&ValidatorDetail| {
+            self.first_epochs.get(&validator.pubkey).is_some_and(|first| *first <= epoch)
+        };
+        let begun = self.facts.validators.iter().filter(has_begun).filter_map(|validator| validator.index);
+        begun.filter(|index| validators.contains(index)).count()
     }
 
     /// Validators whose balances are read. `None` before the chain has any.
@@ -290,6 +305,7 @@ impl ClusterState {
                     seat.registry_number = Some(number);
                 }
             }
+            ClusterEvent::FirstEpochs(epochs) => self.first_epochs = epochs,
             ClusterEvent::Names(names) => {
                 cluster.seats.iter_mut().zip(names).for_each(|(seat, name)| seat.nickname = Some(name))
             }
@@ -429,7 +445,7 @@ mod tests {
     use hearth_api::view::ClusterStage;
     use hearth_slashing::HistoryGap;
     use hearth_testkit::chain_spec;
-    use hearth_types::{Epoch, ForkName, Slot};
+    use hearth_types::{ForkName, Slot};
 
     use super::super::membership::tests::{FEATURES, cluster, facts, operator};
     use super::*;

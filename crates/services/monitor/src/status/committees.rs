@@ -45,9 +45,10 @@ impl Committees {
     pub(super) fn count(&mut self, view: &NodeView, duty: &DutyRecord) {
         let committee = view.committees().find(|committee| committee.id == duty.cluster);
         let Some(committee) = committee.filter(|_| duty.kind == DutyKind::Attester) else { return };
-        let has_signed = committee.seats.iter().any(|seat| seat.me && duty.signers.contains(&seat.number));
+        let has_signed = duty.trace.signed_ms.is_some()
+            || committee.seats.iter().any(|seat| seat.me && duty.signers.contains(&seat.number));
         let has_beacon_node = view.beacons.iter().any(|beacon| beacon.state.usable() == Some(true));
-        let was_ready = has_beacon_node && *view.own_part() == OwnPart::Works && committee.refuses.is_none();
+        let was_ready = has_beacon_node && *view.own_part() == OwnPart::Works;
 
         let votes = self.unsaved.entry(duty.due_ms / HOUR_MS).or_default();
         let count = if has_signed {
@@ -65,7 +66,7 @@ impl Committees {
         if !self.accounts.contains_key(&cluster) {
             return;
         }
-        for (hour, missing) in hours {
+        for (hour, missing) in hours.iter().filter(|(_, missing)| missing.attestations > 0) {
             let votes = self.unsaved.entry(*hour).or_default();
             votes.missed = votes.missed.saturating_add(missing.attestations);
         }

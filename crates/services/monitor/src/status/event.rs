@@ -19,7 +19,9 @@ use hearth_history::chain_search::ChainSearch;
 use hearth_slashing::SigningReadiness;
 use hearth_status::{Machine, SsvCopy, SsvStatus};
 use hearth_text::text;
-use hearth_types::{ChainSpec, ClusterId, Duty, ExecutionAddress, OperatorIndex, UnixMillis, ValidatorPubkey};
+use hearth_types::{
+    ChainSpec, ClusterId, Duty, Epoch, ExecutionAddress, OperatorIndex, UnixMillis, ValidatorPubkey,
+};
 use tokio::sync::{Semaphore, mpsc, watch};
 
 use super::finding::Finding;
@@ -153,6 +155,8 @@ pub enum ClusterEvent {
     Names(Vec<String>),
     /// Numbers of the operators in the registry of their network, in their order.
     RegistryNumbers(Vec<u64>),
+    /// First epoch with duties for each validator of a committee. A new key share waits for it.
+    FirstEpochs(BTreeMap<ValidatorPubkey, Epoch>),
     /// State of the validators on the chain.
     Validators(Vec<ValidatorRecord>),
     /// Number of connections that this node rejected in the last minute, and the source of most of them.

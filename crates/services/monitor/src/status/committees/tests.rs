@@ -184,6 +184,18 @@ fn vote_that_no_operator_signed_counts_against_this_one_only_in_its_outage() {
     }
 }
 
+#[test]
+fn dead_committee_causes_no_missed_vote() {
+    let mut node = Node::new();
+    let committee = node.register(1, CUSTOMER);
+    committee.refuses = Some("its source is unconfirmed".into());
+    let mut duty = attestation(committee.id, HOUR_MS, Vec::new());
+    node.committees.count(&node.facts, &duty);
+    duty.trace.signed_ms = Some(900);
+    node.committees.count(&node.facts, &duty);
+    assert_eq!(node.committees.unsaved, [(1, OwnVotes { signed: 3, missed: 0, undecided: 3 })].into());
+}
+
 /// Node of a registered operator.
 #[derive(Default)]
 struct Node {

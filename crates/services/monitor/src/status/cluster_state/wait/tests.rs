@@ -1,5 +1,6 @@
+use hearth_api::cluster::{ValidatorDetail, ValidatorStage};
 use hearth_api::duty::OnChain;
-use hearth_types::{Duty, Slot, ValidatorIndex};
+use hearth_types::{Duty, Slot, ValidatorIndex, ValidatorPubkey};
 
 use super::super::tests::spec;
 use super::*;
@@ -107,6 +108,29 @@ fn wait_is_calm_only_until_its_announced_end_and_hides_no_other_miss() {
         }
         assert_eq!(node.listed(), [1, START - 1, 12 * SLOTS + 1]);
     }
+}
+
+#[test]
+fn operator_owes_no_vote_in_its_wait_or_for_a_new_or_removed_validator() {
+    let key = |number: u8| ValidatorPubkey::new([number; 48]);
+    let validator = |number: u8| ValidatorDetail {
+        pubkey: key(number),
+        index: Some(ValidatorIndex::new(number.into())),
+        stage: ValidatorStage::Unknown,
+        activation_ms: None,
+        exit_ms: None,
+        paid_out: false,
+        fee_recipient: String::new(),
+        withdrawal_address: String::new(),
+        exit: None,
+    };
+    let mut node = Node::new(&[Feature::OperatorKey]);
+    node.state.facts.validators = vec![validator(1), validator(2)];
+    node.state.first_epochs = [(key(1), Epoch::new(2)), (key(2), Epoch::new(14))].into();
+    node.is_calm(START, waiting(HistoryGap::Paused, 11));
+
+    let unseen = [1, 2, 3].map(ValidatorIndex::new);
+    assert_eq!([11, 12, 13, 14].map(|epoch| node.state.owed_votes(Epoch::new(epoch), &unseen)), [0, 1, 1, 2]);
 }
 
 #[test]
