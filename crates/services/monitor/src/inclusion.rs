@@ -23,7 +23,7 @@ use hearth_types::{ChainSpec, ClusterId, Duty, DutyKind, Epoch, Slot, UnixMillis
 use tokio::sync::{mpsc, watch};
 
 use crate::metrics::Metrics;
-use crate::status::{Finding, StatusEvent, StatusSender};
+use crate::status::{Finding, StatusEvent, StatusSender, Tally};
 
 /// Most blocks, and most payloads, requested in one slot. After an outage, the search catches up gradually.
 const BLOCKS: usize = 8;
@@ -99,16 +99,11 @@ impl ResultReceivers {
     fn on_chain(&self, Found { whose, duty, on_chain, replaces, unseen }: Found, at_ms: u64) {
         match (whose, &self.history) {
             (Whose::Cluster(cluster), _) => {
-                if let Some(Receiver { metrics, .. }) = self.clusters.find(cluster) {
-                    if unseen.is_some() && replaces.is_none() {
-                        metrics.unseen(duty.kind, on_chain.delays.contains(&None));
-                    }
-                    metrics.on_chain(duty, &on_chain, replaces.as_ref());
-                }
-                self.events.of(cluster).found(match unseen {
-                    Some(validators) => Finding::Unseen(duty, validators, on_chain),
-                    None => Finding::OnChain(duty, on_chain),
+                self.events.of(cluster).found(match unseen.clone() {
+                    Some(validators) => Finding::Unseen(duty, validators, on_chain.clone()),
+                    None => Finding::OnChain(duty, on_chain.clone()),
                 });
+                self.tally(cluster, Tally::Duty(Found { whose, duty, on_chain, replaces, unseen }));
             }
             (Whose::Watched(_), Some(history)) if on_chain.settled => {
                 let before = replaces.as_ref().map(VoteSums::of).unwrap_or_default();
@@ -116,6 +111,12 @@ impl ResultReceivers {
             }
             (Whose::Watched(_), _) => {}
         }
+    }
+
+    /// Passes a result to the status view, which knows the waits of the cluster.
+    fn tally(&self, cluster: ClusterId, tally: Tally) {
+        let metrics = self.clusters.find(cluster).map(|receiver| Box::new(receiver.metrics));
+        self.events.of(cluster).found(Finding::Tally(Box::new(tally), metrics));
     }
 
     /// Marks a slashed validator if it is watched.
@@ -130,12 +131,9 @@ impl ResultReceivers {
         let spec = balances.spec();
         let at_ms = spec.slot_start(spec.first_slot(due.epoch)).get();
         for (whose, sums) in due.settle(found, |validator| balances.stake_of(validator)) {
-            if let Whose::Cluster(cluster) = whose
-                && let Some(Receiver { metrics, .. }) = self.clusters.find(cluster)
-            {
-                metrics.rewarded(&sums);
-            }
-            if let Some(history) = &self.history {
+            if let Whose::Cluster(cluster) = whose {
+                self.tally(cluster, Tally::Rewards(due.epoch, sums));
+            } else if let Some(history) = &self.history {
                 history.add_votes(whose, at_ms, sums);
             }
         }

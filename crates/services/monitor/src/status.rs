@@ -18,6 +18,7 @@ mod finding;
 mod membership;
 mod peers;
 mod question;
+mod tally;
 mod view_part;
 
 use std::collections::BTreeMap;
@@ -61,6 +62,7 @@ pub use finding::Finding;
 pub use membership::Membership;
 pub use peers::{GloasFit, PeerProgram};
 pub use question::Question;
+pub use tally::Tally;
 pub use view_part::{KeyShareCheck, ViewPart};
 
 const QUESTIONS_WAITING: usize = 64;
@@ -333,6 +335,7 @@ impl StatusTask {
         let finding = match finding {
             Finding::Attested(attested) => return self.handle_attested(id, attested),
             Finding::BalancesUpdated(update) => return self.store_balances(id, *update),
+            Finding::Tally(tally, metrics) => return self.tally(id, *tally, metrics.map(|metrics| *metrics)),
             other => other,
         };
         let cluster = self.view.clusters.iter_mut().find(|cluster| cluster.id == id);

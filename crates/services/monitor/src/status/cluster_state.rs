@@ -433,7 +433,7 @@ impl ClusterState {
                 return result;
             }
             // Handled by the task that owns the history.
-            Finding::Attested(_) | Finding::BalancesUpdated(_) => {}
+            Finding::Attested(_) | Finding::BalancesUpdated(_) | Finding::Tally(..) => {}
         }
         None
     }

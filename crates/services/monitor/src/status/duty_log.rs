@@ -11,7 +11,7 @@ use hearth_api::duty::{
 use hearth_api::view::{OperatorStatus, STRIP_DUTIES};
 use hearth_duties::{DutyEvent, Stage};
 use hearth_status::Miss;
-use hearth_types::{ChainSpec, ClusterId, Duty, DutyKind, Slot, UnixMillis, ValidatorIndex};
+use hearth_types::{ChainSpec, ClusterId, Duty, DutyKind, Epoch, Slot, UnixMillis, ValidatorIndex};
 
 use super::membership::Membership;
 
@@ -228,6 +228,23 @@ impl DutyLog {
         let is_vote = |record: &DutyRecord| record.kind == DutyKind::Attester && record.due_ms >= from.get();
         let is_included = |record: &DutyRecord| record.on_chain.as_ref().and_then(OnChain::worst).is_some();
         !self.has_attestations() && self.records.values().any(|record| is_vote(record) && is_included(record))
+    }
+
+    /// Whether a planned wait makes a duty neither done nor missed.
+    pub(super) fn skips_duty(&self, spec: &ChainSpec, duty: Duty) -> bool {
+        self.records.get(&duty).map_or_else(|| self.has_waited(spec.due(duty)), |record| !counts(record))
+    }
+
+    /// The same for all attestations of an epoch.
+    pub(super) fn skips_epoch(&self, spec: &ChainSpec, epoch: Epoch) -> bool {
+        let records = self.records.values();
+        let mut votes = records
+            .filter(|record| record.kind == DutyKind::Attester && spec.epoch_of(record.slot) == epoch)
+            .peekable();
+        if votes.peek().is_none() {
+            return self.has_waited(spec.slot_start(spec.first_slot(epoch.next()).saturating_sub(1)));
+        }
+        votes.all(|record| !counts(record))
     }
 
     fn has_waited(&self, due: UnixMillis) -> bool {

@@ -7,6 +7,9 @@ use hearth_history::chain_search::EpochsResult;
 use hearth_history::{BalanceUpdate, Balances, Checked, Nicknames};
 use hearth_types::{Duty, ValidatorIndex};
 
+use super::Tally;
+use crate::metrics::Metrics;
+
 /// Result of a search in the history or on the chain.
 pub enum Finding {
     /// Results of duties before this start.
@@ -31,4 +34,6 @@ pub enum Finding {
     OnChain(Duty, OnChain),
     /// The same for a duty of these validators in which this node took no part.
     Unseen(Duty, Vec<ValidatorIndex>, OnChain),
+    /// Result for the sums, with the metrics of the cluster if it runs.
+    Tally(Box<Tally>, Option<Box<Metrics>>),
 }

@@ -5,10 +5,12 @@ use std::sync::Arc;
 use hearth_api::alerts::Alert;
 use hearth_api::beacons::BeaconState;
 use hearth_api::history::HistoryRequest;
+use hearth_api::performance::VoteSums;
 use hearth_api::view::{ClusterStage, OperatorState, StartStep};
 use hearth_duties::{DutyEvent, ValidatorRecord};
 use hearth_history::Balances;
-use hearth_history::chain_search::{ChainSearch, EpochsResult, SearchRequest};
+use hearth_history::chain_search::{ChainSearch, EpochsResult, Found, SearchRequest};
+use hearth_slashing::SigningReadiness;
 use hearth_status::Settlement;
 use hearth_testkit::chain_spec;
 use hearth_types::{Duty, ForkName, Gwei, ShareIndex, Slot, ValidatorIndex, ValidatorPubkey};
@@ -167,6 +169,31 @@ impl TestNode {
     fn raised_kinds(&self) -> Vec<String> {
         let code = |key: &String| key.split('/').next().unwrap_or_default().trim_matches('"').to_owned();
         self.raised.iter().map(code).collect()
+    }
+}
+
+#[tokio::test]
+async fn votes_of_an_old_client_reach_no_metric() {
+    let mut node = TestNode::new(None, vec![beacon("http://127.0.0.1:5052")]);
+    let mut registered = crate::metrics::Registered::default();
+    let metrics = registered.cluster(ID, "Family");
+    for (epoch, readiness, is_counted) in
+        [(1, SigningReadiness::Watching { attested: true }, false), (2, SigningReadiness::Ready, true)]
+    {
+        let duty = Duty::attester(Slot::new(epoch * SLOTS + 1));
+        let now = spec().slot_start(duty.slot);
+        node.task.handle_cluster(ID, ClusterEvent::SigningReadiness(readiness), now);
+        node.simulate(epoch * SLOTS..(epoch + 1) * SLOTS + 1, false);
+
+        let on_chain = OnChain { delays: vec![Some(1)], best: Some(1), settled: true, network: None };
+        let unseen = Some(vec![ValidatorIndex::new(7)]);
+        let found = Found { whose: Whose::Cluster(ID), duty, on_chain, replaces: None, unseen };
+        let sums = VoteSums { earned: 9_000, ..VoteSums::default() };
+        for tally in [Tally::Duty(found), Tally::Rewards(Epoch::new(epoch), sums)] {
+            let before = registered.text();
+            node.task.tally(ID, tally, Some(metrics.clone()));
+            assert_eq!(registered.text() != before, is_counted, "epoch {epoch}");
+        }
     }
 }
 

@@ -48,6 +48,11 @@ impl Metrics {
             self.vote_gwei.get_or_create(&AmountLabel { kind }).inc_by(gwei);
         }
     }
+
+    /// Ends a duty of a planned wait, which is neither done nor failed.
+    pub(crate) fn skip(&self, duty: Duty) {
+        self.awaited.lock().unwrap_or_else(PoisonError::into_inner).remove(&duty);
+    }
 }
 
 #[cfg(test)]

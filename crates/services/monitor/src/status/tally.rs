@@ -1,0 +1,51 @@
+//! Adds results on the chain to metrics and reward sums, unless another program may have earned them in a planned wait.
+
+use hearth_api::performance::VoteSums;
+use hearth_history::Whose;
+use hearth_history::chain_search::Found;
+use hearth_types::{ClusterId, Epoch};
+
+use super::StatusTask;
+use super::cluster_state::ClusterState;
+use crate::metrics::Metrics;
+
+/// Result of a cluster's validators on the chain.
+pub enum Tally {
+    /// Result of a duty, after the view has received it.
+    Duty(Found),
+    /// Rewards for the attestations of an epoch.
+    Rewards(Epoch, VoteSums),
+}
+
+impl StatusTask {
+    /// Counts a result if it is the cluster's work. `metrics`: those of the cluster, while it runs.
+    pub(super) fn tally(&self, cluster: ClusterId, tally: Tally, metrics: Option<Metrics>) {
+        let Some(spec) = self.followed.as_ref().map(|followed| &*followed.spec) else { return };
+        let log = self.states.get(&cluster).map(ClusterState::duty_log);
+        match tally {
+            Tally::Duty(Found { duty, on_chain, replaces, unseen, .. }) => {
+                let Some(metrics) = metrics else { return };
+                if log.is_some_and(|log| log.skips_duty(spec, duty)) {
+                    return metrics.skip(duty);
+                }
+                if unseen.is_some() && replaces.is_none() {
+                    metrics.unseen(duty.kind, on_chain.delays.contains(&None));
+                }
+                metrics.on_chain(duty, &on_chain, replaces.as_ref());
+            }
+            Tally::Rewards(epoch, _) if log.is_some_and(|log| log.skips_epoch(spec, epoch)) => {}
+            Tally::Rewards(epoch, sums) => {
+                if let Some(metrics) = metrics {
+                    metrics.rewarded(&sums);
+                }
+                if let Some(history) = &self.history {
+                    history.add_votes(
+                        Whose::Cluster(cluster),
+                        spec.slot_start(spec.first_slot(epoch)).get(),
+                        sums,
+                    );
+                }
+            }
+        }
+    }
+}
