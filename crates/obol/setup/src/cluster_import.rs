@@ -1,8 +1,9 @@
 //! Adds clusters to a running node, from a backup or from a folder of Charon.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, PoisonError};
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::keys::{ImportCharonRequest, NewClusterReply, RestoreBackupRequest};
@@ -24,6 +25,8 @@ pub struct ClusterImporter(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
+    /// Names from the lobbies of clusters that the node has not opened, by operator number.
+    names: std::sync::Mutex<BTreeMap<LockHash, BTreeMap<u8, String>>>,
     home: PathBuf,
     options: VerifyOptions,
     installation: Arc<Installation>,
@@ -39,6 +42,7 @@ impl ClusterImporter {
         let arrived = Notify::new();
         let turn = Mutex::const_new(());
         Self(Arc::new(Inner {
+            names: std::sync::Mutex::default(),
             home: home.to_owned(),
             options,
             installation,
@@ -56,6 +60,16 @@ impl ClusterImporter {
     /// Reports a new cluster. The node then starts it.
     pub fn report_import(&self) {
         self.0.arrived.notify_waiters();
+    }
+
+    /// Keeps the names of a new cluster's operators until the node opens it.
+    pub(crate) fn keep_names(&self, cluster: LockHash, names: BTreeMap<u8, String>) {
+        self.0.names.lock().unwrap_or_else(PoisonError::into_inner).insert(cluster, names);
+    }
+
+    /// Takes the names that the operators of a new cluster had in its lobby, by their numbers.
+    pub fn take_names(&self, cluster: LockHash) -> BTreeMap<u8, String> {
+        self.0.names.lock().unwrap_or_else(PoisonError::into_inner).remove(&cluster).unwrap_or_default()
     }
 
     /// Waits for the next new cluster after this call.

@@ -69,6 +69,7 @@ pub(crate) struct StatusService {
     pub(crate) settings: SettingsHandle,
     pub(crate) ssv_registry: Registry,
     data_folder: PathBuf,
+    importer: ClusterImporter,
     pub(crate) ssv_runway: SsvRunway,
     pub(crate) copies: Arc<CopyWatch>,
     pub(crate) metrics: StatusMetrics,
@@ -154,7 +155,7 @@ impl StatusService {
             settings: settings.clone(),
             display: DisplayHandle::new(folder),
             channels,
-            importer,
+            importer: importer.clone(),
             forming,
             ssv,
             copies: Arc::clone(&copies),
@@ -177,6 +178,7 @@ impl StatusService {
             settings,
             ssv_registry: Registry::in_folder(folder),
             data_folder: folder.to_owned(),
+            importer,
             ssv_runway: SsvRunway::default(),
             copies,
             metrics: StatusMetrics::default(),
@@ -197,6 +199,12 @@ impl StatusService {
         let Clusters::One(membership, _) = runner.clusters() else { return };
         self.clusters.add(membership.facts.cluster, &membership.facts.name, membership.features);
         runner.admitted();
+        // First, because the view loads the names when the cluster opens.
+        if let Some(history) = self.history() {
+            for (number, name) in self.importer.take_names(membership.facts.cluster) {
+                history.set_nickname(membership.facts.cluster, number, name);
+            }
+        }
         self.events.send(StatusEvent::ClusterOpened(membership));
     }
 

@@ -115,7 +115,9 @@ pub(super) fn describe(cluster: &mut ClusterView, operator: OperatorIndex, progr
         seat.version = Some(program.version);
         seat.started_ms = Some(program.started_at.get());
         seat.misfit = program.misfit;
-        seat.nickname = Some(program.nickname).filter(|name| !name.is_empty());
+        if !program.nickname.is_empty() {
+            seat.nickname = Some(program.nickname);
+        }
         seat.client = Some(program.client);
         seat.clock_offset_ms = Some(program.clock_offset_ms);
     }

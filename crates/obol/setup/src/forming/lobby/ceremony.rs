@@ -95,6 +95,18 @@ impl Lobby {
         peers
     }
 
+    /// Names of the other operators, by seat. A definition that was made elsewhere has only their accounts.
+    fn names(&self) -> BTreeMap<u8, String> {
+        if matches!(self.side, Side::Named(_)) {
+            return BTreeMap::new();
+        }
+        (1..)
+            .zip(self.states())
+            .map(|(number, seat)| (number, crate::planned::name(&seat.status.nickname)))
+            .filter(|(number, name)| *number != self.me() && !name.is_empty())
+            .collect()
+    }
+
     pub(super) async fn ended(&mut self, ended: Ended, resources: &LobbyResources) {
         self.ceremony = None;
         match ended {
@@ -105,6 +117,7 @@ impl Lobby {
                 self.problem = warning;
                 self.keys = Keys::default();
                 self.outcome = Some(Outcome::Formed(*result.lock_hash.as_bytes()));
+                resources.importer.keep_names(result.lock_hash, self.names());
                 // The cluster maps the port itself, and some routers refuse a second owner.
                 self.route_search.close().await;
                 let settled = settle(resources, &self.folder, &self.local, self.peers()).await;
