@@ -253,6 +253,11 @@ fn add_settings(home: &Path, values: &toml::Table) {
         Ok((names, _)) => output::line(format!("\nAdded to settings.toml: {}.", names.join(", "))),
         Err(_) => output::warnings(&[text!("import.settingsNotAdded")]),
     }
+    output::line(if hearth_home::channels_file::exists(home) {
+        "\nThe node has its alert settings. After the start, test each notification channel."
+    } else {
+        "\nThe node has no notification channels. Set them up after the start."
+    });
 }
 
 fn describe(facts: &BackupFacts) -> String {

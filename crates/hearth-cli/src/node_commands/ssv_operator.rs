@@ -210,7 +210,7 @@ async fn change_key(node: &NodeArguments, request: SsvOperatorRequest, done: &st
         if !reply.settings.is_empty() {
             let names = reply.settings.join(", ");
             output::line(format!(
-                "Added to settings.toml: {names}. A node with clusters uses them after hearth restart."
+                "Added to the settings: {names}. A node with clusters uses them after hearth restart."
             ));
         }
         for step in &reply.remaining {

@@ -1,4 +1,4 @@
-//! Backup: one encrypted file with node key, key shares, their passwords, cluster files and settings.
+//! Backup: one encrypted file with node key, key shares, their passwords, cluster files, settings and channels.
 //!
 //! After a change of the cluster, it also has the steps of the switch. So a restored node waits until the old key
 //! shares have stopped.
@@ -19,7 +19,7 @@ use hearth_files::passphrase::{UnclearPassphrase, readings, words};
 use hearth_files::state::{PREVIOUS, SWITCH_STEPS};
 use hearth_home::draft::{Draft, Unwritable, put, put_whole, refuse_occupied};
 use hearth_home::folder::{BACKUP_MARK, LOCK, RESTORED, home_of};
-use hearth_home::{BackupNotes, Installation, clock};
+use hearth_home::{BackupNotes, Installation, channels_file, clock};
 use hearth_settings::{add_missing, portable};
 use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, LoadError, Passwords, WriteError};
 use hearth_text::text;
@@ -146,6 +146,8 @@ pub fn back_up(
     if home_of(folder) != folder {
         document.node_settings = Some(settings_in(home_of(folder))?.unwrap_or_default());
     }
+    let channels = channels_file::for_backup(home_of(folder), installation);
+    document.channels = channels.map(|json| String::from_utf8_lossy(&json).into_owned());
     let whole = document.check(folder, options, 0, opened)?;
     let sealed = seal(&whole.document, &passphrase).map_err(|reason| malformed(to, reason))?;
     put_whole(to, &sealed, 0o600)?;
@@ -202,6 +204,9 @@ pub fn restore(
     put(&folder.join(RESTORED), BACKUP_MARK, 0o600)?;
     BackupNotes { made_ms: Some(whole.facts.made_ms), tested_ms: Some(clock::now().get()) }.keep(&folder);
     draft.publish_folder(&folder, to, LOCK)?;
+    if let Some(channels) = &whole.document.channels {
+        channels_file::restore(home_of(to), installation, channels.as_bytes());
+    }
     Ok(Restored { facts: whole.facts, node_settings })
 }
 
@@ -409,6 +414,25 @@ mod tests {
             previous.write(&self.node).unwrap();
             previous
         }
+    }
+
+    #[test]
+    fn channels_are_sealed_for_the_new_computer_and_a_backup_without_them_restores() {
+        let world = world();
+        let restored = |name| channels_file::read(&world.restore(name), &world.installation("new")).unwrap();
+        channels_file::write(&world.node, &world.installation("state"), b"token").unwrap();
+        world.back_up(PASSPHRASE).unwrap();
+        assert_eq!(*restored("with").unwrap(), b"token");
+
+        channels_file::write(&world.node, &world.installation("lost"), b"token").unwrap();
+        world.back_up(PASSPHRASE).unwrap();
+        assert!(restored("unreadable").is_none());
+
+        let document = gather(&world.node, &world.options, &world.installation("state"), 7).unwrap();
+        let mut older = serde_json::to_value(&document).unwrap();
+        older.as_object_mut().unwrap().remove("channels").unwrap();
+        let older = read_document(&world.node, older.to_string().as_bytes()).unwrap();
+        assert!(older.channels.is_none() && older.fit(&world.node, &world.options).is_ok());
     }
 
     // Shows: restored-backup

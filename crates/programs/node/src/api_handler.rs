@@ -575,8 +575,9 @@ impl Handler for ApiHandler {
         let added = self.settings.add_missing(settings).await;
         if adds {
             self.importer.report_import();
+            reply.settings.extend(self.load_restored_channels().await);
         }
-        reply.settings = added?;
+        reply.settings.extend(added?);
         Ok(reply)
     }
 

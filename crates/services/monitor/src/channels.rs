@@ -275,7 +275,7 @@ impl AlertDispatcher {
             Ok(Choices { telling, channels, heartbeat }) => {
                 self.unreadable = None;
                 self.telling = telling;
-                self.newest = channels.iter().map(|kept| kept.id).max().unwrap_or_default();
+                self.newest = channels.iter().map(|kept| kept.id).fold(self.newest, u32::max);
                 let resume = |kept: Kept| {
                     let delivered = self.alert_store.delivered(kept.id);
                     Channel::new(kept, delivered)
@@ -353,6 +353,10 @@ impl AlertDispatcher {
             }
             Question::MuteKind(request, reply) => (reply, self.mute_kind(request).await),
             Question::Remove(request, reply) => (reply, self.remove(&request).await),
+            Question::LoadRestored(reply) => {
+                let _unheard = reply.send(self.load_restored().await);
+                return;
+            }
             Question::Mailer(reply) => {
                 let mut targets = self.channels.iter().map(|channel| &channel.kept.target);
                 let mailer = targets.find(|target| matches!(target, ChannelTarget::Email { .. }));
@@ -373,6 +377,19 @@ impl AlertDispatcher {
             },
         };
         let _unheard = reply.send(answer);
+    }
+
+    async fn load_restored(&mut self) -> bool {
+        // A restore leaves these unchanged, and a read would drop their pending messages.
+        if self.has_targets() {
+            return false;
+        }
+        self.read().await;
+        self.has_targets()
+    }
+
+    const fn has_targets(&self) -> bool {
+        !self.channels.is_empty() || self.heartbeat.is_some()
     }
 
     fn readable(&self) -> Result<(), UiError> {

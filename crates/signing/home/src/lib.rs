@@ -8,6 +8,7 @@
 //! rollback_marker  newest state of a signing history, outside of its folder
 //! damage         damaged files that only the operator can restore
 //! backup_notes   times of the last backup and of its test
+//! channels_file  sealed file with the notification channels
 //! draft          atomic creation of folders
 //! resolve_path   paths that a person types
 //! clock          time and time zone
@@ -16,6 +17,7 @@
 //! All functions block. This crate knows no protocol, no network and no async runtime, so the signer can use it.
 
 mod backup_notes;
+pub mod channels_file;
 pub mod clock;
 mod damage;
 pub mod draft;

@@ -1,6 +1,6 @@
 //! Backup of an operator key: the key file that all programs of the network read. All functions block.
 //!
-//! One more member of that file can hold the settings of the node, encrypted with the same password. The signing
+//! Two more members can hold the settings and channels of the node, encrypted with the same password. The signing
 //! history is never in a backup. A restored key takes the path of an imported one, so it waits as long.
 
 use std::path::{Path, PathBuf};
@@ -10,7 +10,7 @@ use hearth_api::secret::Secret;
 use hearth_files::passphrase::{readings, words};
 use hearth_files::write::create;
 use hearth_home::folder::LOCK;
-use hearth_home::{BackupNotes, Installation, clock};
+use hearth_home::{BackupNotes, Installation, channels_file, clock};
 use hearth_keystore::{Cost, Password, SealedText, seal_text};
 use hearth_settings::portable;
 use hearth_ssv::OperatorPrivateKey;
@@ -27,11 +27,14 @@ use crate::key_file::{MAX_KEY_BYTES, OperatorKeyFile};
 const MIN_CHARACTERS: usize = 12;
 /// Member of the file with the settings.
 const SETTINGS: &str = "hearth_settings";
+/// Member of the file with the notification channels.
+const CHANNELS: &str = "hearth_channels";
 
 /// Content of a backup.
 pub struct OperatorBackup {
     key: OperatorPrivateKey,
     settings: Table,
+    channels: Option<Zeroizing<Vec<u8>>>,
 }
 
 impl OperatorBackup {
@@ -50,11 +53,9 @@ impl OperatorBackup {
         let (key, password) = opened.map_err(refused)?;
 
         // Damaged settings must not cost the key. A restore names the clients that are missing.
-        let text = file
-            .member(SETTINGS)
-            .and_then(|json| SealedText::parse(json.as_bytes()).ok()?.open(&password).ok());
-        let settings = text.map(|text| portable::of_operator(&String::from_utf8_lossy(&text)));
-        Ok(Self { key, settings: settings.unwrap_or_default() })
+        let member = |name: &str| SealedText::parse(file.member(name)?.as_bytes()).ok()?.open(&password).ok();
+        let settings = member(SETTINGS).map(|text| portable::of_operator(&String::from_utf8_lossy(&text)));
+        Ok(Self { key, settings: settings.unwrap_or_default(), channels: member(CHANNELS) })
     }
 
     /// Notes the test in a data folder. Errors: its operator has another key.
@@ -67,10 +68,13 @@ impl OperatorBackup {
         Ok(())
     }
 
-    /// Adds the key to a data folder. Returns the settings of the old node, which can contain secrets.
+    /// Adds key and channels to a data folder. Returns the settings of the old node, which can contain secrets.
     pub fn restore(mut self, home: &Path, installation: &Installation) -> Result<Table, OperatorError> {
         add_operator(home, installation, &self.key)?;
         self.note_test(home)?;
+        if let Some(channels) = &self.channels {
+            channels_file::restore(home, installation, channels);
+        }
         // A cluster in the data folder itself would vote for it too.
         if home.join(LOCK).exists() {
             self.settings.remove("gas-limit");
@@ -96,7 +100,7 @@ pub fn key_facts(home: &Path) -> Option<OperatorKeyFacts> {
     Some(OperatorKeyFacts { folder: folder.display().to_string(), backed_up_ms: made_ms, tested_ms })
 }
 
-/// Writes the key and the settings of a data folder to a new file. The node can keep running.
+/// Writes key, settings and channels of a data folder to a new file. The node can keep running.
 pub fn back_up(
     home: &Path,
     installation: &Installation,
@@ -106,15 +110,18 @@ pub fn back_up(
     let password = words(passphrase.reveal()).map_err(refused)?;
     let text = portable::text_in(home).map_err(of_file(home.join(hearth_settings::FILE_NAME)))?;
     let settings = portable::of_operator(&text.unwrap_or_default());
-    write(&private_key(home, installation)?, &settings, &password, to)?;
+    let settings = Zeroizing::new(settings.to_string());
+    let channels = channels_file::for_backup(home, installation).unwrap_or_default();
+    let members = [(SETTINGS, settings.as_bytes()), (CHANNELS, channels.as_slice())];
+    write(&private_key(home, installation)?, &members, &password, to)?;
     note_backup(home);
     Ok(())
 }
 
-/// Writes a new backup. Without settings, the file has nothing that is Hearth's own.
+/// Writes a new backup. Without further members, the file has nothing that is Hearth's own.
 pub(crate) fn write(
     key: &OperatorPrivateKey,
-    settings: &Table,
+    members: &[(&str, &[u8])],
     password: &str,
     to: &Path,
 ) -> Result<(), OperatorError> {
@@ -127,11 +134,9 @@ pub(crate) fn write(
 
     let json = key.seal(&password, Cost::Standard, &mut rand::rng()).map_err(refused)?;
     let mut file: Map<String, Value> = serde_json::from_str(&json).map_err(refused)?;
-    if !settings.is_empty() {
-        let text = Zeroizing::new(settings.to_string());
-        let sealed =
-            seal_text(text.as_bytes(), &password, Cost::Standard, &mut rand::rng()).map_err(refused)?;
-        file.insert(SETTINGS.into(), sealed);
+    for (name, text) in members.iter().filter(|(_, text)| !text.is_empty()) {
+        let sealed = seal_text(text, &password, Cost::Standard, &mut rand::rng()).map_err(refused)?;
+        file.insert((*name).into(), sealed);
     }
 
     let json = Value::Object(file).to_string();
@@ -166,6 +171,7 @@ mod tests {
         }
         let clients = "execution-client = \"https://old.example/secret\"\n";
         std::fs::write(old.join(hearth_settings::FILE_NAME), clients).unwrap();
+        channels_file::write(&old, &here, b"old.example/token").unwrap();
         let noted = |home: &Path| {
             let facts = key_facts(home).unwrap();
             (facts.backed_up_ms.is_some(), facts.tested_ms.is_some())
@@ -185,6 +191,7 @@ mod tests {
 
         assert_eq!(backup.restore(&new, &elsewhere).unwrap().to_string(), clients);
         assert_eq!(*private_key(&new, &elsewhere).unwrap().public_key(), public_key(&old).unwrap());
+        assert_eq!(*channels_file::read(&new, &elsewhere).unwrap().unwrap(), b"old.example/token");
         assert_eq!(noted(&new), (true, true));
     }
 }

@@ -93,7 +93,7 @@ fn use_key(
 ) -> Result<Arrival, OperatorError> {
     let path = |file: &str| absolute(file).map_err(|error| refused(error.remedy));
     let back_up = |key: &OperatorPrivateKey, file: &str, password: &Secret| {
-        backup::write(key, &Table::new(), password.reveal(), &path(file)?)
+        backup::write(key, &[], password.reveal(), &path(file)?)
     };
     match request {
         SsvOperatorRequest::Create { file, password } => {

@@ -38,6 +38,8 @@ pub(super) struct Document {
     pub(super) settings: Option<String>,
     /// Settings of the node, if the cluster is in its folder `clusters`.
     pub(super) node_settings: Option<String>,
+    /// Notification channels of the node, with their secrets.
+    pub(super) channels: Option<String>,
     pub(super) keystores: Vec<DocumentKeystore>,
     /// Content of [`PREVIOUS`], if the cluster was changed. Not in `files`, because earlier versions refuse a backup
     /// with other files. They skip unknown fields.
@@ -58,6 +60,7 @@ impl Drop for Document {
         self.identity.zeroize();
         self.settings.zeroize();
         self.node_settings.zeroize();
+        self.channels.zeroize();
         for keystore in &mut self.keystores {
             keystore.password.zeroize();
         }
@@ -123,6 +126,7 @@ pub(super) fn gather(
         files,
         settings,
         node_settings: None,
+        channels: None,
         keystores: keystores.collect(),
         previous_cluster: previous.map(|text| String::from_utf8_lossy(&text).into_owned()),
         switch_steps,

@@ -42,7 +42,13 @@ impl ApiHandler {
 
         let mut reply = self.importer.bring_back(request, self.settings.clone()).await?;
         reply.warnings.extend(reminder);
+        reply.settings.extend(self.load_restored_channels().await);
         Ok(reply)
+    }
+
+    /// Starts the channels of a backup. Returns their name for the list of restored settings, if it had any.
+    pub(super) async fn load_restored_channels(&self) -> Option<String> {
+        self.channels.load_restored().await.then(|| text!("import.channels"))
     }
 }
 

@@ -19,6 +19,7 @@ pub(super) enum Question {
     MuteKind(MuteKindRequest, Reply),
     Remove(RemoveChannelRequest, Reply),
     Test(TestChannelRequest, Reply),
+    LoadRestored(oneshot::Sender<bool>),
     Mailer(oneshot::Sender<Option<ChannelTarget>>),
 }
 
@@ -65,6 +66,11 @@ impl ChannelsHandle {
     /// First email channel. Its server also delivers messages to other operators.
     pub async fn mailer(&self) -> Option<ChannelTarget> {
         self.0.request(Question::Mailer).await.ok().flatten()
+    }
+
+    /// Loads the channels that a restore has written. Returns whether there are any.
+    pub async fn load_restored(&self) -> bool {
+        self.0.request(Question::LoadRestored).await.unwrap_or_default()
     }
 
     /// Sends a test message.

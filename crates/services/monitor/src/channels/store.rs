@@ -1,4 +1,4 @@
-//! File with the channels. It is sealed for this computer, because it contains secrets.
+//! Content of the sealed file with the channels.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -7,13 +7,11 @@ use hearth_api::alerts::Severity;
 use hearth_api::channels::{ChannelTarget, NotificationSettings};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::secret::Secret;
-use hearth_files::state::{CHANNELS, StateFile};
-use hearth_home::Installation;
+use hearth_files::state::CHANNELS;
+use hearth_home::{Installation, channels_file};
 use hearth_text::text;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
-
-const HEADER: &[u8] = b"hearth-sealed-channels-1\n";
 
 /// Stored channel.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -37,13 +35,13 @@ pub(super) struct Choices {
 
 /// Handle of the file.
 pub(super) struct Store {
-    file: StateFile,
+    folder: PathBuf,
     installation: Arc<Installation>,
 }
 
 impl Store {
-    pub(super) fn new(folder: PathBuf, installation: Arc<Installation>) -> Self {
-        Self { file: StateFile::raw(&folder, CHANNELS), installation }
+    pub(super) const fn new(folder: PathBuf, installation: Arc<Installation>) -> Self {
+        Self { folder, installation }
     }
 
     /// Reads channels and settings. A missing file counts as empty.
@@ -55,11 +53,11 @@ impl Store {
                 ..UiError::because(ErrorCode::Unreadable, details)
             }
         };
-        let Some(file) = self.file.read_bytes().map_err(|error| failed(&error))? else {
+        let Some(text) =
+            channels_file::read(&self.folder, &self.installation).map_err(|error| failed(&error))?
+        else {
             return Ok(Choices::default());
         };
-        let key = self.installation.opening_key().map_err(|error| failed(&error))?;
-        let text = key.open(HEADER, &file).map_err(|error| failed(&error))?;
         // Without details, because they could contain secrets.
         serde_json::from_slice(&text).map_err(|_| failed(&text!("channels.otherVersion")))
     }
@@ -67,9 +65,7 @@ impl Store {
     /// Writes the file atomically.
     pub(super) fn write(&self, choices: &Choices) -> Result<(), UiError> {
         let failed = |error: &dyn std::fmt::Display| UiError::because(ErrorCode::Unwritable, error);
-        let key = self.installation.sealing_key().map_err(|error| failed(&error))?;
         let text = Zeroizing::new(serde_json::to_vec(choices).map_err(|error| failed(&error))?);
-        let file = key.close(HEADER, &text, &mut rand::rng());
-        self.file.write_bytes(&file).map_err(|error| failed(&error))
+        channels_file::write(&self.folder, &self.installation, &text).map_err(|error| failed(&error))
     }
 }

@@ -6,6 +6,7 @@ use hearth_api::alerts::{Severity, Suppression};
 use hearth_api::channels::{ChannelKind, ChannelTarget, TestChannelRequest};
 use hearth_api::view::ClusterView;
 use hearth_files::state::CHANNELS;
+use hearth_home::channels_file;
 use hearth_status::{AlertEngine, Publisher, judge};
 use hearth_testkit::cluster_view;
 use hearth_types::ClusterId;
@@ -74,6 +75,24 @@ async fn severe_alert_and_its_end_are_sent_once() {
     assert_eq!(reply.channels, []);
     let reply = handle.set(webhook(&url, Severity::Critical)).await.unwrap();
     assert_eq!(reply.channels[0].id, 2, "numbers of removed channels are not reused");
+}
+
+#[tokio::test]
+async fn running_node_sends_alerts_to_restored_channels_and_keeps_its_own() {
+    let [old, new] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let [here, elsewhere] = [&old, &new].map(|folder| Installation::at(folder.path().join("state")));
+    let [lost, publisher] = [(); 2].map(|()| Publisher::new(judge(NodeView::default())));
+    let (url, mut received) = server().await;
+    open(old.path(), &lost).set(webhook(&format!("{url}/hunter2"), Severity::Critical)).await.unwrap();
+    let handle = open(new.path(), &publisher);
+    assert!(!handle.load_restored().await);
+
+    let content = channels_file::for_backup(old.path(), &here).unwrap();
+    channels_file::restore(new.path(), &elsewhere, &content);
+    channels_file::restore(new.path(), &elsewhere, b"of a second backup");
+    assert!(handle.load_restored().await);
+    publish(&publisher, vec![alert("critical")]);
+    assert_eq!(received.recv().await.unwrap()["state"], "critical");
 }
 
 /// Restarts a node. Its first view has these alerts.
