@@ -38,11 +38,12 @@ export class App {
   readonly #tasks = $derived.by(() => {
     const { view, stale, minuteMs: nowMs } = this.node;
     if (view === null || stale) return [];
-    const { keys, asksAwake } = this.custody;
+    const { keys, operatorKey, asksAwake } = this.custody;
     return tasksIn({
       view,
       nowMs,
       keys,
+      operatorKey,
       validators: this.validators.all,
       forming: this.newCluster.unfinished,
       asksAwake,

@@ -1,6 +1,6 @@
 import { untrack } from "svelte";
 
-import type { KeysReply } from "$api";
+import type { KeysReply, OperatorKeyFacts } from "$api";
 
 import type { Backend } from "../backend/backend";
 import type { App } from "./app.svelte";
@@ -10,6 +10,7 @@ import { has } from "./features";
 export class Custody {
   /** By the id of their cluster. */
   keys = $state.raw<Readonly<Record<string, KeysReply>>>({});
+  operatorKey = $state.raw<OperatorKeyFacts | undefined>();
   /** Whether the owner has not decided if this computer may sleep. */
   asksAwake = $state(false);
   #loads = 0;
@@ -17,15 +18,17 @@ export class Custody {
   constructor(readonly backend: Backend) {}
 
   /** Takes the newer reply of a screen. */
-  note(cluster: string, keys: KeysReply): void {
+  note(cluster: string | null, keys: KeysReply): void {
     this.#loads += 1;
-    this.keys = { ...untrack(() => this.keys), [cluster]: keys };
+    this.operatorKey = keys.operator_key;
+    if (cluster !== null) this.keys = { ...untrack(() => this.keys), [cluster]: keys };
   }
 
   /** A request that fails keeps the earlier reply. */
-  async load(clusters: readonly string[]): Promise<void> {
+  async load(clusters: readonly string[], hasOperator: boolean): Promise<void> {
     const load = ++this.#loads;
     const settings = this.backend.call("settings", { cluster: null }).catch(() => null);
+    const ofNode = hasOperator ? this.backend.call("keys", { cluster: clusters[0] ?? null }).catch(() => null) : null;
     const replies = clusters.map((cluster) =>
       this.backend.call("keys", { cluster }).then(
         (keys) => [[cluster, keys] as const],
@@ -36,6 +39,8 @@ export class Custody {
     const loaded = Object.fromEntries(keys);
     this.keys = load === this.#loads ? { ...this.keys, ...loaded } : { ...loaded, ...this.keys };
     this.asksAwake = reply?.settings.keep_awake === null;
+    const operatorKey = (await ofNode)?.operator_key;
+    if (load === this.#loads && operatorKey !== undefined) this.operatorKey = operatorKey;
   }
 }
 
@@ -43,8 +48,15 @@ export class Custody {
 export function followCustody({ node, custody, router }: App): void {
   const clusters = $derived((node.view?.clusters ?? []).map(({ id, stage }) => `${id} ${stage}`).join());
   const withKeys = $derived((node.view?.clusters ?? []).filter((cluster) => has(cluster, "key_shares")));
+  const hasOperator = $derived(node.view?.node.ssv_operator !== undefined);
   $effect(() => {
-    void [clusters, node.minuteMs, router.route];
-    if (!node.stale) void untrack(() => custody.load(withKeys.map(({ id }) => id)));
+    void [clusters, hasOperator, node.minuteMs, router.route];
+    if (!node.stale)
+      void untrack(() =>
+        custody.load(
+          withKeys.map(({ id }) => id),
+          hasOperator,
+        ),
+      );
   });
 }

@@ -140,6 +140,17 @@ test("committees of customers give an operator no task, and its own outage gives
   expect(verdictIn("ssv-outage")).toMatchObject({ flame: "dark", tasks: [{ rank: "critical", cluster: null }] });
 });
 
+test.each([
+  [null, null, "Back up your SSV operator key."],
+  [START_MS, null, "Test the backup of your SSV operator key."],
+  [START_MS, START_MS, "Your node does its part."],
+])("an operator is reminded of its key until a backup is tested: %s, %s", (made, tested, sentence) => {
+  const world = new World();
+  SCENARIOS["ssv-large"](world);
+  const facts = { ...known(world), operatorKey: { ...world.operatorKey, backed_up_ms: made, tested_ms: tested } };
+  expect(verdictOn(facts.view, tasksIn(facts), null).sentence).toBe(sentence);
+});
+
 test("no second replacement is offered during a change", () => {
   const offers = ({ tasks }: Verdict): boolean =>
     tasks.some(({ actions }) => actions.some(({ label }) => label === "Replace…"));

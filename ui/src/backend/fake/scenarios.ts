@@ -447,6 +447,7 @@ export const SCENARIOS = {
     const offline: Record<number, number[]> = { 70: [3], 150: [1, 2, 3] };
     world.clusters = Array.from({ length: 200 }, (_, place) => committee(place, offline[place]));
     world.ssvOperator = { ...ssvOperator(1021, 3_000), liquidated: 4 };
+    world.operatorKey = { ...world.operatorKey, backed_up_ms: START_MS, tested_ms: START_MS };
   },
   "ssv-outage": (world: World) => {
     usesSsv(world, {});

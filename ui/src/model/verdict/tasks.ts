@@ -1,4 +1,4 @@
-import type { Alert, ClusterView, Forming, KeysReply, NodeView } from "$api";
+import type { Alert, ClusterView, Forming, KeysReply, NodeView, OperatorKeyFacts } from "$api";
 
 import { ago, howLong, names } from "../../lib/format";
 import { count, t } from "../../lib/messages";
@@ -22,6 +22,7 @@ export type Known = {
   view: NodeView;
   nowMs: number;
   keys: Readonly<Record<string, KeysReply>>;
+  operatorKey?: OperatorKeyFacts | undefined;
   validators: readonly KnownValidator[];
   forming: Forming | null;
   asksAwake: boolean;
@@ -90,6 +91,7 @@ export function tasksIn(known: Known): Task[] {
     ...view.clusters
       .filter((cluster) => has(cluster, "own_validators"))
       .flatMap((cluster) => [...(asks ? custody(cluster, known.keys[cluster.id]) : []), ...nextStep(cluster, known)]),
+    ...(asks ? operatorBackup(known) : []),
     ...asked.slice(1),
   );
   if (asks && asksAwake && view.node.awake.kind === "held")
@@ -251,6 +253,19 @@ function requests(cluster: ClusterView, { view, validators, forming }: Known): T
     );
   }
   return tasks;
+}
+
+/** The operator key has no tested backup. */
+function operatorBackup({ view, operatorKey: key }: Known): Task[] {
+  // Before the registration, a new key can replace it.
+  if (key === undefined || ownPart(view).kind === "unregistered") return [];
+  const route = { name: "keys", cluster: null } as const;
+  const task = { rank: "warning", cluster: null, about: "backup" } as const;
+  if (key.backed_up_ms === null)
+    return [{ ...task, text: t("verdict.backUpOperator"), actions: [{ label: t("steps.backup"), route }] }];
+  if (key.tested_ms === null)
+    return [{ ...task, text: t("verdict.testOperatorBackup"), actions: [{ label: t("backup.test"), route }] }];
+  return [];
 }
 
 /** Key shares that could be lost, or misused. */

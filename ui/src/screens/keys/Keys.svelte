@@ -38,7 +38,7 @@
     if (!node.stale) ask();
   });
   $effect(() => {
-    if (cluster !== null && keys.latest !== null) app.custody.note(cluster, keys.latest);
+    if (keys.latest !== null) app.custody.note(cluster, keys.latest);
   });
 
   const kept = $derived(keys.latest);
