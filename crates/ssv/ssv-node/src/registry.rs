@@ -34,8 +34,8 @@ use crate::own_part::Liquidated;
 const RECENT_BLOCKS: u64 = 32;
 /// Duration of a read from which on its newest block shows nothing about the execution client.
 const LONG_READ: Duration = Duration::from_mins(5);
-/// Time between two questions about the fee and the earnings.
-const TERMS_PAUSE: Duration = Duration::from_mins(5);
+/// Time between two questions about the fee and the earnings. An owner who has sent a transaction waits for it.
+const TERMS_PAUSE: Duration = Duration::from_mins(1);
 /// Pause after a failure of the second read. It then continues at the same block.
 const SECOND_READ_RETRY: Duration = Duration::from_mins(5);
 /// Pause after it has found events missing. It then begins again.
