@@ -261,6 +261,21 @@ describe("an operator of SSV Network", () => {
       expect(await confirm.count()).toBe(0);
     }));
 
+  test("is reminded of an announced fee on Home until it expires", () =>
+    within({ scenario: "ssv-fee" }, async (window) => {
+      const reminder = window.page.getByText("You have announced a fee of 0.0105 ETH a year.");
+      await window.page.getByRole("link", { name: "Fee, accounts, withdrawal" }).waitFor();
+      await reminder.waitFor();
+      await window.advance(210_000);
+      await reminder.waitFor({ state: "detached" });
+    }));
+
+  test("is not asked to register while the registry cannot be read", () =>
+    within({ scenario: "ssv-unread", at: "/ssv-operator" }, async ({ page }) => {
+      await page.getByText("has no old events").waitFor();
+      expect(await page.getByText("Register your operator").count()).toBe(0);
+    }));
+
   test("lists the duties of all committees with the numbers of their signers", () =>
     within({ scenario: "ssv-large", at: "/duties" }, async ({ page }) => {
       await page

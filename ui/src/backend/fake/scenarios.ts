@@ -431,6 +431,11 @@ export const SCENARIOS = {
     usesSsv(world, {});
     world.ssvOperator = ssvOperator(null);
   },
+  "ssv-unread": (world: World) => {
+    usesSsv(world, {});
+    const sentence = "Your node cannot read the registry of SSV Network, so it performs no duties there.";
+    world.ssvOperator = { ...ssvOperator(null), sentence, problem: "the execution client has no old events" };
+  },
   "ssv-operator": (world: World) => {
     usesSsv(world, { operators: operatorsOf([12, 220, 221, 223]) });
     world.clusters = [{ ...friends(), name: "SSV 12, 220, 221 and 1021", isCommittee: true }];

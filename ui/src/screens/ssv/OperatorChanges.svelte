@@ -23,7 +23,7 @@
   let { isRegistered }: { isRegistered: boolean } = $props();
   const KINDS = ["admit", "dismiss", "set_fee", "withdraw"] as const;
   const app = useApp();
-  const query = new Query(app.backend, "ssv_operator");
+  let query = $state.raw(new Query(app.backend, "ssv_operator"));
   let chosen = $state<(typeof KINDS)[number]>("admit");
   let typedAccount = $state("");
   let typedFee = $state("");
@@ -102,6 +102,8 @@
             value={selected}
             onchange={(one) => {
               chosen = one;
+              // A refusal of the previous change does not apply to this one.
+              query = new Query(app.backend, "ssv_operator");
             }}
           />
         </div>

@@ -1,14 +1,18 @@
 <script lang="ts">
   import type { SsvOperatorView } from "$api";
 
+  import { when } from "../../lib/format";
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
+  import { useApp } from "../../model/app.svelte";
   import Banner from "../cluster/Banner.svelte";
   import Committees from "./Committees.svelte";
   import OperatorFigures from "./OperatorFigures.svelte";
 
   /** Home of a node that runs a registered operator and no cluster. */
   let { operator }: { operator: SsvOperatorView } = $props();
+  const { node } = useApp();
+  const announced = $derived(operator.terms?.announced);
 </script>
 
 <h1 class="aside" tabindex="-1">{t("ssvSeat.own")}</h1>
@@ -16,5 +20,10 @@
   <OperatorFigures {operator} />
   <Committees />
   {#if operator.liquidated > 0}<p>{count("ssvHome.liquidated", operator.liquidated)}</p>{/if}
+  {#if announced !== undefined && node.nowMs <= announced.until_ms}
+    {@const from = when(announced.from_ms, node.nowMs)}
+    {@const until = when(announced.until_ms, node.nowMs)}
+    <p><strong>{t("ssvSeat.announced", { amount: announced.yearly_fee, from, until })}</strong></p>
+  {/if}
   <p><a href={href({ name: "ssv-operator" })}>{t("ssvHome.manage")}</a></p>
 </Banner>

@@ -98,7 +98,10 @@
         </div>
       </Card>
     {/if}
-    {#key number}<OperatorChanges isRegistered={number !== null} />{/key}
+    <!-- Without the registry, the node cannot know whether its key is registered. -->
+    {#if number !== null || problem === null}
+      {#key number}<OperatorChanges isRegistered={number !== null} />{/key}
+    {/if}
     {#if record !== undefined && record.months.length > 0}
       <Disclosure title={t("ssvHome.report")}><OperatorMonths months={record.months} /></Disclosure>
     {/if}
