@@ -276,6 +276,13 @@ describe("an operator of SSV Network", () => {
       expect(await page.getByText("Register your operator").count()).toBe(0);
     }));
 
+  test("sees the operators of a committee without a latency or a lock", () =>
+    within({ scenario: "ssv-operator" }, async ({ page }) => {
+      await page.getByRole("link", { name: "Operators", exact: true }).click();
+      await page.getByRole("heading", { name: "Uptime, 30 days" }).waitFor();
+      expect(await page.locator("main").innerText()).not.toMatch(/Connection|Latency|Lock hash/);
+    }));
+
   test("lists the duties of all committees with the numbers of their signers", () =>
     within({ scenario: "ssv-large", at: "/duties" }, async ({ page }) => {
       await page

@@ -30,6 +30,13 @@
   const days = $derived((trends.latest?.operators ?? []).filter(({ from_ms: at }) => at >= period.from));
   const series = $derived(seats.map(operatorTitle));
   const open = $derived(seats.find(({ number }) => number === opened));
+  /** A committee has no connections between its operators, and no lock. */
+  const isCommittee = $derived(has(cluster, "operator_key"));
+  const columns = $derived(
+    isCommittee
+      ? [t("seat.name"), t("seat.state"), t("operators.uptime")]
+      : [t("seat.name"), t("seat.state"), t("seat.path"), t("operators.uptime"), t("watch.change")],
+  );
 
   function uptime(known: readonly OperatorDay[]): number | null {
     const [done, all] = known.reduce(([sum, most], { signed, of }) => [sum + signed, most + of], [0, 0]);
@@ -65,10 +72,7 @@
 </Head>
 <div class="stack gap-4">
   <Card>
-    <Table
-      label={t("operators.title")}
-      columns={[t("seat.name"), t("seat.state"), t("seat.path"), t("operators.uptime"), t("watch.change")]}
-    >
+    <Table label={t("operators.title")} {columns}>
       {#each seats as seat (seat.number)}
         {@const [current, name] = [node.stale ? null : seat, operatorTitle(seat)] as const}
         <tr>
@@ -78,20 +82,24 @@
             </a>
           </th>
           <td><span class="row gap-2"><Shape shape={seatShape(current)} />{operatorStateWord(current)}</span></td>
-          <td>{seat.me || seat.rtt_ms === null ? "–" : `${pathWord(seat.path)} · ${seat.rtt_ms} ms`}</td>
+          {#if !isCommittee}
+            <td>{seat.me || seat.rtt_ms === null ? "–" : `${pathWord(seat.path)} · ${seat.rtt_ms} ms`}</td>
+          {/if}
           <td class="number">{percent(uptime(days.filter(({ number }) => number === seat.number)))}</td>
-          <td>
-            {#if !seat.me && has(cluster, "key_changes")}<a
-                href={href({ name: "change-keys", cluster: id, operator: seat.number })}
-              >
-                {t("operators.replace")}<span class="aside"> {name}</span>
-              </a>{/if}
-          </td>
+          {#if !isCommittee}
+            <td>
+              {#if !seat.me && has(cluster, "key_changes")}<a
+                  href={href({ name: "change-keys", cluster: id, operator: seat.number })}
+                >
+                  {t("operators.replace")}<span class="aside"> {name}</span>
+                </a>{/if}
+            </td>
+          {/if}
         </tr>
       {/each}
     </Table>
   </Card>
-  <div class="columns">
+  <div class:columns={!isCommittee}>
     <Card title={t("operators.uptime")}>
       <Plot
         lines
@@ -105,21 +113,25 @@
       />
       <p class="small muted">{t("operators.uptimeText")}</p>
     </Card>
-    <Card title={t("seat.rtt")}>
-      <Plot lines label={t("seat.rtt")} {series} points={latencies} {...period} unit="ms" time={dayText} />
-    </Card>
+    {#if !isCommittee}
+      <Card title={t("seat.rtt")}>
+        <Plot lines label={t("seat.rtt")} {series} points={latencies} {...period} unit="ms" time={dayText} />
+      </Card>
+    {/if}
   </div>
-  <Facts
-    facts={[
-      {
-        term: t("lock.hash"),
-        gloss: t("gloss.lockHash"),
-        value: preferences.technical ? id : short(id),
-        mono: true,
-        copy: id,
-      },
-    ]}
-  />
+  {#if !isCommittee}
+    <Facts
+      facts={[
+        {
+          term: t("lock.hash"),
+          gloss: t("gloss.lockHash"),
+          value: preferences.technical ? id : short(id),
+          mono: true,
+          copy: id,
+        },
+      ]}
+    />
+  {/if}
 </div>
 {#if open !== undefined}
   <Dialog
