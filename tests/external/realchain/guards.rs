@@ -119,6 +119,19 @@ async fn lying_provider(life: &mut Life, Servers { publisher, catalogue, .. }: &
     publisher.publish(catalogue);
 }
 
+/// A new node first looks for another program with its keys. Until it signs, it updates without a turn.
+async fn await_signing(life: &mut Life) {
+    life.expect("all four sign", life.chain.slot() + 5 * SLOTS, async |life| {
+        let mut signing = Vec::new();
+        for operator in 0..OPERATORS {
+            let cluster = life.cluster(operator).await.filter(|cluster| cluster.refuses.is_none());
+            signing.push(cluster.map_or(0, |cluster| cluster.seats.iter().filter(|seat| seat.signs()).count()));
+        }
+        (signing == [OPERATORS; OPERATORS], signing)
+    })
+    .await;
+}
+
 /// The new version of Geth opens a key share of the first operator, and exits if it cannot.
 async fn bad_version(life: &mut Life, Servers { publisher, catalogue, .. }: &mut Servers) {
     let keystore = life.home(0).join("validator_keys/keystore-insecure-0.json");
@@ -195,6 +208,7 @@ async fn guards_of_the_clients() {
         install(&mut life, operator).await;
     }
     all_are(&mut life, "all clients follow the chain", 3, is_ready).await;
+    await_signing(&mut life).await;
     bad_version(&mut life, &mut servers).await;
     stops(&mut life, &disk).await;
     end(life, "guards");
