@@ -64,12 +64,12 @@ impl OwnPartWatch {
     }
 
     /// Takes the result of [`Self::update`]. Returns whether the operator would work without its first committees.
-    /// `hears`: one of their topics has a peer.
-    pub(crate) fn follow_joining(&mut self, part: &OwnPart, standing: &Standing, hears: bool) -> bool {
+    /// `has_peer`: one of their topics has a peer.
+    pub(crate) fn follow_joining(&mut self, part: &OwnPart, standing: &Standing, has_peer: bool) -> bool {
         let is_idle = standing.roster.owners.is_empty();
         if is_idle {
             self.was_idle = *part == OwnPart::Works;
-        } else if hears && *part == OwnPart::Works {
+        } else if has_peer && *part == OwnPart::Works {
             self.was_idle = false;
         }
         let has_signer = standing.unwritten.is_none() && standing.signer_fault.is_none();

@@ -54,9 +54,7 @@ impl StatusTask {
                     validators: validators.clone(),
                 });
                 let Some(pause) = away else {
-                    if !state.epochs().has_waited(last) {
-                        tracing::warn!(epoch = %first, validators = validators.len(), "attester duties unknown");
-                    }
+                    tracing::warn!(epoch = %first, validators = validators.len(), "attester duties unknown");
                     continue;
                 };
                 let attestations = |first: Epoch, end: Epoch| {

@@ -132,9 +132,6 @@ impl ClusterState {
 
     /// Number of these validators for which a running operator had to attest in an epoch.
     pub(super) fn owed_votes(&self, epoch: Epoch, validators: &[ValidatorIndex]) -> usize {
-        if self.epochs.has_waited(epoch) {
-            return 0;
-        }
         let has_begun = |validator: &&ValidatorDetail| {
             self.first_epochs.get(&validator.pubkey).is_some_and(|first| *first <= epoch)
         };

@@ -165,10 +165,11 @@ impl EpochCheck {
         };
         let mut epoch = next;
         while epoch < current && is_over(epoch) {
-            let validators = self.without_result(epoch);
+            let away = self.pause.filter(|pause| spec.slot_start(spec.first_slot(epoch)) < pause.until);
+            let is_planned = away.is_none() && self.has_waited(epoch);
+            let validators = if is_planned { Vec::new() } else { self.without_result(epoch) };
             self.unsearched.extend((!validators.is_empty()).then(|| (epoch, validators.clone())));
             self.unsearched = self.unsearched.split_off(&current.saturating_sub(DETAILED_EPOCHS));
-            let away = self.pause.filter(|pause| spec.slot_start(spec.first_slot(epoch)) < pause.until);
             match found.last_mut() {
                 Some(last)
                     if last.epochs.end().next() == epoch
@@ -282,6 +283,16 @@ mod tests {
         check.add_result(&spec(), &result(12 * 32 + 31, &[1, 2]));
         let found = simulate(&mut check, 11 * EPOCH_MS + 60_000, 13 * EPOCH_MS + 60_000);
         assert_eq!(summary(&found), [(11, 11, vec![2], None)], "the third exits in epoch 12");
+    }
+
+    #[test]
+    fn epoch_of_a_planned_wait_lacks_no_result() {
+        let mut check = EpochCheck::default();
+        check.restore(None);
+        check.set_validators(Epoch::new(10), &[record(1, None)]);
+        check.wait_until(Epoch::new(11));
+        let found = simulate(&mut check, 10 * EPOCH_MS + 100_000, 13 * EPOCH_MS + 60_000);
+        assert_eq!(summary(&found), [(12, 12, vec![1], None)]);
     }
 
     #[test]

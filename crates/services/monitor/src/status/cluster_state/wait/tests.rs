@@ -130,7 +130,8 @@ fn operator_owes_no_vote_in_its_wait_or_for_a_new_or_removed_validator() {
     node.is_calm(START, waiting(HistoryGap::Paused, 11));
 
     let unseen = [1, 2, 3].map(ValidatorIndex::new);
-    assert_eq!([11, 12, 13, 14].map(|epoch| node.state.owed_votes(Epoch::new(epoch), &unseen)), [0, 1, 1, 2]);
+    assert_eq!([11, 12].map(|epoch| node.state.epochs().has_waited(Epoch::new(epoch))), [true, false]);
+    assert_eq!([12, 13, 14].map(|epoch| node.state.owed_votes(Epoch::new(epoch), &unseen)), [1, 1, 2]);
 }
 
 #[test]
