@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::ETH;
 use crate::rules::accepts;
-use crate::state::ChainState;
+use crate::state::{ChainState, finality_wait};
 use crate::transaction::{Action, Subject};
 
 /// Rewards of an epoch are less than this part of the stake.
@@ -46,6 +46,13 @@ pub(crate) struct Request {
     /// Whether the chain did not finalize at the last look.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     lacks_finality: bool,
+    /// Length of an epoch at the last look.
+    #[serde(skip, default = "mainnet_epoch_ms")]
+    epoch_ms: u64,
+}
+
+const fn mainnet_epoch_ms() -> u64 {
+    384_000
 }
 
 /// Deposit file that has a deposit.
@@ -139,6 +146,7 @@ impl Request {
             reason: None,
             file: None,
             lacks_finality: false,
+            epoch_ms: state.map_or_else(mainnet_epoch_ms, ChainState::epoch_ms),
         }
     }
 
@@ -205,6 +213,7 @@ impl Request {
         let is_certain = self.stage == Queued || (self.stage == Accepted && is_final && !may_be_gone);
         next.index = validator.map(|validator| validator.index).or(self.index);
         next.lacks_finality = !state.finalizes();
+        next.epoch_ms = state.epoch_ms();
         next.duties_left = validator.is_some_and(|it| it.is_leaving() && it.exit_epoch > state.epoch());
         next.stage = match effect {
             Effect::Waiting(until) => {
@@ -342,7 +351,7 @@ impl Request {
                 text!("stake.stage.keepRunning")
             }
             RequestStage::Accepted if self.lacks_finality => text!("stake.stage.noFinality"),
-            RequestStage::Accepted => text!("stake.stage.accepted"),
+            RequestStage::Accepted => text!("stake.stage.accepted", wait = finality_wait(self.epoch_ms)),
             RequestStage::Queued => text!("stake.stage.queued"),
             RequestStage::Done if is_move => text!("stake.stage.moved"),
             RequestStage::Done => text!("stake.stage.done"),

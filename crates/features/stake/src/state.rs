@@ -54,13 +54,7 @@ impl ChainState {
 
     /// Length of some epochs, such as `about 27 hours`.
     pub(crate) fn about(&self, epochs: u64) -> String {
-        let minutes = epochs.saturating_mul(self.epoch_ms()).div_ceil(60_000);
-        let rounded = |unit: u64| minutes.saturating_add(unit / 2) / unit;
-        match minutes {
-            ..120 => text!("stake.about.minutes", n = minutes),
-            120..2_880 => text!("stake.about.hours", n = rounded(60)),
-            _ => text!("stake.about.days", n = rounded(1_440)),
-        }
+        about(epochs.saturating_mul(self.epoch_ms()))
     }
 
     /// Amount for people, with all its decimals.
@@ -118,5 +112,33 @@ impl ChainState {
         let front = self.deposits.amounts.iter().copied().take(deposits);
         // A deposit first needs a final block.
         Some(self.epoch().saturating_add(self.size?.1.epochs_for(front).max(3)))
+    }
+}
+
+/// Usual time until a new block is final, for people: a little more than two epochs.
+pub(crate) fn finality_wait(epoch_ms: u64) -> String {
+    about(epoch_ms.saturating_mul(7) / 3)
+}
+
+fn about(ms: u64) -> String {
+    let seconds = ms.div_ceil(5_000) * 5;
+    let minutes = ms.div_ceil(60_000);
+    let rounded = |unit: u64| minutes.saturating_add(unit / 2) / unit;
+    match minutes {
+        _ if seconds < 60 => text!("stake.about.seconds", n = seconds),
+        ..120 => text!("stake.about.minutes", n = minutes),
+        120..2_880 => text!("stake.about.hours", n = rounded(60)),
+        _ => text!("stake.about.days", n = rounded(1_440)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn wait_for_finality_follows_the_epochs_of_the_chain() {
+        let waits = [384_000, 80_000, 25_000, 3_000].map(finality_wait);
+        assert_eq!(waits, ["about 15 minutes", "about 4 minutes", "about a minute", "about 10 seconds"]);
     }
 }

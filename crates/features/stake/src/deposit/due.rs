@@ -13,7 +13,7 @@ use crate::book::Book;
 use crate::check::{OwnValidator, Refusal, require};
 use crate::limits::ETH;
 use crate::rules::Rule;
-use crate::state::ChainState;
+use crate::state::{ChainState, finality_wait};
 use crate::transaction::{Action, Subject};
 
 /// Most validators in one deposit file. The node follows the deposit of each.
@@ -111,7 +111,9 @@ fn amounts_of(step: DepositStep, state: &ChainState) -> Result<(Gwei, Option<Gwe
     match step {
         DepositStep::First { amount, .. } => Ok((amount, None)),
         DepositStep::Rest { amount, missing, .. } => Ok((amount, Some(missing))),
-        DepositStep::Settling { .. } if state.finalizes() => Err(text!("stake.refusal.settling")),
+        DepositStep::Settling { .. } if state.finalizes() => {
+            Err(text!("stake.refusal.settling", wait = finality_wait(state.epoch_ms())))
+        }
         DepositStep::Settling { .. } => Err(text!("payment.noFinality")),
         DepositStep::Complete => Err(text!("stake.refusal.complete")),
         DepositStep::Elsewhere { found, .. } => Err(text!("stake.refusal.elsewhere", found)),
