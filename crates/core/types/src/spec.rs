@@ -169,6 +169,9 @@ pub struct Preset {
     pub consolidation_requests: u64,
     /// `BASE_REWARD_FACTOR`.
     pub base_reward_factor: u64,
+    /// `MIN_GENESIS_ACTIVE_VALIDATOR_COUNT`. 0: it is not known.
+    #[serde(default)]
+    pub genesis_validators: u64,
 }
 
 impl Preset {
@@ -184,6 +187,7 @@ impl Preset {
         withdrawal_requests: 16,
         consolidation_requests: 2,
         base_reward_factor: 64,
+        genesis_validators: 0,
     };
 
     /// Small chains for tests.

@@ -105,6 +105,10 @@ mod tests {
         assert_eq!((known(true), known(false)), (Some(spec), None));
         let path = folder.path().join(CHAIN);
         let whole = std::fs::read(&path).unwrap();
+        let older = String::from_utf8(whole.clone()).unwrap().replace(r#","genesis_validators":0"#, "");
+        assert!(older.len() < whole.len());
+        std::fs::write(&path, older).unwrap();
+        assert_eq!(known(true).map(|spec| spec.preset), Some(Preset::MINIMAL), "file of an earlier version");
         for damaged in [Vec::new(), vec![0; whole.len()], whole[..whole.len() / 2].to_vec()] {
             std::fs::write(&path, damaged).unwrap();
             assert_eq!(known(true), None);

@@ -108,6 +108,8 @@ fn preset(config: &Config) -> Result<Preset, SpecProblem> {
         withdrawal_requests: size("MAX_WITHDRAWAL_REQUESTS_PER_PAYLOAD", mainnet.withdrawal_requests)?,
         consolidation_requests: size("MAX_CONSOLIDATION_REQUESTS_PER_PAYLOAD", mainnet.consolidation_requests)?,
         base_reward_factor: size("BASE_REWARD_FACTOR", mainnet.base_reward_factor)?,
+        // Only estimates need it, so no value makes a beacon node unusable.
+        genesis_validators: optional(config, "MIN_GENESIS_ACTIVE_VALIDATOR_COUNT").ok().flatten().unwrap_or(0),
     })
 }
 

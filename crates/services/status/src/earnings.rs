@@ -101,12 +101,12 @@ pub struct Settlement {
 }
 
 impl RewardRates {
-    /// Rates of a chain with this number of active validators.
+    /// Rates of a chain with this number of active validators, and at least those of its genesis.
     ///
     /// Each counts with 32 ether, because no request returns the sum of their effective balances. If they have
     /// more, rewards are lower than this, by a third at a mean of 72 ether.
     pub fn new(spec: &ChainSpec, validators: u64) -> Self {
-        let total = validators.max(1).saturating_mul(STAKE);
+        let total = validators.max(spec.preset.genesis_validators).max(1).saturating_mul(STAKE);
         let base = ETHER.saturating_mul(spec.preset.base_reward_factor) / total.isqrt();
         let in_slot = base.saturating_mul(total / ETHER) / spec.slots_per_epoch();
         Self {

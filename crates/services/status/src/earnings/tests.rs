@@ -29,9 +29,13 @@ const fn epoch(sync_places: Option<u64>) -> Interval {
 fn miss_costs_the_reward_and_the_penalty() {
     let spec = chain_spec(ForkName::Fulu, 32);
     let gnosis = Preset { base_reward_factor: 25, ..Preset::MAINNET };
+    let began_with =
+        |genesis_validators| spec.clone().with_preset(Preset { genesis_validators, ..spec.preset });
     for (name, spec, validators, ether, attestation, block) in [
         ("mainnet with 36 million ether", spec.clone(), 1_125_000, 32, 15_839, 47_390_625),
         ("as much with compounding rewards", spec.clone(), 1_125_000, 2_048, 1_013_696, 47_390_625),
+        ("grown since genesis", began_with(16_384), 1_125_000, 32, 15_839, 47_390_625),
+        ("committees show a part", began_with(1_125_000), 32, 32, 15_839, 47_390_625),
         ("Gnosis", spec.with_preset(gnosis), 1_125_000, 32, 6_157, 18_421_875),
     ] {
         let MissCost { attestation: found, block: found_block, .. } =
