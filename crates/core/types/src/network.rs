@@ -61,7 +61,11 @@ impl Network {
 
     /// Milliseconds per slot and slots per epoch.
     pub fn pace(&self) -> (u64, u64) {
-        if matches!(self.name.as_str(), "gnosis" | "chiado") { (5_000, 16) } else { (12_000, 32) }
+        match self.name.as_str() {
+            "gnosis" | "chiado" => (5_000, 16),
+            "practice" => (3_000, 1),
+            _ => (12_000, 32),
+        }
     }
 
     /// Genesis validators root of a public network, which is unique for each chain.

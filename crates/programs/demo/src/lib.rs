@@ -175,6 +175,7 @@ impl Demo {
         let mut chain = Chain::new(spec, group_keys);
         chain.logs = logs;
         let chain = if options.all_duties { chain.with_all_duties() } else { chain };
+        let chain = chain.with_mainnet_amounts();
         let chain = match options.stolen_from {
             Some(slot) => chain.with_stolen_key(ValidatorIndex::new(0), slot),
             None => chain,

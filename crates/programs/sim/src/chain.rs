@@ -4,12 +4,15 @@
 mod answers;
 mod branch;
 mod network;
+mod newcomers;
+mod rates;
 mod service;
 mod slashed;
 mod slashing_detector;
 mod splits;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 pub use answers::ChainView;
 use branch::Branch;
@@ -19,6 +22,7 @@ use hearth_types::{
     AttestationData, AttesterDuty, ChainSpec, Checkpoint, CommitteeIndex, Epoch, ForkSchedule, Root,
     SignatureBytes, SigningRoot, SingleAttestation, Slot, ValidatorIndex, ValidatorPubkey,
 };
+pub(crate) use rates::Rates;
 use serde::Serialize;
 pub use service::DutyCounts;
 pub(crate) use service::bytes_of;
@@ -105,6 +109,8 @@ pub struct Chain {
     /// request.
     pubkeys: Vec<ValidatorPubkey>,
     indexes: BTreeMap<ValidatorPubkey, ValidatorIndex>,
+    /// Epochs with duties of the validators that came after genesis. All others have duties in every epoch.
+    newcomers: BTreeMap<ValidatorIndex, Range<Epoch>>,
     /// The canonical branch.
     branch: Branch,
     side_branches: Vec<Branch>,
@@ -140,6 +146,7 @@ impl Chain {
             validators,
             pubkeys,
             indexes,
+            newcomers: BTreeMap::new(),
             branch: Branch::genesis(),
             side_branches: Vec::new(),
             before_reorg: None,
@@ -253,10 +260,11 @@ impl Chain {
     /// The only committee of `slot`, in the order of its aggregation bits.
     pub fn committee(&self, slot: Slot) -> Vec<ValidatorIndex> {
         let per_epoch = self.spec.slots_per_epoch();
-        let rotation = self.branch.rotation(self.spec.epoch_of(slot));
+        let epoch = self.spec.epoch_of(slot);
+        let rotation = self.branch.rotation(epoch);
         let offset = slot.get() % per_epoch;
         let here = |validator: &ValidatorIndex| validator.get().wrapping_add(rotation) % per_epoch == offset;
-        self.validators().filter(here).collect()
+        self.validators().filter(here).filter(|validator| self.has_duties(*validator, epoch)).collect()
     }
 
     /// Attestation data of an honest validator in `slot`. `None` before the slot.

@@ -7,6 +7,8 @@ mod contracts;
 pub mod deposits;
 pub mod execution;
 mod payloads;
+pub mod practice;
+mod rewards;
 mod service;
 mod version;
 
@@ -35,36 +37,51 @@ use tokio_util::sync::CancellationToken;
 
 use crate::chain::{Chain, Rejection, bytes_of};
 use crate::requests::Validator;
-use balances::{Balances, Rates};
+use balances::Balances;
 use deposits::Deposits;
 
 /// Largest request body: attestations of a few thousand validators.
 const LARGEST_BODY: usize = 8 << 20;
 
-/// Shared access to a chain, the deposits and balances of its validators, and its clock. The last part belongs to one
-/// beacon node: the head at which it has stopped.
+/// Shared access to a chain, the deposits and balances of its validators, and its clock.
 #[derive(Clone, Debug)]
-pub struct SharedChain(Arc<Mutex<Chain>>, Deposits, Balances, fn() -> UnixMillis, Arc<Mutex<Option<Slot>>>);
+pub struct SharedChain {
+    chain: Arc<Mutex<Chain>>,
+    deposits: Deposits,
+    balances: Balances,
+    clock: fn() -> UnixMillis,
+    /// Only a practice chain has one.
+    wallet: Option<practice::Wallet>,
+    /// It belongs to one beacon node: the head at which that has stopped.
+    stalled_at: Arc<Mutex<Option<Slot>>>,
+}
 
 impl SharedChain {
     /// Shares `chain`.
     pub fn new(chain: Chain) -> Self {
-        Self(Arc::new(Mutex::new(chain)), Deposits::default(), Balances::default(), now, Arc::default())
+        Self {
+            chain: Arc::new(Mutex::new(chain)),
+            deposits: Deposits::default(),
+            balances: Balances::default(),
+            clock: now,
+            wallet: None,
+            stalled_at: Arc::default(),
+        }
     }
 
     /// Uses another clock than the real time. The timers of its beacon nodes are those of the runtime that
     /// serves them.
     #[must_use]
     pub fn with_clock(self, clock: fn() -> UnixMillis) -> Self {
-        Self(self.0, self.1, self.2, clock, self.4)
+        Self { clock, ..self }
     }
 
     fn now(&self) -> UnixMillis {
-        (self.3)()
+        (self.clock)()
     }
 
     fn stalled_at(&self) -> MutexGuard<'_, Option<Slot>> {
-        self.4.lock().unwrap_or_else(PoisonError::into_inner)
+        self.stalled_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Slot of the newest block that this beacon node has.
@@ -75,23 +92,35 @@ impl SharedChain {
 
     /// Expected and existing deposits.
     pub fn deposits(&self) -> Deposits {
-        self.1.clone()
+        self.deposits.clone()
     }
 
     /// Balances of the validators.
     pub fn balances(&self) -> Balances {
-        self.2.clone()
+        self.balances.clone()
     }
 
     /// Validator at the head, if the chain knows it.
     pub fn validator(&self, index: ValidatorIndex) -> Option<Validator> {
-        self.2.validator(index, None, &self.lock(), &self.1).map(|(validator, _)| validator)
+        self.balances.validator(index, None, &self.lock(), &self.deposits).map(|(validator, _)| validator)
+    }
+
+    /// Creates the blocks up to this slot, with their effects on balances and duties.
+    fn advance_to(&self, slot: Slot) {
+        let mut chain = self.lock();
+        chain.advance(slot);
+        self.balances.advance(&chain, &self.deposits);
+        for index in chain.newcomers() {
+            if let Some((validator, _)) = self.balances.validator(index, None, &chain, &self.deposits) {
+                chain.assign_duties(index, validator.activation_epoch..validator.exit_epoch);
+            }
+        }
     }
 
     /// Locks the chain. Never hold the lock across an await.
     pub fn lock(&self) -> MutexGuard<'_, Chain> {
         // After a panic, the chain is still consistent enough for its readers.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.chain.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -120,7 +149,7 @@ impl Server {
     }
 
     async fn serve(chain: SharedChain, port: u16, clients: &BeaconClients) -> std::io::Result<Self> {
-        let chain = SharedChain(chain.0, chain.1, chain.2, chain.3, Arc::default());
+        let chain = SharedChain { stalled_at: Arc::default(), ..chain };
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
         let address = listener.local_addr()?;
         let stop = CancellationToken::new();
@@ -173,18 +202,12 @@ pub fn now() -> UnixMillis {
 
 async fn advance(chain: SharedChain, stop: CancellationToken) {
     loop {
-        let next = {
-            let now = chain.now();
-            let balances = chain.balances();
-            let deposits = chain.deposits();
-            let mut chain = chain.lock();
-            if let Some(slot) = chain.spec().slot_at(now) {
-                chain.advance(slot);
-                balances.advance(&chain, &deposits);
-            }
-            let next = chain.spec().slot_at(now).map_or(Slot::new(0), Slot::next);
-            chain.spec().slot_start(next).millis_since(now)
-        };
+        let now = chain.now();
+        let slot = chain.lock().spec().slot_at(now);
+        if let Some(slot) = slot {
+            chain.advance_to(slot);
+        }
+        let next = chain.lock().spec().slot_start(slot.map_or(Slot::new(0), Slot::next)).millis_since(now);
         tokio::select! {
             () = stop.cancelled() => return,
             () = tokio::time::sleep(Duration::from_millis(next)) => {}
@@ -205,7 +228,7 @@ fn router(chain: SharedChain, clients: &BeaconClients) -> Router {
         .route("/eth/v1/beacon/states/head/pending_partial_withdrawals", get(pending_withdrawals))
         .route("/eth/v1/beacon/states/head/pending_consolidations", get(pending_consolidations))
         .route("/eth/v1/validator/duties/attester/{epoch}", post(attester_duties))
-        .route("/eth/v1/beacon/rewards/attestations/{epoch}", post(attestation_rewards))
+        .route("/eth/v1/beacon/rewards/attestations/{epoch}", post(rewards::of_attestations))
         .route("/eth/v1/validator/liveness/{epoch}", post(liveness))
         .route("/eth/v1/validator/attestation_data", get(attestation_data))
         .route("/eth/v2/beacon/pool/attestations", post(submit))
@@ -216,6 +239,7 @@ fn router(chain: SharedChain, clients: &BeaconClients) -> Router {
         .merge(service::router())
         .merge(deposits::router())
         .merge(execution::router())
+        .merge(practice::router(&chain))
         .route("/eth/v2/beacon/blocks/{slot}", get(block))
         .route("/eth/v1/beacon/execution_payload_envelopes/{slot}", get(envelope))
         .route("/eth/v1/beacon/states/{slot}/committees", get(committees))
@@ -294,6 +318,8 @@ async fn spec(State(chain): State<SharedChain>) -> Response {
         ("SYNC_COMMITTEE_SIZE", preset.sync_committee_size),
         ("EPOCHS_PER_SYNC_COMMITTEE_PERIOD", preset.sync_committee_epochs),
         ("MAX_WITHDRAWALS_PER_PAYLOAD", preset.withdrawals),
+        ("BASE_REWARD_FACTOR", preset.base_reward_factor),
+        ("MIN_GENESIS_ACTIVE_VALIDATOR_COUNT", preset.genesis_validators),
     ] {
         entries.insert(name.to_owned(), json!(size.to_string()));
     }
@@ -421,38 +447,6 @@ async fn attester_duties(
     let dependent_root = chain.root_at(chain.spec().first_slot(epoch.saturating_sub(1)));
     Json(json!({ "data": duties, "dependent_root": dependent_root, "execution_optimistic": false }))
         .into_response()
-}
-
-/// Rewards are known after the end of the next epoch. They are the same for every effective balance.
-async fn attestation_rewards(
-    State(chain): State<SharedChain>,
-    Path(epoch): Path<Epoch>,
-    Json(asked): Json<Vec<ValidatorIndex>>,
-) -> Response {
-    let mut stakes = BTreeSet::from([Gwei::new(32_000_000_000)]);
-    chain
-        .balances()
-        .with_state(|state| stakes.extend(state.validators.values().map(|it| it.effective_balance)));
-    let chain = chain.lock();
-    let spec = chain.spec();
-    if spec.epoch_of(chain.head()) < epoch.next().next() {
-        return refuse(StatusCode::NOT_FOUND, "the rewards of this epoch are not known yet");
-    }
-    let Rates { source, target, head, .. } = Rates::of(&chain);
-    let row = |name: &str, id: String, parts: [i64; 3]| {
-        let [source, target, head] = parts.map(|gwei| gwei.to_string());
-        json!({ name: id, "source": source, "target": target, "head": head, "inactivity": "0" })
-    };
-    let slots = spec.first_slot(epoch)..=spec.first_slot(epoch.next()).saturating_sub(1);
-    let of_each = asked.into_iter().filter_map(|validator| {
-        let vote = chain.inclusions(validator, slots.clone()).into_iter().next()?;
-        let has_vote = vote.included_in.is_some();
-        let parts = if has_vote { [source, target, head] } else { [-source, -target, 0] };
-        Some(row("validator_index", validator.to_string(), parts))
-    });
-    let ideal =
-        stakes.iter().map(|stake| row("effective_balance", stake.get().to_string(), [source, target, head]));
-    data(json!({ "ideal_rewards": ideal.collect::<Vec<_>>(), "total_rewards": of_each.collect::<Vec<_>>() }))
 }
 
 async fn liveness(

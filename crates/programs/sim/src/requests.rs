@@ -27,7 +27,7 @@ const MAX_PENDING_PARTIALS_PER_WITHDRAWALS_SWEEP: usize = 8;
 pub struct Constants {
     /// Epochs between the activation and the first request.
     pub shard_committee_period: u64,
-    /// Epochs until the next exit, less one. Voluntary exits always take those of mainnet.
+    /// Epochs until the next exit, less one. The chain has its own delay for voluntary exits.
     pub max_seed_lookahead: u64,
     /// Epochs between an exit and the move of the balance.
     pub withdrawability_delay: u64,

@@ -52,7 +52,9 @@ impl Chain {
     /// Active validators, with those of others.
     pub(crate) fn active(&self) -> u64 {
         let ours = u64::try_from(self.validators.len()).unwrap_or(u64::MAX);
-        ours.saturating_add(self.network.members.saturating_mul(self.spec.slots_per_epoch()))
+        let in_committees =
+            ours.saturating_add(self.network.members.saturating_mul(self.spec.slots_per_epoch()));
+        in_committees.max(self.spec.preset.genesis_validators)
     }
 }
 

@@ -49,6 +49,8 @@ pub(super) struct Service {
     contributions: BTreeSet<(Slot, ValidatorIndex, u64)>,
     /// First epoch without duties of each exiting validator.
     exits: BTreeMap<ValidatorIndex, Epoch>,
+    /// `None`: [`EXIT_DELAY`].
+    exit_delay: Option<u64>,
     /// Validator with a pending partial withdrawal.
     withdrawing: Option<ValidatorIndex>,
 }
@@ -84,6 +86,13 @@ impl Chain {
     #[must_use]
     pub const fn with_builder(mut self, account: ExecutionAddress) -> Self {
         self.service.builder = Some(account);
+        self
+    }
+
+    /// Ends the duties of a validator this many epochs after its voluntary exit.
+    #[must_use]
+    pub(crate) const fn with_exit_delay(mut self, epochs: u64) -> Self {
+        self.service.exit_delay = Some(epochs);
         self
     }
 
@@ -394,8 +403,8 @@ impl Chain {
 
     // Exits.
 
-    /// Accepts an exit, or returns why it was rejected. The validator keeps its duties, because the last one is
-    /// beyond the end of a simulation.
+    /// Accepts an exit, or returns why it was rejected. A validator of the genesis keeps its duties, because the last
+    /// one is beyond the end of a simulation.
     pub fn submit_exit(&mut self, signed: &SignedObject<VoluntaryExit>) -> Result<(), Rejection> {
         let SignedObject { message: VoluntaryExit { epoch, validator_index }, signature } = signed;
         let epoch = *epoch;
@@ -417,7 +426,8 @@ impl Chain {
 
     /// Exits a validator without its key, as its withdrawal address can.
     pub fn exit_by_request(&mut self, validator: ValidatorIndex) {
-        self.service.exits.entry(validator).or_insert(self.spec.epoch_of(self.head).saturating_add(EXIT_DELAY));
+        let delay = self.service.exit_delay.unwrap_or(EXIT_DELAY);
+        self.service.exits.entry(validator).or_insert(self.spec.epoch_of(self.head).saturating_add(delay));
     }
 
     /// Begins or ends a partial withdrawal. While one is pending, the chain rejects the validator's exit.

@@ -1,23 +1,22 @@
 //! Balances of the validators: rewards, penalties, withdrawals, deposits and the effects of requests.
 //!
-//! Amounts follow the rules of a real chain, but each validator earns as with 32 ether. The sweep of a block reaches
-//! one validator, so that withdrawals happen in all parts of an epoch. The balances follow the chain one slot later,
-//! when its block is complete. A reorg does not change them.
+//! The sweep of a block reaches one validator, so that withdrawals happen in all parts of an epoch. The balances follow
+//! the chain one slot later, when its block is complete. A reorg does not change them.
 //!
 //! Source: consensus-specs, altair/beacon-chain.md, "Rewards and penalties"; capella/beacon-chain.md,
 //! `get_expected_withdrawals`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use hearth_types::{Epoch, Gwei, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{Epoch, ExecutionAddress, Gwei, Slot, ValidatorIndex, ValidatorPubkey};
 use serde_json::{Value, json};
 
 use super::contracts::Contracts;
 use super::deposits::{Deposits, Stake};
 use super::payloads;
-use crate::chain::Chain;
-use crate::requests::{Constants, Effect, State, Validator};
+use crate::chain::{Chain, Rates};
+use crate::requests::{Constants, Effect, PendingWithdrawal, State, Validator};
 
 const ETHER: u64 = 1_000_000_000;
 const STAKE: u64 = 32 * ETHER;
@@ -62,6 +61,7 @@ struct Ledger {
     /// State of the first slot of each epoch.
     states: BTreeMap<Slot, BTreeMap<ValidatorIndex, Account>>,
     records: BTreeMap<Slot, BTreeMap<ValidatorIndex, Validator>>,
+    withdrawal_queues: BTreeMap<Slot, VecDeque<PendingWithdrawal>>,
     withdrawals: BTreeMap<Slot, Vec<(ValidatorIndex, u64)>>,
     /// Its balances are copies. [`Self::update_records`] renews them before each use.
     state: State,
@@ -86,6 +86,21 @@ impl Balances {
     /// Keeps all balances as they are. Those of a long chain with many validators would take hours.
     pub fn freeze(&self) {
         self.lock().is_frozen = true;
+    }
+
+    /// Requested withdrawals in the state of a slot, if it is the first of a recent epoch.
+    pub(super) fn withdrawal_queue(&self, slot: Slot) -> Option<VecDeque<PendingWithdrawal>> {
+        self.lock().withdrawal_queues.get(&slot).cloned()
+    }
+
+    /// Sum of all withdrawals to an address, in Gwei.
+    pub(super) fn paid_to(&self, address: ExecutionAddress) -> u64 {
+        let ledger = self.lock();
+        let own = ledger
+            .stakes
+            .iter()
+            .filter(|(_, stake)| stake.credentials.as_bytes().ends_with(address.as_bytes()));
+        own.filter_map(|(index, _)| ledger.accounts.get(index)).map(|account| account.withdrawn).sum()
     }
 
     pub(super) fn with_state<T>(&self, read: impl FnOnce(&State) -> T) -> T {
@@ -118,11 +133,14 @@ impl Balances {
         }
         let is_withdrawable =
             validator.withdrawable_epoch <= chain.spec().epoch_of(slot.unwrap_or(ledger.slot));
+        let epoch = chain.spec().epoch_of(slot.unwrap_or(chain.head()));
+        let has_exited = validator.exit_epoch <= epoch && !chain.has_duties(index, epoch);
         let status = match validator.balance {
             0 if is_withdrawable => "withdrawal_done",
             _ if is_withdrawable => "withdrawal_possible",
             _ if validator.slashed => "active_slashed",
-            // It keeps its duties until then.
+            _ if has_exited => "exited_unslashed",
+            // A validator of the genesis keeps its duties until its payout.
             _ if validator.exit_epoch != Epoch::FAR_FUTURE => "active_exiting",
             _ => stake.status,
         };
@@ -182,12 +200,14 @@ impl Ledger {
             let rewarded = epoch.saturating_sub(2);
             let slots = spec.first_slot(rewarded)..=spec.first_slot(rewarded.next()).saturating_sub(1);
             for (validator, _) in stakes.iter().filter(|(_, stake)| stake.active_from <= rewarded) {
-                if self.state.validators.get(validator).is_some_and(|it| it.exit_epoch <= rewarded) {
+                let known = self.state.validators.get(validator);
+                if known.is_some_and(|it| it.exit_epoch <= rewarded) {
                     continue;
                 }
+                let stake = known.map_or(Gwei::new(STAKE), |it| it.effective_balance);
                 let votes = chain.inclusions(*validator, slots.clone());
                 let attested = votes.iter().any(|vote| vote.included_in.is_some());
-                self.earn(*validator, if attested { rates.attestation } else { -rates.penalty });
+                self.earn(*validator, rates.attestation(stake, attested).total());
             }
         }
         self.state.epoch = epoch;
@@ -228,7 +248,9 @@ impl Ledger {
                 self.states.pop_first();
             }
             self.records.insert(slot, self.state.validators.clone());
+            self.withdrawal_queues.insert(slot, self.state.withdrawals.clone());
             if self.records.len() > MAX_RECORDS {
+                self.withdrawal_queues.pop_first();
                 self.records.pop_first();
             }
         }
@@ -324,37 +346,6 @@ impl Ledger {
         self.withdrawals.entry(slot).or_default().push((validator, gwei));
         if self.withdrawals.len() > MAX_KEPT {
             self.withdrawals.pop_first();
-        }
-    }
-}
-
-/// Rewards of a validator with 32 ether, in Gwei.
-pub(super) struct Rates {
-    attestation: i64,
-    /// Parts of the attestation's reward.
-    pub(super) source: i64,
-    pub(super) target: i64,
-    pub(super) head: i64,
-    penalty: i64,
-    sync_message: i64,
-    block: i64,
-}
-
-impl Rates {
-    pub(super) fn of(chain: &Chain) -> Self {
-        let spec = chain.spec();
-        let total = STAKE.saturating_mul(chain.active().max(1));
-        let base = 64 * ETHER / total.isqrt();
-        let in_slot = base.saturating_mul(total / ETHER) / spec.slots_per_epoch();
-        let of = |gwei: u64| i64::try_from(gwei).unwrap_or(i64::MAX);
-        Self {
-            attestation: of(32 * base * (14 + 26 + 14) / 64),
-            source: of(32 * base * 14 / 64),
-            target: of(32 * base * 26 / 64),
-            head: of(32 * base * 14 / 64),
-            penalty: of(32 * base * (14 + 26) / 64),
-            sync_message: of(in_slot * 2 / 64 / spec.preset.sync_committee_size.max(1)),
-            block: of(in_slot * 8 / 64),
         }
     }
 }

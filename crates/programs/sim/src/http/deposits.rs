@@ -43,7 +43,7 @@ struct Entry {
 /// Deposit in the queue.
 #[derive(Clone, Debug)]
 pub(super) struct PendingDeposit {
-    pubkey: ValidatorPubkey,
+    pub(super) pubkey: ValidatorPubkey,
     credentials: Root,
     amount: u64,
     signature: SignatureBytes,
@@ -61,6 +61,38 @@ impl PendingDeposit {
         slot: Slot,
     ) -> Self {
         Self { pubkey, credentials, amount, signature, slot, from: Epoch::new(0) }
+    }
+
+    /// Entry of the queue in the beacon API.
+    fn entry(&self) -> Value {
+        json!({
+            "pubkey": self.pubkey,
+            "withdrawal_credentials": self.credentials,
+            "amount": self.amount.to_string(),
+            "signature": self.signature,
+            "slot": self.slot,
+        })
+    }
+
+    /// Data of its `DepositEvent`, as the deposit with this number.
+    pub(super) fn event(&self, number: u64) -> Vec<u8> {
+        let word = |value: usize| [&[0; 24][..], &(value as u64).to_be_bytes()].concat();
+        let fields: [&[u8]; 5] = [
+            self.pubkey.as_bytes(),
+            self.credentials.as_bytes(),
+            &self.amount.to_le_bytes(),
+            self.signature.as_bytes(),
+            &number.to_le_bytes(),
+        ];
+        let mut offsets = Vec::new();
+        let mut values = Vec::new();
+        for field in fields {
+            offsets.extend(word(32 * fields.len() + values.len()));
+            values.extend(word(field.len()));
+            values.extend_from_slice(field);
+            values.resize(values.len().next_multiple_of(32), 0);
+        }
+        [offsets, values].concat()
     }
 }
 
@@ -81,6 +113,10 @@ struct Queue {
     /// Validators that differ from the default. `None` until the chain knows them.
     validators: BTreeMap<ValidatorPubkey, Option<StakedValidator>>,
     waiting: Vec<PendingDeposit>,
+    /// Deposits that have left the queue, with the epoch of that.
+    applied: Vec<(PendingDeposit, Epoch)>,
+    /// `None`: [`ACTIVE_AFTER`].
+    active_after: Option<u64>,
     /// Number of changes from outside. All others happen at the start of an epoch.
     changes: u64,
     /// Whether the beacon node lacks the route for pending deposits.
@@ -145,6 +181,22 @@ impl Deposits {
         queue.waiting.extend((excess > 0).then_some(PendingDeposit { from: epoch.next(), ..deposit }));
     }
 
+    /// Sets the epochs between the full stake and the first duty.
+    pub(super) fn activate_after(&self, epochs: u64) {
+        self.lock().active_after = Some(epochs);
+    }
+
+    /// The queue in the state of a past slot, as in the beacon API.
+    pub(super) fn queue_at(&self, slot: Slot, spec: &ChainSpec) -> Value {
+        let epoch = spec.epoch_of(slot);
+        let queue = self.lock();
+        let applied_later = queue.applied.iter().filter(|(_, applied)| *applied > epoch);
+        let all = applied_later.map(|(deposit, _)| deposit).chain(&queue.waiting);
+        all.filter(|deposit| deposit.slot <= slot && deposit.from <= epoch.next())
+            .map(PendingDeposit::entry)
+            .collect()
+    }
+
     /// Hides pending deposits from the beacon API, as before Electra.
     pub fn hide(&self) {
         self.lock().is_hidden = true;
@@ -198,6 +250,7 @@ impl Queue {
             self.waiting.drain(..).partition(|deposit| deposit.slot <= final_until && deposit.from <= now);
         self.waiting = waiting;
         for deposit in due {
+            self.applied.push((deposit.clone(), now));
             let validator = self.validators.entry(deposit.pubkey).or_insert(Some(FROM_THE_START));
             let staked = match validator {
                 Some(staked) => staked,
@@ -211,7 +264,7 @@ impl Queue {
             };
             staked.balance = staked.balance.saturating_add(deposit.amount);
             if staked.balance >= ACTIVATES {
-                staked.active_from.get_or_insert(now.saturating_add(ACTIVE_AFTER));
+                staked.active_from.get_or_insert(now.saturating_add(self.active_after.unwrap_or(ACTIVE_AFTER)));
             }
         }
     }
@@ -251,17 +304,8 @@ async fn pending(State(chain): State<SharedChain>) -> Response {
         return refuse(StatusCode::NOT_FOUND, "the simulated beacon node has no such route");
     }
     queue.advance(&spec, head);
-    let entry = |deposit: &PendingDeposit| {
-        json!({
-            "pubkey": deposit.pubkey,
-            "withdrawal_credentials": deposit.credentials,
-            "amount": deposit.amount.to_string(),
-            "signature": deposit.signature,
-            "slot": deposit.slot,
-        })
-    };
     let known = queue.waiting.iter().filter(|deposit| stalled.is_none_or(|head| deposit.slot <= head));
-    data(known.map(entry).collect::<Value>())
+    data(known.map(PendingDeposit::entry).collect::<Value>())
 }
 
 async fn header(

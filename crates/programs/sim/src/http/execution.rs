@@ -23,7 +23,7 @@ pub const DEPOSIT_CONTRACT: ExecutionAddress =
 /// Id of a chain that imitates no public network.
 pub const CHAIN_ID: u64 = 3_735_928;
 pub(super) const PATH: &str = "/execution";
-const GWEI: u128 = 1_000_000_000;
+pub(super) const GWEI: u128 = 1_000_000_000;
 
 pub(super) fn chain_id(spec: &ChainSpec) -> u64 {
     let genesis = spec.forks.forks().first().map(|fork| fork.version);
@@ -53,7 +53,7 @@ impl SharedChain {
 }
 
 /// Reads a call of `deposit(bytes,bytes,bytes,bytes32)`, with the checks of the contract.
-fn deposit(value_wei: u128, data: &[u8], slot: Slot) -> Option<PendingDeposit> {
+pub(super) fn deposit(value_wei: u128, data: &[u8], slot: Slot) -> Option<PendingDeposit> {
     let arguments = data.strip_prefix(&[0x22, 0x89, 0x51, 0x18])?;
     let number = |at: usize| {
         let low = arguments.get(at..)?.first_chunk::<32>()?.strip_prefix(&[0; 30])?;
@@ -90,16 +90,19 @@ pub(super) fn router() -> Router<SharedChain> {
 }
 
 async fn call(State(shared): State<SharedChain>, Json(request): Json<Value>) -> Json<Value> {
-    let spec = shared.lock().spec().clone();
-    let result = other_logs(&request, &shared.lock().logs);
-    let result = result.or_else(|| {
-        shared.balances().with_contracts(|contracts, head| answer(&request, &spec, contracts, head))
-    });
-    let (name, value) = match result {
-        Some(result) => ("result", result),
+    let (name, value) = match shared.answer_wallet(&request).or_else(|| read(&shared, &request).map(Ok)) {
+        Some(Ok(result)) => ("result", result),
+        Some(Err(refusal)) => ("error", json!({ "code": -32_003, "message": refusal.to_string() })),
         None => ("error", json!({ "code": -32_601, "message": "the simulated client has no such call" })),
     };
     Json(json!({ "jsonrpc": "2.0", "id": request.get("id"), name: value }))
+}
+
+fn read(shared: &SharedChain, request: &Value) -> Option<Value> {
+    let spec = shared.lock().spec().clone();
+    let result = other_logs(request, &shared.lock().logs);
+    result
+        .or_else(|| shared.balances().with_contracts(|contracts, head| answer(request, &spec, contracts, head)))
 }
 
 /// Answer to a request for the events of another contract. `None`: it is no such request.
@@ -110,12 +113,18 @@ fn other_logs(request: &Value, all: &[ContractLog]) -> Option<Value> {
     let blocks = block("fromBlock")?..=block("toBlock")?;
     let mut logs = all.iter().filter(|log| log.contract == contract).peekable();
     logs.peek()?;
-    Some(Value::from_iter(logs.filter(|log| blocks.contains(&log.block.number)).map(|log| {
-        json!({
-            "address": contract, "topics": log.topics, "data": format!("0x{}", hex::encode(&log.data)),
-            "blockNumber": format!("{:#x}", log.block.number), "blockHash": log.block.hash, "logIndex": format!("{:#x}", log.index),
-        })
-    })))
+    Some(Value::from_iter(logs.filter(|log| blocks.contains(&log.block.number)).map(log_entry)))
+}
+
+pub(super) fn log_entry(log: &ContractLog) -> Value {
+    json!({
+        "address": log.contract,
+        "topics": log.topics,
+        "data": format!("0x{}", hex::encode(&log.data)),
+        "blockNumber": format!("{:#x}", log.block.number),
+        "blockHash": log.block.hash,
+        "logIndex": format!("{:#x}", log.index),
+    })
 }
 
 fn answer(request: &Value, spec: &ChainSpec, contracts: &Contracts, head: Slot) -> Option<Value> {

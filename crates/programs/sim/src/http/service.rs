@@ -139,6 +139,9 @@ async fn submit_exit(
     if chain.balances().with_state(|state| state.withdrawals.iter().any(|it| it.validator_index == validator)) {
         return refuse(StatusCode::BAD_REQUEST, &Rejection::PendingWithdrawal(validator).to_string());
     }
+    if chain.is_too_young(validator) {
+        return refuse(StatusCode::BAD_REQUEST, "the validator has not been active long enough");
+    }
     match chain.lock().submit_exit(&exit) {
         Ok(()) => StatusCode::OK.into_response(),
         Err(rejection) => refuse(StatusCode::BAD_REQUEST, &rejection.to_string()),

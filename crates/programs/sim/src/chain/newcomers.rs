@@ -1,0 +1,32 @@
+//! Validators that come after genesis. They attest only between their activation and their exit.
+
+use std::ops::Range;
+
+use hearth_crypto::PublicKey;
+use hearth_types::{Epoch, ValidatorIndex, ValidatorPubkey};
+
+use super::Chain;
+
+impl Chain {
+    /// Gives a new key the next index, without duties. Bytes that are no key get none.
+    pub(crate) fn admit(&mut self, pubkey: ValidatorPubkey) {
+        let Ok(key) = PublicKey::from_bytes(pubkey.as_bytes()) else { return };
+        let index = ValidatorIndex::new(self.validators.len() as u64);
+        self.validators.push(key);
+        self.pubkeys.push(pubkey);
+        self.indexes.insert(pubkey, index);
+        self.assign_duties(index, Epoch::FAR_FUTURE..Epoch::FAR_FUTURE);
+    }
+
+    pub(crate) fn newcomers(&self) -> Vec<ValidatorIndex> {
+        self.newcomers.keys().copied().collect()
+    }
+
+    pub(crate) fn assign_duties(&mut self, newcomer: ValidatorIndex, epochs: Range<Epoch>) {
+        self.newcomers.insert(newcomer, epochs);
+    }
+
+    pub(crate) fn has_duties(&self, validator: ValidatorIndex, epoch: Epoch) -> bool {
+        self.newcomers.get(&validator).is_none_or(|epochs| epochs.contains(&epoch))
+    }
+}

@@ -1,0 +1,96 @@
+//! Chain of a rehearsal. Its validators come from the deposits of a practice wallet.
+//!
+//! Its amounts are those of Mainnet, and its waits take seconds. A node reads both from the spec, as on any chain.
+
+#[cfg(test)]
+mod tests;
+mod wallet;
+
+use axum::Router;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use axum::routing::get;
+use hearth_types::{ChainSpec, Slot, ValidatorIndex};
+use serde_json::json;
+pub(super) use wallet::Wallet;
+pub use wallet::{PaymentError, WALLET};
+
+use super::{SharedChain, data, refuse};
+use crate::chain::Chain;
+use crate::requests::Constants;
+
+/// Length of a slot. It has room for a second round of consensus.
+pub const SLOT_MS: u64 = 3_000;
+/// Slots in an epoch.
+pub const SLOTS_PER_EPOCH: u64 = 1;
+
+const ETHER: u64 = 1_000_000_000;
+/// With less, a node would get the duties of an epoch before an exit removes them.
+const SEED_LOOKAHEAD: u64 = 2;
+/// Epochs in which a validator with its full stake becomes eligible, and that becomes final. Source: consensus-specs,
+/// electra/beacon-chain.md, `process_registry_updates`.
+const ELIGIBLE_AFTER: u64 = 2;
+/// A cluster ends up to two of these periods after its last exit.
+const SYNC_COMMITTEE_EPOCHS: u64 = 4;
+/// Validators of others in each committee, and the late ones among them.
+const OTHERS: u64 = 64;
+const LATE_OTHERS: u64 = 1;
+
+impl SharedChain {
+    /// Creates a practice chain. The pace of `spec` should be [`SLOT_MS`] and [`SLOTS_PER_EPOCH`].
+    pub fn practice(mut spec: ChainSpec) -> Self {
+        spec.preset.sync_committee_epochs = SYNC_COMMITTEE_EPOCHS;
+        let delay = 1 + SEED_LOOKAHEAD;
+        let chain = Chain::new(spec, Vec::new())
+            .with_network(OTHERS, LATE_OTHERS)
+            .with_exit_delay(delay)
+            .with_mainnet_amounts();
+        let shared = Self { wallet: Some(Wallet::default()), ..Self::new(chain) };
+        shared.deposits.activate_after(ELIGIBLE_AFTER + delay);
+        shared.balances.set_constants(Constants {
+            shard_committee_period: 4,
+            max_seed_lookahead: SEED_LOOKAHEAD,
+            // As on Mainnet, a request is final while it still waits in its queue.
+            withdrawability_delay: 6,
+            // The largest validator passes each queue in one epoch.
+            min_churn: 4_096 * ETHER,
+            max_exit_churn: 2_048 * ETHER,
+            ..Constants::default()
+        });
+        shared
+    }
+
+    const fn is_practice(&self) -> bool {
+        self.wallet.is_some()
+    }
+
+    /// Whether a voluntary exit comes too early. Other chains take it from genesis on.
+    pub(super) fn is_too_young(&self, index: ValidatorIndex) -> bool {
+        let period = self.balances.with_state(|state| state.constants.shard_committee_period);
+        let first = self.validator(index).map(|validator| validator.activation_epoch.saturating_add(period));
+        let chain = self.lock();
+        self.is_practice() && first.is_none_or(|first| chain.spec().epoch_of(chain.head()) < first)
+    }
+}
+
+/// Routes for the queues of past states. On other chains, a node shows that it works without them.
+pub(super) fn router(chain: &SharedChain) -> Router<SharedChain> {
+    if !chain.is_practice() {
+        return Router::new();
+    }
+    Router::new()
+        .route("/eth/v1/beacon/states/{slot}/pending_deposits", get(deposits_at))
+        .route("/eth/v1/beacon/states/{slot}/pending_partial_withdrawals", get(withdrawals_at))
+}
+
+async fn deposits_at(State(chain): State<SharedChain>, Path(slot): Path<Slot>) -> Response {
+    data(chain.deposits.queue_at(slot, chain.lock().spec()))
+}
+
+async fn withdrawals_at(State(chain): State<SharedChain>, Path(slot): Path<Slot>) -> Response {
+    match chain.balances.withdrawal_queue(slot) {
+        Some(queue) => data(json!(queue)),
+        None => refuse(StatusCode::NOT_FOUND, "the simulated beacon node has no such state"),
+    }
+}

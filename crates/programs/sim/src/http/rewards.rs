@@ -1,0 +1,43 @@
+//! Route for the rewards of attestations.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use axum::extract::{Json, Path, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use hearth_types::{Epoch, Gwei, ValidatorIndex};
+use serde_json::json;
+
+use super::{SharedChain, data, refuse};
+use crate::chain::Rates;
+
+const STAKE: Gwei = Gwei::new(32_000_000_000);
+
+/// Rewards are known after the end of the next epoch.
+pub(super) async fn of_attestations(
+    State(chain): State<SharedChain>,
+    Path(epoch): Path<Epoch>,
+    Json(asked): Json<Vec<ValidatorIndex>>,
+) -> Response {
+    let stakes: BTreeMap<ValidatorIndex, Gwei> = chain.balances.with_state(|state| {
+        state.validators.iter().map(|(index, it)| (*index, it.effective_balance)).collect()
+    });
+    let chain = chain.lock();
+    if chain.spec().epoch_of(chain.head()) < epoch.next().next() {
+        return refuse(StatusCode::NOT_FOUND, "the rewards of this epoch are not known yet");
+    }
+
+    let rates = Rates::of(&chain);
+    let row = |name: &str, id: u64, stake, has_attested| {
+        let reward = rates.attestation(stake, has_attested);
+        let [source, target, head] = [reward.source, reward.target, reward.head].map(|gwei| gwei.to_string());
+        json!({ name: id.to_string(), "source": source, "target": target, "head": head, "inactivity": "0" })
+    };
+    let of_each = asked.into_iter().filter(|index| chain.duty(*index, epoch).is_some()).map(|index| {
+        let stake = stakes.get(&index).copied().unwrap_or(STAKE);
+        row("validator_index", index.get(), stake, chain.has_attested(index, epoch))
+    });
+    let distinct = BTreeSet::from_iter(stakes.values().copied().chain([STAKE]));
+    let ideal = distinct.into_iter().map(|stake| row("effective_balance", stake.get(), stake, true));
+    data(json!({ "ideal_rewards": Vec::from_iter(ideal), "total_rewards": Vec::from_iter(of_each) }))
+}
