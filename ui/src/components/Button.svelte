@@ -49,7 +49,7 @@
     padding: 0 var(--space-4);
     border: 1px solid var(--border-strong);
     border-radius: var(--radius-input);
-    background: var(--surface);
+    background: transparent;
     color: var(--text);
     font-weight: 600;
     transition:
@@ -97,5 +97,9 @@
     color: var(--text-muted);
     cursor: default;
     text-decoration: none;
+  }
+  /* The main button can be found before its form is complete. */
+  button.first[aria-disabled="true"] {
+    background: var(--accent-soft);
   }
 </style>

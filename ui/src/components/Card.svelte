@@ -1,29 +1,47 @@
 <script lang="ts">
   import type { Snippet } from "svelte";
 
+  import Fold from "./Fold.svelte";
+  import { useFoldList } from "./folds";
+
+  /** Part of a screen. The main part has a box. The others are `quiet`, or inside `Folds`. */
   let {
     title,
     aside,
     flush = false,
+    quiet = false,
+    value,
+    opens = false,
     children,
   }: {
     title?: string | undefined;
     aside?: Snippet;
     flush?: boolean;
+    /** Whether it has no box. */
+    quiet?: boolean;
+    /** Current setting, shown while it is folded. */
+    value?: string | undefined;
+    /** Whether it unfolds by itself, because the user has to act. */
+    opens?: boolean;
     children: Snippet;
   } = $props();
   const id = $props.id();
+  const list = useFoldList();
 </script>
 
-<section class:flush aria-labelledby={title === undefined ? undefined : id}>
-  {#if title !== undefined}
-    <header>
-      <h2 {id}>{title}</h2>
-      {@render aside?.()}
-    </header>
-  {/if}
-  {@render children()}
-</section>
+{#if list !== undefined && title !== undefined}
+  <Fold {title} {value} {opens} {list}>{@render aside?.()}{@render children()}</Fold>
+{:else}
+  <section class:flush class:quiet aria-labelledby={title === undefined ? undefined : id}>
+    {#if title !== undefined}
+      <header>
+        <h2 {id}>{title}</h2>
+        {@render aside?.()}
+      </header>
+    {/if}
+    {@render children()}
+  </section>
+{/if}
 
 <style>
   section {
@@ -33,6 +51,22 @@
     border-radius: var(--radius-card);
     background: var(--surface);
     --behind: var(--surface);
+  }
+  .quiet {
+    padding: var(--space-2) 0 0;
+    border: 0;
+    background: none;
+    --behind: inherit;
+  }
+  h2 {
+    font-size: var(--size-3);
+  }
+  .quiet h2 {
+    font: inherit;
+    font-weight: 600;
+  }
+  .quiet header {
+    margin-bottom: var(--space-2);
   }
   .flush {
     padding-inline: 0;

@@ -6,16 +6,19 @@
     title,
     sentence,
     more,
+    answers = false,
     children,
   }: {
     title: string;
     sentence?: string | undefined;
     more?: string | null;
+    /** Whether the sentence is the answer that people come for. It then stands out in place of the name. */
+    answers?: boolean;
     children?: Snippet;
   } = $props();
 </script>
 
-<div class="head">
+<div class="head" class:answers>
   <div class="words">
     <h1 tabindex="-1">{title}</h1>
     {#if sentence !== undefined}
@@ -52,5 +55,16 @@
   }
   .sentence {
     font-size: var(--size-3);
+  }
+  .answers h1 {
+    color: var(--text-muted);
+    font: inherit;
+    font-weight: 600;
+  }
+  .answers .sentence {
+    font-family: var(--font-head);
+    font-size: var(--size-5);
+    font-weight: 500;
+    line-height: 1.25;
   }
 </style>

@@ -42,6 +42,7 @@
   fieldset {
     display: inline-flex;
     flex-wrap: wrap;
+    width: fit-content;
     min-width: 0;
     margin: 0;
     padding: 2px;

@@ -1,13 +1,14 @@
 <script lang="ts" module>
-  export type ShapeName = "full" | "half" | "crossed" | "hollow" | "question";
+  /** Good, limited, failing, gone, not done so far, unknown. */
+  export type ShapeName = "full" | "half" | "crossed" | "hollow" | "pending" | "question";
 </script>
 
 <script lang="ts">
-  /** State icon that is distinct without color. */
+  /** State icon that is distinct without color. Each shape has one color on all screens. */
   let { shape, size = 16 }: { shape: ShapeName; size?: number } = $props();
 </script>
 
-<svg width={size} height={size} viewBox="0 0 16 16" aria-hidden="true">
+<svg class={shape} width={size} height={size} viewBox="0 0 16 16" aria-hidden="true">
   {#if shape === "full"}
     <circle class="solid" cx="8" cy="8" r="6" />
   {:else if shape === "half"}
@@ -18,6 +19,8 @@
     <path class="line" d="M4.6 11.4l6.8-6.8" />
   {:else if shape === "hollow"}
     <circle class="line dashed" cx="8" cy="8" r="5.25" />
+  {:else if shape === "pending"}
+    <circle class="line" cx="8" cy="8" r="5.25" />
   {:else}
     <path class="line" d="M5.4 5.6a2.7 2.7 0 1 1 3.9 2.4c-.9.5-1.3 1-1.3 1.9" />
     <circle class="solid" cx="8" cy="12.8" r="1.1" />
@@ -27,6 +30,20 @@
 <style>
   svg {
     flex: none;
+  }
+  .full {
+    color: var(--ok);
+  }
+  .half {
+    color: var(--warn);
+  }
+  .crossed,
+  .hollow {
+    color: var(--bad);
+  }
+  .pending,
+  .question {
+    color: var(--ash);
   }
   .solid {
     fill: currentColor;

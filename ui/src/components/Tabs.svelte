@@ -23,13 +23,6 @@
     line-height: 1.75rem;
     text-decoration: none;
   }
-  /* Ten tabs then fit into one line of the default window. */
-  nav:has(> :nth-child(10)) {
-    column-gap: 2px;
-  }
-  nav:has(> :nth-child(10)) a {
-    padding-inline: var(--space-2);
-  }
   a:hover {
     background: var(--surface-2);
     color: var(--text);

@@ -13,6 +13,7 @@
     kind = "text",
     autocomplete = "off",
     mono = false,
+    required = false,
     choose,
     onchange,
     value = $bindable(),
@@ -24,6 +25,8 @@
     autocomplete?: HTMLInputAttributes["autocomplete"];
     /** Monospace font, for paths and addresses. */
     mono?: boolean;
+    /** Whether the main button of the screen needs it. */
+    required?: boolean;
     /** File dialog to offer, in the desktop app. */
     choose?: PathChoice;
     /** Called after Enter, after leaving a changed field, and after the file dialog. */
@@ -48,6 +51,7 @@
       class={{ mono }}
       spellcheck="false"
       {autocomplete}
+      {required}
       aria-describedby={hint === null ? undefined : `${id}-hint`}
       onchange={() => onchange?.()}
       bind:value

@@ -9,7 +9,7 @@ export type Route =
   | ClusterRoute
   | { name: "health"; cluster: string | null }
   | { name: "setup"; step: string }
-  | { name: "settings"; tab: SettingsTab }
+  | { name: "settings"; tab: SettingsTab; part?: SettingsPart }
   | { name: "about" }
   | { name: "logs"; slot: string | null }
   | { name: "report" }
@@ -89,8 +89,22 @@ export function dutiesOf(cluster: string | null, rest: Partial<DutiesRoute> = {}
 /** Duty in an address. */
 export type DutyPlace = { slot: string; kind: DutyKind };
 
-export const SETTINGS_TABS = ["general", "node", "clients", "checks", "alerts", "privacy", "advanced"] as const;
+export const SETTINGS_TABS = ["node", "clients", "alerts", "privacy", "general"] as const;
 export type SettingsTab = (typeof SETTINGS_TABS)[number];
+
+/** Folded parts of the settings that a link can open. */
+const SETTINGS_PARTS = [
+  "beacons",
+  "name",
+  "running",
+  "reach",
+  "advanced",
+  "disclosure",
+  "hosts",
+  "explain",
+  "obol-api",
+] as const;
+export type SettingsPart = (typeof SETTINGS_PARTS)[number];
 
 /** Pages about SSV Network, in their order. Without one in the address, the latest one opens. */
 export const SSV_STEPS = ["operators", "keys", "shares", "register", "watch"] as const;
@@ -177,10 +191,13 @@ export function parseRoute(hash: string): Route {
       break;
     }
     case "settings": {
-      // An older address. The passwords of the key shares are on that page.
+      // Older addresses lead to the page that has their content.
       if (second === "security") return { name: "shares", cluster: null };
+      if (second === "checks") return { name: "settings", tab: "node" };
+      if (second === "advanced") return { name: "settings", tab: "node", part: second };
+      const part = SETTINGS_PARTS.find((known) => known === third);
       const tab = SETTINGS_TABS.find((known) => known === (second ?? "general"));
-      if (tab !== undefined) return { name: "settings", tab };
+      if (tab !== undefined) return { name: "settings", tab, ...(part && { part }) };
       break;
     }
     default:
@@ -252,7 +269,7 @@ export function href(route: Route): string {
     case "setup":
       return `#/setup/${at(route.step)}`;
     case "settings":
-      return `#/settings/${route.tab}`;
+      return route.part === undefined ? `#/settings/${route.tab}` : `#/settings/${route.tab}/${route.part}`;
     case "ssv":
       return route.page === null ? "#/ssv" : `#/ssv/${route.page}`;
     case "join":

@@ -3,10 +3,9 @@ import { Query } from "./query.svelte";
 
 export const DAY_MS = 86_400_000;
 
-/** The last days of UTC, with today, as the time of a plot. */
-export function lastDays(days: number, nowMs: number): { from: number; until: number; stepMs: number } {
-  const until = nowMs - (nowMs % DAY_MS) + DAY_MS;
-  return { from: until - days * DAY_MS, until, stepMs: DAY_MS };
+/** Start of the last days of UTC, which include today. */
+export function startOfLastDays(days: number, nowMs: number): number {
+  return nowMs - (nowMs % DAY_MS) - (days - 1) * DAY_MS;
 }
 
 /** Trends of a cluster, loaded again each minute. */

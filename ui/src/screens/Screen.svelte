@@ -6,11 +6,9 @@
   import { hasPage } from "../model/features";
   import { isOnlyOperator, ownPart, listsAllDuties, withoutCustomers } from "../model/own-part";
   import { clusterOf, needsCluster } from "../shell/places";
-  import About from "./About.svelte";
   import RestoreBackup from "./import/RestoreBackup.svelte";
   import ImportCharon from "./import/ImportCharon.svelte";
   import Charter from "./charter/Charter.svelte";
-  import Clients from "./clients/Clients.svelte";
   import Cluster from "./cluster/Cluster.svelte";
   import Clusters from "./Clusters.svelte";
   import Deposit from "./deposit/Deposit.svelte";
@@ -25,6 +23,7 @@
   import Forming from "./forming/Forming.svelte";
   import Join from "./forming/Join.svelte";
   import Plan from "./forming/Plan.svelte";
+  import General from "./General.svelte";
   import Glossary from "./glossary/Glossary.svelte";
   import Health from "./health/Health.svelte";
   import ChangeKeys from "./keys/ChangeKeys.svelte";
@@ -123,7 +122,7 @@
 {:else if route.name === "health"}
   <Health cluster={route.cluster} />
 {:else if route.name === "settings"}
-  {#if route.tab === "clients"}<Clients />{:else}<Settings tab={route.tab} />{/if}
+  <Settings {route} />
 {:else if route.name === "setup"}
   <Setup step={route.step} />
 {:else if route.name === "bring-back"}
@@ -145,7 +144,7 @@
 {:else if route.name === "ssv-operator"}
   <SsvOperator />
 {:else if route.name === "about"}
-  <About />
+  <General />
 {:else if route.name === "logs"}
   {#key route.slot}<Logs about={route.slot} />{/key}
 {:else if route.name === "report"}

@@ -1,13 +1,14 @@
 <script lang="ts">
   import Button from "../components/Button.svelte";
-  import Card from "../components/Card.svelte";
+  import Folds from "../components/Folds.svelte";
   import Head from "../components/Head.svelte";
-  import Segmented from "../components/Segmented.svelte";
   import { t } from "../lib/messages";
-  import type { SettingsTab } from "../lib/router";
+  import type { Route, SettingsPart } from "../lib/router";
   import { unreachable } from "../lib/unreachable";
   import { useApp } from "../model/app.svelte";
+  import Clients from "./clients/Clients.svelte";
   import DisclosureCards from "./disclosure/DisclosureCards.svelte";
+  import General from "./General.svelte";
   import Beacons from "./health/Beacons.svelte";
   import Checks from "./health/Checks.svelte";
   import Advanced from "./node/Advanced.svelte";
@@ -23,103 +24,62 @@
   import Ports from "./node/Ports.svelte";
   import TimeServers from "./node/TimeServers.svelte";
 
-  let { tab }: { tab: Exclude<SettingsTab, "clients"> } = $props();
+  /** A tab of the settings. */
+  let { route }: { route: Extract<Route, { name: "settings" }> } = $props();
   const app = useApp();
   const { node, preferences } = app;
   /** While the node opens its clusters, it has not listed its beacon nodes. The view then looks as if there were none. */
   const opens = $derived(node.isAwaited(null));
+
+  const TITLES: Record<SettingsPart, readonly string[]> = {
+    beacons: [t("beaconChoice.title")],
+    name: [t("nameChoice.title")],
+    running: [t("running.title")],
+    reach: [t("ports.title")],
+    advanced: [t("blocks.title"), t("advanced.files"), t("metrics.title")],
+    disclosure: [t("disclosure.title")],
+    hosts: [t("hosts.title")],
+    explain: [t("explained.setting")],
+    "obol-api": [t("obolApi.title")],
+  };
+  const linked = $derived(route.part === undefined ? [] : TITLES[route.part]);
 </script>
 
-<Head
-  title={t(`settings.tab.${tab}`)}
-  sentence={tab === "general" ? t("settings.sentence") : undefined}
-  more={tab === "node" ? node.restart : null}
->
-  {#if tab === "node"}
+{#if route.tab === "node"}
+  <Head title={t("settings.tab.node")} more={node.restart}>
     <div class="buttons gap-2">
       <Button small onclick={() => (app.dialog = "restart")}>{t("restart.open")}</Button>
       <Button small onclick={() => (app.dialog = "stop")}>{t("stop.open")}</Button>
     </div>
-  {/if}
-</Head>
-{#if tab === "node"}
-  <div class="stack gap-4"><BeaconChoice /><NameChoice /><ExecutionClient /><Ports /><KeepRunning /></div>
-{:else if tab === "checks"}
-  <div class="stack gap-4">
-    {#if node.view !== null && !opens}<Beacons
-        beacons={node.view.beacons}
-        stale={node.stale}
-        technical={preferences.technical}
-      />{/if}
+  </Head>
+  <div class="stack gap-2">
     <Checks
       checks={(node.view?.checks ?? []).filter(({ measured }) => !opens || measured.check !== "beacon_node")}
       stale={node.stale}
     />
+    <Folds {linked}>
+      <BeaconChoice />
+      {#if node.view !== null && node.view.beacons.length > 0}
+        <Beacons beacons={node.view.beacons} stale={node.stale} technical={preferences.technical} />
+      {/if}
+      <ExecutionClient />
+      <KeepRunning />
+      <NameChoice />
+      <Ports />
+      <Advanced />
+    </Folds>
   </div>
-{:else if tab === "alerts"}
-  <div class="stack gap-4"><Channels /><Contacts /></div>
-{:else if tab === "privacy"}
-  <div class="stack gap-4"><DisclosureCards /><TimeServers /><ExplorerChoice /><ExplainDuties /><ObolApi /></div>
-{:else if tab === "general"}
-  <Card>
-    <div class="rows">
-      <div>
-        <p><strong>{t("settings.theme")}</strong><br /><span class="muted">{t("settings.themeText")}</span></p>
-        <Segmented
-          legend={t("settings.theme")}
-          value={preferences.theme}
-          options={[
-            { value: "system", label: t("settings.system") },
-            { value: "light", label: t("settings.light") },
-            { value: "dark", label: t("settings.dark") },
-          ]}
-          onchange={(theme) => (preferences.theme = theme)}
-        />
-      </div>
-      <div>
-        <p><strong>{t("settings.motion")}</strong><br /><span class="muted">{t("settings.motionText")}</span></p>
-        <Segmented
-          legend={t("settings.motion")}
-          value={preferences.motion}
-          options={[
-            { value: "system", label: t("settings.system") },
-            { value: "less", label: t("settings.lessMotion") },
-          ]}
-          onchange={(motion) => (preferences.motion = motion)}
-        />
-      </div>
-      <div>
-        <p>
-          <strong>{t("settings.technical")}</strong><br /><span class="muted">{t("settings.technicalText")}</span>
-        </p>
-        <Segmented
-          legend={t("settings.technical")}
-          value={preferences.technical ? "on" : "off"}
-          options={[
-            { value: "off", label: t("settings.off") },
-            { value: "on", label: t("settings.on") },
-          ]}
-          onchange={(chosen) => (preferences.technical = chosen === "on")}
-        />
-      </div>
-    </div>
-  </Card>
-{:else if tab === "advanced"}
-  <Advanced />
+{:else if route.tab === "clients"}
+  <Clients />
+{:else if route.tab === "alerts"}
+  <Head title={t("settings.tab.alerts")} />
+  <Channels />
+  <Folds><Contacts /></Folds>
+{:else if route.tab === "privacy"}
+  <Head answers title={t("settings.tab.privacy")} sentence={t("settings.privacy")} />
+  <Folds {linked}><DisclosureCards /><TimeServers /><ExplorerChoice /><ExplainDuties /><ObolApi /></Folds>
+{:else if route.tab === "general"}
+  <General />
 {:else}
-  {unreachable(tab)}
+  {unreachable(route.tab)}
 {/if}
-
-<style>
-  .rows {
-    display: grid;
-    gap: var(--space-5);
-  }
-  .rows > div {
-    display: flex;
-    flex-wrap: wrap;
-    align-items: center;
-    justify-content: space-between;
-    gap: var(--space-3);
-  }
-</style>

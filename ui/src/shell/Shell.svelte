@@ -180,6 +180,7 @@
     height: 100vh;
   }
   main {
+    position: relative;
     min-width: 0;
     padding: var(--space-5) var(--space-6);
     scroll-padding-bottom: 7rem;

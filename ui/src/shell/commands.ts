@@ -19,6 +19,7 @@ export function commands(app: App): PaletteCommand[] {
     },
   });
   const place = (name: string): string => t("palette.goTo", { place: name });
+  const setting = (name: string): string => place(`${t("nav.settings")}, ${name}`);
   const chosen = node.chosen(cluster);
   const applies = ({ route }: { route: Route }): boolean => chosen === null || hasPage(chosen, route.name);
   const ifApplies = (label: string, route: Route): PaletteCommand[] =>
@@ -47,6 +48,9 @@ export function commands(app: App): PaletteCommand[] {
     opens("misses", t("palette.misses"), dutiesOf(cluster, { misses: true })),
     opens("watch", t("watch.title"), { name: "compared", cluster }),
     opens("key-shares", place(t("custody.pictures")), { name: "key-shares" }),
+    opens("checks", setting(t("checks.title")), { name: "settings", tab: "node" }),
+    opens("advanced", setting(t("settings.advanced")), { name: "settings", tab: "node", part: "advanced" }),
+    opens("about", setting(t("nav.about")), { name: "about" }),
     opens("glossary", place(t("glossary.title")), { name: "glossary" }),
     opens("report", t("report.open"), { name: "report" }),
     {

@@ -15,7 +15,7 @@ export type Page = { label: string; route: Route; also?: readonly Route["name"][
 /** Entry of the menu, which opens the first of its pages. */
 export type Section = { label: string; icon: Component<{ size?: number }>; pages: readonly [Page, ...Page[]] };
 
-/** The menu with all tabs, for the selected cluster. A new feature gets a tab, and no entry. */
+/** The menu with all tabs, for the selected cluster. An entry has at most five tabs. */
 export function sections(cluster: string | null): Section[] {
   const of = (name: ClusterRoute["name"], label: string, ...also: Route["name"][]): Page => ({
     label,
@@ -59,6 +59,7 @@ export function sections(cluster: string | null): Section[] {
         of("diversity", t("nav.diversity")),
         of("drills", t("nav.drills")),
         of("charter", t("charter.title")),
+        of("addresses", t("addresses.title")),
       ],
     },
     {
@@ -74,7 +75,11 @@ export function sections(cluster: string | null): Section[] {
     {
       label: t("nav.keys"),
       icon: KeyRound,
-      pages: [of("keys", t("nav.keys")), of("shares", t("keys.title"), "key-shares")],
+      pages: [
+        of("keys", t("nav.keys")),
+        of("shares", t("keys.title"), "key-shares"),
+        of("slashing", t("nav.slashing")),
+      ],
     },
     {
       label: t("nav.settings"),
@@ -82,14 +87,9 @@ export function sections(cluster: string | null): Section[] {
       pages: [
         setting("node"),
         setting("clients"),
-        setting("checks"),
-        of("addresses", t("addresses.title")),
         setting("alerts"),
         setting("privacy"),
-        of("slashing", t("nav.slashing")),
-        setting("general"),
-        setting("advanced"),
-        { label: t("nav.about"), route: { name: "about" }, also: ["glossary"] },
+        { ...setting("general"), also: ["about", "glossary"] },
       ],
     },
   ];

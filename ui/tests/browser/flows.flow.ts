@@ -71,13 +71,13 @@ describe("a user of the window", () => {
       await keyboard.press("Control+k");
       await keyboard.type("about");
       await keyboard.press("Enter");
-      await page.waitForSelector("h1:has-text('About')");
-      expect(await window.focused()).toBe("About");
+      await page.waitForSelector("h1:has-text('General')");
+      expect(await window.focused()).toBe("General");
       await keyboard.press("Control+k");
       await page.waitForSelector("dialog");
       await keyboard.press("Escape");
       await page.waitForSelector("dialog", { state: "detached" });
-      expect(await window.focused()).toBe("About");
+      expect(await window.focused()).toBe("General");
     }));
 
   test("can stop the node only after ticking every statement", () =>
@@ -152,6 +152,7 @@ describe("a user of the window", () => {
   test("imports a signing history only after preview and phrase", () =>
     within({ at: "/slashing" }, async (window) => {
       const { page } = window;
+      await window.unfold("Import slashing protection");
       const path = page.getByLabel("File", { exact: true });
       await path.fill("/home/sam/strange.json");
       await page.click("text=See what it changes");
@@ -178,6 +179,7 @@ describe("a user of the window", () => {
   test("exports the signing history, but not over another file", () =>
     within({ at: "/slashing" }, async (window) => {
       const { page } = window;
+      await window.unfold("Export slashing protection");
       await page.getByLabel("Save as", { exact: true }).fill("/home/sam/taken.json");
       await page.click("text=Save file");
       await page.waitForSelector("[role=alert]:has-text('never overwritten')");
@@ -233,6 +235,7 @@ describe("a user of the window", () => {
       await window.act("lose");
       await page.click("main >> text=Alerts");
       await page.click("main >> text=Node");
+      await window.unfold("Your beacon nodes");
       await nodes.getByText("The state is unknown until the node responds.").waitFor();
       await window.act("return");
       await nodes.getByText("used first").waitFor();
@@ -451,7 +454,7 @@ describe("a user of the window", () => {
     }));
 
   test("names the node, but not with a name that is too long", () =>
-    within({ at: "/settings/node" }, async (window) => {
+    within({ at: "/settings/node/name" }, async (window) => {
       const { page } = window;
       const name = page.getByLabel("Name", { exact: true });
       await name.fill("é".repeat(17));
@@ -462,7 +465,7 @@ describe("a user of the window", () => {
     }));
 
   test("uses the relays of Obol after one click", () =>
-    within({ at: "/settings/node" }, async ({ page }) => {
+    within({ at: "/settings/node/reach" }, async ({ page }) => {
       const relays = page.getByLabel("Relays", { exact: true });
       const use = page.locator('button:has-text("Use Obol\'s relays")');
       await use.waitFor();
@@ -509,6 +512,7 @@ describe("a user of the window", () => {
       await page.waitForSelector("text=Saved.");
       expect(await least.inputValue()).toBe("critical");
       await page.click("main >> text=Privacy");
+      await window.unfold("Explain missed duties together");
       const never = page
         .getByRole("region", { name: "Explain missed duties together" })
         .getByLabel("Never", { exact: true });
@@ -549,8 +553,10 @@ describe("a user of the window", () => {
       await card.getByText("Muted", { exact: true }).waitFor();
       await window.page.click("nav >> text=Settings");
       await window.page.click("main >> text=Alerts");
+      await window.unfold("Muted kinds");
       await window.page.click("text=Unmute: Beacon node not working");
       await window.page.waitForSelector("text=Nothing is muted.");
+      await window.unfold("Daily digest");
       await window.page.click("text=Turn the digest off");
       await window.page.waitForSelector("text=The digest is off.");
     }));
@@ -564,9 +570,9 @@ describe("a user of the window", () => {
       await address.fill("127.0.0.1:3620");
       await window.page.getByLabel("Save (Address)").click();
       await window.page.waitForSelector("text=Set to http://127.0.0.1:3620/metrics.");
-      await window.page.click("text=Turn off");
+      await window.page.getByRole("region", { name: "Metrics" }).getByText("Turn off").click();
       await window.page.waitForSelector("text=Metrics are off.");
-      await window.page.click("main >> text=Node");
+      await window.unfold("How operators reach you");
       await window.page.getByLabel("Addresses to listen on", { exact: true }).fill("0.0.0.0:3999");
       await window.page.getByLabel("Save (Addresses to listen on)").click();
       await window.page.waitForSelector("text=Saved");
@@ -575,6 +581,7 @@ describe("a user of the window", () => {
   test("sets quiet hours over midnight and turns them off", () =>
     within({ at: "/settings/alerts" }, async (window) => {
       const { page } = window;
+      await window.unfold("Quiet hours");
       await page.waitForSelector("text=Quiet hours are off.");
       await page.getByLabel("From", { exact: true }).fill("07:00");
       await page.waitForSelector("text=Choose two different times.");
@@ -594,6 +601,7 @@ describe("a user of the window", () => {
   test("turns the heartbeat on without seeing its secret URL", () =>
     within({ at: "/settings/alerts" }, async (window) => {
       const { page } = window;
+      await window.unfold("Heartbeat");
       await page.waitForSelector("text=The heartbeat is off.");
       await page.getByLabel("Heartbeat URL").fill("https://hc.example/hunter2");
       await page.click("button:has-text('Turn on the heartbeat')");
@@ -623,7 +631,7 @@ describe("a user of the window", () => {
       await page.click("text=Decide…");
       await page.click("button:has-text('Let it sleep')");
       await page.waitForSelector("text=Decide…", { state: "detached" });
-      await page.goto(page.url().replace(/#.*/, "#/settings/node"));
+      await page.goto(page.url().replace(/#.*/, "#/settings/node/running"));
       await page.getByRole("switch", { name: "Keep this computer awake", checked: false }).waitFor();
     }));
 
@@ -711,6 +719,7 @@ describe("a user of the window", () => {
 
   test("sees an obstacle to a drill come and go while the page stays open", () =>
     within({ at: "/drills" }, async (window) => {
+      await window.unfold("Leave for a while");
       const obstacle = window.page.getByText("4 operators must be online.");
       await window.act("maya-dark");
       await window.advance(120_000);
@@ -723,7 +732,7 @@ describe("a user of the window", () => {
     }));
 
   test("sees current facts about the node while the page stays open", () =>
-    within({ at: "/settings/privacy" }, async (window) => {
+    within({ at: "/settings/privacy/disclosure" }, async (window) => {
       const fact = window.page.getByRole("switch", { name: "Unreachable operators" });
       await fact.waitFor();
       await window.act("maya-dark");
@@ -741,7 +750,7 @@ describe("a user of the window", () => {
       await window.advance(1_000);
       await page.waitForSelector("text=Decide…", { state: "detached" });
       await page.evaluate(() => {
-        location.hash = "#/settings/privacy";
+        location.hash = "#/settings/privacy/disclosure";
       });
       await page.getByRole("switch", { name: "Consensus client", checked: true }).waitFor();
       await page.getByRole("switch", { name: "Country", checked: false }).waitFor();
@@ -1209,7 +1218,7 @@ describe("a user of the window", () => {
     }));
 
   test("types an amount with a decimal comma, and sees how it is read", () =>
-    within({ scenario: "queued", at: "/settings/privacy" }, async ({ page }) => {
+    within({ scenario: "queued", at: "/settings/privacy/obol-api" }, async ({ page }) => {
       const api = page.getByRole("region", { name: "Obol's API" });
       await api.getByRole("button", { name: "Turn on" }).click();
       await api.getByText("On: https://api.obol.tech/v1").waitFor();

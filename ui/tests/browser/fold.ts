@@ -26,9 +26,28 @@ export async function foldFaults({ page }: Window, answer: string | undefined): 
   const { isHome, overflow, words, cut } = await main.evaluate(measure);
   return [
     ...(await Promise.all(hidden)).flat(),
+    ...(await main.evaluate(hiddenParts)),
     ...cut.map((table) => `cut off: ${table}`),
     ...(isHome && overflow > 0 ? [`Home scrolls by ${overflow} pixels`] : []),
     ...(isHome && words.length > MAX_WORDS ? [`Home has ${words.length} words: ${words.join(" ")}`] : []),
+  ];
+}
+
+/** Runs in the page. Finds a second main button, and a main button, a required field or the ring's count that is out of view or covered. */
+function hiddenParts(main: HTMLElement): string[] {
+  const shown = (selector: string): Element[] =>
+    [...main.querySelectorAll(selector)].filter((part) => part.checkVisibility());
+  const name = (part: Element): string =>
+    ((part instanceof HTMLInputElement ? part.labels?.[0] : part)?.textContent ?? "").trim();
+  const isHidden = (part: Element): boolean => {
+    const { left, right, top, bottom } = part.getBoundingClientRect();
+    return [top + 2, bottom - 2].some((y) => !part.contains(document.elementFromPoint((left + right) / 2, y)));
+  };
+  const buttons = shown("button.first");
+  const needed = [...buttons, ...shown(":required, .online")];
+  return [
+    ...(buttons.length > 1 ? [`several main buttons: ${buttons.map(name).join(", ")}`] : []),
+    ...needed.filter(isHidden).map((part) => `hidden: ${name(part)}`),
   ];
 }
 

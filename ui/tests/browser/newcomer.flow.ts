@@ -266,7 +266,7 @@ describe("a user without experience", () => {
       await page.getByRole("button", { name: "Use Obol's relays" }).click();
       await page.getByRole("button", { name: "Use Obol's relays" }).waitFor({ state: "detached" });
       await page.getByRole("link", { name: "Update Hearth" }).click();
-      await page.waitForSelector("h1:has-text('About')");
+      await page.waitForSelector("h1:has-text('General')");
     }));
 
   test("reaches the menu at 200 % zoom from the end of a long page", () =>

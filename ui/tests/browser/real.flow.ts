@@ -48,6 +48,7 @@ test.runIf(program !== undefined)(
       await page.click("button:has-text('Test backup')");
       await page.waitForSelector("text=This backup can be restored: 1 key share");
       await page.goto(`http://127.0.0.1:${PORT}/?ws=ws://127.0.0.1:${BRIDGE_PORT}#/settings/checks`);
+      await page.click("summary:has-text('Passed checks')");
       await page.waitForSelector("li:has-text('Disk'):has-text('free')");
       await page.goto(`http://127.0.0.1:${PORT}/?ws=ws://127.0.0.1:${BRIDGE_PORT}#/`);
       await page.waitForSelector("header .state:has-text('3 of 4 operators online')");

@@ -38,6 +38,10 @@ describe("every screen", () => {
         await window.advance(20_000);
         expect(await foldFaults(window, answer), "first screen").toEqual([]);
         for (const what of [click ?? []].flat()) await page.click(what);
+        // The checks below skip content that is folded.
+        await page.evaluate(() => {
+          for (const fold of document.querySelectorAll<HTMLDetailsElement>("main details")) fold.open = true;
+        });
         expect(await findings(window), "axe, light").toEqual([]);
         await page.emulateMedia({ colorScheme: "dark" });
         expect(await findings(window, COLOR_RULES), "axe, dark").toEqual([]);

@@ -105,6 +105,7 @@ describe("a user who looks for a problem", () => {
       await page.evaluate(() => {
         location.hash = "#/settings/privacy";
       });
+      await page.click("summary:has-text('Links to an explorer')");
       await page.click("label:has-text('beaconcha.in')");
       await page.evaluate(() => {
         location.hash = "#/validators";

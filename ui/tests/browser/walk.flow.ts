@@ -52,7 +52,7 @@ const each = (homes: readonly Home[], work: (home: Home) => Promise<unknown>): P
   Promise.all(homes.map(work));
 
 async function addBeacon(home: Home, url: string): Promise<void> {
-  await go(home, "/settings/node");
+  await go(home, "/settings/node/beacons");
   await home.page.getByLabel("Address of a beacon node").fill(url);
   await press(home, "Add");
   await sees(home, "used first");
@@ -159,7 +159,7 @@ test.runIf(program !== undefined)(
       await sees(priya, "Your node has no beacon node, so it performs no duties.");
       await sees(tomas, "Your beacon node follows the network hoodi, but this cluster needs hearth-test.");
       await each([sam, priya, tomas], backUp);
-      await go(tomas, "/settings/node");
+      await go(tomas, "/settings/node/beacons");
       await press(tomas, `Remove ${OTHER}`);
       await sees(tomas, "No beacon node is set.");
       await each([priya, tomas], (friend) => addBeacon(friend, beacon));

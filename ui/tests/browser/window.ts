@@ -146,6 +146,11 @@ export class Window {
     await this.page.mouse.up({ clickCount: 2 });
   }
 
+  /** Opens a folded part of the screen by keyboard. */
+  unfold(title: string): Promise<void> {
+    return this.page.locator("details:not([open]) > summary", { hasText: title }).press("Enter");
+  }
+
   /** Number of calls of a command. */
   asked(command: CommandName): Promise<number> {
     return this.page.evaluate((what) => window.hearthFake?.asked(what) ?? 0, command);

@@ -4,7 +4,7 @@ import { START_MS } from "../../src/backend/fake/clocks";
 import { ETHER } from "../../src/backend/fake/earnings";
 import { trends } from "../../src/backend/fake/trends";
 import { facts, guild } from "../../src/backend/fake/world";
-import { linePath, ticks } from "../../src/components/plot/scale";
+import { linePath, ticks, timeSpan } from "../../src/components/plot/scale";
 import { earningsCsv, validatorsCsv } from "../../src/model/csv";
 import { sorted, validatorRows } from "../../src/model/validator-table";
 
@@ -88,4 +88,13 @@ test.each(["deposited", "moved"])("an export marks the estimate of a day on whic
   }));
   expect(earningsCsv(days, ETHER).match(/,Estimate: /g)).toHaveLength(1);
   expect(validatorsCsv(validatorRows(known, [{ ...reply, days }]), ETHER)).toContain(",Estimate: ");
+});
+
+test.each([
+  [[], 0, 10],
+  [[290], 290, 300],
+  [[100, 110, 290], 100, 300],
+])("the time axis of points at %j runs from %i to %i", (starts, from, until) => {
+  const points = starts.map((at) => ({ at, values: [1] }));
+  expect(timeSpan(points, 10)).toEqual({ from, until });
 });

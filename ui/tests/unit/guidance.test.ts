@@ -99,7 +99,11 @@ describe("a draft", () => {
 
 test("the node can keep a computer awake that goes to sleep", () => {
   const sleep = { check: "sleep", setting: { kind: "when_idle", minutes: 20 }, slept: 0 } as const;
-  expect(fixFor({ ...sleep, awake: { kind: "turned_off" } })?.route).toEqual({ name: "settings", tab: "node" });
+  expect(fixFor({ ...sleep, awake: { kind: "turned_off" } })?.route).toEqual({
+    name: "settings",
+    tab: "node",
+    part: "running",
+  });
   expect(fixFor({ ...sleep, awake: { kind: "not_needed" } })).toBeNull();
 });
 

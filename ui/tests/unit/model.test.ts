@@ -65,6 +65,7 @@ describe("an address", () => {
     [dutiesOf(null)],
     [{ name: "health", cluster }],
     [{ name: "settings", tab: "privacy" }],
+    [{ name: "settings", tab: "node", part: "beacons" }],
     [{ name: "slashing", cluster: null }],
     [{ name: "keys", cluster }],
     [{ name: "setup", step: "beacon" }],

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { SCENARIOS } from "../../src/backend/fake/scenarios";
 import { parseRoute, SETTINGS_TABS, SSV_STEPS, type Route } from "../../src/lib/router";
 import { STEPS } from "../../src/model/preferences.svelte";
+import { isAt, sections } from "../../src/shell/places";
 import { SCREENS } from "../browser/routes";
 
 /** All routes. A missing one does not compile. */
@@ -59,6 +60,27 @@ test("the browser tests open every screen", () => {
   expect(STEPS.filter((step) => !steps.has(step))).toEqual([]);
   const pages = new Set(shown.flatMap((route) => (route.name === "ssv" ? [route.page] : [])));
   expect(SSV_STEPS.filter((page) => !pages.has(page))).toEqual([]);
+});
+
+test("no entry of the menu has more than five tabs", () => {
+  expect(sections(null).filter(({ pages }) => pages.length > 5)).toEqual([]);
+});
+
+test.each([
+  ["#/settings", "General"],
+  ["#/settings/general", "General"],
+  ["#/about", "General"],
+  ["#/settings/node", "Node"],
+  ["#/settings/checks", "Node"],
+  ["#/settings/advanced", "Node"],
+  ["#/settings/clients", "Ethereum clients"],
+  ["#/settings/alerts", "Alerts"],
+  ["#/settings/privacy", "Privacy"],
+  ["#/addresses", "Addresses"],
+  ["#/slashing", "Slashing protection"],
+])("the link %s opens the tab %s", (link, tab) => {
+  const tabs = sections(null).flatMap(({ pages }) => pages.filter((page) => isAt(parseRoute(link), page)));
+  expect(tabs.map(({ label }) => label)).toEqual([tab]);
 });
 
 test("every screen of the browser tests has its own name and a known scenario", () => {

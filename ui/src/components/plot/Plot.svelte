@@ -1,15 +1,13 @@
 <script lang="ts">
   import { t } from "../../lib/messages";
   import { neighbor } from "../../model/ring";
-  import { linePath, ticks, type Point } from "./scale";
+  import { linePath, ticks, timeSpan, type Point } from "./scale";
 
   /** Values over time, as bars or as a line for each series. The pointer and the arrow keys show a value, and screen readers get a table. */
   let {
     label,
     series,
     points,
-    from,
-    until,
     stepMs,
     unit,
     time,
@@ -22,8 +20,6 @@
     label: string;
     series: readonly string[];
     points: readonly Point[];
-    from: number;
-    until: number;
     stepMs: number;
     unit: string;
     /** Text for the start of a step. */
@@ -34,16 +30,20 @@
     covers?: readonly number[];
     /** Moment to mark with a line. */
     since?: { at: number; label: string } | undefined;
-    /** Called for a dip after a click or Enter. */
+    /** Called for a step with missed duties after a click or Enter. */
     onopen?: (point: Point) => void;
   } = $props();
   const [TOP, BOTTOM] = [8, 22];
+  const MAX_BAR_WIDTH = 56;
+  /** A single miss among thousands of duties stays visible. */
+  const MIN_MISSED_HEIGHT = 3;
   const DASHES = ["none", "7 3", "2 4", "9 3 2 3"];
   const digits = new Intl.NumberFormat("en-GB", { maximumSignificantDigits: 4 });
   const written = (value: number | null): string => (value === null ? "–" : `${digits.format(value)} ${unit}`);
 
   let width = $state(400);
   let chosen = $state<number | null>(null);
+  const { from, until } = $derived(timeSpan(points, stepMs));
   const all = $derived([...covers, ...points.flatMap(({ values }) => values.filter((value) => value !== null))]);
   const levels = $derived(ticks(Math.min(...all), Math.max(...all), height < 130 ? 2 : 4));
   const [low, high] = $derived([levels[0] ?? 0, levels.at(-1) ?? 1]);
@@ -51,6 +51,7 @@
   const x = (ms: number): number => left + ((ms - from) / (until - from)) * (width - left);
   const y = (value: number): number => TOP + ((high - value) / (high - low)) * (height - TOP - BOTTOM);
   const stepWidth = $derived(x(from + stepMs) - left);
+  const barWidth = $derived(Math.min(MAX_BAR_WIDTH, (stepWidth * 3) / 4));
   const middle = (ms: number): number => x(ms) + stepWidth / 2;
   /** Starts of the steps with a label. */
   const dates = $derived.by(() => {
@@ -69,6 +70,7 @@
   ];
   const at = $derived(Math.min(chosen ?? Infinity, points.length - 1));
   const point = $derived(points[at]);
+  const isDip = $derived((point?.missed ?? 0) > 0);
 
   function onpointermove({ clientX, currentTarget }: PointerEvent & { currentTarget: HTMLElement }): void {
     const distances = points.map((one) =>
@@ -77,7 +79,7 @@
     chosen = distances.indexOf(Math.min(...distances));
   }
   function open(): void {
-    if (point?.dip === true) onopen?.(point);
+    if (point !== undefined && isDip) onopen?.(point);
   }
   function onkeydown(event: KeyboardEvent): void {
     if (event.key === "Enter") open();
@@ -94,7 +96,7 @@
 {:else}
   <div>
     <div
-      class={["area", { opens: onopen !== undefined && point.dip }]}
+      class={["area", { opens: onopen !== undefined && isDip }]}
       style:height="{height}px"
       role="slider"
       tabindex="0"
@@ -126,7 +128,7 @@
           </text>
         {/each}
         {#each dates as ms (ms)}<text x={middle(ms)} y={height - 4} text-anchor="middle">{time(ms)}</text>{/each}
-        {#if since !== undefined}
+        {#if since !== undefined && since.at > from && since.at < until}
           <line class="since" x1={x(since.at)} x2={x(since.at)} y1={TOP} y2={y(low)} />
           <text x={x(since.at) + 4} y={y(low) - 4}>{since.label}</text>
         {/if}
@@ -136,18 +138,28 @@
               stroke={tint(index)}
               stroke-dasharray={DASHES[index % 4]}
             />{/if}
-          {#each points as { at: ms, values, dip } (ms)}
+          {#each points as { at: ms, values, missed } (ms)}
             {@const value = values[index] ?? null}
             {#if value !== null && lines}
-              <circle cx={middle(ms)} cy={y(value)} r="2" fill={tint(index)} />
+              <circle cx={middle(ms)} cy={y(value)} r={points.length === 1 ? 4 : 2} fill={tint(index)} />
             {:else if value !== null}
               <rect
-                x={x(ms) + stepWidth / 8}
-                width={(stepWidth * 3) / 4}
+                x={middle(ms) - barWidth / 2}
+                width={barWidth}
                 y={Math.min(y(value), y(0) - 1)}
                 height={Math.max(1, Math.abs(y(value) - y(0)))}
-                fill={dip === true ? "var(--warn)" : tint(index)}
+                fill={value < 0 ? "var(--bad)" : tint(index)}
+                class:done={missed !== undefined}
               />
+              {#if missed !== undefined && missed > 0}
+                <rect
+                  class="missed"
+                  x={middle(ms) - barWidth / 2}
+                  width={barWidth}
+                  y={y(value + missed)}
+                  height={Math.max(MIN_MISSED_HEIGHT, y(0) - y(missed))}
+                />
+              {/if}
             {/if}
           {/each}
         {/each}
@@ -232,6 +244,15 @@
   text {
     fill: var(--text-muted);
     font-size: 12px;
+  }
+  .done {
+    fill: var(--ok);
+    fill-opacity: 0.3;
+    stroke: var(--ok);
+  }
+  .missed {
+    fill: var(--bad);
+    stroke: var(--bad);
   }
   .chosen {
     fill: var(--surface-2);

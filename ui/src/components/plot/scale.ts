@@ -1,5 +1,12 @@
-/** Values of all series in one step of time. `dip`: it stands out. `note`: more about it. */
-export type Point = { at: number; values: readonly (number | null)[]; dip?: boolean; note?: string };
+/** Values of all series in one step of time. `missed`: share of missed duties, if the value is the share done. `note`: more about it. */
+export type Point = { at: number; values: readonly (number | null)[]; missed?: number; note?: string };
+
+/** Time from the first point to the end of the last point's step. */
+export function timeSpan(points: readonly Point[], stepMs: number): { from: number; until: number } {
+  const starts = points.map(({ at }) => at);
+  if (starts.length === 0) return { from: 0, until: stepMs };
+  return { from: Math.min(...starts), until: Math.max(...starts) + stepMs };
+}
 
 /** Round values that cover a range, in at most about `steps` steps. */
 export function ticks(low: number, high: number, steps: number): number[] {

@@ -129,7 +129,7 @@ function operatorOutage(view: NodeView): Task[] {
   const part = ownPart(view);
   // The alert begins after some minutes. The checks have their advice at once.
   const hasAlert = view.alerts.some(({ cluster, severity }) => cluster === null && severity === "critical");
-  const toChecks = { label: t("paused.see"), route: { name: "settings", tab: "checks" } } as const;
+  const toChecks = { label: t("paused.see"), route: { name: "settings", tab: "node" } } as const;
   const critical = { rank: "critical", cluster: null, actions: [hasAlert ? toAlerts(null) : toChecks] } as const;
   if (part.kind === "unregistered") return [];
   if (part.kind === "fails")

@@ -44,7 +44,7 @@
   }
 </script>
 
-<Head title={t("charter.title")} sentence={reply?.sentence} />
+<Head answers title={t("charter.title")} sentence={reply?.sentence} />
 {#if node.stale && node.view !== null}
   <p class="muted">{t("stale.asOf", { at: atExactClock(node.view.at_ms) })}</p>
 {/if}
@@ -57,7 +57,7 @@
     {#if charters.error === null}<Skeleton rows={4} />{/if}
   {:else}
     <ErrorCard error={changes.error} />
-    <Card title={t("charter.change")}>
+    <Card title={t("charter.change")} quiet>
       <div class="stack gap-4">
         <Propose
           cluster={cluster.id}

@@ -53,7 +53,7 @@
   }
 </script>
 
-<Card {title}>
+<Card {title} quiet={hasSigned(charter, me)}>
   <div class="stack gap-4">
     <Facts facts={charter.lines.map(({ name, value }) => ({ term: name, value }))} />
     {#if signers.length > 0}<p>{t("charter.signedBy", { names: names(signers) })}</p>{/if}

@@ -147,10 +147,10 @@
     </div>
   </div>
 </Card>
-<div class="columns">
+<div class="columns gap-5">
   {#each clients.clients as client (client.layer)}
     {@const { name, layer, version } = client}
-    <Card title={`${name} ${version ?? t("ownClients.ownDownload")}`}>
+    <Card quiet title={`${name} ${version ?? t("ownClients.ownDownload")}`}>
       <div class="stack">
         <Facts
           narrow
@@ -174,7 +174,7 @@
     </Card>
   {/each}
 </div>
-<Card>
+<Card quiet>
   <div class="stack">
     <Facts
       facts={[

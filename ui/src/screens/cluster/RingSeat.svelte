@@ -4,7 +4,7 @@
   import Shape from "../../components/Shape.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
-  import { operatorTitle, operatorStateWord, operatorWaits } from "../../model/words";
+  import { operatorTitle, operatorStateWord } from "../../model/words";
   import { seatShape } from "./seat-shape";
 
   let {
@@ -28,7 +28,7 @@
 
 <a
   href={href({ name: "operators", cluster, operator: seat.number })}
-  class={[seat.state, operatorWaits(seat) && "waits", upper && "upper"]}
+  class={[seat.state, upper && "upper"]}
   data-seat={seat.number}
   style:--tint="var(--operator-{((seat.number - 1) % 7) + 1})"
 >
@@ -100,18 +100,6 @@
     height: 1.375rem;
     border-radius: 50%;
     background: var(--surface);
-    color: var(--ok);
-  }
-  .slow .badge {
-    color: var(--warn);
-  }
-  .not_signing .badge,
-  .dark .badge {
-    color: var(--bad);
-  }
-  .waits .badge,
-  .unknown .badge {
-    color: var(--ash);
   }
   .dark .disc,
   .unknown .disc {

@@ -14,7 +14,7 @@ export function seatShape(seat: OperatorStatus | null): ShapeName {
     case "slow":
       return "half";
     case "not_signing":
-      return operatorWaits(seat) ? "half" : "crossed";
+      return operatorWaits(seat) ? "pending" : "crossed";
     case "dark":
       return "hollow";
     case "unknown":

@@ -28,13 +28,18 @@
     void app.node.minuteMs;
     if (app.node.connected) void model.load();
   });
+  const all = $derived(model.lines.length);
+  const told = $derived(model.lines.filter((line) => line.told).length);
   const groups = $derived([
     { title: t("disclosure.about"), lines: model.lines.filter(({ fact }) => !isCondition(fact)) },
     { title: t("disclosure.condition"), lines: model.lines.filter(({ fact }) => isCondition(fact)) },
   ]);
 </script>
 
-<Card title={name === null ? t("disclosure.title") : t("disclosure.titleOf", { name })}>
+<Card
+  title={name === null ? t("disclosure.title") : t("disclosure.titleOf", { name })}
+  value={all === 0 ? undefined : t("disclosure.told", { told, all })}
+>
   <div class="stack gap-5">
     <p>{t("disclosure.text")}</p>
     {#each groups as { title, lines } (title)}

@@ -30,27 +30,27 @@
   const seat = $derived(cluster.seats.find(({ number }) => number === chosen?.operator));
 </script>
 
-<Head title={t("nav.diversity")} sentence={cluster.diversity.sentence} more={cluster.diversity.summary} />
+<Head answers title={t("nav.diversity")} sentence={cluster.diversity.sentence} more={cluster.diversity.summary} />
 <div class="stack gap-4">
   {#if cluster.diversity.change !== null}
     <Card title={t("diversity.change")}><p>{cluster.diversity.change.sentence}</p></Card>
   {/if}
   {#if together.length > 0}
-    <Card title={t("diversity.together")}>
+    <Card title={t("diversity.together")} quiet>
       <ul class="stack">
         {#each together as { operators, sentence } (operators.join())}<li>{sentence}</li>{/each}
       </ul>
     </Card>
   {/if}
-  <Card title={t("diversity.parts")}>
+  <Card title={t("diversity.parts")} quiet={cluster.diversity.change !== null}>
     <div class="stack">
       <p>{t("diversity.partsText")}</p>
       <Parts {cluster} onchoose={(operator, on) => (chosen = { operator, on })} />
-      <p><a href={href({ name: "settings", tab: "privacy" })}>{t("disclosure.title")}</a></p>
+      <p><a href={href({ name: "settings", tab: "privacy", part: "disclosure" })}>{t("disclosure.title")}</a></p>
     </div>
   </Card>
   {#if silent.length > 0}
-    <Card title={t("diversity.askTitle")}>
+    <Card title={t("diversity.askTitle")} quiet>
       <div class="stack">
         <p>{t("diversity.askText")}</p>
         <div class="buttons">

@@ -13,7 +13,7 @@
   let { cluster, onchoose }: { cluster: ClusterView; onchoose: (operator: number, on: Dependency) => void } = $props();
 
   function shapeOf({ names, risk }: ShownPart): ShapeName {
-    return names === null ? "question" : risk ? "crossed" : "full";
+    return names === null ? "question" : risk ? "half" : "full";
   }
 
   function textOf({ names, source, risk }: ShownPart): string {

@@ -39,7 +39,7 @@
   );
 </script>
 
-<Head title={t("compared.heading")} sentence={reply?.sentence} />
+<Head answers title={t("compared.heading")} sentence={reply?.sentence} />
 
 {#if node.stale && node.view !== null}
   <p class="muted">{t("stale.asOf", { at: atExactClock(node.view.at_ms) })}</p>
@@ -57,17 +57,15 @@
         label={t("compared.chart")}
         series={[t("compared.ours"), t("compared.network")]}
         {points}
-        {from}
-        until={(points.at(-1)?.at ?? from) + stepMs}
         {stepMs}
         covers={[99, 100]}
-        since={reply.since_ms > from ? { at: reply.since_ms, label: t("compared.start") } : undefined}
+        since={{ at: reply.since_ms, label: t("compared.start") }}
         height={190}
         unit="%"
         time={(ms) => when(ms, node.minuteMs)}
       />
     </Card>
-    <Card title={t("compared.results")}>
+    <Card title={t("compared.results")} quiet>
       <Table label={t("compared.results")} columns={[t("compared.what"), t("compared.value"), t("compared.detail")]}>
         {#each reply.results as { name, value, detail } (name)}
           <tr>

@@ -76,7 +76,7 @@
   const more = $derived(before === null ? null : t("duties.before", { slot: grouped(before) }));
 </script>
 
-<Head title={t("nav.duties")} {sentence} {more}>
+<Head answers title={t("nav.duties")} {sentence} {more}>
   {#if duties !== null && duties.length > 0}<SaveCsv name="duties" csv={() => dutiesCsv(duties)} />{/if}
 </Head>
 

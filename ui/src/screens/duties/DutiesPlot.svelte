@@ -37,9 +37,10 @@
         unknown > 0 && count("effect.unknown", unknown),
         delay !== null && t("effect.delay", { slots: slots(delay) }),
       ];
+      const missed = (100 * tally.missed) / (tally.done + tally.missed + unknown);
       return done === null
         ? []
-        : [{ at, values: [done / 10], dip: tally.missed > 0, note: notes.filter((note) => note !== false).join(" ") }];
+        : [{ at, values: [done / 10], missed, note: notes.filter((note) => note !== false).join(" ") }];
     }),
   );
 
@@ -49,7 +50,7 @@
   }
 </script>
 
-<Card title={t("effect.title")}>
+<Card title={t("effect.title")} quiet>
   {#snippet aside()}<Segmented
       legend={t("effect.period")}
       {options}
@@ -58,14 +59,11 @@
     />{/snippet}
   <ErrorCard error={history.error} />
   {#if history.latest !== null}
-    {@const { from_ms: from, until_ms: until } = history.latest}
-    <!-- The bars begin at zero, so that a single miss does not look like a collapse. Their color shows it. -->
+    <!-- The bars begin at zero, so that a single miss does not look like a collapse. Their red top shows it. -->
     <Plot
       label={t("effect.title")}
       series={[t("effect.title")]}
       {points}
-      {from}
-      until={from + Math.ceil((until + 1 - from) / stepMs) * stepMs}
       {stepMs}
       covers={[0, 100]}
       height={125}

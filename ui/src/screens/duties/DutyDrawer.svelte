@@ -101,8 +101,8 @@
       <ul class="signers">
         {#each cluster.seats as seat (seat.number)}
           {@const signed = duty.signers.includes(seat.number)}
-          <li class:signed>
-            <Shape shape={signed ? "full" : "hollow"} />
+          <li>
+            <Shape shape={signed ? "full" : "pending"} />
             <span>{operatorTitle(seat)}{seat.me ? ` (${t("seat.me")})` : ""}</span>
             <span class="muted small">{signed ? t("drawer.signed") : t("drawer.notSigned")}</span>
           </li>
@@ -160,11 +160,5 @@
     align-items: center;
     gap: var(--space-2);
     color: var(--text);
-  }
-  .signers li > :global(svg) {
-    color: var(--ash);
-  }
-  .signers .signed > :global(svg) {
-    color: var(--ok);
   }
 </style>

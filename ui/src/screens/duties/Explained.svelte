@@ -93,7 +93,7 @@
     {#if reply.off}
       <p class="small">
         {t("explained.off")}
-        <a href={href({ name: "settings", tab: "privacy" })}>{t("explained.openSettings")}</a>
+        <a href={href({ name: "settings", tab: "privacy", part: "explain" })}>{t("explained.openSettings")}</a>
       </p>
     {/if}
   {/if}

@@ -37,7 +37,7 @@
   }
 </script>
 
-<Card title={t("watch.title")}>
+<Card title={t("watch.title")} quiet>
   <div class="stack">
     <p>{t("watch.text")}</p>
     {#if watched.length > 0}

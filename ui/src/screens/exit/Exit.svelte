@@ -63,7 +63,7 @@
   }
 </script>
 
-<Head title={t("exit.title")} sentence={facts.latest === null ? undefined : summary(validators, seats)} />
+<Head answers title={t("exit.title")} sentence={facts.latest === null ? undefined : summary(validators, seats)} />
 <div class="stack gap-4">
   <ErrorCard error={facts.error} onretry={ask} />
   {#if facts.latest === null}

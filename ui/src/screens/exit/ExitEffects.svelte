@@ -15,7 +15,7 @@
   const charon = $derived(cluster.seats.filter(({ client }) => client === "charon").map(operatorName));
 </script>
 
-<Card title={t("exit.what")}>
+<Card title={t("exit.what")} quiet>
   <ol>
     <li><strong>{t("exit.final")}</strong> {t("exit.finalText")}</li>
     <li>
@@ -23,7 +23,7 @@
       {t("exit.takesText")}
       {#if charon.length > 0}
         <span class="muted">{t("exit.charon", { names: charon.join(", ") })}</span>
-        <a href={href({ name: "settings", tab: "privacy" })}>{t("obolApi.title")}</a>.
+        <a href={href({ name: "settings", tab: "privacy", part: "obol-api" })}>{t("obolApi.title")}</a>.
       {/if}
       <ForcedExit cluster={cluster.id} />
     </li>

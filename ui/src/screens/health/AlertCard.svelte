@@ -81,7 +81,7 @@
       case "validators":
         return { to: href({ name: "validators", cluster, find: "" }), label: t("alert.openValidators") };
       case "beacons":
-        return { to: href({ name: "settings", tab: "node" }), label: t("alert.openBeacons") };
+        return { to: href({ name: "settings", tab: "node", part: "beacons" }), label: t("alert.openBeacons") };
       case "clients":
         return { to: href(CLIENTS_TAB), label: t("ownClients.open") };
       case "channels":

@@ -32,37 +32,33 @@
   }
 </script>
 
-<Card title={t("beacons.title")}>
-  {#if beacons.length === 0}
-    <p class="muted">{t("beacons.none")}</p>
-  {:else}
-    <Table
-      label={t("beacons.title")}
-      columns={[
-        t("beacons.url"),
-        t("beacons.state"),
-        t("beacons.version"),
-        t("beacons.head"),
-        t("beacons.latency"),
-        t("beacons.headDelay"),
-      ]}
-    >
-      {#each beacons as beacon (beacon.url)}
-        {@const state = stale ? "unknown" : beacon.state}
-        <tr>
-          <th scope="row" class="number">{beacon.url}</th>
-          <td>
-            <span class="state"><Shape shape={shape(state)} />{beaconWord(state)}</span>
-            {#if technical && beacon.last_error !== null}<br /><span class="small muted">{beacon.last_error}</span>{/if}
-          </td>
-          <td>{beacon.version ?? "–"}</td>
-          <td class="number">{beacon.head_slot === null ? "–" : grouped(beacon.head_slot)}</td>
-          <td class="number">{beacon.latency_ms === null ? "–" : `${beacon.latency_ms} ms`}</td>
-          <td class="number">{beacon.head_delay_ms === null ? "–" : `${beacon.head_delay_ms} ms`}</td>
-        </tr>
-      {/each}
-    </Table>
-  {/if}
+<Card title={t("beacons.title")} value={beacons.map(({ state }) => beaconWord(stale ? "unknown" : state)).join(", ")}>
+  <Table
+    label={t("beacons.title")}
+    columns={[
+      t("beacons.url"),
+      t("beacons.state"),
+      t("beacons.version"),
+      t("beacons.head"),
+      t("beacons.latency"),
+      t("beacons.headDelay"),
+    ]}
+  >
+    {#each beacons as beacon (beacon.url)}
+      {@const state = stale ? "unknown" : beacon.state}
+      <tr>
+        <th scope="row" class="number">{beacon.url}</th>
+        <td>
+          <span class="state"><Shape shape={shape(state)} />{beaconWord(state)}</span>
+          {#if technical && beacon.last_error !== null}<br /><span class="small muted">{beacon.last_error}</span>{/if}
+        </td>
+        <td>{beacon.version ?? "–"}</td>
+        <td class="number">{beacon.head_slot === null ? "–" : grouped(beacon.head_slot)}</td>
+        <td class="number">{beacon.latency_ms === null ? "–" : `${beacon.latency_ms} ms`}</td>
+        <td class="number">{beacon.head_delay_ms === null ? "–" : `${beacon.head_delay_ms} ms`}</td>
+      </tr>
+    {/each}
+  </Table>
 </Card>
 
 <style>

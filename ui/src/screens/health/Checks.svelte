@@ -3,6 +3,7 @@
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
+  import Disclosure from "../../components/Disclosure.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import OpenSettings from "../../components/OpenSettings.svelte";
   import Shape, { type ShapeName } from "../../components/Shape.svelte";
@@ -18,6 +19,8 @@
   const app = useApp();
   const again = new Query(app.backend, "checks");
   const asking = $derived(again.busy);
+  const passed = $derived(checks.filter(({ grade }) => grade === "good"));
+  const others = $derived(checks.filter(({ grade }) => grade !== "good"));
   const amiss = (grade: Grade): number => checks.filter((check) => check.grade === grade).length;
   const verdict = $derived.by(() => {
     if (stale) return t("health.unknownNow");
@@ -34,7 +37,7 @@
       case "amber":
         return "half";
       case "red":
-        return "hollow";
+        return "crossed";
       case "unknown":
         return "question";
       default:
@@ -47,47 +50,55 @@
   }
 </script>
 
-<Card title={t("checks.title")}>
-  <div class="stack">
+<Card>
+  <h2 class="aside">{t("checks.title")}</h2>
+  <div class="stack gap-2">
     <div class="top">
-      <p role="status">{asking ? t("checks.measuring") : verdict}</p>
+      <p role="status" class="lead">{asking ? t("checks.measuring") : verdict}</p>
       <Button small disabled={asking || stale} onclick={measure}>{t("checks.again")}</Button>
     </div>
     <ErrorCard error={again.error} />
-    <ul>
-      {#each checks.toSorted((one, other) => Number(one.grade === "good") - Number(other.grade === "good")) as check, index (`${index} ${check.title}`)}
-        {@const grade = stale ? "unknown" : check.grade}
-        <li>
-          <span class={["grade", grade]}><Shape shape={shape(grade)} />{gradeWord(grade)}</span>
-          <div>
-            <h3>{check.title}</h3>
-            <p>{check.found}</p>
-            {#if check.remedy !== null}
-              {@const fix = fixFor(check.measured)}
-              {@const settings = settingsFor(check.measured)}
-              <p class="act">{check.remedy}</p>
-              {#if fix !== null}<div>
-                  <Button
-                    small
-                    onclick={() => {
-                      app.router.go(fix.route);
-                    }}
-                  >
-                    {fix.label}
-                  </Button>
-                </div>{/if}
-              {#if settings !== null}<OpenSettings {settings} />{/if}
-            {/if}
-            <details>
-              <summary>{t("checks.why")}</summary>
-              <p>{check.why}</p>
-            </details>
-          </div>
-        </li>
-      {/each}
-    </ul>
+    {#if others.length > 0}{@render list(others)}{/if}
+    {#if passed.length > 0}<Disclosure title={t("checks.passed", { n: passed.length })}>
+        {@render list(passed)}
+      </Disclosure>{/if}
   </div>
 </Card>
+
+{#snippet list(shown: readonly Check[])}
+  <ul>
+    {#each shown as check, index (`${index} ${check.title}`)}
+      {@const grade = stale ? "unknown" : check.grade}
+      <li>
+        <span class="grade"><Shape shape={shape(grade)} />{gradeWord(grade)}</span>
+        <div>
+          <h3>{check.title}</h3>
+          <p>{check.found}</p>
+          {#if check.remedy !== null}
+            {@const fix = fixFor(check.measured)}
+            {@const settings = settingsFor(check.measured)}
+            <p class="act">{check.remedy}</p>
+            {#if fix !== null}<div>
+                <Button
+                  small
+                  onclick={() => {
+                    app.router.go(fix.route);
+                  }}
+                >
+                  {fix.label}
+                </Button>
+              </div>{/if}
+            {#if settings !== null}<OpenSettings {settings} />{/if}
+          {/if}
+          <details>
+            <summary>{t("checks.why")}</summary>
+            <p>{check.why}</p>
+          </details>
+        </div>
+      </li>
+    {/each}
+  </ul>
+{/snippet}
 
 <style>
   .top {
@@ -117,15 +128,6 @@
     align-self: start;
     gap: var(--space-2);
     font-weight: 600;
-  }
-  .good {
-    color: var(--ok);
-  }
-  .amber {
-    color: var(--warn);
-  }
-  .red {
-    color: var(--bad);
   }
   h3 {
     font-size: var(--size-2);

@@ -83,7 +83,7 @@
       </ul>
     {/if}
   </section>
-  <Card title={t("health.past")}>
+  <Card title={t("health.past")} quiet>
     {#if answers.error !== null}
       <ErrorCard error={answers.error} onretry={ask} />
     {:else if answers.latest === null}

@@ -56,7 +56,7 @@
       case "misses":
         return { to: href(dutiesOf(cluster, { misses: true })), label: t("alert.openMisses") };
       case "beacons":
-        return { to: href({ name: "settings", tab: "node" }), label: t("alert.openBeacons") };
+        return { to: href({ name: "settings", tab: "node", part: "beacons" }), label: t("alert.openBeacons") };
       case "log":
         return { to: href({ name: "logs", slot: null }), label: t("runbook.openLog") };
       case "exit":

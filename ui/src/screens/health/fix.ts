@@ -10,18 +10,18 @@ export function fixFor(measured: Measured): { label: string; route: Route } | nu
     case "beacon_node":
       return { label: t("checks.fixBeacon"), route: { name: "setup", step: "beacon" } };
     case "reachability":
-      return { label: t("checks.fixReach"), route: { name: "settings", tab: "node" } };
+      return { label: t("checks.fixReach"), route: { name: "settings", tab: "node", part: "reach" } };
     case "reboot":
       return measured.starts === "without_key"
         ? null
-        : { label: t("checks.fixReboot"), route: { name: "settings", tab: "node" } };
+        : { label: t("checks.fixReboot"), route: { name: "settings", tab: "node", part: "running" } };
     case "sleep":
       return measured.awake.kind === "turned_off"
-        ? { label: t("awake.title"), route: { name: "settings", tab: "node" } }
+        ? { label: t("awake.title"), route: { name: "settings", tab: "node", part: "running" } }
         : null;
     case "clock":
       return measured.source === "nobody"
-        ? { label: t("checks.fixClock"), route: { name: "settings", tab: "privacy" } }
+        ? { label: t("checks.fixClock"), route: { name: "settings", tab: "privacy", part: "hosts" } }
         : null;
     default:
       return null;

@@ -34,6 +34,7 @@
   >
     <p>{t("importCharon.text")}</p>
     <TextField
+      required
       mono
       choose={{ what: "folder" }}
       label={t("importCharon.path")}

@@ -56,6 +56,7 @@
 <Card title={t("backup.title")}>
   <Form>
     <TextField
+      required
       mono
       choose={{ what: "new_file", name: ofOperator ? "ssv-operator.json" : t("backup.fileName") }}
       label={t("backup.path")}
@@ -63,13 +64,14 @@
       bind:value={path}
     />
     <TextField
+      required
       kind="password"
       autocomplete="new-password"
       label={t("backup.passphrase")}
       hint={t("backup.passphraseHint")}
       bind:value={passphrase}
     />
-    <TextField kind="password" autocomplete="new-password" label={t("backup.again")} bind:value={again} />
+    <TextField required kind="password" autocomplete="new-password" label={t("backup.again")} bind:value={again} />
     <ErrorCard error={query.error} />
     <div role="status">
       {#if query.busy}

@@ -15,10 +15,17 @@
 </script>
 
 <TextField
+  required
   mono
   choose={{ what: "file" }}
   label={t("testBackup.path")}
   hint={t("testBackup.pathHint")}
   bind:value={path}
 />
-<TextField kind="password" autocomplete="current-password" label={t("backup.passphrase")} bind:value={passphrase} />
+<TextField
+  required
+  kind="password"
+  autocomplete="current-password"
+  label={t("backup.passphrase")}
+  bind:value={passphrase}
+/>

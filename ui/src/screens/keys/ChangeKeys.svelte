@@ -111,7 +111,7 @@
           <p>{t("changeKeys.hearthToo")}</p>
         </Notice>
       {:else}
-        <Card><div class="stack"><OwnSeat {own} /></div></Card>
+        <Card quiet><div class="stack"><OwnSeat {own} /></div></Card>
         <div class="stack gap-2 sticks">
           <ErrorCard error={model.error} />
           <SubmitButton

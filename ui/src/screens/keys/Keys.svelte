@@ -77,7 +77,11 @@
   );
 </script>
 
-<Head title={page === "keys" ? t("nav.keys") : t("keys.title")} sentence={page === "keys" ? sentence : t("keys.rule")}>
+<Head
+  answers
+  title={page === "keys" ? t("nav.keys") : t("keys.title")}
+  sentence={page === "keys" ? sentence : t("keys.rule")}
+>
   {#if shown !== null && !ofOperator && stepOfCluster(shown, (kept?.practised_ms ?? null) !== null) === "deposit"}
     <Button
       kind="first"
@@ -101,7 +105,7 @@
   {:else}
     {#if pending !== null && shown !== null}<KeySwitchNotice {pending} cluster={shown} onchange={ask} />{/if}
     {#if earlier.length > 0 && shown !== null}<OldKeyShares generations={earlier} cluster={shown} onchange={ask} />{/if}
-    <Card>
+    <Card quiet={pending !== null || earlier.length > 0}>
       <div class="stack gap-4">
         <p>{custody(kept)}</p>
         <Facts {facts} />

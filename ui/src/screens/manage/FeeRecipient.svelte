@@ -104,7 +104,7 @@
     {#if charon.length > 0}
       <p class="muted">
         {t("feeRecipient.charon", { names: charon.join(", ") })}
-        <a href={href({ name: "settings", tab: "privacy" })}>{t("obolApi.title")}</a>.
+        <a href={href({ name: "settings", tab: "privacy", part: "obol-api" })}>{t("obolApi.title")}</a>.
       </p>
     {/if}
     <Disclosure title={t("feeRecipient.change")} bind:open={() => open, (now) => (opened = now)}>

@@ -70,7 +70,7 @@
   $effect(() => unsaved.add(async () => missing || (await add())));
 </script>
 
-<Card title={t("addChannel.title")}>
+<Card title={t("addChannel.title")} opens={model.channels?.length === 0}>
   <Form>
     <Segmented
       legend={t("addChannel.kind")}
@@ -81,8 +81,10 @@
     {#if kind === "webhook"}
       <TextField kind="password" label={t("addChannel.url")} hint={t("addChannel.urlHint")} bind:value={typed.url} />
     {:else if kind === "ntfy"}
-      <TextField label={t("addChannel.server")} bind:value={typed.ntfy} />
-      <TextField label={t("addChannel.topic")} hint={t("addChannel.topicHint")} bind:value={typed.topic} />
+      <div class="columns">
+        <TextField required label={t("addChannel.server")} bind:value={typed.ntfy} />
+        <TextField required label={t("addChannel.topic")} hint={t("addChannel.topicHint")} bind:value={typed.topic} />
+      </div>
       <TextField
         kind="password"
         label={t("addChannel.ntfyToken")}
@@ -129,5 +131,6 @@
       </Button>
     </div>
     <p id="{id}-why" class="small muted">{missing ? t("addChannel.missing") : ""}</p>
+    <p class="small muted">{t("channels.kept")}</p>
   </Form>
 </Card>

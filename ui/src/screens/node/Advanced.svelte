@@ -23,27 +23,25 @@
   );
 </script>
 
-<div class="stack gap-4">
-  <Blocks />
-  <Card title={t("advanced.files")}>
-    <div class="stack gap-4">
-      <p>{t("advanced.filesText")}</p>
-      <Facts {facts} />
-      <p class="muted small">{t("advanced.logLevel")}</p>
-    </div>
-  </Card>
-  <Card title={t("metrics.title")}>
-    <div class="stack gap-4">
-      <p>{t("metrics.text")}</p>
-      <p role="status">{metrics === null ? t("metrics.none") : t("metrics.at", { at: metrics })}</p>
-      <ListSetting
-        {settings}
-        label={t("metrics.address")}
-        hint={t("metrics.hint")}
-        kept={metrics === null ? [] : [metrics]}
-        off={t("metrics.off")}
-        save={(addresses) => settings.change({ metrics: addresses.join(" ") })}
-      />
-    </div>
-  </Card>
-</div>
+<Blocks />
+<Card title={t("advanced.files")}>
+  <div class="stack gap-4">
+    <p>{t("advanced.filesText")}</p>
+    <Facts {facts} />
+    <p class="muted small">{t("advanced.logLevel")}</p>
+  </div>
+</Card>
+<Card title={t("metrics.title")} value={settings.reply === null ? undefined : (metrics ?? t("settings.off"))}>
+  <div class="stack gap-4">
+    <p>{t("metrics.text")}</p>
+    <p role="status">{metrics === null ? t("metrics.none") : t("metrics.at", { at: metrics })}</p>
+    <ListSetting
+      {settings}
+      label={t("metrics.address")}
+      hint={t("metrics.hint")}
+      kept={metrics === null ? [] : [metrics]}
+      off={t("metrics.off")}
+      save={(addresses) => settings.change({ metrics: addresses.join(" ") })}
+    />
+  </div>
+</Card>

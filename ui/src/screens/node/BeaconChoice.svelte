@@ -74,7 +74,10 @@
   }
 </script>
 
-<Card title={t("beaconChoice.title")}>
+<Card
+  title={t("beaconChoice.title")}
+  value={settings.reply === null ? undefined : (given.length > 0 ? given : chosen).join(", ") || t("settings.notSet")}
+>
   <div class="stack">
     {#if clients !== null}<p>{clients.sentence} <a href={href(CLIENTS_TAB)}>{t("ownClients.open")}</a></p>{/if}
     {#if settings.reply === null}

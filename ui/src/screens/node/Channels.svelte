@@ -4,6 +4,7 @@
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
+  import Folds from "../../components/Folds.svelte";
   import { when } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
@@ -20,6 +21,7 @@
   const model = new ChannelsModel(app.backend);
   const id = $props.id();
   const busy = $derived(model.doing !== null);
+  const hasNone = $derived(model.channels?.length === 0);
   const result = $derived.by(() => {
     if (model.doing === "test") return t("channels.testing");
     switch (model.done) {
@@ -52,11 +54,10 @@
   }
 </script>
 
-<div class="stack gap-4">
-  <Card title={t("channels.title")}>
-    <div class="stack gap-4">
-      <p>{t("channels.text")}</p>
-      {#if model.channels?.length === 0}<p><strong>{t("channels.none")}</strong></p>{/if}
+<div class="stack gap-2">
+  <Card title={hasNone ? t("channels.none") : t("channels.title")}>
+    <div class="stack gap-2">
+      <p class="muted">{t("channels.text")}</p>
       <ul class="stack">
         {#each model.channels ?? [] as channel (channel.id)}
           {@const name = `${channelWord(channel.kind)} ${channel.goes_to}`}
@@ -102,13 +103,14 @@
       </ul>
       <p role="status">{result}</p>
       <ErrorCard error={model.error} />
-      <p class="small muted">{t("channels.kept")}</p>
     </div>
   </Card>
-  <AddChannel {model} />
-  <Heartbeat {model} />
-  <QuietHours {model} />
-  <Digest {model} />
+  <Folds>
+    <AddChannel {model} />
+    <Heartbeat {model} />
+    <QuietHours {model} />
+    <Digest {model} />
+  </Folds>
 </div>
 
 <style>

@@ -27,7 +27,7 @@
 </script>
 
 {#if contacts.length > 0}
-  <Card title={t("contacts.title")}>
+  <Card title={t("contacts.title")} opens={contacts.some(({ allowed }) => allowed === null)}>
     <div class="stack gap-4">
       <p>{t("contacts.text")}</p>
       {#each contacts as { id, name, goesTo, allowed } (id)}

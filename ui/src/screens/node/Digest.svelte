@@ -12,7 +12,7 @@
 </script>
 
 {#if settings !== null}
-  <Card title={t("digest.title")}>
+  <Card title={t("digest.title")} value={settings.digest ? t("settings.on") : t("settings.off")}>
     <div class="stack">
       <p>{t("digest.text")} {t("earnings.digest")}</p>
       <p role="status">{settings.digest ? t("digest.on") : t("digest.off")}</p>
@@ -23,7 +23,7 @@
       </div>
     </div>
   </Card>
-  <Card title={t("muted.title")}>
+  <Card title={t("muted.title")} value={settings.muted.map(alertKindWord).join(", ")}>
     <div class="stack">
       <p>{t("muted.text")}</p>
       {#if settings.muted.length === 0}

@@ -18,7 +18,7 @@
   const kept = $derived(settings.reply?.settings.execution_client ?? null);
 </script>
 
-<Card title={t("executionClient.title")}>
+<Card title={t("executionClient.title")} value={kept ?? undefined}>
   <div class="stack">
     <p>{t("executionClient.text")}</p>
     {#if settings.reply !== null && kept === null}<p>{t("executionClient.without")}</p>{/if}

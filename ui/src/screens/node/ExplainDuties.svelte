@@ -11,7 +11,7 @@
 </script>
 
 {#if settings.reply !== null}
-  <Card title={t("explained.setting")}>
+  <Card title={t("explained.setting")} value={t(`explained.${settings.reply.settings.explain_duties}`)}>
     <div class="stack">
       <p>{t("explained.settingText")}</p>
       <div>

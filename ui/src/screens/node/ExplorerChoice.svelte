@@ -24,7 +24,7 @@
   }
 </script>
 
-<Card title={t("explorer.title")}>
+<Card title={t("explorer.title")} value={chosen === "" ? t("settings.off") : chosen}>
   <div class="stack">
     <p>{t("explorer.text")}</p>
     <div>

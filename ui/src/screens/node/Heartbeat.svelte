@@ -30,7 +30,7 @@
 </script>
 
 {#if model.settings !== null}
-  <Card title={t("heartbeat.title")}>
+  <Card title={t("heartbeat.title")} value={model.heartbeat === null ? t("settings.off") : t("settings.on")}>
     <div class="stack">
       <p>{t("heartbeat.text")}</p>
       <p role="status">{model.heartbeat === null ? t("heartbeat.off") : summary(model.heartbeat)}</p>

@@ -37,7 +37,7 @@
   $effect(() => app.unsaved.add(save));
 </script>
 
-<Card title={t("nameChoice.title")}>
+<Card title={t("nameChoice.title")} value={kept}>
   <Form>
     <p>{t("nameChoice.text")}</p>
     <label for={id}>{t("nameChoice.label")}</label>

@@ -15,7 +15,7 @@
 </script>
 
 {#if settings.reply !== null}
-  <Card title={t("obolApi.title")}>
+  <Card title={t("obolApi.title")} value={url === "" ? t("settings.off") : t("settings.on")}>
     <div class="stack">
       <p>{t("obolApi.text")}</p>
       <p>{t("obolApi.sent")}</p>

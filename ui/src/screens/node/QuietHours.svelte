@@ -38,7 +38,7 @@
   $effect(() => unsaved.add(async () => typed === null || !differ || (await set())));
 </script>
 
-<Card title={t("quiet.title")}>
+<Card title={t("quiet.title")} value={quiet === null ? t("settings.off") : t("settings.on")}>
   <div class="stack">
     <p>{t("quiet.text")}</p>
     <p role="status">

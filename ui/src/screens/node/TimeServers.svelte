@@ -9,7 +9,7 @@
   const settings = followSettings(useApp());
 </script>
 
-<Card title={t("hosts.title")}>
+<Card title={t("hosts.title")} value={settings.reply?.settings.time_servers.join(", ")}>
   <div class="stack">
     <p>{t("hosts.text")}</p>
     <ListSetting

@@ -15,7 +15,7 @@
   import { useApp } from "../../model/app.svelte";
   import { has } from "../../model/features";
   import { percent, permille } from "../../model/chart";
-  import { followTrends, lastDays } from "../../model/trends.svelte";
+  import { DAY_MS, followTrends, startOfLastDays } from "../../model/trends.svelte";
   import { operatorStateWord, operatorTitle, pathWord } from "../../model/words";
   import { seatShape } from "../cluster/seat-shape";
   import SeatPanel from "./SeatPanel.svelte";
@@ -26,8 +26,8 @@
   const { node, router, preferences } = app;
   const { id, seats, needed } = $derived(cluster);
   const trends = followTrends(app, () => id);
-  const period = $derived(lastDays(30, node.minuteMs));
-  const days = $derived((trends.latest?.operators ?? []).filter(({ from_ms: at }) => at >= period.from));
+  const from = $derived(startOfLastDays(30, node.minuteMs));
+  const days = $derived((trends.latest?.operators ?? []).filter(({ from_ms: at }) => at >= from));
   const series = $derived(seats.map(operatorTitle));
   const open = $derived(seats.find(({ number }) => number === opened));
   /** A committee has no connections between its operators, and no lock. */
@@ -54,6 +54,7 @@
 </script>
 
 <Head
+  answers
   title={t("operators.title")}
   sentence={node.stale
     ? undefined
@@ -100,13 +101,13 @@
     </Table>
   </Card>
   <div class:columns={!isCommittee}>
-    <Card title={t("operators.uptime")}>
+    <Card title={t("operators.uptime")} quiet>
       <Plot
         lines
         label={t("operators.uptime")}
         {series}
         points={uptimes}
-        {...period}
+        stepMs={DAY_MS}
         covers={[99, 100]}
         unit="%"
         time={dayText}
@@ -114,8 +115,8 @@
       <p class="small muted">{t("operators.uptimeText")}</p>
     </Card>
     {#if !isCommittee}
-      <Card title={t("seat.rtt")}>
-        <Plot lines label={t("seat.rtt")} {series} points={latencies} {...period} unit="ms" time={dayText} />
+      <Card title={t("seat.rtt")} quiet>
+        <Plot lines label={t("seat.rtt")} {series} points={latencies} stepMs={DAY_MS} unit="ms" time={dayText} />
       </Card>
     {/if}
   </div>

@@ -1,6 +1,7 @@
 <script lang="ts">
   import Card from "../../components/Card.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
+  import Folds from "../../components/Folds.svelte";
   import Head from "../../components/Head.svelte";
   import Table from "../../components/Table.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
@@ -36,10 +37,9 @@
   );
 </script>
 
-<Head title={t("nav.slashing")} {sentence} more={t("signingHistory.what")} />
+<Head answers title={t("nav.slashing")} {sentence} more={t("signingHistory.what")} />
 <div class="stack gap-4">
   <ErrorCard error={record.error} onretry={ask} />
-  <div class="columns"><Import {cluster} onimported={ask} /><Export {cluster} /></div>
   <Card title={t("signingHistory.title")}>
     {#if kept === null}
       {#if record.busy}
@@ -72,7 +72,7 @@
       <p class="muted small">{t("signingHistory.size", { size: bytes(kept.bytes) })}</p>
     {/if}
   </Card>
-  <KnownSlashings />
+  <Folds><Import {cluster} onimported={ask} /><Export {cluster} /><KnownSlashings /></Folds>
 </div>
 
 <style>

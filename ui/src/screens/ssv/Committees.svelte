@@ -34,7 +34,7 @@
 </script>
 
 {#if committees.length > 0}
-  <Card title={stopped === 0 ? all : t("ssvHome.withStopped", { all, stopped })}>
+  <Card quiet title={stopped === 0 ? all : t("ssvHome.withStopped", { all, stopped })}>
     {#snippet aside()}
       {#if committees.length > FIRST}
         <Button small onclick={() => (showsAll = !showsAll)}>{showsAll ? t("ssvHome.fewer") : t("ssvHome.all")}</Button>

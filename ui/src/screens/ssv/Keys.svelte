@@ -26,11 +26,12 @@
   );
 </script>
 
-<Card title={t("ssv.owner.title")}>
+<Card title={t("ssv.owner.title")} quiet>
   <div class="stack">
     <p>{t("ssv.owner.text")}</p>
-    <TextField mono label={t("ssv.owner")} hint={t("plan.withdrawalHint")} bind:value={plan.input.owner} />
+    <TextField required mono label={t("ssv.owner")} hint={t("plan.withdrawalHint")} bind:value={plan.input.owner} />
     {#if !settings.hasExecutionClient}<TextField
+        required
         label={t("ssv.nonce")}
         hint={t("ssv.nonceHint")}
         bind:value={plan.input.nonce}

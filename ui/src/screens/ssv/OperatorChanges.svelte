@@ -67,7 +67,7 @@
   }
 </script>
 
-<Card title={isRegistered ? t("ssvSeat.change") : t("ssvSeat.register")}>
+<Card quiet={isRegistered} title={isRegistered ? t("ssvSeat.change") : t("ssvSeat.register")}>
   {#if transaction === null}
     <Form>
       {#if terms?.announced !== undefined}

@@ -52,12 +52,13 @@
     </div>
     <p>{imports ? t("ssvSeat.importText") : t("ssvSeat.createText")}</p>
     <TextField
+      required
       mono
       choose={imports ? { what: "file" } : { what: "new_file", name: "encrypted_private_key.json" }}
       label={imports ? t("ssvSeat.keyFile") : t("ssvSeat.backupFile")}
       bind:value={file}
     />
-    <TextField kind="password" label={t("ssvSeat.password")} bind:value={password} />
-    {#if !imports}<TextField kind="password" label={t("ssvSeat.passwordAgain")} bind:value={again} />{/if}
+    <TextField required kind="password" label={t("ssvSeat.password")} bind:value={password} />
+    {#if !imports}<TextField required kind="password" label={t("ssvSeat.passwordAgain")} bind:value={again} />{/if}
   </ConfirmForm>
 {/if}

@@ -67,6 +67,7 @@
   <Form>
     <p>{t("ssv.check.text")}</p>
     <TextField
+      required
       mono
       choose={{ what: "file" }}
       label={t("ssv.file")}

@@ -73,7 +73,7 @@
       </ul>
     </div>
   </Card>
-  <Card title={t("ssv.files")}>
+  <Card title={t("ssv.files")} quiet>
     <div class="stack gap-4">
       <Facts facts={[{ term: t("ssv.file"), value: made.file, mono: true }]} />
       <div><ShowFile path={made.file} /></div>

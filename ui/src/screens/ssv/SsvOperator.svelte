@@ -57,6 +57,7 @@
 </script>
 
 <Head
+  answers={operator !== null}
   title={operator === null ? t("ssvSeat.title") : t("ssvSeat.own")}
   sentence={operator?.sentence ?? t("ssvSeat.sentence")}
 />
@@ -83,7 +84,7 @@
     {#if problem !== null}<Notice tone="error"><p>{t("paused.reason", { reason: problem })}</p></Notice>{/if}
     {#if unusable > 0}<Notice tone="warning"><p>{count("ssvSeat.unusable", unusable)}</p></Notice>{/if}
     {#if number !== null}
-      <Card>
+      <Card quiet>
         <div class="stack gap-4">
           <Facts {facts} />
           <div>

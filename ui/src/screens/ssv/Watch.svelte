@@ -25,9 +25,9 @@
   const SHAPES: Record<SsvClusterState, ShapeName> = {
     funded: "full",
     low: "half",
-    critical: "half",
+    critical: "crossed",
     liquidated: "crossed",
-    empty: "hollow",
+    empty: "pending",
   };
   const { clock, node } = useApp();
   const subject = $derived(plan.input.subject === "" ? plan.input.owner : plan.input.subject);
@@ -44,9 +44,10 @@
   );
 </script>
 
-<Card title={t("ssv.watch.title")}>
+<Card title={t("ssv.watch.title")} quiet={watched !== null}>
   <Form>
     <TextField
+      required
       mono
       label={t("ssv.watch.subject")}
       hint={t("ssv.watch.subjectHint")}
@@ -126,7 +127,7 @@
   {#if watched.more_clusters > 0}<p>{count("ssv.watch.more", watched.more_clusters)}</p>{/if}
   {#if watched.no_duties !== null}<p role="status">{watched.no_duties}</p>{/if}
   {#if watched.validators.length > 0}
-    <Card title={t("ssv.watch.duties")}>
+    <Card title={t("ssv.watch.duties")} quiet>
       <Table label={t("ssv.watch.duties")} columns={[t("ssv.watch.validator"), t("ssv.watch.latest")]}>
         {#each watched.validators as duties (duties.pubkey)}
           <tr>

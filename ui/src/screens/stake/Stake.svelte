@@ -74,7 +74,11 @@
   }
 </script>
 
-<Head title={t("stake.title", { name: validators.nameOf(reply?.index ?? validator) })} sentence={reply?.summary}>
+<Head
+  answers
+  title={t("stake.title", { name: validators.nameOf(reply?.index ?? validator) })}
+  sentence={reply?.summary}
+>
   {#if reply !== null}<Button small disabled={stake.busy} onclick={load}>
       {stake.busy ? t("stake.refreshing") : t("stake.refresh")}
     </Button>{/if}
@@ -113,8 +117,10 @@
         </div>
       </Card>
     {/if}
-    <Card><Actions offers={reply.actions} onchoose={(offer) => (chosen = offer)} /></Card>
-    <Card title={t("exit.address")}>
+    <Card quiet={current.length + reply.pending.length > 0}>
+      <Actions offers={reply.actions} onchoose={(offer) => (chosen = offer)} />
+    </Card>
+    <Card title={t("exit.address")} quiet>
       <div class="stack">
         {#if reply.withdrawal_address === null}
           <p>{t("stake.noAddress")}</p>

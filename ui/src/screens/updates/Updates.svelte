@@ -3,6 +3,7 @@
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
+  import Disclosure from "../../components/Disclosure.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Facts from "../../components/Facts.svelte";
   import Notice from "../../components/Notice.svelte";
@@ -26,6 +27,7 @@
   const signedBy = $derived(updates?.signed_by ?? null);
   const previews = $derived(updates?.previews ?? null);
   /** Whether the node can start the update. */
+  const hasRelease = $derived((updates?.release ?? null) !== null);
   const open = $derived(kind === "installed" || (byItself && (kind === "available" || kind === "skipped")));
 
   function choose(choice: UpdateChoice): void {
@@ -105,19 +107,21 @@
       {#if updates.checked_ms !== null}
         <p class="muted">{t("updates.checked", { ago: ago(updates.checked_ms, node.minuteMs) })}</p>
       {/if}
-      {#if signedBy !== null}
-        <Facts
-          facts={[
-            {
-              term: t("updates.channel"),
-              value: previews === true ? t("updates.channelPreviews") : t("updates.channelStable"),
-            },
-            { term: t("updates.signedBy"), value: signedBy, mono: true },
-          ]}
-        />
-      {/if}
-      {#if updates.operators.length > 0}<OperatorVersions operators={updates.operators} />{/if}
-      {#if kind !== "unavailable"}<SearchSwitch hasPreviews={previews !== null} />{/if}
+      <Disclosure title={t("updates.more")} open={hasRelease}>
+        {#if signedBy !== null}
+          <Facts
+            facts={[
+              {
+                term: t("updates.channel"),
+                value: previews === true ? t("updates.channelPreviews") : t("updates.channelStable"),
+              },
+              { term: t("updates.signedBy"), value: signedBy, mono: true },
+            ]}
+          />
+        {/if}
+        {#if updates.operators.length > 0}<OperatorVersions operators={updates.operators} />{/if}
+        {#if kind !== "unavailable"}<SearchSwitch hasPreviews={previews !== null} />{/if}
+      </Disclosure>
     {/if}
   </div>
 </Card>

@@ -53,7 +53,7 @@
   });
 </script>
 
-<Head title={t("nav.earnings")} sentence={earnings.sentence === "" ? t("earnings.none") : earnings.sentence} />
+<Head answers title={t("nav.earnings")} sentence={earnings.sentence === "" ? t("earnings.none") : earnings.sentence} />
 {#if earnings.balance !== null && network !== null}
   <Card title={t("earnings.plot")}>
     {#snippet aside()}<Segmented

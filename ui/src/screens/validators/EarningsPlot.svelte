@@ -7,7 +7,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { earningsCsv } from "../../model/csv";
-  import { followTrends, lastDays } from "../../model/trends.svelte";
+  import { DAY_MS, followTrends, startOfLastDays } from "../../model/trends.svelte";
 
   /** Earnings of the last days. `saves`: whether all days can be saved. */
   let {
@@ -20,11 +20,11 @@
   const app = useApp();
   const trends = followTrends(app, () => cluster);
   const all = $derived(trends.latest?.days ?? []);
-  const period = $derived(lastDays(days, app.node.minuteMs));
+  const from = $derived(startOfLastDays(days, app.node.minuteMs));
   const points = $derived(
     all
-      .filter(({ from_ms: at }) => at >= period.from)
-      .map(({ from_ms: at, earned: { gwei } }) => ({ at, values: [gwei / coin.gwei], dip: gwei < 0 })),
+      .filter(({ from_ms: at }) => at >= from)
+      .map(({ from_ms: at, earned: { gwei } }) => ({ at, values: [gwei / coin.gwei] })),
   );
 </script>
 
@@ -32,7 +32,7 @@
   label={t("earnings.plot")}
   series={[t("validator.earned")]}
   {points}
-  {...period}
+  stepMs={DAY_MS}
   unit={coin.symbol}
   time={dayText}
   {height}

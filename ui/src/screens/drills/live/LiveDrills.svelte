@@ -4,6 +4,7 @@
   import Button from "../../../components/Button.svelte";
   import Card from "../../../components/Card.svelte";
   import ErrorCard from "../../../components/ErrorCard.svelte";
+  import Folds from "../../../components/Folds.svelte";
   import { when } from "../../../lib/format";
   import { t } from "../../../lib/messages";
   import { absencesOf } from "../../../model/absences";
@@ -70,27 +71,29 @@
 {/each}
 <ErrorCard {error} />
 {#if current.length === 0}
-  <LiveDrill
-    {cluster}
-    failure="leave"
-    {beacons}
-    {obstacles}
-    {unasked}
-    {busy}
-    onpropose={(choice) => void choose(choice)}
-  />
-  <LiveDrill
-    {cluster}
-    failure="unplug"
-    {beacons}
-    {obstacles}
-    {unasked}
-    {busy}
-    onpropose={(choice) => void choose(choice)}
-  />
+  <Folds>
+    <LiveDrill
+      {cluster}
+      failure="leave"
+      {beacons}
+      {obstacles}
+      {unasked}
+      {busy}
+      onpropose={(choice) => void choose(choice)}
+    />
+    <LiveDrill
+      {cluster}
+      failure="unplug"
+      {beacons}
+      {obstacles}
+      {unasked}
+      {busy}
+      onpropose={(choice) => void choose(choice)}
+    />
+  </Folds>
 {/if}
 {#if results.length > 0}
-  <Card title={t("liveDrill.results")}>
+  <Card title={t("liveDrill.results")} quiet>
     <ul class="stack">
       {#each results as { at_ms: atMs, operator, sentence } (`${atMs} ${operator}`)}
         <li><span class="muted">{when(atMs, node.nowMs)}</span> {sentence}</li>

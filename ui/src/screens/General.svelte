@@ -2,6 +2,7 @@
   import Button from "../components/Button.svelte";
   import Card from "../components/Card.svelte";
   import Facts from "../components/Facts.svelte";
+  import Folds from "../components/Folds.svelte";
   import Head from "../components/Head.svelte";
   import { PROTOCOL } from "$api";
   import type { AppInfo } from "../backend/backend";
@@ -10,6 +11,7 @@
   import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
   import { modeWord } from "../model/words";
+  import Appearance from "./Appearance.svelte";
   import Updates from "./updates/Updates.svelte";
 
   const app = useApp();
@@ -43,18 +45,21 @@
   ]);
 </script>
 
-<Head title={t("nav.about")} {sentence} />
+<Head title={t("settings.tab.general")} more={sentence} />
 <div class="stack gap-4">
   <Updates />
-  <Card title={t("about.versions")}>
-    <Facts {facts} />
-    {#if its !== null && its.version !== own}
-      <div class="buttons">
-        {#if shell !== null}<Button small onclick={() => void shell.restart()}>{t("updates.restartApp")}</Button>{/if}
-        <Button small onclick={() => (app.dialog = "restart")}>{t("restart.title")}</Button>
-      </div>
-    {/if}
-  </Card>
+  <Appearance />
+  <Folds>
+    <Card title={t("nav.about")} value={own} opens={its !== null && its.version !== own}>
+      <Facts {facts} />
+      {#if its !== null && its.version !== own}
+        <div class="buttons">
+          {#if shell !== null}<Button small onclick={() => void shell.restart()}>{t("updates.restartApp")}</Button>{/if}
+          <Button small onclick={() => (app.dialog = "restart")}>{t("restart.title")}</Button>
+        </div>
+      {/if}
+    </Card>
+  </Folds>
   <p class="muted">{t("about.privacyText")}</p>
   <p>
     <a href={href({ name: "report" })}>{t("report.open")}</a> ·

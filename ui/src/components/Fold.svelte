@@ -1,0 +1,85 @@
+<script lang="ts">
+  import ChevronRight from "@lucide/svelte/icons/chevron-right";
+  import type { Snippet } from "svelte";
+
+  import type { FoldList } from "./folds";
+
+  /** Card as a row of `Folds`. Only the user closes it, so the result of a change stays in view. */
+  let {
+    title,
+    value,
+    opens,
+    list,
+    children,
+  }: { title: string; value: string | undefined; opens: boolean; list: FoldList; children: Snippet } = $props();
+  const id = $props.id();
+  let open = $state(false);
+  let summary = $state<HTMLElement>();
+
+  const isWanted = $derived(opens);
+  $effect(() => {
+    if (isWanted) open = true;
+  });
+  $effect(() => {
+    if (list.linked.includes(title)) open = true;
+    if (list.linked[0] !== title) return undefined;
+    // A new screen first scrolls to its top and focuses its heading.
+    const frame = requestAnimationFrame(() => {
+      if (summary?.parentElement?.contains(document.activeElement) === false) summary.focus();
+      summary?.parentElement?.scrollIntoView({ block: "nearest" });
+    });
+    return () => {
+      cancelAnimationFrame(frame);
+    };
+  });
+</script>
+
+<section aria-labelledby={id}>
+  <details bind:open>
+    <summary bind:this={summary}>
+      <ChevronRight size={16} aria-hidden="true" />
+      <h2 {id}>{title}</h2>
+      {#if value !== undefined && !open}<span class="muted">{value}</span>{/if}
+    </summary>
+    <div>{@render children()}</div>
+  </details>
+</section>
+
+<style>
+  section {
+    border-bottom: 1px solid var(--border);
+  }
+  summary {
+    display: flex;
+    align-items: center;
+    gap: var(--space-2);
+    min-height: 2.75rem;
+    list-style: none;
+  }
+  summary::-webkit-details-marker {
+    display: none;
+  }
+  summary:hover {
+    color: var(--accent);
+  }
+  summary > :global(svg) {
+    flex: none;
+  }
+  [open] > summary > :global(svg) {
+    rotate: 90deg;
+  }
+  h2 {
+    font: inherit;
+    font-weight: 600;
+  }
+  span {
+    flex: 1;
+    overflow: hidden;
+    text-align: end;
+    text-overflow: ellipsis;
+    white-space: nowrap;
+  }
+  div {
+    padding: 0 0 var(--space-4) var(--space-5);
+  }
+</style>
