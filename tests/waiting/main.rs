@@ -18,6 +18,7 @@ mod missed_duties;
 #[cfg(unix)]
 mod other_user;
 mod power;
+mod rehearsal;
 mod secrets;
 #[cfg(unix)]
 mod server;

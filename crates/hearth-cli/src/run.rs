@@ -121,6 +121,9 @@ pub(crate) struct Arguments {
     /// Keep the key shares in this process, on systems that allow no second one.
     #[arg(long, hide = true, env = "HEARTH_SIGNER_IN_NODE", value_parser = FalseyValueParser::new())]
     signer_in_node: bool,
+    /// A temporary demo starts this node. It is a practice node, and ends with its standard input.
+    #[arg(long, hide = true, env = "HEARTH_IN_DEMO", value_parser = FalseyValueParser::new())]
+    in_demo: bool,
     #[command(flatten)]
     verify: VerifyArguments,
     #[command(flatten)]
@@ -141,12 +144,23 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     // Before the log, whose file may be in the new folder.
     let data_dir = if arguments.wait_for_cluster { created(new_folder(given))? } else { data_folder(given) };
     logging::start_for_node(&arguments.log)?;
+    if arguments.in_demo {
+        end_with_input();
+    }
     let mode = mode(arguments.kept_running_by.as_deref());
     let Some(start) = prepare_start(&data_dir, mode, arguments.automatic_start)? else {
         return Ok(ExitCode::SUCCESS);
     };
-    let updates = this_program(path_of_this_program(), &data_dir, arguments.no_updates);
+    let updates = this_program(path_of_this_program(), &data_dir, arguments.no_updates || arguments.in_demo);
     with_updates(updates, |control| run_node(arguments, &data_dir, start, control))
+}
+
+/// Ends this process with its standard input, so that a killed demo leaves no node.
+fn end_with_input() {
+    std::thread::spawn(|| {
+        let _ended = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
+        std::process::exit(0);
+    });
 }
 
 /// Creates a data folder, unless something is at its path.
@@ -217,7 +231,7 @@ fn run_node(
     }
     let installation = installation().settle(SystemTime::now());
     // The node refuses to run without the folder, and then leaves nothing behind.
-    if data_dir.is_dir() {
+    if data_dir.is_dir() && !settings.is_practice() {
         place_secret(&installation, data_dir, start.is_signed_in);
     }
     unlock_when_open(installation.clone());
@@ -303,6 +317,7 @@ fn settings(arguments: &Arguments, data_dir: &Path) -> anyhow::Result<Settings> 
         settings.obol_api.clone_from(&arguments.obol_api);
     }
     settings.wait_for_cluster = arguments.wait_for_cluster;
+    settings.in_demo = arguments.in_demo;
     settings.mode = mode(arguments.kept_running_by.as_deref());
     match items(&arguments.time_servers).as_slice() {
         [] => {}

@@ -39,6 +39,18 @@ impl Network {
         KNOWN.into_iter().map(network)
     }
 
+    /// Simulated network of rehearsals. Its signatures and transactions are invalid on each public one.
+    pub fn practice() -> Self {
+        Self {
+            name: "practice".to_owned(),
+            fork_version: ForkVersion::new([0x00, 0xde, 0x30, 0x7e]),
+            chain_id: 3_735_928,
+            // Each rehearsal has its own genesis, which its beacon nodes report.
+            genesis_time_s: 1,
+            capella_fork_version: None,
+        }
+    }
+
     /// Creates a custom network.
     pub fn custom(
         name: &str,
@@ -104,6 +116,15 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
+
+    #[test]
+    fn practice_shares_no_signing_domain_and_no_chain_id_with_a_public_network() {
+        let practice = Network::practice();
+        for public in Network::public() {
+            assert_ne!(public.fork_version, practice.fork_version);
+            assert_ne!(public.chain_id, practice.chain_id);
+        }
+    }
 
     #[test]
     fn only_public_networks_have_a_known_root() {

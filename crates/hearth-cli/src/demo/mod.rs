@@ -2,6 +2,7 @@
 
 mod live;
 mod plain;
+mod rehearse;
 mod stdin_control;
 
 use std::io::IsTerminal;
@@ -24,6 +25,12 @@ const UNATTENDED_SLOTS: u64 = 12;
 /// Options of `hearth demo`.
 #[derive(Args)]
 pub(crate) struct Arguments {
+    /// Rehearse from the invitation to the exit, with practice operators and a practice wallet.
+    #[arg(long, conflicts_with_all = [
+        "slots", "json", "operators", "clients", "validators", "dkg", "ssv", "slot_ms", "slots_per_epoch", "kill",
+        "chaos", "tell", "flood", "ask", "stolen", "all_duties", "program", "keep",
+    ])]
+    rehearse: bool,
     /// Run this many slots without the live view, and print a line for each. Default without a terminal: 12
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     slots: Option<u64>,
@@ -82,7 +89,7 @@ pub(crate) struct Arguments {
     all_duties: bool,
     /// Let another program control the demo: print the operators' folder, and run until standard input ends.
     ///
-    /// A line with an operator's number stops or starts that operator.
+    /// A line with an operator's number stops or starts that operator. A rehearsal reads and prints lines of JSON.
     #[arg(long, conflicts_with_all = ["slots", "json"])]
     held: bool,
     /// Run another program for an operator, such as an older version: 3=/path/to/hearth. Can be repeated.
@@ -115,6 +122,9 @@ fn client_names(text: &str) -> Result<BeaconClients, String> {
 }
 
 pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
+    if arguments.rehearse {
+        return rehearse::run(arguments.held);
+    }
     let began = now();
     let held = arguments.held;
     let live = std::io::stdout().is_terminal() && !arguments.json && arguments.slots.is_none() && !held;
@@ -138,6 +148,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         program: std::env::current_exe().context("cannot find the hearth program itself")?,
         other_programs: arguments.program.into_iter().collect(),
         folder,
+        is_temporary: temporary.is_some(),
         operators: arguments.operators,
         clients: arguments.clients,
         validators: arguments.validators,

@@ -13,13 +13,13 @@ const MAX_BUFFERED_LINES: usize = 16;
 
 /// Runs the demo until the input ends.
 pub(crate) async fn run(mut demo: Demo) -> anyhow::Result<Verdict> {
-    let mut numbers = numbers();
+    let mut lines = lines();
     loop {
         tokio::select! {
             _ = demo.next() => {}
-            number = numbers.recv() => match number {
+            line = lines.recv() => match line {
                 // An unknown operator, or one that has just ended, must not end the demo.
-                Some(number) => if let Err(error) = demo.toggle(number) {
+                Some(line) => if let Ok(number) = line.trim().parse() && let Err(error) = demo.toggle(number) {
                     crate::output::stderr_line(format!("operator {number}: {error}"));
                 },
                 None => return Ok(demo.verdict()),
@@ -28,15 +28,13 @@ pub(crate) async fn run(mut demo: Demo) -> anyhow::Result<Verdict> {
     }
 }
 
-/// Reads operator numbers on a separate thread, because reading standard input cannot be canceled.
-fn numbers() -> mpsc::Receiver<u8> {
+/// Reads lines on a separate thread, because reading standard input cannot be canceled.
+pub(super) fn lines() -> mpsc::Receiver<String> {
     let (sender, receiver) = mpsc::channel(MAX_BUFFERED_LINES);
     std::thread::spawn(move || {
         for line in std::io::stdin().lock().lines() {
             let Ok(line) = line else { return };
-            if let Ok(number) = line.trim().parse()
-                && sender.blocking_send(number).is_err()
-            {
+            if sender.blocking_send(line).is_err() {
                 return;
             }
         }

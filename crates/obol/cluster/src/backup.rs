@@ -54,6 +54,12 @@ pub enum BackupError {
     /// The passphrase does not open the file.
     #[error("{}", text!("backupError.wrongPassphrase"))]
     WrongPassphrase,
+    /// A real node got the backup of a rehearsal.
+    #[error("{}", text!("backupError.ofRehearsal"))]
+    OfRehearsal,
+    /// The node of a rehearsal got a real backup.
+    #[error("{}", text!("backupError.realInRehearsal"))]
+    RealInRehearsal,
     /// The file is not a backup, or it is damaged.
     #[error("{}", text!("backupError.malformed", path = path.display(), reason))]
     Malformed {
@@ -329,6 +335,10 @@ impl From<BackupError> for UiError {
                 let message = text!("passphrase.wrong");
                 return Self { message, ..Self::value_refused(text!("passphrase.wrongRemedy")) };
             }
+            BackupError::OfRehearsal | BackupError::RealInRehearsal => {
+                let remedy = hearth_text::capitalized(&format!("{error}."));
+                return Self { remedy, ..Self::new(ErrorCode::FileRefused, None) };
+            }
             BackupError::Open(error) => error.code(),
             BackupError::Unreadable { .. } => ErrorCode::Unreadable,
             BackupError::Unwritable(_) | BackupError::PutDown(_) | BackupError::Occupied(_) => {
@@ -350,7 +360,7 @@ mod tests {
     use hearth_obol::change::{Change, SwitchStep};
     use hearth_settings::Settings;
     use hearth_signer::identity;
-    use hearth_types::{Epoch, ForkVersion};
+    use hearth_types::{Epoch, ForkVersion, Network};
 
     use super::*;
     use crate::cluster_member::ClusterMember;
@@ -365,8 +375,12 @@ mod tests {
     }
 
     fn world() -> World {
+        world_on(ForkVersion::new([0, 0xde, 0x30, 2]))
+    }
+
+    fn world_on(network: ForkVersion) -> World {
         let home = tempfile::tempdir().unwrap();
-        let creation = Creation::for_tests(&home.path().join("c"), 4, ForkVersion::new([0, 0xde, 0x30, 2]));
+        let creation = Creation::for_tests(&home.path().join("c"), 4, network);
         let created = create_cluster(&creation, Keys::Fresh(2), &mut |_, _| true).unwrap();
         let testnet = Settings::load(&created.folders[2]).unwrap().testnet;
         World {
@@ -414,6 +428,23 @@ mod tests {
             previous.write(&self.node).unwrap();
             previous
         }
+    }
+
+    #[test]
+    fn real_node_and_rehearsal_refuse_the_backups_of_each_other() {
+        let real = world();
+        let rehearsal = world_on(Network::practice().fork_version);
+        let refusal = |of: &World, node: &VerifyOptions| {
+            of.back_up(PASSPHRASE).unwrap();
+            let file = of.path("b.hearthbackup");
+            let to = of.path("restored");
+            let restored =
+                restore(&file, &to, &PASSPHRASE.into(), node, &of.installation("new"), &mut |_, _| true);
+            assert!(!to.exists());
+            restored.err()
+        };
+        assert!(matches!(refusal(&rehearsal, &VerifyOptions::default()), Some(BackupError::OfRehearsal)));
+        assert!(matches!(refusal(&real, &rehearsal.options), Some(BackupError::RealInRehearsal)));
     }
 
     #[test]

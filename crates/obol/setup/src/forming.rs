@@ -191,18 +191,22 @@ impl FormingHandle {
             None => text,
         };
         let invite = Invite::read(&text).map_err(refused)?;
-        let networks = self.settings.in_effect().networks();
+        let settings = self.settings.in_effect();
+        let networks = settings.networks();
         let plan = show::plan(&invite.terms, &networks);
-        let obstacle = if invite.is_over(clock::now()) {
-            Some(InviteError::Expired.to_string())
-        } else if invite.change().is_some() && plan.network_known {
-            // The operators have decided on their threshold. The plan has a warning.
-            None
-        } else if plan.network_known {
-            weak(&invite.terms, &networks)
-        } else {
-            Some(text!("forming.unknownNetwork"))
-        };
+        let obstacle =
+            if let Some(obstacle) = settings.practice_obstacle(invite.terms.network(), &invite.rendezvous) {
+                Some(obstacle)
+            } else if invite.is_over(clock::now()) {
+                Some(InviteError::Expired.to_string())
+            } else if invite.change().is_some() && plan.network_known {
+                // The operators have decided on their threshold. The plan has a warning.
+                None
+            } else if plan.network_known {
+                weak(&invite.terms, &networks)
+            } else {
+                Some(text!("forming.unknownNetwork"))
+            };
         let is_relayed = invite.rendezvous.iter().any(|address| address.ends_with("/p2p-circuit"));
         Ok(InviteReply {
             link: Invite::link_in(&text).map_err(refused)?,
@@ -283,7 +287,11 @@ async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order:
             if invite.is_over(clock::now()) {
                 return Err(refused(InviteError::Expired));
             }
-            let networks = resources.settings.in_effect().networks();
+            let settings = resources.settings.in_effect();
+            if let Some(obstacle) = settings.practice_obstacle(invite.terms.network(), &invite.rendezvous) {
+                return Err(UiError::value_refused(sentence(&obstacle)));
+            }
+            let networks = settings.networks();
             if let Some(weak) = weak(&invite.terms, &networks).filter(|_| invite.change().is_none()) {
                 return Err(UiError::value_refused(sentence(&weak)));
             }

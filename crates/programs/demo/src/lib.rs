@@ -9,6 +9,7 @@ mod operator;
 mod origin;
 mod plan;
 pub mod process;
+pub mod rehearsal;
 mod verdict;
 mod view;
 
@@ -53,6 +54,8 @@ pub struct Options {
     pub other_programs: BTreeMap<u8, PathBuf>,
     /// Empty or absent folder for everything that the demo writes.
     pub folder: PathBuf,
+    /// Whether the folder ends with the demo. Its nodes are then practice nodes.
+    pub is_temporary: bool,
     /// Number of operators, 3 to 16.
     pub operators: u8,
     /// Clients that the operators' beacon nodes report, in the order of the operators. They repeat if there are
@@ -171,7 +174,7 @@ impl Demo {
         progress("Starting the chain and the operators");
         // A whole second, as the beacon API needs it, and late enough for all operators to start.
         let genesis = UnixMillis::new(now().get().div_ceil(1_000).saturating_add(2) * 1_000);
-        let spec = chain_spec(genesis, &options)?;
+        let spec = chain_spec(FORK_VERSION, genesis, options.slot_ms, options.slots_per_epoch)?;
         let mut chain = Chain::new(spec, group_keys);
         chain.logs = logs;
         let chain = if options.all_duties { chain.with_all_duties() } else { chain };
@@ -373,9 +376,14 @@ async fn serve(chain: &SharedChain, options: &Options) -> Result<Vec<Server>, De
     Ok(servers)
 }
 
-fn chain_spec(genesis: UnixMillis, options: &Options) -> Result<ChainSpec, InvalidSpec> {
+fn chain_spec(
+    fork_version: [u8; 4],
+    genesis: UnixMillis,
+    slot_ms: u64,
+    slots_per_epoch: u64,
+) -> Result<ChainSpec, InvalidSpec> {
     // All forks up to the latest are active from the start. Only the latest signs.
-    let [_, rest @ ..] = FORK_VERSION;
+    let [_, rest @ ..] = fork_version;
     let version = |number: u64| {
         let mut bytes = [u8::try_from(number).unwrap_or(u8::MAX); 4];
         bytes.iter_mut().skip(1).zip(rest).for_each(|(to, from)| *to = from);
@@ -385,7 +393,7 @@ fn chain_spec(genesis: UnixMillis, options: &Options) -> Result<ChainSpec, Inval
     // From Gloas on, there are payloads and votes on them, which this chain cannot judge.
     let forks = ForkName::ALL.into_iter().filter(|name| *name <= ForkName::Fulu).map(fork).collect();
     let schedule = ForkSchedule::new(forks, Epoch::FAR_FUTURE)?;
-    ChainSpec::new(genesis, Root::new([0xde; 32]), options.slot_ms, options.slots_per_epoch, schedule)
+    ChainSpec::new(genesis, Root::new([0xde; 32]), slot_ms, slots_per_epoch, schedule)
 }
 
 /// Seeded random source for everything in the demo except keys.

@@ -24,7 +24,8 @@ pub(crate) struct OperatorEvent {
 }
 
 /// Names of the first operators. The first one is the user.
-const NAMES: [&str; 8] = ["Sam", "Maya", "Priya", "Tomás", "Ada", "Chidi", "Emre", "Fatou"];
+pub(crate) const NAMES: [&str; 12] =
+    ["Sam", "Maya", "Priya", "Tomás", "Ada", "Chidi", "Emre", "Fatou", "Noor", "Ivan", "Mei", "Lena"];
 
 /// Arguments of an operator, and its process if it runs.
 pub(crate) struct Operator {
@@ -34,6 +35,8 @@ pub(crate) struct Operator {
     arguments: Vec<String>,
     /// State folder in place of that of the user.
     state: Option<PathBuf>,
+    /// Folder of the demo, if it is temporary.
+    temporary: Option<PathBuf>,
     sender: mpsc::Sender<OperatorEvent>,
     process: Option<Child>,
     instance: u32,
@@ -69,6 +72,7 @@ impl Operator {
                 program,
                 arguments,
                 state: options.ssv.then(|| state_folder(&options.folder)),
+                temporary: options.is_temporary.then(|| options.folder.clone()),
                 sender,
                 process: None,
                 instance: 0,
@@ -79,7 +83,8 @@ impl Operator {
 
     pub(crate) fn start(&mut self) -> io::Result<()> {
         let log = OpenOptions::new().create(true).append(true).open(&self.log)?;
-        let mut child = Command::new(&self.program)
+        let mut command = Command::new(&self.program);
+        command
             .args(&self.arguments)
             // A variable, because earlier versions do not know the option.
             .env("HEARTH_NO_UPDATES", "true")
@@ -87,8 +92,11 @@ impl Operator {
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(log)
-            .kill_on_drop(true)
-            .spawn()?;
+            .kill_on_drop(true);
+        if let Some(folder) = &self.temporary {
+            isolate(&mut command, folder);
+        }
+        let mut child = command.spawn()?;
         self.instance += 1;
         if let Some(stdout) = child.stdout.take() {
             let operator = self.number;
@@ -162,6 +170,19 @@ impl Operator {
     pub(crate) fn pid(&self) -> Option<u32> {
         self.process.as_ref().and_then(Child::id)
     }
+}
+
+/// Makes a command that of a practice node, with its state folder in `folder`. It ends with this process.
+pub(crate) fn isolate(command: &mut Command, folder: &Path) {
+    // Options and services of the user's real node.
+    let of_real_node = ["CHARON_", "HEARTH_KEPT_RUNNING_BY", "HEARTH_AUTOMATIC_START", "NOTIFY_SOCKET"];
+    for (name, _) in std::env::vars_os() {
+        if of_real_node.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+            command.env_remove(name);
+        }
+    }
+    command.env("HEARTH_IN_DEMO", "true").env(hearth_home::STATE_VARIABLE, state_folder(folder));
+    command.stdin(Stdio::piped());
 }
 
 /// State folder of all nodes. The keys of the demo must not depend on the keychain of the user.

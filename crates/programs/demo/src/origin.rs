@@ -16,7 +16,7 @@ use hearth_types::ForkVersion;
 use tokio::process::{Child, Command};
 use tokio::task::spawn_blocking;
 
-use crate::operator::node_folder;
+use crate::operator::{isolate, node_folder};
 use crate::{DemoError, FORK_VERSION, Options, system};
 
 /// Creates the folder of every operator. Returns the public keys of the validators.
@@ -107,6 +107,9 @@ impl CeremonyProcess {
         let mut command = Command::new(&options.program);
         command.arg("dkg").arg("--definition").arg(definition).arg("--data-dir").arg(folder);
         command.arg("--insecure-keys");
+        if options.is_temporary {
+            isolate(&mut command, &options.folder);
+        }
         for (peer, port) in (1..).zip(ports) {
             let address = format!("{}:{port}", Ipv4Addr::LOCALHOST);
             if peer == number {

@@ -17,6 +17,7 @@ mod home_search;
 mod known_chain;
 mod left_out;
 mod node;
+mod practice;
 mod registrations;
 mod relay;
 mod restart;

@@ -55,6 +55,7 @@ pub async fn run(
 ) -> Result<(), RunError> {
     heap::limit();
     let control = control.into();
+    let settings = settings.isolated_in_practice();
     tokio::select! {
         outcome = run_with(folder, settings, installation, observer, control, &left_out::pause, TaskMonitor::default()) => outcome,
         never = heap::keep_small() => match never {},

@@ -36,6 +36,7 @@ use crate::awake;
 use crate::battery::BatteryWatch;
 use crate::clients::ClientsHost;
 use crate::cluster_handles::ClusterHandles;
+use crate::practice::PracticeGuard;
 use crate::registrations::NodeRegistrations;
 use crate::restart::RestartHandle;
 use crate::runner::{Clusters, Runner};
@@ -106,6 +107,7 @@ impl StatusService {
         let view = StatusView::open(
             folder,
             settings.in_effect().mode,
+            settings.in_effect().is_practice(),
             test_network.clone(),
             dispatcher.channel_state(),
             dispatcher.alert_store(),
@@ -167,6 +169,7 @@ impl StatusService {
             installation,
             stop_node,
         };
+        let handler = PracticeGuard::new(handler, settings.in_effect());
         let close = CancellationToken::new();
         let serving = socket::open(folder, view.publisher.watch(), handler, events.clone(), close.clone());
         Self {

@@ -4,6 +4,7 @@ export const PROTOCOL = 1;
 export const LEVEL = 15;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
+export const MAX_PRACTICE_OPERATORS = 7;
 export const REAL_MONEY_WARNING = "Do not use real money yet.";
 
 export const GUIDES = {
@@ -2312,6 +2313,8 @@ export type NodeInfo = {
   version: string,
   /** Program or session that keeps the node running. */
   mode: Mode,
+  /** Whether it belongs to a rehearsal or a demo. It then has no real keys, and reaches no other computer. */
+  practice?: boolean,
   /** State of the node. */
   state: NodeState,
   /** Start time. */
@@ -2808,6 +2811,10 @@ export type PlanDepositsRequest = {
 
 export type PowerSource = "unknown" | "mains_only" | "mains" | "battery";
 
+export type PracticeOperator = { id: number, name: string, state: PracticeOperatorState, words: Array<string>, problem: string | null, };
+
+export type PracticeOperatorState = "running" | "stopped" | "lost";
+
 export type PrepareStakeReply = {
   /** Its purpose in a few words. */
   title: string,
@@ -2901,6 +2908,14 @@ export type RecordedValidator = {
   reach: RecordReach,
   /** Messages that are stored one by one. The highest values cover older ones. */
   entries: number, };
+
+export type RehearsalCommand = { "kind": "invite" } | { "kind": "stop", operator: number, } | { "kind": "start", operator: number, } | { "kind": "lose", operator: number, } | { "kind": "lose_computer" } | { "kind": "pay", transaction: Transaction, };
+
+export type RehearsalMessage = { "kind": "state", state: RehearsalState, } | { "kind": "done", id: number, hash: string | null, } | { "kind": "failed", id: number, error: UiError, };
+
+export type RehearsalRequest = { id: number, command: RehearsalCommand, };
+
+export type RehearsalState = { folder: string, files: string, wallet: string, open_invitations: number, operators: Array<PracticeOperator>, };
 
 export type ReleaseView = {
   /** Its version. */

@@ -46,6 +46,7 @@
 //! charter.rs        targets that the operators set themselves, and the monthly report
 //! logs.rs           latest lines of the node's log
 //! web_pages.rs      web pages that Hearth links to
+//! rehearsal.rs      lines between the app and a rehearsal
 //! commands.rs       the only list of commands
 //! error.rs          errors for people, in four parts
 //! publish.rs        shares the view with its observers
@@ -115,6 +116,7 @@ pub mod payment;
 pub mod performance;
 pub mod publish;
 pub mod reach;
+pub mod rehearsal;
 pub mod restart;
 pub mod runbook;
 pub mod secret;

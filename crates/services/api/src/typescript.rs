@@ -17,6 +17,7 @@ use crate::earnings::REAL_MONEY_WARNING;
 use crate::lido::{LIDO, Lido};
 use crate::message::{ClientMessage, PROTOCOL, ServerMessage};
 use crate::older::LEVEL;
+use crate::rehearsal::{MAX_PRACTICE_OPERATORS, RehearsalMessage, RehearsalRequest};
 use crate::view::{HEARTBEAT_MS, STALE_MS};
 use crate::web_pages::{GUIDES, SSV_PAGES, SsvPages};
 
@@ -66,6 +67,8 @@ fn bindings() -> String {
     let mut all = Bindings { config, seen: BTreeSet::new(), types: BTreeMap::new(), commands: String::new() };
     all.visit::<ClientMessage>();
     all.visit::<ServerMessage>();
+    all.visit::<RehearsalRequest>();
+    all.visit::<RehearsalMessage>();
     for_typescript(&mut all);
     let kinds = DutyKind::ALL.map(|kind| format!("\"{}\"", kind.name())).join(" | ");
     all.types.insert("DutyKind".into(), format!("type DutyKind = {kinds};"));
@@ -78,6 +81,7 @@ fn bindings() -> String {
         ("LEVEL", u64::from(LEVEL)),
         ("HEARTBEAT_MS", HEARTBEAT_MS),
         ("STALE_MS", STALE_MS),
+        ("MAX_PRACTICE_OPERATORS", u64::from(MAX_PRACTICE_OPERATORS)),
     ] {
         writeln!(text, "export const {name} = {value};").unwrap();
     }

@@ -84,6 +84,10 @@ pub struct NodeInfo {
     pub version: String,
     /// Program or session that keeps the node running.
     pub mode: Mode,
+    /// Whether it belongs to a rehearsal or a demo. It then has no real keys, and reaches no other computer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[cfg_attr(test, ts(optional, as = "Option<bool>"))]
+    pub practice: bool,
     /// State of the node.
     pub state: NodeState,
     /// Start time.

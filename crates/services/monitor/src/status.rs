@@ -97,6 +97,7 @@ impl StatusView {
     pub fn open(
         folder: &Path,
         mode: Mode,
+        practice: bool,
         test_network: Option<Network>,
         channel_state: watch::Receiver<ChannelState>,
         alert_store: AlertStore,
@@ -112,6 +113,7 @@ impl StatusView {
             node: NodeInfo {
                 version: env!("CARGO_PKG_VERSION").into(),
                 mode,
+                practice,
                 started_ms: now.get(),
                 ..NodeInfo::default()
             },

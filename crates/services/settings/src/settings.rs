@@ -1,5 +1,6 @@
 //! Settings of a node: `settings.toml` in the data directory, overridden by the command line.
 
+mod practice;
 mod proposals;
 mod size;
 mod ssv;
@@ -18,7 +19,7 @@ use hearth_files::{ReadError, decode, names};
 use hearth_home::folder::{FolderError, refuse_newer};
 use hearth_text::text;
 use hearth_types::typed::bare;
-use hearth_types::{Builder, Networks, OwnerAddress, ValidatorPubkey};
+use hearth_types::{Builder, Network, Networks, OwnerAddress, ValidatorPubkey};
 pub use proposals::{PROPOSER_CONFIG, builders_at, check_gas_limit, with_gas_limit_of};
 use serde::Deserialize;
 pub use size::{TooLarge, check_size, first_faults};
@@ -129,6 +130,9 @@ pub struct Settings {
     /// Program that keeps the node running. Not in the file.
     #[serde(skip)]
     pub mode: hearth_api::view::Mode,
+    /// Whether a temporary demo has started the node. Not in the file.
+    #[serde(skip)]
+    pub in_demo: bool,
 }
 
 /// Default charge at which the clusters stop. The system still has time to shut down.
@@ -180,6 +184,7 @@ impl Default for Settings {
             labels: BTreeMap::new(),
             wait_for_cluster: false,
             mode: hearth_api::view::Mode::Unknown,
+            in_demo: false,
         }
     }
 }
@@ -222,8 +227,11 @@ pub fn testnet_described_in(folder: &Path) -> Option<Testnet> {
 }
 
 impl Settings {
-    /// The public networks, and the private one of these settings.
+    /// The public networks, and the private one of these settings. A practice node has only its own.
     pub fn networks(&self) -> Networks {
+        if self.is_practice() {
+            return self.testnet.as_ref().map_or_else(Network::practice, Testnet::network).into();
+        }
         Testnet::networks(self.testnet.as_ref())
     }
 
@@ -268,7 +276,7 @@ impl Settings {
             tracing::warn!(folder = %folder.display(), "ignoring beacon nodes in cluster settings");
         }
         let nickname = if own.nickname.is_empty() { self.nickname.clone() } else { own.nickname };
-        Ok(Self {
+        let settings = Self {
             listen: own.listen,
             quic: own.quic && self.quic,
             map_ports: own.map_ports && self.map_ports,
@@ -288,7 +296,8 @@ impl Settings {
             private_key_file_lock: own.private_key_file_lock,
             no_verify: own.no_verify || self.no_verify,
             ..self.clone()
-        })
+        };
+        Ok(settings.isolated_in_practice())
     }
 
     /// Address of the validator API.

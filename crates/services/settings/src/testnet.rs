@@ -27,6 +27,11 @@ impl Testnet {
         Some(Self { name, fork_version, chain_id, genesis_timestamp: genesis_time_s })
     }
 
+    /// Whether it is the network of rehearsals.
+    pub fn is_practice(&self) -> bool {
+        self.fork_version == Network::practice().fork_version
+    }
+
     /// The public networks, and this private one.
     pub fn networks(testnet: Option<&Self>) -> Networks {
         match testnet {

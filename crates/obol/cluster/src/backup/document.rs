@@ -8,7 +8,7 @@ use hearth_files::state::{PREVIOUS, SWITCH_STEPS};
 use hearth_home::Installation;
 use hearth_home::folder::LOCK;
 use hearth_obol::cluster::UsableLock;
-use hearth_settings::{Settings, portable};
+use hearth_settings::{Settings, Testnet, portable};
 use hearth_signer::Progress;
 use hearth_signer::folder::{EncryptedKeystore, EncryptedKeystores, FOLDER_NAME, LoadError};
 use hearth_signer::identity::{self, IdentityError};
@@ -195,6 +195,7 @@ impl Document {
         }
         let size = self.settings_texts().try_for_each(hearth_settings::check_size);
         size.map_err(|error| malformed(source, format!("{}: {error}", hearth_settings::FILE_NAME)))?;
+        self.keep_practice_apart(options)?;
         let options = &self.described(options);
         let malformed_key = |_| IdentityError::Malformed { path: source.join(identity::FILE_NAME) };
         let identity =
@@ -210,6 +211,17 @@ impl Document {
     /// Settings of the cluster, then those of the node.
     fn settings_texts(&self) -> impl Iterator<Item = &str> {
         self.settings.iter().chain(&self.node_settings).map(String::as_str)
+    }
+
+    /// Refuses the backup of a rehearsal on a real node, and the reverse.
+    fn keep_practice_apart(&self, node: &VerifyOptions) -> Result<(), BackupError> {
+        let mut settings = self.settings_texts().filter_map(|text| toml::from_str::<Settings>(text).ok());
+        let is_of_rehearsal = settings.any(|settings| settings.is_rehearsal());
+        match (is_of_rehearsal, node.testnet.as_ref().is_some_and(Testnet::is_practice)) {
+            (true, false) => Err(BackupError::OfRehearsal),
+            (false, true) => Err(BackupError::RealInRehearsal),
+            _ => Ok(()),
+        }
     }
 
     /// Adds the testnet from the settings in the backup, if it is not a known network. No other setting is

@@ -304,7 +304,8 @@ pub(super) fn options(
         nickname: local.nickname.clone(),
         timeout: if release == Some(Release::V1_11) { TIMEOUT } else { TIMEOUT_WITH_CHARON },
         release,
-        insecure_keys: false,
+        // All nodes of a rehearsal share one processor, and their keys protect nothing.
+        insecure_keys: resources.settings.in_effect().is_rehearsal(),
         sealed: true,
     }
 }

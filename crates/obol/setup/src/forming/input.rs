@@ -11,7 +11,7 @@ use hearth_home::clock;
 use hearth_home::folder::cluster_folders;
 use hearth_lobby::{ClusterTerms, MAX_OPERATORS, MAX_SPLIT, NAME_BYTES, SplitTerms};
 use hearth_obol::cluster::payee_on;
-use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address, is_relay_url};
+use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address, free_ports, is_relay_url};
 use hearth_settings::Settings;
 use hearth_text::text;
 use hearth_types::typed::{AddressError, PayeeAddress, bare, without_prefix};
@@ -109,6 +109,9 @@ pub(super) fn local_node(
     if nickname.is_empty() || nickname.len() > 32 {
         return Err(UiError::value_refused(text!("ownSeat.name")));
     }
+    if node.is_practice() {
+        return on_loopback(nickname);
+    }
     let given =
         |text: &Option<String>| text.as_deref().map(bare).filter(|text| !text.is_empty()).map(str::to_owned);
     let entered_listen = given(&input.listen);
@@ -176,6 +179,21 @@ pub(super) fn local_member(
     };
     let are_near = !cluster.peers.is_empty() && cluster.peers.values().flatten().all(is_near);
     Ok(LocalNode { one_home: keeps_way && cluster.relays.is_empty() && are_near, ..local })
+}
+
+/// Practice node. It leaves the usual ports to a real node on this computer.
+fn on_loopback(nickname: &str) -> Result<LocalNode, UiError> {
+    let ports = free_ports(1).map_err(|error| refused(text!("ownSeat.noPort"), error))?;
+    let listen: Vec<String> = ports.iter().map(|port| format!("{}:{port}", Ipv4Addr::LOCALHOST)).collect();
+    Ok(LocalNode {
+        nickname: nickname.to_owned(),
+        addresses: listen.clone(),
+        listen,
+        chooses_port: false,
+        relays: Vec::new(),
+        automatic: false,
+        one_home: false,
+    })
 }
 
 impl LocalNode {

@@ -24,6 +24,8 @@ pub(super) struct Routes {
     pub(super) part: Part,
     /// Whether the owner entered the addresses. Then nothing else matters.
     pub(super) entered: bool,
+    /// Whether the node is on the network of rehearsals.
+    pub(super) is_rehearsal: bool,
     /// Addresses of this computer, with the port of this node.
     pub(super) own: Vec<SocketAddr>,
     pub(super) router: PortMappingState,
@@ -77,6 +79,7 @@ impl Routes {
                 (text!("reach.onlyIpv6"), Some(text!("reach.onlyIpv6Remedy")))
             }
             ReachWay::Untested => (text!("reach.untested"), Some(text!("reach.untestedRemedy"))),
+            ReachWay::Entered if self.is_rehearsal => (text!("reach.rehearsal"), None),
             ReachWay::Entered => (charon.take().unwrap_or_else(|| text!("reach.entered")), None),
             ReachWay::OneHome => (text!("reach.oneHome"), None),
             ReachWay::None => {

@@ -5,7 +5,8 @@ use hearth_cluster::{ClusterOptions, DkgAlgorithm, VerifyOptions, create_definit
 use hearth_crypto::k1::NodeKey;
 use hearth_lobby::SeatSecret;
 use hearth_obol::enr::Enr;
-use hearth_types::UnixMillis;
+use hearth_settings::{Settings, Testnet};
+use hearth_types::{Network, UnixMillis};
 
 use super::*;
 
@@ -61,6 +62,46 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
     let file = home.join("cluster-definition.json").display().to_string();
     let refused = named::examine(&file, &VerifyOptions::default(), &keys[1].public()).unwrap_err();
     assert!(format!("{refused:?}").contains("at least 3 of 4"), "{refused:?}");
+}
+
+#[tokio::test]
+async fn real_node_and_practice_node_refuse_the_invitations_of_each_other() {
+    let place = tempfile::tempdir().unwrap();
+    let real = Settings::default();
+    let practice = Settings { testnet: Testnet::of(&Network::practice()), ..Settings::default() };
+    for (settings, network, address, reason) in [
+        (&real, "practice", "127.0.0.1:1", "from a rehearsal"),
+        (&practice, "mainnet", "127.0.0.1:1", "for a real node"),
+        (&practice, "practice", "192.0.2.1:1", "for a real node"),
+    ] {
+        let request = PlanClusterRequest {
+            name: "Family".into(),
+            network: network.into(),
+            operators: 4,
+            validators: 1,
+            withdrawal_address: ADDRESS.into(),
+            fee_recipient: ADDRESS.into(),
+            ..PlanClusterRequest::default()
+        };
+        let terms = input::terms(&request, &Networks::known().with(Network::practice())).unwrap();
+        let key = NodeKey::from_bytes(&[1; 32]).unwrap();
+        let seat = (2, SeatSecret::generate(&mut rand::rng()));
+        let organizer = (&key.public(), "Sam".to_owned());
+        let invite = Invite::new(terms, organizer, vec![address.into()], seat, UnixMillis::new(u64::MAX / 2));
+
+        let home = place.path().to_owned();
+        let settings = SettingsHandle::new(&home, settings.clone());
+        let installation = Arc::new(Installation::at(home.join("state")));
+        let importer = ClusterImporter::new(&home, VerifyOptions::default(), Arc::clone(&installation));
+        let resources = LobbyResources { home, settings, installation, importer };
+        let (node, _task) = FormingHandle::open(resources, CancellationToken::new());
+
+        let read = node.read(ReadInviteRequest { link: invite.link(&key), file: None }).await.unwrap();
+        assert!(read.obstacle.unwrap().contains(reason), "{network} at {address}");
+        // Without a name, no lobby would connect even if the check were missing.
+        let take = Order::Take(TakeSeatRequest { link: read.link, seat: OwnSeat::default() });
+        assert!(node.order(take).await.unwrap_err().remedy.contains(reason), "{network} at {address}");
+    }
 }
 
 #[test]

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use hearth_api::commands::Handler;
+use hearth_api::commands::Responder;
 use hearth_api::local::ListenError;
 use hearth_api::publish::Watcher;
 use hearth_api::server::Server;
@@ -18,7 +18,7 @@ const AGAIN: Duration = Duration::from_secs(10);
 
 /// Serves the socket of `folder` with `handler` until `close`. Unless there is an error, the socket is open on
 /// return.
-pub(super) fn open<H: Handler>(
+pub(super) fn open<H: Responder>(
     folder: &Path,
     watcher: Watcher,
     handler: H,

@@ -9,6 +9,7 @@ use hearth_lobby::{Kind, SeatState};
 use hearth_p2p::{PortMapping, PortMappingState, check_relay_address};
 use hearth_settings::obol_relays::{OBOL_RELAYS, is_of_obol};
 use hearth_text::text;
+use hearth_types::Network;
 use hearth_types::typed::bare;
 use tokio::time::Instant;
 
@@ -80,7 +81,8 @@ impl Lobby {
         let has_relay = !self.local.relays.is_empty();
         let lacks_obol = self.lacks_obol();
         if !self.local.automatic {
-            return Routes { entered: true, has_relay, lacks_obol, ..Routes::default() };
+            let is_rehearsal = self.network == Some(Network::practice());
+            return Routes { entered: true, is_rehearsal, has_relay, lacks_obol, ..Routes::default() };
         }
         let proven = self.connection.as_ref().map(LobbyConnection::reachability).unwrap_or_default();
         let part = match &self.side {
@@ -95,6 +97,7 @@ impl Lobby {
         Routes {
             part,
             entered: false,
+            is_rehearsal: false,
             own: self.local.listen.iter().flat_map(|listen| own_addresses(listen)).collect(),
             router: self.route_search.mapping.as_ref().map_or(PortMappingState::NotAsked, PortMapping::state),
             tested: proven.direct,

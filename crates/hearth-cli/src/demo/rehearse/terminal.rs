@@ -1,0 +1,149 @@
+//! Rehearsal for a person at a terminal. Steps that need its wallet or its sealed files are typed here.
+
+use std::path::Path;
+
+use hearth_api::commands::{
+    CheckDepositRequest, ClusterRequest, DepositVerdict, PrepareStakeRequest, ReportStakeRequest,
+    RestoreBackupRequest,
+};
+use hearth_api::error::UiError;
+use hearth_api::rehearsal::{PracticeOperator, PracticeOperatorState, RehearsalCommand, RehearsalState};
+use hearth_api::stake::StakeKind;
+use hearth_api::wallet::WalletResult;
+use hearth_demo::rehearsal::{PASSPHRASE, Rehearsal, back_up};
+use hearth_types::Gwei;
+
+use crate::output;
+
+const COMMANDS: &str = "Type here:
+  invite               send the open invitations to practice operators
+  backup               make a backup of your node, and test it
+  deposit              pay the next deposit with the practice wallet
+  add, withdraw        add 1 ETH to the first validator, or withdraw 1 ETH
+  stop N, start N      cut the power of practice operator N, or start it again
+  lose N               lose that operator permanently
+  lose computer        lose your own computer, and get an empty one
+  restore              restore your last backup
+Ctrl-C ends the rehearsal and deletes it.";
+
+const ONE_ETH: Gwei = Gwei::new(1_000_000_000);
+
+#[derive(Default)]
+pub(super) struct Terminal {
+    /// Path of the owner's last backup.
+    backup: Option<String>,
+}
+
+impl Terminal {
+    pub(super) async fn answer(&mut self, rehearsal: &mut Rehearsal, line: &str) {
+        match self.execute(rehearsal, line).await {
+            Ok(()) => output::line("Done."),
+            Err(UiError { message, remedy, details, .. }) => {
+                output::line(format!("{message} {remedy}"));
+                details.into_iter().for_each(output::line);
+            }
+        }
+    }
+
+    async fn execute(&mut self, rehearsal: &mut Rehearsal, line: &str) -> Result<(), UiError> {
+        let id = |text: &str| text.parse().map_err(|_| UiError::value_refused(COMMANDS));
+        let command = match line.split_whitespace().collect::<Vec<_>>().as_slice() {
+            ["invite"] => RehearsalCommand::Invite,
+            ["stop", operator] => RehearsalCommand::Stop { operator: id(operator)? },
+            ["start", operator] => RehearsalCommand::Start { operator: id(operator)? },
+            ["lose", "computer"] => RehearsalCommand::LoseComputer,
+            ["lose", operator] => RehearsalCommand::Lose { operator: id(operator)? },
+            ["backup"] => return self.back_up(rehearsal).await,
+            ["restore"] => return self.restore(rehearsal).await,
+            ["deposit"] => return deposit(rehearsal).await,
+            ["add"] => return change_stake(rehearsal, StakeKind::Add).await,
+            ["withdraw"] => return change_stake(rehearsal, StakeKind::Withdraw).await,
+            _ => return Err(UiError::value_refused(COMMANDS)),
+        };
+        rehearsal.execute(command).await.map(drop)
+    }
+
+    async fn back_up(&mut self, rehearsal: &mut Rehearsal) -> Result<(), UiError> {
+        let files = rehearsal.state().await.files;
+        self.backup = Some(back_up(&mut rehearsal.own_node().await?, None, Path::new(&files)).await?);
+        Ok(())
+    }
+
+    async fn restore(&self, rehearsal: &mut Rehearsal) -> Result<(), UiError> {
+        let path = self.backup.clone().ok_or_else(|| UiError::value_refused("You have made no backup."))?;
+        let request = RestoreBackupRequest { path, passphrase: PASSPHRASE.into(), confirmed: true };
+        rehearsal.own_node().await?.bring_back(request).await.map(drop)
+    }
+}
+
+async fn deposit(rehearsal: &mut Rehearsal) -> Result<(), UiError> {
+    match rehearsal.own_node().await?.check_deposit(CheckDepositRequest::default()).await? {
+        DepositVerdict::Pay { next } => {
+            pay(rehearsal, PrepareStakeRequest::new(StakeKind::Deposit, &next.validator.to_string(), None))
+                .await
+        }
+        DepositVerdict::Manager { reason, .. }
+        | DepositVerdict::Lido { reason }
+        | DepositVerdict::Refuse { reason }
+        | DepositVerdict::Unknown { reason } => Err(UiError::value_refused(reason)),
+    }
+}
+
+async fn change_stake(rehearsal: &mut Rehearsal, kind: StakeKind) -> Result<(), UiError> {
+    let validators = rehearsal.own_node().await?.cluster(ClusterRequest::default()).await?.validators;
+    let first = validators.first().map(|validator| validator.pubkey.to_string()).unwrap_or_default();
+    pay(rehearsal, PrepareStakeRequest::new(kind, &first, Some(ONE_ETH))).await
+}
+
+/// Prepares a transaction on the owner's node, and sends it with the practice wallet.
+async fn pay(rehearsal: &mut Rehearsal, request: PrepareStakeRequest) -> Result<(), UiError> {
+    let mut node = rehearsal.own_node().await?;
+    let explained = node.prepare_stake(request.clone()).await?;
+    output::line(&explained.title);
+    explained.effects.iter().for_each(output::line);
+
+    let prepared = node.prepare_stake(PrepareStakeRequest { seen: Some(explained.hash), ..request }).await?;
+    let transaction = prepared.transaction.ok_or_else(|| UiError::value_refused("Try again."))?;
+    let paid = rehearsal.execute(RehearsalCommand::Pay { transaction }).await;
+    if let Some(request) = prepared.request {
+        let result = paid.as_ref().map_or(WalletResult::NotSent, |hash| WalletResult::Sent { hash: *hash });
+        node.report_stake(ReportStakeRequest { request, result }).await?;
+    }
+    paid.map(drop)
+}
+
+/// Prints the changes of the state, and the instructions at the start.
+pub(super) fn show(before: Option<&RehearsalState>, state: &RehearsalState) {
+    if before.is_none() {
+        let wallet = &state.wallet;
+        let node = format!("--data-dir {}", output::argument(Path::new(&state.folder)));
+        output::line(format!(
+            "This is a rehearsal on a simulated chain. No real ETH is involved.
+
+Type in another terminal:
+  hearth invite family --network practice --name Sam --compounding --withdrawal-address {wallet} {node}
+  hearth status {node}
+Other commands, such as keys replace and exit, need the same --data-dir. Without it, they reach your real node.
+
+{COMMANDS}\n"
+        ));
+    }
+    if state.open_invitations > 0 && before.is_none_or(|before| before.open_invitations == 0) {
+        output::line("Your node has open invitations. Type: invite");
+    }
+    for operator in &state.operators {
+        if before.is_none_or(|before| !before.operators.contains(operator)) {
+            output::line(format!("{} ({}) {}", operator.name, operator.id, condition(operator)));
+        }
+    }
+}
+
+fn condition(operator: &PracticeOperator) -> String {
+    match (operator.state, &operator.problem) {
+        (PracticeOperatorState::Lost, _) => "is lost.".to_owned(),
+        (PracticeOperatorState::Stopped, _) => "is stopped.".to_owned(),
+        (PracticeOperatorState::Running, Some(problem)) => format!("has a problem: {problem}"),
+        (PracticeOperatorState::Running, None) if operator.words.is_empty() => "is online.".to_owned(),
+        (PracticeOperatorState::Running, None) => format!("sees: {}", operator.words.join(" ")),
+    }
+}

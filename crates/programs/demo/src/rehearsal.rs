@@ -1,0 +1,276 @@
+//! Rehearsal: the owner's node without a cluster, practice operators and a practice wallet, on the simulated chain.
+
+mod computer;
+mod friend;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use computer::Computer;
+use friend::{Friend, Report};
+pub use friend::{PASSPHRASE, back_up};
+use hearth_api::client::Client;
+use hearth_api::commands::{FormingRequest, StatusRequest};
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::forming::{Forming, FormingSeat, FormingStage};
+use hearth_api::rehearsal::{
+    MAX_PRACTICE_OPERATORS, OWN_NODE, PracticeOperator, PracticeOperatorState, RehearsalCommand, RehearsalState,
+};
+use hearth_api::wallet::Transaction;
+use hearth_sim::http::practice::{SLOT_MS, SLOTS_PER_EPOCH, WALLET};
+use hearth_sim::http::{Server, SharedChain, now};
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+use hearth_types::{BeaconClients, ContractCall, Network, Root, UnixMillis, client_name};
+use tokio::sync::watch;
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::chain_spec;
+use crate::operator::NAMES;
+
+/// Time between two looks at a node.
+pub const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Practice operators at the start, for the usual cluster of four.
+const FIRST_OPERATORS: usize = 3;
+/// Clients that the simulated beacon nodes report, in turn.
+const CLIENTS: [(&str, &str); 5] = [
+    ("lighthouse", "geth"),
+    ("teku", "nethermind"),
+    ("nimbus", "besu"),
+    ("lodestar", "erigon"),
+    ("prysm", "reth"),
+];
+
+/// Running rehearsal. Dropping it ends every process.
+pub struct Rehearsal {
+    world: World,
+    own: Computer,
+    operators: Vec<Operator>,
+}
+
+/// Parts that all computers share.
+struct World {
+    program: PathBuf,
+    folder: PathBuf,
+    chain: SharedChain,
+}
+
+/// Practice operator.
+struct Operator {
+    id: u8,
+    name: &'static str,
+    computer: Computer,
+    /// Task that plays the person. `None`: the operator is lost.
+    friend: Option<AbortOnDropHandle<()>>,
+    report: watch::Receiver<Report>,
+    /// Link of the last invitation that it has accepted.
+    invitation: Option<String>,
+}
+
+impl Rehearsal {
+    /// Starts the chain and the nodes in an empty folder. Returns when the owner's node responds.
+    pub async fn start(program: PathBuf, folder: PathBuf) -> Result<Self, UiError> {
+        // A whole second, as the beacon API needs it.
+        let genesis = UnixMillis::new(now().get() / 1_000 * 1_000);
+        let spec = chain_spec(*Network::practice().fork_version.as_bytes(), genesis, SLOT_MS, SLOTS_PER_EPOCH);
+        let world = World { program, folder, chain: SharedChain::practice(spec.map_err(failed)?) };
+        std::fs::create_dir(world.files()).map_err(failed)?;
+
+        let own = world.computer(OWN_NODE, None).await?;
+        let mut rehearsal = Self { world, own, operators: Vec::new() };
+        for _ in 0..FIRST_OPERATORS {
+            rehearsal.add_operator().await?;
+        }
+        rehearsal.own_node().await?;
+        Ok(rehearsal)
+    }
+
+    /// Connects to the owner's node.
+    pub async fn own_node(&mut self) -> Result<Client, UiError> {
+        self.own.connect().await
+    }
+
+    /// Current state.
+    pub async fn state(&mut self) -> RehearsalState {
+        // A stopped node has no invitations.
+        let open = self.invitations().await.ok().flatten().map_or(0, |(_, links)| links.len());
+        RehearsalState {
+            folder: self.own.data_folder().display().to_string(),
+            files: self.world.files().display().to_string(),
+            wallet: checksum_address(&WALLET),
+            open_invitations: u8::try_from(open).unwrap_or(u8::MAX),
+            operators: self.operators.iter_mut().map(Operator::show).collect(),
+        }
+    }
+
+    /// Executes a command. Returns the hash of its transaction, if it has one.
+    pub async fn execute(&mut self, command: RehearsalCommand) -> Result<Option<Root>, UiError> {
+        match command {
+            RehearsalCommand::Pay { transaction } => return self.pay(&transaction).map(Some),
+            RehearsalCommand::Invite => self.invite().await?,
+            RehearsalCommand::Stop { operator } => self.computer(operator)?.stop().await,
+            RehearsalCommand::Start { operator } => {
+                let computer = self.computer(operator)?;
+                computer.start().map_err(failed)?;
+                computer.connect().await?;
+            }
+            RehearsalCommand::Lose { operator } => {
+                let operator = self.operator(operator)?;
+                operator.friend = None;
+                operator.computer.destroy().await.map_err(failed)?;
+            }
+            RehearsalCommand::LoseComputer => {
+                self.own.destroy().await.map_err(failed)?;
+                self.own.install(None).map_err(failed)?;
+                self.own_node().await?;
+            }
+        }
+        Ok(None)
+    }
+
+    /// Ends all nodes, and deletes their files.
+    pub async fn end(mut self) -> std::io::Result<()> {
+        for operator in &mut self.operators {
+            operator.computer.destroy().await?;
+        }
+        self.own.destroy().await
+    }
+
+    fn operator(&mut self, id: u8) -> Result<&mut Operator, UiError> {
+        let found = self.operators.iter_mut().find(|operator| operator.id == id && operator.friend.is_some());
+        found.ok_or_else(|| UiError::value_refused(text!("rehearsal.noOperator")))
+    }
+
+    fn computer(&mut self, id: u8) -> Result<&mut Computer, UiError> {
+        if id == OWN_NODE { Ok(&mut self.own) } else { Ok(&mut self.operator(id)?.computer) }
+    }
+
+    /// Starts another practice operator. Returns its id.
+    async fn add_operator(&mut self) -> Result<u8, UiError> {
+        let last = self.operators.last().map_or(OWN_NODE, |operator| operator.id);
+        let name = NAMES.get(usize::from(last)).copied();
+        let name =
+            name.ok_or_else(|| UiError::value_refused(text!("rehearsal.noneLeft", most = NAMES.len() - 1)))?;
+        let id = last + 1;
+
+        let computer = self.world.computer(id, Some(name)).await?;
+        let (sender, report) = watch::channel(Report::default());
+        let friend = Friend::new(computer.data_folder(), computer.disk().to_owned(), sender);
+        let friend = Some(AbortOnDropHandle::new(tokio::spawn(friend.run())));
+        self.operators.push(Operator { id, name, computer, friend, report, invitation: None });
+        Ok(id)
+    }
+
+    /// Lobby of the owner's node while it invites, with the links that no practice operator has.
+    async fn invitations(&mut self) -> Result<Option<(Forming, Vec<String>)>, UiError> {
+        let mut node = self.own_node().await?;
+        let forming = node.forming(FormingRequest::default()).await?.forming;
+        let Some(forming) = forming.filter(|it| it.stage == FormingStage::Inviting) else { return Ok(None) };
+
+        // Operators that stay in a changed cluster receive their invitations from the node.
+        let mut staying = Vec::new();
+        if let Some(change) = &forming.change {
+            let clusters = node.status(StatusRequest {}).await?.clusters;
+            let Some(cluster) = clusters.iter().find(|it| it.id == change.cluster) else { return Ok(None) };
+            staying
+                .extend(cluster.seats.iter().map(|seat| seat.number).filter(|it| !change.leaving.contains(it)));
+        }
+        let is_open = |seat: &&FormingSeat| {
+            let stays = seat.operator.is_some_and(|number| staying.contains(&number));
+            !seat.taken && !stays && !self.operators.iter().any(|operator| operator.has(seat))
+        };
+        let links = forming.seats.iter().filter(is_open).filter_map(|seat| seat.link.clone()).collect();
+        Ok(Some((forming, links)))
+    }
+
+    async fn invite(&mut self) -> Result<(), UiError> {
+        let open = self.invitations().await?.filter(|(_, links)| !links.is_empty());
+        let (forming, links) = open.ok_or_else(|| UiError::value_refused(text!("rehearsal.noInvitation")))?;
+        if forming.plan.operators > MAX_PRACTICE_OPERATORS {
+            return Err(UiError::value_refused(text!("practice.operators", most = MAX_PRACTICE_OPERATORS)));
+        }
+        for link in links {
+            let id = self.free_operator(&forming).await?;
+            let operator = self.operator(id)?;
+            friend::accept(&mut operator.computer.connect().await?, &link).await?;
+            operator.invitation = Some(link);
+        }
+        Ok(())
+    }
+
+    /// Id of an operator that can take a seat in this lobby. Starts one if there is none.
+    async fn free_operator(&mut self, forming: &Forming) -> Result<u8, UiError> {
+        for operator in &mut self.operators {
+            let is_seated = forming.seats.iter().any(|seat| seat.number != forming.me && operator.has(seat));
+            let may_be_member = forming.change.is_some() && operator.invitation.is_some();
+            if operator.computer.is_running() && !is_seated && !may_be_member {
+                return Ok(operator.id);
+            }
+        }
+        self.add_operator().await
+    }
+
+    fn pay(&self, transaction: &Transaction) -> Result<Root, UiError> {
+        if transaction.chain_id != Network::practice().chain_id {
+            return Err(UiError::value_refused(text!("rehearsal.otherChain")));
+        }
+        let from = transaction.from.as_deref().map(str::parse).transpose().map_err(malformed)?;
+        let to = transaction.to.parse().map_err(malformed)?;
+        let value_wei = transaction.value_wei.parse().map_err(malformed)?;
+        let data = hex::decode(transaction.data().trim_start_matches("0x")).map_err(malformed)?;
+        self.world.chain.pay(&ContractCall { from, to, value_wei, data }).map_err(|reason| UiError {
+            message: text!("rehearsal.notPaid"),
+            ..UiError::value_refused(reason.to_string())
+        })
+    }
+}
+
+impl World {
+    /// Folder for the owner's backups. It is on no computer, so it outlasts the loss of one.
+    fn files(&self) -> PathBuf {
+        self.folder.join("files")
+    }
+
+    /// Starts the clients and the node of an operator.
+    async fn computer(&self, id: u8, nickname: Option<&str>) -> Result<Computer, UiError> {
+        let (consensus, execution) = CLIENTS.into_iter().cycle().nth(id.into()).unwrap_or_default();
+        let names = BeaconClients { consensus: client_name(consensus), execution: client_name(execution) };
+        let clients = Server::start_as(self.chain.clone(), &names).await.map_err(failed)?;
+        let mut computer = Computer::new(self.program.clone(), self.folder.join(id.to_string()), clients);
+        computer.install(nickname).map_err(failed)?;
+        Ok(computer)
+    }
+}
+
+impl Operator {
+    /// Whether it has taken this seat, or is about to.
+    fn has(&self, seat: &FormingSeat) -> bool {
+        if seat.taken {
+            seat.nickname == self.name
+        } else {
+            seat.link.is_some() && seat.link == self.invitation
+        }
+    }
+
+    fn show(&mut self) -> PracticeOperator {
+        let (state, Report { words, problem }) = match (&self.friend, self.computer.is_running()) {
+            (None, _) => (PracticeOperatorState::Lost, Report::default()),
+            (Some(_), false) => (PracticeOperatorState::Stopped, Report::default()),
+            (Some(_), true) => (PracticeOperatorState::Running, self.report.borrow().clone()),
+        };
+        PracticeOperator { id: self.id, name: self.name.to_owned(), state, words, problem }
+    }
+}
+
+fn failed(error: impl ToString) -> UiError {
+    UiError {
+        code: ErrorCode::Internal,
+        message: text!("rehearsal.failed"),
+        details: Some(error.to_string()),
+        ..UiError::value_refused(text!("rehearsal.failedRemedy"))
+    }
+}
+
+fn malformed(error: impl ToString) -> UiError {
+    UiError::because(ErrorCode::BadRequest, error)
+}

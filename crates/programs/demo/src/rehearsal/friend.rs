@@ -1,0 +1,171 @@
+//! Plays the person at a practice operator's node. It has only the local socket, as the app has.
+
+use std::path::{Path, PathBuf};
+
+use hearth_api::client::Client;
+use hearth_api::cluster::ClusterReply;
+use hearth_api::commands::{
+    BackUpRequest, ClusterRequest, ConfirmWordsRequest, DestroyOldSharesRequest, ExitRequest, FormingRequest,
+    KeysRequest, LeaveFormingRequest, ReadChangeRequest, SetFeeRecipientRequest, SetReadyRequest,
+    StatusRequest, TakeSeatRequest, TestBackupRequest,
+};
+use hearth_api::error::UiError;
+use hearth_api::exit::{ExitDetail, ExitStage};
+use hearth_api::forming::{Forming, FormingStage};
+use hearth_api::keys::{DUTIES_BEFORE_DESTROYING, KeyGeneration, OldKeyShare};
+use hearth_api::message::Role;
+use hearth_api::view::ClusterView;
+use hearth_types::ClusterId;
+use tokio::sync::watch;
+
+use super::POLL_INTERVAL;
+
+/// Passphrase of the backups that a rehearsal makes. They protect nothing of value.
+pub const PASSPHRASE: &str = "only a rehearsal";
+/// Failed rounds in a row until the owner sees the reason. A node that starts refuses requests for a moment.
+const QUIET_FAILURES: u32 = 20;
+
+/// Facts that a friend would read out on the phone.
+#[derive(Clone, Default)]
+pub(super) struct Report {
+    pub(super) words: Vec<String>,
+    pub(super) problem: Option<String>,
+}
+
+pub(super) struct Friend {
+    data_folder: PathBuf,
+    /// Folder for its backups.
+    files: PathBuf,
+    report: watch::Sender<Report>,
+    /// Link of the last change that it has accepted.
+    accepted: Option<String>,
+}
+
+impl Friend {
+    pub(super) const fn new(data_folder: PathBuf, files: PathBuf, report: watch::Sender<Report>) -> Self {
+        Self { data_folder, files, report, accepted: None }
+    }
+
+    /// Takes each step that the node offers, until the future is dropped.
+    pub(super) async fn run(mut self) {
+        let mut failures = 0_u32;
+        loop {
+            let error = match Client::connect(&self.data_folder, Role::Window).await {
+                Ok(mut node) => self.act(&mut node).await.err(),
+                // The state of the process shows that.
+                Err(_) => None,
+            };
+            failures = if error.is_some() { failures.saturating_add(1) } else { 0 };
+            let lasting = error.filter(|_| failures > QUIET_FAILURES);
+            let problem =
+                lasting.map(|error| format!("{} {}", error.message, error.details.unwrap_or(error.remedy)));
+            self.report.send_modify(|report| report.problem = problem);
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    async fn act(&mut self, node: &mut Client) -> Result<(), UiError> {
+        let forming = node.forming(FormingRequest::default()).await?.forming;
+        let forming = forming.filter(|forming| forming.stage != FormingStage::Refused);
+        let clusters = node.status(StatusRequest {}).await?.clusters;
+        let words = match (&forming, clusters.last()) {
+            (Some(Forming { formed: Some(formed), .. }), _) => formed.words.clone(),
+            (Some(forming), _) => forming.words.clone(),
+            (None, Some(cluster)) => details(node, cluster).await?.cluster_words,
+            (None, None) => Vec::new(),
+        };
+        self.report.send_modify(|report| report.words = words);
+
+        if let Some(forming) = &forming {
+            confirm(node, forming).await?;
+        }
+        for cluster in &clusters {
+            self.join_change(node, cluster).await?;
+            agree(node, cluster).await?;
+            self.look_after_keys(node, cluster.id).await?;
+        }
+        Ok(())
+    }
+
+    async fn join_change(&mut self, node: &mut Client, cluster: &ClusterView) -> Result<(), UiError> {
+        let Some(organizer) = cluster.seats.iter().find(|seat| seat.asks_change) else { return Ok(()) };
+        let request = ReadChangeRequest { cluster: Some(cluster.id), operator: organizer.number };
+        let link = node.read_change(request).await?.link;
+        if self.accepted.as_ref() != Some(&link) {
+            accept(node, &link).await?;
+            self.accepted = Some(link);
+        }
+        Ok(())
+    }
+
+    /// Backs up new key shares, and destroys replaced ones.
+    async fn look_after_keys(&self, node: &mut Client, cluster: ClusterId) -> Result<(), UiError> {
+        let cluster = Some(cluster);
+        let keys = node.keys(KeysRequest { cluster }).await?;
+        if keys.tested_ms.is_none() {
+            back_up(node, cluster, &self.files).await?;
+        }
+        let is_due =
+            |old: &KeyGeneration| old.own == OldKeyShare::Stopped && old.duties >= DUTIES_BEFORE_DESTROYING;
+        if keys.earlier.first().is_some_and(is_due) {
+            node.destroy_old_shares(DestroyOldSharesRequest { cluster, confirmed: true }).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Accepts an invitation. Leaves an earlier lobby, because the owner has only one at a time.
+pub(super) async fn accept(node: &mut Client, link: &str) -> Result<(), UiError> {
+    if node.forming(FormingRequest::default()).await?.forming.is_some() {
+        node.leave_forming(LeaveFormingRequest { confirmed: true }).await?;
+    }
+    node.take_seat(TakeSeatRequest { link: link.to_owned(), ..TakeSeatRequest::default() }).await.map(drop)
+}
+
+/// Makes a backup with [`PASSPHRASE`] in a folder, and tests it. Returns its path.
+pub async fn back_up(node: &mut Client, cluster: Option<ClusterId>, folder: &Path) -> Result<String, UiError> {
+    let path = folder.join(format!("{:08x}.hearthbackup", rand::random::<u32>())).display().to_string();
+    let path = node.back_up(BackUpRequest { cluster, path, passphrase: PASSPHRASE.into() }).await?.path;
+    Ok(node.practise_restore(TestBackupRequest { cluster, path, passphrase: PASSPHRASE.into() }).await?.path)
+}
+
+/// Confirms the words, and then that this operator is ready.
+async fn confirm(node: &mut Client, forming: &Forming) -> Result<(), UiError> {
+    let own = forming.seats.iter().find(|seat| seat.number == forming.me);
+    let (Some(own), Some(hash)) = (own, &forming.definition_hash) else { return Ok(()) };
+    match forming.stage {
+        FormingStage::Agreeing if !own.agreed => node
+            .agree(ConfirmWordsRequest { definition_hash: hash.clone(), knows_newcomer: true })
+            .await
+            .map(drop),
+        FormingStage::Lobby if !own.ready => node.set_ready(SetReadyRequest { ready: true }).await.map(drop),
+        _ => Ok(()),
+    }
+}
+
+/// Agrees to the fee recipient and the exits that another operator proposes.
+async fn agree(node: &mut Client, view: &ClusterView) -> Result<(), UiError> {
+    let Some(me) = view.seats.iter().find(|seat| seat.me).map(|seat| seat.number) else { return Ok(()) };
+    let lacks_me = |operators: &[u8]| !operators.is_empty() && !operators.contains(&me);
+    let cluster = Some(view.id);
+
+    if let Some(proposal) = view.fee_wish.as_ref().filter(|proposal| lacks_me(&proposal.operators)) {
+        let fee_recipient = proposal.fee_recipient.clone();
+        node.set_fee_recipient(SetFeeRecipientRequest { cluster, fee_recipient, withdraw: false }).await?;
+    }
+
+    let is_open = |exit: &ExitDetail| exit.stage == ExitStage::Agreeing && lacks_me(&exit.operators);
+    let all = details(node, view).await?.validators;
+    let validators: Vec<_> =
+        all.iter().filter(|it| it.exit.as_ref().is_some_and(is_open)).map(|it| it.pubkey).collect();
+    if !validators.is_empty() {
+        let request = ExitRequest { cluster, validators, nonce: None };
+        let nonce = node.exit(request.clone()).await?.nonce;
+        node.exit(ExitRequest { nonce, ..request }).await?;
+    }
+    Ok(())
+}
+
+async fn details(node: &mut Client, cluster: &ClusterView) -> Result<ClusterReply, UiError> {
+    node.cluster(ClusterRequest { cluster: Some(cluster.id) }).await
+}

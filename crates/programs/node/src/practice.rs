@@ -1,0 +1,157 @@
+//! Keeps the requests to a practice node from real keys and from other computers.
+
+use std::sync::Arc;
+
+use hearth_api::commands::{ChangeSettingsRequest, Request, Responder};
+use hearth_api::error::UiError;
+use hearth_api::forming::OwnSeat;
+use hearth_api::rehearsal::MAX_PRACTICE_OPERATORS;
+use hearth_settings::Settings;
+use hearth_text::text;
+use serde_json::Value;
+
+/// Checks each request before its handler, if the node is a practice node.
+pub(crate) struct PracticeGuard<H> {
+    handler: Arc<H>,
+    /// Settings of a practice node. `None`: the node is real.
+    practice: Option<Settings>,
+}
+
+impl<H> PracticeGuard<H> {
+    pub(crate) fn new(handler: H, settings: Settings) -> Self {
+        Self { handler: Arc::new(handler), practice: Some(settings).filter(Settings::is_practice) }
+    }
+}
+
+impl<H: Responder> Responder for PracticeGuard<H> {
+    async fn respond(self: Arc<Self>, mut request: Request) -> Result<Value, UiError> {
+        if let Some(settings) = &self.practice {
+            if let Request::FindBeacons(search) = &mut request
+                && search.urls.is_empty()
+            {
+                // The usual ports belong to real beacon nodes.
+                search.urls.clone_from(&settings.beacon_nodes);
+            }
+            if let Some(message) = refusal(&request, settings) {
+                return Err(UiError { message, ..UiError::value_refused(text!("practice.remedy")) });
+            }
+        }
+        Box::pin(Arc::clone(&self.handler).respond(request)).await
+    }
+}
+
+/// Reason why a practice node refuses a request. Each command is listed, so that a new one needs a decision.
+fn refusal(request: &Request, settings: &Settings) -> Option<String> {
+    use Request::*;
+
+    let no_network = || text!("practice.noNetwork");
+    let no_clients = || text!("practice.noClients");
+    let no_keys = || text!("practice.noKeys");
+    match request {
+        SuggestClients(_) | ChangeClients(_) | SearchHome(_) => Some(no_clients()),
+        FindBeacons(search) => (search.urls != settings.beacon_nodes).then(no_clients),
+        Update(_) => Some(text!("practice.noUpdates")),
+        SetChannel(_) | TestChannel(_) | SetHeartbeat(_) | AllowContact(_) => {
+            Some(text!("practice.noChannels"))
+        }
+
+        MoveIn(_) | FindKeystores(_) | OpenKeystores(_) | SsvOperator(_) => Some(no_keys()),
+        CheckDeposit(check) => check.keyshares.is_some().then(no_keys),
+        PrepareStake(prepare) => prepare.keyshares.is_some().then(no_keys),
+        // Only the network of a rehearsal tells its backups from real ones.
+        BringBack(_) => (!settings.is_rehearsal()).then(no_keys),
+
+        SetReach(_) | PrepareRecord(_) | SetDefinition(_) | NameSeat(_) | SignDeposits(_)
+        | FetchDeposits(_) | SsvStart(_) => Some(no_network()),
+        ChangeSettings(change) => (!stays_local(change)).then(no_network),
+        PlanCluster(plan) if plan.operators > MAX_PRACTICE_OPERATORS => {
+            Some(text!("practice.operators", most = MAX_PRACTICE_OPERATORS))
+        }
+        PlanCluster(plan) => has_address(&plan.seat).then(no_network),
+        PlanChange(plan) => has_address(&plan.seat).then(no_network),
+        TakeSeat(take) => has_address(&take.seat).then(no_network),
+
+        Status(_) | Duties(_) | ExplainDuty(_) | History(_) | Trends(_) | Performance(_) | Watch(_)
+        | Charter(_) | ChangeCharter(_) | MonthlyReport(_) | Cluster(_) | Diversity(_) | WhatIf(_)
+        | DescribeOperator(_) | Alerts(_) | Logs(_) | Checks(_) | Settings(_) | ClientLog(_) | Display(_)
+        | ChangeDisplay(_) | Disclosure(_) | Disclose(_) | Channels(_) | RemoveChannel(_)
+        | SetQuietHours(_) | SetDigest(_) | MuteKind(_) | Snooze(_) | SetCause(_) | Keys(_) | BackUp(_)
+        | PractiseRestore(_) | ConfirmClient(_) | ConfirmLostShare(_) | DestroyOldShares(_) | Deposit(_)
+        | AnnounceDeposit(_) | ConfirmOperator(_) | PlanDeposits(_) | Stake(_) | ReportStake(_)
+        | StakeAddress(_) | Forming(_) | ReadInvite(_) | ReadChange(_) | SaveInvite(_) | ReopenSeat(_)
+        | Agree(_) | SetReady(_) | BeginCeremony(_) | LeaveForming(_) | Ssv(_) | SsvStop(_) | Slashing(_)
+        | SlashingExport(_) | SlashingImport(_) | Resume(_) | Exit(_) | SetFeeRecipient(_) | Away(_)
+        | Drill(_) | Restart(_) | Stop(_) => None,
+    }
+}
+
+fn has_address(seat: &OwnSeat) -> bool {
+    [&seat.listen, &seat.address, &seat.relay].into_iter().flatten().any(|text| !text.trim().is_empty())
+}
+
+/// Whether a change has only settings that name no other computer.
+fn stays_local(change: &ChangeSettingsRequest) -> bool {
+    let local = ChangeSettingsRequest {
+        cluster: change.cluster,
+        nickname: change.nickname.clone(),
+        keep_awake: change.keep_awake,
+        battery_limit: change.battery_limit,
+        explain_duties: change.explain_duties,
+        builders: change.builders,
+        gas_limit: change.gas_limit.clone(),
+        ..ChangeSettingsRequest::default()
+    };
+    *change == local
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::message::Role;
+    use serde_json::json;
+
+    use super::*;
+
+    /// Handler that only returns its request as text.
+    struct Echo;
+
+    impl Responder for Echo {
+        async fn respond(self: Arc<Self>, request: Request) -> Result<Value, UiError> {
+            Ok(format!("{request:?}").into())
+        }
+    }
+
+    async fn call(in_demo: bool, command: &str, request: &Value) -> Result<Value, UiError> {
+        let settings =
+            Settings { in_demo, beacon_nodes: vec!["http://127.0.0.1:7".into()], ..Settings::default() };
+        let request = Request::read(Role::Window, command, request.clone()).unwrap();
+        Arc::new(PracticeGuard::new(Echo, settings)).respond(request).await
+    }
+
+    #[tokio::test]
+    async fn only_a_practice_node_refuses_real_keys_and_other_computers() {
+        for (command, request, reason) in [
+            ("find_beacons", json!({"urls": ["http://node.example"]}), "simulated"),
+            ("search_home", json!({}), "simulated"),
+            ("allow_contact", json!({"goes_to": "ntfy.example", "allowed": true}), "no messages"),
+            ("find_keystores", json!({}), "real keys"),
+            ("move_in", json!({"path": "/charon", "confirmed": true}), "real keys"),
+            ("bring_back", json!({"path": "/backup", "passphrase": "a", "confirmed": true}), "real keys"),
+            ("set_reach", json!({"obol_relays": true}), "other computer"),
+            ("set_definition", json!({"source": "https://plan.example"}), "other computer"),
+            ("change_settings", json!({"nickname": "Sam", "time_servers": ["time.example"]}), "other computer"),
+            ("take_seat", json!({"seat": {"listen": "0.0.0.0:3610"}}), "other computer"),
+            ("plan_cluster", json!({"operators": 8}), "at most 7"),
+        ] {
+            let refused = call(true, command, &request).await.unwrap_err();
+            assert!(refused.message.contains(reason), "{command}: {refused}");
+            assert!(call(false, command, &request).await.is_ok(), "{command}");
+        }
+    }
+
+    #[tokio::test]
+    async fn practice_node_takes_a_name_and_finds_only_its_own_beacon_node() {
+        assert!(call(true, "change_settings", &json!({"nickname": "Sam"})).await.is_ok());
+        let search = call(true, "find_beacons", &json!({})).await.unwrap();
+        assert!(search.to_string().contains("127.0.0.1:7"), "{search}");
+    }
+}

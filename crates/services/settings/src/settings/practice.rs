@@ -1,0 +1,97 @@
+//! Settings of a practice node, which reaches nothing outside of this computer.
+
+use std::net::SocketAddr;
+
+use hearth_text::text;
+use hearth_types::{ForkVersion, Network};
+
+use super::Settings;
+use crate::Testnet;
+
+impl Settings {
+    /// Whether the node belongs to a rehearsal or to a temporary demo.
+    pub fn is_practice(&self) -> bool {
+        self.in_demo || self.is_rehearsal()
+    }
+
+    /// Whether the node is on the network of rehearsals.
+    pub fn is_rehearsal(&self) -> bool {
+        self.testnet.as_ref().is_some_and(Testnet::is_practice)
+    }
+
+    /// Removes each way to another computer, if these are the settings of a practice node.
+    #[must_use]
+    pub fn isolated_in_practice(mut self) -> Self {
+        if !self.is_practice() {
+            return self;
+        }
+        let is_local_url = |url: &String| {
+            url.strip_prefix("http://").and_then(|rest| rest.split('/').next()).is_some_and(is_loopback)
+        };
+        self.beacon_nodes.retain(is_local_url);
+        self.listen.retain(|address| is_loopback(address));
+        for addresses in self.peers.values_mut() {
+            addresses.retain(|address| is_loopback(address));
+        }
+        Self {
+            execution_client: self.execution_client.filter(is_local_url),
+            metrics: self.metrics.filter(|address| address.ip().is_loopback()),
+            map_ports: false,
+            relays: Vec::new(),
+            time_servers: Vec::new(),
+            obol_api: None,
+            builder_urls: Vec::new(),
+            check_updates: false,
+            ..self
+        }
+    }
+
+    /// Reason why an invitation to this network, from an organizer at these addresses, would mix practice and real
+    /// clusters.
+    pub fn practice_obstacle(&self, network: ForkVersion, organizer: &[String]) -> Option<String> {
+        if !self.is_practice() {
+            return (network == Network::practice().fork_version).then(|| text!("practice.itsInvitation"));
+        }
+        let is_own_network = self.networks().by_fork_version(network).is_some();
+        let is_local = organizer.iter().all(|address| is_loopback(address));
+        (!(is_own_network && is_local)).then(|| text!("practice.realInvitation"))
+    }
+}
+
+fn is_loopback(address: &str) -> bool {
+    address.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_loopback())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn practice_node_keeps_only_addresses_of_this_computer() {
+        let real = r#"
+            beacon-nodes = ["http://127.0.0.1:5052", "http://127.0.0.1:1@node.example", "https://node.example"]
+            execution-client = "http://192.0.2.1:8545"
+            listen = ["0.0.0.0:3610", "127.0.0.1:3611"]
+            relays = ["https://relay.example"]
+            metrics = "0.0.0.0:3620"
+            obol-api = "https://api.example"
+            peers = { 2 = ["192.0.2.2:3610", "127.0.0.1:3612"] }
+        "#;
+        let local = r#"
+            beacon-nodes = ["http://127.0.0.1:5052"]
+            listen = ["127.0.0.1:3611"]
+            map-ports = false
+            time-servers = []
+            check-updates = false
+            peers = { 2 = ["127.0.0.1:3612"] }
+        "#;
+        let [real, local] = [real, local].map(|text| toml::from_str::<Settings>(text).unwrap());
+        assert_eq!(real.clone().isolated_in_practice(), real);
+
+        for (in_demo, testnet) in [(true, None), (false, Testnet::of(&Network::practice()))] {
+            let practice = Settings { in_demo, testnet: testnet.clone(), ..real.clone() };
+            assert!(practice.networks().by_name("mainnet").is_none());
+            assert_eq!(practice.isolated_in_practice(), Settings { in_demo, testnet, ..local.clone() });
+        }
+    }
+}

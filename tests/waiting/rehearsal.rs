@@ -1,0 +1,235 @@
+//! A whole rehearsal, as the app drives it: over the lines of `hearth demo --rehearse --held`, and the owner's socket.
+
+#![allow(
+    clippy::unwrap_used,
+    clippy::indexing_slicing,
+    clippy::panic,
+    reason = "helpers of a test fail as tests do"
+)]
+
+use std::path::Path;
+use std::process::Stdio;
+use std::time::{Duration, Instant};
+
+use hearth_api::client::Client;
+use hearth_api::commands::*;
+use hearth_api::error::UiError;
+use hearth_api::forming::FormingStage;
+use hearth_api::message::Role;
+use hearth_api::rehearsal::{RehearsalCommand, RehearsalMessage, RehearsalRequest, RehearsalState};
+use hearth_api::stake::{RequestStage, StakeKind};
+use hearth_api::wallet::{Transaction, WalletResult};
+use hearth_demo::rehearsal::{PASSPHRASE, POLL_INTERVAL, back_up};
+use hearth_testkit::LATE;
+use hearth_tests::{BURN_ADDRESS, hearth, sign_exit};
+use hearth_types::{ClusterId, Gwei, Root, ValidatorPubkey};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
+use tokio::process::{Child, ChildStdout, Command};
+
+/// Time limit for one step.
+const TIMEOUT: Duration = Duration::from_mins(3);
+const ONE_ETH: Option<Gwei> = Some(Gwei::new(1_000_000_000));
+
+#[tokio::test]
+async fn one_person_rehearses_from_the_plan_to_the_exit_and_nothing_stays() {
+    let home = tempfile::tempdir().unwrap();
+    let mut app = App::start(home.path()).await;
+    let mut node = app.node().await;
+    assert!(node.status(StatusRequest {}).await.unwrap().node.practice);
+    let real = RehearsalCommand::Pay { transaction: Transaction { chain_id: 1, ..Transaction::default() } };
+    assert!(app.send(real).await.unwrap_err().remedy.contains("only on the simulated chain"));
+
+    let name = ChangeSettingsRequest { nickname: Some("Sam".into()), ..ChangeSettingsRequest::default() };
+    node.change_settings(name).await.unwrap();
+    let plan = PlanClusterRequest {
+        name: "Family".into(),
+        network: "practice".into(),
+        operators: 4,
+        validators: 1,
+        withdrawal_address: app.state.wallet.clone(),
+        fee_recipient: app.state.wallet.clone(),
+        compounding: true,
+        ..PlanClusterRequest::default()
+    };
+    node.plan_cluster(plan).await.unwrap();
+    let (first, validator) = app.make_keys().await;
+    app.back_up(first).await;
+    // The small deposit, and the rest.
+    app.pay(StakeKind::Deposit, validator, None).await;
+    app.pay(StakeKind::Deposit, validator, None).await;
+    app.attests(first, 1).await;
+    app.pay(StakeKind::Add, validator, ONE_ETH).await;
+
+    app.send(RehearsalCommand::Lose { operator: 2 }).await.unwrap();
+    node.plan_change(PlanChangeRequest { leaving: vec![2], joins: true, ..Default::default() }).await.unwrap();
+    let (second, _) = app.make_keys().await;
+    app.attests(second, 1).await;
+    // Each duty then needs the new operator.
+    app.send(RehearsalCommand::Stop { operator: 3 }).await.unwrap();
+    app.attests(second, 2).await;
+    app.send(RehearsalCommand::Start { operator: 3 }).await.unwrap();
+
+    let path = app.back_up(second).await;
+    app.send(RehearsalCommand::LoseComputer).await.unwrap();
+    let mut node = app.node().await;
+    assert!(node.status(StatusRequest {}).await.unwrap().clusters.is_empty());
+    node.bring_back(RestoreBackupRequest { path, passphrase: PASSPHRASE.into(), confirmed: true })
+        .await
+        .unwrap();
+    app.attests(second, 1).await;
+
+    let fees = SetFeeRecipientRequest { cluster: None, fee_recipient: BURN_ADDRESS.into(), withdraw: false };
+    node.set_fee_recipient(fees).await.unwrap();
+    app.pay(StakeKind::Withdraw, validator, ONE_ETH).await;
+    app.until("the withdrawal", async |node| {
+        let requests = node.status(StatusRequest {}).await?.node.stake.requests;
+        Ok(requests.into_iter().find(|it| it.kind == StakeKind::Withdraw && it.stage == RequestStage::Done))
+    })
+    .await;
+
+    sign_exit(&mut node, validator).await;
+    let exiting = app.until("the exit", async |node| {
+        Ok(node.cluster(ClusterRequest::default()).await?.validators.pop().filter(|it| it.exit_ms.is_some()))
+    });
+    assert_eq!(exiting.await.fee_recipient, BURN_ADDRESS);
+
+    drop(app.process.stdin.take());
+    assert!(app.process.wait().await.unwrap().success());
+    assert!(node.status(StatusRequest {}).await.is_err());
+    assert_eq!(std::fs::read_dir(home.path()).unwrap().count(), 0);
+}
+
+struct App {
+    process: Child,
+    lines: Lines<BufReader<ChildStdout>>,
+    state: RehearsalState,
+}
+
+impl App {
+    /// `home` is the user's home, state folder and temporary folder.
+    async fn start(home: &Path) -> Self {
+        let mut command = Command::new(hearth());
+        command
+            .args(["demo", "--rehearse", "--held"])
+            .envs(["HOME", "HEARTH_STATE_DIR", "TMPDIR"].map(|name| (name, home)));
+        let mut process =
+            command.stdin(Stdio::piped()).stdout(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
+        let lines = BufReader::new(process.stdout.take().unwrap()).lines();
+        let mut app = Self { process, lines, state: RehearsalState::default() };
+        assert_eq!(app.read().await, None);
+        app
+    }
+
+    /// Reads a line. Returns the result of a command, if it is one.
+    async fn read(&mut self) -> Option<Result<Option<Root>, UiError>> {
+        let line = tokio::time::timeout(TIMEOUT, self.lines.next_line()).await;
+        let line = line.unwrap_or_else(|_| panic!("{LATE} no line after {:?}", self.state));
+        match serde_json::from_str(&line.unwrap().unwrap()).unwrap() {
+            RehearsalMessage::State { state } => self.state = state,
+            RehearsalMessage::Done { hash, .. } => return Some(Ok(hash)),
+            RehearsalMessage::Failed { error, .. } => return Some(Err(error)),
+        }
+        None
+    }
+
+    async fn send(&mut self, command: RehearsalCommand) -> Result<Option<Root>, UiError> {
+        let line = serde_json::to_string(&RehearsalRequest { id: 1, command }).unwrap() + "\n";
+        self.process.stdin.as_mut().unwrap().write_all(line.as_bytes()).await.unwrap();
+        loop {
+            if let Some(result) = self.read().await {
+                return result;
+            }
+        }
+    }
+
+    async fn node(&self) -> Client {
+        Client::connect(Path::new(&self.state.folder), Role::Window).await.unwrap()
+    }
+
+    /// Repeats requests to the owner's node until they have a result.
+    async fn until<T>(&self, what: &str, ask: impl AsyncFn(&mut Client) -> Result<Option<T>, UiError>) -> T {
+        let deadline = Instant::now() + TIMEOUT;
+        let log =
+            || std::fs::read_to_string(Path::new(&self.state.folder).with_file_name("hearth.log")).unwrap();
+        let mut node = self.node().await;
+        loop {
+            match ask(&mut node).await {
+                Ok(Some(result)) => return result,
+                other => assert!(Instant::now() < deadline, "{LATE} {what}: {:?}\n{}", other.err(), log()),
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Goes from the invitations to the end of the key ceremony.
+    async fn make_keys(&mut self) -> (ClusterId, ValidatorPubkey) {
+        while self.state.open_invitations == 0 {
+            self.read().await;
+        }
+        self.send(RehearsalCommand::Invite).await.unwrap();
+        assert_eq!(self.state.open_invitations, 0);
+
+        let forming = self.until("the words", async |node| {
+            Ok(node
+                .forming(FormingRequest::default())
+                .await?
+                .forming
+                .filter(|it| it.stage == FormingStage::Agreeing))
+        });
+        let forming = forming.await;
+        assert!(forming.addresses.iter().all(|address| address.starts_with("127.0.0.1:")));
+        while self.state.operators.iter().filter(|operator| operator.words == forming.words).count() < 3 {
+            self.read().await;
+        }
+        let words =
+            ConfirmWordsRequest { definition_hash: forming.definition_hash.unwrap(), knows_newcomer: true };
+        self.node().await.agree(words).await.unwrap();
+
+        self.until("the ceremony", async |node| {
+            node.set_ready(SetReadyRequest { ready: true }).await?;
+            node.begin_ceremony(BeginCeremonyRequest::default()).await.map(Some)
+        })
+        .await;
+        let formed = self.until("the keys", async |node| {
+            Ok(node.forming(FormingRequest::default()).await?.forming.and_then(|it| it.formed))
+        });
+        let formed = formed.await;
+        (formed.cluster, formed.validators[0].parse().unwrap())
+    }
+
+    async fn back_up(&self, cluster: ClusterId) -> String {
+        let files = Path::new(&self.state.files);
+        self.until("a backup", async |node| back_up(node, Some(cluster), files).await.map(Some)).await
+    }
+
+    /// Sends a transaction as soon as the node allows it.
+    async fn pay(&mut self, kind: StakeKind, validator: ValidatorPubkey, amount: Option<Gwei>) {
+        let request = PrepareStakeRequest::new(kind, &validator.to_string(), amount);
+        let prepared = self.until("a transaction", async |node| {
+            let seen = Some(node.prepare_stake(request.clone()).await?.hash);
+            let reply = node.prepare_stake(PrepareStakeRequest { seen, ..request.clone() }).await?;
+            Ok(reply.request.zip(reply.transaction))
+        });
+        let (request, transaction) = prepared.await;
+        let hash = self.send(RehearsalCommand::Pay { transaction }).await.unwrap();
+        let report = ReportStakeRequest { request, result: WalletResult::Sent { hash } };
+        self.node().await.report_stake(report).await.unwrap();
+    }
+
+    /// Waits for a further attestation in a block, with the signature of this operator.
+    async fn attests(&self, cluster: ClusterId, operator: u8) {
+        let since = self.until("the cluster", async |node| {
+            let view = node.status(StatusRequest {}).await?;
+            Ok(view.slot.filter(|_| view.clusters.iter().any(|it| it.id == cluster)))
+        });
+        let since = since.await;
+        self.until("an attestation", async |node| {
+            let duties =
+                node.duties(DutiesRequest { cluster: Some(cluster), ..Default::default() }).await?.duties;
+            let signed =
+                duties.into_iter().filter(|duty| duty.slot > since && duty.signers.contains(&operator));
+            Ok(signed.filter_map(|duty| duty.on_chain).find(|found| found.delays.iter().any(Option::is_some)))
+        })
+        .await;
+    }
+}
