@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 /// Type of the requested path.
 #[derive(Debug, Deserialize, PartialEq)]
 #[serde(tag = "what", rename_all = "snake_case", deny_unknown_fields)]
-enum Wanted {
+pub(crate) enum Wanted {
     /// Existing file.
     File,
     /// Existing folder.

@@ -7,7 +7,6 @@
 mod always_on;
 mod clipboard;
 mod deep_link;
-mod demo;
 mod file_dialog;
 mod instance;
 mod launch;
@@ -16,9 +15,11 @@ mod named_files;
 mod node_connection;
 mod notify;
 mod opener;
+mod practice;
 mod program;
 mod report;
 mod rpc;
+mod shown_node;
 mod supervise;
 mod tray;
 mod wallet;
@@ -36,14 +37,17 @@ use hearth_api::message::Role;
 use hearth_api::view::Mode;
 use tauri::{App, AppHandle, Manager, RunEvent};
 
-use demo::ShownNode;
 use launch::{Launcher, Start};
 use named_files::NamedFiles;
-use node_connection::NodeConnection;
+use practice::PracticeKind;
 use report::CollectedReport;
+use shown_node::{REAL_NODE, ShownNode, open_own};
 use tray::TrayState;
 use wallet::WalletHandle;
 use window::PendingNavigation;
+
+/// Argument that starts the app with the demo.
+const DEMO: &str = "--demo";
 
 fn main() -> ExitCode {
     hearth_text::embed!("../../ui/messages");
@@ -65,6 +69,7 @@ fn main() -> ExitCode {
         .plugin(tauri_plugin_window_state::Builder::new().build())
         // macOS passes the link that starts the app before the setup.
         .manage(PendingNavigation::default())
+        .manage(ShownNode::default())
         .invoke_handler(tauri::generate_handler![rpc::rpc])
         .setup(|app| {
             // Tauri panics at an error of the setup, such as without a web view.
@@ -93,12 +98,10 @@ fn report_no_window(error: &dyn std::fmt::Display) {
 
 fn start(app: &mut App) -> anyhow::Result<()> {
     let launcher = Launcher::of_this_computer(app.path().local_data_dir()?);
-    let shown_node = ShownNode::new(launcher.folder().to_owned());
-    let (connection, source, view) = NodeConnection::to(shown_node.folder());
-    app.manage(shown_node);
+    let connection = shown_node::connect(app.handle(), launcher.folder(), REAL_NODE);
+    app.manage(TrayState::new(connection.view.clone()));
     app.manage(launcher);
     app.manage(connection);
-    app.manage(TrayState::new(view));
     app.manage(CollectedReport::default());
     app.manage(NamedFiles::default());
     app.manage(WalletHandle::default());
@@ -112,16 +115,12 @@ fn start(app: &mut App) -> anyhow::Result<()> {
             Err(error) => tracing::warn!(%error, "cannot detect another running app"),
         }
     }
-    let handle = app.handle().clone();
-    tauri::async_runtime::spawn(node_connection::show(source, move |event| {
-        // A closed window gets no events. It requests the whole state when it opens.
-        let _unheard = tauri::Emitter::emit(&handle, "node", event);
-    }));
     let has_link = app.state::<PendingNavigation>().begin();
     tray::show(app.handle());
-    tauri::async_runtime::spawn(tray::update(app.handle().clone()));
     let arguments: Vec<String> = std::env::args().collect();
-    if arguments.iter().any(|argument| argument == demo::ARGUMENT) {
+    let only_demo = arguments.iter().any(|argument| argument == DEMO);
+    tauri::async_runtime::spawn(tray::update(app.handle().clone(), !only_demo));
+    if only_demo {
         tauri::async_runtime::spawn(start_with_demo(app.handle().clone()));
         return Ok(());
     }
@@ -161,8 +160,7 @@ async fn start_node(app: AppHandle) {
 
 /// Starts the demo, and opens the window when it is ready.
 async fn start_with_demo(app: AppHandle) {
-    let started = app.state::<ShownNode>().start_demo(app.state::<Launcher>().program()).await;
-    if let Err(error) = started {
+    if let Err(error) = shown_node::start_practice(&app, PracticeKind::Demo).await {
         tracing::error!(details = error.details, "cannot start the demo");
     }
     let handle = app.clone();
@@ -170,13 +168,13 @@ async fn start_with_demo(app: AppHandle) {
 }
 
 fn on_second_start(app: &AppHandle, arguments: &[String]) {
-    if arguments.iter().any(|argument| argument == demo::ARGUMENT) {
+    if arguments.iter().any(|argument| argument == DEMO) {
         tauri::async_runtime::spawn(start_with_demo(app.clone()));
         return;
     }
     let route = deep_link::among(arguments.iter().map(String::as_str));
     if route.is_some() || !arguments.iter().any(|argument| argument == login::HIDDEN) {
-        window::navigate(app, route.as_deref().unwrap_or_default());
+        open_own(app, route.as_deref().unwrap_or_default());
     }
 }
 
@@ -187,14 +185,14 @@ fn on_event(app: &AppHandle, event: &RunEvent) {
             api.prevent_exit();
         }
         RunEvent::Exit => {
-            if let Some(ending) = app.state::<ShownNode>().leave_demo() {
-                let _ended = ending.join();
+            if let Some(shown) = app.state::<ShownNode>().practice() {
+                shown.practice.process.end();
             }
         }
         #[cfg(target_os = "macos")]
         RunEvent::Opened { urls } => {
             if let Some(route) = deep_link::among(urls.iter().map(|url| url.as_str())) {
-                window::navigate(app, &route);
+                open_own(app, &route);
             }
         }
         #[cfg(target_os = "macos")]

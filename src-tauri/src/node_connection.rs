@@ -10,6 +10,7 @@ use hearth_api::follow::ViewEvent;
 use hearth_api::message::Role;
 use hearth_api::view::{HEARTBEAT_MS, NodeView};
 use serde::Serialize;
+use serde_json::Value;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{sleep, timeout};
 
@@ -42,24 +43,23 @@ pub(crate) enum ConnectionEvent {
 #[derive(Debug)]
 pub(crate) struct NodeConnection {
     refresh: mpsc::Sender<()>,
+    /// Latest view of the node.
+    pub(crate) view: watch::Receiver<Option<Arc<NodeView>>>,
 }
 
 /// Other end of [`NodeConnection`].
 pub(crate) struct Source {
-    folder: watch::Receiver<PathBuf>,
+    folder: PathBuf,
     refresh: mpsc::Receiver<()>,
     seen: watch::Sender<Option<Arc<NodeView>>>,
 }
 
 impl NodeConnection {
-    /// Prepares a connection to the node of a data folder, which can change. [`show`] keeps it up. Also returns
-    /// the latest view of the node.
-    pub(crate) fn to(
-        folder: watch::Receiver<PathBuf>,
-    ) -> (Self, Source, watch::Receiver<Option<Arc<NodeView>>>) {
+    /// Prepares a connection to the node of a data folder. [`show`] keeps it up.
+    pub(crate) fn to(folder: PathBuf) -> (Self, Source) {
         let (refresh, requests) = mpsc::channel(1);
         let (seen, view) = watch::channel(None);
-        (Self { refresh }, Source { folder, refresh: requests, seen }, view)
+        (Self { refresh, view }, Source { folder, refresh: requests, seen })
     }
 
     /// Requests the whole view, for a new page or after lost events.
@@ -69,11 +69,19 @@ impl NodeConnection {
     }
 }
 
-/// Sends the events of the connection until the app ends.
+/// Forwards a command over its own connection, so that a slow command does not delay others.
+pub(crate) async fn ask(folder: &Path, command: &str, request: Value) -> Result<Value, UiError> {
+    if command.starts_with("app_") {
+        return Err(UiError::new(ErrorCode::UnknownCommand, None));
+    }
+    let mut node = Client::connect(folder, Role::Window).await?;
+    node.pass_on(command, request).await
+}
+
+/// Sends the events of the connection until both the node and the handle are gone.
 pub(crate) async fn show(mut source: Source, send: impl Fn(ConnectionEvent)) {
     loop {
-        let folder = source.folder.borrow_and_update().clone();
-        let error = match connect(&folder).await {
+        let error = match connect(&source.folder).await {
             Ok(subscription) => {
                 send(ConnectionEvent::Connected);
                 follow(&mut source, subscription, &send).await
@@ -83,7 +91,6 @@ pub(crate) async fn show(mut source: Source, send: impl Fn(ConnectionEvent)) {
         send(ConnectionEvent::Lost { error: error.clone() });
         tokio::select! {
             () = sleep(RETRY) => {}
-            Ok(()) = source.folder.changed() => {}
             request = source.refresh.recv() => match request {
                 Some(()) => send(ConnectionEvent::Lost { error }),
                 None => return,
@@ -113,10 +120,6 @@ async fn follow(
                 Ok(Err(error)) => return error,
                 Err(_) => return UiError::new(ErrorCode::TimedOut, None),
             },
-            Ok(()) = source.folder.changed() => {
-                source.seen.send_replace(None);
-                return UiError::new(ErrorCode::ConnectionLost, None);
-            }
             Some(()) = source.refresh.recv() => {
                 if let Some(view) = subscription.view() {
                     send(ConnectionEvent::Connected);
@@ -135,8 +138,7 @@ mod tests {
     #[tokio::test]
     async fn page_gets_an_error_for_each_request_without_a_node() {
         let folder = tempfile::tempdir().unwrap();
-        let (connection, source, view) =
-            NodeConnection::to(watch::Sender::new(folder.path().to_owned()).subscribe());
+        let (connection, source) = NodeConnection::to(folder.path().to_owned());
         let (sender, mut events) = mpsc::unbounded_channel();
         let showing = tokio::spawn(show(source, move |event| drop(sender.send(event))));
         for _ in 0..3 {
@@ -144,7 +146,7 @@ mod tests {
             let Some(ConnectionEvent::Lost { error }) = events.recv().await else { panic!("there is no node") };
             assert_eq!(error.code, ErrorCode::NotRunning);
         }
-        assert!(view.borrow().is_none());
+        assert!(connection.view.borrow().is_none());
         drop(connection);
         showing.await.unwrap();
     }

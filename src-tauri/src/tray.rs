@@ -3,6 +3,7 @@
 
 mod draw;
 mod model;
+mod practice;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
@@ -17,8 +18,10 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use crate::notify::{Desktop, Note, Notifier};
+use crate::shown_node::{ShownNode, open_own};
 use crate::{clipboard, window};
 use model::{MenuAction, MenuLine, Model, for_chat, model};
+use practice::{practice_note, with_practice};
 
 const ID: &str = "hearth";
 /// Pause between two checks of the view's age.
@@ -134,21 +137,24 @@ fn menu(app: &AppHandle, model: &Model) -> tauri::Result<tauri::menu::Menu<Wry>>
 fn act(app: &AppHandle, id: &str) {
     let state = app.state::<TrayState>();
     match MenuAction::of(id) {
-        Some(MenuAction::Open(to)) => window::navigate(app, &to),
+        Some(MenuAction::Open(to)) => open_own(app, &to),
+        Some(MenuAction::Practice) => window::navigate(app, ""),
         Some(MenuAction::Copy) => state.copy(),
         Some(MenuAction::Pause) => state.pause(),
-        Some(MenuAction::Restart) => window::navigate(app, "stop"),
+        Some(MenuAction::Restart) => open_own(app, "stop"),
         Some(MenuAction::Quit) => app.exit(0),
         None => {}
     }
 }
 
-/// Keeps the tray and the notifications up to date until the app ends.
-pub(crate) async fn update(app: AppHandle) {
+/// Keeps the tray and the notifications up to date until the app ends. `expects_node`: whether the app starts the real
+/// node, so that its silence is a problem even before its first answer.
+pub(crate) async fn update(app: AppHandle, expects_node: bool) {
     let state = app.state::<TrayState>();
     let mut view = state.view.clone();
     let desktop = desktop();
     let mut shown: Option<Model> = None;
+    let mut practice_notifier = Notifier::default();
     let mut tried = Instant::now();
     loop {
         tokio::select! {
@@ -156,10 +162,26 @@ pub(crate) async fn update(app: AppHandle) {
             () = sleep(AGE_CHECK) => {}
         }
         let seen = view.borrow_and_update().clone();
-        for note in state.notifier().update(now_ms(), seen.as_deref()) {
+        let practice = app.state::<ShownNode>().practice().map(|shown| shown.connection.view.borrow().clone());
+        let mut model = state.model();
+        let mut notes = Vec::new();
+        if expects_node || seen.is_some() || practice.is_none() {
+            notes = state.notifier().update(now_ms(), seen.as_deref());
+        }
+        if let Some(practice) = practice {
+            model = with_practice(model, practice.as_deref(), now_ms());
+            if !state.notifier().is_paused(now_ms()) {
+                notes.extend(
+                    practice_notifier.update(now_ms(), practice.as_deref()).into_iter().map(practice_note),
+                );
+            }
+        } else {
+            practice_notifier = Notifier::default();
+        }
+        for note in notes {
             let _without_desktop = desktop.send(note);
         }
-        let model = state.model();
+
         if state.has_tray() && shown.as_ref() != Some(&model) {
             let before = shown.replace(model.clone());
             on_main_thread(&app, move |app| {

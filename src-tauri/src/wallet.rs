@@ -33,9 +33,9 @@ struct SaveTransactionRequest {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct SaveTextRequest {
-    name: String,
-    text: String,
+pub(crate) struct SaveTextRequest {
+    pub(crate) name: String,
+    pub(crate) text: String,
 }
 
 /// Transactions of the node's replies, and the page that waits for a wallet.
@@ -113,7 +113,8 @@ impl WalletHandle {
         save_as(app, file_name(&transaction.title.to_lowercase(), ending), form.content(&call)).await
     }
 
-    fn check(&self, transaction: &Transaction) -> Result<(), UiError> {
+    /// Refuses a transaction that the node has not returned.
+    pub(crate) fn check(&self, transaction: &Transaction) -> Result<(), UiError> {
         if lock(&self.prepared).contains(transaction) {
             return Ok(());
         }
@@ -152,7 +153,7 @@ fn file_name(wanted: &str, ending: &str) -> String {
     stem.map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).chain(ending.chars()).collect()
 }
 
-fn parse<T: DeserializeOwned>(request: Value) -> Result<T, UiError> {
+pub(crate) fn parse<T: DeserializeOwned>(request: Value) -> Result<T, UiError> {
     serde_json::from_value(request).map_err(|error| UiError::because(ErrorCode::BadRequest, error))
 }
 

@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
+use hearth_text::text;
 use tauri::{AppHandle, Emitter, Manager, WebviewUrl, WebviewWindowBuilder, WindowEvent};
 
 const LABEL: &str = "main";
@@ -14,6 +15,7 @@ pub(crate) struct PendingNavigation {
     page_listens: AtomicBool,
     /// Whether the app can open windows.
     has_begun: AtomicBool,
+    shows_practice: AtomicBool,
 }
 
 impl PendingNavigation {
@@ -37,7 +39,7 @@ pub(crate) fn open(app: &AppHandle) -> tauri::Result<tauri::WebviewWindow> {
     // Only in a build for development: see the feature `screens-within`.
     let served = app.config().build.dev_url.clone().filter(|_| tauri::is_dev());
     let window = WebviewWindowBuilder::new(app, LABEL, WebviewUrl::default())
-        .title("Hearth")
+        .title(title(app))
         .inner_size(1080.0, 720.0)
         .min_inner_size(760.0, 560.0)
         .on_navigation(move |url| {
@@ -55,6 +57,25 @@ pub(crate) fn open(app: &AppHandle) -> tauri::Result<tauri::WebviewWindow> {
         }
     });
     Ok(window)
+}
+
+fn title(app: &AppHandle) -> String {
+    let shows_practice = app.state::<PendingNavigation>().shows_practice.load(Ordering::Relaxed);
+    if shows_practice { text!("demo.window") } else { "Hearth".into() }
+}
+
+/// Discards the page with all its state, because the window shows another node. The new page opens `to`.
+pub(crate) fn load_new_page(app: &AppHandle, shows_practice: bool, to: &str) {
+    let pending = app.state::<PendingNavigation>();
+    pending.shows_practice.store(shows_practice, Ordering::Relaxed);
+    pending.page_listens.store(false, Ordering::Relaxed);
+    pending.request(to);
+
+    let Some(window) = app.get_webview_window(LABEL) else { return };
+    let reload = "history.replaceState(null, '', '#/'); location.reload()";
+    if let Err(error) = window.set_title(&title(app)).and_then(|()| window.eval(reload)) {
+        tracing::debug!(%error, "the app is ending");
+    }
 }
 
 /// Opens the window minimized, so that it does not disturb.
@@ -84,7 +105,7 @@ fn draw_without_a_graphics_card(window: &tauri::WebviewWindow) {
     }
 }
 
-/// Shows the window at `to`: a route of the page, or `stop` for the stop dialog. An empty `to` keeps the
+/// Shows the window at `to`: a route of the page, or `stop` or `leave` for a dialog. An empty `to` keeps the
 /// current route.
 pub(crate) fn navigate(app: &AppHandle, to: &str) {
     let pending = app.state::<PendingNavigation>();

@@ -156,13 +156,13 @@ async fn app_opens_a_demo_and_returns_to_its_own_node() {
         let found = eventually(name, async || client.find(Locator::XPath(&button)).await.ok()).await;
         found.click().await.expect("it can be clicked");
     };
-    press("Look around first").await;
+    press("See a running cluster").await;
     shows(&client, "4 of 4 operators online").await;
     press("Stop Maya").await;
     shows(&client, "3 of 4 operators online, none to spare").await;
     press("Start Maya").await;
     shows(&client, "4 of 4 operators online").await;
-    press("Leave the demo").await;
+    press("Leave practice").await;
     shows(&client, "No cluster yet.").await;
 
     // The node continues without the app that started it.

@@ -10,14 +10,15 @@ import { App } from "./model/app.svelte";
 /** Not awaited at the top level: the loaded modules share code with this file, which would be a deadlock. */
 async function start(target: HTMLElement): Promise<void> {
   const chosen = await chooseBackend();
+  const practice = (await chosen?.backend.app?.info())?.practice ?? null;
   const shown =
     chosen === null
       ? mount(NoBackend, { target })
-      : mount(Shell, { target, props: { app: new App(chosen.backend, chosen.clock, window) } });
+      : mount(Shell, { target, props: { app: new App(chosen.backend, chosen.clock, window, practice) } });
   if (__FAKE__) {
-    window.reopenHearth = async (address) => {
+    window.reopenHearth = async (address, keepsStorage = false) => {
       await unmount(shown);
-      localStorage.clear();
+      if (!keepsStorage) localStorage.clear();
       history.replaceState(null, "", address);
       await start(target);
     };

@@ -10,6 +10,8 @@ use hearth_text::text;
 pub(crate) enum MenuAction {
     /// Opens the window at a route.
     Open(String),
+    /// Shows the window with the practice.
+    Practice,
     /// Copies the state as a message for the other operators.
     Copy,
     /// Pauses notifications for an hour, or resumes them.
@@ -25,6 +27,7 @@ impl MenuAction {
     pub(crate) fn id(&self) -> String {
         match self {
             Self::Open(to) => format!("open {to}"),
+            Self::Practice => "practice".into(),
             Self::Copy => "copy".into(),
             Self::Pause => "pause".into(),
             Self::Restart => "restart".into(),
@@ -35,6 +38,7 @@ impl MenuAction {
     /// Action of the menu item with this ID.
     pub(crate) fn of(id: &str) -> Option<Self> {
         match id {
+            "practice" => Some(Self::Practice),
             "copy" => Some(Self::Copy),
             "pause" => Some(Self::Pause),
             "restart" => Some(Self::Restart),
@@ -98,8 +102,7 @@ pub(crate) fn model(view: Option<&NodeView>, now_ms: u64, paused: bool) -> Model
         MenuLine::Item(text!("tray.settings"), MenuAction::Open("/settings/general".into())),
         MenuLine::Rule,
     ]);
-    let restart = view.and_then(|view| view.node.restart.as_ref()).filter(|_| known);
-    let sentence = restart.and_then(|time| time.sentence_at(now_ms));
+    let sentence = view.filter(|_| known).and_then(|view| view.restart_advice(now_ms));
     menu.extend(sentence.map(|text| MenuLine::Item(text.to_owned(), MenuAction::Restart)));
     menu.extend([
         MenuLine::Item(text!("tray.stop"), MenuAction::Open("stop".into())),
@@ -254,6 +257,14 @@ mod tests {
             assert_eq!(stops, expected, "at {now_ms}");
         }
         assert_eq!(MenuAction::of(&MenuAction::Restart.id()), Some(MenuAction::Restart));
+    }
+
+    #[test]
+    fn outage_has_no_advice_on_restarts() {
+        let mut view = view(&[2, 3], 1);
+        view.node.restart = Some(RestartTime { good: false, at_ms: 9_000, sentence: "Restart later.".into() });
+        let menu = model(Some(&view), 1_000, false).menu;
+        assert!(!menu.iter().any(|line| matches!(line, MenuLine::Item(_, MenuAction::Restart))), "{menu:?}");
     }
 
     #[test]

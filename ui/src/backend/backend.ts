@@ -1,4 +1,4 @@
-import type { Commands, Transaction, UiError, ViewEvent, WalletResult } from "$api";
+import type { Commands, RehearsalCommand, RehearsalState, Transaction, UiError, ViewEvent, WalletResult } from "$api";
 
 export type CommandName = keyof Commands;
 export type RequestOf<C extends CommandName> = Commands[C]["request"];
@@ -8,14 +8,17 @@ export type ReplyTo<C extends CommandName> = Commands[C]["reply"];
 export type BackendEvent =
   { kind: "connected" } | { kind: "event"; event: ViewEvent } | { kind: "lost"; error: UiError };
 
+/** Real nodes on a simulated chain. In a rehearsal the person forms the cluster, and in the demo it runs from the start. */
+export type PracticeKind = "rehearsal" | "demo";
+
 /** Facts about the desktop app. */
 export type AppInfo = {
   /** Version of the app. */
   version: string;
   /** Path of the node's log, if known. */
   log: string | null;
-  /** Whether the window shows a demo instead of the real node. */
-  demo: boolean;
+  /** Practice that the window shows instead of the real node. */
+  practice: PracticeKind | null;
 };
 
 /** Choice for a file dialog of the system: an existing path, or a new file with a proposed name. */
@@ -43,11 +46,14 @@ export interface AppShell {
   restart(): Promise<void>;
   /** Opens a file dialog; `null` if no path was chosen. */
   choose(choice: PathChoice): Promise<string | null>;
-  /** Starts a demo of real nodes. Returns when the first node responds. */
-  startDemo(): Promise<void>;
-  leaveDemo(): Promise<void>;
-  /** Stops or restarts an operator of the demo. */
-  toggleOperator(number: number): Promise<void>;
+  /** Starts a practice. The app then replaces this page, because a page belongs to one node. */
+  startPractice(kind: PracticeKind): Promise<void>;
+  /** Deletes the practice, and replaces this page as well. */
+  leavePractice(): Promise<void>;
+  /** Wallet and operators of a rehearsal; `null` in the demo. */
+  rehearsal(): Promise<RehearsalState | null>;
+  /** Plays the outside world. The demo can only stop and start operators. */
+  rehearse(command: RehearsalCommand): Promise<void>;
   /** Reports navigation by the tray, a link or a notification, until the returned function is called. */
   onGo(go: (to: string) => void): () => void;
   /** Whether the app and its node start when the user signs in. Changes the setting first, except for `null`. */
@@ -76,7 +82,8 @@ export interface Backend {
   follow(onEvent: (event: BackendEvent) => void): () => void;
   /** Requests a snapshot after a missed update. */
   resync(): void;
-  /** Opens a one-time page for the wallet in the system's browser, and waits for its end. If it throws, no wallet has received the transaction. */
+  /** Opens a one-time page for the wallet in the system's browser, and waits for its end. If it throws, no wallet has received the transaction.
+   * In a rehearsal, the practice wallet pays instead. */
   signInBrowser(transaction: Transaction): Promise<WalletResult>;
   /** Ends that page early. {@link signInBrowser} then returns its result. */
   cancelSigning(): Promise<void>;

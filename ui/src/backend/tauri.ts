@@ -1,7 +1,7 @@
 import { invoke } from "@tauri-apps/api/core";
 import { listen } from "@tauri-apps/api/event";
 
-import type { Transaction, WalletResult } from "$api";
+import type { RehearsalCommand, RehearsalState, Transaction, WalletResult } from "$api";
 
 import type {
   AppInfo,
@@ -12,6 +12,7 @@ import type {
   Report,
   RequestOf,
   PathChoice,
+  PracticeKind,
   Service,
   StopReason,
   SystemSettings,
@@ -22,15 +23,15 @@ import { asUiError } from "./errors";
 /** Commands that the app handles itself. */
 type AppCommands = {
   app_watch: { request: Record<symbol, never>; reply: unknown };
-  app_info: { request: Record<symbol, never>; reply: AppInfo };
   app_start_node: { request: Record<symbol, never>; reply: unknown };
   app_stop_reason: { request: Record<symbol, never>; reply: StopReason | null };
   app_choose: { request: PathChoice; reply: string | null };
   app_quit: { request: Record<symbol, never>; reply: unknown };
   app_restart: { request: Record<symbol, never>; reply: unknown };
-  app_start_demo: { request: Record<symbol, never>; reply: unknown };
-  app_leave_demo: { request: Record<symbol, never>; reply: unknown };
-  app_toggle_operator: { request: { number: number }; reply: unknown };
+  app_start_practice: { request: PracticeKind; reply: unknown };
+  app_leave_practice: { request: Record<symbol, never>; reply: unknown };
+  app_rehearsal: { request: Record<symbol, never>; reply: RehearsalState | null };
+  app_rehearse: { request: RehearsalCommand; reply: unknown };
   app_starts_at_login: { request: { wanted: boolean | null }; reply: boolean };
   app_stopped_log: { request: RequestOf<"logs">; reply: ReplyTo<"logs"> };
   app_collect_report: { request: Record<symbol, never>; reply: Report };
@@ -45,9 +46,18 @@ type AppCommands = {
   app_save_text: { request: { name: string; text: string }; reply: string | null };
 };
 
+let firstInfo: Promise<AppInfo & { node: number }> | undefined;
+
+/** Facts from the start of this page, with the id of its node. The app refuses its commands once the window shows another node. */
+function info(): Promise<AppInfo & { node: number }> {
+  firstInfo ??= invoke("rpc", { command: "app_info", request: {} });
+  return firstInfo;
+}
+
 async function rpc<T>(command: string, request: unknown): Promise<T> {
   try {
-    return await invoke<T>("rpc", { command, request });
+    const { node } = await info();
+    return await invoke<T>("rpc", { command, request, node });
   } catch (thrown) {
     throw new Failure(asUiError(thrown));
   }
@@ -65,7 +75,7 @@ export class TauriBackend implements Backend {
   #onEvent: ((event: BackendEvent) => void) | null = null;
 
   readonly app = {
-    info: () => app("app_info"),
+    info,
     startNode: async () => {
       await app("app_start_node");
     },
@@ -87,14 +97,15 @@ export class TauriBackend implements Backend {
     openSettings: async (settings: SystemSettings) => {
       await app("app_open_settings", { settings });
     },
-    startDemo: async () => {
-      await app("app_start_demo");
+    startPractice: async (kind: PracticeKind) => {
+      await app("app_start_practice", kind);
     },
-    leaveDemo: async () => {
-      await app("app_leave_demo");
+    leavePractice: async () => {
+      await app("app_leave_practice");
     },
-    toggleOperator: async (number: number) => {
-      await app("app_toggle_operator", { number });
+    rehearsal: () => app("app_rehearsal"),
+    rehearse: async (command: RehearsalCommand) => {
+      await app("app_rehearse", command);
     },
     onGo: (go: (to: string) => void) => {
       const listening = listen<string>("go", ({ payload }) => {
@@ -137,9 +148,11 @@ export class TauriBackend implements Backend {
   follow(onEvent: (event: BackendEvent) => void): () => void {
     this.#onEvent = onEvent;
     let over = false;
-    const listening = listen<BackendEvent>("node", ({ payload }) => {
-      if (!over) onEvent(payload);
-    });
+    const listening = info().then(({ node }) =>
+      listen<BackendEvent>(`node/${node}`, ({ payload }) => {
+        if (!over) onEvent(payload);
+      }),
+    );
     // A snapshot sent before the listener exists is lost.
     listening.then(
       () => {

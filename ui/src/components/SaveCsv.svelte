@@ -20,5 +20,7 @@
 
 <div class="buttons gap-2">
   <Button small kind="quiet" onclick={() => void app.copy(csv(), t("copy.csv"))}>{t("duties.copyCsv")}</Button>
-  <Button small onclick={save}><Download size={16} aria-hidden="true" />{t("duties.saveCsv")}</Button>
+  {#if app.practice === null}<Button small onclick={save}>
+      <Download size={16} aria-hidden="true" />{t("duties.saveCsv")}
+    </Button>{/if}
 </div>

@@ -1,23 +1,25 @@
 <script lang="ts">
   import type { UiError } from "$api";
 
+  import type { PracticeKind } from "../backend/backend";
   import { asUiError } from "../backend/errors";
   import { t } from "../lib/messages";
   import { useApp } from "../model/app.svelte";
   import Button from "./Button.svelte";
   import ErrorCard from "./ErrorCard.svelte";
 
-  /** Button that starts the demo. */
+  /** Buttons that start a rehearsal or the demo. */
   const app = useApp();
   const id = $props.id();
   let starting = $state(false);
   let error = $state.raw<UiError | null>(null);
+  const disabled = $derived(starting || app.backend.app === null);
 
-  async function start(): Promise<void> {
+  async function start(kind: PracticeKind): Promise<void> {
     starting = true;
     error = null;
     try {
-      await app.startDemo();
+      await app.backend.app?.startPractice(kind);
     } catch (thrown) {
       error = asUiError(thrown);
     } finally {
@@ -26,21 +28,16 @@
   }
 </script>
 
-<div>
-  <Button
-    disabled={starting || app.backend.app === null}
-    describedby={id}
-    onclick={() => {
-      void start();
-    }}
-  >
-    {t("demo.open")}
-  </Button>
-  <p {id} class="small muted" role="status">
-    {app.backend.app === null ? t("demo.noApp") : starting ? t("demo.starting") : t("demo.about")}
-  </p>
-  <ErrorCard {error} />
-</div>
+{#if app.practice === null}<div>
+    <Button kind="first" {disabled} describedby={id} onclick={() => void start("rehearsal")}>
+      {t("demo.rehearse")}
+    </Button>
+    <p {id} class="small muted" role="status">
+      {app.backend.app === null ? t("demo.noApp") : starting ? t("demo.starting") : t("demo.about")}
+    </p>
+    <Button small kind="quiet" {disabled} onclick={() => void start("demo")}>{t("demo.open")}</Button>
+    <ErrorCard {error} />
+  </div>{/if}
 
 <style>
   div {

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { onMount } from "svelte";
   import type { HTMLInputAttributes } from "svelte/elements";
 
   import type { PathChoice } from "../backend/backend";
@@ -34,12 +35,18 @@
     value: string;
   } = $props();
   const id = $props.id();
-  const { app } = useApp().backend;
+  const { backend, practice } = useApp();
+  const { app } = backend;
 
   async function browse(choice: PathChoice): Promise<void> {
     value = (await app?.choose(choice)) ?? value;
     onchange?.();
   }
+
+  // A practice has one folder for its files, so there is nothing to choose.
+  onMount(() => {
+    if (practice !== null && choose?.what === "new_file" && value === "") void browse(choose);
+  });
 </script>
 
 <div>

@@ -53,10 +53,10 @@ export function howLong(ms: number): string {
   return count("time.days", Math.round(hours / 24));
 }
 
-/** Time since a moment: "12 minutes ago". */
+/** Time since a moment: "12 minutes ago". It counts no seconds, because many screens update once a minute. */
 export function ago(ms: number, nowMs: number): string {
   const past = nowMs - ms;
-  return past < 5_000 ? t("time.now") : t("time.ago", { long: howLong(past) });
+  return past < 60_000 ? t("time.now") : t("time.ago", { long: howLong(past) });
 }
 
 /** Remaining time: "3:12", "1:04:09". Zero when it is over. */

@@ -1,7 +1,7 @@
 import { createContext } from "svelte";
 import { SvelteSet } from "svelte/reactivity";
 
-import type { Backend } from "../backend/backend";
+import type { Backend, PracticeKind } from "../backend/backend";
 import type { Clock } from "../lib/clock";
 import { t } from "../lib/messages";
 import { parseRoute } from "../lib/router";
@@ -9,7 +9,9 @@ import { Custody } from "./custody.svelte";
 import { FormingModel } from "./forming.svelte";
 import { NodeModel } from "./node.svelte";
 import { Preferences } from "./preferences.svelte";
+import { Rehearsal } from "./rehearsal.svelte";
 import { Router } from "./router.svelte";
+import { practiceStorage, type PageStorage } from "./storage";
 import { Toasts } from "./toasts.svelte";
 import { UnsavedForms } from "./unsaved";
 import { Validators } from "./validators.svelte";
@@ -28,12 +30,13 @@ export class App {
   readonly custody: Custody;
   /** Clusters that waited for their first duty while the window was open. */
   readonly waitingForDuty = new SvelteSet<string>();
-  /** Whether the window shows a demo instead of the real node. */
-  demo = $state(false);
+  readonly rehearsal: Rehearsal;
+  /** Place for drafts and preferences. */
+  readonly storage: PageStorage;
   /** Text of an invitation that was pasted. It is not stored, because anyone who has it can take the seat. */
   invitation = "";
   /** Open dialog of those that every screen can open. */
-  dialog = $state.raw<"palette" | "restart" | "stop" | "awake" | "disclosure" | null>(null);
+  dialog = $state.raw<"palette" | "restart" | "stop" | "awake" | "disclosure" | "leave" | null>(null);
 
   readonly #tasks = $derived.by(() => {
     const { view, stale, minuteMs: nowMs } = this.node;
@@ -55,11 +58,15 @@ export class App {
     readonly backend: Backend,
     readonly clock: Clock,
     readonly window: Window,
+    /** Practice that this page shows instead of the real node. */
+    readonly practice: PracticeKind | null,
   ) {
+    this.storage = practice === null ? window.localStorage : practiceStorage(window.localStorage);
     this.node = new NodeModel(backend, clock);
     this.router = new Router(window);
-    this.preferences = new Preferences(window.localStorage);
+    this.preferences = new Preferences(this.storage);
     this.toasts = new Toasts(clock);
+    this.rehearsal = new Rehearsal(backend, this.toasts);
     this.newCluster = new FormingModel(backend, clock);
     this.validators = new Validators(backend);
     this.custody = new Custody(backend);
@@ -72,7 +79,6 @@ export class App {
 
   follow(): () => void {
     const { app } = this.backend;
-    void this.#lookForDemo();
     const touched = new AbortController();
     for (const sign of ["pointermove", "pointerdown", "keydown", "wheel", "focus"]) {
       this.window.addEventListener(
@@ -103,31 +109,15 @@ export class App {
     };
   }
 
-  async startDemo(): Promise<void> {
-    await this.backend.app?.startDemo();
-    await this.#lookForDemo();
-    this.router.go({ name: "home" });
-  }
-
-  async leaveDemo(): Promise<void> {
-    await this.backend.app?.leaveDemo();
-    await this.#lookForDemo();
-    this.router.go({ name: "home" });
-  }
-
-  async #lookForDemo(): Promise<void> {
-    const info = await this.backend.app?.info().catch(() => null);
-    const demo = info?.demo ?? false;
-    // The other node may form another cluster.
-    if (demo !== this.demo) void this.newCluster.refresh();
-    this.demo = demo;
+  /** Whether the page shows the demo, whose cluster the person has not set up. */
+  get demo(): boolean {
+    return this.practice === "demo";
   }
 
   /** Opens a route or dialog that the app requests. */
   go(to: string): void {
-    void this.#lookForDemo();
-    this.dialog = to === "stop" ? "stop" : null;
-    if (to !== "stop") this.router.go(parseRoute(to));
+    this.dialog = to === "stop" || to === "leave" ? to : null;
+    if (this.dialog === null) this.router.go(parseRoute(to));
   }
 
   /** Copies a text and shows the note. Returns the note, or the one about a failure. */

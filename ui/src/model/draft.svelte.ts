@@ -11,12 +11,11 @@ type Fields = Record<string, string | null>;
  * The browser's storage has the draft, so `read` must not return secrets.
  */
 export function keepDraft<F extends Fields>(
-  { window }: App,
+  { storage }: App,
   form: string,
   read: () => F,
   write: (kept: F) => void,
 ): () => void {
-  const { localStorage: storage } = window;
   const key = `hearth.draft.${form}`;
   const empty = untrack(read);
   write(restored(storage.getItem(key), empty));

@@ -35,8 +35,12 @@ export class NodeModel {
   /** Whether the node responds. A short restart ends it for a moment, in which the view is not stale yet. */
   readonly connected = $derived(!this.stale && this.#connection.lost === null);
   readonly health: Health = $derived(shownHealth(this.#connection.view?.health ?? null, this.stale));
-  /** Next good time for a restart, as a sentence; `null` if none is known. */
-  readonly restart = $derived(this.stale || this.view === null ? null : restartSentence(this.view.node, this.#nowMs));
+  /** Next good time for a restart, as a sentence; `null` if none is known, and during an outage. */
+  readonly restart = $derived(
+    this.stale || this.view === null || this.view.health.flame === "dark"
+      ? null
+      : restartSentence(this.view.node, this.#nowMs),
+  );
   readonly lost = $derived(this.#connection.lost);
   /** Whether the window still waits for the first response. */
   readonly opening: boolean;

@@ -11,6 +11,10 @@ export function followLink(app: App, event: Event, url: string): void {
   const shell = app.backend.app;
   if (shell === null) return;
   event.preventDefault();
+  if (app.practice !== null) {
+    app.toasts.show(t("demo.noPages"));
+    return;
+  }
   void shell.openPage(url).catch(() => app.copy(url, t("outside.addressCopied")));
 }
 

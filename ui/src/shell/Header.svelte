@@ -39,14 +39,14 @@
   const open = $derived((node.view?.alerts ?? []).filter(counts).length);
 </script>
 
-<header class={{ test: network?.test }}>
+<header class={{ test: network?.test, practice: app.practice !== null }}>
   <a class="state" href={href({ name: "home" })} title={sentence}>
     <Flame {flame} size={28} />
     {#if !node.hasClusters}<strong>{t("nav.home")}</strong>{/if}
     <span class="aside">{flame === "unlit" ? "" : `${healthWord(flame)}.`} {sentence}</span>
   </a>
   {#if clusters.length > 0}<ClusterMenu {shown} />{/if}
-  {#if network !== null}<Tag tone={network.test ? "info" : "plain"}>
+  {#if network !== null && app.practice === null}<Tag tone={network.test ? "info" : "plain"}>
       {network.test ? t("header.test", { network: network.name }) : network.name}
     </Tag>{/if}
   <div class="right">
@@ -83,7 +83,12 @@
     padding: var(--space-2) var(--space-6);
     border-bottom: 1px solid var(--border);
   }
-  .test::before {
+  /* The practice bar takes its height from here, so that screens keep theirs. */
+  .practice {
+    min-height: 2.5rem;
+    padding-block: 0;
+  }
+  .test:not(.practice)::before {
     content: "";
     position: absolute;
     inset: 0 0 auto;

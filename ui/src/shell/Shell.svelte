@@ -12,11 +12,11 @@
   import DisclosureProposal from "../screens/disclosure/DisclosureProposal.svelte";
   import AwakeQuestion from "../screens/node/AwakeQuestion.svelte";
   import Screen from "../screens/Screen.svelte";
-  import DemoBanner from "./DemoBanner.svelte";
   import Header from "./Header.svelte";
   import NotConnected from "./NotConnected.svelte";
   import PageTabs from "./PageTabs.svelte";
   import Palette from "./Palette.svelte";
+  import PracticeBar from "./practice/PracticeBar.svelte";
   import RestartDialog from "./RestartDialog.svelte";
   import Sidebar from "./Sidebar.svelte";
   import StopDialog from "./StopDialog.svelte";
@@ -121,9 +121,10 @@
   {#if node.hasClusters}<Sidebar />{/if}
   <div class="page">
     <div>
-      <Header />{#if app.demo}<DemoBanner />{/if}
+      {#if app.practice !== null}<PracticeBar />{/if}
+      <Header />
     </div>
-    <main bind:this={main} id="main" tabindex="-1">
+    <main class:practice={app.practice !== null} bind:this={main} id="main" tabindex="-1">
       {#if unreachable}<NotConnected />{/if}
       <PageTabs />
       <Screen />
@@ -185,6 +186,9 @@
     padding: var(--space-5) var(--space-6);
     scroll-padding-bottom: 7rem;
     overflow: hidden auto;
+  }
+  main.practice {
+    padding-top: var(--space-2);
   }
   main:focus-visible {
     outline-offset: -4px;

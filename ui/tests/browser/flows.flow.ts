@@ -276,8 +276,8 @@ describe("a user of the window", () => {
   test("stops an operator in the demo and leaves the demo", () =>
     within({ scenario: "empty" }, async (window) => {
       const { page } = window;
-      await page.click("text=Look around first");
-      await page.waitForSelector("text=This is a demo.");
+      await page.click("text=See a running cluster");
+      await page.waitForSelector("text=Leave practice");
       await window.advance(1_000);
       await page.click("text=Stop Maya");
       await window.advance(1_000);
@@ -285,22 +285,23 @@ describe("a user of the window", () => {
       await page.click("text=Start Maya");
       await window.advance(1_000);
       await page.waitForSelector("header .state:has-text('4 of 4')");
-      await page.click("text=Leave the demo");
+      await page.click("text=Leave practice");
+      await page.waitForSelector("text=Leave practice", { state: "detached" });
       await window.advance(1_000);
       await page.waitForSelector("header .state:has-text('No cluster yet')");
-      expect(await page.isVisible("text=This is a demo.")).toBe(false);
+      expect(await page.isVisible("text=Leave practice")).toBe(false);
     }));
 
   test("can stop an operator of the demo after a first try failed", () =>
     within({ scenario: "empty" }, async (window) => {
       const { page } = window;
-      await page.click("text=Look around first");
-      await page.waitForSelector("text=This is a demo.");
+      await page.click("text=See a running cluster");
+      await page.waitForSelector("text=Leave practice");
       await window.advance(1_000);
       const stop = page.locator("button:not([aria-disabled=true])", { hasText: "Stop Maya" });
       await window.act("lose");
       await stop.click();
-      await page.getByText("The demo does not respond.").waitFor();
+      await page.getByText("The practice does not respond.").waitFor();
       await window.act("return");
       await stop.click();
       await window.advance(1_000);

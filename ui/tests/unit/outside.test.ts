@@ -21,6 +21,7 @@ function appThat(opens: boolean | null): { app: App; opened: string[]; copied: s
   };
   const shell: Partial<AppShell> = { openPage: open, showFile: open, openSettings: open };
   const app = {
+    practice: null,
     backend: { app: opens === null ? null : shell },
     copy: (text: string) => {
       copied.push(text);

@@ -136,8 +136,7 @@ fn text(view: &NodeView, now_ms: u64) -> String {
         format!(" · {}{test} · {slot}", network.name)
     });
     lines.push(running + &chain.unwrap_or_default());
-    let restart = view.node.restart.as_ref();
-    lines.extend(restart.and_then(|time| time.sentence_at(now_ms)).map(str::to_owned));
+    lines.extend(view.restart_advice(now_ms).map(str::to_owned));
     if let Some(warning) = REAL_MONEY_WARNING.filter(|_| view.network.as_ref().is_some_and(|it| !it.test)) {
         lines.push(format!("Warning: this network has real money. {warning}"));
     }

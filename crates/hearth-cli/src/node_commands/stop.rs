@@ -34,7 +34,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let preview = node.stop(StopRequest { confirmed: false }).await?;
         if !arguments.node.json {
             let view = node.status(StatusRequest {}).await?;
-            let restart = view.node.restart.as_ref().and_then(|time| time.sentence_at(now_ms()));
+            let restart = view.restart_advice(now_ms());
             let lines = [Some(preview.consequence.as_str()), restart].into_iter().flatten();
             lines.filter(|line| !line.is_empty()).for_each(output::line);
         }

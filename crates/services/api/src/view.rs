@@ -25,7 +25,7 @@ use crate::earnings::{Coin, EarningsView, UpcomingDuties};
 use crate::error::UiError;
 use crate::feature::Feature;
 use crate::fee_recipient::FeeRecipientProposal;
-use crate::health::Health;
+use crate::health::{Health, HealthState};
 use crate::history::Effectiveness;
 use crate::incidents::{Downtime, NodeIncidents};
 use crate::restart::RestartTime;
@@ -624,6 +624,11 @@ impl NodeView {
         self.clusters.iter().filter(|cluster| cluster.has(Feature::OwnValidators))
     }
 
+    /// Good time for a restart, as a sentence. An outage has none, because duties are missed at any time.
+    pub fn restart_advice(&self, now_ms: u64) -> Option<&str> {
+        self.node.restart.as_ref().filter(|_| self.health.flame != HealthState::Dark)?.sentence_at(now_ms)
+    }
+
     /// Committees of the node's operator.
     pub fn committees(&self) -> impl Iterator<Item = &ClusterView> {
         self.clusters.iter().filter(|cluster| cluster.has(Feature::OperatorKey))
@@ -768,7 +773,6 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::health::HealthState;
 
     #[test]
     fn short_absence_is_not_the_long_one_that_was_told() {

@@ -52,6 +52,7 @@ import { FakeSigningHistory } from "./slashing";
 import { FakeSsv } from "./ssv";
 import { askOperator } from "./ssv-operator";
 import { openKeystores, PLACES } from "./keystores";
+import { fakePractice } from "./practice";
 import { FakeStake, FakeWallet } from "./stake";
 import { trends } from "./trends";
 import { decide } from "./updates";
@@ -78,7 +79,6 @@ export class FakeBackend implements Backend {
   readonly #asked = new Map<CommandName, number>();
   #atLogin = false;
   #service: Service = "off";
-  #demo = false;
   /** Whether the node waits for a good time to restart. */
   #restarts = false;
   #go: ((to: string) => void) | null = null;
@@ -108,7 +108,7 @@ export class FakeBackend implements Backend {
         Promise.resolve({
           version: this.world.appVersion,
           log: "/home/sam/.local/state/hearth/hearth.log",
-          demo: this.#demo,
+          practice: this.world.practice,
         }),
       startNode: () => {
         this.act("return");
@@ -118,25 +118,14 @@ export class FakeBackend implements Backend {
       quit: () => Promise.resolve(),
       restart: () => Promise.resolve(),
       choose: (wanted) => Promise.resolve(`/home/sam/${wanted.what === "new_file" ? wanted.name : "chosen"}`),
-      startDemo: () => {
-        this.#demo = true;
-        this.world.clusters = [friends()];
-        this.#publish();
-        return Promise.resolve();
-      },
-      leaveDemo: () => {
-        this.#demo = false;
-        this.world.clusters = [];
-        this.#publish();
-        return Promise.resolve();
-      },
-      toggleOperator: (number) => {
-        if (!this.world.connected) return Promise.reject(new Failure(ownError("not_running", null)));
-        const away = this.world.clusters[0]?.awaySinceMs;
-        if (away?.delete(number) === false) away.set(number, this.clock.now());
-        this.#publish();
-        return Promise.resolve();
-      },
+      ...fakePractice(
+        world,
+        clock,
+        () => this.#forming.show(null).forming,
+        () => {
+          this.#publish();
+        },
+      ),
       onGo: (go) => {
         this.#go = go;
         return () => {

@@ -18,12 +18,15 @@ declare global {
   interface Window {
     hearthFake?: FakeControls;
     /** Opens an address as a new window does, without stored data. It is faster, because the document stays. */
-    reopenHearth?: (address: string) => Promise<void>;
+    reopenHearth?: (address: string, keepsStorage?: boolean) => Promise<void>;
   }
 }
 
-export function startFake(name: string, held: boolean): { backend: FakeBackend; clock: Clock } {
+export function startFake(asked: string, held: boolean): { backend: FakeBackend; clock: Clock } {
   const world = new World();
+  // With a prefix, a scenario plays in a practice: `rehearsal:agreeing`.
+  world.practice = (["rehearsal", "demo"] as const).find((kind) => asked.startsWith(`${kind}:`)) ?? null;
+  const name = asked.slice(asked.indexOf(":") + 1);
   const scenario: Scenario = name in SCENARIOS ? (name as Scenario) : "calm";
   SCENARIOS[scenario](world);
   const clock = held ? new HeldClock() : new RunningClock();

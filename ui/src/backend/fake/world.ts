@@ -32,7 +32,7 @@ import type {
 
 import { NO_ABSENCES } from "../../model/absences";
 import { markOf, worstDelay } from "../../model/chain";
-import type { StopReason } from "../backend";
+import type { PracticeKind, StopReason } from "../backend";
 import { FIRST_ABSENCES } from "./absences";
 import { checks, FINE } from "./checks";
 import { START_MS } from "./clocks";
@@ -143,6 +143,7 @@ export class World {
   updates: UpdatesView = UP_TO_DATE;
   /** Version of the desktop app. */
   appVersion = "0.1.0";
+  practice: PracticeKind | null = null;
   restartNeeded = false;
   /** Settings that the command line overrides. */
   commandLine: string[] = [];

@@ -27,7 +27,8 @@
     disabled?: boolean;
     onchoose: (validator: string, way: PaymentWay) => void;
   } = $props();
-  const check = new Query(useApp().backend, "check_deposit");
+  const { backend, practice } = useApp();
+  const check = new Query(backend, "check_deposit");
   // A check loads the whole deposit queue, so a new view with the same values must not repeat it.
   const id = $derived(cluster);
   const file = $derived(keyshares);
@@ -47,7 +48,7 @@
     {#if verdict.kind !== "pay"}<Notice tone="warning"><p>{verdict.reason}</p></Notice>{/if}
     {#if verdict.kind === "pay" || verdict.kind === "manager"}
       {@const { validator } = verdict.next}
-      {@const ways = waysOf(verdict)}
+      {@const ways = waysOf(verdict).filter((way) => practice === null || way !== "launchpad")}
       <p>{ways.includes("sender") ? t("pay.fromAddress") : t("pay.pasteFirst")}</p>
       <div class="buttons">
         {#each ways as way, position (way)}

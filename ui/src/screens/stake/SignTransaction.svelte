@@ -10,6 +10,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { focused } from "./focus";
+  import PracticeWallet from "./PracticeWallet.svelte";
   import SentQuestion from "./SentQuestion.svelte";
   import TransactionValues from "./TransactionValues.svelte";
 
@@ -29,7 +30,7 @@
     onleave?: (left: boolean) => void;
   } = $props();
   type Way = "browser" | "safe" | "values";
-  const { backend } = useApp();
+  const { backend, practice } = useApp();
   let stage = $state<"choosing" | "saving" | Way | "unknown" | "sent">("choosing");
   let path = $state<string | null>(null);
   let error = $state.raw<UiError | null>(null);
@@ -75,7 +76,9 @@
 </script>
 
 <div class="stack">
-  {#if stage === "choosing" || stage === "saving"}
+  {#if practice !== null && stage !== "sent"}
+    <PracticeWallet {transaction} busy={stage === "browser"} onconfirm={() => void leave("browser")} />
+  {:else if stage === "choosing" || stage === "saving"}
     <p>{onlyBrowser ? t("sign.fromAddress") : transaction.from_safe ? t("sign.chooseSafe") : t("sign.choose")}</p>
     <div class="buttons">
       {#each ways as way, position (way)}

@@ -1,0 +1,178 @@
+//! Practice: real nodes on a simulated chain, which the window shows instead of the real node.
+//!
+//! [`Practice::answer`] handles all commands of such a window. It has no handle of the app, so it cannot reach the
+//! owner's node, a wallet, a dialog or a setting of the system.
+
+mod files;
+mod process;
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::rehearsal::{OWN_NODE, RehearsalCommand};
+use hearth_api::wallet::WalletResult;
+use hearth_text::text;
+use serde_json::{Value, json};
+
+use crate::always_on::Service;
+use crate::named_files::NamedFiles;
+use crate::node_connection::ask;
+use crate::opener::show_file;
+use crate::report::{CollectedReport, stopped_log};
+use crate::wallet::{SaveTextRequest, WalletHandle, parse};
+use files::PracticeFiles;
+use process::DemoProcess;
+pub(crate) use process::PracticeKind;
+
+/// Running rehearsal or demo. It shares no transaction, file or setting with the owner's node.
+#[derive(Debug)]
+pub(crate) struct Practice {
+    pub(crate) process: DemoProcess,
+    program: PathBuf,
+    files: PracticeFiles,
+    named_files: NamedFiles,
+    report: CollectedReport,
+    wallet: WalletHandle,
+    starts_at_login: AtomicBool,
+    always_on: AtomicBool,
+}
+
+impl Practice {
+    /// Returns as soon as the node for the window answers.
+    pub(crate) async fn start(program: &Path, kind: PracticeKind) -> Result<Self, UiError> {
+        let process = DemoProcess::start(program, kind).await?;
+        Ok(Self {
+            files: PracticeFiles::create(&process.files)?,
+            process,
+            program: program.to_owned(),
+            named_files: NamedFiles::default(),
+            report: CollectedReport::default(),
+            wallet: WalletHandle::default(),
+            starts_at_login: AtomicBool::new(false),
+            always_on: AtomicBool::new(false),
+        })
+    }
+
+    /// Runs a command of the page. Commands of the app that are not listed here are refused.
+    pub(crate) async fn answer(&self, command: &str, request: Value) -> Result<Value, UiError> {
+        let folder = &self.process.folder;
+        Ok(match command {
+            "app_rehearsal" => json!(self.process.state()),
+            "app_rehearse" => json!(self.rehearse(parse(request)?).await?),
+            "app_sign_in_browser" => {
+                let payment = RehearsalCommand::Pay { transaction: parse(request)? };
+                json!(WalletResult::Sent { hash: self.rehearse(payment).await? })
+            }
+            "app_start_node" => json!(self.rehearse(RehearsalCommand::Start { operator: OWN_NODE }).await?),
+            "app_stop_reason" | "app_cancel_signing" => Value::Null,
+            "app_starts_at_login" => json!(remember(&self.starts_at_login, &request)),
+            "app_always_on" => {
+                json!(if remember(&self.always_on, &request) { Service::On } else { Service::Off })
+            }
+            "app_choose" => json!(self.files.choose(&parse(request)?)),
+            "app_save_text" => {
+                let SaveTextRequest { name, text } = parse(request)?;
+                json!(self.files.save(&name, &text)?)
+            }
+            "app_show_file" => show_file(&request, &self.named_files).await.map(|()| Value::Null)?,
+            "app_stopped_log" => stopped_log(&self.program, folder, request).await?,
+            "app_collect_report" => self.report.collect(&self.program, folder).await?,
+            "app_save_report" => self.report.save(&self.files.confine(request)).map(|()| Value::Null)?,
+            _ if command.starts_with("app_") || asks_for_deposit_file(&request) => return Err(refused()),
+            _ => {
+                let reply = ask(folder, command, self.files.confine(request)).await?;
+                self.named_files.note(command, &reply);
+                self.wallet.note(&reply);
+                reply
+            }
+        })
+    }
+
+    async fn rehearse(&self, command: RehearsalCommand) -> Result<Option<hearth_types::Root>, UiError> {
+        if let RehearsalCommand::Pay { transaction } = &command {
+            self.wallet.check(transaction)?;
+        }
+        self.process.run(command).await
+    }
+}
+
+/// Changes a switch that has no effect, if the request wants that. Returns its position.
+fn remember(switch: &AtomicBool, request: &Value) -> bool {
+    if let Some(wanted) = request.get("wanted").and_then(Value::as_bool) {
+        switch.store(wanted, Ordering::Relaxed);
+    }
+    switch.load(Ordering::Relaxed)
+}
+
+fn asks_for_deposit_file(request: &Value) -> bool {
+    request.get("file_for").is_some_and(|receiver| !receiver.is_null())
+}
+
+fn refused() -> UiError {
+    UiError {
+        message: text!("demo.refused.message"),
+        remedy: text!("demo.refused.remedy"),
+        ..UiError::new(ErrorCode::NotAllowed, None)
+    }
+}
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use std::process::Command;
+
+    use hearth_api::wallet::Transaction;
+
+    use super::*;
+
+    /// Rehearsal without nodes. It confirms one command, and ends.
+    async fn rehearsal(place: &Path) -> Practice {
+        let state = json!({"kind": "state", "state": {"folder": place.join("node"), "files": place.join("files"),
+            "wallet": "0x7e57", "open_invitations": 0, "operators": []}});
+        let done = json!({"kind": "done", "id": 1, "hash": null});
+        let script = format!("#!/bin/sh\necho '{state}'\nread request\necho '{done}'\n");
+        let program = place.join("hearth");
+        // A file that this process has open for writing could not be run.
+        let write = r#"printf %s "$0" > "$1" && chmod +x "$1""#;
+        assert!(Command::new("sh").args(["-c", write, &script]).arg(&program).status().unwrap().success());
+        Practice::start(&program, PracticeKind::Rehearsal).await.unwrap()
+    }
+
+    #[tokio::test]
+    async fn program_that_ends_at_once_starts_no_practice() {
+        for kind in [PracticeKind::Rehearsal, PracticeKind::Demo] {
+            let error = Practice::start(Path::new("false"), kind).await.unwrap_err();
+            assert_eq!(error.code, ErrorCode::NotRunning, "{kind:?}");
+        }
+    }
+
+    // Shows: practice-window
+    #[tokio::test]
+    async fn practice_opens_no_page_and_saves_nothing_that_a_wallet_could_pay() {
+        let place = tempfile::tempdir().unwrap();
+        let practice = rehearsal(place.path()).await;
+        for (command, request) in [
+            ("app_open_page", json!({})),
+            ("app_open_settings", json!({})),
+            ("app_save_transaction", json!({"transaction": Transaction::default(), "form": "safe"})),
+            ("prepare_stake", json!({"file_for": "launchpad"})),
+            ("app_later_command", json!({})),
+        ] {
+            assert_eq!(practice.answer(command, request).await, Err(refused()), "{command}");
+        }
+    }
+
+    #[tokio::test]
+    async fn practice_wallet_pays_only_a_transaction_of_its_node_and_only_while_it_runs() {
+        let place = tempfile::tempdir().unwrap();
+        let practice = rehearsal(place.path()).await;
+        let transaction = json!(Transaction::default());
+        let pay = async || practice.answer("app_sign_in_browser", transaction.clone()).await;
+        assert_eq!(pay().await.unwrap_err().code, ErrorCode::BadRequest);
+
+        practice.wallet.note(&transaction);
+        assert_eq!(pay().await.unwrap(), json!(WalletResult::Sent { hash: None }));
+        assert_eq!(pay().await.unwrap_err().code, ErrorCode::NotRunning);
+    }
+}

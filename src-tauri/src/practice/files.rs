@@ -1,0 +1,113 @@
+//! The one folder for backups and other files of a practice. It is deleted at the end.
+
+use std::path::{Path, PathBuf};
+
+use hearth_api::error::{ErrorCode, UiError};
+use serde_json::Value;
+
+use crate::file_dialog::Wanted;
+
+/// Fields of requests that name a file or a folder.
+const PATH_FIELDS: [&str; 6] = ["path", "file", "folder", "history", "keyshares", "keystores"];
+const BACKUP_EXTENSION: &str = "hearthbackup";
+
+#[derive(Debug)]
+pub(super) struct PracticeFiles(PathBuf);
+
+impl PracticeFiles {
+    pub(super) fn create(folder: &Path) -> Result<Self, UiError> {
+        std::fs::create_dir_all(folder).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+        Ok(Self(folder.to_owned()))
+    }
+
+    /// Replaces each path in a request by the same name in this folder.
+    pub(super) fn confine(&self, request: Value) -> Value {
+        let Value::Object(fields) = request else { return request };
+        let confined = fields.into_iter().map(|(name, value)| match value {
+            Value::String(path) if PATH_FIELDS.contains(&name.as_str()) && !path.is_empty() => {
+                (name, Value::String(self.0.join(last_name(&path)).display().to_string()))
+            }
+            other => (name, self.confine(other)),
+        });
+        Value::Object(confined.collect())
+    }
+
+    /// Answers in place of the system's file dialog.
+    pub(super) fn choose(&self, wanted: &Wanted) -> Option<String> {
+        let path = match wanted {
+            Wanted::File => self.latest_backup()?,
+            Wanted::Folder => self.0.clone(),
+            Wanted::NewFile { name } => self.unused(name),
+        };
+        Some(path.display().to_string())
+    }
+
+    /// Saves a text as a new file, and returns its path.
+    pub(super) fn save(&self, name: &str, text: &str) -> Result<String, UiError> {
+        let path = self.unused(name);
+        hearth_wallet::write_new(&path, text)
+            .map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+        Ok(path.display().to_string())
+    }
+
+    fn unused(&self, wanted: &str) -> PathBuf {
+        let name = last_name(wanted);
+        let mut path = self.0.join(format!("practice-{name}"));
+        let mut number = 1;
+        while path.exists() {
+            number += 1;
+            path = self.0.join(format!("practice-{number}-{name}"));
+        }
+        path
+    }
+
+    fn latest_backup(&self) -> Option<PathBuf> {
+        let files = std::fs::read_dir(&self.0).ok()?.flatten().map(|entry| entry.path());
+        let backups = files.filter(|path| path.extension().is_some_and(|found| found == BACKUP_EXTENSION));
+        backups.max_by_key(|path| path.metadata().and_then(|file| file.modified()).ok())
+    }
+}
+
+/// Last part of a path. On Windows, a colon in it could name a drive.
+fn last_name(path: &str) -> String {
+    Path::new(path).file_name().unwrap_or_default().to_string_lossy().replace(':', "-")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    // Shows: practice-window
+    #[test]
+    fn no_typed_path_leaves_the_folder() {
+        let files = PracticeFiles("/practice".into());
+        for (typed, name) in [
+            ("/home/sam/real", "real"),
+            ("../../real", "real"),
+            ("~/a", "a"),
+            ("/practice/a", "a"),
+            ("/a/..", ""),
+        ] {
+            let inside = files.0.join(name);
+            assert_eq!(
+                files.confine(json!({"path": typed, "split": {"folder": typed}, "passphrase": typed})),
+                json!({"path": inside, "split": {"folder": inside}, "passphrase": typed}),
+            );
+        }
+    }
+
+    #[test]
+    fn dialog_proposes_an_unused_name_and_finds_the_backup() {
+        let place = tempfile::tempdir().unwrap();
+        let files = PracticeFiles::create(place.path()).unwrap();
+        assert_eq!(files.choose(&Wanted::File), None);
+
+        let backup = files.save("../a.hearthbackup", "").unwrap();
+        files.save("sheet.txt", "").unwrap();
+        assert_eq!(files.choose(&Wanted::File), Some(backup));
+        let next = files.choose(&Wanted::NewFile { name: "a.hearthbackup".into() }).unwrap();
+        assert_eq!(Path::new(&next), place.path().join("practice-2-a.hearthbackup"));
+    }
+}

@@ -1,0 +1,165 @@
+//! The process `hearth demo --held`. It ends when its input ends, so it never outlives the app.
+
+use std::io::{BufRead, BufReader, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Child, ChildStdin, Stdio};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use hearth_api::client::Client;
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::message::Role;
+use hearth_api::rehearsal::{RehearsalCommand, RehearsalMessage, RehearsalRequest, RehearsalState};
+use hearth_text::text;
+use hearth_types::Root;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use tokio::sync::{broadcast, oneshot, watch};
+use tokio::time::{sleep, timeout};
+
+use crate::program::helper;
+
+/// Time limit for the start, and for each command.
+const TIMEOUT: Duration = Duration::from_secs(120);
+const RETRY: Duration = Duration::from_millis(200);
+/// Replies that a command can lag behind.
+const BUFFERED_REPLIES: usize = 16;
+
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum PracticeKind {
+    /// The person forms a cluster with practice operators.
+    Rehearsal,
+    /// A cluster that runs from the start.
+    Demo,
+}
+
+/// Id of a request, and its result.
+type Reply = (u64, Result<Option<Root>, UiError>);
+
+#[derive(Debug)]
+pub(crate) struct DemoProcess {
+    pub(crate) kind: PracticeKind,
+    /// Data folder of the node for the window.
+    pub(crate) folder: PathBuf,
+    /// Folder for the person's files.
+    pub(super) files: PathBuf,
+    child: Mutex<Child>,
+    input: Mutex<Option<ChildStdin>>,
+    next_id: AtomicU64,
+    state: watch::Receiver<Option<RehearsalState>>,
+    replies: broadcast::Receiver<Reply>,
+}
+
+impl DemoProcess {
+    pub(super) async fn start(program: &Path, kind: PracticeKind) -> Result<Self, UiError> {
+        timeout(TIMEOUT, Self::spawn(program, kind)).await.map_err(no_response)?
+    }
+
+    async fn spawn(program: &Path, kind: PracticeKind) -> Result<Self, UiError> {
+        let mut command = helper(program);
+        command.args(["demo", "--held"]).args((kind == PracticeKind::Rehearsal).then_some("--rehearse"));
+        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().map_err(no_response)?;
+        let output = child.stdout.take().ok_or_else(has_ended)?;
+
+        let (first_sender, first_line) = oneshot::channel();
+        let (state_sender, mut state) = watch::channel(None);
+        let (reply_sender, replies) = broadcast::channel(BUFFERED_REPLIES);
+        std::thread::spawn(move || {
+            let mut lines = BufReader::new(output).lines().map_while(Result::ok).peekable();
+            let _timed_out = first_sender.send(lines.peek().cloned());
+            for message in lines.filter_map(|line| serde_json::from_str(&line).ok()) {
+                match message {
+                    RehearsalMessage::State { state } => drop(state_sender.send(Some(state))),
+                    RehearsalMessage::Done { id, hash } => drop(reply_sender.send((id, Ok(hash)))),
+                    RehearsalMessage::Failed { id, error } => drop(reply_sender.send((id, Err(error)))),
+                }
+            }
+        });
+
+        let (folder, files) = match kind {
+            PracticeKind::Rehearsal => {
+                state.changed().await.map_err(|_closed| has_ended())?;
+                let first = state.borrow().clone().ok_or_else(has_ended)?;
+                (first.folder.into(), first.files.into())
+            }
+            PracticeKind::Demo => {
+                let cluster = PathBuf::from(first_line.await.ok().flatten().ok_or_else(has_ended)?);
+                let folder = cluster.join("node0");
+                wait_for_node(&folder, &mut child).await?;
+                (folder, cluster.join("files"))
+            }
+        };
+        let input = Mutex::new(child.stdin.take());
+        Ok(Self {
+            kind,
+            folder,
+            files,
+            child: Mutex::new(child),
+            input,
+            next_id: AtomicU64::new(1),
+            state,
+            replies,
+        })
+    }
+
+    /// Latest state of a rehearsal. A demo has none.
+    pub(super) fn state(&self) -> Option<RehearsalState> {
+        self.state.borrow().clone()
+    }
+
+    /// Runs a command. Returns the hash of a payment.
+    pub(super) async fn run(&self, command: RehearsalCommand) -> Result<Option<Root>, UiError> {
+        if self.kind == PracticeKind::Demo {
+            let (RehearsalCommand::Stop { operator } | RehearsalCommand::Start { operator }) = command else {
+                return Err(UiError::value_refused(text!("demo.onlyRehearsal")));
+            };
+            return self.send(&operator.to_string()).map(|()| None);
+        }
+
+        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
+        let mut replies = self.replies.resubscribe();
+        self.send(&json!(RehearsalRequest { id, command }).to_string())?;
+        loop {
+            let (answered, result) =
+                timeout(TIMEOUT, replies.recv()).await.map_err(no_response)?.map_err(no_response)?;
+            if answered == id {
+                return result;
+            }
+        }
+    }
+
+    fn send(&self, line: &str) -> Result<(), UiError> {
+        let mut input = self.input.lock().unwrap_or_else(PoisonError::into_inner);
+        writeln!(input.as_mut().ok_or_else(has_ended)?, "{line}").map_err(no_response)
+    }
+
+    /// Blocks until the process has stopped its nodes and deleted their folders.
+    pub(crate) fn end(&self) {
+        *self.input.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        let _ended = self.child.lock().unwrap_or_else(PoisonError::into_inner).wait();
+    }
+}
+
+async fn wait_for_node(folder: &Path, demo: &mut Child) -> Result<(), UiError> {
+    while Client::connect(folder, Role::Window).await.is_err() {
+        if !matches!(demo.try_wait(), Ok(None)) {
+            return Err(has_ended());
+        }
+        sleep(RETRY).await;
+    }
+    Ok(())
+}
+
+fn has_ended() -> UiError {
+    no_response("hearth demo has ended")
+}
+
+fn no_response(details: impl ToString) -> UiError {
+    UiError {
+        message: text!("demo.noResponse.message"),
+        remedy: text!("demo.noResponse.remedy"),
+        ..UiError::because(ErrorCode::NotRunning, details)
+    }
+}

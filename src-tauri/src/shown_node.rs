@@ -1,0 +1,95 @@
+//! Node that the window shows: the owner's, or that of a practice.
+//!
+//! A page belongs to one node. The window loads a new page when the node changes, so nothing typed for one node
+//! reaches another. The connection to the owner's node stays open for tray and notifications.
+
+use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use hearth_api::error::UiError;
+use tauri::{AppHandle, Emitter, Manager};
+
+use crate::launch::Launcher;
+use crate::node_connection::{self, NodeConnection};
+use crate::practice::{Practice, PracticeKind};
+use crate::window;
+
+/// Id of the real node. Each practice gets a new one.
+pub(crate) const REAL_NODE: u64 = 0;
+
+/// Practice in the window.
+#[derive(Debug)]
+pub(crate) struct ShownPractice {
+    pub(crate) id: u64,
+    pub(crate) practice: Practice,
+    pub(crate) connection: NodeConnection,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct ShownNode {
+    practice: Mutex<Option<Arc<ShownPractice>>>,
+    last_id: AtomicU64,
+    /// Held while a practice starts.
+    starting: tokio::sync::Mutex<()>,
+    /// Route for the owner's node that waits for the end of the practice.
+    waiting_route: Mutex<Option<String>>,
+}
+
+impl ShownNode {
+    pub(crate) fn practice(&self) -> Option<Arc<ShownPractice>> {
+        lock(&self.practice).clone()
+    }
+}
+
+/// Connects to a node. Only a page of that node listens to its events.
+pub(crate) fn connect(app: &AppHandle, folder: &Path, id: u64) -> NodeConnection {
+    let (connection, source) = NodeConnection::to(folder.to_owned());
+    let app = app.clone();
+    tauri::async_runtime::spawn(node_connection::show(source, move |event| {
+        // A closed window gets no events. It requests the whole state when it opens.
+        let _unheard = app.emit(&format!("node/{id}"), event);
+    }));
+    connection
+}
+
+/// Starts a practice and shows it, unless one runs.
+pub(crate) async fn start_practice(app: &AppHandle, kind: PracticeKind) -> Result<(), UiError> {
+    let shown = app.state::<ShownNode>();
+    let _starting = shown.starting.lock().await;
+    if shown.practice().is_some() {
+        return Ok(());
+    }
+
+    let practice = Practice::start(app.state::<Launcher>().program(), kind).await?;
+    let id = shown.last_id.fetch_add(1, Ordering::Relaxed) + 1;
+    let connection = connect(app, &practice.process.folder, id);
+    *lock(&shown.practice) = Some(Arc::new(ShownPractice { id, practice, connection }));
+    window::load_new_page(app, true, if kind == PracticeKind::Rehearsal { "/plan" } else { "/" });
+    Ok(())
+}
+
+/// Ends the practice, and shows the owner's node again.
+pub(crate) fn leave_practice(app: &AppHandle) {
+    let shown = app.state::<ShownNode>();
+    let Some(left) = lock(&shown.practice).take() else { return };
+    std::thread::spawn(move || left.practice.process.end());
+
+    let route = lock(&shown.waiting_route).take();
+    window::load_new_page(app, false, route.as_deref().unwrap_or("/"));
+}
+
+/// Opens a route for the owner's node, such as an invitation. A practice never gets it, and offers to end instead.
+pub(crate) fn open_own(app: &AppHandle, route: &str) {
+    let shown = app.state::<ShownNode>();
+    if route.is_empty() || shown.practice().is_none() {
+        return window::navigate(app, route);
+    }
+    // The person can stay. Later, the dialog that stops the real node would look like the end of the practice.
+    *lock(&shown.waiting_route) = (route != "stop").then(|| route.to_owned());
+    window::navigate(app, "leave");
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

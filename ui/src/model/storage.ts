@@ -1,0 +1,18 @@
+import { Preferences } from "./preferences.svelte";
+
+export type PageStorage = Pick<Storage, "getItem" | "setItem" | "removeItem">;
+
+/** Storage that ends with its page. It starts with the theme and the motion of the real one, and with none of its drafts. */
+export function practiceStorage(real: PageStorage): PageStorage {
+  const items = new Map<string, string>();
+  const storage: PageStorage = {
+    getItem: (key) => items.get(key) ?? null,
+    setItem: (key, value) => items.set(key, value),
+    removeItem: (key) => items.delete(key),
+  };
+  const { theme, motion } = new Preferences(real);
+  const preferences = new Preferences(storage);
+  preferences.theme = theme;
+  preferences.motion = motion;
+  return storage;
+}

@@ -1,0 +1,31 @@
+<script lang="ts">
+  import type { Transaction } from "$api";
+
+  import Button from "../../components/Button.svelte";
+  import Disclosure from "../../components/Disclosure.svelte";
+  import { t } from "../../lib/messages";
+  import { focused } from "./focus";
+  import { valueOf } from "./transaction";
+  import TransactionValues from "./TransactionValues.svelte";
+
+  /** Question of the practice wallet, in place of the wallet in the browser. */
+  let { transaction, busy, onconfirm }: { transaction: Transaction; busy: boolean; onconfirm: () => void } = $props();
+</script>
+
+<div class="wallet stack gap-2" tabindex="-1" {@attach focused}>
+  <h3>{t("demo.wallet")}</h3>
+  <p class="lead"><strong>{t("demo.pays", valueOf(transaction))}</strong></p>
+  <p class="small">{t("sign.to")} <span class="number">{transaction.to}</span></p>
+  <p>{t("demo.walletText")}</p>
+  <div><Button kind="first" disabled={busy} onclick={onconfirm}>{t("demo.pay")}</Button></div>
+</div>
+<Disclosure title={t("sign.compare")}><TransactionValues {transaction} /></Disclosure>
+
+<style>
+  .wallet {
+    padding: var(--space-4);
+    border: 2px dashed var(--info);
+    border-radius: var(--radius-card);
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,61 @@
+<script lang="ts">
+  import Button from "../../components/Button.svelte";
+  import { count, t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { readings } from "../../model/rehearsal.svelte";
+
+  /** The part of friends and wallet in the current step of a rehearsal. */
+  let { onthings }: { onthings: () => void } = $props();
+  const REFRESH_MS = 1_000;
+  const app = useApp();
+  const { clock, newCluster, node, rehearsal, router } = app;
+  $effect(() => {
+    void rehearsal.refresh();
+    return clock.every(REFRESH_MS, () => void rehearsal.refresh());
+  });
+
+  const operators = $derived(rehearsal.state?.operators ?? []);
+  const stuck = $derived(operators.find(({ state, problem }) => state === "running" && problem !== null));
+  const hasHadDuties = $derived(node.view?.clusters.some(({ strip }) => strip.length > 0) ?? false);
+  const comparesWords = $derived(newCluster.unfinished?.stage === "agreeing");
+  const needsAddress = $derived(newCluster.unfinished === null && (!hasHadDuties || router.route.name === "plan"));
+</script>
+
+{#if (rehearsal.state?.open_invitations ?? 0) > 0}
+  <p>{t("demo.inviteText")}</p>
+  <Button small disabled={rehearsal.busy} onclick={() => void rehearsal.act({ kind: "invite" })}>
+    {t("demo.invite")}
+  </Button>
+{:else if comparesWords}
+  {#each readings(operators) as { names, words } (words)}
+    <p>{count("demo.words", names.length, { names: names.join(", ") })} <q>{words}</q></p>
+  {:else}
+    <p>{t("demo.wordsSoon")}</p>
+  {/each}
+{:else}
+  <p>{t("demo.text")}</p>
+  {#if rehearsal.hasLostComputer && !node.hasClusters}
+    <Button
+      small
+      onclick={() => {
+        router.go({ name: "bring-back" });
+      }}
+    >
+      {t("demo.restore")}
+    </Button>
+  {:else if rehearsal.state !== null && needsAddress}
+    {@const { wallet } = rehearsal.state}
+    <Button small onclick={() => void app.copy(wallet, t("demo.walletCopied"))}>{t("demo.copyWallet")}</Button>
+  {/if}
+{/if}
+{#if hasHadDuties || operators.some(({ state }) => state !== "running")}<Button small onclick={onthings}>
+    {t("demo.things")}
+  </Button>{/if}
+{#if stuck !== undefined}<p>{t("demo.problem", { name: stuck.name, problem: stuck.problem ?? "" })}</p>{/if}
+
+<style>
+  q {
+    font-weight: 700;
+    word-spacing: 0.25em;
+  }
+</style>
