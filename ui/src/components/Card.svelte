@@ -65,6 +65,9 @@
     font: inherit;
     font-weight: 600;
   }
+  section :global(h3) {
+    font-size: var(--size-2);
+  }
   .quiet header {
     margin-bottom: var(--space-2);
   }

@@ -21,6 +21,8 @@ export class Router {
   }
 
   go(route: Route): void {
+    // The address does not change for a second click, which has to open its part of the settings again.
+    if (route.name === "settings" && this.window.location.hash === href(route)) this.#route = { ...route };
     this.window.location.hash = href(route);
   }
 

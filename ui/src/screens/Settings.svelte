@@ -42,7 +42,7 @@
     explain: [t("explained.setting")],
     "obol-api": [t("obolApi.title")],
   };
-  const linked = $derived(route.part === undefined ? [] : TITLES[route.part]);
+  const linked = $derived(route.part === undefined ? [] : [...TITLES[route.part]]);
 </script>
 
 {#if route.tab === "node"}

@@ -19,6 +19,16 @@ describe("a user with special settings or only a keyboard", () => {
       expect(await announced.innerText()).not.toContain("ms");
     }));
 
+  test("follows a link to a folded setting, and continues there", () =>
+    within({ at: "/manage" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("link", { name: "Obol's API" }).press("Enter");
+      await page.waitForSelector("details[open] > summary:focus");
+      expect(await window.focused()).toBe("Obol's API");
+      await page.keyboard.press("Enter");
+      await page.getByRole("button", { name: "Turn on" }).waitFor({ state: "hidden" });
+    }));
+
   test("stays in an open dialog, and finds the focus afterwards", () =>
     within({ at: "/settings/node" }, async (window) => {
       const { page } = window;

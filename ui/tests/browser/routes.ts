@@ -30,6 +30,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "cluster-dark", at: "/", scenario: "dark" },
   { name: "cluster-friend-syncs", at: "/", scenario: "friend-syncs" },
   { name: "cluster-silent", at: "/", scenario: "silent" },
+  { name: "cluster-own-silent", at: "/", scenario: "own-silent" },
   { name: "cluster-not-signing", at: "/", scenario: "not-signing" },
   { name: "cluster-paused", at: "/", scenario: "refusing" },
   { name: "cluster-mainnet", at: "/", scenario: "mainnet" },

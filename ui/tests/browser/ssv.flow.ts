@@ -1,6 +1,7 @@
 import type { Locator, Page } from "playwright-core";
 import { describe, expect, test } from "vitest";
 
+import { foldFaults } from "./fold";
 import { within, type Window } from "./window";
 
 /** Input field. Buttons next to some fields have longer labels. */
@@ -39,6 +40,7 @@ describe("a staker without friends", () => {
       await press("Next");
 
       await field(page, "Account that registers the validators").fill(OWNER);
+      expect(await foldFaults(window, undefined), "with the fields of four operators").toEqual([]);
       await page.getByText("Here the full stake goes at once").waitFor();
       await field(page, "Withdrawal address").fill(OWNER);
       for (const number of [12, 220, 221, 223])

@@ -73,6 +73,10 @@ export const SCENARIOS = {
     past(world);
     ACTS["maya-dark"](world, START_MS - 12 * MINUTE);
   },
+  "own-silent": (world: World) => {
+    for (const cluster of world.clusters)
+      cluster.seats = cluster.seats.map((seat) => (seat.me ? { ...seat, state: "not_signing" } : seat));
+  },
   silent: (world: World) => {
     const cluster = world.clusters[0];
     if (cluster === undefined) return;

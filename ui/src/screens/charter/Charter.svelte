@@ -50,7 +50,7 @@
 {/if}
 <div class="stack gap-4">
   {@render cards(false)}
-  <MonthlyReport {cluster} />
+  <MonthlyReport {cluster} quiet={current.some((one) => !hasSigned(one, reply?.me ?? 0))} />
   {@render cards(true)}
   <ErrorCard error={charters.error} onretry={ask} />
   {#if reply === null}

@@ -54,24 +54,27 @@
 </script>
 
 <Card {title} quiet={hasSigned(charter, me)}>
-  <div class="stack gap-4">
+  <div class="columns">
     <Facts facts={charter.lines.map(({ name, value }) => ({ term: name, value }))} />
-    {#if signers.length > 0}<p>{t("charter.signedBy", { names: names(signers) })}</p>{/if}
-    {#if left.length > 0}<p>{t("charter.leftBy", { names: names(left) })}</p>{/if}
-    <p>{t("charter.compare")}</p>
-    <Words words={charter.words} label={t("charter.wordsOf", { title })} />
-    {#if !hasSigned(charter, me)}
-      <Form>
-        <Confirmation text={t("charter.statement")} bind:checked={same} />
-        <SubmitButton
-          {busy}
-          missing={same ? null : t("form.needsConfirmation")}
-          next={t("charter.signNext")}
-          onclick={() => void sign()}
-        >
-          {t("charter.sign")}
-        </SubmitButton>
-      </Form>
-    {/if}
+    <div class="stack gap-2">
+      {#if signers.length > 0}<p>{t("charter.signedBy", { names: names(signers) })}</p>{/if}
+      {#if left.length > 0}<p>{t("charter.leftBy", { names: names(left) })}</p>{/if}
+      <p>{t("charter.compare")}</p>
+      <Words words={charter.words} label={t("charter.wordsOf", { title })} />
+      {#if !hasSigned(charter, me)}
+        <Form>
+          <Confirmation text={t("charter.statement")} bind:checked={same} />
+          <SubmitButton
+            kind="first"
+            {busy}
+            missing={same ? null : t("form.needsConfirmation")}
+            next={t("charter.signNext")}
+            onclick={() => void sign()}
+          >
+            {t("charter.sign")}
+          </SubmitButton>
+        </Form>
+      {/if}
+    </div>
   </div>
 </Card>

@@ -15,7 +15,7 @@
   import OwnKnowledge from "./OwnKnowledge.svelte";
 
   /** Report of a month, which all operators compute from the same signed notes. */
-  let { cluster }: { cluster: ClusterView } = $props();
+  let { cluster, quiet }: { cluster: ClusterView; quiet: boolean } = $props();
   const { backend, node } = useApp();
   const answers = new Query(backend, "monthly_report");
   /** The chosen month; `null` for the current one. */
@@ -34,7 +34,7 @@
   const command = $derived(`hearth report ${reply?.report.month ?? ""} --json`);
 </script>
 
-<Card title={t("monthlyReport.title")}>
+<Card {quiet} title={t("monthlyReport.title")}>
   {#snippet aside()}
     {#if reply !== null}
       <label>

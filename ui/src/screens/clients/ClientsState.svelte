@@ -152,10 +152,7 @@
     {@const { name, layer, version } = client}
     <Card quiet title={`${name} ${version ?? t("ownClients.ownDownload")}`}>
       <div class="stack">
-        <Facts
-          narrow
-          facts={[{ term: t(`ownClients.layer.${layer}`), value: stateOf(client) }, ...optionsOf(client)]}
-        />
+        <Facts facts={[{ term: t(`ownClients.layer.${layer}`), value: stateOf(client) }, ...optionsOf(client)]} />
         <div class="buttons gap-2">
           <Button small onclick={() => (open = { log: client })}>{t("logs.title")}</Button>
           <Button small {disabled} onclick={() => (open = { replaced: client })}>{t("ownClients.switch")}</Button>

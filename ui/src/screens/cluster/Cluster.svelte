@@ -104,8 +104,8 @@
     font: 500 var(--size-5) var(--font-head);
     text-decoration: none;
   }
-  /* The own seat has a second line then. */
+  /* The own seat has up to two more lines then. */
   .online.below {
-    padding-top: var(--space-4);
+    margin-top: var(--space-6);
   }
 </style>

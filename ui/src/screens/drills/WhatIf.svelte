@@ -13,7 +13,7 @@
   import { operatorTitle } from "../../model/words";
 
   /** Replay of past duties without an operator, or without all operators that depend on a client. */
-  let { cluster }: { cluster: ClusterView } = $props();
+  let { cluster, quiet }: { cluster: ClusterView; quiet: boolean } = $props();
   const replay = new Query(useApp().backend, "what_if");
   let gone = $state("");
 
@@ -38,7 +38,7 @@
   }
 </script>
 
-<Card title={t("drill.whatIf")}>
+<Card {quiet} title={t("drill.whatIf")}>
   <div class="stack gap-4">
     <p>{t("drill.whatIfText")}</p>
     <Facts {facts} />

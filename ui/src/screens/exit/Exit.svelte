@@ -75,7 +75,7 @@
       <div role="status">
         {#if agreed > 0}<p><strong>{count("exit.agreed", agreed)}</strong></p>{/if}
       </div>
-      <SubmitButton busy={false} {missing} next={count("exit.chosen", chosen.length)} onclick={begin}>
+      <SubmitButton kind="first" busy={false} {missing} next={count("exit.chosen", chosen.length)} onclick={begin}>
         {t("exit.begin")}
       </SubmitButton>
     </div>

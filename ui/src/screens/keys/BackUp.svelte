@@ -14,12 +14,15 @@
   let {
     cluster,
     ofOperator,
+    leads,
     onmade,
     ontest,
   }: {
     cluster: string | null;
     /** Whether it saves the operator key in place of the cluster. */
     ofOperator: boolean;
+    /** Whether it is the next step. */
+    leads: boolean;
     /** Gets the path of the new file. */
     onmade: (path: string) => void;
     /** Opens the test of the new backup; `null` once it was tested. */
@@ -53,7 +56,7 @@
   }
 </script>
 
-<Card title={t("backup.title")}>
+<Card quiet={!leads} title={t("backup.title")}>
   <Form>
     <TextField
       required
@@ -92,7 +95,7 @@
           <Button small onclick={ontest}>{t("backup.test")}</Button>
         </p>{/if}
     </div>
-    <SubmitButton kind="first" busy={query.busy} {missing} onclick={() => void write()}>
+    <SubmitButton kind={leads ? "first" : "plain"} busy={query.busy} {missing} onclick={() => void write()}>
       {t("backup.write")}
     </SubmitButton>
     <p class="small muted">{ofOperator ? t("backup.operator.text") : t("backup.text")}</p>

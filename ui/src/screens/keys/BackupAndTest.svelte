@@ -6,14 +6,23 @@
   let {
     cluster,
     ofOperator = false,
+    stored = "none",
     onchange,
-  }: { cluster: string | null; ofOperator?: boolean; onchange: () => void } = $props();
+  }: {
+    cluster: string | null;
+    ofOperator?: boolean;
+    /** State of the latest backup. */
+    stored?: "none" | "untested" | "tested";
+    onchange: () => void;
+  } = $props();
   let path = $state("");
   let tested = $state(false);
+  let isMade = $state(false);
   let form = $state<HTMLElement>();
 
   function onmade(file: string): void {
     [path, tested] = [file, false];
+    isMade = true;
     onchange();
   }
   function ontested(): void {
@@ -25,5 +34,7 @@
   }
 </script>
 
-<BackUp {cluster} {ofOperator} {onmade} ontest={tested ? null : startTest} />
-<div bind:this={form}><TestBackup {cluster} {ofOperator} bind:path {ontested} /></div>
+<BackUp leads={!isMade && stored === "none"} {cluster} {ofOperator} {onmade} ontest={tested ? null : startTest} />
+<div bind:this={form}>
+  <TestBackup leads={isMade ? !tested : stored === "untested"} {cluster} {ofOperator} bind:path {ontested} />
+</div>

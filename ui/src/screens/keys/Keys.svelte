@@ -52,6 +52,12 @@
     if (testedMs === null) return t("keys.notTested");
     return node.nowMs - testedMs > TEST_AGAIN_MS ? t("keys.testAgain") : t("keys.fine");
   }
+  const stored = $derived.by(() => {
+    const madeMs = (ofOperator ? operatorKey?.backed_up_ms : kept?.backed_up_ms) ?? null;
+    const testedMs = (ofOperator ? operatorKey?.tested_ms : kept?.practised_ms) ?? null;
+    if (testedMs !== null) return "tested";
+    return madeMs === null ? "none" : "untested";
+  });
   const sentence = $derived.by(() => {
     if (kept === null) return undefined;
     if (!ofOperator && kept.shares.length === 0) return t("keys.none");
@@ -101,7 +107,9 @@
     <p>{t("keys.noneText")}</p>
   {:else if page === "keys"}
     {#if operatorKey !== undefined && kept.shares.length > 0}<KeyChoice bind:ofOperator={choseOperator} />{/if}
-    {#key ofOperator}<div class="columns"><BackupAndTest {cluster} {ofOperator} onchange={ask} /></div>{/key}
+    {#key ofOperator}<div class="columns gap-5">
+        <BackupAndTest {stored} {cluster} {ofOperator} onchange={ask} />
+      </div>{/key}
   {:else}
     {#if pending !== null && shown !== null}<KeySwitchNotice {pending} cluster={shown} onchange={ask} />{/if}
     {#if earlier.length > 0 && shown !== null}<OldKeyShares generations={earlier} cluster={shown} onchange={ask} />{/if}

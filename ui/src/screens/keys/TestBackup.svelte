@@ -12,9 +12,10 @@
   let {
     cluster,
     ofOperator,
+    leads,
     path = $bindable(),
     ontested,
-  }: { cluster: string | null; ofOperator: boolean; path: string; ontested: () => void } = $props();
+  }: { cluster: string | null; ofOperator: boolean; leads: boolean; path: string; ontested: () => void } = $props();
   const app = useApp();
   const opened = new Query(app.backend, "practise_restore");
   const openedKey = new Query(app.backend, "ssv_operator");
@@ -37,7 +38,7 @@
   }
 </script>
 
-<Card title={t("testBackup.title")}>
+<Card quiet={!leads} title={t("testBackup.title")}>
   <Form>
     <p>{ofOperator ? t("testBackup.operator.text") : t("testBackup.text")}</p>
     <BackupFields bind:path bind:passphrase />
@@ -53,7 +54,12 @@
         <p><strong>{t("testBackup.operator.done")}</strong></p>
       {/if}
     </div>
-    <SubmitButton busy={query.busy} missing={missingIn(path, passphrase)} onclick={() => void test()}>
+    <SubmitButton
+      kind={leads ? "first" : "plain"}
+      busy={query.busy}
+      missing={missingIn(path, passphrase)}
+      onclick={() => void test()}
+    >
       {t("testBackup.open")}
     </SubmitButton>
   </Form>

@@ -1,5 +1,4 @@
 <script lang="ts">
-  import Card from "../../components/Card.svelte";
   import Segmented from "../../components/Segmented.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
@@ -7,6 +6,7 @@
   import type { SettingsModel } from "../../model/settings.svelte";
   import type { SsvModel } from "../../model/ssv.svelte";
   import { addressIn } from "../forming/plan";
+  import CeremonyFields from "./CeremonyFields.svelte";
   import ExistingKeys from "./ExistingKeys.svelte";
   import NewValidators from "./NewValidators.svelte";
   import type { SsvPlan } from "./plan.svelte";
@@ -26,10 +26,9 @@
   );
 </script>
 
-<Card title={t("ssv.owner.title")} quiet>
+<div class="columns">
   <div class="stack">
-    <p>{t("ssv.owner.text")}</p>
-    <TextField required mono label={t("ssv.owner")} hint={t("plan.withdrawalHint")} bind:value={plan.input.owner} />
+    <TextField required mono label={t("ssv.owner")} hint={t("ssv.owner.text")} bind:value={plan.input.owner} />
     {#if !settings.hasExecutionClient}<TextField
         required
         label={t("ssv.nonce")}
@@ -50,13 +49,14 @@
         }}
       />
     </div>
+    {#if plan.input.way === "new"}<CeremonyFields {plan} />{/if}
   </div>
-</Card>
-{#if plan.input.way === "existing"}
-  <ExistingKeys {plan} {model} missingBefore={missing} />
-{:else}
-  <NewValidators {plan} {model} missingBefore={missing} />
-{/if}
+  {#if plan.input.way === "existing"}
+    <ExistingKeys {plan} {model} missingBefore={missing} />
+  {:else}
+    <NewValidators {plan} {model} missingBefore={missing} />
+  {/if}
+</div>
 <TaskStatus {model} task="make" />
 {#if model.reply?.made}
   <p role="status">

@@ -41,10 +41,9 @@
   }
 </script>
 
-<Card title={t("ssv.new.title")}>
+<Card>
   <Form>
-    <p>{t("ssv.new.text")}</p>
-    <TextField label={t("plan.validators")} bind:value={plan.input.validators} />
+    <TextField required label={t("plan.validators")} bind:value={plan.input.validators} />
     <div class="row">
       <strong>{t("plan.kind")}</strong>
       <Segmented
@@ -61,38 +60,17 @@
     </div>
     <p>{t("ssv.new.money")}</p>
     <TextField
+      required
       mono
       label={t("forming.withdrawal")}
       hint={t("plan.withdrawalHint")}
       bind:value={plan.input.withdrawal}
-    />
-    {#if plan.chosen.length > 0}
-      <h3>{t("ssv.servers")}</h3>
-      <p>{t("ssv.serversText")}</p>
-      {#each plan.chosen as operator (operator)}
-        <TextField
-          mono
-          label={t("ssv.server", { operator })}
-          bind:value={
-            () => plan.server(operator),
-            (typed) => {
-              plan.setServer(operator, typed);
-            }
-          }
-        />
-      {/each}
-    {/if}
-    <TextField
-      mono
-      choose={{ what: "folder" }}
-      label={t("ssv.folder")}
-      hint={t("ssv.folderHint")}
-      bind:value={plan.input.folder}
     />
     <div class="stack gap-2 sticks">
       <SubmitButton kind="first" announced busy={model.busy} {missing} next={t("ssv.new.next")} onclick={create}>
         {t("ssv.new.create")}
       </SubmitButton>
     </div>
+    <p class="small muted">{t("ssv.new.text")}</p>
   </Form>
 </Card>

@@ -4,7 +4,7 @@
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
-  import Disclosure from "../../components/Disclosure.svelte";
+  import Folds from "../../components/Folds.svelte";
   import Form from "../../components/Form.svelte";
   import Notice from "../../components/Notice.svelte";
   import Segmented from "../../components/Segmented.svelte";
@@ -44,7 +44,7 @@
 </script>
 
 {#if !settings.hasExecutionClient && settings.reply !== null}<ExecutionClient {settings} />{/if}
-<Card title={t("ssv.operators.title")}>
+<Card title={t("ssv.operators.title")} quiet={!settings.hasExecutionClient}>
   <div class="stack gap-4">
     <p>{t("ssv.operators.text")}</p>
     <div class="row">
@@ -156,6 +156,4 @@
     <WebLink url={SSV_PAGES[plan.network].explorer} label={t("ssv.operators.explorer")} />
   </div>
 </Card>
-{#if settings.hasExecutionClient}<Disclosure title={t("executionClient.title")}>
-    <ExecutionClient {settings} />
-  </Disclosure>{/if}
+{#if settings.hasExecutionClient}<Folds><ExecutionClient {settings} /></Folds>{/if}

@@ -44,9 +44,9 @@
     ];
     if (chain === null) return own;
     return [
+      { term: t("ssv.value", { days: chain.days }), value: `${chain.value} ETH`, mono: true },
       ...own,
       { term: t("ssv.contract"), value: chain.contract, mono: true, copy: chain.contract },
-      { term: t("ssv.value", { days: chain.days }), value: `${chain.value} ETH`, mono: true },
       ...(chain.stake === null ? [] : [{ term: t("ssv.assumedStake"), value: chain.stake }]),
     ];
   });
@@ -63,100 +63,113 @@
   }
 </script>
 
-<Card title={t("ssv.check.title")}>
-  <Form>
-    <p>{t("ssv.check.text")}</p>
-    <TextField
-      required
-      mono
-      choose={{ what: "file" }}
-      label={t("ssv.file")}
-      bind:value={
-        () => file,
-        (path) => {
-          plan.input.registered = path;
+<div class:columns={checked !== null}>
+  <Card title={t("ssv.check.title")} quiet={checked !== null}>
+    <Form>
+      <p>{t("ssv.check.text")}</p>
+      <TextField
+        required
+        mono
+        choose={{ what: "file" }}
+        label={t("ssv.file")}
+        bind:value={
+          () => file,
+          (path) => {
+            plan.input.registered = path;
+          }
         }
-      }
-    />
-    <TextField
-      label={t("ssv.stakeOfEach")}
-      hint={t("ssv.stakeOfEachHint")}
-      bind:value={
-        () => plan.input.stake,
-        (eth) => {
-          plan.input.stake = eth;
-        }
-      }
-    />
-    <div class="row">
-      <strong>{t("ssv.days")}</strong>
-      <Segmented
-        legend={t("ssv.days")}
-        options={DAYS.map((value) => ({ value, label: count("time.days", Number(value)) }))}
-        value={DAYS.find((days) => days === plan.input.days) ?? "180"}
-        onchange={(days) => {
-          plan.input.days = days;
-        }}
       />
-    </div>
-    <SubmitButton kind="first" busy={model.busy} {missing} onclick={() => void check(file.trim())}>
-      {t("ssv.check")}
-    </SubmitButton>
-  </Form>
-</Card>
-<TaskStatus {model} task="check" />
-{#if checked !== null && rest === 0}
-  <p role="status" class="lead">{t("ssv.allRegistered")}</p>
-  <SsvDeposit keyshares={checked.file} />
-{:else if checked !== null}
-  {#if checked.chain === null}
-    <Notice tone="warning"><p>{t("ssv.notOnChain")}</p></Notice>
-  {:else if checked.chain.lacks_ether}
-    <Notice tone="warning"><p>{t("ssv.lacksEther")}</p></Notice>
-  {/if}
-  {#each checked.chain?.warnings ?? [] as warning (warning)}<Notice tone="warning"><p>{warning}</p></Notice>{/each}
-  {@const transaction = checked.chain?.transaction ?? null}
-  {@const path = checked.file}
-  <Card title={t("ssv.register.title")}>
-    <div class="stack gap-4">
-      <Facts {facts} />
-      <h3>{count("validators", rest)}</h3>
-      <ul class="stack">
-        {#each checked.shares.validators as { pubkey, nonce } (pubkey)}
-          <li class="number">{pubkey} <span class="muted">{t("ssv.nonceOf", { nonce })}</span></li>
-        {/each}
-      </ul>
-      {#if checked.remaining > 0}<p>{count("ssv.remaining", checked.remaining)}</p>{/if}
-      {#if transaction !== null}
-        <p><strong>{t("ssv.register.stopped")}</strong></p>
-        {#if signing === "no"}
-          <div>
-            <Button kind="first" disabled={model.busy || missing !== null} onclick={() => void sign(path)}>
-              {t("ssv.register.wallet")}
-            </Button>
-          </div>
-        {:else}
-          <SignTransaction
-            {transaction}
-            onresult={({ kind }) => {
-              if (kind === "sent" && signing === "open") signing = "sent";
-            }}
-          />
-          {#if signing === "sent"}<p role="status">{t("ssv.register.sent")}</p>{/if}
-        {/if}
-      {/if}
-      {#if signing === "no"}
-        {#if transaction !== null}<h3>{t("ssv.register.otherWay")}</h3>{/if}
-        <ol class="stack">
-          <li>{t("ssv.register.open")} <WebLink url={SSV_PAGES[plan.network].app} label={t("ssv.register.app")} /></li>
-          <li>{t("ssv.register.upload")}</li>
-          <li>{t("ssv.register.compare")}</li>
-        </ol>
-        <p><strong>{t("ssv.register.never")}</strong></p>
-      {/if}
-    </div>
+      <TextField
+        label={t("ssv.stakeOfEach")}
+        hint={t("ssv.stakeOfEachHint")}
+        bind:value={
+          () => plan.input.stake,
+          (eth) => {
+            plan.input.stake = eth;
+          }
+        }
+      />
+      <div class="row">
+        <strong>{t("ssv.days")}</strong>
+        <Segmented
+          legend={t("ssv.days")}
+          options={DAYS.map((value) => ({ value, label: count("time.days", Number(value)) }))}
+          value={DAYS.find((days) => days === plan.input.days) ?? "180"}
+          onchange={(days) => {
+            plan.input.days = days;
+          }}
+        />
+      </div>
+      <SubmitButton
+        kind={checked === null ? "first" : "plain"}
+        busy={model.busy}
+        {missing}
+        onclick={() => void check(file.trim())}
+      >
+        {t("ssv.check")}
+      </SubmitButton>
+      <TaskStatus {model} task="check" />
+    </Form>
   </Card>
-{/if}
+  <div class="stack">
+    {#if checked !== null && rest === 0}
+      <p role="status" class="lead">{t("ssv.allRegistered")}</p>
+      <SsvDeposit keyshares={checked.file} />
+    {:else if checked !== null}
+      {#if checked.chain === null}
+        <Notice tone="warning"><p>{t("ssv.notOnChain")}</p></Notice>
+      {:else if checked.chain.lacks_ether}
+        <Notice tone="warning"><p>{t("ssv.lacksEther")}</p></Notice>
+      {/if}
+      {#each checked.chain?.warnings ?? [] as warning (warning)}<Notice tone="warning"><p>{warning}</p></Notice>{/each}
+      {@const transaction = checked.chain?.transaction ?? null}
+      {@const path = checked.file}
+      <Card title={t("ssv.register.title")}>
+        <div class="stack gap-4">
+          <Facts {facts} />
+          <h3>{count("validators", rest)}</h3>
+          <ul class="stack">
+            {#each checked.shares.validators as { pubkey, nonce } (pubkey)}
+              <li class="number">{pubkey} <span class="muted">{t("ssv.nonceOf", { nonce })}</span></li>
+            {/each}
+          </ul>
+          {#if checked.remaining > 0}<p>{count("ssv.remaining", checked.remaining)}</p>{/if}
+          {#if transaction !== null}
+            {#if signing === "no"}
+              <div class="row sticks">
+                <p><strong>{t("ssv.register.stopped")}</strong></p>
+                <Button kind="first" disabled={model.busy || missing !== null} onclick={() => void sign(path)}>
+                  {t("ssv.register.wallet")}
+                </Button>
+              </div>
+            {:else}
+              <p><strong>{t("ssv.register.stopped")}</strong></p>
+              <SignTransaction
+                {transaction}
+                onresult={({ kind }) => {
+                  if (kind === "sent" && signing === "open") signing = "sent";
+                }}
+              />
+              {#if signing === "sent"}<p role="status">{t("ssv.register.sent")}</p>{/if}
+            {/if}
+          {/if}
+          {#if signing === "no"}
+            {#if transaction !== null}<h3>{t("ssv.register.otherWay")}</h3>{/if}
+            <ol class="stack">
+              <li>
+                {t("ssv.register.open")}
+                <WebLink url={SSV_PAGES[plan.network].app} label={t("ssv.register.app")} />
+              </li>
+              <li>{t("ssv.register.upload")}</li>
+              <li>{t("ssv.register.compare")}</li>
+            </ol>
+            <p><strong>{t("ssv.register.never")}</strong></p>
+          {/if}
+        </div>
+      </Card>
+    {/if}
+  </div>
+</div>
 
 <style>
   ol {

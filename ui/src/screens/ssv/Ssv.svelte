@@ -39,6 +39,8 @@
 
   const at = $derived(SSV_STEPS.indexOf(page));
   const [before, after] = $derived([SSV_STEPS[at - 1], SSV_STEPS[at + 1]]);
+  /** The other pages have their own main button. */
+  const nextLeads = $derived(page === "operators" || (page === "shares" && Boolean(model.reply?.made)));
   const go = (to: SsvPage): void => {
     app.router.go({ name: "ssv", page: to });
   };
@@ -66,7 +68,7 @@
   {:else}
     <Watch {plan} {model} />
   {/if}
-  <div class={["buttons", { sticks: page !== "keys" }]}>
+  <div class={["buttons", { sticks: nextLeads }]}>
     {#if before !== undefined}<Button
         onclick={() => {
           go(before);
@@ -75,7 +77,7 @@
         {t("setup.back")}
       </Button>{/if}
     {#if after !== undefined}<Button
-        kind={page === "keys" ? "plain" : "first"}
+        kind={nextLeads ? "first" : "plain"}
         onclick={() => {
           go(after);
         }}

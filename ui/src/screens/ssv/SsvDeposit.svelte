@@ -13,7 +13,7 @@
   let order = $state.raw<DepositOrder | null>(null);
 </script>
 
-<Card title={t("deposit.title")} quiet>
+<Card title={t("deposit.title")}>
   <Payment
     {keyshares}
     pending={pendingDeposits(node.view, validators.all, null)}
