@@ -9,6 +9,7 @@ use hearth_api::client::Client;
 use hearth_api::commands::StopRequest;
 use hearth_api::error::ErrorCode;
 use hearth_api::settings::{ChangeSettingsRequest, SettingsRequest};
+use hearth_api::setup::{SetupStepKind, SetupStepState, SkipStepRequest};
 use hearth_api::view::{NodeState, NodeView};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
@@ -63,12 +64,24 @@ async fn node_finds_its_beacon_node_and_keeps_its_settings() {
     assert!(view.network.is_some_and(|network| network.test && network.slot_ms == 200));
     let late = |view: &NodeView| view.beacons.iter().any(|beacon| beacon.head_delay_ms.is_some());
     wait_for_view(&mut window, "the head delay of the beacon node", late).await;
+    window
+        .skip_step(SkipStepRequest { step: SetupStepKind::Phone, skipped: true })
+        .await
+        .expect("it is stored");
 
     assert!(window.stop(StopRequest { confirmed: true }).await.expect("it stops").stopping);
     assert!(node.wait(), "{}", node.log());
     let (_again, mut window) = new_node(folder.path()).await;
     let stored = window.settings(SettingsRequest::default()).await.expect("it responds").settings;
     assert_eq!((stored.nickname.as_str(), stored.beacon_nodes), ("Maya", vec![beacon.url()]));
+
+    let has_steps = |view: &NodeView| ready(view) && view.node.setup.is_some();
+    let setup =
+        wait_for_view(&mut window, "the steps of the setup", has_steps).await.node.setup.expect("steps");
+    let states = [SetupStepKind::Name, SetupStepKind::Clients, SetupStepKind::Phone]
+        .map(|kind| setup.step(kind).map(|step| step.state));
+    assert_eq!(states, [SetupStepState::Done, SetupStepState::Done, SetupStepState::Skipped].map(Some));
+    assert_eq!(setup.next, Some(SetupStepKind::Plan));
 }
 
 #[tokio::test(flavor = "multi_thread")]

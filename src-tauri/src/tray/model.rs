@@ -82,6 +82,7 @@ pub(crate) fn model(view: Option<&NodeView>, now_ms: u64, paused: bool) -> Model
         health.sentence.clone()
     };
     let mut menu = vec![MenuLine::Item(state.clone(), MenuAction::Open("/".into()))];
+    menu.extend(view.filter(|view| health == view.health).and_then(first_task));
     if clusters.len() > 1 && known {
         menu.extend(clusters.iter().map(|cluster| {
             MenuLine::Item(
@@ -118,6 +119,12 @@ pub(crate) fn model(view: Option<&NodeView>, now_ms: u64, paused: bool) -> Model
         tooltip = format!("{tooltip}\n{}", only.earnings.headline);
     }
     Model { flame: health.flame, turn, tooltip, menu }
+}
+
+/// Line with the task in the banner of Home, unless the state says the same.
+fn first_task(view: &NodeView) -> Option<MenuLine> {
+    let text = view.text_of(view.first_task()?);
+    (text != view.health.sentence).then(|| MenuLine::Item(text, MenuAction::Open("/".into())))
 }
 
 /// Line about a newer version that waits for a decision of the owner.
@@ -223,6 +230,23 @@ mod tests {
             let model = model(view.as_ref(), now_ms, false);
             assert_eq!((model.flame, first(&model)), (flame, line), "{name}");
             assert_eq!(model.tooltip, format!("Hearth: {line}"), "{name}");
+        }
+    }
+
+    #[test]
+    fn first_task_of_the_node_follows_the_state() {
+        let task = MenuLine::Item("Back up.".into(), MenuAction::Open("/".into()));
+        for (rank, now_ms, is_shown) in
+            [("warning", 1_000, true), ("question", 1_000, false), ("warning", 1_001 + STALE_MS, false)]
+        {
+            let mut view = view(&[], 1);
+            let tasks = json!([{"rank": rank, "text": "Back up.", "subject": {"kind": "backup"}}]);
+            view.node.tasks = serde_json::from_value(tasks).unwrap();
+            assert_eq!(
+                model(Some(&view), now_ms, false).menu.get(1) == Some(&task),
+                is_shown,
+                "{rank} at {now_ms}"
+            );
         }
     }
 

@@ -20,7 +20,7 @@ export function alertTitle(
   return affected === undefined ? title : t("alert.titleOf", { cluster: affected.name, title });
 }
 
-/** Whether an alert counts for the health of its cluster. Same rule as `HealthInputs::of` of hearth-status. */
+/** Whether an alert counts for the health of its cluster. Same rule as `Alert::is_open` of hearth-api. */
 export function isOpen({ severity, rests, recovering_since_ms, resolved_ms }: Alert): boolean {
   if ((resolved_ms ?? recovering_since_ms) !== null) return false;
   return severity === "critical" || (severity !== "info" && rests === null);

@@ -1,22 +1,23 @@
-import type { HealthState, NodeView } from "$api";
+import type { HealthState, NodeView, TaskRank } from "$api";
 
 import { t } from "../lib/messages";
 import type { Route } from "../lib/router";
 import { ownPart } from "./own-part";
 
 /** Ranks of tasks, the most urgent first. A planned wait and a note are no faults, and a question can wait. */
-export const RANKS = ["critical", "wait", "warning", "note", "question"] as const;
-export type Rank = (typeof RANKS)[number];
+export const RANKS: readonly TaskRank[] = ["critical", "wait", "warning", "note", "question"];
 
-export type Action = { label: string } & ({ route: Route } | { copy: string } | { dialog: "awake" | "disclosure" });
+export type Action = { label: string } & (
+  { route: Route } | { copy: string } | { dialog: "awake" | "disclosure" } | { cancels: "consolidation" }
+);
 
 /** Something that the owner should know or do. `cluster`: the one that it is about; `null` for the computer. */
 export type Task = {
-  rank: Rank;
+  rank: TaskRank;
   cluster: string | null;
   text: string;
   more?: string;
-  about?: "backup" | "change";
+  about?: "backup";
   actions: readonly Action[];
 };
 

@@ -37,6 +37,7 @@ mod stake;
 mod status;
 mod stop;
 mod tell;
+mod to_do;
 mod update;
 mod validators;
 mod watch;

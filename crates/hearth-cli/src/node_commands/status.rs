@@ -20,7 +20,7 @@ use hearth_api::view::{
 use hearth_types::ClockAccuracy;
 
 use super::words::{deposit_queue, duty, moment, now_ms, severity, span};
-use super::{NodeArguments, asking, earnings, print_json};
+use super::{NodeArguments, asking, earnings, print_json, to_do};
 use crate::output;
 
 /// Time without a message after which the node counts as ended. It sends one at least every five seconds.
@@ -52,7 +52,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             print_json(&view);
         } else {
             output::line(text(&view, now_ms()));
-            for cluster in view.own_clusters().filter(|cluster| cluster.stage != ClusterStage::Exited) {
+            to_do::lines(&view, |command| arguments.node.command(command)).into_iter().for_each(output::line);
+            // A node of an earlier version sends no tasks.
+            let unjudged = view.own_clusters().filter(|_| view.node.tasks.is_none());
+            for cluster in unjudged.filter(|cluster| cluster.stage != ClusterStage::Exited) {
                 // A node that is starting has no reply.
                 let keys = node.keys(KeysRequest { cluster: Some(cluster.id) }).await.unwrap_or_default();
                 if let Some((task, command)) = backup_task(&keys) {
@@ -122,6 +125,9 @@ fn exit_code(view: &NodeView) -> ExitCode {
 /// Status as text.
 fn text(view: &NodeView, now_ms: u64) -> String {
     let mut lines = vec![hearth_api::health::headline(&view.health, view.clusters.is_empty())];
+    if view.node.practice {
+        lines.insert(0, "Practice: this node is on a simulated chain, without real stake.".to_owned());
+    }
     let running = format!(
         "Hearth {}, running for {}",
         view.node.version,

@@ -38,6 +38,7 @@ use crate::beacon_search::find_beacons;
 use crate::cluster_handles::ClusterHandles;
 use crate::home_search::search_home;
 use crate::restart::RestartHandle;
+use crate::setup_choices::SetupChoices;
 use crate::stake::StakeHost;
 use crate::updates::{UpdatesHandle, settings_may_change};
 
@@ -51,6 +52,7 @@ pub(crate) struct ApiHandler {
     pub(crate) clusters: ClusterHandles,
     pub(crate) checks: Mailbox<Measure>,
     pub(crate) settings: SettingsHandle,
+    pub(crate) choices: Arc<SetupChoices>,
     pub(crate) display: DisplayHandle,
     pub(crate) channels: ChannelsHandle,
     pub(crate) importer: ClusterImporter,
@@ -95,10 +97,7 @@ impl ApiHandler {
         cluster: Option<ClusterId>,
     ) -> Result<KeysReply, UiError> {
         let cluster = self.clusters.id(cluster)?;
-        if let Some(switch) = &mut keys.switch {
-            let settings = self.clusters.settings(cluster)?.unwrap_or_else(|| self.settings.clone());
-            switch.client_has_old &= settings.in_effect().validator_api.is_some();
-        }
+        self.clusters.complete_switch(&mut keys, cluster, &self.settings)?;
         if let Some(latest) = keys.earlier.first_mut() {
             let request = DutiesRequest { cluster, ..DutiesRequest::default() };
             latest.duties = new_keys::count_signed(&self.duties(request).await?.duties, latest.replaced_ms);
@@ -262,6 +261,14 @@ impl Handler for ApiHandler {
         let folder = self.folder.clone();
         let lines = run_blocking(move || Ok::<_, UiError>(client_log(&folder, layer, lines.into()))).await?;
         Ok(ClientLogReply { lines: lines.unwrap_or_default() })
+    }
+
+    async fn skip_step(&self, request: SkipStepRequest) -> Result<SetupChoiceReply, UiError> {
+        self.choices.skip(request).await
+    }
+
+    async fn plan_consolidation(&self, request: PlanConsolidationRequest) -> Result<SetupChoiceReply, UiError> {
+        self.choices.plan(request).await
     }
 
     async fn display(&self, _: DisplayRequest) -> Result<DisplaySettings, UiError> {

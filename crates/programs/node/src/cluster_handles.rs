@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::feature::Feature;
+use hearth_api::keys::KeysReply;
 use hearth_api::selection::{Selectable, select};
 use hearth_monitor::absences::NodeAbsences;
 use hearth_obol_node::RunningHandles;
@@ -159,6 +160,20 @@ impl ClusterHandles {
         let each = self.each();
         let handle = wanted.map(|_| select(&each, wanted)).transpose()?.flatten();
         Ok(handle.and_then(|handle| handle.settings.clone()))
+    }
+
+    /// Only a cluster with a validator client can have old key shares in it. `of_node`: the node's own settings.
+    pub(crate) fn complete_switch(
+        &self,
+        keys: &mut KeysReply,
+        cluster: Option<ClusterId>,
+        of_node: &SettingsHandle,
+    ) -> Result<(), UiError> {
+        if let Some(switch) = &mut keys.switch {
+            let settings = self.settings(cluster)?.unwrap_or_else(|| of_node.clone());
+            switch.client_has_old &= settings.in_effect().validator_api.is_some();
+        }
+        Ok(())
     }
 
     /// Handles of a running cluster, for a command that needs this feature.

@@ -81,7 +81,7 @@ fn refusal(request: &Request, settings: &Settings) -> Option<String> {
         | StakeAddress(_) | Forming(_) | ReadInvite(_) | ReadChange(_) | SaveInvite(_) | ReopenSeat(_)
         | Agree(_) | SetReady(_) | BeginCeremony(_) | LeaveForming(_) | Ssv(_) | SsvStop(_) | Slashing(_)
         | SlashingExport(_) | SlashingImport(_) | Resume(_) | Exit(_) | SetFeeRecipient(_) | Away(_)
-        | Drill(_) | Restart(_) | Stop(_) => None,
+        | Drill(_) | Restart(_) | Stop(_) | SkipStep(_) | PlanConsolidation(_) => None,
     }
 }
 

@@ -36,10 +36,12 @@ use crate::awake;
 use crate::battery::BatteryWatch;
 use crate::clients::ClientsHost;
 use crate::cluster_handles::ClusterHandles;
+use crate::guide::{FactCollector, GuidedHandler};
 use crate::practice::PracticeGuard;
 use crate::registrations::NodeRegistrations;
 use crate::restart::RestartHandle;
 use crate::runner::{Clusters, Runner};
+use crate::setup_choices::SetupChoices;
 use crate::stake::StakeHost;
 use crate::updates::{NodeHandles, UpdatesHandle};
 
@@ -82,6 +84,8 @@ pub(crate) struct StatusService {
     pub(crate) beacons: watch::Sender<Weak<BeaconNodes>>,
     /// Task that sends alerts through the notification channels.
     delivering: JoinHandle<()>,
+    /// Task that reads the facts for steps and tasks.
+    collecting: JoinHandle<()>,
     /// Task that serves the local socket.
     serving: JoinHandle<()>,
     close: CancellationToken,
@@ -155,6 +159,7 @@ impl StatusService {
             clusters: clusters.clone(),
             checks,
             settings: settings.clone(),
+            choices: Arc::new(SetupChoices::open(folder)),
             display: DisplayHandle::new(folder),
             channels,
             importer: importer.clone(),
@@ -169,6 +174,8 @@ impl StatusService {
             installation,
             stop_node,
         };
+        let handler = GuidedHandler { handler: Arc::new(handler), changed: Arc::default() };
+        let collecting = tokio::spawn(FactCollector::new(&handler).run(events.clone()));
         let handler = PracticeGuard::new(handler, settings.in_effect());
         let close = CancellationToken::new();
         let serving = socket::open(folder, view.publisher.watch(), handler, events.clone(), close.clone());
@@ -191,6 +198,7 @@ impl StatusService {
             stake,
             beacons,
             delivering,
+            collecting,
             serving,
             close,
             task_monitor,
@@ -313,6 +321,8 @@ impl StatusService {
         self.surveying.abort();
         self.waking.abort();
         self.delivering.abort();
+        self.collecting.abort();
+        let _ended = self.collecting.await;
         // The history ends with its last handle.
         drop((self.watch_list, self.clusters, self.stake));
         self.view.close().await;

@@ -52,6 +52,8 @@ export type Commands = {
   search_home: { request: SearchHomeRequest; reply: SearchHomeReply; acts: true };
   settings: { request: SettingsRequest; reply: SettingsReply; acts: false };
   change_settings: { request: ChangeSettingsRequest; reply: SettingsReply; acts: true };
+  skip_step: { request: SkipStepRequest; reply: SetupChoiceReply; acts: true };
+  plan_consolidation: { request: PlanConsolidationRequest; reply: SetupChoiceReply; acts: true };
   update: { request: UpdateRequest; reply: UpdatesView; acts: true };
   suggest_clients: { request: ClientsOptions; reply: ClientsOffer; acts: true };
   change_clients: { request: ChangeClientsRequest; reply: ChangeClientsReply; acts: true };
@@ -2329,6 +2331,10 @@ export type NodeInfo = {
   awake: KeepAwake,
   /** Next good time to restart it; `None` while it has no duties. */
   restart: RestartTime | null,
+  /** Steps to the first duty; `None` from a node of an earlier version, and until the clusters are open. */
+  setup?: SetupView,
+  /** Tasks of the owner, the most urgent first; `None` in the same cases. */
+  tasks?: Array<OwnerTask>,
   /** Updates of its programs. */
   updates: UpdatesView,
   /** Ethereum clients that Hearth runs; `None` if it runs none. */
@@ -2717,6 +2723,16 @@ export type OwnVotes = {
   /** It was ready, but no operator of the committee signed. */
   undecided: number, };
 
+export type OwnerTask = {
+  /** Its urgency. */
+  rank: TaskRank,
+  /** Its cluster; `None` for the whole node. */
+  cluster: string | null,
+  /** The task in whole sentences. */
+  text: string,
+  /** Decides its buttons and its command. */
+  subject: TaskSubject, };
+
 export type PeerAddresses = {
   /** The operator's number in the cluster. */
   number: number,
@@ -2794,6 +2810,10 @@ export type PlanClusterRequest = {
   split?: Array<string>,
   /** Name and addresses of the organizer. */
   seat: OwnSeat, };
+
+export type PlanConsolidationRequest = {
+  /** Its index or public key. `None` cancels the plan. */
+  validator: string | null, };
 
 export type PlanDepositsReply = {
   /** Sentences with their amounts and withdrawal addresses. */
@@ -3193,6 +3213,38 @@ export type SettingsRequest = {
   /** Cluster with its own settings; `None` for those of the node. */
   cluster: string | null, };
 
+export type SetupChoiceReply = Record<symbol, never>;
+
+export type SetupStep = {
+  /** Its kind. */
+  kind: SetupStepKind,
+  /** Its state. */
+  state: SetupStepState,
+  /** Its name. */
+  title: string,
+  /** Its state in whole sentences. Empty if the state says everything. */
+  text: string,
+  /** Names of the operators that it waits for. */
+  waiting_for: Array<string>,
+  /** Whether `skip_step` accepts it. */
+  can_skip: boolean,
+  /** Command that continues it. */
+  command: string | null, };
+
+export type SetupStepKind = "name" | "plan" | "clients" | "boot" | "phone" | "invite" | "words" | "keys" | "backup" | "deposit" | "first_duty";
+
+export type SetupStepState = "done" | "running" | "open" | "skipped" | "waiting" | "later";
+
+export type SetupView = {
+  /** Steps that apply to this node, in order. */
+  steps: Array<SetupStep>,
+  /** Step to show: one that needs the owner, or else the one in progress. */
+  next: SetupStepKind | null,
+  /** Whether the node is new. Otherwise its open steps are only tasks. */
+  guided: boolean,
+  /** Cluster of the steps after the key ceremony, once the node has opened it. */
+  cluster: string | null, };
+
 export type Severity = "info" | "warning" | "critical";
 
 export type SharedRisk = {
@@ -3220,6 +3272,12 @@ export type SignDepositsRequest = {
   amounts: string[],
   /** Hash from `plan_deposits`. The node signs nothing if the deposits have another one. Default: no check. */
   seen?: string, };
+
+export type SkipStepRequest = {
+  /** The step. */
+  step: SetupStepKind,
+  /** `false` opens it again. */
+  skipped: boolean, };
 
 export type SlashingExportReply = {
   /** Path of the file. */
@@ -3744,6 +3802,20 @@ export type Tally = {
   included: number,
   /** Their mean inclusion delay in thousandths of a slot, 1,000 at best; `None` if there are none. */
   mean_delay_milli: number | null, };
+
+export type TaskRank = "critical" | "wait" | "warning" | "note" | "question";
+
+export type TaskSubject = { "kind": "pause" } | { "kind": "stopped" } | { "kind": "own_part" } | { "kind": "lobby" } | { "kind": "beacon_node" } | { "kind": "clients" } | { "kind": "absent",
+  /** Its number. */
+  seat: number, } | { "kind": "change",
+  /** Its number. */
+  seat: number, } | { "kind": "exit" } | { "kind": "fee_recipient" } | { "kind": "alert",
+  /** Code of its kind. */
+  code: string, } | { "kind": "backup" } | { "kind": "backup_test" } | { "kind": "old_shares" } | { "kind": "deposit" } | { "kind": "activation" } | { "kind": "consolidation",
+  /** Index of the validator whose stake moves. */
+  validator: string, } | { "kind": "step",
+  /** The step. */
+  step: SetupStepKind, } | { "kind": "awake" } | { "kind": "disclosure" } | { "kind": "unknown" };
 
 export type TestBackupRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */

@@ -577,4 +577,11 @@ impl Alert {
     pub fn is_resting(&self) -> bool {
         self.rests.is_some() && self.severity < Severity::Critical
     }
+
+    /// Whether it continues, does not rest, and is more than information.
+    pub fn is_open(&self) -> bool {
+        self.resolved_ms.or(self.recovering_since_ms).is_none()
+            && !self.is_resting()
+            && self.severity > Severity::Info
+    }
 }

@@ -64,6 +64,7 @@ pub use crate::payment::{CheckDepositRequest, DepositVerdict};
 pub use crate::performance::{PerformanceReply, PerformanceRequest, WatchReply, WatchRequest};
 pub use crate::reach::SetReachRequest;
 pub use crate::settings::{ChangeSettingsRequest, SettingsReply, SettingsRequest};
+pub use crate::setup::{PlanConsolidationRequest, SetupChoiceReply, SkipStepRequest};
 pub use crate::slashing::{
     SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
     SlashingRequest,
@@ -100,6 +101,13 @@ macro_rules! commands {
         impl Request {
             /// Names of all commands.
             pub const NAMES: &[&str] = &[$(stringify!($name)),*];
+
+            /// Whether it can change the node.
+            pub fn acts(&self) -> bool {
+                match self {
+                    $(Self::$variant(_) => $grade == ACTS,)*
+                }
+            }
 
             /// Parses a call.
             ///
@@ -195,6 +203,10 @@ commands! {
     READS settings: Settings(SettingsRequest) -> SettingsReply;
     /// Changes settings of the node.
     ACTS change_settings: ChangeSettings(ChangeSettingsRequest) -> SettingsReply;
+    /// Postpones a step of the setup, or opens it again.
+    ACTS skip_step: SkipStep(SkipStepRequest) -> SetupChoiceReply;
+    /// Asks for a task as soon as a consolidation is possible.
+    ACTS plan_consolidation: PlanConsolidation(PlanConsolidationRequest) -> SetupChoiceReply;
     /// Looks for a release of Hearth, installs it or skips it. The view has the progress.
     ACTS update: Update(UpdateRequest) -> UpdatesView;
     /// Ethereum clients that Hearth would install. Asks their makers for the newest releases.

@@ -6,6 +6,8 @@
 //! ```text
 //! view.rs           view of a node
 //! health.rs         health of a cluster and of the node: a state and a sentence
+//! tasks.rs          tasks of the owner
+//! setup.rs          steps from the first start to the first duty
 //! alerts.rs         alerts, and their changes since the last notification
 //! severity.rs       severity of an alert
 //! runbook.rs        steps against an alert
@@ -124,6 +126,7 @@ pub mod selection;
 pub mod self_report;
 pub mod server;
 pub mod settings;
+pub mod setup;
 mod severity;
 pub mod slashing;
 pub mod slashings;
@@ -132,6 +135,7 @@ pub mod split;
 pub mod ssv;
 pub mod ssv_operator;
 pub mod stake;
+pub mod tasks;
 pub mod text;
 pub mod trends;
 #[cfg(test)]

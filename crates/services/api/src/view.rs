@@ -31,8 +31,10 @@ use crate::incidents::{Downtime, NodeIncidents};
 use crate::restart::RestartTime;
 use crate::selection::{Selectable, select};
 use crate::self_report::{IdleReason, SelfReport};
+use crate::setup::SetupView;
 use crate::ssv_operator::OwnPart;
 use crate::stake::StakeView;
+use crate::tasks::{OwnerTask, TaskRank};
 use crate::text::plain;
 use crate::updates::UpdatesView;
 
@@ -106,6 +108,14 @@ pub struct NodeInfo {
     /// Next good time to restart it; `None` while it has no duties.
     #[serde(default)]
     pub restart: Option<RestartTime>,
+    /// Steps to the first duty; `None` from a node of an earlier version, and until the clusters are open.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub setup: Option<SetupView>,
+    /// Tasks of the owner, the most urgent first; `None` in the same cases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub tasks: Option<Vec<OwnerTask>>,
     /// Updates of its programs.
     #[serde(default)]
     pub updates: UpdatesView,
@@ -612,9 +622,9 @@ pub struct NextDuty {
 }
 
 /// Maximum length of a nickname, in bytes. Source: Charon's limit.
-const NAME_BYTES: usize = 32;
+pub const NAME_BYTES: usize = 32;
 /// Maximum length of other texts from outside, in bytes.
-const TEXT_BYTES: usize = 300;
+pub const TEXT_BYTES: usize = 300;
 /// Longest time from the end of an absence to its alert.
 const LATEST_AWAY_ALERT_MS: u64 = 2 * 3_600_000;
 
@@ -696,6 +706,20 @@ impl NodeView {
             seat.clock_offset_ms = seat.clock_offset_ms.map(|_| 0);
         }
         view
+    }
+
+    /// Task in the banner of Home.
+    pub fn first_task(&self) -> Option<&OwnerTask> {
+        self.node.tasks.iter().flatten().find(|task| task.rank != TaskRank::Question)
+    }
+
+    /// Text of a task. If the node runs several clusters, it names the affected one.
+    pub fn text_of(&self, task: &OwnerTask) -> String {
+        let affected = self.clusters.iter().find(|cluster| task.cluster == Some(cluster.id));
+        match affected.filter(|_| self.clusters.len() > 1) {
+            Some(cluster) => text!("cluster.sentence", name = cluster.name, sentence = task.text),
+            None => task.text.clone(),
+        }
     }
 
     /// Title of an alert. If the node runs several clusters, it names the affected one.

@@ -146,6 +146,9 @@ impl MachineMonitor {
                 };
                 self.power.send_replace(seen.power);
             }
+        } else if wanted {
+            // The owner may have just turned it on.
+            self.machine.after_reboot = self.reboot.measure(&self.folder).await;
         }
         if ask_time && !self.time_servers.is_empty() {
             self.time_asked_at = Some(Instant::now());

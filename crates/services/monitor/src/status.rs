@@ -39,7 +39,7 @@ use hearth_history::chain_search::DutyQuery;
 use hearth_history::{BalanceUpdate, DutyHistory, Whose};
 use hearth_home::clock;
 use hearth_runtime::{Mailbox, TaskMonitor, join_within};
-use hearth_status::{Machine, Publisher, checks, judge, restart_time};
+use hearth_status::{GuideInputs, Machine, OwnerFacts, Publisher, checks, judge, restart_time};
 use hearth_text::text;
 use hearth_types::{ChainSpec, ClusterId, Duty, DutyKind, Epoch, ForkName, Network, UnixMillis};
 use tokio::sync::{mpsc, watch};
@@ -138,6 +138,7 @@ impl StatusView {
             followed_ms: 0,
             test_network,
             machine: Machine::default(),
+            owner: None,
             channel_state,
             socket_failed: None,
         };
@@ -187,6 +188,8 @@ struct StatusTask {
     /// Network that the settings describe.
     test_network: Option<Network>,
     machine: Machine,
+    /// `None` until the node has read them.
+    owner: Option<Box<OwnerFacts>>,
     channel_state: watch::Receiver<ChannelState>,
     /// Error of the local socket.
     socket_failed: Option<String>,
@@ -283,6 +286,7 @@ impl StatusTask {
             }
             StatusEvent::Finalizes(finalizes) => self.view.node.lacks_finality = !finalizes,
             StatusEvent::Machine(machine) => self.machine = machine,
+            StatusEvent::Owner(facts) => self.owner = Some(facts),
             StatusEvent::Awake(awake) => self.view.node.awake = awake,
             StatusEvent::Updates(updates) => self.view.node.updates = *updates,
             StatusEvent::Stake(stake) => self.view.node.stake = *stake,
@@ -548,7 +552,14 @@ impl StatusTask {
         self.view.at_ms = now.get();
         let local = |at_ms| clock::time_of_day(UnixMillis::new(at_ms), now);
         self.view.node.restart = restart_time(&self.view, &mut self.committees.awaited_blocks, local);
-        self.publisher.publish(judge(self.view.clone()));
+
+        let mut judged = judge(self.view.clone());
+        if let Some(owner) = &self.owner {
+            let validators =
+                self.states.iter().map(|(id, state)| (*id, state.facts().validators.as_slice())).collect();
+            judged.guide(&GuideInputs { owner, after_reboot: self.machine.after_reboot, validators });
+        }
+        self.publisher.publish(judged);
     }
 }
 

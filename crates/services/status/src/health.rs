@@ -12,6 +12,7 @@ use hearth_text::text;
 
 use crate::diversity::assess;
 use crate::earnings::describe;
+use crate::guide::{GuideInputs, guide};
 use crate::own_part::operator_health;
 
 /// View with a verdict: its health follows from the rest of it. Created only by [`judge`].
@@ -26,6 +27,11 @@ pub struct JudgedView {
 }
 
 impl JudgedView {
+    /// Adds the steps of the setup and the tasks of the owner.
+    pub fn guide(&mut self, inputs: &GuideInputs) {
+        guide(&mut self.view, inputs);
+    }
+
     /// The view itself.
     pub fn into_view(self) -> NodeView {
         self.view
@@ -123,12 +129,9 @@ fn others_sign(cluster: &ClusterView) -> bool {
     is_running && results.filter(|duty| duty.mark == Mark::Missed).count() < MISSES
 }
 
-/// Whether an alert is open, more than information, and about this cluster or the whole node.
+/// Whether an alert is open, and about this cluster or the whole node.
 fn affects(alert: &Alert, cluster: &ClusterView) -> bool {
-    alert.resolved_ms.or(alert.recovering_since_ms).is_none()
-        && !alert.is_resting()
-        && alert.severity > Severity::Info
-        && alert.cluster.is_none_or(|id| id == cluster.id)
+    alert.is_open() && alert.cluster.is_none_or(|id| id == cluster.id)
 }
 
 impl HealthInputs {

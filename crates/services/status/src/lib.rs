@@ -5,6 +5,7 @@
 //!
 //! ```text
 //! health.rs    computes the health of clusters and of the node
+//! guide.rs     decides the steps of the setup and the tasks of the owner
 //! own_part.rs  computes the health of an operator with committees
 //! operator_state.rs decides whether an operator signs
 //! alerts.rs    decides when alerts start and end; alerts/table.rs defines each kind
@@ -37,6 +38,7 @@ mod duty;
 mod earnings;
 mod explain;
 mod fill_trend;
+mod guide;
 mod health;
 mod operator_state;
 mod outages;
@@ -58,6 +60,7 @@ pub use duty::Miss;
 pub use earnings::{Account, InBlocks, Interval, RewardRates, Settlement};
 pub use explain::duty_cause;
 pub use fill_trend::FillTrend;
+pub use guide::{GuideInputs, OwnerFacts};
 pub use health::{HealthInputs, JudgedView, health_state, judge, sentence, without_this_node};
 pub use operator_state::{describe_self_report, has_stopped, misses_attestations, proof_slots};
 pub use outages::offline_together;

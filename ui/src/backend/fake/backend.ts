@@ -15,6 +15,7 @@ import {
   type ChangeSettingsRequest,
   type DisplaySettings,
   type SettingsReply,
+  type SetupStepKind,
   type StopRequest,
   type StopReply,
   type FormedCluster,
@@ -26,10 +27,12 @@ import {
 
 import type { Clock } from "../../lib/clock";
 import { markOf } from "../../model/chain";
+import { has } from "../../model/features";
 import type { AppShell, Backend, CommandName, BackendEvent, ReplyTo, RequestOf, Service } from "../backend";
 import { Failure } from "../backend";
 import { ownError } from "../errors";
 import { difference } from "./difference";
+import { guided } from "./guide";
 import { history } from "./history";
 import { ACTS, type Act } from "./scenarios";
 import { FakeCharters, monthlyReport } from "./charter";
@@ -60,6 +63,8 @@ import { beacon, CLUSTER_WORDS, facts, friends, pubkeyOf, type FakeCluster, type
 
 type Handlers = { [C in CommandName]: (request: RequestOf<C>) => ReplyTo<C> };
 
+const guideIn = ({ node }: NodeView): string => JSON.stringify([node.setup, node.tasks]);
+
 /** Node that plays a scenario. */
 export class FakeBackend implements Backend {
   readonly app: AppShell;
@@ -77,6 +82,10 @@ export class FakeBackend implements Backend {
   readonly #wallet: FakeWallet;
   readonly #watched = new FakeWatchList();
   readonly #asked = new Map<CommandName, number>();
+  readonly #skipped = new Set<SetupStepKind>();
+  /** Whether the scenario begins on a computer that starts the node and sends alerts. */
+  readonly #isPrepared: boolean;
+  #consolidation: string | null = null;
   #atLogin = false;
   #service: Service = "off";
   /** Whether the node waits for a good time to restart. */
@@ -88,6 +97,7 @@ export class FakeBackend implements Backend {
     readonly clock: Clock,
   ) {
     this.#channels = new FakeChannels(world.telling, () => this.clock.now());
+    this.#isPrepared = world.clusters.length + world.leftOut.length > 0 || world.ssvOperator !== null;
     this.#exits = new FakeExits(clock);
     this.#stake = new FakeStake(world, clock, () => {
       this.#publish();
@@ -150,7 +160,7 @@ export class FakeBackend implements Backend {
   }
 
   readonly #handlers: Handlers = {
-    status: () => this.world.view(this.clock.now()),
+    status: () => this.#view(),
     duties: (request) => this.#duties(request),
     explain_duty: (request) => this.#explain(request),
     history: (request) => this.#history(request),
@@ -186,6 +196,15 @@ export class FakeBackend implements Backend {
       this.world.updates = decide(this.world.updates, choice, this.clock.now());
       this.#publish();
       return this.world.updates;
+    },
+    skip_step: ({ step, skipped }) => {
+      if (skipped) this.#skipped.add(step);
+      else this.#skipped.delete(step);
+      return {};
+    },
+    plan_consolidation: ({ validator }) => {
+      this.#consolidation = validator;
+      return {};
     },
     display: () => this.world.display,
     change_display: (request) => this.#changeDisplay(request),
@@ -330,7 +349,9 @@ export class FakeBackend implements Backend {
     this.#asked.set(command, this.asked(command) + 1);
     if (!this.world.connected) throw new Failure(ownError("not_running", null));
     if (this.world.failing) throw new Failure(failure);
-    return this.#handlers[command](request);
+    const reply = this.#handlers[command](request);
+    if (this.#sent !== null && guideIn(this.#sent) !== guideIn(this.#view(this.#sent))) this.#publish();
+    return reply;
   }
 
   follow(onEvent: (event: BackendEvent) => void): () => void {
@@ -392,8 +413,33 @@ export class FakeBackend implements Backend {
   /** Loses one update. */
   drop(): void {
     this.world.seq += 1;
-    this.#sent = this.world.view(this.clock.now());
+    this.#sent = this.#view();
     this.#publish();
+  }
+
+  #view(view = this.world.view(this.clock.now())): NodeView {
+    const { world } = this;
+    const own = view.clusters.filter((cluster) => has(cluster, "own_validators"));
+    const isDemo = world.practice === "demo";
+    const withoutService = this.#atLogin ? "at_sign_in" : "never";
+    return guided({
+      view,
+      nowMs: view.at_ms,
+      keys: isDemo ? {} : Object.fromEntries(own.map(({ id }) => [id, this.#keysOf(id).show()])),
+      operatorKey: world.ssvOperator === null ? undefined : world.operatorKey,
+      validators: own.flatMap(({ id: cluster }) =>
+        this.#cluster({ cluster }).validators.map((one) => ({ ...one, cluster, label: null })),
+      ),
+      forming: this.#forming.current(),
+      asksAwake: world.settings.keep_awake === null,
+      asks: !isDemo,
+      isPractice: world.practice !== null,
+      hasName: world.settings.nickname !== "",
+      deliveries: this.#isPrepared ? [null] : this.#channels.show().channels.map(({ last }) => last),
+      afterReboot: this.#isPrepared || this.#service === "on" ? "at_boot" : withoutService,
+      skipped: [...this.#skipped],
+      consolidation: own.some(({ stage }) => stage === "active") ? this.#consolidation : null,
+    });
   }
 
   #begin(): void {
@@ -401,7 +447,7 @@ export class FakeBackend implements Backend {
       this.#onEvent?.({ kind: "lost", error: ownError("not_running", null) });
       return;
     }
-    this.#sent = this.world.view(this.clock.now());
+    this.#sent = this.#view();
     this.#onEvent?.({ kind: "connected" });
     this.#onEvent?.({ kind: "event", event: { snapshot: this.#sent } });
   }
@@ -409,7 +455,7 @@ export class FakeBackend implements Backend {
   #publish(): void {
     if (!this.world.connected || this.#sent === null) return;
     this.world.seq += 1;
-    const now = this.world.view(this.clock.now());
+    const now = this.#view();
     this.#onEvent?.({ kind: "event", event: { update: difference(this.#sent, now) } });
     this.#sent = now;
   }
@@ -557,7 +603,7 @@ export class FakeBackend implements Backend {
   #keysOf(id: string | null): FakeKeys {
     return stored(
       this.#keys,
-      id,
+      id ?? this.#find(id)?.id ?? null,
       () =>
         new FakeKeys(
           () => this.#find(id),

@@ -150,6 +150,11 @@ export class FakeForming {
     return { forming: this.#plan === null ? null : this.#view(this.#plan, codeOf) };
   }
 
+  /** The cluster as the window has last seen it. */
+  current(): Forming | null {
+    return this.#plan === null ? null : this.#view(this.#plan, null);
+  }
+
   plan(request: PlanClusterRequest): { forming: Forming | null } {
     if (!/^0x[0-9a-fA-F]{40}$/.test(request.withdrawal_address)) {
       throw refusal(

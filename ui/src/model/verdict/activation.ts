@@ -1,44 +1,47 @@
 import type { ClusterView } from "$api";
 
-import { howLong, when } from "../../lib/format";
+import { howLong } from "../../lib/format";
 import { t } from "../../lib/messages";
 import { announcements, pendingDeposits } from "../../screens/deposit/deposit";
-import { queueProgress } from "../../screens/deposit/progress";
-import type { Task } from "../verdict";
 import type { Known } from "./tasks";
 
-/** Next step of a cluster before its first duty. */
-export function nextStep(cluster: ClusterView, { view, validators, nowMs }: Known): Task[] {
-  if (cluster.stage !== "queued") return [];
+type Activation = { state: "elsewhere" | "unknown" | "due" | "announced" | "sent" | "paid"; text: string };
+
+/** Duration as in the node's tasks, which have no seconds. */
+export function roughly(ms: number): string {
+  return howLong(Math.max(60_000, ms));
+}
+
+/** Start of the first validator, once the chain has set it. */
+export function scheduledMs({ id }: ClusterView, { validators }: Known): number | null {
+  const times = validators.flatMap((one) => (one.cluster === id ? (one.activation_ms ?? []) : []));
+  return times.length === 0 ? null : Math.min(...times);
+}
+
+/** Progress of a cluster's deposit. Same rules as `guide/activation.rs` of hearth-status. */
+export function activation(cluster: ClusterView, known: Known): Activation {
+  const { view, validators, nowMs } = known;
   const { step, queue } = cluster.deposit;
-  const says = (text: string, label = t("activation.see")): Task => ({
-    rank: "note",
-    cluster: cluster.id,
-    text,
-    actions: [{ label, route: { name: "deposit", cluster: cluster.id } }],
-  });
-  if (step.kind === "elsewhere") return [{ ...says(t("activation.elsewhere")), rank: "critical" }];
-  if (step.kind === "unknown") return [says(t("activation.unknown"))];
-  if (step.kind === "settling" && view.node.lacks_finality) return [says(t("activation.noFinality"))];
-  if (step.kind === "settling")
-    return [{ ...says(t("activation.settling")), ...(queue === null ? {} : { more: queueProgress(queue, nowMs) }) }];
+  if (step.kind === "elsewhere") return { state: "elsewhere", text: t("activation.elsewhere") };
+  if (step.kind === "unknown") return { state: "unknown", text: t("activation.unknown") };
+  if (step.kind === "settling") {
+    if (view.node.lacks_finality) return { state: "sent", text: t("activation.noFinality") };
+    const epochMs = view.network === null ? 0 : view.network.slot_ms * view.network.slots_per_epoch;
+    return { state: "sent", text: t("activation.settling", { left: roughly((epochMs * 7) / 3) }) };
+  }
   if (step.kind === "complete") {
-    const first = Math.min(
-      ...validators.map((one) => (one.cluster === cluster.id ? (one.activation_ms ?? Infinity) : Infinity)),
-    );
-    if (first !== Infinity)
-      return [says(t("activation.first", { when: when(first, nowMs), left: howLong(first - nowMs) }))];
-    return [says(queue === null ? t("activation.waits") : queueProgress(queue, nowMs))];
+    const atMs = scheduledMs(cluster, known) ?? queue?.active_ms ?? null;
+    const text = atMs === null ? t("activation.waits") : t("activation.firstIn", { left: roughly(atMs - nowMs) });
+    return { state: "paid", text };
   }
   const { mine, others } = announcements(cluster);
   const taken = others.map(({ name, word }) =>
-    t(word.made ? "deposit.otherMade" : "deposit.otherMakes", { name, at: when(word.at_ms, nowMs) }),
+    t(word.made ? "activation.otherMade" : "activation.otherMakes", { name }),
   );
   const sent = pendingDeposits(view, validators, cluster.id).filter(({ stage }) => stage !== "prepared");
   // Without transactions of its own, the node has only the owner's word.
   const isSent = sent.length === 0 ? mine?.made === true : sent.length >= step.validators;
-  if (isSent) taken.push(t("activation.sent"));
-  if (taken.length > 0) return [says(taken.join(" "))];
-  const due = says(step.kind === "rest" ? t("activation.rest") : t("activation.missing"), t("deposit.title"));
-  return [step.kind === "first" && step.blind ? { ...due, more: t("activation.seen") } : due];
+  if (isSent) return { state: "sent", text: [...taken, t("activation.sent")].join(" ") };
+  if (taken.length > 0) return { state: "announced", text: taken.join(" ") };
+  return { state: "due", text: step.kind === "rest" ? t("activation.rest") : t("activation.missing") };
 }

@@ -8,9 +8,16 @@
   let { actions, leads }: { actions: readonly Action[]; leads: boolean } = $props();
   const app = useApp();
 
+  async function cancelConsolidation(): Promise<void> {
+    await app.backend.call("plan_consolidation", { validator: null }).catch(() => {
+      app.toasts.show(t("verdict.notSaved"));
+    });
+  }
+
   function act(action: Action): void {
     if ("route" in action) app.router.go(action.route);
     else if ("copy" in action) void app.copy(action.copy, t("copy.note"));
+    else if ("cancels" in action) void cancelConsolidation();
     else app.dialog = action.dialog;
   }
 </script>

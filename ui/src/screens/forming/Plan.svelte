@@ -104,6 +104,12 @@
       seat: own.seat,
     });
     if (!done) return;
+    const { route } = app.router;
+    if (route.name === "existing" && route.way === "consolidate") {
+      await app.backend.call("plan_consolidation", { validator: route.validator }).catch(() => {
+        app.toasts.show(t("verdict.noReminder"));
+      });
+    }
     forget();
     own.forget();
     app.router.go({ name: "forming" });

@@ -96,6 +96,8 @@ table! {
     CHAIN: "chain.json", Plain;
     /// Servers through which the node may send messages to operators.
     CONTACTS: "contacts.json", Plain;
+    /// Skipped steps of the setup, and a planned consolidation.
+    SETUP: "setup.json", Plain;
     /// Counter of the newest release manifest, and an unfinished update.
     UPDATES: "updates.json", Plain;
     /// Newest certificates of the publishers of releases and catalogues.

@@ -17,7 +17,7 @@ use hearth_beacon::{NodeStatus, Progress};
 use hearth_duties::{DutyEvent, ValidatorRecord};
 use hearth_history::chain_search::ChainSearch;
 use hearth_slashing::SigningReadiness;
-use hearth_status::{Machine, SsvCopy, SsvStatus};
+use hearth_status::{Machine, OwnerFacts, SsvCopy, SsvStatus};
 use hearth_text::text;
 use hearth_types::{
     ChainSpec, ClusterId, Duty, Epoch, ExecutionAddress, OperatorIndex, UnixMillis, ValidatorPubkey,
@@ -60,6 +60,8 @@ pub enum StatusEvent {
     Stopping,
     /// Measurements of the computer.
     Machine(Machine),
+    /// Facts for the steps of the setup and the tasks of the owner.
+    Owner(Box<OwnerFacts>),
     /// Whether the node keeps the computer awake.
     Awake(KeepAwake),
     /// Updates of the programs.

@@ -88,6 +88,7 @@ impl TestNode {
             followed_ms: 0,
             test_network: None,
             machine: Machine::default(),
+            owner: None,
             channel_state: watched,
             socket_failed: None,
         };

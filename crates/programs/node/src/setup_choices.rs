@@ -1,0 +1,106 @@
+//! Stores the skipped steps of the setup, and a planned consolidation.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::setup::{PlanConsolidationRequest, SetupChoiceReply, SetupStepKind, SkipStepRequest};
+use hearth_files::state::{SETUP, StateFile};
+use hearth_runtime::run_blocking;
+use hearth_text::text;
+use hearth_types::ValidatorPubkey;
+use serde::{Deserialize, Serialize};
+use tokio::sync::{Mutex, watch};
+
+/// Content of `setup.json`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Choices {
+    pub(crate) skipped: BTreeSet<SetupStepKind>,
+    /// Index or public key of a validator whose stake will move into a cluster.
+    pub(crate) consolidation: Option<String>,
+}
+
+/// Choices of the owner that no other fact shows.
+pub(crate) struct SetupChoices {
+    file: Mutex<StateFile<Choices>>,
+    current: watch::Sender<Choices>,
+}
+
+impl SetupChoices {
+    /// Loads those of a data folder.
+    pub(crate) fn open(folder: &Path) -> Self {
+        let file = StateFile::<Choices>::new(folder, SETUP);
+        Self { current: watch::Sender::new(file.load().unwrap_or_default()), file: Mutex::new(file) }
+    }
+
+    /// The choices, also after later changes.
+    pub(crate) fn subscribe(&self) -> watch::Receiver<Choices> {
+        self.current.subscribe()
+    }
+
+    /// Postpones a step, or opens it again.
+    pub(crate) async fn skip(&self, request: SkipStepRequest) -> Result<SetupChoiceReply, UiError> {
+        let SkipStepRequest { step, skipped } = request;
+        if !step.is_about_computer() {
+            return Err(UiError::value_refused(text!("step.cannotSkip")));
+        }
+        self.change(|choices| {
+            if skipped {
+                choices.skipped.insert(step);
+            } else {
+                choices.skipped.remove(&step);
+            }
+        })
+        .await
+    }
+
+    /// Replaces the planned consolidation.
+    pub(crate) async fn plan(&self, request: PlanConsolidationRequest) -> Result<SetupChoiceReply, UiError> {
+        let is_validator = |name: &str| name.parse::<u64>().is_ok() || name.parse::<ValidatorPubkey>().is_ok();
+        if !request.validator.as_deref().is_none_or(is_validator) {
+            return Err(UiError::value_refused(text!("step.noValidator")));
+        }
+        self.change(|choices| choices.consolidation = request.validator).await
+    }
+
+    async fn change(&self, change: impl FnOnce(&mut Choices)) -> Result<SetupChoiceReply, UiError> {
+        let turn = self.file.lock().await;
+        let mut choices = self.current.borrow().clone();
+        change(&mut choices);
+
+        let file = turn.clone();
+        let write = move || match file.write(&choices) {
+            Ok(()) => Ok(choices),
+            Err(error) => Err(UiError::because(ErrorCode::Unwritable, error)),
+        };
+        self.current.send_replace(run_blocking(write).await?);
+        Ok(SetupChoiceReply {})
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn only_valid_choices_are_there_after_a_restart() {
+        let folder = tempfile::tempdir().unwrap();
+        let choices = SetupChoices::open(folder.path());
+        for (step, skipped, is_accepted) in [
+            (SetupStepKind::Boot, true, true),
+            (SetupStepKind::Phone, true, true),
+            (SetupStepKind::Boot, false, true),
+            (SetupStepKind::Backup, true, false),
+        ] {
+            assert_eq!(choices.skip(SkipStepRequest { step, skipped }).await.is_ok(), is_accepted, "{step:?}");
+        }
+        for (validator, is_accepted) in [("7", true), ("seven", false), ("0x12", false)] {
+            let request = PlanConsolidationRequest { validator: Some(validator.into()) };
+            assert_eq!(choices.plan(request).await.is_ok(), is_accepted, "{validator}");
+        }
+
+        let expected = Choices { skipped: [SetupStepKind::Phone].into(), consolidation: Some("7".into()) };
+        assert_eq!(*SetupChoices::open(folder.path()).current.borrow(), expected);
+    }
+}

@@ -1,0 +1,126 @@
+//! Steps from the first start of a node to the first duty of its cluster.
+
+use hearth_types::ClusterId;
+use serde::{Deserialize, Serialize};
+
+/// Progress of the setup.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct SetupView {
+    /// Steps that apply to this node, in order.
+    pub steps: Vec<SetupStep>,
+    /// Step to show: one that needs the owner, or else the one in progress.
+    pub next: Option<SetupStepKind>,
+    /// Whether the node is new. Otherwise its open steps are only tasks.
+    pub guided: bool,
+    /// Cluster of the steps after the key ceremony, once the node has opened it.
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub cluster: Option<ClusterId>,
+}
+
+impl SetupView {
+    /// Step of this kind, if it applies.
+    pub fn step(&self, kind: SetupStepKind) -> Option<&SetupStep> {
+        self.steps.iter().find(|step| step.kind == kind)
+    }
+}
+
+/// Step of the setup.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct SetupStep {
+    /// Its kind.
+    pub kind: SetupStepKind,
+    /// Its state.
+    pub state: SetupStepState,
+    /// Its name.
+    pub title: String,
+    /// Its state in whole sentences. Empty if the state says everything.
+    pub text: String,
+    /// Names of the operators that it waits for.
+    pub waiting_for: Vec<String>,
+    /// Whether `skip_step` accepts it.
+    pub can_skip: bool,
+    /// Command that continues it.
+    pub command: Option<String>,
+}
+
+/// Kinds of steps, in order.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum SetupStepKind {
+    /// Name that the other operators see.
+    Name,
+    /// Plan of the cluster. It decides the network of the clients.
+    Plan,
+    /// Execution client and beacon node.
+    Clients,
+    /// Start of the node after a restart of the computer.
+    Boot,
+    /// A notification channel.
+    Phone,
+    /// An operator on each seat.
+    Invite,
+    /// Comparison of the words.
+    Words,
+    /// Key ceremony.
+    Keys,
+    /// Tested backup.
+    Backup,
+    /// Deposit, by any operator.
+    Deposit,
+    /// First duty.
+    FirstDuty,
+}
+
+impl SetupStepKind {
+    /// Whether it prepares this computer. Only such a step can be skipped.
+    pub const fn is_about_computer(self) -> bool {
+        matches!(self, Self::Name | Self::Clients | Self::Boot | Self::Phone)
+    }
+}
+
+/// State of a step.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum SetupStepState {
+    /// Its result exists.
+    Done,
+    /// It continues by itself.
+    Running,
+    /// It needs the owner.
+    Open,
+    /// It needs the owner, who has postponed it.
+    Skipped,
+    /// It needs other operators.
+    Waiting,
+    /// It needs an earlier step.
+    Later,
+}
+
+/// Postpones a step. It stays a task.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct SkipStepRequest {
+    /// The step.
+    pub step: SetupStepKind,
+    /// `false` opens it again.
+    pub skipped: bool,
+}
+
+/// Asks for a task as soon as a cluster can take the stake of a validator.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct PlanConsolidationRequest {
+    /// Its index or public key. `None` cancels the plan.
+    pub validator: Option<String>,
+}
+
+/// Confirms that the choice is stored. The view has its effect.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct SetupChoiceReply {}

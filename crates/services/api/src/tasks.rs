@@ -1,0 +1,103 @@
+//! Tasks of the owner. The node decides their order and their sentences, for window, tray and command line.
+
+use hearth_types::ClusterId;
+use serde::{Deserialize, Serialize};
+
+use crate::setup::SetupStepKind;
+
+/// Something that the owner should know or do.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct OwnerTask {
+    /// Its urgency.
+    pub rank: TaskRank,
+    /// Its cluster; `None` for the whole node.
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub cluster: Option<ClusterId>,
+    /// The task in whole sentences.
+    pub text: String,
+    /// Decides its buttons and its command.
+    pub subject: TaskSubject,
+}
+
+/// Urgency of a task, the highest first.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum TaskRank {
+    /// Duties or stake are at risk.
+    Critical,
+    /// A planned wait.
+    Wait,
+    /// A fault, or a decision that others wait for.
+    Warning,
+    /// Progress.
+    Note,
+    /// It can wait, and is never the first task.
+    Question,
+}
+
+/// Subject of a task.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum TaskSubject {
+    /// A planned wait of a cluster.
+    Pause,
+    /// This node or the whole cluster does not sign.
+    Stopped,
+    /// The operator of SSV Network signs in no committee.
+    OwnPart,
+    /// A cluster is being formed.
+    Lobby,
+    /// The node needs another beacon node.
+    BeaconNode,
+    /// The clients that Hearth runs are not ready.
+    Clients,
+    /// Signatures of an operator are missing.
+    Absent {
+        /// Its number.
+        seat: u8,
+    },
+    /// An operator asks for a change of the cluster.
+    Change {
+        /// Its number.
+        seat: u8,
+    },
+    /// Other operators have signed an exit.
+    Exit,
+    /// Other operators propose a fee recipient.
+    FeeRecipient,
+    /// An alert that no other task covers.
+    Alert {
+        /// Code of its kind.
+        code: String,
+    },
+    /// Key shares have no backup. Without a cluster: the operator key.
+    Backup,
+    /// That backup was never tested.
+    BackupTest,
+    /// Replaced key shares still exist.
+    OldShares,
+    /// A deposit is missing.
+    Deposit,
+    /// Any other state before the first duty.
+    Activation,
+    /// A planned consolidation is possible.
+    Consolidation {
+        /// Index of the validator whose stake moves.
+        validator: String,
+    },
+    /// A step of the setup is open or skipped.
+    Step {
+        /// The step.
+        step: SetupStepKind,
+    },
+    /// The owner has not decided whether the computer may sleep.
+    Awake,
+    /// The owner has not decided which facts the other operators see.
+    Disclosure,
+    /// A subject of a later version.
+    #[serde(other)]
+    Unknown,
+}

@@ -1,0 +1,82 @@
+//! Decides the steps of the setup and the tasks of the owner. Both follow from facts, so they survive a restart.
+
+mod activation;
+mod cluster_steps;
+mod steps;
+mod tasks;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hearth_api::checks::AfterReboot;
+use hearth_api::cluster::ValidatorDetail;
+use hearth_api::forming::{Forming, FormingStage};
+use hearth_api::keys::{KeysReply, OperatorKeyFacts};
+use hearth_api::setup::SetupStepKind;
+use hearth_api::view::{ClusterView, NodeView};
+use hearth_text::text;
+use hearth_types::{ClusterId, ValidatorIndex, ValidatorPubkey};
+
+const MINUTE_MS: u64 = 60_000;
+
+/// Facts from the node's files and from its lobby, which the view lacks.
+#[derive(Clone, Default, Eq, PartialEq)]
+pub struct OwnerFacts {
+    /// Whether the settings have a nickname.
+    pub has_name: bool,
+    /// Whether the owner has not decided if the computer may sleep.
+    pub asks_awake: bool,
+    /// Steps that the owner has postponed.
+    pub skipped: BTreeSet<SetupStepKind>,
+    /// Cluster that is being formed.
+    pub forming: Option<Forming>,
+    /// Key shares that need a backup.
+    pub keys: BTreeMap<ClusterId, KeysReply>,
+    /// Key of the operator of SSV Network.
+    pub operator_key: Option<OperatorKeyFacts>,
+    /// Source of a planned consolidation, while the chain allows it.
+    pub consolidation: Option<(ValidatorIndex, ValidatorPubkey)>,
+}
+
+/// Everything but the view that steps and tasks depend on.
+pub struct GuideInputs<'a> {
+    /// Facts from files and lobby.
+    pub owner: &'a OwnerFacts,
+    /// Next start of the node, once it is measured.
+    pub after_reboot: Option<AfterReboot>,
+    /// Validators of each cluster.
+    pub validators: BTreeMap<ClusterId, &'a [ValidatorDetail]>,
+}
+
+impl GuideInputs<'_> {
+    /// Cluster that is being formed, while it has no keys.
+    fn lobby(&self) -> Option<&Forming> {
+        self.owner.forming.as_ref().filter(|forming| forming.stage != FormingStage::Formed)
+    }
+
+    fn validators_of(&self, cluster: &ClusterView) -> &[ValidatorDetail] {
+        self.validators.get(&cluster.id).copied().unwrap_or_default()
+    }
+}
+
+/// Sets the steps and the tasks of a view that has its health.
+pub(crate) fn guide(view: &mut NodeView, inputs: &GuideInputs) {
+    let setup = steps::setup(view, inputs);
+    view.node.tasks = Some(tasks::tasks(view, &setup, inputs));
+    view.node.setup = Some(setup);
+}
+
+/// Rounded duration. It has no seconds, because each new text is a new view.
+fn how_long(ms: u64) -> String {
+    let minutes = (ms.saturating_add(MINUTE_MS / 2) / MINUTE_MS).max(1);
+    let hours = (minutes + 30) / 60;
+    if minutes < 60 {
+        text!("time.wholeMinutes", n = minutes)
+    } else if hours < 48 {
+        text!("time.wholeHours", n = hours)
+    } else {
+        text!("time.wholeDays", n = (hours + 12) / 24)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,130 @@
+//! Steps that prepare the computer, and the choice of the next step.
+
+use hearth_api::beacons::BeaconState;
+use hearth_api::checks::AfterReboot;
+use hearth_api::clients::{ClientsStage, ClientsView};
+use hearth_api::forming::FormingStage;
+use hearth_api::setup::SetupStepState::{Done, Open, Running, Skipped, Waiting};
+use hearth_api::setup::{SetupStep, SetupStepKind as Kind, SetupStepState, SetupView};
+use hearth_api::view::NodeView;
+use hearth_text::text;
+
+use super::GuideInputs;
+use super::cluster_steps::{cluster_steps, has_begun};
+
+/// Steps from the first start to the first duty.
+pub(super) fn setup(view: &NodeView, inputs: &GuideInputs) -> SetupView {
+    let guided =
+        view.node.ssv_operator.is_none() && view.left_out.is_empty() && !view.own_clusters().any(has_begun);
+    let skipped = &inputs.owner.skipped;
+
+    let mut steps = Vec::new();
+    if guided || skipped.contains(&Kind::Name) {
+        steps.push(name(view, inputs));
+    }
+    steps.push(clients(view));
+    if !view.node.practice {
+        let start = inputs.after_reboot.unwrap_or(AfterReboot::Unknown);
+        // In a container, the owner could never finish this task.
+        if guided || start != AfterReboot::Unknown {
+            steps.push(boot(start));
+        }
+        steps.push(phone(view));
+    }
+    for step in steps.iter_mut().filter(|step| step.state == Open && skipped.contains(&step.kind)) {
+        step.state = Skipped;
+    }
+
+    let (cluster, of_cluster) = cluster_steps(view, inputs, guided);
+    let current =
+        of_cluster.iter().find(|step| matches!(step.state, Open | Running | Waiting)).map(|step| step.kind);
+    steps.extend(of_cluster);
+    steps.sort_by_key(|step| step.kind);
+
+    let in_ceremony = inputs.lobby().is_some_and(|forming| forming.stage == FormingStage::Ceremony);
+    let open = steps.iter().find(|step| step.state == Open).filter(|_| guided && !in_ceremony);
+    let next = open.map(|step| step.kind).or(current);
+    SetupView { steps, next, guided, cluster }
+}
+
+/// Step that waits for no operator.
+pub(super) fn step(kind: Kind, state: SetupStepState, text: String) -> SetupStep {
+    let (title, command) = match kind {
+        Kind::Name => (text!("step.name"), Some("hearth run --nickname NAME")),
+        Kind::Clients => (text!("step.clients"), Some("hearth clients install")),
+        Kind::Boot => (text!("check.reboot.title"), None),
+        Kind::Phone => (text!("step.phone"), Some("hearth channels add ntfy")),
+        Kind::Plan => (text!("step.plan"), Some("hearth invite")),
+        Kind::Invite => (text!("step.invite"), None),
+        Kind::Words => (text!("step.words"), None),
+        Kind::Keys => (text!("step.keys"), None),
+        Kind::Backup => (text!("step.backup"), Some("hearth backup create FILE")),
+        Kind::Deposit => (text!("step.deposit"), Some("hearth deposit")),
+        Kind::FirstDuty => (text!("step.firstDuty"), None),
+    };
+    let command = command.filter(|_| matches!(state, Open | Waiting)).map(str::to_owned);
+    SetupStep { kind, state, title, text, waiting_for: Vec::new(), can_skip: kind.is_about_computer(), command }
+}
+
+/// The same step with another command.
+pub(super) fn with_command(step: SetupStep, command: &str) -> SetupStep {
+    SetupStep { command: Some(command.to_owned()), ..step }
+}
+
+/// Whether the clients become ready without the owner.
+pub(super) const fn is_on_the_way(clients: &ClientsView) -> bool {
+    matches!(clients.stage, ClientsStage::Download | ClientsStage::Checkpoint | ClientsStage::CatchingUp)
+}
+
+fn name(view: &NodeView, inputs: &GuideInputs) -> SetupStep {
+    let in_lobby = inputs.owner.forming.as_ref().is_some_and(|forming| {
+        forming.seats.iter().any(|seat| seat.number == forming.me && !seat.nickname.is_empty())
+    });
+    let mut seats = view.own_clusters().flat_map(|cluster| &cluster.seats);
+    let in_cluster = seats.any(|seat| seat.me && seat.nickname.as_ref().is_some_and(|name| !name.is_empty()));
+    if inputs.owner.has_name || in_lobby || in_cluster {
+        step(Kind::Name, Done, String::new())
+    } else {
+        step(Kind::Name, Open, text!("step.name.open"))
+    }
+}
+
+fn clients(view: &NodeView) -> SetupStep {
+    let has = |state| view.beacons.iter().any(|beacon| beacon.state == state);
+    let unusable = || with_command(step(Kind::Clients, Open, text!("step.clients.unusable")), "hearth checks");
+    match &view.node.clients {
+        _ if has(BeaconState::Ready) => step(Kind::Clients, Done, String::new()),
+        _ if has(BeaconState::OtherNetwork) => unusable(),
+        Some(clients) => {
+            let runs = is_on_the_way(clients) || clients.stage == ClientsStage::Ready;
+            let state = if runs { Running } else { Open };
+            with_command(step(Kind::Clients, state, clients.sentence.clone()), "hearth clients")
+        }
+        None if has(BeaconState::Syncing) => step(Kind::Clients, Running, text!("step.clients.syncing")),
+        None if has(BeaconState::Unknown) => step(Kind::Clients, Running, text!("step.clients.connecting")),
+        None if view.beacons.is_empty() => step(Kind::Clients, Open, text!("step.clients.open")),
+        None => unusable(),
+    }
+}
+
+fn boot(start: AfterReboot) -> SetupStep {
+    let (state, text) = match start {
+        AfterReboot::AtBoot => (Done, text!("check.reboot.atBoot")),
+        AfterReboot::AtSignIn => (Done, text!("check.reboot.atSignIn")),
+        AfterReboot::WithoutKey => (Open, text!("check.reboot.withoutKey")),
+        AfterReboot::Never => (Open, text!("check.reboot.never")),
+        AfterReboot::Unknown => (Open, text!("check.reboot.unknown")),
+    };
+    step(Kind::Boot, state, text)
+}
+
+fn phone(view: &NodeView) -> SetupStep {
+    let mut deliveries = view.channels.iter().map(|channel| channel.last.as_ref());
+    if view.channels.is_empty() {
+        step(Kind::Phone, Open, text!("step.phone.open"))
+    } else if deliveries.all(|last| last.is_some_and(|last| last.error.is_some())) {
+        with_command(step(Kind::Phone, Open, text!("step.phone.fails")), "hearth channels")
+    } else {
+        step(Kind::Phone, Done, String::new())
+    }
+}

@@ -1,0 +1,107 @@
+//! Runs the cases that `ui/tests/unit/guide.test.ts` runs on the fake node of the window.
+
+use hearth_api::setup::SetupStepState;
+use hearth_api::tasks::TaskSubject;
+use serde_json::{Value, from_value, json};
+
+use super::*;
+
+fn table() -> Value {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/guide.json");
+    serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap()
+}
+
+/// Facts of the table after the changes with these names.
+fn facts_with(table: &Value, changes: &Value) -> Value {
+    let mut facts = table["facts"].clone();
+    for name in changes.as_array().unwrap() {
+        for (pointer, value) in table["changes"][name.as_str().unwrap()].as_object().unwrap() {
+            let (parent, key) = pointer.rsplit_once('/').unwrap();
+            facts.pointer_mut(parent).unwrap()[key] = value.clone();
+        }
+    }
+    facts
+}
+
+fn guided(facts: &Value) -> NodeView {
+    let id = ClusterId::new([1; 32]);
+    let owner = OwnerFacts {
+        has_name: facts["has_name"] == true,
+        asks_awake: true,
+        skipped: from_value(facts["skipped"].clone()).unwrap(),
+        forming: from_value(facts["forming"].clone()).unwrap(),
+        keys: [(id, from_value(facts["keys"].clone()).unwrap())].into(),
+        operator_key: from_value(facts["operator_key"].clone()).unwrap(),
+        consolidation: from_value(facts["consolidation"].clone()).unwrap(),
+    };
+    let validators: Vec<ValidatorDetail> = from_value(facts["validators"].clone()).unwrap();
+    let after_reboot = from_value(facts["after_reboot"].clone()).unwrap();
+    let mut view = from_value(facts["view"].clone()).unwrap();
+    guide(
+        &mut view,
+        &GuideInputs { owner: &owner, after_reboot, validators: [(id, validators.as_slice())].into() },
+    );
+    view
+}
+
+fn line(parts: &[&Value]) -> String {
+    Vec::from_iter(parts.iter().filter_map(|part| part.as_str()).filter(|part| !part.is_empty())).join(" | ")
+}
+
+#[test]
+fn steps_and_tasks_are_those_of_the_shared_cases() {
+    let table = table();
+    for case in table["cases"].as_array().unwrap() {
+        let node = json!(guided(&facts_with(&table, &case["with"])).node);
+        let setup = &node["setup"];
+        let steps = setup["steps"].as_array().unwrap();
+        let current = steps.iter().filter(|step| step["text"] != "" && step["state"] != "done");
+        let tasks = node["tasks"].as_array().unwrap().iter();
+        let found = json!({
+            "with": case["with"],
+            "guided": setup["guided"],
+            "next": setup["next"],
+            "states": line(&Vec::from_iter(steps.iter().map(|step| &step["state"]))),
+            "steps": Vec::from_iter(current.map(|step| line(&[&step["kind"], &step["text"]]))),
+            "tasks": Vec::from_iter(tasks.map(|task| line(&[&task["rank"], &task["subject"]["kind"], &task["text"]]))),
+        });
+        assert_eq!(&found, case);
+    }
+}
+
+#[test]
+fn skip_finishes_no_step_and_leaves_a_task() {
+    let table = table();
+    for case in table["cases"].as_array().unwrap() {
+        let mut facts = facts_with(&table, &case["with"]);
+        facts["skipped"] = json!(["boot", "phone", "words", "backup", "deposit"]);
+        facts["view"]["node"]["practice"] = json!(false);
+        facts["after_reboot"] = json!("never");
+        facts["view"]["channels"] = json!([]);
+        let view = guided(&facts);
+        let has_seat = !view.clusters.is_empty() || !facts["forming"].is_null();
+        let node = view.node;
+        let setup = node.setup.unwrap();
+        let tasks = node.tasks.unwrap();
+
+        let skipped = setup.steps.iter().filter(|step| step.state == SetupStepState::Skipped);
+        let skipped = Vec::from_iter(skipped.map(|step| step.kind));
+        assert_eq!(skipped, [SetupStepKind::Boot, SetupStepKind::Phone], "{}", case["with"]);
+        for step in skipped {
+            assert_ne!(setup.next, Some(step), "{}", case["with"]);
+            let is_task = tasks.iter().any(|task| task.subject == TaskSubject::Step { step });
+            assert_eq!(is_task, has_seat || !setup.guided, "{}", case["with"]);
+        }
+    }
+}
+
+#[test]
+fn names_from_a_lobby_are_short_and_plain() {
+    let mut facts = facts_with(&table(), &json!(["no cluster", "lobby", "words of Maya missing"]));
+    let hostile = json!(format!("\u{1b}[2J\n{}", "x".repeat(10_000)));
+    facts["forming"]["seats"][1]["nickname"] = hostile.clone();
+    facts["forming"]["plan"]["name"] = hostile;
+    let view = guided(&facts);
+    let text = &view.first_task().unwrap().text;
+    assert!(text.contains("xxx") && text.len() < 500 && !text.contains(char::is_control), "{text:?}");
+}
