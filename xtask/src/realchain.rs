@@ -36,6 +36,8 @@ enum Part {
     Clients,
     /// Those clients meet bad downloads, a lying provider, a bad version and a full disk.
     Guards,
+    /// Hearth runs Reth for one operator. The folder also needs the program reth.
+    Reth,
     /// The owner's wallet changes the stake. HEARTH_SAFE_CONTRACTS adds a Safe: see tests/README.md.
     Stake,
     /// Validators of Prysm's client move into a cluster, in the window. Then the owner forces the exit.
@@ -51,6 +53,7 @@ impl Part {
             Self::Unjustified => "unjustified::",
             Self::Clients => "clients::",
             Self::Guards => "guards::",
+            Self::Reth => "reth::",
             Self::Stake => "stake::",
             Self::Moving => "moving::",
         }
@@ -79,7 +82,11 @@ pub(crate) fn run(Arguments { programs, part }: &Arguments) -> Result<()> {
     };
     let programs = programs_in(programs)?;
     prepare::check(&[Need::NodeJs, Need::Browser, Need::System])?;
-    let parts = if part.is_empty() { Part::value_variants() } else { part };
+    let mut parts = if part.is_empty() { Part::value_variants().to_vec() } else { part.clone() };
+    if part.is_empty() && !programs.join("reth").is_file() {
+        print_line("Skipped: the part reth, because the folder has no program reth.");
+        parts.retain(|part| !matches!(part, Part::Reth));
+    }
     let mut runner = Runner::new(3 + parts.len());
     runner.step(
         "Building hearth as it is released",

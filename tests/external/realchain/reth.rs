@@ -28,7 +28,7 @@ async fn contract_kind(life: &mut Life) -> Option<ControllerKind> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs Geth, Prysm and Reth: see tests/README.md"]
+#[ignore = "needs Geth, Prysm and Reth: `cargo xtask realchain` runs it"]
 async fn reth_follows_the_chain_serves_the_node_and_stops_cleanly() {
     let (mut life, mut servers) = begin().await;
     servers.catalogue.counter += 1;

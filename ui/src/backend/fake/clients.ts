@@ -26,6 +26,7 @@ const KNOWN: Record<ClientLayer, [string, ...string[]]> = {
   consensus: ["Prysm", "Lighthouse", "Nimbus", "Teku"],
 };
 const RUNTIMES: Record<string, string> = { Besu: "Java", Teku: "Java" };
+const TRIED = ["Geth", "Reth", "Prysm"];
 const VERSIONS: Record<string, string> = { Geth: "1.17.9", Prysm: "7.2.1", Reth: "2.7.0" };
 
 const UNSIGNED = ["Besu", "Nimbus", "Teku"];
@@ -87,7 +88,7 @@ export function suggest({ clientsOffer }: World, options: ClientsOptions): Clien
     needs_program: !downloads && !options.programs.some((path) => path.includes(client.name.toLowerCase())),
   }));
   const missing = clients.filter((client) => client.needs_program);
-  const untried = clients.map(({ name }) => name).filter((name) => name !== "Geth" && name !== "Prysm");
+  const untried = clients.map(({ name }) => name).filter((name) => !TRIED.includes(name));
   const network = options.network ?? "hoodi";
   const [needed, free] = [network === "mainnet" ? 1_190 : 240, options.folder?.includes("usb") === true ? 58 : 1_730];
   return {
