@@ -202,11 +202,39 @@ impl AppSession {
         self.expect(text, async || self.client.find(Locator::XPath(&place)).await.ok()).await;
     }
 
-    /// Fills in the plan of a cluster for four operators, except for the data of this one.
+    /// Presses a button with the Enter key. A click in the same place of the next screen would be a double click.
+    async fn enter(&self, name: &str) -> Option<()> {
+        let button =
+            format!("//main//button[contains(normalize-space(.), '{name}') and not(@aria-disabled='true')]");
+        let found = self.client.find(Locator::XPath(&button)).await.ok()?;
+        found.send_keys(&char::from(fantoccini::key::Key::Enter).to_string()).await.ok()
+    }
+
+    /// Answers the questions from the first page to the one for this operator's name.
+    pub(crate) async fn start(&self) {
+        for answer in ["Start", "A new validator", "Friends and I"] {
+            self.expect(answer, async || self.enter(answer).await).await;
+        }
+    }
+
+    /// Continues from this operator's name to the lobby of a cluster for four operators.
     pub(crate) async fn plan(&self) {
-        self.press("Start a cluster").await;
-        self.fill("Name of the cluster", "Sunday hearth").await;
-        self.fill("Withdrawal address", "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed").await;
+        let address = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+        for (label, text) in [("Name of the cluster", "Sunday hearth"), ("Withdrawal address", address)] {
+            self.expect("Next", async || self.enter("Next").await).await;
+            self.fill(label, text).await;
+        }
+        self.press("Create invitations").await;
+        self.skip_to_lobby().await;
+    }
+
+    /// Leaves the clients, the start at boot and the phone for later.
+    pub(crate) async fn skip_to_lobby(&self) {
+        self.expect("the lobby", async || {
+            self.enter("Later").await;
+            self.client.find(Locator::XPath("//h1[.='Sunday hearth']")).await.ok()
+        })
+        .await;
     }
 
     /// Link in the invitation to a seat.

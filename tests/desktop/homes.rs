@@ -293,9 +293,9 @@ async fn friend_who_uses_the_app() {
 /// Plans a cluster and invites three friends.
 async fn invites(setup: Setup, name: &str) -> AppSession {
     let app = AppSession::new(setup, &[]).await;
-    app.plan().await;
+    app.start().await;
     app.fill("Your name", name).await;
-    app.press("Create invitations").await;
+    app.plan().await;
     app.wait_for_text("Friends can reach you directly").await;
     let all_ways = |Forming { addresses, .. }: &Forming| {
         let circuits = addresses.iter().filter(|address| address.ends_with("/p2p-circuit")).count();
@@ -315,6 +315,7 @@ async fn joins(setup: Setup, name: &str, link: &str) -> AppSession {
     app.fill("Your name", name).await;
     app.confirm().await;
     app.press("Take this seat").await;
+    app.skip_to_lobby().await;
     app
 }
 

@@ -205,17 +205,18 @@ async fn four_apps_form_a_cluster_through_a_relay() {
         all.push(AppSession::new(Setup::empty(app.clone()).await, &[]).await);
     }
     let [sam, friends @ ..] = &all[..] else { unreachable!("there are four") };
-    sam.plan().await;
+    sam.start().await;
     enter_own_data(sam, "Sam", relay_at).await;
-    sam.press("Create invitations").await;
+    sam.plan().await;
     for ((friend, name), seat) in friends.iter().zip(["Maya", "Priya", "Tomás"]).zip(2..) {
         let link = sam.invitation(seat).await;
-        friend.press("Join a cluster").await;
+        friend.press("Join").await;
         friend.fill("Link", &link).await;
         friend.wait_for_text("Sam invites you to").await;
         enter_own_data(friend, name, "").await;
         friend.confirm().await;
         friend.press("Take this seat").await;
+        friend.skip_to_lobby().await;
     }
     let words = sam.words().await;
     for one in &all {

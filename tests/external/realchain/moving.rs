@@ -110,10 +110,12 @@ async fn all_reach(life: &mut Life, stage: FormingStage) {
 }
 
 async fn split(life: &mut Life, owner: &mut Owner) {
-    owner.does(&[&["open", "/"], &["see", "I have a validator"]]);
+    owner.does(&[&["open", "/"], &["see", "Welcome to Hearth"]]);
     owner.picture("welcome");
     owner.does(&[
-        &["press", "See the ways"],
+        &["press", "Start"],
+        &["press", "A validator that I have"],
+        &["press", "Run it with friends"],
         &["fill", "Index of the validator", &SPLIT.to_string()],
         &["press", "Next"],
     ]);
@@ -127,18 +129,16 @@ async fn split(life: &mut Life, owner: &mut Owner) {
     owner.picture("keystores");
     owner.does(&[&["press", "Open the keystores"], &["see", &format!("Validator {MOVED}")]]);
     owner.picture("validators");
-    owner.does(&[
-        &["press", "Next"],
-        &["fill", "Name of the cluster", "Family"],
-        &["fill", "Your name", "Sam"],
-    ]);
+    owner.does(&[&["press", "Next"], &["fill", "Your name", "Sam"]]);
     owner.picture("plan");
     owner.does(&[
         &["unfold", "How the others reach this computer"],
         &["fill", "Public address", &address(0)],
         &["fill", "Listen on", &address(0)],
     ]);
-    owner.does(&[&["press", "Create invitations"], &["see", "The plan"]]);
+    owner.does(&[&["press", "Next"], &["fill", "Name of the cluster", "Family"], &["press", "Next"]]);
+    owner.does(&[&["press", "Create invitations"], &["press", "Later"]]);
+    owner.does(&[&["open", "/forming"], &["see", "The plan"]]);
     let links = forming(life, 0).await.seats.into_iter().filter_map(|seat| seat.link);
     for (operator, link) in (1..).zip(links) {
         let at = Some(address(operator));

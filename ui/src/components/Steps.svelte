@@ -6,24 +6,20 @@
     label,
     steps,
     at,
-    upright = false,
   }: {
     label: string;
-    /** `href`: page of a step. `skipped`: whether it is not done, even if it is an earlier one. */
-    steps: readonly { name: string; href?: string | undefined; skipped?: boolean }[];
+    steps: readonly { name: string }[];
     /** Index of the current step. */
     at: number;
-    /** Whether they are below each other. */
-    upright?: boolean;
   } = $props();
 </script>
 
-<ol class:upright aria-label={label}>
-  {#each steps as { name, href, skipped }, index (name)}
-    {@const done = index < at && skipped !== true}
+<ol aria-label={label}>
+  {#each steps as { name }, index (name)}
+    {@const done = index < at}
     <li class={{ done, now: index === at }} aria-current={index === at ? "step" : undefined}>
       <span class="mark" aria-hidden="true">{done ? "✓" : index + 1}</span>
-      {#if href === undefined}{name}{:else}<a {href}>{name}</a>{/if}
+      {name}
       {#if done}<span class="aside">{t("ceremony.done")}</span>{/if}
     </li>
   {/each}
@@ -36,11 +32,6 @@
     gap: var(--space-2) var(--space-4);
     margin-bottom: var(--space-4);
     font-size: var(--size-1);
-  }
-  .upright {
-    display: grid;
-    gap: var(--space-3);
-    font-size: var(--size-3);
   }
   li {
     display: flex;

@@ -8,6 +8,7 @@ export type Route =
   | DutiesRoute
   | ClusterRoute
   | { name: "health"; cluster: string | null }
+  | { name: "start"; question: StartQuestion }
   | { name: "setup"; step: string }
   | { name: "settings"; tab: SettingsTab; part?: SettingsPart }
   | { name: "about" }
@@ -77,6 +78,10 @@ export type ValidatorsRoute = { name: "validators"; cluster: string | null; find
 
 /** Ways into a cluster for a validator that runs elsewhere. `way`: the chosen one, if it continues with a plan. */
 export type ExistingRoute = { name: "existing"; validator: string | null; way: "consolidate" | "split" | null };
+
+/** Questions after *Start*. */
+const START_QUESTIONS = ["what", "who", "existing"] as const;
+export type StartQuestion = (typeof START_QUESTIONS)[number];
 
 /** Start of every invitation link. */
 export const INVITATION = "hearth://join/";
@@ -168,7 +173,9 @@ export function parseRoute(hash: string): Route {
     case "alerts":
       return { name: "health", cluster: null };
     case "setup":
-      return { name: "setup", step: second ?? "welcome" };
+      return { name: "setup", step: second ?? "next" };
+    case "start":
+      return { name: "start", question: START_QUESTIONS.find((known) => known === second) ?? "what" };
     case "about":
     case "report":
     case "glossary":
@@ -268,6 +275,8 @@ export function href(route: Route): string {
       return ["#/existing", route.validator, route.way].filter((part) => part !== null).join("/");
     case "setup":
       return `#/setup/${at(route.step)}`;
+    case "start":
+      return `#/start/${route.question}`;
     case "settings":
       return route.part === undefined ? `#/settings/${route.tab}` : `#/settings/${route.tab}/${route.part}`;
     case "ssv":

@@ -13,7 +13,6 @@ import { Rehearsal } from "./rehearsal.svelte";
 import { Router } from "./router.svelte";
 import { practiceStorage, type PageStorage } from "./storage";
 import { Toasts } from "./toasts.svelte";
-import { UnsavedForms } from "./unsaved";
 import { Validators } from "./validators.svelte";
 import { verdictOn, type Verdict } from "./verdict";
 import { tasksIn } from "./verdict/tasks";
@@ -24,7 +23,6 @@ export class App {
   readonly router: Router;
   readonly preferences: Preferences;
   readonly toasts: Toasts;
-  readonly unsaved = new UnsavedForms();
   readonly newCluster: FormingModel;
   readonly validators: Validators;
   readonly custody: Custody;

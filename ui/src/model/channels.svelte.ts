@@ -12,6 +12,16 @@ import type {
 import type { Backend } from "../backend/backend";
 import { asUiError } from "../backend/errors";
 
+export const NTFY_SERVER = "https://ntfy.sh";
+
+/** Topic of ntfy with 80 random bits, in characters that are easy to type on a phone. */
+export function randomTopic(): string {
+  const ALPHABET = "abcdefghijkmnpqrstuvwxyz23456789";
+  const group = (): string =>
+    Array.from(crypto.getRandomValues(new Uint8Array(4)), (byte) => ALPHABET.charAt(byte % ALPHABET.length)).join("");
+  return Array.from({ length: 4 }, group).join("-");
+}
+
 /** Action on the notification channels. */
 export type ChannelAction = "load" | "add" | "change" | "remove" | "test" | "settings";
 

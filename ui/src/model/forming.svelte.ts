@@ -5,6 +5,7 @@ import type { Forming, UiError } from "$api";
 import { asUiError } from "../backend/errors";
 import type { Backend, CommandName, RequestOf } from "../backend/backend";
 import type { Clock } from "../lib/clock";
+import { textIn } from "../lib/input";
 import type { App } from "./app.svelte";
 
 /** Time between two updates from the node, for a screen about the new cluster and for the top bar. */
@@ -42,6 +43,12 @@ export class FormingModel {
   busy = $state(false);
   /** Seat whose invitation is shown as a QR code. */
   codeOf = $state<number | null>(null);
+  /** Whether the form of the plan is at its question for the operator's name. */
+  asksName = $state(false);
+  /** Network of the plan or invitation that was on the screen last. */
+  previewedNetwork = $state<string | null>(null);
+  /** Network that the clients need. A plan from elsewhere has none at first. */
+  readonly network = $derived(textIn(this.forming?.plan.network ?? "") ?? this.previewedNetwork);
   #refreshes = 0;
 
   constructor(

@@ -3,14 +3,10 @@ export type Theme = (typeof THEMES)[number];
 export const MOTIONS = ["system", "less"] as const;
 export type Motion = (typeof MOTIONS)[number];
 
-/** Steps of the setup, in their order. */
-export const STEPS = ["how", "beacon", "checks", "running", "name", "done"] as const;
-export type Step = (typeof STEPS)[number];
-
-type Kept = { setup: Step; theme: Theme; motion: Motion; technical: boolean };
+type Kept = { theme: Theme; motion: Motion; technical: boolean };
 
 const KEY = "hearth.preferences";
-const DEFAULTS: Kept = { setup: "how", theme: "system", motion: "system", technical: false };
+const DEFAULTS: Kept = { theme: "system", motion: "system", technical: false };
 
 /** Preferences for this window, in the browser's storage. */
 export class Preferences {
@@ -18,14 +14,6 @@ export class Preferences {
 
   constructor(readonly storage: Pick<Storage, "getItem" | "setItem">) {
     this.#kept = read(storage.getItem(KEY));
-  }
-
-  /** Current step of the setup. */
-  get setup(): Step {
-    return this.#kept.setup;
-  }
-  set setup(setup: Step) {
-    this.#keep({ setup });
   }
 
   get theme(): Theme {
@@ -64,9 +52,8 @@ function read(text: string | null): Kept {
   } catch {
     // Invalid JSON: all preferences get their defaults.
   }
-  const { setup, theme, motion, technical } = found;
+  const { theme, motion, technical } = found;
   return {
-    setup: STEPS.find((known) => known === setup) ?? DEFAULTS.setup,
     theme: THEMES.find((known) => known === theme) ?? DEFAULTS.theme,
     motion: MOTIONS.find((known) => known === motion) ?? DEFAULTS.motion,
     technical: technical === true,

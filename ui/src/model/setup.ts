@@ -8,8 +8,9 @@ export function setupOf(view: NodeView | null): SetupView | null {
   return view?.node.setup ?? null;
 }
 
-/** Screen of a step. */
-export function routeOfStep(step: SetupStepKind, cluster: string | null): Route {
+/** Screen of a step. Outside the guided setup, backup and deposit are pages of their cluster. */
+export function routeOfStep(step: SetupStepKind, setup: SetupView | null): Route {
+  const cluster = setup?.cluster ?? null;
   switch (step) {
     case "name":
     case "clients":
@@ -22,9 +23,9 @@ export function routeOfStep(step: SetupStepKind, cluster: string | null): Route 
     case "keys":
       return { name: "forming" };
     case "backup":
-      return { name: "keys", cluster };
+      return setup?.guided ? { name: "setup", step } : { name: "keys", cluster };
     case "deposit":
-      return { name: "deposit", cluster };
+      return setup?.guided ? { name: "setup", step } : { name: "deposit", cluster };
     case "first_duty":
       return { name: "home" };
     default:

@@ -34,7 +34,7 @@
       </Button>
       <Button
         onclick={() => {
-          app.router.go({ name: "plan" });
+          app.router.go({ name: "start", question: "what" });
         }}
       >
         {t("clusters.start")}

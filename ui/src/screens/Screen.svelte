@@ -38,6 +38,7 @@
   import Report from "./report/Report.svelte";
   import Settings from "./Settings.svelte";
   import Setup from "./setup/Setup.svelte";
+  import Start from "./setup/Start.svelte";
   import Slashing from "./slashing/Slashing.svelte";
   import { operatorOf } from "./ssv/choice";
   import OperatorHome from "./ssv/OperatorHome.svelte";
@@ -123,6 +124,8 @@
   <Health cluster={route.cluster} />
 {:else if route.name === "settings"}
   <Settings {route} />
+{:else if route.name === "start"}
+  <Start question={route.question} />
 {:else if route.name === "setup"}
   <Setup step={route.step} />
 {:else if route.name === "bring-back"}

@@ -19,7 +19,7 @@
 
   function routeTo(value: string): Route {
     if (value === JOIN) return { name: "join", link: null };
-    if (value === START) return { name: "plan" };
+    if (value === START) return { name: "start", question: "what" };
     if (value === "" && router.route.name === "duties" && listsAllDuties(node.view)) return dutiesOf(null);
     return elsewhere(router.route, value === "" ? null : value);
   }

@@ -8,16 +8,19 @@
   import { provideApp, type App } from "../model/app.svelte";
   import { followCustody } from "../model/custody.svelte";
   import { followNewCluster } from "../model/forming.svelte";
+  import { setupOf } from "../model/setup";
   import { followValidators } from "../model/validators.svelte";
   import DisclosureProposal from "../screens/disclosure/DisclosureProposal.svelte";
   import AwakeQuestion from "../screens/node/AwakeQuestion.svelte";
   import Screen from "../screens/Screen.svelte";
+  import { shownStep } from "../screens/setup/path";
   import Header from "./Header.svelte";
   import NotConnected from "./NotConnected.svelte";
   import PageTabs from "./PageTabs.svelte";
   import Palette from "./Palette.svelte";
   import PracticeBar from "./practice/PracticeBar.svelte";
   import RestartDialog from "./RestartDialog.svelte";
+  import SetupSidebar from "./SetupSidebar.svelte";
   import Sidebar from "./Sidebar.svelte";
   import StopDialog from "./StopDialog.svelte";
 
@@ -47,12 +50,14 @@
     (node.view?.alerts ?? []).filter((alert) => alert.severity === "critical" && alert.recovering_since_ms === null),
   );
   const unreachable = $derived(!node.opening && node.stale);
+  const setup = $derived(setupOf(node.view));
+  const step = $derived(shownStep(shared));
 
   let main = $state<HTMLElement>();
   // Each step of the setup is a separate screen, and so is each page about SSV Network.
   const place = $derived.by(() => {
     const { route } = router;
-    return route.name === "setup" ? route.step : route.name === "ssv" ? href(route) : route.name;
+    return ["start", "setup", "ssv"].includes(route.name) ? href(route) : route.name;
   });
   let placeBefore: string | null = null;
 
@@ -118,7 +123,8 @@
   {t("skip")}
 </a>
 <div class="shell">
-  {#if node.hasClusters}<Sidebar />{/if}
+  {#if setup !== null && step !== null}<SetupSidebar {setup} current={step} />{:else if node.hasClusters}<Sidebar
+    />{/if}
   <div class="page">
     <div>
       {#if app.practice !== null}<PracticeBar />{/if}

@@ -44,7 +44,7 @@ export function commands(app: App): PaletteCommand[] {
     opens("move-in", t("importCharon.title"), { name: "move-in" }),
     ...ifApplies(t("palette.replace"), { name: "change-keys", cluster }),
     ...ifApplies(t("exit.open"), { name: "exit", cluster }),
-    opens("setup", place(t("nav.setup")), { name: "setup", step: "welcome" }),
+    opens("setup", place(t("nav.setup")), { name: "setup", step: "next" }),
     opens("misses", t("palette.misses"), dutiesOf(cluster, { misses: true })),
     opens("watch", t("watch.title"), { name: "compared", cluster }),
     opens("key-shares", place(t("custody.pictures")), { name: "key-shares" }),

@@ -26,6 +26,7 @@ export function sections(cluster: string | null): Section[] {
   const start = [
     "clusters",
     "cluster",
+    "start",
     "setup",
     "plan",
     "existing",

@@ -15,16 +15,15 @@ function expectInstall({ page }: Window, state: "enabled" | "disabled"): Promise
 test("a newcomer gets Ethereum clients with one click, and sees the effects before they stop or go", () =>
   within({ scenario: "clients-offer", at: "/setup/beacon" }, async (window) => {
     const { page } = window;
-    await press(window, "Set one up for me");
+    await press(window, "Set them up for me");
     await page.getByText("Geth and Prysm for hoodi").waitFor();
     expect(await page.getByRole("checkbox").count(), "questions").toBe(0);
     await press(window, "Install");
+    await page.waitForURL(/setup\/boot/);
+    await page.goBack();
     await page.getByText("Downloading Geth and Prysm.").waitFor();
     expect([await window.asked("change_clients"), await page.getByRole("dialog").count()]).toEqual([1, 0]);
 
-    await press(window, "Continue the setup");
-    await page.waitForSelector("h1:has-text('Checks')");
-    await press(window, "Back");
     await page.getByRole("link", { name: "Open Ethereum clients" }).click();
     for (const step of ["Checkpoint", "Catching up"]) {
       await window.act("clients-step");

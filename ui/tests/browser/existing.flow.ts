@@ -2,12 +2,12 @@ import { describe, expect, test } from "vitest";
 
 import { LIDO } from "../../../crates/services/api/bindings/api";
 
+import { planUpToMoney, press, skipComputer } from "./setup";
 import { within, type Window } from "./window";
 
 async function createInvitations({ page }: Window): Promise<void> {
-  await page.getByLabel("Name of the cluster").fill("Family");
-  await page.getByLabel("Your name").fill("Sam");
-  await page.getByRole("button", { name: "Create invitations" }).click();
+  await press(page, "Create invitations");
+  await skipComputer(page);
   await page.getByText("The plan", { exact: true }).click();
 }
 
@@ -19,7 +19,7 @@ describe("the owner of a validator", () => {
   test("splits only the named key, and removes it from the old client in a step of its own", () =>
     within({ at: "/", scenario: "empty" }, async (window) => {
       const { page } = window;
-      await page.getByRole("button", { name: "See the ways" }).click();
+      await press(page, "Start", /^A validator that I have/, /^Run it with friends/);
       await page.getByLabel("Index of the validator").fill("1234567");
       await page.keyboard.press("Enter");
       await page.getByRole("button", { name: "Find the keystore" }).click();
@@ -34,6 +34,7 @@ describe("the owner of a validator", () => {
       expect(await page.getByLabel("Validator 1234568").isChecked()).toBe(false);
       await page.getByRole("button", { name: "Next" }).click();
       await page.getByText("The cluster gets your validator.").waitFor();
+      await planUpToMoney(page, "Family");
       await createInvitations(window);
       await page.getByText("The organizer has their full keys").waitFor();
       expect(await page.innerText("main")).not.toContain("One of you deposits");
@@ -82,7 +83,7 @@ describe("the owner of a validator", () => {
     within({ at: "/existing/1234567", scenario: "empty" }, async (window) => {
       const { page } = window;
       await page.getByRole("button", { name: "Plan the cluster" }).click();
-      await page.getByLabel("Name of the cluster").fill("Family");
+      await planUpToMoney(page, "Family");
       const address = page.getByLabel("Withdrawal address");
       expect((await page.innerText("main")) + (await address.inputValue())).not.toContain("1BeAed");
       await address.fill("0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359");
@@ -98,6 +99,7 @@ describe("friends with less than 32 ETH each", () => {
   test("get the addresses of Lido without typing them", () =>
     within({ at: "/plan", scenario: "empty" }, async (window) => {
       const { page } = window;
+      await planUpToMoney(page, "Family");
       await page.locator("label", { hasText: "Lido" }).click();
       await page.getByText("Lido requires blocks from builders").waitFor();
       await createInvitations(window);
@@ -111,6 +113,7 @@ describe("friends with less than 32 ETH each", () => {
 
   test("are told if their address is no Safe", () =>
     within({ at: "/plan", scenario: "empty" }, async ({ page }) => {
+      await planUpToMoney(page, "Family");
       await page.locator("label", { hasText: "by a Safe" }).click();
       await page.getByLabel("Withdrawal address").fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
       await page.getByText("This address is no Safe").waitFor();

@@ -114,18 +114,6 @@ describe("a user of the window", () => {
       expect(await window.asked("update"), "only the first click counts").toBe(1);
     }));
 
-  test("skips no page of the setup with a double click", () =>
-    within({ scenario: "new", at: "/setup/how" }, async (window) => {
-      const { page } = window;
-      const next = page.getByRole("button", { name: "Next", exact: true });
-      await next.click();
-      await page.waitForSelector("text=No beacon node is set.");
-      await next.hover();
-      await window.clickAgain();
-      await page.getByRole("button", { name: "Back", exact: true }).click();
-      await page.waitForSelector("h1:has-text('How it works')");
-    }));
-
   test("opens nothing behind a dialog that a double click closes", () =>
     within({ at: "/duties" }, async ({ page }) => {
       await page.click("[role=gridcell][aria-label*=late] >> nth=-1");
@@ -188,46 +176,6 @@ describe("a user of the window", () => {
       await page.waitForSelector("text=Saved to /home/sam/free.json");
     }));
 
-  test("finds a local beacon node, uses it and sees a good check", () =>
-    within({ scenario: "new", at: "/setup/beacon" }, async (window) => {
-      const { page } = window;
-      await page.waitForSelector("text=No beacon node is set.");
-      await page.click("text=Search this computer");
-      await page.getByRole("button", { name: "Use it: http://127.0.0.1:5052" }).click();
-      await page.waitForSelector("text=Saved.");
-      await page.waitForSelector("text=used first");
-      await page.getByLabel("Address of a beacon node").fill("127.0.0.1:5052");
-      await page.click("button:has-text('Add')");
-      await page.waitForSelector("[role=alert]:has-text('Your input was not accepted')");
-      await page.getByLabel("Address of a beacon node").fill("http://nas.local:5052");
-      await page.click("button:has-text('Test')");
-      await page.waitForSelector("text=hoodi · http://nas.local:5052 · 14 ms");
-      await page.click("button:has-text('Add')");
-      await page.getByRole("button", { name: "Move up http://nas.local:5052" }).click();
-      await page.waitForSelector("ol li:has-text('nas.local'):has-text('used first')");
-      await page.getByRole("button", { name: "Remove http://127.0.0.1:5052" }).click();
-      await page.waitForSelector("li:has-text('127.0.0.1:5052'):has-text('spare')", { state: "detached" });
-      await page.getByRole("button", { name: "Next", exact: true }).click();
-      await window.advance(1_000);
-      await page.waitForSelector("text=All checks passed.");
-    }));
-
-  test("sees why the setup does not continue with a wrong address", () =>
-    within({ scenario: "new", at: "/setup/beacon" }, async ({ page }) => {
-      await page.getByLabel("Address of a beacon node").fill("192.168.1.20");
-      await page.getByRole("button", { name: "Next", exact: true }).click();
-      const error = page.getByRole("alert").getByText("Your input was not accepted.");
-      await error.waitFor();
-      const isInView = (): Promise<boolean> =>
-        error.evaluate((text) => {
-          const { top, bottom } = text.getBoundingClientRect();
-          return top >= 0 && bottom <= innerHeight;
-        });
-      await eventually(async () => {
-        expect(await isInView()).toBe(true);
-      });
-    }));
-
   test("sees their beacon nodes as soon as the node is back, and adds one to them", () =>
     within({ at: "/settings/node" }, async (window) => {
       const { page } = window;
@@ -245,27 +193,8 @@ describe("a user of the window", () => {
       await nodes.getByText("http://nas.local:5052").waitFor();
     }));
 
-  test("finds a beacon node in the home network, and can cancel the search", () =>
-    within({ scenario: "new", at: "/setup/beacon" }, async (window) => {
-      const { page } = window;
-      await page.click("text=Set up the clients yourself");
-      await page.waitForSelector("text=a fast SSD with 2 TB");
-      expect(
-        await page.getByRole("button", { name: "Use it: http://192.168.1.20:5052" }).count(),
-        "no search starts by itself",
-      ).toBe(0);
-      await page.click("text=Search the home network");
-      await page.getByRole("button", { name: "Use it: http://192.168.1.20:5052" }).click();
-      await page.waitForSelector("text=used first");
-      expect(await page.locator("text=a fast SSD with 2 TB").count()).toBe(0);
-      await page.goto(page.url().replace("new", "slow"));
-      await page.click("text=Search the home network");
-      await page.click("button:has-text('Cancel')");
-      await page.waitForSelector("button:has-text('Search the home network')");
-    }));
-
   test("sees failed checks and runs them again", () =>
-    within({ scenario: "unfit", at: "/setup/checks" }, async (window) => {
+    within({ scenario: "unfit", at: "/settings/checks" }, async (window) => {
       const { page } = window;
       await page.waitForSelector("text=2 problems can stop your node from working.");
       await page.waitForSelector("li:has-text('240 ms ahead'):has-text('Problem')");
@@ -593,12 +522,6 @@ describe("a user of the window", () => {
       await page.waitForSelector("text=Quiet hours are off.");
     }));
 
-  test("is asked for nothing but the name in the last step of the setup", () =>
-    within({ scenario: "new", at: "/setup/name" }, async ({ page }) => {
-      await page.getByLabel("Name", { exact: true }).waitFor();
-      expect(await page.locator("main input").count()).toBe(1);
-    }));
-
   test("turns the heartbeat on without seeing its secret URL", () =>
     within({ at: "/settings/alerts" }, async (window) => {
       const { page } = window;
@@ -613,7 +536,7 @@ describe("a user of the window", () => {
     }));
 
   test("sets when the node starts", () =>
-    within({ at: "/setup/running" }, async (window) => {
+    within({ at: "/settings/node/running" }, async (window) => {
       const { page } = window;
       const on = (name: string) => page.getByRole("switch", { name, checked: true }).waitFor();
       const off = (name: string) => page.getByRole("switch", { name, checked: false }).waitFor();
@@ -787,320 +710,6 @@ describe("a user of the window", () => {
       expect(await window.page.locator("[role=gridcell]").count()).toBeLessThan(400);
     }));
 
-  test("plans a cluster, invites others and creates the cluster", () =>
-    within({ scenario: "empty" }, async (window) => {
-      const { page } = window;
-      await page.click("text=Start a cluster");
-      await page.waitForSelector("h1:has-text('Start a cluster')");
-      const make = page.locator("button:has-text('Create invitations')");
-      await page.getByLabel("Name of the cluster").fill("Sunday hearth");
-      expect(await make.getAttribute("aria-disabled"), "the address is missing").toBe("true");
-      await page.getByLabel("Withdrawal address").fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
-      await make.click();
-      await page.waitForSelector("h1:has-text('Sunday hearth')");
-      await page.getByRole("button", { name: "Invite an operator to seat 2" }).click();
-      const invitation = page.getByRole("dialog");
-      const copied = (): Promise<string> => page.evaluate(() => navigator.clipboard.readText());
-      await invitation.getByRole("button", { name: "Copy link" }).click();
-      expect(await copied()).toMatch(/^hearth:\/\/join\/1\/seat2/);
-      await invitation.getByRole("button", { name: "Copy message" }).click();
-      expect(await copied()).toMatch(/Sunday hearth[\s\S]*hearth:\/\/join\/1\/seat2/);
-      await invitation.getByRole("img", { name: "QR code of the invitation to seat 2" }).waitFor();
-      await invitation.getByText("Other options").click();
-      await invitation.getByRole("button", { name: "New link" }).click();
-      await invitation.getByRole("button", { name: "Copy link" }).click();
-      expect(await copied()).toMatch(/^hearth:\/\/join\/1\/seat2v2/);
-      await page.keyboard.press("Escape");
-      await invitation.waitFor({ state: "detached" });
-      expect(await window.focused()).toBe("Invite an operator to seat 2");
-      for (let beat = 0; beat < 8; beat += 1) await window.advance(1_000);
-      await page.waitForSelector("h2:has-text('Compare the words')");
-      expect(await page.locator("ol[aria-label='Matching words'] li").count()).toBe(6);
-      await page.click("button:has-text('They match')");
-      for (let beat = 0; beat < 14; beat += 1) await window.advance(1_000);
-      await page.waitForSelector("h2:has-text('Waiting room')");
-      const begin = page.locator("button:has-text('Start the key ceremony')");
-      expect(await begin.getAttribute("aria-disabled"), "an operator is not ready").toBe("true");
-      await page.click("button:has-text('I am ready')");
-      await page.waitForSelector("text=Everyone is ready.");
-      await begin.click();
-      await page.waitForSelector("h2:has-text('Creating the keys')");
-      for (let beat = 0; beat < 9; beat += 1) await window.advance(1_000);
-      await page.waitForSelector("h2:has-text('The keys are made')");
-      await page.click("button:has-text('Open the cluster')");
-      await page.waitForSelector("header .state:has-text('4 of 4 operators online')");
-    }));
-
-  test("opens a second cluster after forming or importing it, not the first", () =>
-    within({ scenario: "formed-second", at: "/forming" }, async ({ page }) => {
-      const open = page.getByRole("button", { name: "Open the cluster" });
-      const second = page.getByRole("heading", { level: 1, name: "Sunday Supper" });
-      await open.click();
-      await second.waitFor();
-      await page.evaluate(() => {
-        location.hash = "#/move-in";
-      });
-      await page.getByLabel("Charon's folder", { exact: true }).fill("/home/sam/.charon");
-      await page.click("text=Charon and its validator client are stopped");
-      await page.click("button:has-text('Move to Hearth')");
-      await open.click();
-      await second.waitFor();
-    }));
-
-  test("sees a new cluster and backs it up without a beacon node", () =>
-    within({ scenario: "formed-blind", at: "/forming" }, async ({ page }) => {
-      await page.getByRole("button", { name: "Open the cluster" }).click();
-      await page.getByText("Your node has no beacon node, so it performs no duties.").waitFor();
-      await page.getByRole("button", { name: "Back up", exact: true }).click();
-      await page.getByLabel("Save as", { exact: true }).waitFor();
-    }));
-
-  test("can join or plan the next cluster once the first has its keys", () =>
-    within({ scenario: "formed", at: "/forming" }, async ({ page }) => {
-      await page.waitForSelector("h2:has-text('The keys are made')");
-      for (const [at, part] of [
-        ["join", "Or an invitation file"],
-        ["plan", "Where the money goes"],
-        ["definition", "Create my node record"],
-      ] as const) {
-        await page.evaluate((to) => {
-          location.hash = `#/${to}`;
-        }, at);
-        await page.getByText(part, { exact: true }).waitFor();
-      }
-    }));
-
-  test("frees the seat of an operator only after confirming it", () =>
-    within({ scenario: "inviting", at: "/forming" }, async ({ page }) => {
-      const free = page.getByRole("button", { name: "Free this seat: Maya" });
-      const dialog = page.getByRole("dialog");
-      await free.click();
-      await dialog.getByText("Maya can return only with a new invitation.").waitFor();
-      await dialog.getByRole("button", { name: "Go back" }).click();
-      await free.click();
-      await dialog.getByRole("button", { name: "Free this seat" }).click();
-      await page.getByRole("button", { name: "Invite an operator to seat 2" }).waitFor();
-      expect(await dialog.count()).toBe(0);
-    }));
-
-  test("finds the input for an operator with Charon after closing the dialog", () =>
-    within({ scenario: "inviting", at: "/forming" }, async ({ page }) => {
-      const [name, version] = [page.getByLabel("Name of the operator"), page.getByLabel("1.10", { exact: true })];
-      const open = async (): Promise<void> => {
-        await page.click("button:has-text('Invite') >> nth=0");
-        await page.click("summary:has-text('Other options')");
-        await page.click("button:has-text('Add an operator who runs Charon')");
-      };
-      await open();
-      await name.fill("Tomás");
-      await version.check();
-      await page.keyboard.press("Escape");
-      await name.waitFor({ state: "detached" });
-      await open();
-      expect([await name.inputValue(), await version.isChecked()]).toEqual(["Tomás", true]);
-    }));
-
-  test("gets invitations once friends can reach the computer", () =>
-    within({ scenario: "unreachable", at: "/forming" }, async ({ page }) => {
-      await page.waitForSelector("text=Friends cannot reach you yet");
-      expect(await page.locator("button:has-text('Invite')").count()).toBe(0);
-      expect(await page.innerText("main")).toContain("cannot read their messages");
-      await page.click('button:has-text("Use Obol\'s relays")');
-      await page.waitForSelector("text=Friends can reach you through a relay");
-      expect(await page.locator("button:has-text('Invite')").count()).toBe(2);
-    }));
-
-  test("takes a seat from an invitation link and gives it up", () =>
-    within({ scenario: "empty" }, async (window) => {
-      const { page } = window;
-      await page.goto(page.url().replace(/#.*/, `#/join/1/${"aB3_".repeat(100)}`));
-      await page.waitForSelector("h2:has-text('Sam invites you')");
-      expect(await page.innerText("main")).toContain("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
-      const take = page.locator("button:has-text('Take this seat')");
-      expect(await take.getAttribute("aria-disabled")).toBe("true");
-      await page.check("input[type=checkbox]");
-      await window.tabTo(/Take this seat/);
-      await page.keyboard.press("Enter");
-      await page.waitForSelector("h2:has-text('Seats')");
-      await page.click("button:has-text('Give up my seat')");
-      await page.click("dialog button:has-text('Give up the seat')");
-      await page.waitForSelector("h1:has-text('Welcome to Hearth')");
-    }));
-
-  test("sees a warning for a low threshold before taking a seat", () =>
-    within({ at: "/join" }, async (window) => {
-      const { page } = window;
-      const link = page.getByLabel("Link", { exact: true });
-      await link.fill("hearth://join/1/friends");
-      await page.waitForSelector("h2:has-text('Sam invites you')");
-      expect(await page.locator("[role=note]").count()).toBe(0);
-      await link.fill("hearth://join/1/weak");
-      await page.waitForSelector("[role=note]:has-text('A threshold of 2 among 4 operators')");
-    }));
-
-  test("cannot take a seat with an invalid invitation", () =>
-    within({ scenario: "empty", at: "/join" }, async (window) => {
-      const { page } = window;
-      const link = page.getByLabel("Link", { exact: true });
-      await link.fill("https://example.org");
-      await page.waitForSelector("text=This is not an invitation");
-      await link.fill("hearth://join/2/abc");
-      await page.waitForSelector("[role=alert]:has-text('not an invitation to a Hearth cluster')");
-      await link.fill("hearth://join/1/expired");
-      await page.waitForSelector("[role=alert]:has-text('has expired')");
-      expect(await page.locator("button:has-text('Take this seat')").count()).toBe(0);
-    }));
-
-  test("finds an invitation in a message, an address and a file", () =>
-    within({ scenario: "empty", at: "/join" }, async (window) => {
-      const { page } = window;
-      const link = page.getByLabel("Link", { exact: true });
-      for (const text of ["Come and sit with us: hearth://join/1/abcd see you", "https://hearth.example/join#1.abcd"]) {
-        await link.fill("");
-        await page.waitForSelector("button:has-text('Take this seat')", { state: "detached" });
-        await link.fill(text);
-        await page.waitForSelector("button:has-text('Take this seat')");
-      }
-      await link.fill("");
-      await page.getByLabel("Or an invitation file", { exact: true }).fill("/home/maya/seat-2.hearthinvite");
-      await page.waitForSelector("button:has-text('Take this seat')");
-    }));
-
-  test("sees an invitation that they open during a short restart of the node", () =>
-    within({ scenario: "empty", at: "/join" }, async (window) => {
-      const { page } = window;
-      const [link, take] = [
-        page.getByLabel("Link", { exact: true }),
-        page.locator("button:has-text('Take this seat')"),
-      ];
-      for (const [field, text] of [
-        [link, "hearth://join/1/abcd"],
-        [page.getByLabel("Or an invitation file", { exact: true }), "/home/maya/seat-2.hearthinvite"],
-      ] as const) {
-        await window.act("lose");
-        await field.fill(text);
-        await window.act("return");
-        await take.waitFor();
-        await link.fill("");
-        await take.waitFor({ state: "detached" });
-      }
-    }));
-
-  test("learns what the others see of the node, also if the invitation has started it", () =>
-    within({ scenario: "gone", at: "/join/1/friends" }, async (window) => {
-      await window.act("return");
-      await window.page.getByText("The other operators see the condition of your node").waitFor();
-      expect(await window.page.getByLabel("Your name", { exact: true }).inputValue()).toBe("Sam");
-    }));
-
-  test("joins a cluster that was planned elsewhere", () =>
-    within({ scenario: "empty" }, async (window) => {
-      const { page } = window;
-      await page.click("a:has-text('Join a cluster planned elsewhere')");
-      await page.click("button:has-text('Create my node record')");
-      await page.click("button:has-text('Copy the node record')");
-      expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(/^enr:-/);
-      const source = page.getByLabel("Cluster plan", { exact: true });
-      await source.fill("/home/maya/other/cluster-definition.json");
-      await page.click("button:has-text('Check the plan')");
-      await page.waitForSelector("[role=alert]:has-text('use the new plan')");
-      await source.fill("https://api.obol.tech/v1/definition/0x12");
-      await page.click("button:has-text('Check the plan')");
-      await page.waitForSelector("h2:has-text('Compare the words')");
-      const shown = await page.innerText("main");
-      expect(shown).toContain("signed this plan with a wallet");
-      expect(shown).toContain("There are twelve words because this plan was made elsewhere.");
-      expect(await page.locator("ol[aria-label='Matching words'] li").count()).toBe(12);
-      // Each withdrawal address, with the number of its validators.
-      expect(shown).toContain("There are 2 different withdrawal addresses.");
-      expect(await page.locator("li:has-text('0x52908400098527886E0F7030069857D2E4169EE7')").innerText()).toContain(
-        "1 validator",
-      );
-      await page.click("button:has-text('They match')");
-      await page.click("summary:has-text('Addresses of the others')");
-      await page.getByLabel("Address of operator 3", { exact: false }).fill("example.org:3610");
-      await page.click("button:has-text('Start the key ceremony')");
-      await page.waitForSelector("h2:has-text('Creating the keys')");
-      for (let beat = 0; beat < 9; beat += 1) await window.advance(1_000);
-      await page.waitForSelector("h2:has-text('The keys are made')");
-    }));
-
-  test("finds the addresses of the others again after a key ceremony failed", () =>
-    within({ scenario: "defining", at: "/forming" }, async ({ page }) => {
-      await page.getByLabel("Cluster plan", { exact: true }).fill("https://api.obol.tech/v1/definition/0x34");
-      await page.click("button:has-text('Check the plan')");
-      await page.click("button:has-text('They match')");
-      await page.click("summary:has-text('Addresses of the others')");
-      const address = page.getByLabel("Address of operator 4", { exact: false });
-      await address.fill("example.org:3610");
-      await page.click("button:has-text('Start the key ceremony')");
-      await page.click("button:has-text('Stop the key ceremony')");
-      await page.click("dialog button:has-text('Stop the key ceremony')");
-      await page.click("summary:has-text('Addresses of the others')");
-      expect(await address.inputValue()).toBe("example.org:3610");
-    }));
-
-  test("stops a key ceremony for all operators and tries again", () =>
-    within({ scenario: "ceremony", at: "/forming" }, async (window) => {
-      const { page } = window;
-      await page.click("button:has-text('Stop the key ceremony')");
-      await page.waitForSelector("dialog:has-text('It stops for all operators')");
-      await page.click("dialog button:has-text('Stop the key ceremony')");
-      await page.waitForSelector("[role=alert]:has-text('Nothing was lost')");
-      await page.click("button:has-text('Try again together')");
-      for (let beat = 0; beat < 8; beat += 1) await window.advance(1_000);
-      await page.waitForSelector("h2:has-text('Creating the keys')");
-    }));
-
-  test("can deposit only after a backup test and address check", () =>
-    within({ scenario: "queued" }, async (window) => {
-      const { page } = window;
-      await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
-      await page.waitForSelector("text=You can deposit when the checklist is done.");
-      const mine = page.locator("button:has-text('Use the launchpad')");
-      expect(await mine.count(), "no backup was tested").toBe(0);
-      await page.click("a:has-text('Back up and test')");
-      await page.getByLabel("Save as", { exact: true }).fill("/media/stick/sam.hearthbackup");
-      await page.getByLabel("Passphrase", { exact: true }).first().fill("amber bridge");
-      await page.getByLabel("Repeat the passphrase").fill("amber bridge");
-      await page.click("text=Save backup");
-      await page.getByLabel("Backup file", { exact: true }).fill("/media/stick/sam.hearthbackup");
-      await page.getByLabel("Passphrase", { exact: true }).last().fill("amber bridge");
-      await page.click("button:has-text('Test backup')");
-      await page.waitForSelector("text=This backup can be restored");
-      await page.evaluate(() => {
-        history.back();
-      });
-      await page.waitForSelector("h1:has-text('Make the deposit')");
-      expect(await mine.count(), "an operator runs a program that cannot prove its key share").toBe(0);
-      await page.click("text=Tomás has the same hash");
-      await window.advance(1_000);
-      expect(await mine.count(), "that program reports no backup").toBe(0);
-      await page.click("text=Tomás has tested a backup");
-      await window.advance(1_000);
-      await mine.click();
-      const field = page.getByLabel("Withdrawal address");
-      await field.fill("0x5aaeb611111111111111111111111111111beaed");
-      await field.press("Enter");
-      await page.getByText("another address than the one that you pasted").waitFor();
-      expect(await page.innerText("body"), "the page does not show the answer").not.toMatch(/5aAeb605|\.json/);
-      await field.fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
-      await field.press("Enter");
-      await page.getByRole("button", { name: "Get the file" }).click();
-      await page.waitForSelector("text=Upload this one");
-      await page.getByRole("link", { name: "Open the launchpad" }).click();
-      await page.getByRole("button", { name: "Show file" }).click();
-      expect(page.context().pages().length, "the app opens the system's browser").toBe(1);
-      expect(await page.innerText("main")).toContain("hoodi.launchpad.ethereum.org");
-      expect(await page.innerText("main"), "the small one comes first").toContain("/deposit-data-1eth.json");
-      await page.getByRole("dialog").getByRole("button", { name: "I have sent it" }).click();
-      await page.getByText("Do not send it again.").waitFor();
-      expect(await page.locator("text=Upload this one").count()).toBe(0);
-      await page.keyboard.press("Escape");
-      await window.advance(1_000);
-      await page.getByText("Another one would pay twice.").waitFor();
-    }));
-
   test.each(["/exit", "/manage"])("learns at %s that there is no cluster only from the node", (at) =>
     within({ scenario: "gone", at }, async (window) => {
       const none = window.page.getByText("You are in no cluster.");
@@ -1182,71 +791,5 @@ describe("a user of the window", () => {
       await fees.getByRole("checkbox").check();
       await propose.click();
       await fees.getByRole("alert").getByText("Copy the address from the wallet").waitFor();
-    }));
-
-  test("sees deposits of others and a wrong withdrawal address", () =>
-    within({ scenario: "deposit-announced" }, async (window) => {
-      const { page } = window;
-      await page.locator("main").getByText("Maya is making this deposit").waitFor();
-      expect(await page.locator("main button:has-text('Make the deposit')").count(), "one operator deposits").toBe(0);
-      await page.click("button:has-text('See the deposit')");
-      await page.getByRole("alert").getByText("Maya is making this deposit").waitFor();
-      await page.goto(page.url().replace("deposit-announced", "deposit-elsewhere"));
-      await page.getByRole("alert").getByText("to another address").waitFor();
-      expect(await page.innerText("main")).toContain("0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359");
-      expect(await page.locator("text=.json").count()).toBe(0);
-    }));
-
-  test("cannot deposit before every node follows the chain", () =>
-    within({ scenario: "deposit-too-early" }, async (window) => {
-      const { page } = window;
-      await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
-      await page.waitForSelector("text=2 nodes cannot perform duties yet");
-      await page.waitForSelector("p:has-text('Priya'):has-text('still catching up')");
-      await page.waitForSelector("p:has-text('Maya'):has-text('is offline')");
-      await page.waitForSelector("p:has-text('Tomás'):has-text('this is not known')");
-    }));
-
-  test("cannot deposit while the node does not see the deposits of others", () =>
-    within({ scenario: "queued" }, async (window) => {
-      const { page } = window;
-      await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
-      await page.waitForSelector("text=You can deposit when the checklist is done.");
-      await window.act("lose");
-      for (let beat = 0; beat < 16; beat += 1) await window.advance(1_000);
-      await page.waitForSelector("text=Hearth first checks whether there is already a deposit.");
-      expect(await page.getByText("Before anyone deposits").count()).toBe(0);
-    }));
-
-  test("types an amount with a decimal comma, and sees how it is read", () =>
-    within({ scenario: "queued", at: "/settings/privacy/obol-api" }, async ({ page }) => {
-      const api = page.getByRole("region", { name: "Obol's API" });
-      await api.getByRole("button", { name: "Turn on" }).click();
-      await api.getByText("On: https://api.obol.tech/v1").waitFor();
-      await page.evaluate(() => {
-        location.hash = "#/";
-      });
-      await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
-      const deposits = page.getByRole("region", { name: "Deposits of other amounts" });
-      const amount = deposits.getByLabel("Amount for each validator, in ETH");
-      await amount.fill("1.000,5");
-      await deposits.getByText("without separators for thousands").waitFor();
-      await amount.fill("1,5");
-      await deposits.getByText(/of 1.5 ETH, whose stake and rewards go to 0x/).waitFor();
-      await deposits.getByRole("button", { name: "Sign this amount" }).click();
-      await deposits.getByText("Signed 2 deposits.").waitFor();
-    }));
-
-  test("sees the place of a deposit in the queue", () =>
-    within({ scenario: "deposit-queued" }, async ({ page }) => {
-      await page.waitForSelector("text=Deposit seen, place 1,204 in the queue, active around 10 December.");
-    }));
-
-  test("cannot deposit twice", () =>
-    within({}, async (window) => {
-      const cluster = "0x5f3a9c1e77d04b62a8e1f0937c6d5b2e4a1908f7d3c2b6e5940a7f1d8c3e9b24";
-      await window.page.goto(window.page.url().replace(/#.*/, `#/clusters/${cluster}/deposit`));
-      await window.page.waitForSelector("h2:has-text('Do not deposit again')");
-      expect(await window.page.locator("text=.json").count()).toBe(0);
     }));
 });

@@ -59,26 +59,6 @@ describe("a user with special settings or only a keyboard", () => {
       await page.waitForSelector("h1:has-text('Lighthouse Guild')");
     }));
 
-  test("moves through the setup and resumes at the same step", () =>
-    within({ scenario: "empty", at: "/setup/welcome" }, async (window) => {
-      const { page } = window;
-      const title = (): Promise<string> => page.innerText("h1");
-      expect(await title()).toBe("How it works");
-      await page.getByRole("button", { name: "Next" }).press("Enter");
-      await page.waitForSelector("h1:has-text('Your beacon node')");
-      expect(await window.focused()).toBe("Your beacon node");
-      await page.getByRole("button", { name: "Next" }).press("Enter");
-      await page.waitForSelector("h1:has-text('Checks')");
-      await page.getByRole("button", { name: "Back" }).press("Enter");
-      await page.waitForSelector("h1:has-text('Your beacon node')");
-      await page.evaluate(() => {
-        location.hash = "#/setup/welcome";
-      });
-      await page.reload();
-      await page.waitForSelector("text=We saved your place.");
-      expect(await title()).toBe("Your beacon node");
-    }));
-
   test.each([
     ["moves while all is well", "no-preference", true],
     ["is static with reduced motion", "reduce", false],

@@ -1,31 +1,16 @@
 import { describe, expect, test } from "vitest";
 
 import { REAL_MONEY_WARNING } from "../../../crates/services/api/bindings/api";
+import { press } from "./setup";
 import { SMALLEST, within, type Window } from "./window";
 
 describe("a user without experience", () => {
   const copied = ({ page }: Window): Promise<string> => page.evaluate(() => navigator.clipboard.readText());
 
-  test("sees all ways to begin at the first start", () =>
-    within({ scenario: "new" }, async ({ page }) => {
-      await page.waitForSelector("h1:has-text('Welcome to Hearth')");
-      const ways = page.locator("main li h2");
-      expect(await ways.allInnerTexts()).toEqual([
-        "I have an invitation",
-        "Start with friends",
-        "I have a validator",
-        "With operators of SSV Network",
-        "Look around",
-      ]);
-      expect(await page.getByRole("navigation").count(), "there is no menu without a cluster").toBe(0);
-      await page.getByRole("button", { name: "Set up this node" }).click();
-      await page.waitForSelector("h1:has-text('How it works')");
-    }));
-
   test("sees that the node opens their clusters, not that there are none", () =>
     within({ scenario: "opening" }, async ({ page }) => {
       await page.getByText("Your clusters appear here as soon as it has opened them.").waitFor();
-      expect(await page.getByText("How do you want to begin?").count()).toBe(0);
+      expect(await page.getByText("Welcome to Hearth").count()).toBe(0);
       for (const at of ["/manage", "/charter", "/duties", "/compared", "/change-keys", "/keys"]) {
         await page.goto(page.url().replace(/#.*/, `#${at}`));
         await page.getByText("Your clusters appear here as soon as it has opened them.").waitFor();
@@ -44,30 +29,11 @@ describe("a user without experience", () => {
       await page.getByRole("link", { name: "Sunday Supper" }).waitFor();
     }));
 
-  test("finds a long form as they left it, also after a reload", () =>
-    within({ scenario: "empty", at: "/plan" }, async (window) => {
-      const { page } = window;
-      const name = page.getByLabel("Name of the cluster");
-      const relay = page.getByLabel("Relay", { exact: true });
-      await name.fill("Sunday hearth");
-      await page.getByRole("radio", { name: "7", exact: true }).check();
-      await page.click("summary:has-text('How the others reach this computer')");
-      await relay.fill("https://relay.example");
-      await page.getByRole("link", { name: "Settings" }).click();
-      await page.waitForSelector("h1:has-text('Node')");
-      await page.goBack();
-      expect(await name.inputValue()).toBe("Sunday hearth");
-      await page.reload();
-      await page.waitForSelector("h1:has-text('Start a cluster')");
-      expect(await name.inputValue()).toBe("Sunday hearth");
-      expect(await page.getByRole("radio", { name: "7", exact: true }).isChecked()).toBe(true);
-      expect(await relay.inputValue()).toBe("https://relay.example");
-    }));
-
   // The type is general, because the warning will be empty one day.
   const warning: string = REAL_MONEY_WARNING;
   test.runIf(warning !== "")("sees the warning of the README before they plan with real money", () =>
     within({ scenario: "empty", at: "/plan" }, async ({ page }) => {
+      await press(page, "Next");
       const shown = page.getByRole("alert").getByText(warning);
       expect(await shown.count()).toBe(0);
       await page.getByRole("radio", { name: "mainnet" }).check();
@@ -77,6 +43,7 @@ describe("a user without experience", () => {
 
   test("learns that the beacon node follows another network, before the plan and before a seat", () =>
     within({ scenario: "on-mainnet", at: "/plan" }, async (window) => {
+      await press(window.page, "Next");
       const warning = window.page
         .getByRole("alert")
         .getByText("Your beacon node follows mainnet. This cluster needs hoodi.");
@@ -87,53 +54,14 @@ describe("a user without experience", () => {
       await warning.waitFor();
     }));
 
-  test("sees a refusal of the plan at its field", () =>
-    within({ scenario: "empty", at: "/plan" }, async ({ page }) => {
-      await page.getByLabel("Name of the cluster").fill("Family");
-      await page.getByLabel("Withdrawal address").fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
-      await page.getByLabel("Fee recipient").fill("Maya");
-      await page.keyboard.press("Enter");
-      await page
-        .getByRole("region", { name: "Where the money goes" })
-        .getByText("Copy the fee recipient again")
-        .waitFor();
-    }));
-
-  test("saves a name with Next, and keeps it on the way back", () =>
-    within({ scenario: "new", at: "/setup/name" }, async (window) => {
-      const { page } = window;
-      const name = page.getByLabel("Name", { exact: true });
-      await name.fill("Sam at the lake");
-      await page.getByRole("button", { name: "Back" }).click();
-      await page.waitForSelector("h1:has-text('Keep it running')");
-      expect(await window.asked("change_settings")).toBe(0);
-      await page.getByRole("button", { name: "Next" }).click();
-      await page.waitForSelector("h1:has-text('Your name')");
-      expect(await name.inputValue()).toBe("Sam at the lake");
-      await page.getByRole("button", { name: "Next" }).click();
-      await page.waitForSelector("h1:has-text('Almost done')");
-      expect(await window.asked("change_settings")).toBe(1);
-    }));
-
-  test("stays at a step whose input cannot be saved", () =>
-    within({ scenario: "new", at: "/setup/beacon" }, async ({ page }) => {
-      await page.getByLabel("Address of a beacon node").fill("127.0.0.1:5052");
-      await page.getByRole("button", { name: "Next" }).click();
-      await page.waitForSelector("[role=alert]");
-      expect(await page.innerText("h1")).toBe("Your beacon node");
-      await page.getByLabel("Address of a beacon node").fill("http://127.0.0.1:5052");
-      await page.getByRole("button", { name: "Next" }).click();
-      await page.waitForSelector("h1:has-text('Checks')");
-    }));
-
   test("finds a pasted invitation again after a look at the beacon nodes", () =>
-    within({ scenario: "new", at: "/join" }, async ({ page }) => {
+    within({ scenario: "on-mainnet", at: "/join" }, async ({ page }) => {
       const link = page.getByLabel("Link", { exact: true });
       await link.fill("hearth://join/1/friends");
       await page.getByRole("link", { name: "Find or set up a beacon node" }).click();
-      await page.waitForSelector("h1:has-text('Your beacon node')");
+      await page.waitForSelector("h1:has-text('Connect to Ethereum')");
       await page.getByRole("link", { name: /^Home/ }).click();
-      await page.getByRole("button", { name: "Join a cluster" }).click();
+      await page.getByRole("button", { name: "Join" }).click();
       await page.waitForSelector("button:has-text('Take this seat')");
       expect(await link.inputValue()).toBe("hearth://join/1/friends");
     }));
@@ -152,14 +80,14 @@ describe("a user without experience", () => {
       await menu.selectOption({ label: "All clusters" });
       await page.waitForSelector("h1:has-text('Clusters')");
       await page.locator("main").getByRole("button", { name: "Start a cluster" }).click();
-      await page.waitForSelector("h1:has-text('Start a cluster')");
+      await page.waitForSelector("h1:has-text('What do you want to run?')");
       await menu.selectOption({ label: "Join a cluster" });
       await page.waitForSelector("h1:has-text('Join a cluster')");
       expect(await menu.locator("option:checked").innerText()).toBe("Sunday Supper");
       await page.keyboard.press("Control+k");
       await page.keyboard.type("start a cl");
       await page.keyboard.press("Enter");
-      await page.waitForSelector("h1:has-text('Start a cluster')");
+      await page.waitForSelector("h1:has-text('What do your friends call you?')");
     }));
 
   test("sees problems of the computer once, not at each cluster", () =>
@@ -249,13 +177,12 @@ describe("a user without experience", () => {
 
   test("opens the page that fixes a failed check", () =>
     within({ scenario: "unfit", at: "/setup/checks" }, async ({ page }) => {
-      await page.getByRole("button", { name: "Continue anyway" }).waitFor();
       await page.getByRole("button", { name: "Open clock settings" }).click();
       await page.getByRole("button", { name: "Show running programs" }).click();
       await page.getByRole("button", { name: "Open sleep settings" }).click();
       await page.getByRole("button", { name: "Open battery settings" }).click();
       await page.getByRole("button", { name: "Choose a beacon node" }).click();
-      await page.waitForSelector("h1:has-text('Your beacon node')");
+      await page.waitForSelector("h1:has-text('Connect to Ethereum')");
     }));
 
   test("fixes their computer in the waiting room", () =>

@@ -21,7 +21,8 @@ describe("a staker without friends", () => {
     within({ scenario: "empty" }, async (window) => {
       const { page } = window;
       const press = (name: string): Promise<void> => page.getByRole("button", { name, exact: true }).click();
-      await press("Choose operators");
+      for (const name of ["Start", "A new validator", "Professionals"])
+        await page.getByRole("button", { name }).click();
       await page.getByText("cannot know whether SSV Network runs your validators").waitFor();
       await field(page, "Address of the execution client").fill("http://127.0.0.1:8545");
       await page.getByRole("button", { name: "Save (Address of the execution client)" }).click();
@@ -198,7 +199,7 @@ describe("an operator of SSV Network", () => {
     within({ scenario: "empty" }, async (window) => {
       const { page } = window;
       const button = (name: string): Locator => page.getByRole("button", { name, exact: true });
-      await page.getByRole("link", { name: "Become an operator" }).click();
+      for (const name of ["Start", "Validators of other people"]) await page.getByRole("button", { name }).click();
       await field(page, "Address of the execution client").fill("http://127.0.0.1:8545");
       await button("Save (Address of the execution client)").click();
       await field(page, "New file for the backup").fill("/home/sam/key.json");

@@ -9,11 +9,11 @@ import { expect, test } from "vitest";
 
 import { program, Programs } from "./programs";
 import { PORT } from "./serve";
+import { ADDRESS, planUpToMoney, skipComputer } from "./setup";
 import { DEFAULT, launch } from "./window";
 
 const [BRIDGES, PEERS, OTHER_PORT] = [4290, 4300, 4310];
 const OTHER = `http://127.0.0.1:${OTHER_PORT}`;
-const ADDRESS = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 
 /** An operator with a real node and a window. */
 type Home = { name: string; page: Page; node: ChildProcess; number: number; folder: string };
@@ -44,7 +44,7 @@ async function moveIn(
 }
 
 const go = ({ page }: Home, at: string): Promise<unknown> => page.goto(page.url().replace(/#.*|$/, `#${at}`));
-const press = ({ page }: Home, name: string): Promise<void> =>
+const press = ({ page }: Home, name: string | RegExp): Promise<void> =>
   page.getByRole("main").getByRole("button", { name, exact: true }).click();
 const sees = ({ page }: Home, text: string | RegExp): Promise<void> =>
   page.getByRole("main").getByText(text).first().waitFor();
@@ -69,7 +69,7 @@ async function fillSeat({ page, name, number }: Home, port: number): Promise<voi
 /** Passes the link of a seat from the organizer to a friend, who reads it. */
 async function invite(organizer: Home, seat: number, friend: Home): Promise<void> {
   await press(organizer, `Invite an operator to seat ${seat}`);
-  const message = await organizer.page.locator("dialog .message").innerText();
+  const message = (await organizer.page.locator("dialog .message").textContent()) ?? "";
   await organizer.page.keyboard.press("Escape");
   await go(friend, "/join");
   await friend.page.getByLabel("Link", { exact: true }).fill(message);
@@ -79,6 +79,7 @@ async function accept(home: Home, port: number, button: string): Promise<void> {
   await fillSeat(home, port);
   await home.page.getByRole("checkbox").check();
   await press(home, button);
+  await skipComputer(home.page);
 }
 
 /** From the words to the home page of the cluster. */
@@ -90,17 +91,19 @@ async function makeKeys(organizer: Home, all: readonly Home[]): Promise<void> {
     await press(home, "I am ready");
   });
   await press(organizer, "Start the key ceremony");
-  await each(all, (home) => press(home, "Open the cluster"));
+  await each(all, async (home) => {
+    await press(home, /^(Continue|Open the cluster)$/);
+    await home.page.waitForURL(({ hash }) => hash !== "#/forming");
+    await go(home, "/");
+  });
 }
 
 async function backUp(home: Home): Promise<void> {
   const { page } = home;
-  await press(home, "Back up");
+  await page.getByRole("main").getByRole("link", { name: "Back up" }).click();
   await page.getByLabel("Save as", { exact: true }).fill(`${home.folder}.hearthbackup`);
   for (const field of await page.locator("input[type=password]").all()) await field.fill("amber bridge candle");
-  await press(home, "Save backup");
-  await sees(home, "Backup saved to");
-  await press(home, "Test backup");
+  await press(home, "Save and test");
   await sees(home, "Backed up, and the backup was tested.");
 }
 
@@ -144,13 +147,13 @@ test.runIf(program !== undefined)(
       const [sam, maya, priya, tomas] = four;
 
       await sam.page.getByText("hearth-test · TEST").waitFor();
-      await press(sam, "Start a cluster");
-      await sam.page.getByLabel("Name of the cluster").fill("Family");
-      await sam.page.getByLabel("Withdrawal address").fill(ADDRESS);
+      for (const answer of ["Start", /^A new validator/, /^Friends and I/]) await press(sam, answer);
       await fillSeat(sam, PEERS);
+      await planUpToMoney(sam.page, "Family");
+      await sam.page.getByLabel("Withdrawal address").fill(ADDRESS);
       await press(sam, "Create invitations");
+      await skipComputer(sam.page);
       for (const friend of [maya, priya, tomas]) await invite(sam, friend.number, friend);
-      await sees(priya, "You have no beacon node.");
       await sees(tomas, "Your beacon node follows hoodi. This cluster needs hearth-test.");
       await each([maya, priya, tomas], (friend) => accept(friend, PEERS, "Take this seat"));
       await makeKeys(sam, four);
@@ -165,7 +168,7 @@ test.runIf(program !== undefined)(
       await each([priya, tomas], (friend) => addBeacon(friend, beacon));
       await each(four, (one) => go(one, "/").then(() => sees(one, "4 of 4 online")));
 
-      await press(sam, "Make the deposit");
+      await sam.page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
       await sees(sam, "Maya has no tested backup.");
       await sees(sam, "You can deposit when the checklist is done.");
       await backUp(maya);

@@ -6,10 +6,8 @@ import { START_MS } from "../../src/backend/fake/clocks";
 import { ACTS } from "../../src/backend/fake/scenarios";
 import { guild, World } from "../../src/backend/fake/world";
 import { alertId, alertTitle } from "../../src/model/alerts";
-import { stepOfCluster, stepOfForming } from "../../src/model/cluster-steps";
 import { restored } from "../../src/model/draft.svelte";
 import { alertNote } from "../../src/model/share";
-import { UnsavedForms } from "../../src/model/unsaved";
 import { silentOperators } from "../../src/screens/forming/words";
 import { fixFor } from "../../src/screens/health/fix";
 
@@ -105,43 +103,6 @@ test("the node can keep a computer awake that goes to sleep", () => {
     part: "running",
   });
   expect(fixFor({ ...sleep, awake: { kind: "not_needed" } })).toBeNull();
-});
-
-test("a page is left only after every form on it is saved", async () => {
-  const forms = new UnsavedForms();
-  const saved: string[] = [];
-  const form = (name: string, works: boolean) => () => {
-    saved.push(name);
-    return Promise.resolve(works);
-  };
-  forms.add(form("name", true));
-  const remove = forms.add(form("channel", false));
-  forms.add(form("hours", true));
-  expect([await forms.save(), saved]).toEqual([false, ["name", "channel"]]);
-  remove();
-  expect(await forms.save()).toBe(true);
-});
-
-test("each stage of a new cluster has its step", () => {
-  const stages = ["defining", "inviting", "agreeing", "gathering", "ceremony", "formed", "refused"] as const;
-  expect(stages.map(stepOfForming)).toEqual(["plan", "invite", "words", "keys", "keys", "backup", null]);
-});
-
-test("a deposit comes after the tested backup", () => {
-  const { cluster } = clusterWith();
-  const noHistory = {
-    effectiveness: { ...cluster.effectiveness, month: null },
-    earnings: { ...cluster.earnings, balance: null },
-  };
-  const at = (stage: ClusterView["stage"], kind: "unknown" | "complete", tested: boolean) =>
-    stepOfCluster({ ...cluster, ...noHistory, stage, deposit: { ...cluster.deposit, step: { kind } } }, tested);
-  expect(at("unknown", "unknown", true), "a restored cluster may be active").toBeNull();
-  expect([
-    at("queued", "unknown", false),
-    at("queued", "unknown", true),
-    at("queued", "complete", true),
-    at("active", "complete", true),
-  ]).toEqual(["backup", "deposit", "active", null]);
 });
 
 test("operators that did not respond are those that the node reports", () => {

@@ -76,6 +76,7 @@ describe("an address", () => {
     [{ name: "drills", cluster: null }],
     [{ name: "join", link: null }],
     [{ name: "join", link: "hearth://join/1/aB-_9" }],
+    [{ name: "start", question: "who" }],
     [{ name: "plan" }],
     [{ name: "existing", validator: null, way: null }],
     [{ name: "existing", validator: "7", way: "split" }],

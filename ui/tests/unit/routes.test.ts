@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 
 import { SCENARIOS } from "../../src/backend/fake/scenarios";
 import { parseRoute, SETTINGS_TABS, SSV_STEPS, type Route } from "../../src/lib/router";
-import { STEPS } from "../../src/model/preferences.svelte";
+import { SETUP_PAGES } from "../../src/screens/setup/path";
 import { isAt, sections } from "../../src/shell/places";
 import { SCREENS } from "../browser/routes";
 
@@ -15,6 +15,7 @@ const ROUTES: Record<Route["name"], true> = {
   compared: true,
   charter: true,
   health: true,
+  start: true,
   setup: true,
   keys: true,
   "change-keys": true,
@@ -57,7 +58,7 @@ test("the browser tests open every screen", () => {
   const tabs = new Set<string>(shown.flatMap((route) => (route.name === "settings" ? [route.tab] : [])));
   expect(SETTINGS_TABS.filter((tab) => !tabs.has(tab))).toEqual([]);
   const steps = new Set<string>(shown.flatMap((route) => (route.name === "setup" ? [route.step] : [])));
-  expect(STEPS.filter((step) => !steps.has(step))).toEqual([]);
+  expect(SETUP_PAGES.filter((step) => !steps.has(step))).toEqual([]);
   const pages = new Set(shown.flatMap((route) => (route.name === "ssv" ? [route.page] : [])));
   expect(SSV_STEPS.filter((page) => !pages.has(page))).toEqual([]);
 });
@@ -86,5 +87,9 @@ test.each([
 test("every screen of the browser tests has its own name and a known scenario", () => {
   const names = SCREENS.map(({ name }) => name);
   expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([]);
-  expect(SCREENS.flatMap(({ scenario }) => scenario ?? []).filter((scenario) => !(scenario in SCENARIOS))).toEqual([]);
+  expect(
+    SCREENS.flatMap(({ scenario }) => scenario?.replace(/^(demo|rehearsal):/, "") ?? []).filter(
+      (scenario) => !(scenario in SCENARIOS),
+    ),
+  ).toEqual([]);
 });

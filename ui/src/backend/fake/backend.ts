@@ -568,13 +568,14 @@ export class FakeBackend implements Backend {
     return stored(this.#charters, id, () => new FakeCharters(this.#find(id), () => this.clock.now()));
   }
 
-  #addCluster(path: string): NewClusterReply {
+  #addCluster(path: string, stage = friends().stage): NewClusterReply {
     if (path.includes("absent"))
       throw new Failure({ ...refused, code: "unreadable", message: "The file could not be read." });
     const added = {
       ...friends(),
+      stage,
       ...(this.world.beacons.length === 0
-        ? { stage: "unknown" as const, depositStep: { kind: "unknown" as const } }
+        ? { stage: stage === "queued" ? stage : ("unknown" as const), depositStep: { kind: "unknown" as const } }
         : {}),
     };
     this.world.clusters = [...this.world.clusters.filter(({ id }) => id !== added.id), added];
@@ -595,7 +596,7 @@ export class FakeBackend implements Backend {
 
   /** Adds the cluster that was formed. */
   #form(): FormedCluster {
-    const { cluster, restart_needed } = this.#addCluster("");
+    const { cluster, restart_needed } = this.#addCluster("", "queued");
     const validators = friends().validators.map(pubkeyOf);
     return { cluster, words: CLUSTER_WORDS, validators, restart_needed };
   }

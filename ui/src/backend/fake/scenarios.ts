@@ -477,6 +477,11 @@ export const SCENARIOS = {
     };
     usesSsv(world, { failed: { task: "make", error, retry_ms: START_MS + 19 * MINUTE } });
   },
+  "first-start": (world: World) => {
+    lacksClients(world, null);
+    world.settings = { ...world.settings, nickname: "" };
+    world.backedUp = false;
+  },
   "clients-offer": (world: World) => {
     lacksClients(world, null);
   },

@@ -10,7 +10,7 @@ import { has } from "../features";
 import { switchIn } from "../key-shares";
 import { lostSince } from "../outage";
 import { ownPart } from "../own-part";
-import { routeOfStep } from "../setup";
+import { routeOfStep, setupOf } from "../setup";
 import { missingNote, missingOperators } from "../share";
 import type { KnownValidator } from "../validator-names";
 import type { Action, Task } from "../verdict";
@@ -46,6 +46,8 @@ function details({ subject, rank, cluster: id }: OwnerTask, known: Known): Detai
   const cluster = view.clusters.find((one) => one.id === id);
   const opens = (label: string, route: Route): Details => ({ actions: [{ label, route }] });
   const page = (label: string, name: ClusterRoute["name"]): Details => opens(label, { name, cluster: id });
+  const setup = setupOf(known.view);
+  const resumes = setup?.guided === true && setup.cluster === id;
   switch (subject.kind) {
     case "stopped":
       return cluster === undefined ? NONE : stopped(cluster, known);
@@ -70,7 +72,10 @@ function details({ subject, rank, cluster: id }: OwnerTask, known: Known): Detai
       return { ...(explained === undefined ? {} : { more: explained.text }), actions: [toAlerts(id)] };
     }
     case "backup":
-      return { ...page(t("steps.backup"), "keys"), about: "backup" };
+      return {
+        ...(resumes ? opens(t("steps.backup"), routeOfStep("backup", setup)) : page(t("steps.backup"), "keys")),
+        about: "backup",
+      };
     case "backup_test":
       return { ...page(t("backup.test"), "keys"), about: "backup" };
     case "old_shares":
@@ -89,7 +94,7 @@ function details({ subject, rank, cluster: id }: OwnerTask, known: Known): Detai
         ],
       };
     case "step":
-      return opens(t("verdict.setUp"), routeOfStep(subject.step, id));
+      return opens(t("verdict.setUp"), routeOfStep(subject.step, setup));
     case "awake":
     case "disclosure":
       return { actions: [{ label: t("verdict.decide"), dialog: subject.kind }] };

@@ -1,5 +1,4 @@
 <script lang="ts">
-  import Button from "../../components/Button.svelte";
   import Head from "../../components/Head.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
   import { t } from "../../lib/messages";
@@ -8,24 +7,11 @@
   import ClientsState from "./ClientsState.svelte";
   import NoClients from "./NoClients.svelte";
 
-  const { node, preferences, router } = useApp();
+  const { node } = useApp();
   const clients = $derived(clientsOf(node.view));
-  const isInSetup = $derived(preferences.setup === "beacon" && !node.hasClusters);
 </script>
 
-<Head title={t("settings.tab.clients")}>
-  {#if isInSetup}
-    <Button
-      small
-      kind={clients === null ? "plain" : "first"}
-      onclick={() => {
-        router.go({ name: "setup", step: clients === null ? "beacon" : "checks" });
-      }}
-    >
-      {clients === null ? t("ownClients.backToSetup") : t("ownClients.continueSetup")}
-    </Button>
-  {/if}
-</Head>
+<Head title={t("settings.tab.clients")} />
 <div class="stack gap-4">
   {#if clients !== null}
     <ClientsState {clients} />

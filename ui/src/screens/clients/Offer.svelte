@@ -1,5 +1,6 @@
 <script lang="ts">
   import type { ClientLayer, ClientsOptions } from "$api";
+  import type { Snippet } from "svelte";
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
@@ -20,6 +21,17 @@
   import Release from "./Release.svelte";
 
   /** Clients that Hearth would install, with the button that installs them. */
+  let {
+    planned = null,
+    oninstalled,
+    children,
+  }: {
+    /** Network of the cluster that needs the clients. */
+    planned?: string | null;
+    oninstalled?: () => void;
+    /** Buttons for other ways. */
+    children?: Snippet;
+  } = $props();
   const HOUR_MS = 3_600_000;
   const { backend } = useApp();
   const suggestion = new Query(backend, "suggest_clients");
@@ -48,7 +60,7 @@
   let asked: ClientsOptions;
   function ask(): void {
     asked = {
-      network,
+      network: network ?? planned,
       folder: filledIn([folder])[0] ?? null,
       clients: Object.values(chosen),
       programs: filledIn(Object.values(paths)),
@@ -79,14 +91,16 @@
       confirmed: true,
       ...(offer.files && { files: offer.files }),
     });
-    if (installation.error === null) document.querySelector("h1")?.focus();
-    else ask();
+    if (installation.error !== null) ask();
+    else if (oninstalled) oninstalled();
+    else document.querySelector("h1")?.focus();
   }
 </script>
 
 {#if offer === null}
   <ErrorCard error={suggestion.error} onretry={ask} />
   {#if suggestion.error === null}<Skeleton />{/if}
+  {#if children}<div class="buttons">{@render children()}</div>{/if}
 {:else}
   <Card>
     <div class="stack">
@@ -210,6 +224,7 @@
           <Button kind="first" disabled={busy || missing !== null} describedby={id} onclick={() => void install()}>
             {t("ownClients.install")}
           </Button>
+          {@render children?.()}
           <div {id} class="small">
             {#if missing !== null}<p class="muted">{missing}</p>{/if}
             {#each offer.clients as { name, terms } (name)}

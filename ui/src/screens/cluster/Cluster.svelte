@@ -8,26 +8,26 @@
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { percent } from "../../model/chart";
-  import { stepOfCluster } from "../../model/cluster-steps";
   import { has, hasPage } from "../../model/features";
+  import { setupOf } from "../../model/setup";
   import RealMoney from "../RealMoney.svelte";
+  import StepList from "../setup/StepList.svelte";
   import EarningsPlot from "../validators/EarningsPlot.svelte";
   import Banner from "./Banner.svelte";
   import Ring from "./Ring.svelte";
-  import StepRow from "./StepRow.svelte";
   import Strip from "./Strip.svelte";
 
   /** Home of a cluster: the verdict, the operators, and the money and the duties or the steps to the first one. */
   let { cluster }: { cluster: ClusterView } = $props();
   /** Duties until which the first one is news. */
   const FEW = 8;
-  const { node, custody, waitingForDuty } = useApp();
+  const { node, waitingForDuty } = useApp();
   const { id, earnings, seats, strip } = $derived(cluster);
   const network = $derived(node.view?.network ?? null);
-  const isTested = $derived((custody.keys[id]?.practised_ms ?? null) !== null);
-  const step = $derived(has(cluster, "deposits") ? stepOfCluster(cluster, isTested) : null);
+  const setup = $derived(setupOf(node.view));
+  const isQueued = $derived(has(cluster, "deposits") && cluster.stage === "queued");
   $effect(() => {
-    if (step !== null) waitingForDuty.add(id);
+    if (isQueued) waitingForDuty.add(id);
   });
   const isNew = $derived(waitingForDuty.has(id) && strip.length < FEW && strip.some(({ mark }) => mark === "done"));
   // In a planned wait, operators are online without signing.
@@ -49,15 +49,8 @@
           : t("clusters.online", { here: online, operators: seats.length })}
       </p>
     </Card>
-    {#if step !== null}
-      <Card title={t("steps.label")}>
-        <StepRow
-          current={step}
-          upright
-          skipped={isTested ? undefined : "backup"}
-          links={{ backup: href({ name: "keys", cluster: id }), deposit: href({ name: "deposit", cluster: id }) }}
-        />
-      </Card>
+    {#if setup?.cluster === id && (isQueued || setup.guided)}
+      <Card title={t("steps.label")}><StepList {setup} onlyDue /></Card>
     {:else}
       <div class="stack gap-4">
         {#if network !== null && earnings.balance !== null && hasPage(cluster, "earnings")}

@@ -69,6 +69,7 @@
   const upgrade = $derived(node.view?.alerts.find(({ kind }) => kind.code === "new_rules") ?? null);
   const same = $derived(cluster.seats.every(isSame));
   const able = $derived(!cluster.seats.some(preventsDeposit));
+  const ready = $derived(backups && same && able);
 </script>
 
 <Head
@@ -86,7 +87,7 @@
   {#if upgrade !== null && step.kind !== "complete"}
     <Card title={upgrade.title}><p role="alert">{upgrade.text} {upgrade.action}</p></Card>
   {/if}
-  {#if cluster.deposit.queue !== null}<Card><QueueProgress queue={cluster.deposit.queue} /></Card>{/if}
+  {#if cluster.deposit.queue !== null}<Card quiet><QueueProgress queue={cluster.deposit.queue} /></Card>{/if}
   {#if reply === null}
     {#if deposit.error === null}<Skeleton rows={4} />{/if}
   {:else if step.kind === "elsewhere"}
@@ -123,7 +124,7 @@
     <Card><p>{t("deposit.noFile")}</p></Card>
   {:else}
     <div class="columns">
-      <Card title={t("deposit.before")}>
+      <Card quiet={ready || lido !== null} title={t("deposit.before")}>
         <ol>
           <li>
             {@render mark(backups)}
@@ -168,43 +169,42 @@
         </ol>
       </Card>
       {#if lido !== null}
-        <LidoDeposit page={lido} {file} ready={backups && same && able} />
+        <LidoDeposit page={lido} {file} {ready} />
       {:else}
-        <div class="stack gap-4">
-          <Card
-            title={step.kind === "first"
-              ? t("deposit.first", { amount: money(step.amount) })
-              : t("deposit.rest", { amount: money(step.missing) })}
-          >
-            <div class="stack">
-              <p><strong>{t("deposit.total", { amount: money(totalOf(step)) })}</strong></p>
-              {#if step.kind === "first" && step.whole}
-                <p><strong>{t("deposit.wholeText", { amount: money(step.amount) })}</strong></p>
-              {/if}
-              {#if step.kind === "first" && step.blind}<p>{t("deposit.blind")}</p>{/if}
-              {#if step.validators < cluster.validators}<p>
-                  <strong>{count(step.kind === "rest" ? "deposit.someRest" : "deposit.some", step.validators)}</strong>
+        <Card
+          quiet={!ready}
+          title={step.kind === "first"
+            ? t("deposit.first", { amount: money(step.amount) })
+            : t("deposit.rest", { amount: money(step.missing) })}
+        >
+          <div class="stack">
+            <p><strong>{t("deposit.total", { amount: money(totalOf(step)) })}</strong></p>
+            {#if step.kind === "first" && step.whole}
+              <p><strong>{t("deposit.wholeText", { amount: money(step.amount) })}</strong></p>
+            {/if}
+            {#if step.kind === "first" && step.blind}<p>{t("deposit.blind")}</p>{/if}
+            {#if step.validators < cluster.validators}<p>
+                <strong>{count(step.kind === "rest" ? "deposit.someRest" : "deposit.some", step.validators)}</strong>
+              </p>{/if}
+            <details open={step.validators < cluster.validators}>
+              <summary>{count("validators", step.validators)}</summary>
+              {#each needed as { pubkey } (pubkey)}
+                <p>
+                  <ValidatorName {pubkey} />
+                </p>
+              {/each}
+              {#if step.validators > needed.length}<p class="muted">
+                  {count("deposit.more", step.validators - needed.length)}
                 </p>{/if}
-              <details open={step.validators < cluster.validators}>
-                <summary>{count("validators", step.validators)}</summary>
-                {#each needed as { pubkey } (pubkey)}
-                  <p>
-                    <ValidatorName {pubkey} />
-                  </p>
-                {/each}
-                {#if step.validators > needed.length}<p class="muted">
-                    {count("deposit.more", step.validators - needed.length)}
-                  </p>{/if}
-              </details>
-              <p class="small muted">
-                {t("deposit.checked", { network: reply.network })}
-                {reply.real_money ? t("plan.real") : t("plan.test")}
-              </p>
-              <RealMoney test={!reply.real_money} />
-            </div>
-          </Card>
-          <MakeDeposit {cluster} ready={backups && same && able} onorder={(chosen) => (order = chosen)} />
-        </div>
+            </details>
+            <p class="small muted">
+              {t("deposit.checked", { network: reply.network })}
+              {reply.real_money ? t("plan.real") : t("plan.test")}
+            </p>
+            <RealMoney test={!reply.real_money} />
+            <MakeDeposit {cluster} {ready} onorder={(chosen) => (order = chosen)} />
+          </div>
+        </Card>
       {/if}
     </div>
   {/if}

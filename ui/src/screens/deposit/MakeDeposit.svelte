@@ -2,7 +2,6 @@
   import type { ClusterView } from "$api";
 
   import Button from "../../components/Button.svelte";
-  import Card from "../../components/Card.svelte";
   import Confirmation from "../../components/Confirmation.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import { when } from "../../lib/format";
@@ -27,45 +26,43 @@
   const at = (ms: number): string => when(ms, app.node.nowMs);
 </script>
 
-<Card>
-  <div class="stack">
-    {#if isAnnounced}
-      <div role="alert">
-        {#each words.others as { name, word } (word.seat)}
-          <p>
-            <strong>{t(word.made ? "deposit.otherMade" : "deposit.otherMakes", { name, at: at(word.at_ms) })}</strong>
-          </p>
-        {/each}
-        <p>{t("deposit.call")}</p>
-      </div>
-    {/if}
-    {#if words.mine !== null && pending.length === 0}
-      <p role="status">{t("deposit.announced", { at: at(words.mine.at_ms) })}</p>
-      <div>
-        <Button onclick={() => void announce.ask({ cluster: cluster.id, progress: "not_made" })}>
-          {t("deposit.takeBack")}
-        </Button>
-      </div>
-      <ErrorCard error={announce.error} />
-    {/if}
-    {#if ready}
-      {#if isAnnounced}<Confirmation text={t("deposit.called")} bind:checked={confirmed} />{/if}
-      {#key JSON.stringify(cluster.deposit.step)}
-        <Payment
-          cluster={cluster.id}
-          {pending}
-          disabled={isAnnounced && !confirmed}
-          onchoose={(validator, way) => {
-            onorder({ validator, way, anyway: isAnnounced });
-          }}
-        />
-      {/key}
-    {:else}
-      {#if pending.length > 0}<Requests requests={pending} />{/if}
-      <p role="status">{t("deposit.locked")}</p>
-    {/if}
-  </div>
-</Card>
+<div class="stack">
+  {#if isAnnounced}
+    <div role="alert">
+      {#each words.others as { name, word } (word.seat)}
+        <p>
+          <strong>{t(word.made ? "deposit.otherMade" : "deposit.otherMakes", { name, at: at(word.at_ms) })}</strong>
+        </p>
+      {/each}
+      <p>{t("deposit.call")}</p>
+    </div>
+  {/if}
+  {#if words.mine !== null && pending.length === 0}
+    <p role="status">{t("deposit.announced", { at: at(words.mine.at_ms) })}</p>
+    <div>
+      <Button onclick={() => void announce.ask({ cluster: cluster.id, progress: "not_made" })}>
+        {t("deposit.takeBack")}
+      </Button>
+    </div>
+    <ErrorCard error={announce.error} />
+  {/if}
+  {#if ready}
+    {#if isAnnounced}<Confirmation text={t("deposit.called")} bind:checked={confirmed} />{/if}
+    {#key JSON.stringify(cluster.deposit.step)}
+      <Payment
+        cluster={cluster.id}
+        {pending}
+        disabled={isAnnounced && !confirmed}
+        onchoose={(validator, way) => {
+          onorder({ validator, way, anyway: isAnnounced });
+        }}
+      />
+    {/key}
+  {:else}
+    {#if pending.length > 0}<Requests requests={pending} />{/if}
+    <p role="status">{t("deposit.locked")}</p>
+  {/if}
+</div>
 
 <style>
   p {

@@ -32,7 +32,7 @@
   {#if !hasAddress}<Notice tone="warning"><p>{t("existing.noAddress")}</p></Notice>{/if}
   <div class="ways">
     {#each ways as { way, act, to } (way)}
-      <Card title={t(`existing.way.title.${way}`)}>
+      <Card quiet={way !== "consolidate"} title={t(`existing.way.title.${way}`)}>
         <div class="stack">
           <div>
             <Button

@@ -29,12 +29,12 @@
   }
 </script>
 
-<Card title={t("define.record")}>
+<Card quiet title={t("define.record")}>
   <div class="stack">
     <p>{t("define.recordText")}</p>
     <code class="box">{record}</code>
     <div>
-      <Button kind="first" onclick={() => void app.copy(record, t("define.recordCopied"))}>{t("define.copy")}</Button>
+      <Button onclick={() => void app.copy(record, t("define.recordCopied"))}>{t("define.copy")}</Button>
     </div>
   </div>
 </Card>

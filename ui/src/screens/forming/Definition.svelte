@@ -17,6 +17,7 @@
   const own = new OwnSeatInput(app);
 
   async function prepare(): Promise<void> {
+    await own.keepName();
     if (!(await model.act("prepare_record", { seat: own.seat }))) return;
     own.forget();
     app.router.go({ name: "forming" });
@@ -37,7 +38,7 @@
         <SubmitButton
           kind="first"
           announced
-          busy={model.busy}
+          busy={model.busy || own.busy}
           missing={own.missing}
           next={t("definition.next")}
           working={t("form.openingKeyShares")}

@@ -7,10 +7,12 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
+  import { setupOf } from "../../model/setup";
   import OldSigner from "../existing/OldSigner.svelte";
+  import { screenAfter } from "../setup/path";
   import { lidoOf, splitOf } from "./plan";
 
-  /** Created cluster. Its home page has the next step. */
+  /** Created cluster. The guided setup continues with the first one. Any other has its tasks on its home page. */
   let { forming, model }: { forming: Forming; model: FormingModel } = $props();
   const app = useApp();
   const formed = $derived(forming.formed);
@@ -18,8 +20,10 @@
 
   /** Ends the lobby. */
   async function open(cluster: string): Promise<void> {
+    const isFirst = app.node.view?.clusters.every(({ id }) => id === cluster) === true;
+    const isGuided = isFirst && setupOf(app.node.view)?.guided === true && formed?.restart_needed === false;
     await model.act("leave_forming", { confirmed: false });
-    app.router.go({ name: "cluster", cluster });
+    app.router.go(isGuided ? screenAfter("keys", app) : { name: "cluster", cluster });
   }
 </script>
 
@@ -43,7 +47,7 @@
       {/if}
       {#if formed.restart_needed}<p>{t("imported.restart")}</p>{/if}
       <div>
-        <Button kind="first" onclick={() => void open(formed.cluster)}>{t("formed.done")}</Button>
+        <Button kind="first" onclick={() => void open(formed.cluster)}>{t("forming.goThere")}</Button>
       </div>
     </div>
   </Card>

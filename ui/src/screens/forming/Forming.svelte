@@ -6,9 +6,7 @@
   import Skeleton from "../../components/Skeleton.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { stepOfForming } from "../../model/cluster-steps";
   import { changeIn } from "../../model/key-shares";
-  import StepRow from "../cluster/StepRow.svelte";
   import Keystores from "../existing/Keystores.svelte";
   import ConfirmWords from "./ConfirmWords.svelte";
   import Ceremony from "./Ceremony.svelte";
@@ -18,7 +16,6 @@
   import ReadyCheck from "./ReadyCheck.svelte";
   import LeaveDialog from "./LeaveDialog.svelte";
   import PeerAddresses from "./PeerAddresses.svelte";
-  import { splitOf } from "./plan";
   import PlanFacts from "./PlanFacts.svelte";
   import Reach from "./Reach.svelte";
   import Seats from "./Seats.svelte";
@@ -34,7 +31,6 @@
   const forming = $derived(model.forming);
   const change = $derived(forming ? changeIn(forming) : null);
   const reach = $derived(forming ? reachOf(forming) : null);
-  const step = $derived(forming && change === null ? stepOfForming(forming.stage) : null);
   /** Operators with Charon meet the others only in the key ceremony, through a relay. */
   const needsObol = $derived(
     forming?.stage === "gathering" && reach?.needs_relay === true && forming.seats.some((seat) => seat.named),
@@ -73,15 +69,15 @@
     </Button>
     <Button
       onclick={() => {
-        app.router.go({ name: "plan" });
+        app.router.go({ name: "start", question: "what" });
       }}
     >
       {t("clusters.start")}
     </Button>
   </div>
 {:else}
-  {#if step !== null}<StepRow current={step} deposits={splitOf(forming.plan).length === 0} />{/if}
   <Head
+    answers
     title={forming.plan.name === "" ? t("forming.title") : forming.plan.name}
     sentence={change !== null && forming.stage === "formed" ? t("keyChange.formed") : stageSentence(forming)}
   />
@@ -124,6 +120,8 @@
     {#if forming.stage !== "formed"}
       <div>
         <Button
+          kind="quiet"
+          small
           onclick={() => {
             leaving = true;
           }}

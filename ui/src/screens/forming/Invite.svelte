@@ -51,9 +51,9 @@
 </script>
 
 <Dialog title={t("invite.title", { seat: number })} {onclose}>
-  <div class="stack gap-4">
+  <div class="stack">
     <p>{t("seats.linkText", { left: howLong(Math.max(0, (seat.expires_ms ?? 0) - app.clock.now())) })}</p>
-    <p class="message">{message}</p>
+    {#if seat.code !== null}<QrCode code={seat.code} label={t("seats.codeLabel", { seat: number })} />{/if}
     <div class="buttons gap-2">
       <Button kind="first" onclick={() => void copy(message, t("seats.messageCopied"))}>
         {t("seats.copyMessage")}
@@ -67,8 +67,8 @@
     </div>
     <p role="status">{result}</p>
     <ErrorCard error={model.error} />
-    {#if seat.code !== null}<QrCode code={seat.code} label={t("seats.codeLabel", { seat: number })} />{/if}
     <Disclosure title={t("invite.more")}>
+      <p class="message">{message}</p>
       <p>{t("invite.renewText")}</p>
       <div>
         <Button disabled={model.busy} onclick={() => void model.act("reopen_seat", { seat: seat.number })}>

@@ -13,7 +13,7 @@
   import { useApp } from "../../model/app.svelte";
   import { isChange, isNewcomer } from "../../model/key-shares";
   import { Query } from "../../model/query.svelte";
-  import StepRow from "../cluster/StepRow.svelte";
+  import { screenAfter } from "../setup/path";
   import Busy from "./Busy.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { OwnSeatInput } from "./own-seat.svelte";
@@ -78,14 +78,14 @@
   }
 
   async function take(): Promise<void> {
+    await own.keepName();
     if (!(await model.act("take_seat", { link: invite?.link ?? text.trim(), seat: own.seat }))) return;
     own.forget();
     app.invitation = "";
-    app.router.go({ name: "forming" });
+    app.router.go(isNew ? screenAfter("plan", app) : { name: "forming" });
   }
 </script>
 
-{#if model.unfinished === null && changed === null}<StepRow current="invite" />{/if}
 <Head
   title={request === undefined ? t("join.title") : t("keyChange.title")}
   sentence={changed === null ? t("requirements.all") : t("changeKeys.more")}
@@ -104,6 +104,7 @@
       <ErrorCard error={sent.error ?? preview.error} />
       {#if invite !== null}
         <Card
+          quiet
           title={isNew
             ? t("join.preview", { organizer, name: invite.plan.name })
             : t("verdict.change", { name: organizer })}
@@ -141,14 +142,14 @@
           statement={t(request === undefined ? "join.statement" : "join.talked", { organizer })}
           missing={own.missing}
           next={t(isNew ? "join.next" : "changeKeys.words", { organizer })}
-          busy={model.busy}
+          busy={model.busy || own.busy}
           error={model.error}
           act={isNew ? t("join.take") : t("join.takePart")}
           onact={() => void take()}
         >
           <OwnSeat {own} />
-          {#if isNew}<p class="small muted">{own.announcement}</p>{/if}
         </ConfirmForm>
+        {#if isNew}<p class="small muted">{own.announcement}</p>{/if}
       {/if}
     </div>
   </div>

@@ -1,21 +1,23 @@
 <script lang="ts">
-  import { LIDO } from "$api";
+  import { LIDO, MAX_PRACTICE_OPERATORS } from "$api";
+  import { tick } from "svelte";
 
-  import Card from "../../components/Card.svelte";
+  import Button from "../../components/Button.svelte";
+  import Disclosure from "../../components/Disclosure.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Form from "../../components/Form.svelte";
   import Head from "../../components/Head.svelte";
   import Segmented from "../../components/Segmented.svelte";
-  import SubmitButton from "../../components/SubmitButton.svelte";
   import TextField from "../../components/TextField.svelte";
   import { textIn } from "../../lib/input";
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { stakesIn } from "../../model/currency";
   import { keepDraft } from "../../model/draft.svelte";
-  import StepRow from "../cluster/StepRow.svelte";
   import Controller from "../controller/Controller.svelte";
   import RealMoney from "../RealMoney.svelte";
+  import { screenAfter } from "../setup/path";
+  import Question from "../setup/Question.svelte";
   import Busy from "./Busy.svelte";
   import NetworkChoice from "./NetworkChoice.svelte";
   import OwnSeat from "./OwnSeat.svelte";
@@ -23,7 +25,7 @@
   import { addressIn, isSameAddress, lidoOf, needed, type Existing } from "./plan";
   import Requirements from "./Requirements.svelte";
 
-  /** Form in which the organizer plans a cluster. */
+  /** Form in which the organizer plans a cluster, one question at a time. */
   let { existing = null }: { existing?: Existing | null } = $props();
   const app = useApp();
   const model = app.newCluster.open();
@@ -32,8 +34,13 @@
   const followed = $derived(
     [app.node.view?.network?.name].find((known) => known !== undefined && own.canPlan(known)) ?? null,
   );
-  const SIZES = ["3", "4", "5", "6", "7", "10"] as const;
+  const isPractice = $derived(app.node.view?.node.practice === true);
+  const sizes = $derived([3, 4, 5, 6, 7, 10].filter((one) => !isPractice || one <= MAX_PRACTICE_OPERATORS).map(String));
+  const id = $props.id();
+  const PAGES = ["you", "cluster", "money"] as const;
+  type Page = (typeof PAGES)[number];
 
+  let reached = $state<string>("you");
   let name = $state("");
   let chosen = $state<string | null>(null);
   let size = $state<string>("4");
@@ -45,13 +52,24 @@
   const forget = keepDraft(
     app,
     "plan",
-    () => ({ name, chosen, size, validators, kind, withdrawal, fees, source }),
+    () => ({ reached, name, chosen, size, validators, kind, withdrawal, fees, source }),
     (draft) => {
-      ({ name, chosen, size, validators, kind, withdrawal, fees, source } = draft);
+      ({ reached, name, chosen, size, validators, kind, withdrawal, fees, source } = draft);
     },
   );
 
-  const network = $derived((existing === null ? chosen : null) ?? followed ?? "hoodi");
+  const page = $derived(PAGES.find((known) => known === reached) ?? "you");
+  $effect(() => {
+    model.asksName = page === "you";
+    return () => (model.asksName = false);
+  });
+  // A draft hides none of its choices.
+  // svelte-ignore state_referenced_locally
+  let showsValidators = $state(validators !== "1" || kind !== "plain");
+  // svelte-ignore state_referenced_locally
+  let showsFees = $state(fees !== "");
+
+  const network = $derived(isPractice ? "practice" : ((existing === null ? chosen : null) ?? followed ?? "hoodi"));
   const split = $derived(existing?.split ?? null);
   const lidoHere = $derived(LIDO.find((one) => one.network === network));
   const sources = $derived(
@@ -71,17 +89,19 @@
   const address = $derived(fixed ?? addressIn(withdrawal));
   /** Whether one of the operators deposits to the address. */
   const deposits = $derived(split === null && lido === undefined);
-  const missing = $derived(
-    name.trim() === ""
-      ? t("plan.needsName")
-      : many < 1
-        ? t("plan.needsValidators")
-        : address === null
-          ? t("plan.needsWithdrawal")
-          : existing !== null && !isSameAddress(address, existing.address)
-            ? t("plan.otherAddress")
-            : own.missing,
-  );
+  /** Missing input, up to the current question. */
+  const missing = $derived.by(() => {
+    if (page === "you" || own.missing !== null) return own.missing;
+    if (name.trim() === "") return t("plan.needsName");
+    if (many < 1) return t("plan.needsValidators");
+    if (page === "cluster") return null;
+    if (address === null) return t("plan.needsWithdrawal");
+    return existing !== null && !isSameAddress(address, existing.address) ? t("plan.otherAddress") : null;
+  });
+  const sentence = $derived.by(() => {
+    if (existing !== null) return split === null ? t("existing.consolidate.plan") : count("split.planned", many);
+    return page === "cluster" ? t("requirements.all") : undefined;
+  });
 
   /** Field that a refusal of the node names. */
   const refused = $derived(
@@ -89,6 +109,26 @@
       (label) => model.error?.remedy.toLowerCase().includes(t(label).toLowerCase()),
     ),
   );
+
+  async function turnTo(other: Page): Promise<void> {
+    reached = other;
+    await tick();
+    document.querySelector("h1")?.focus();
+  }
+
+  async function next(): Promise<void> {
+    if (page === "money") return plan();
+    model.error = null;
+    if (page === "you") await own.keepName();
+    return turnTo(page === "you" ? "cluster" : "money");
+  }
+
+  /** Shows the field that the node has refused. */
+  function showRefused(): void {
+    if (refused === "forming.feeRecipient") showsFees = true;
+    if (refused === "plan.validators") showsValidators = true;
+    if (refused?.startsWith("plan.")) void turnTo("cluster");
+  }
 
   async function plan(): Promise<void> {
     const done = await model.act("plan_cluster", {
@@ -103,7 +143,10 @@
       ...(split === null ? {} : { split }),
       seat: own.seat,
     });
-    if (!done) return;
+    if (!done) {
+      showRefused();
+      return;
+    }
     const { route } = app.router;
     if (route.name === "existing" && route.way === "consolidate") {
       await app.backend.call("plan_consolidation", { validator: route.validator }).catch(() => {
@@ -112,145 +155,138 @@
     }
     forget();
     own.forget();
-    app.router.go({ name: "forming" });
+    app.router.go(screenAfter("plan", app));
   }
 </script>
 
-{#if model.unfinished === null}<StepRow current="plan" deposits={split === null} />{/if}
-<Head
-  title={t("plan.title")}
-  sentence={existing === null
-    ? t("requirements.all")
-    : split === null
-      ? t("existing.consolidate.plan")
-      : count("split.planned", many)}
-/>
 {#if model.unfinished !== null}
+  <Head title={t("plan.title")} />
   <Busy name={model.unfinished.plan.name} />
 {:else}
-  <Form>
-    <Requirements {network} />
-    <div class="columns">
-      <Card title={t("plan.what")}>
-        <div class="stack">
-          <TextField label={t("plan.name")} hint={t("plan.nameHint")} bind:value={name} />
-          {@render problem("plan.name")}
-          {#if existing === null}<NetworkChoice
-              {network}
-              {followed}
-              onchange={(value) => {
-                chosen = value;
-              }}
-            />{/if}
-          {@render problem("plan.network")}
-          <RealMoney test={network !== "mainnet" && network !== "gnosis"} />
+  <Question title={t(`plan.ask.${page}`)} {sentence}>
+    <Form>
+      {#if page === "you"}
+        <OwnSeat {own} />
+        <p class="small muted">{own.announcement}</p>
+      {:else if page === "cluster"}
+        <TextField required label={t("plan.name")} hint={t("plan.nameHint")} bind:value={name} />
+        {@render problem("plan.name")}
+        {#if existing === null && !isPractice}<NetworkChoice
+            {network}
+            {followed}
+            onchange={(value) => {
+              chosen = value;
+            }}
+          />{/if}
+        {@render problem("plan.network")}
+        <RealMoney test={network !== "mainnet" && network !== "gnosis"} />
+        <div class="field">
+          <span class="label">{t("plan.operators")}</span>
+          <Segmented
+            legend={t("plan.operators")}
+            options={sizes.map((value) => ({ value, label: value }))}
+            value={size}
+            onchange={(value) => {
+              size = value;
+            }}
+          />
+          <p class="small muted">
+            {t("plan.needed", {
+              needed: threshold,
+              operators,
+              away: count("forming.mayBeOffline", operators - threshold),
+            })}
+            {#if operators === 3}{t("plan.three")}{/if}
+          </p>
+        </div>
+        <Requirements {network} />
+        {#if split === null}<Disclosure
+            title={t("plan.moreValidators", { validators: count("validators", many) })}
+            bind:open={showsValidators}
+          >
+            <TextField label={t("plan.validators")} hint={t("plan.validatorsHint")} bind:value={validators} />
+            {#if existing === null && lido === undefined}
+              <div class="field">
+                <span class="label">{t("plan.kind")}</span>
+                <Segmented
+                  legend={t("plan.kind")}
+                  options={[
+                    { value: "plain", label: stakes.least },
+                    { value: "compounding", label: t("plan.compounds", stakes) },
+                  ]}
+                  value={kind}
+                  onchange={(value) => {
+                    kind = value;
+                  }}
+                />
+              </div>
+            {/if}
+          </Disclosure>{/if}
+        {@render problem("plan.validators")}
+      {:else}
+        {#if existing === null && !isPractice}
           <div class="field">
-            <span class="label">{t("plan.operators")}</span>
+            <span class="label">{t("plan.source")}</span>
             <Segmented
-              legend={t("plan.operators")}
-              options={SIZES.map((value) => ({ value, label: value }))}
-              value={size}
+              legend={t("plan.source")}
+              options={sources.map((value) => ({ value, label: t(`plan.source.${value}`) }))}
+              value={brings}
               onchange={(value) => {
-                size = value;
+                source = value;
               }}
             />
-            <p class="small muted">
-              {t("plan.needed", {
-                needed: threshold,
-                operators,
-                away: count("forming.mayBeOffline", operators - threshold),
-              })}
-              {#if operators === 3}{t("plan.three")}{/if}
-            </p>
+            <p class="small">{t(`plan.takes.${brings}`)}</p>
           </div>
-          {#if split === null}<TextField
-              label={t("plan.validators")}
-              hint={t("plan.validatorsHint")}
-              bind:value={validators}
-            />{/if}
-          {@render problem("plan.validators")}
-          {#if existing === null && lido === undefined}
-            <div class="field">
-              <span class="label">{t("plan.kind")}</span>
-              <Segmented
-                legend={t("plan.kind")}
-                options={[
-                  { value: "plain", label: stakes.least },
-                  { value: "compounding", label: t("plan.compounds", stakes) },
-                ]}
-                value={kind}
-                onchange={(value) => {
-                  kind = value;
-                }}
-              />
-            </div>
-          {/if}
-        </div>
-      </Card>
-      <Card title={t("plan.money")}>
-        <div class="stack">
-          {#if existing === null}
-            <div class="field">
-              <span class="label">{t("plan.source")}</span>
-              <Segmented
-                legend={t("plan.source")}
-                options={sources.map((value) => ({ value, label: t(`plan.source.${value}`) }))}
-                value={brings}
-                onchange={(value) => {
-                  source = value;
-                }}
-              />
-              <p class="small">{t(`plan.takes.${brings}`)}</p>
-            </div>
-          {/if}
-          {#if fixed === null}
-            <TextField mono label={t("forming.withdrawal")} hint={t("plan.withdrawalHint")} bind:value={withdrawal} />
-          {:else}
-            <p><span class="label">{t("forming.withdrawal")}</span><br /><span class="number">{address}</span></p>
-          {/if}
-          {@render problem("forming.withdrawal")}
-          {#if lido === undefined}
+        {/if}
+        {#if fixed === null}
+          <TextField
+            mono
+            required
+            label={t("forming.withdrawal")}
+            hint={isPractice ? t("plan.practiceWallet") : t("plan.withdrawalHint")}
+            bind:value={withdrawal}
+          />
+        {:else}
+          <p><span class="label">{t("forming.withdrawal")}</span><br /><span class="number">{address}</span></p>
+        {/if}
+        {@render problem("forming.withdrawal")}
+        {#if deposits}<p class="small muted">{t("plan.moneyText")}</p>{/if}
+        {#if lido === undefined}
+          <Disclosure title={t("plan.otherFees")} bind:open={showsFees}>
             <TextField mono label={t("forming.feeRecipient")} hint={t("plan.feesHint")} bind:value={fees} />
-          {:else}
-            <p>
-              <span class="label">{t("forming.feeRecipient")}</span><br /><span class="number">
-                {lido.feeRecipient}
-              </span>
-            </p>
-            <p class="small muted">{t("lido.plan")}</p>
-          {/if}
-          {@render problem("forming.feeRecipient")}
-          {#if deposits}<p class="small muted">{t("plan.moneyText")}</p>{/if}
-          <!-- Last, so that its reply moves no field while the organizer types. -->
-          {#if address !== null}<Controller
-              {address}
-              {network}
-              wantsSafe={existing === null && brings === "safe"}
-            />{/if}
-        </div>
-      </Card>
-      <Card title={t("plan.you")}>
-        <div class="stack">
-          <OwnSeat {own} />
-          <p class="muted">{own.announcement}</p>
-        </div>
-      </Card>
-    </div>
-    <div class="stack gap-2 sticks">
+          </Disclosure>
+        {:else}
+          <p>
+            <span class="label">{t("forming.feeRecipient")}</span><br /><span class="number">
+              {lido.feeRecipient}
+            </span>
+          </p>
+          <p class="small muted">{t("lido.plan")}</p>
+        {/if}
+        {@render problem("forming.feeRecipient")}
+        <!-- Last, so that its reply moves no field while the organizer types. -->
+        {#if address !== null}<Controller {address} {network} wantsSafe={existing === null && brings === "safe"} />{/if}
+      {/if}
       {@render problem(undefined)}
-      <SubmitButton
-        kind="first"
-        announced
-        busy={model.busy}
-        {missing}
-        next={t("plan.next")}
-        working={t("form.openingKeyShares")}
-        onclick={() => void plan()}
-      >
-        {t("plan.make")}
-      </SubmitButton>
-    </div>
-  </Form>
+      <div class="row sticks">
+        <Button
+          submits
+          kind="first"
+          disabled={model.busy || own.busy || missing !== null}
+          describedby={id}
+          onclick={() => void next()}
+        >
+          {page === "money" ? t("plan.make") : t("setup.next")}
+        </Button>
+        {#if page !== "you"}
+          <Button kind="quiet" onclick={() => void turnTo(page === "money" ? "cluster" : "you")}>
+            {t("setup.back")}
+          </Button>
+        {/if}
+        <p {id} class="small muted line" role="status">{missing ?? (page === "money" ? t("plan.next") : "")}</p>
+      </div>
+    </Form>
+  </Question>
 {/if}
 
 {#snippet problem(at: typeof refused)}
@@ -270,6 +306,9 @@
     display: grid;
     gap: var(--space-1);
     justify-items: start;
+  }
+  .line {
+    flex: 1 1 14rem;
   }
   .label {
     font-weight: 600;

@@ -12,7 +12,8 @@
 
 <style>
   svg {
-    width: min(22rem, 100%);
+    width: min(22rem, 100%, 50vh);
+    margin-inline: auto;
     border-radius: var(--radius-input);
   }
 </style>

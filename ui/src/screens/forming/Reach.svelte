@@ -19,6 +19,7 @@
   const isStuck = $derived(reach.way === "none" || reach.needs_relay || mayLeaveHome);
   const mayStayAtHome = $derived(reach.way === "none" || reach.way === "untested");
   const hasNoInvitation = $derived(isOrganizer(forming) && (reach.way === "none" || reach.way === "checking"));
+  const leads = $derived(forming.stage === "inviting" && forming.seats.every(({ link }) => link === null));
   let relay = $state("");
 
   function choose(choice: Partial<SetReachRequest>): void {
@@ -26,9 +27,11 @@
   }
 </script>
 
-<Card>
+{#if isStuck}<Card quiet={!leads}>{@render ways()}</Card>{:else}{@render ways()}{/if}
+
+{#snippet ways()}
   <div class="stack">
-    <p role="status"><strong>{reach.found}</strong></p>
+    <p role="status" class={isStuck ? "lead" : "muted"}>{reach.found}</p>
     {#if reach.remedy !== null}<p>{reach.remedy}</p>{/if}
     {#if hasNoInvitation}<p>{t("reach.noInvitation")}</p>{/if}
     {#if reach.needs_relay}<p>{t("reach.question")}</p>{/if}
@@ -37,7 +40,7 @@
       <div class="buttons">
         {#if reach.needs_relay}
           <Button
-            kind="first"
+            kind={leads ? "first" : "plain"}
             disabled={model.busy}
             onclick={() => {
               choose({ obol_relays: true });
@@ -75,7 +78,7 @@
       </Disclosure>
     {/if}
   </div>
-</Card>
+{/snippet}
 
 <style>
   p {

@@ -4,10 +4,12 @@
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { clientsOf, isOnTheWay } from "../../model/clients";
+  import ComputerProblems from "../setup/ComputerProblems.svelte";
+  import { isAhead } from "../setup/path";
 
   /** Requirements that this computer does not meet for a cluster of a network, shown before anyone takes a seat. */
   let { network, isSplit = false }: { network?: string; isSplit?: boolean } = $props();
-  const { node } = useApp();
+  const { node, newCluster } = useApp();
   const view = $derived(node.stale ? null : node.view);
   const followed = $derived(view?.network?.name);
   const isOther = $derived(followed !== undefined && network !== undefined && followed !== network);
@@ -16,23 +18,19 @@
     if (view === null || view.beacons.some(({ state }) => state === "ready")) return null;
     if (isSplit) return t("requirements.split");
     const isComing = isOnTheWay(clientsOf(view)) || view.beacons.some(({ state }) => state === "syncing");
-    return isComing ? t("requirements.beaconSyncing") : t("requirements.noBeacon");
+    return isComing || isAhead("clients", view) ? null : t("requirements.noBeacon");
   });
-  const sleep = $derived(
-    view?.checks.find(({ measured, grade }) => measured.check === "sleep" && (grade === "amber" || grade === "red")),
-  );
+  $effect(() => {
+    newCluster.previewedNetwork = network ?? null;
+  });
 </script>
 
-{#if beacon !== null || sleep !== undefined}
+{#if beacon !== null}
   <Notice tone="warning" announced={isOther}>
-    {#if beacon !== null}<p>
-        {beacon} <a href={href({ name: "setup", step: "beacon" })}>{t("requirements.setUp")}</a>
-      </p>{/if}
-    {#if sleep !== undefined}<p>
-        {sleep.found} <a href={href({ name: "setup", step: "checks" })}>{t("requirements.checks")}</a>
-      </p>{/if}
+    <p>{beacon} <a href={href({ name: "setup", step: "clients" })}>{t("requirements.setUp")}</a></p>
   </Notice>
 {/if}
+{#if !isAhead("boot", view) && view?.node.practice !== true}<ComputerProblems />{/if}
 
 <style>
   p {

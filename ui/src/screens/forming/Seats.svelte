@@ -24,6 +24,7 @@
   // The request contains the invitation, which needs a way to this node.
   const isUnsent = $derived(isOrganizer(forming) && ["none", "checking"].includes(reachOf(forming)?.way ?? ""));
   const asked = $derived(isUnsent ? t("seats.notAsked") : t("seats.asked"));
+  const nextFree = $derived(forming.seats.find((seat) => seat.link !== null && !stays(seat)));
   let inviting = $state<number | null>(null);
   let naming = $state<number | null>(null);
   let freeing = $state<number | null>(null);
@@ -60,7 +61,7 @@
   }
 </script>
 
-<Card title={t("seats.title")}>
+<Card quiet={forming.stage !== "inviting" || isUnsent} title={t("seats.title")}>
   <ul class="stack">
     {#each forming.seats.toSorted((one, other) => numberOf(one) - numberOf(other)) as seat (seat.number)}
       {@const name =
@@ -93,7 +94,7 @@
               </Button>
             {:else if seat.link !== null}
               <Button
-                kind="first"
+                kind={seat === nextFree ? "first" : "plain"}
                 small
                 label={t("invite.openOf", { seat: numberOf(seat) })}
                 onclick={() => {

@@ -8,7 +8,7 @@ import type { Route } from "../../lib/router";
 export function fixFor(measured: Measured): { label: string; route: Route } | null {
   switch (measured.check) {
     case "beacon_node":
-      return { label: t("checks.fixBeacon"), route: { name: "setup", step: "beacon" } };
+      return { label: t("checks.fixBeacon"), route: { name: "setup", step: "clients" } };
     case "reachability":
       return { label: t("checks.fixReach"), route: { name: "settings", tab: "node", part: "reach" } };
     case "reboot":

@@ -33,7 +33,7 @@
         <Button
           kind="first"
           onclick={() => {
-            app.router.go({ name: "setup", step: "beacon" });
+            app.router.go({ name: "setup", step: "clients" });
           }}
         >
           {t("imported.findBeacon")}

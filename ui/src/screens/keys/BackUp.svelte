@@ -10,6 +10,7 @@
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
+  import { passphraseProblem } from "./passphrase";
 
   let {
     cluster,
@@ -28,7 +29,6 @@
     /** Opens the test of the new backup; `null` once it was tested. */
     ontest: (() => void) | null;
   } = $props();
-  const SHORTEST = 12;
   const app = useApp();
   const made = new Query(app.backend, "back_up");
   const madeKey = new Query(app.backend, "ssv_operator");
@@ -40,9 +40,7 @@
     // After a backup nothing is missing. The next one needs a new passphrase.
     if (query.answer.kind === "done" && passphrase === "" && again === "") return "";
     if (path.trim() === "") return t("backup.needsPath");
-    if ([...passphrase].length < SHORTEST) return t("backup.needsWords");
-    if (passphrase !== again) return t("backup.needsSame");
-    return null;
+    return passphraseProblem(passphrase, again);
   });
 
   async function write(): Promise<void> {

@@ -11,7 +11,6 @@
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import { stepOfCluster } from "../../model/cluster-steps";
   import { custody, earlierIn, switchIn } from "../../model/key-shares";
   import { Query } from "../../model/query.svelte";
   import BackupAndTest from "./BackupAndTest.svelte";
@@ -88,7 +87,7 @@
   title={page === "keys" ? t("nav.keys") : t("keys.title")}
   sentence={page === "keys" ? sentence : t("keys.rule")}
 >
-  {#if shown !== null && !ofOperator && stepOfCluster(shown, (kept?.practised_ms ?? null) !== null) === "deposit"}
+  {#if shown?.stage === "queued" && shown.deposit.step.kind !== "complete" && !ofOperator && kept?.practised_ms}
     <Button
       kind="first"
       onclick={() => {

@@ -8,8 +8,7 @@
   import TextField from "../../components/TextField.svelte";
   import { textIn } from "../../lib/input";
   import { t } from "../../lib/messages";
-  import { useApp } from "../../model/app.svelte";
-  import type { ChannelsModel } from "../../model/channels.svelte";
+  import { NTFY_SERVER, type ChannelsModel } from "../../model/channels.svelte";
   import { channelWord } from "../../model/words";
 
   /** Form for a new notification channel. */
@@ -17,7 +16,7 @@
   const KINDS: ChannelKind[] = ["ntfy", "telegram", "email", "webhook"];
   const EMPTY = {
     url: "",
-    ntfy: "https://ntfy.sh",
+    ntfy: NTFY_SERVER,
     topic: "",
     ntfyToken: "",
     chat: "",
@@ -29,7 +28,6 @@
     from: "",
     to: "",
   };
-  const { unsaved } = useApp();
   const id = $props.id();
   let kind = $state<ChannelKind>("ntfy");
   let typed = $state({ ...EMPTY });
@@ -62,12 +60,9 @@
   const missing = $derived(Object.values(target).includes(""));
   const off = $derived(missing || model.doing !== null);
 
-  /** Returns whether the channel works. */
-  async function add(): Promise<boolean> {
+  async function add(): Promise<void> {
     if (await model.add(target, "warning")) typed = { ...EMPTY };
-    return model.error === null;
   }
-  $effect(() => unsaved.add(async () => missing || (await add())));
 </script>
 
 <Card title={t("addChannel.title")} opens={model.channels?.length === 0}>

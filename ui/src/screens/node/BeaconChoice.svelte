@@ -1,6 +1,4 @@
 <script lang="ts">
-  import { untrack } from "svelte";
-
   import type { FoundBeacon } from "$api";
 
   import Button from "../../components/Button.svelte";
@@ -19,10 +17,10 @@
   import SearchHome from "./SearchHome.svelte";
 
   /**
-   * Selection of beacon nodes: configured, found on this computer, or entered by address. `searches`: if none is configured,
-   * the search of this computer needs no button.
+   * Selection of beacon nodes: configured, found on this computer, or entered by address. `onsetup`: shows the offer
+   * of clients on the same screen.
    */
-  let { searches = false }: { searches?: boolean } = $props();
+  let { onsetup }: { onsetup?: () => void } = $props();
   const app = useApp();
   const settings = followSettings(app);
   const search = new Query(app.backend, "find_beacons");
@@ -54,11 +52,11 @@
     url = "";
     return true;
   }
-  $effect(() => app.unsaved.add(async () => url.trim() === "" || (await use(url.trim()))));
-  $effect(() => {
-    const hasNone = settings.reply !== null && chosen.length + given.length === 0;
-    if (searches && hasNone && stage === undefined && untrack(() => search.answer.kind === "idle")) look([]);
-  });
+
+  /** Adds the address that is typed. Returns `false` if the node refuses it. */
+  export async function saveTyped(): Promise<boolean> {
+    return url.trim() === "" || (await use(url.trim()));
+  }
 
   /** The latest move. A click while it is saved applies to its result. */
   let moving: Promise<unknown> = Promise.resolve();
@@ -89,9 +87,10 @@
         <div class="row">
           <p>{t("beaconChoice.none")}</p>
           <Button
-            kind={isFound ? "plain" : "first"}
+            kind={isFound || onsetup ? "plain" : "first"}
             onclick={() => {
-              app.router.go(CLIENTS_TAB);
+              if (onsetup) onsetup();
+              else app.router.go(CLIENTS_TAB);
             }}
           >
             {t("ownClients.setUp")}
@@ -160,7 +159,7 @@
               {:else if url.trim() === ""}
                 <Button
                   small
-                  kind="first"
+                  kind={onsetup ? "plain" : "first"}
                   label={t("beaconChoice.useLabel", { url: one.url })}
                   disabled={settings.busy}
                   onclick={() => {

@@ -8,11 +8,10 @@
   import Switch from "../../components/Switch.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
-  import { modeWord } from "../../model/words";
   import KeepAwake from "./KeepAwake.svelte";
 
   /** Automatic start of the node, and sleep of its computer. */
-  const { backend, node } = useApp();
+  const { backend } = useApp();
   const { app } = backend;
   let service = $state<Service | null>(null);
   let atLogin = $state<boolean | null>(null);
@@ -54,7 +53,6 @@
 
 <Card title={t("running.title")}>
   <div class="stack gap-4">
-    <p class="lead">{t("running.now", { mode: modeWord(node.view?.node.mode ?? "unknown") })}</p>
     {#if app === null}
       <p class="muted">{t("running.noApp")}</p>
     {:else}

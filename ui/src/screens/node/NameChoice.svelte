@@ -28,13 +28,9 @@
   const changed = $derived(name.trim() !== kept);
   const fits = $derived(left >= 0);
 
-  async function save(): Promise<boolean> {
-    if (!changed) return true;
-    if (!fits || !(await settings.change({ nickname: name.trim() }))) return false;
-    typed = null;
-    return true;
+  async function save(): Promise<void> {
+    if (await settings.change({ nickname: name.trim() })) typed = null;
   }
-  $effect(() => app.unsaved.add(save));
 </script>
 
 <Card title={t("nameChoice.title")} value={kept}>

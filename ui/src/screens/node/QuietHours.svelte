@@ -3,12 +3,10 @@
   import Card from "../../components/Card.svelte";
   import Form from "../../components/Form.svelte";
   import { t } from "../../lib/messages";
-  import { useApp } from "../../model/app.svelte";
   import type { ChannelsModel } from "../../model/channels.svelte";
 
   /** Hours in which only critical alerts are sent. */
   let { model }: { model: ChannelsModel } = $props();
-  const { unsaved } = useApp();
   const id = $props.id();
   const DAY_BREAK = { from_minute: 22 * 60, to_minute: 7 * 60 };
   const quiet = $derived(model.settings?.quiet ?? null);
@@ -29,13 +27,9 @@
     const [hour, rest] = text.split(":").map(Number);
     return hour === undefined || rest === undefined || Number.isNaN(hour + rest) ? null : hour * 60 + rest;
   }
-  /** Returns whether the hours are set. */
-  async function set(): Promise<boolean> {
-    if (from === null || to === null || !(await model.setQuiet({ from_minute: from, to_minute: to }))) return false;
-    typed = null;
-    return true;
+  async function set(): Promise<void> {
+    if (from !== null && to !== null && (await model.setQuiet({ from_minute: from, to_minute: to }))) typed = null;
   }
-  $effect(() => unsaved.add(async () => typed === null || !differ || (await set())));
 </script>
 
 <Card title={t("quiet.title")} value={quiet === null ? t("settings.off") : t("settings.on")}>

@@ -1,152 +1,63 @@
 <script lang="ts">
-  import { tick } from "svelte";
-
-  import Button from "../../components/Button.svelte";
-  import Card from "../../components/Card.svelte";
   import Head from "../../components/Head.svelte";
+  import Skeleton from "../../components/Skeleton.svelte";
   import { t } from "../../lib/messages";
-  import { href } from "../../lib/router";
+  import type { Route } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import { STEPS, type Step } from "../../model/preferences.svelte";
-  import Beacons from "../health/Beacons.svelte";
-  import Checks from "../health/Checks.svelte";
-  import BeaconChoice from "../node/BeaconChoice.svelte";
-  import KeepRunning from "../node/KeepRunning.svelte";
-  import NameChoice from "../node/NameChoice.svelte";
-  import HowItWorks from "./HowItWorks.svelte";
-  import SetupStatus from "./SetupStatus.svelte";
-  import { conditions, stepAt, stepName, stepOf, stepPlace } from "./steps";
+  import { routeOfStep, setupOf } from "../../model/setup";
+  import Deposit from "../deposit/Deposit.svelte";
+  import BackupStep from "./BackupStep.svelte";
+  import BootStep from "./BootStep.svelte";
+  import ClientsStep from "./ClientsStep.svelte";
+  import Continue from "./Continue.svelte";
+  import NameStep from "./NameStep.svelte";
+  import { pageOf } from "./path";
+  import PhoneStep from "./PhoneStep.svelte";
 
-  let { step: asked }: { step: string } = $props();
-  const { node, preferences, router, unsaved } = useApp();
+  /** Page of a step. Any other address resumes the setup at the node's next step. */
+  let { step }: { step: string } = $props();
+  const { node, router, newCluster, waitingForDuty } = useApp();
+  const page = $derived(pageOf(step));
+  const setup = $derived(setupOf(node.view));
+  const cluster = $derived(node.cluster(setup?.cluster ?? ""));
 
-  // Without a step in the address, the setup resumes at the stored one.
-  const resumed = $derived(stepOf(asked) === null && preferences.setup !== "how");
-  const step = $derived(stepOf(asked) ?? preferences.setup);
-  $effect(() => {
-    if (preferences.setup !== step) preferences.setup = step;
+  const instead = $derived.by((): Route | null => {
+    if (step === "checks") return { name: "settings", tab: "node" };
+    if (node.view === null || node.view.node.state.kind === "starting" || newCluster.forming === undefined) return null;
+    if (page === "backup" || page === "deposit") return setup?.guided === true ? null : { name: "home" };
+    if (page !== null) return null;
+
+    const hasBegun = node.hasClusters || newCluster.unfinished !== null;
+    return hasBegun && setup?.next ? routeOfStep(setup.next, setup) : { name: "home" };
   });
-  const [before, after] = $derived([stepAt(step, -1), stepAt(step, 1)]);
-  const isReady = $derived(conditions(node.stale ? null : node.view).every(({ met }) => met));
-  const title = $derived(step === "done" && !isReady ? t("setup.almostDone") : stepName(step));
-  // The start at boot has a step of its own.
-  const checks = $derived((node.view?.checks ?? []).filter(({ measured }) => measured.check !== "reboot"));
-  const fails = $derived(step === "checks" && checks.some(({ grade }) => grade === "red"));
-
-  let saving = $state(false);
-  let content = $state<HTMLElement>();
-  async function next(to: Step): Promise<void> {
-    saving = true;
-    const saved = await unsaved.save();
-    saving = false;
-    if (saved) {
-      router.go({ name: "setup", step: to });
-      return;
-    }
-    // A form that could not be saved shows why, which may be far above this button.
-    await tick();
-    content?.querySelector("[role=alert], [aria-invalid=true]")?.scrollIntoView({ block: "center" });
-  }
+  $effect(() => {
+    if (instead !== null) router.replace(instead);
+  });
+  $effect(() => {
+    if (cluster?.stage === "queued") waitingForDuty.add(cluster.id);
+  });
 </script>
 
-<Head {title} sentence={stepPlace(step)} more={resumed ? t("setup.saved") : null} />
-<div class="sides">
-  <ol aria-label={t("setup.steps")}>
-    {#each STEPS as one, index (one)}
-      <li>
-        <a href={href({ name: "setup", step: one })} aria-current={one === step ? "step" : undefined}>
-          <span class="number" aria-hidden="true">{index + 1}</span>{stepName(one)}
-        </a>
-      </li>
-    {/each}
-  </ol>
-  <div class="stack gap-4" bind:this={content}>
-    {#if step === "how"}
-      <HowItWorks />
-    {:else if step === "running"}
-      <KeepRunning />
-    {:else if step === "name"}
-      <NameChoice />
-    {:else if step === "beacon"}
-      <p>{t("setup.beaconText")}</p>
-      <BeaconChoice searches />
-      {#if node.view !== null && node.view.beacons.length > 0}<Beacons
-          beacons={node.view.beacons}
-          stale={node.stale}
-          technical={preferences.technical}
-        />{/if}
-    {:else if step === "checks"}
-      <p>{t("setup.checksText")}</p>
-      <Checks {checks} stale={node.stale} />
-    {:else}
-      <Card><div class="stack"><SetupStatus /></div></Card>
-    {/if}
-    <div class="buttons sticks">
-      {#if before !== null}
-        <Button
-          onclick={() => {
-            router.go({ name: "setup", step: before });
-          }}
-        >
-          {t("setup.back")}
-        </Button>
-      {/if}
-      {#if after !== null}
-        <Button kind={fails ? "plain" : "first"} disabled={saving} onclick={() => void next(after)}>
-          {fails ? t("setup.nextAnyway") : t("setup.next")}
-        </Button>
-      {:else}
-        <Button
-          kind="first"
-          onclick={() => {
-            router.go({ name: "home" });
-          }}
-        >
-          {t("dialog.close")}
-        </Button>
-      {/if}
-    </div>
-  </div>
-</div>
+{#if page === "name"}
+  <NameStep />
+{:else if page === "clients"}
+  <ClientsStep />
+{:else if page === "boot"}
+  <BootStep />
+{:else if page === "phone"}
+  <PhoneStep />
+{:else if page === "backup" && cluster !== null}
+  {#key cluster.id}<BackupStep cluster={cluster.id} />{/key}
+{:else if page === "deposit" && cluster !== null}
+  {#key cluster.id}<Deposit {cluster} />{/key}
+  {#if cluster.deposit.step.kind === "complete"}<div><Continue step="deposit" /></div>{/if}
+{:else}
+  <Head title={t("setup.title")} sentence={page === null ? undefined : t("setup.needsCluster")} />
+  <Skeleton />
+{/if}
 
 <style>
-  .sides {
-    display: grid;
-    grid-template-columns: 12.5rem minmax(0, 1fr);
-    gap: var(--space-5);
-    align-items: start;
-  }
-  ol {
-    display: grid;
-    gap: 2px;
-  }
-  a {
-    display: flex;
-    align-items: center;
-    gap: var(--space-3);
-    min-height: 2.375rem;
-    padding: 0 var(--space-3);
-    border-radius: var(--radius-card);
-    color: var(--text-muted);
-    text-decoration: none;
-  }
-  a:hover {
-    background: var(--surface-2);
-    color: var(--text);
-  }
-  a[aria-current] {
-    background: var(--accent-soft);
-    color: var(--text);
-    font-weight: 600;
-    box-shadow: inset 0 0 0 1px var(--accent);
-  }
-  @media (max-width: 899px) {
-    .sides {
-      grid-template-columns: minmax(0, 1fr);
-    }
-    ol {
-      display: flex;
-      flex-wrap: wrap;
-    }
+  div {
+    margin-top: var(--space-4);
   }
 </style>

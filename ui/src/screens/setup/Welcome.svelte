@@ -1,129 +1,114 @@
 <script lang="ts">
-  import Compass from "@lucide/svelte/icons/compass";
-  import Handshake from "@lucide/svelte/icons/handshake";
-  import Import from "@lucide/svelte/icons/import";
-  import Mail from "@lucide/svelte/icons/mail";
-  import Users from "@lucide/svelte/icons/users";
-
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Head from "../../components/Head.svelte";
   import StartDemo from "../../components/StartDemo.svelte";
   import { t } from "../../lib/messages";
-  import { href } from "../../lib/router";
+  import { href, type Route } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import { setupOf } from "../../model/setup";
   import Banner from "../cluster/Banner.svelte";
-  import { setupLength } from "./steps";
+  import Homes from "./Homes.svelte";
+  import StepList from "./StepList.svelte";
 
-  /** First page of a node without a cluster: five ways to begin, and the setup of this computer. */
-  const { newCluster, router } = useApp();
+  /** Home of a node without a cluster: three ways to begin, or the steps of the cluster that it forms. */
+  const { newCluster, node, router } = useApp();
+  const id = $props.id();
+  const setup = $derived(setupOf(node.view));
+  const isPractice = $derived(node.view?.node.practice === true);
 </script>
 
-<Head title={t("welcome.title")} sentence={t("welcome.sentence")} />
-<Banner cluster={null}>
-  <!-- A node forms one cluster at a time. -->
-  {#if newCluster.unfinished === null}
-    <ul>
-      <li>
-        <Mail size={28} aria-hidden="true" />
-        <h2>{t("welcome.invited")}</h2>
-        <p>{t("welcome.invitedText")}</p>
-        <div>
-          <Button
-            kind="first"
-            onclick={() => {
-              router.go({ name: "join", link: null });
-            }}
-          >
-            {t("clusters.join")}
-          </Button>
-        </div>
-      </li>
-      <li>
-        <Users size={28} aria-hidden="true" />
-        <h2>{t("welcome.friends")}</h2>
-        <p>{t("welcome.friendsText")}</p>
-        <div>
-          <Button
-            onclick={() => {
-              router.go({ name: "plan" });
-            }}
-          >
-            {t("clusters.start")}
-          </Button>
-        </div>
-      </li>
-      <li>
-        <Import size={28} aria-hidden="true" />
-        <h2>{t("existing.title")}</h2>
-        <p>{t("welcome.existingText")}</p>
-        <div>
-          <Button
-            onclick={() => {
-              router.go({ name: "existing", validator: null, way: null });
-            }}
-          >
-            {t("welcome.existing")}
-          </Button>
-        </div>
-      </li>
-      <li>
-        <Handshake size={28} aria-hidden="true" />
-        <h2>{t("ssv.title")}</h2>
-        <p>{t("welcome.ssvText")}</p>
-        <div>
-          <Button
-            onclick={() => {
-              router.go({ name: "ssv", page: null });
-            }}
-          >
-            {t("welcome.ssv")}
-          </Button>
-        </div>
-      </li>
-      <li>
-        <Compass size={28} aria-hidden="true" />
-        <h2>{t("welcome.look")}</h2>
-        <StartDemo />
-      </li>
-    </ul>
-  {/if}
-  <Card title={t("welcome.computer")}>
-    {#snippet aside()}<Button
+{#if newCluster.unfinished !== null}
+  {@const { name } = newCluster.unfinished.plan}
+  <Head title={name === "" ? t("forming.title") : name} />
+  <Banner cluster={null}>
+    {#if setup !== null}<Card title={t("steps.label")}><StepList {setup} onlyDue /></Card>{/if}
+  </Banner>
+{:else}
+  <Banner cluster={null}>
+    <div class="welcome">
+      <div class="stack gap-4">
+        <Head title={t("welcome.title")} sentence={t("welcome.sentence")} />
+        <ul class="stack gap-4">
+          {#if isPractice}
+            {@render way("start", { name: "plan" })}
+          {:else}
+            {@render way("join", { name: "join", link: null })}
+            {@render way("start", { name: "start", question: "what" })}
+            <li><StartDemo /></li>
+          {/if}
+        </ul>
+        <p class="row other">
+          <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a>
+          {#if !isPractice}<a href={href({ name: "move-in" })}>{t("importCharon.title")}</a>{/if}
+        </p>
+      </div>
+      <Homes />
+    </div>
+  </Banner>
+{/if}
+
+{#snippet way(name: "join" | "start", to: Route)}
+  <li>
+    <div>
+      <Button
+        kind={isPractice ? "first" : "plain"}
+        describedby="{id}-{name}"
         onclick={() => {
-          router.go({ name: "setup", step: "welcome" });
+          router.go(to);
         }}
       >
-        {t("nav.setup")}
-      </Button>{/snippet}
-    <p>{t("welcome.computerText", { long: setupLength() })}</p>
-  </Card>
-  <p>
-    {t("welcome.other")}
-    <a href={href({ name: "definition" })}>{t("definition.title")}</a> ·
-    <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a> ·
-    <a href={href({ name: "move-in" })}>{t("importCharon.title")}</a> ·
-    <a href={href({ name: "ssv-operator" })}>{t("ssvSeat.title")}</a> ·
-    <a href={href({ name: "compared", cluster: null })}>{t("watch.title")}</a>
-  </p>
-</Banner>
+        {t(`welcome.way.${name}`)}
+      </Button>
+      <p id="{id}-{name}" class="muted">{t(`welcome.about.${name}`)}</p>
+    </div>
+  </li>
+{/snippet}
 
 <style>
-  ul {
+  .welcome {
     display: grid;
-    grid-template-columns: repeat(auto-fit, minmax(min(100%, 11.5rem), 1fr));
-    gap: var(--space-4);
+    grid-template-columns: minmax(0, 6fr) minmax(0, 5fr);
+    align-items: center;
+    gap: var(--space-7);
+    width: min(100%, 58rem);
+    min-height: 76vh;
+    margin-inline: auto;
   }
-  li {
+  .welcome :global(h1) {
+    font-size: calc(var(--size-6) * 1.25);
+  }
+  /* Each way is a large button with its text next to it. */
+  ul > li > :global(div) {
     display: grid;
-    grid-template-rows: auto auto 1fr;
-    gap: var(--space-2);
-    padding: var(--space-4);
-    border: 1px solid var(--border);
+    grid-template-columns: 8.5rem minmax(0, 1fr);
+    place-items: center start;
+    gap: 0 var(--space-4);
+  }
+  ul > li > :global(div > :first-child) {
+    width: 100%;
+    min-height: 3.5rem;
     border-radius: var(--radius-card);
-    background: var(--surface);
+    font: 500 var(--size-4) var(--font-head);
   }
-  li > :global(svg) {
-    color: var(--ember);
+  ul > li > :global(div > :not(:first-child)) {
+    grid-column: 2;
+    font-size: var(--size-2);
+  }
+  ul > li > :global(div > .quiet) {
+    padding: 0;
+  }
+  .other {
+    column-gap: var(--space-5);
+    padding-top: var(--space-4);
+    border-top: 1px solid var(--border);
+  }
+  .other a {
+    color: var(--text-muted);
+  }
+  @media (max-width: 699px) {
+    .welcome {
+      grid-template-columns: minmax(0, 1fr);
+    }
   }
 </style>

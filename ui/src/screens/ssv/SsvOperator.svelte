@@ -66,7 +66,7 @@
   {#each remaining as step (step)}<Notice tone="warning"><p>{step}</p></Notice>{/each}
   {#if operator === null}
     {#if app.node.view?.beacons.length === 0}
-      <p>{t("beacons.none")} <a href={href({ name: "setup", step: "beacon" })}>{t("checks.fixBeacon")}</a></p>
+      <p>{t("beacons.none")} <a href={href({ name: "setup", step: "clients" })}>{t("checks.fixBeacon")}</a></p>
     {/if}
     {#if settings.hasExecutionClient}<OperatorKey
         onsaved={(steps) => {

@@ -1,0 +1,81 @@
+<script lang="ts">
+  import type { UiError } from "$api";
+
+  import Button from "../../components/Button.svelte";
+  import Card from "../../components/Card.svelte";
+  import Copy from "../../components/Copy.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { ChannelsModel, NTFY_SERVER, randomTopic } from "../../model/channels.svelte";
+  import { channelWord } from "../../model/words";
+  import AddChannel from "../node/AddChannel.svelte";
+  import Continue from "./Continue.svelte";
+  import Later from "./Later.svelte";
+  import Question from "./Question.svelte";
+
+  /** The default is a random topic of ntfy, which needs no account. */
+  const app = useApp();
+  const model = new ChannelsModel(app.backend);
+  const topic = randomTopic();
+  let isOther = $state(false);
+  let undelivered = $state.raw<UiError | null>(null);
+  $effect(() => {
+    if (app.node.connected) void model.load();
+  });
+  const busy = $derived(model.doing !== null || model.channels === null);
+  const working = $derived(busy ? undefined : model.channels?.findLast(({ last }) => (last?.error ?? null) === null));
+
+  async function send(): Promise<void> {
+    undelivered = null;
+    const isAdded = await model.add({ kind: "ntfy", server: NTFY_SERVER, topic, token: null }, "warning");
+    const added = model.channels?.at(-1);
+    if (!isAdded || model.error === null || added === undefined) return;
+    // A channel that delivers nothing must not complete the step.
+    undelivered = model.error;
+    await model.remove(added.id);
+  }
+</script>
+
+<Question title={t("setup.phone")} sentence={t("setup.phoneText")}>
+  {#if working !== undefined && model.done !== "test"}
+    <p class="lead">{t("setup.phoneOn", { channel: channelWord(working.kind) })}</p>
+  {:else if isOther}
+    {#if working === undefined}<AddChannel {model} />{/if}
+  {:else}
+    <Card>
+      <div class="stack gap-2">
+        <p>{t("setup.subscribe")}</p>
+        <p class="topic"><span class="number">{topic}</span><Copy text={topic} what={t("addChannel.topic")} /></p>
+        <p class="small muted">{t("setup.ntfyLearns")}</p>
+      </div>
+    </Card>
+  {/if}
+  <ErrorCard error={model.error ?? (isOther ? null : undelivered)} />
+  <div class="buttons">
+    {#if working === undefined}
+      {#if !isOther}
+        <Button kind="first" disabled={busy} onclick={() => void send()}>{t("setup.sendTest")}</Button>
+        <Button kind="quiet" onclick={() => (isOther = true)}>{t("setup.otherChannel")}</Button>
+      {/if}
+      <Later step="phone" />
+    {:else if model.done === "test"}
+      {@const { id } = working}
+      <Continue step="phone" label={t("setup.arrived")} />
+      <Button kind="quiet" onclick={() => void model.remove(id)}>{t("setup.notArrived")}</Button>
+    {:else}
+      <Continue step="phone" />
+    {/if}
+  </div>
+  <p role="status">
+    {#if model.doing === "test"}{t("channels.testing")}
+    {:else if model.done === "test"}{t("channels.arrived")}
+    {:else if model.done === "remove" && undelivered === null}{t("setup.checkTopic")}{/if}
+  </p>
+</Question>
+
+<style>
+  .topic {
+    font-size: var(--size-5);
+  }
+</style>

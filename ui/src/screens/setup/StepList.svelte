@@ -1,0 +1,108 @@
+<script lang="ts">
+  import type { SetupStep, SetupStepKind, SetupView } from "$api";
+
+  import { names } from "../../lib/format";
+  import { t } from "../../lib/messages";
+  import { href } from "../../lib/router";
+  import { useApp } from "../../model/app.svelte";
+  import { routeOfStep } from "../../model/setup";
+  import ClientsProgress from "./ClientsProgress.svelte";
+  import { pageOf } from "./path";
+
+  /** The node's steps to the first duty. `onlyDue`: without early ones that are done. */
+  let {
+    setup,
+    current = setup.next,
+    onlyDue = false,
+  }: { setup: SetupView; current?: SetupStepKind | null; onlyDue?: boolean } = $props();
+  const { node, newCluster } = useApp();
+  /** Steps at the end that are always shown. */
+  const LAST = 4;
+  // A restored cluster may have its deposit already.
+  const isChainUnknown = $derived(node.cluster(setup.cluster ?? "")?.stage === "unknown");
+  const hasBegun = $derived(node.hasClusters || newCluster.unfinished !== null);
+
+  function canOpen({ kind, state }: SetupStep): boolean {
+    if (!hasBegun) return false;
+    return pageOf(kind) === null ? state !== "done" && state !== "later" : state !== "later" || setup.cluster !== null;
+  }
+</script>
+
+<ol aria-label={t("steps.label")}>
+  {#each setup.steps as step, index (step.kind)}
+    {@const { kind, state, title, waiting_for: awaited } = step}
+    {#if !onlyDue || state !== "done" || index >= setup.steps.length - LAST}
+      <li class={state} aria-current={kind === current ? "step" : undefined}>
+        <span class="mark" aria-hidden="true">{state === "done" ? "✓" : index + 1}</span>
+        <div>
+          {#if canOpen(step)}<a href={href(routeOfStep(kind, setup))}>{title}</a>{:else}{title}{/if}
+          {#if state === "done"}<span class="aside">{t("ceremony.done")}</span>{/if}
+          {#if state === "skipped"}<span class="small muted">{t("setup.skipped")}</span>{/if}
+          {#if kind === "deposit" && isChainUnknown}<p class="small muted">{t("setup.depositUnknown")}</p>
+          {:else if state === "running" && kind !== current}<p class="small muted">{t("setup.running")}</p>{/if}
+          {#if kind === "clients"}<ClientsProgress />{/if}
+          {#if awaited.length > 0 && !node.stale}
+            <p class="small muted">{t("setup.waitsFor", { names: names(awaited) })}</p>
+          {/if}
+        </div>
+      </li>
+    {/if}
+  {/each}
+</ol>
+
+<style>
+  li {
+    position: relative;
+    display: grid;
+    grid-template-columns: auto minmax(0, 1fr);
+    gap: var(--space-3);
+    padding-bottom: var(--space-4);
+    color: var(--text-muted);
+    overflow-wrap: anywhere;
+  }
+  li:not(:last-child)::before {
+    content: "";
+    position: absolute;
+    inset: 1.5rem auto 0 0.75rem;
+    border-inline-start: 1px solid var(--border);
+  }
+  a {
+    display: inline-block;
+    min-height: 1.5rem;
+    color: inherit;
+    text-decoration-color: var(--border-strong);
+  }
+  .done a:not(:hover) {
+    text-decoration: none;
+  }
+  .small {
+    font-weight: 400;
+  }
+  .mark {
+    display: grid;
+    place-items: center;
+    width: 1.5rem;
+    height: 1.5rem;
+    border: 1px solid var(--border-strong);
+    border-radius: 50%;
+    font-size: var(--size-1);
+    font-weight: 600;
+  }
+  .done .mark {
+    border-color: transparent;
+    background: var(--ok-soft);
+    color: var(--ok);
+  }
+  .skipped .mark {
+    border-style: dashed;
+  }
+  li[aria-current] {
+    color: var(--text);
+    font-weight: 600;
+  }
+  li[aria-current] .mark {
+    border-color: var(--accent);
+    background: var(--accent);
+    color: var(--on-accent);
+  }
+</style>

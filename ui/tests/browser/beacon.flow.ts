@@ -1,0 +1,81 @@
+import { describe, expect, test } from "vitest";
+
+import { BOOT, CLIENTS, isAt, press } from "./setup";
+import { eventually, within } from "./window";
+
+describe("the owner of a beacon node", () => {
+  test("finds a local beacon node, uses it and sees a good check", () =>
+    within({ scenario: "new", at: "/setup/clients" }, async (window) => {
+      const { page } = window;
+      await press(page, "Use another beacon node");
+      await page.waitForSelector("text=No beacon node is set.");
+      await page.click("text=Search this computer");
+      await page.getByRole("button", { name: "Use it: http://127.0.0.1:5052" }).click();
+      await page.waitForSelector("text=Saved.");
+      await page.waitForSelector("text=used first");
+      await page.getByLabel("Address of a beacon node").fill("127.0.0.1:5052");
+      await page.click("button:has-text('Add')");
+      await page.waitForSelector("[role=alert]:has-text('Your input was not accepted')");
+      await page.getByLabel("Address of a beacon node").fill("http://nas.local:5052");
+      await page.click("button:has-text('Test')");
+      await page.waitForSelector("text=hoodi · http://nas.local:5052 · 14 ms");
+      await page.click("button:has-text('Add')");
+      await page.getByRole("button", { name: "Move up http://nas.local:5052" }).click();
+      await page.waitForSelector("ol li:has-text('nas.local'):has-text('used first')");
+      await page.getByRole("button", { name: "Remove http://127.0.0.1:5052" }).click();
+      await page.waitForSelector("li:has-text('127.0.0.1:5052'):has-text('spare')", { state: "detached" });
+      await page.getByRole("button", { name: "Next", exact: true }).click();
+      await window.advance(1_000);
+      await page.goto(page.url().replace(/#.*/, "#/settings/checks"));
+      await page.waitForSelector("text=All checks passed.");
+    }));
+
+  test("sees why the setup does not continue with a wrong address", () =>
+    within({ scenario: "new", at: "/setup/clients" }, async ({ page }) => {
+      await press(page, "Use another beacon node");
+      await page.getByLabel("Address of a beacon node").fill("192.168.1.20");
+      await page.getByRole("button", { name: "Next", exact: true }).click();
+      const error = page.getByRole("alert").getByText("Your input was not accepted.");
+      await error.waitFor();
+      const isInView = (): Promise<boolean> =>
+        error.evaluate((text) => {
+          const { top, bottom } = text.getBoundingClientRect();
+          return top >= 0 && bottom <= innerHeight;
+        });
+      await eventually(async () => {
+        expect(await isInView()).toBe(true);
+      });
+    }));
+
+  test("finds a beacon node in the home network, and can cancel the search", () =>
+    within({ scenario: "new", at: "/setup/clients" }, async (window) => {
+      const { page } = window;
+      await press(page, "Use another beacon node");
+      await page.click("text=Set up the clients yourself");
+      await page.waitForSelector("text=a fast SSD with 2 TB");
+      expect(
+        await page.getByRole("button", { name: "Use it: http://192.168.1.20:5052" }).count(),
+        "no search starts by itself",
+      ).toBe(0);
+      await page.click("text=Search the home network");
+      await page.getByRole("button", { name: "Use it: http://192.168.1.20:5052" }).click();
+      await page.waitForSelector("text=used first");
+      expect(await page.locator("text=a fast SSD with 2 TB").count()).toBe(0);
+      await page.goto(page.url().replace("new", "slow"));
+      await page.click("text=Search the home network");
+      await page.click("button:has-text('Cancel')");
+      await page.waitForSelector("button:has-text('Search the home network')");
+    }));
+
+  test("stays at a step whose input cannot be saved", () =>
+    within({ scenario: "new", at: "/setup/clients" }, async ({ page }) => {
+      await press(page, "Use another beacon node");
+      await page.getByLabel("Address of a beacon node").fill("127.0.0.1:5052");
+      await page.getByRole("button", { name: "Next" }).click();
+      await page.waitForSelector("[role=alert]");
+      expect(await page.innerText("h1")).toBe(CLIENTS);
+      await page.getByLabel("Address of a beacon node").fill("http://127.0.0.1:5052");
+      await page.getByRole("button", { name: "Next" }).click();
+      await isAt(page, BOOT);
+    }));
+});

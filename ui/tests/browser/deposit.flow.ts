@@ -1,0 +1,120 @@
+import { describe, expect, test } from "vitest";
+
+import { within } from "./window";
+
+describe("the payer of a deposit", () => {
+  test("can deposit only after a backup test and address check", () =>
+    within({ scenario: "queued" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
+      await page.waitForSelector("text=You can deposit when the checklist is done.");
+      const mine = page.locator("button:has-text('Use the launchpad')");
+      expect(await mine.count(), "no backup was tested").toBe(0);
+      await page.click("a:has-text('Back up and test')");
+      await page.getByLabel("Save as", { exact: true }).fill("/media/stick/sam.hearthbackup");
+      await page.getByLabel("Passphrase", { exact: true }).first().fill("amber bridge");
+      await page.getByLabel("Repeat the passphrase").fill("amber bridge");
+      await page.click("text=Save backup");
+      await page.getByLabel("Backup file", { exact: true }).fill("/media/stick/sam.hearthbackup");
+      await page.getByLabel("Passphrase", { exact: true }).last().fill("amber bridge");
+      await page.click("button:has-text('Test backup')");
+      await page.waitForSelector("text=This backup can be restored");
+      await page.evaluate(() => {
+        history.back();
+      });
+      await page.waitForSelector("h1:has-text('Make the deposit')");
+      expect(await mine.count(), "an operator runs a program that cannot prove its key share").toBe(0);
+      await page.click("text=Tomás has the same hash");
+      await window.advance(1_000);
+      expect(await mine.count(), "that program reports no backup").toBe(0);
+      await page.click("text=Tomás has tested a backup");
+      await window.advance(1_000);
+      await mine.click();
+      const field = page.getByLabel("Withdrawal address");
+      await field.fill("0x5aaeb611111111111111111111111111111beaed");
+      await field.press("Enter");
+      await page.getByText("another address than the one that you pasted").waitFor();
+      expect(await page.innerText("body"), "the page does not show the answer").not.toMatch(/5aAeb605|\.json/);
+      await field.fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
+      await field.press("Enter");
+      await page.getByRole("button", { name: "Get the file" }).click();
+      await page.waitForSelector("text=Upload this one");
+      await page.getByRole("link", { name: "Open the launchpad" }).click();
+      await page.getByRole("button", { name: "Show file" }).click();
+      expect(page.context().pages().length, "the app opens the system's browser").toBe(1);
+      expect(await page.innerText("main")).toContain("hoodi.launchpad.ethereum.org");
+      expect(await page.innerText("main"), "the small one comes first").toContain("/deposit-data-1eth.json");
+      await page.getByRole("dialog").getByRole("button", { name: "I have sent it" }).click();
+      await page.getByText("Do not send it again.").waitFor();
+      expect(await page.locator("text=Upload this one").count()).toBe(0);
+      await page.keyboard.press("Escape");
+      await window.advance(1_000);
+      await page.getByText("Another one would pay twice.").waitFor();
+    }));
+
+  test("sees deposits of others and a wrong withdrawal address", () =>
+    within({ scenario: "deposit-announced" }, async (window) => {
+      const { page } = window;
+      await page.locator("main").getByText("Maya is making this deposit").waitFor();
+      expect(await page.locator("main button:has-text('Make the deposit')").count(), "one operator deposits").toBe(0);
+      await page.click("button:has-text('See the deposit')");
+      await page.getByRole("alert").getByText("Maya is making this deposit").waitFor();
+      await page.goto(page.url().replace("deposit-announced", "deposit-elsewhere"));
+      await page.getByRole("alert").getByText("to another address").waitFor();
+      expect(await page.innerText("main")).toContain("0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359");
+      expect(await page.locator("text=.json").count()).toBe(0);
+    }));
+
+  test("cannot deposit before every node follows the chain", () =>
+    within({ scenario: "deposit-too-early" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
+      await page.waitForSelector("text=2 nodes cannot perform duties yet");
+      await page.waitForSelector("p:has-text('Priya'):has-text('still catching up')");
+      await page.waitForSelector("p:has-text('Maya'):has-text('is offline')");
+      await page.waitForSelector("p:has-text('Tomás'):has-text('this is not known')");
+    }));
+
+  test("cannot deposit while the node does not see the deposits of others", () =>
+    within({ scenario: "queued" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
+      await page.waitForSelector("text=You can deposit when the checklist is done.");
+      await window.act("lose");
+      for (let beat = 0; beat < 16; beat += 1) await window.advance(1_000);
+      await page.waitForSelector("text=Hearth first checks whether there is already a deposit.");
+      expect(await page.getByText("Before anyone deposits").count()).toBe(0);
+    }));
+
+  test("types an amount with a decimal comma, and sees how it is read", () =>
+    within({ scenario: "queued", at: "/settings/privacy/obol-api" }, async ({ page }) => {
+      const api = page.getByRole("region", { name: "Obol's API" });
+      await api.getByRole("button", { name: "Turn on" }).click();
+      await api.getByText("On: https://api.obol.tech/v1").waitFor();
+      await page.evaluate(() => {
+        location.hash = "#/";
+      });
+      await page.getByRole("main").getByRole("link", { name: "Deposit", exact: true }).click();
+      const deposits = page.getByRole("region", { name: "Deposits of other amounts" });
+      const amount = deposits.getByLabel("Amount for each validator, in ETH");
+      await amount.fill("1.000,5");
+      await deposits.getByText("without separators for thousands").waitFor();
+      await amount.fill("1,5");
+      await deposits.getByText(/of 1.5 ETH, whose stake and rewards go to 0x/).waitFor();
+      await deposits.getByRole("button", { name: "Sign this amount" }).click();
+      await deposits.getByText("Signed 2 deposits.").waitFor();
+    }));
+
+  test("sees the place of a deposit in the queue", () =>
+    within({ scenario: "deposit-queued" }, async ({ page }) => {
+      await page.waitForSelector("text=Deposit seen, place 1,204 in the queue, active around 10 December.");
+    }));
+
+  test("cannot deposit twice", () =>
+    within({}, async (window) => {
+      const cluster = "0x5f3a9c1e77d04b62a8e1f0937c6d5b2e4a1908f7d3c2b6e5940a7f1d8c3e9b24";
+      await window.page.goto(window.page.url().replace(/#.*/, `#/clusters/${cluster}/deposit`));
+      await window.page.waitForSelector("h2:has-text('Do not deposit again')");
+      expect(await window.page.locator("text=.json").count()).toBe(0);
+    }));
+});

@@ -1,0 +1,273 @@
+import { describe, expect, test } from "vitest";
+
+import { planUpToMoney, press, skipComputer } from "./setup";
+import { within } from "./window";
+
+describe("an operator of a new cluster", () => {
+  test("plans a cluster, invites others and creates the cluster", () =>
+    within({ scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await press(page, "Start", /^A new validator/, /^Friends and I/);
+      await planUpToMoney(page, "Sunday hearth");
+      const make = page.locator("button:has-text('Create invitations')");
+      expect(await make.getAttribute("aria-disabled"), "the address is missing").toBe("true");
+      await page.getByLabel("Withdrawal address").fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
+      await make.click();
+      await skipComputer(page);
+      await page.waitForSelector("h1:has-text('Sunday hearth')");
+      await page.getByRole("button", { name: "Invite an operator to seat 2" }).click();
+      const invitation = page.getByRole("dialog");
+      const copied = (): Promise<string> => page.evaluate(() => navigator.clipboard.readText());
+      await invitation.getByRole("button", { name: "Copy link" }).click();
+      expect(await copied()).toMatch(/^hearth:\/\/join\/1\/seat2/);
+      await invitation.getByRole("button", { name: "Copy message" }).click();
+      expect(await copied()).toMatch(/Sunday hearth[\s\S]*hearth:\/\/join\/1\/seat2/);
+      await invitation.getByRole("img", { name: "QR code of the invitation to seat 2" }).waitFor();
+      await invitation.getByText("Other options").click();
+      await invitation.getByRole("button", { name: "New link" }).click();
+      await invitation.getByRole("button", { name: "Copy link" }).click();
+      expect(await copied()).toMatch(/^hearth:\/\/join\/1\/seat2v2/);
+      await page.keyboard.press("Escape");
+      await invitation.waitFor({ state: "detached" });
+      expect(await window.focused()).toBe("Invite an operator to seat 2");
+      for (let beat = 0; beat < 8; beat += 1) await window.advance(1_000);
+      await page.waitForSelector("h2:has-text('Compare the words')");
+      expect(await page.locator("ol[aria-label='Matching words'] li").count()).toBe(6);
+      await page.click("button:has-text('They match')");
+      for (let beat = 0; beat < 14; beat += 1) await window.advance(1_000);
+      await page.waitForSelector("h2:has-text('Waiting room')");
+      const begin = page.locator("button:has-text('Start the key ceremony')");
+      expect(await begin.getAttribute("aria-disabled"), "an operator is not ready").toBe("true");
+      await page.click("button:has-text('I am ready')");
+      await page.waitForSelector("text=Everyone is ready.");
+      await begin.click();
+      await page.waitForSelector("h2:has-text('Creating the keys')");
+      for (let beat = 0; beat < 9; beat += 1) await window.advance(1_000);
+      await page.waitForSelector("h2:has-text('The keys are made')");
+      await page.click("button:has-text('Continue')");
+      await page.waitForSelector("h1:has-text('Back up your key share')");
+    }));
+
+  test("opens a second cluster after forming or importing it, not the first", () =>
+    within({ scenario: "formed-second", at: "/forming" }, async ({ page }) => {
+      const open = page.getByRole("button", { name: "Open the cluster" });
+      const second = page.getByRole("heading", { level: 1, name: "Sunday Supper" });
+      await press(page, "Continue");
+      await second.waitFor();
+      await page.evaluate(() => {
+        location.hash = "#/move-in";
+      });
+      await page.getByLabel("Charon's folder", { exact: true }).fill("/home/sam/.charon");
+      await page.click("text=Charon and its validator client are stopped");
+      await page.click("button:has-text('Move to Hearth')");
+      await open.click();
+      await second.waitFor();
+    }));
+
+  test("sees a new cluster and backs it up without a beacon node", () =>
+    within({ scenario: "formed-blind", at: "/forming" }, async ({ page }) => {
+      await press(page, "Continue");
+      await page.getByRole("link", { name: "Finish later" }).click();
+      await page.getByText("Your node has no beacon node, so it performs no duties.").waitFor();
+      await page.getByRole("button", { name: "Back up", exact: true }).click();
+      await page.getByLabel("Save as", { exact: true }).waitFor();
+    }));
+
+  test("can join or plan the next cluster once the first has its keys", () =>
+    within({ scenario: "formed", at: "/forming" }, async ({ page }) => {
+      await page.waitForSelector("h2:has-text('The keys are made')");
+      for (const [at, part] of [
+        ["join", "Or an invitation file"],
+        ["plan", "What do your friends call you?"],
+        ["definition", "Create my node record"],
+      ] as const) {
+        await page.evaluate((to) => {
+          location.hash = `#/${to}`;
+        }, at);
+        await page.getByText(part, { exact: true }).waitFor();
+      }
+    }));
+
+  test("frees the seat of an operator only after confirming it", () =>
+    within({ scenario: "inviting", at: "/forming" }, async ({ page }) => {
+      const free = page.getByRole("button", { name: "Free this seat: Maya" });
+      const dialog = page.getByRole("dialog");
+      await free.click();
+      await dialog.getByText("Maya can return only with a new invitation.").waitFor();
+      await dialog.getByRole("button", { name: "Go back" }).click();
+      await free.click();
+      await dialog.getByRole("button", { name: "Free this seat" }).click();
+      await page.getByRole("button", { name: "Invite an operator to seat 2" }).waitFor();
+      expect(await dialog.count()).toBe(0);
+    }));
+
+  test("finds the input for an operator with Charon after closing the dialog", () =>
+    within({ scenario: "inviting", at: "/forming" }, async ({ page }) => {
+      const [name, version] = [page.getByLabel("Name of the operator"), page.getByLabel("1.10", { exact: true })];
+      const open = async (): Promise<void> => {
+        await page.click("button:has-text('Invite') >> nth=0");
+        await page.click("summary:has-text('Other options')");
+        await page.click("button:has-text('Add an operator who runs Charon')");
+      };
+      await open();
+      await name.fill("Tomás");
+      await version.check();
+      await page.keyboard.press("Escape");
+      await name.waitFor({ state: "detached" });
+      await open();
+      expect([await name.inputValue(), await version.isChecked()]).toEqual(["Tomás", true]);
+    }));
+
+  test("gets invitations once friends can reach the computer", () =>
+    within({ scenario: "unreachable", at: "/forming" }, async ({ page }) => {
+      await page.waitForSelector("text=Friends cannot reach you yet");
+      expect(await page.locator("button:has-text('Invite')").count()).toBe(0);
+      expect(await page.innerText("main")).toContain("cannot read their messages");
+      await page.click('button:has-text("Use Obol\'s relays")');
+      await page.waitForSelector("text=Friends can reach you through a relay");
+      expect(await page.locator("button:has-text('Invite')").count()).toBe(2);
+    }));
+
+  test("takes a seat from an invitation link and gives it up", () =>
+    within({ scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await page.goto(page.url().replace(/#.*/, `#/join/1/${"aB3_".repeat(100)}`));
+      await page.waitForSelector("h2:has-text('Sam invites you')");
+      expect(await page.innerText("main")).toContain("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
+      const take = page.locator("button:has-text('Take this seat')");
+      expect(await take.getAttribute("aria-disabled")).toBe("true");
+      await page.check("input[type=checkbox]");
+      await window.tabTo(/Take this seat/);
+      await page.keyboard.press("Enter");
+      await skipComputer(page);
+      await page.waitForSelector("h2:has-text('Seats')");
+      await page.click("button:has-text('Give up my seat')");
+      await page.click("dialog button:has-text('Give up the seat')");
+      await page.waitForSelector("h1:has-text('Welcome to Hearth')");
+    }));
+
+  test("sees a warning for a low threshold before taking a seat", () =>
+    within({ at: "/join" }, async (window) => {
+      const { page } = window;
+      const link = page.getByLabel("Link", { exact: true });
+      await link.fill("hearth://join/1/friends");
+      await page.waitForSelector("h2:has-text('Sam invites you')");
+      expect(await page.locator("[role=note]").count()).toBe(0);
+      await link.fill("hearth://join/1/weak");
+      await page.waitForSelector("[role=note]:has-text('A threshold of 2 among 4 operators')");
+    }));
+
+  test("cannot take a seat with an invalid invitation", () =>
+    within({ scenario: "empty", at: "/join" }, async (window) => {
+      const { page } = window;
+      const link = page.getByLabel("Link", { exact: true });
+      await link.fill("https://example.org");
+      await page.waitForSelector("text=This is not an invitation");
+      await link.fill("hearth://join/2/abc");
+      await page.waitForSelector("[role=alert]:has-text('not an invitation to a Hearth cluster')");
+      await link.fill("hearth://join/1/expired");
+      await page.waitForSelector("[role=alert]:has-text('has expired')");
+      expect(await page.locator("button:has-text('Take this seat')").count()).toBe(0);
+    }));
+
+  test("finds an invitation in a message, an address and a file", () =>
+    within({ scenario: "empty", at: "/join" }, async (window) => {
+      const { page } = window;
+      const link = page.getByLabel("Link", { exact: true });
+      for (const text of ["Come and sit with us: hearth://join/1/abcd see you", "https://hearth.example/join#1.abcd"]) {
+        await link.fill("");
+        await page.waitForSelector("button:has-text('Take this seat')", { state: "detached" });
+        await link.fill(text);
+        await page.waitForSelector("button:has-text('Take this seat')");
+      }
+      await link.fill("");
+      await page.getByLabel("Or an invitation file", { exact: true }).fill("/home/maya/seat-2.hearthinvite");
+      await page.waitForSelector("button:has-text('Take this seat')");
+    }));
+
+  test("sees an invitation that they open during a short restart of the node", () =>
+    within({ scenario: "empty", at: "/join" }, async (window) => {
+      const { page } = window;
+      const [link, take] = [
+        page.getByLabel("Link", { exact: true }),
+        page.locator("button:has-text('Take this seat')"),
+      ];
+      for (const [field, text] of [
+        [link, "hearth://join/1/abcd"],
+        [page.getByLabel("Or an invitation file", { exact: true }), "/home/maya/seat-2.hearthinvite"],
+      ] as const) {
+        await window.act("lose");
+        await field.fill(text);
+        await window.act("return");
+        await take.waitFor();
+        await link.fill("");
+        await take.waitFor({ state: "detached" });
+      }
+    }));
+
+  test("learns what the others see of the node, also if the invitation has started it", () =>
+    within({ scenario: "gone", at: "/join/1/friends" }, async (window) => {
+      await window.act("return");
+      await window.page.getByText("The other operators see the condition of your node").waitFor();
+      expect(await window.page.getByLabel("Your name", { exact: true }).inputValue()).toBe("Sam");
+    }));
+
+  test("joins a cluster that was planned elsewhere", () =>
+    within({ scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await press(page, "Start", /^A new validator/, /^A group with a plan/);
+      await page.click("button:has-text('Create my node record')");
+      await page.click("button:has-text('Copy the node record')");
+      expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(/^enr:-/);
+      const source = page.getByLabel("Cluster plan", { exact: true });
+      await source.fill("/home/maya/other/cluster-definition.json");
+      await page.click("button:has-text('Check the plan')");
+      await page.waitForSelector("[role=alert]:has-text('use the new plan')");
+      await source.fill("https://api.obol.tech/v1/definition/0x12");
+      await page.click("button:has-text('Check the plan')");
+      await page.waitForSelector("h2:has-text('Compare the words')");
+      const shown = await page.innerText("main");
+      expect(shown).toContain("signed this plan with a wallet");
+      expect(shown).toContain("There are twelve words because this plan was made elsewhere.");
+      expect(await page.locator("ol[aria-label='Matching words'] li").count()).toBe(12);
+      // Each withdrawal address, with the number of its validators.
+      expect(shown).toContain("There are 2 different withdrawal addresses.");
+      expect(await page.locator("li:has-text('0x52908400098527886E0F7030069857D2E4169EE7')").innerText()).toContain(
+        "1 validator",
+      );
+      await page.click("button:has-text('They match')");
+      await page.click("summary:has-text('Addresses of the others')");
+      await page.getByLabel("Address of operator 3", { exact: false }).fill("example.org:3610");
+      await page.click("button:has-text('Start the key ceremony')");
+      await page.waitForSelector("h2:has-text('Creating the keys')");
+      for (let beat = 0; beat < 9; beat += 1) await window.advance(1_000);
+      await page.waitForSelector("h2:has-text('The keys are made')");
+    }));
+
+  test("finds the addresses of the others again after a key ceremony failed", () =>
+    within({ scenario: "defining", at: "/forming" }, async ({ page }) => {
+      await page.getByLabel("Cluster plan", { exact: true }).fill("https://api.obol.tech/v1/definition/0x34");
+      await page.click("button:has-text('Check the plan')");
+      await page.click("button:has-text('They match')");
+      await page.click("summary:has-text('Addresses of the others')");
+      const address = page.getByLabel("Address of operator 4", { exact: false });
+      await address.fill("example.org:3610");
+      await page.click("button:has-text('Start the key ceremony')");
+      await page.click("button:has-text('Stop the key ceremony')");
+      await page.click("dialog button:has-text('Stop the key ceremony')");
+      await page.click("summary:has-text('Addresses of the others')");
+      expect(await address.inputValue()).toBe("example.org:3610");
+    }));
+
+  test("stops a key ceremony for all operators and tries again", () =>
+    within({ scenario: "ceremony", at: "/forming" }, async (window) => {
+      const { page } = window;
+      await page.click("button:has-text('Stop the key ceremony')");
+      await page.waitForSelector("dialog:has-text('It stops for all operators')");
+      await page.click("dialog button:has-text('Stop the key ceremony')");
+      await page.waitForSelector("[role=alert]:has-text('Nothing was lost')");
+      await page.click("button:has-text('Try again together')");
+      for (let beat = 0; beat < 8; beat += 1) await window.advance(1_000);
+      await page.waitForSelector("h2:has-text('Creating the keys')");
+    }));
+});
