@@ -3,6 +3,7 @@ import type { ClusterView } from "$api";
 import { howLong } from "../../lib/format";
 import { t } from "../../lib/messages";
 import { announcements, pendingDeposits } from "../../screens/deposit/deposit";
+import { epochsMs, FINALITY_EPOCHS } from "../waits";
 import type { Known } from "./tasks";
 
 type Activation = { state: "elsewhere" | "unknown" | "due" | "announced" | "sent" | "paid"; text: string };
@@ -26,8 +27,8 @@ export function activation(cluster: ClusterView, known: Known): Activation {
   if (step.kind === "unknown") return { state: "unknown", text: t("activation.unknown") };
   if (step.kind === "settling") {
     if (view.node.lacks_finality) return { state: "sent", text: t("activation.noFinality") };
-    const epochMs = view.network === null ? 0 : view.network.slot_ms * view.network.slots_per_epoch;
-    return { state: "sent", text: t("activation.settling", { left: roughly((epochMs * 7) / 3) }) };
+    const left = roughly(epochsMs(FINALITY_EPOCHS, view.network));
+    return { state: "sent", text: t("activation.settling", { left }) };
   }
   if (step.kind === "complete") {
     const atMs = scheduledMs(cluster, known) ?? queue?.active_ms ?? null;

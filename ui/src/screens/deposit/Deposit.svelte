@@ -9,12 +9,13 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Head from "../../components/Head.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
-  import { short } from "../../lib/format";
+  import { howLong, short } from "../../lib/format";
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { amountIn } from "../../model/currency";
   import { Query } from "../../model/query.svelte";
+  import { epochsMs, FINALITY_EPOCHS } from "../../model/waits";
   import { operatorTitle } from "../../model/words";
   import RealMoney from "../RealMoney.svelte";
   import Words from "../forming/Words.svelte";
@@ -108,7 +109,8 @@
       <p role="alert"><strong>{t("deposit.stopText")}</strong></p>
     </Card>
   {:else if step.kind === "settling"}
-    <Card title={node.view?.node.lacks_finality === true ? t("deposit.noFinality") : t("deposit.settling")}>
+    {@const wait = howLong(epochsMs(FINALITY_EPOCHS, node.view?.network))}
+    <Card title={node.view?.node.lacks_finality === true ? t("deposit.noFinality") : t("deposit.settling", { wait })}>
       <p role="status">{t("deposit.settlingText")}</p>
     </Card>
   {:else if step.kind === "unknown"}

@@ -2,16 +2,18 @@
   import Card from "../../components/Card.svelte";
   import ConfirmForm from "../../components/ConfirmForm.svelte";
   import Head from "../../components/Head.svelte";
+  import { howLong } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
+  import { epochsMs } from "../../model/waits";
   import BackupFields, { missingIn } from "../keys/BackupFields.svelte";
   import KeyChoice from "../keys/KeyChoice.svelte";
   import ImportResult from "./ImportResult.svelte";
 
   /** Replaces a lost computer with this one, from its backup. */
-  const { backend } = useApp();
+  const { backend, node } = useApp();
   const restored = new Query(backend, "bring_back");
   const restoredKey = new Query(backend, "ssv_operator");
   let ofOperator = $state(false);
@@ -30,7 +32,8 @@
 <div class="stack gap-4">
   <KeyChoice bind:ofOperator />
   {#if !ofOperator && restored.answer.kind === "done"}
-    <ImportResult reply={restored.answer.reply} next={t("restoreBackup.next")} />
+    {@const wait = howLong(epochsMs(3, node.view?.network))}
+    <ImportResult reply={restored.answer.reply} next={t("restoreBackup.next", { wait })} />
   {:else if ofOperator && restoredKey.answer.kind === "done"}
     {@const { settings, remaining } = restoredKey.answer.reply}
     <Card title={t("restoreBackup.operator.done")}>

@@ -1,0 +1,11 @@
+import type { NetworkView } from "$api";
+
+const MAINNET_EPOCH_MS = 384_000;
+
+/** Usual epochs until a new block is final. */
+export const FINALITY_EPOCHS = 7 / 3;
+
+/** Length of some epochs on the node's chain, or on Mainnet while that is not known. */
+export function epochsMs(epochs: number, network: NetworkView | null | undefined): number {
+  return epochs * (network ? network.slot_ms * network.slots_per_epoch : MAINNET_EPOCH_MS);
+}
