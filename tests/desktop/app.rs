@@ -139,7 +139,7 @@ impl AppSession {
     }
 
     /// Repeats a check until it returns something. A failure shows the text of the window.
-    async fn expect<T>(&self, what: &str, condition: impl AsyncFn() -> Option<T>) -> T {
+    pub(crate) async fn expect<T>(&self, what: &str, condition: impl AsyncFn() -> Option<T>) -> T {
         eventually_or(what, condition, async || self.shown().await.unwrap_or_default()).await
     }
 

@@ -7,6 +7,7 @@
 
 mod app;
 mod homes;
+mod rehearsal;
 mod second_runner;
 mod session;
 mod shell;

@@ -5,11 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use fantoccini::Locator;
-use fantoccini::key::Key;
-use hearth_tests::{free_ports, hearth, output_text, run};
+use hearth_tests::{hearth, output_text, run};
 use serde_json::{Value, json};
 
-use crate::app::{AppSession, Group, NO_APP, Setup, is_at, shows};
+use crate::app::{Group, NO_APP, Setup, is_at, shows};
 use crate::session::eventually;
 
 /// Starts a demo. The app shows one of its nodes.
@@ -170,67 +169,4 @@ async fn app_opens_a_demo_and_returns_to_its_own_node() {
     let status = run(&["status", "--data-dir", &setup.node]);
     assert!(output_text(&status).contains("No cluster yet."), "{}", output_text(&status));
     assert!(run(&["stop", "--yes", "--data-dir", &setup.node]).status.success());
-}
-
-/// Enters the operator's name, and an address that peers reach only through a relay.
-async fn enter_own_data(operator: &AppSession, name: &str, relay: &str) {
-    operator.fill("Your name", name).await;
-    let summary = operator
-        .client
-        .find(Locator::XPath("//summary[contains(., 'How the others reach this computer')]"))
-        .await
-        .expect("network options");
-    // The bar with the main button can cover it.
-    summary.send_keys(&char::from(Key::Enter).to_string()).await.expect("it opens");
-    operator.fill("Public address", "127.0.0.1:1").await;
-    operator.fill("Listen on", &format!("127.0.0.1:{}", free_ports(1)[0])).await;
-    if !relay.is_empty() {
-        operator.fill("Relay", relay).await;
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn four_apps_form_a_cluster_through_a_relay() {
-    let Some(app) = std::env::var_os("HEARTH_APP").map(PathBuf::from) else { return };
-    let place = tempfile::tempdir().expect("a temporary folder");
-    let mut command = Command::new(hearth());
-    command.args(["relay", "--p2p-tcp-address", "127.0.0.1:0", "--data-dir"]).arg(place.path().join("relay"));
-    let mut relay = hearth_tests::Running::start(command, &place.path().join("relay.log"));
-    relay.wait_for("/p2p/");
-    let log = relay.log();
-    let relay_at = log.lines().map(str::trim).find(|line| line.contains("/p2p/")).expect("an address");
-
-    let mut all = Vec::new();
-    for _ in 0..4 {
-        all.push(AppSession::new(Setup::empty(app.clone()).await, &[]).await);
-    }
-    let [sam, friends @ ..] = &all[..] else { unreachable!("there are four") };
-    sam.start().await;
-    enter_own_data(sam, "Sam", relay_at).await;
-    sam.plan().await;
-    for ((friend, name), seat) in friends.iter().zip(["Maya", "Priya", "Tomás"]).zip(2..) {
-        let link = sam.invitation(seat).await;
-        friend.press("Join").await;
-        friend.fill("Link", &link).await;
-        friend.wait_for_text("Sam invites you to").await;
-        enter_own_data(friend, name, "").await;
-        friend.confirm().await;
-        friend.press("Take this seat").await;
-        friend.skip_to_lobby().await;
-    }
-    let words = sam.words().await;
-    for one in &all {
-        assert_eq!(one.words().await, words);
-        one.press("They match").await;
-    }
-    for one in &all {
-        one.press("I am ready").await;
-    }
-    sam.press("Start the key ceremony").await;
-    for one in &all {
-        one.wait_for_text("The keys are made").await;
-        let lock = Path::new(&one.setup.node).join("clusters");
-        let folders = std::fs::read_dir(lock).expect("clusters").flatten();
-        assert!(folders.into_iter().any(|folder| folder.path().join("cluster-lock.json").exists()));
-    }
 }

@@ -43,6 +43,10 @@
   async function copy(text: string, note: string): Promise<void> {
     result = await app.copy(text, note);
   }
+  function sendInPractice(): void {
+    void app.rehearsal.act({ kind: "invite" });
+    onclose();
+  }
   async function save(): Promise<void> {
     const path = (await shell?.choose({ what: "new_file", name: t("seats.fileName", { seat: number }) })) ?? null;
     if (path !== null && (await model.act("save_invite", { seat: seat.number, path })))
@@ -55,7 +59,13 @@
     <p>{t("seats.linkText", { left: howLong(Math.max(0, (seat.expires_ms ?? 0) - app.clock.now())) })}</p>
     {#if seat.code !== null}<QrCode code={seat.code} label={t("seats.codeLabel", { seat: number })} />{/if}
     <div class="buttons gap-2">
-      <Button kind="first" onclick={() => void copy(message, t("seats.messageCopied"))}>
+      {#if app.practice === "rehearsal"}
+        <Button kind="first" onclick={sendInPractice}>{t("demo.invite")}</Button>
+      {/if}
+      <Button
+        kind={app.practice === "rehearsal" ? "plain" : "first"}
+        onclick={() => void copy(message, t("seats.messageCopied"))}
+      >
         {t("seats.copyMessage")}
       </Button>
       <Button onclick={() => void copy(link, t("seats.linkCopied"))}>{t("seats.copyLink")}</Button>

@@ -1,0 +1,128 @@
+//! One person gets from the first start of the app to an attestation, in a window of the default size.
+
+use std::path::Path;
+use std::time::Instant;
+
+use fantoccini::Locator;
+use fantoccini::key::Key;
+use serde_json::json;
+
+use crate::app::{AppSession, NO_APP, Setup, is_at, shows};
+use crate::session::eventually;
+
+const PASSPHRASE: &str = "amber lantern quilt meadow";
+/// Script that returns whether a click reaches an element without scrolling.
+const IS_IN_VIEW: &str =
+    "const [element] = arguments, { left, width, bottom } = element.getBoundingClientRect();
+    return element.contains(document.elementFromPoint(left + width / 2, bottom - 2));";
+
+struct Person {
+    app: AppSession,
+    began: Instant,
+    steps: u8,
+}
+
+impl Person {
+    /// Prints the time of a step, and saves its picture if `HEARTH_SHELL_PICTURES` names a folder.
+    #[allow(clippy::print_stdout, reason = "the times are for the reader of the test's output")]
+    async fn record(&mut self, step: &str) {
+        self.steps += 1;
+        println!("{:3} s {step}", self.began.elapsed().as_secs());
+        if let Some(folder) = std::env::var_os("HEARTH_SHELL_PICTURES") {
+            let picture = self.app.client.screenshot().await.expect("a picture");
+            let file = Path::new(&folder).join(format!("{:02}-{step}.png", self.steps));
+            std::fs::write(file, picture).expect("the folder is there");
+        }
+    }
+
+    /// Ends a step with its button, by keyboard. The button must be in view.
+    async fn finish(&mut self, step: &str, name: &str) {
+        let path = format!("//button[contains(normalize-space(.), '{name}') and not(@aria-disabled='true')]");
+        let client = self.app.client.clone();
+        let in_view = async || {
+            let button = client.find(Locator::XPath(&path)).await.ok()?;
+            let is_in_view = client.execute(IS_IN_VIEW, vec![json!(button)]).await.ok()?;
+            is_in_view.as_bool()?.then_some(button)
+        };
+        self.app.expect(&format!("{name}, without scrolling"), &in_view).await;
+        self.record(step).await;
+        self.app.expect(name, async || in_view().await?.send_keys(&Key::Enter).await.ok()).await;
+    }
+
+    async fn plan(&mut self) {
+        self.app.fill("Your name", "Sam").await;
+        self.finish("name", "Next").await;
+        self.app.fill("Name of the cluster", "Sunday hearth").await;
+        self.finish("plan", "Next").await;
+        self.app.press("Copy the practice wallet").await;
+        self.app.fill("Withdrawal address", &format!("{}v{}", Key::Control, Key::Null)).await;
+        self.finish("address", "Create invitations").await;
+    }
+
+    async fn make_keys(&mut self) {
+        self.finish("invite", "Send to the practice operators").await;
+        let own_words = self.app.words().await.join(" ");
+        assert_eq!(self.app.texts("[aria-label=Practice] q", 1).await, [own_words]);
+        self.finish("words", "They match").await;
+        self.finish("ready", "I am ready").await;
+        self.app.create_keys().await;
+        self.finish("keys", "Continue").await;
+    }
+
+    async fn back_up(&mut self) {
+        self.app.fill("Passphrase", PASSPHRASE).await;
+        self.app.fill("Repeat the passphrase", PASSPHRASE).await;
+        self.finish("backup", "Save and test").await;
+        self.finish("backup-tested", "Continue").await;
+    }
+
+    async fn deposit(&mut self, eth: u8) {
+        self.app.wait_for_text(&format!("Deposit {eth} ")).await;
+        self.finish("deposit", "Deposit with your wallet").await;
+        self.finish("explanation", "Get the transaction").await;
+        self.app.wait_for_text(&format!("Pays {eth} practice ETH")).await;
+        self.finish("wallet", "Confirm in the practice wallet").await;
+        self.app.wait_for_text("The transaction was sent").await;
+        self.app.press("Close").await;
+        self.record("sent").await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_person_rehearses_from_the_first_start_to_an_attestation() {
+    let Some(app) = std::env::var_os("HEARTH_APP") else { return hearth_testkit::missing(NO_APP) };
+    let began = Instant::now();
+    let mut person =
+        Person { app: AppSession::new(Setup::empty(app.into()).await, &[]).await, began, steps: 0 };
+    let size = person.app.client.execute("return [innerWidth, innerHeight]", vec![]).await;
+    assert_eq!(size.unwrap(), json!([1080, 720]));
+
+    person.finish("first-page", "Try it").await;
+    person.plan().await;
+    person.make_keys().await;
+    person.back_up().await;
+    person.deposit(1).await;
+    person.deposit(31).await;
+    person.app.wait_for_text("did your first duty together").await;
+    person.finish("first-duty", "Things to try").await;
+    person.finish("things-to-try", "Stop Maya").await;
+    let app = &person.app;
+    shows(&app.client, "3 of 4 operators online").await;
+
+    // Title, tray and notifications have the mark, and the real node keeps the first place.
+    let desktop = app.setup.desktop();
+    assert!(desktop.has_window("Practice - Hearth"));
+    assert_eq!(desktop.tooltip().await.as_deref(), Some("Hearth: No cluster yet."));
+    let has_line = async || desktop.menu().await.into_iter().find(|line| line.starts_with("Practice: 3 of 4"));
+    eventually("the practice in the tray", has_line).await;
+    let first_duty = "Practice: Sunday hearth: first duty done".to_owned();
+    eventually(&first_duty, async || desktop.notes().contains(&first_duty).then_some(())).await;
+
+    // A page of the real node opens only after the practice, of which nothing remains.
+    desktop.choose("Settings").await;
+    app.press("Leave and delete").await;
+    is_at(&app.client, "General").await;
+    shows(&app.client, "No cluster yet.").await;
+    assert!(desktop.has_window("Hearth"));
+    assert!(!Path::new(&app.setup.node).join("clusters").exists());
+}
