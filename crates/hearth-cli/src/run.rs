@@ -12,8 +12,8 @@ use clap::builder::FalseyValueParser;
 use clap::{Args, ValueEnum};
 use hearth_api::view::Mode;
 use hearth_cluster::KeyGuardError;
-use hearth_home::Installation;
 use hearth_home::folder::{FolderError, cluster_folders};
+use hearth_home::{DEMO_PREFIX, Installation};
 use hearth_monitor::{NodeEvent, Observer};
 use hearth_node::{Control, LeaderMismatchPolicy, RunError, Updates};
 use hearth_obol_node::ObolError;
@@ -145,6 +145,12 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let data_dir = if arguments.wait_for_cluster { created(new_folder(given))? } else { data_folder(given) };
     logging::start_for_node(&arguments.log)?;
     if arguments.in_demo {
+        let is_of_demo = data_dir.iter().any(|name| name.to_string_lossy().starts_with(DEMO_PREFIX));
+        anyhow::ensure!(
+            is_of_demo,
+            "{} belongs to no demo. Remove HEARTH_IN_DEMO or --in-demo",
+            data_dir.display()
+        );
         end_with_input();
     }
     let mode = mode(arguments.kept_running_by.as_deref());

@@ -161,7 +161,7 @@ impl Rehearsal {
         Ok(id)
     }
 
-    /// Lobby of the owner's node while it invites, with the links that no practice operator has.
+    /// Lobby of the own node while it invites, with the links that no practice operator has.
     async fn invitations(&mut self) -> Result<Option<(Forming, Vec<String>)>, UiError> {
         let mut node = self.own_node().await?;
         let forming = node.forming(FormingRequest::default()).await?.forming;

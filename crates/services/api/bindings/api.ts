@@ -1,7 +1,7 @@
 // Made from crates/services/api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 15;
+export const LEVEL = 16;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
@@ -111,6 +111,7 @@ export type Commands = {
   leave_forming: { request: LeaveFormingRequest; reply: FormingReply; acts: true };
   ssv: { request: SsvRequest; reply: SsvReply; acts: true };
   ssv_start: { request: SsvStartRequest; reply: SsvReply; acts: true };
+  ssv_directory: { request: SsvDirectoryRequest; reply: SsvDirectoryReply; acts: true };
   ssv_stop: { request: SsvStopRequest; reply: SsvReply; acts: true };
   ssv_operator: { request: SsvOperatorRequest; reply: SsvOperatorReply; acts: true };
   slashing: { request: SlashingRequest; reply: SlashingReply; acts: false };
@@ -414,10 +415,14 @@ export type AlertKind = { "code": "not_signing",
   reason: string, } | { "code": "ssv_operator_left",
   /** Number of the operator. */
   operator: number,
+  /** Name that it claims in the directory. */
+  name?: string,
   /** Whether the remaining operators of some validators are too few to sign. */
   too_few: boolean, } | { "code": "ssv_fee_announced",
   /** Number of the operator. */
   operator: number,
+  /** Name that it claims in the directory. */
+  name?: string,
   /** Current fee for a year and 32 ETH of stake, in ETH. */
   current: string,
   /** Announced fee for the same. */
@@ -2831,7 +2836,17 @@ export type PlanDepositsRequest = {
 
 export type PowerSource = "unknown" | "mains_only" | "mains" | "battery";
 
-export type PracticeOperator = { id: number, name: string, state: PracticeOperatorState, words: Array<string>, problem: string | null, };
+export type PracticeOperator = {
+  /** Id for commands, from 2. It can differ from the number in the cluster. */
+  id: number,
+  /** Nickname. */
+  name: string,
+  /** State of its node. */
+  state: PracticeOperatorState,
+  /** Words that its node shows: those of the plan, and later those of the cluster. */
+  words: Array<string>,
+  /** Reason why it cannot take its next step. */
+  problem: string | null, };
 
 export type PracticeOperatorState = "running" | "stopped" | "lost";
 
@@ -2929,13 +2944,45 @@ export type RecordedValidator = {
   /** Messages that are stored one by one. The highest values cover older ones. */
   entries: number, };
 
-export type RehearsalCommand = { "kind": "invite" } | { "kind": "stop", operator: number, } | { "kind": "start", operator: number, } | { "kind": "lose", operator: number, } | { "kind": "lose_computer" } | { "kind": "pay", transaction: Transaction, };
+export type RehearsalCommand = { "kind": "invite" } | { "kind": "stop",
+  /** Id of its operator. */
+  operator: number, } | { "kind": "start",
+  /** Id of its operator. */
+  operator: number, } | { "kind": "lose",
+  /** Id of its operator. */
+  operator: number, } | { "kind": "lose_computer" } | { "kind": "pay",
+  /** The transaction. */
+  transaction: Transaction, };
 
-export type RehearsalMessage = { "kind": "state", state: RehearsalState, } | { "kind": "done", id: number, hash: string | null, } | { "kind": "failed", id: number, error: UiError, };
+export type RehearsalMessage = { "kind": "state",
+  /** The state. */
+  state: RehearsalState, } | { "kind": "done",
+  /** Number of the request. */
+  id: number,
+  /** Hash of a transaction. */
+  hash: string | null, } | { "kind": "failed",
+  /** Number of the request, or 0 if the line is none. */
+  id: number,
+  /** The reason. */
+  error: UiError, };
 
-export type RehearsalRequest = { id: number, command: RehearsalCommand, };
+export type RehearsalRequest = {
+  /** Number that the reply repeats. */
+  id: number,
+  /** The command. */
+  command: RehearsalCommand, };
 
-export type RehearsalState = { folder: string, files: string, wallet: string, open_invitations: number, operators: Array<PracticeOperator>, };
+export type RehearsalState = {
+  /** Data folder of the own node. */
+  folder: string,
+  /** Folder for the owner's backups. It ends with the rehearsal. */
+  files: string,
+  /** Address of the practice wallet, with checksum. */
+  wallet: string,
+  /** Invitations that no practice operator has received. */
+  open_invitations: number,
+  /** The practice operators. */
+  operators: Array<PracticeOperator>, };
 
 export type ReleaseView = {
   /** Its version. */
@@ -3406,6 +3453,28 @@ export type SsvCoverage = {
  * deposit file has more. `None`: one of them must show it. */
   stake_eth: number | null, };
 
+export type SsvDirectoryReply = {
+  /** Server that has the directory, without secrets. `None`: this network has none. */
+  server: string | null,
+  /** Time of the download. `None`: the owner has not loaded it. */
+  loaded_ms: number | null,
+  /** Number of operators that match. */
+  matching: number,
+  /** The first of them. */
+  found: Array<SsvListed>,
+  /** Operators with the requested numbers. */
+  requested: Array<SsvListed>, };
+
+export type SsvDirectoryRequest = {
+  /** Ethereum network. */
+  network: string,
+  /** Words that must all occur in number, name, clients, provider or country. */
+  search: string,
+  /** Order of the results. */
+  order: SsvOrder,
+  /** Operators to return whatever the search finds. */
+  numbers: Array<number>, };
+
 export type SsvDuties = {
   /** Its public key. */
   pubkey: string,
@@ -3441,6 +3510,34 @@ export type SsvKeys = {
   /** Whether the owner has stopped every other program that signs for the validators, permanently. */
   confirmed: boolean, };
 
+export type SsvKnownPart = {
+  /** Number of the operator. */
+  operator: number,
+  /** The part. */
+  on: Dependency,
+  /** Its name, or several clients with a comma between them. */
+  value: string, };
+
+export type SsvListed = {
+  /** Its number. */
+  number: number,
+  /** Its name. Show it only with the number, because any operator can take any name. */
+  name: string,
+  /** Whether SSV Network has verified it. */
+  verified: boolean,
+  /** Whether it accepts only accounts that it has admitted. */
+  private: boolean,
+  /** Performed duties of 30 days in percent, such as `99.87`. */
+  record: string,
+  /** Fee for a year and 32 ETH of stake, in ETH. */
+  fee: string,
+  /** Number of its validators. */
+  validators: number,
+  /** Its clients, provider and country. */
+  parts: Array<string>,
+  /** Address of its server for key ceremonies. */
+  server: string, };
+
 export type SsvMade = {
   /** File that registers the validators. */
   file: string,
@@ -3454,6 +3551,8 @@ export type SsvMade = {
 export type SsvOperator = {
   /** Its number. */
   number: number,
+  /** Name that it claims in the directory. */
+  name?: string,
   /** Account that it belongs to. */
   account: string,
   /** Fee for a year and 32 ETH of stake, in ETH. */
@@ -3543,7 +3642,13 @@ export type SsvOperators = {
   /** Operators needed to sign. `None`: the choice is not complete. */
   needed: number | null,
   /** Warnings about this choice. */
-  warnings: Array<string>, };
+  warnings: Array<string>,
+  /** Verdict on the parts that they share, in a sentence. `None`: the choice is not complete. */
+  verdict?: string,
+  /** Yearly price and expected rewards, in sentences. `None`: the same. */
+  price?: string, };
+
+export type SsvOrder = "record" | "fee" | "validators" | "name";
 
 export type SsvProgress = {
   /** The task. */
@@ -3574,8 +3679,10 @@ export type SsvRequest = Record<symbol, never>;
 export type SsvServer = {
   /** Number of the operator. */
   operator: number,
-  /** Its address, such as `https://dkg.example.org:3030`. */
-  address: string, };
+  /** Its address, such as `https://dkg.example.org:3030`. Empty: that of the directory, which needs `account`. */
+  address: string,
+  /** Account of the operator, as the owner has confirmed it. The chain must have the same one. */
+  account?: string, };
 
 export type SsvShares = {
   /** Account that must register the validators. */
@@ -3593,13 +3700,21 @@ export type SsvStartRequest = {
   /** The task. */
   task: SsvTask, };
 
-export type SsvStep = "chain" | "ceremony" | "keystores" | "duties" | "encryption";
+export type SsvStep = "chain" | "directory" | "candidates" | "ceremony" | "keystores" | "duties" | "encryption";
 
 export type SsvStopRequest = Record<symbol, never>;
 
 export type SsvTask = { "kind": "operators",
   /** Their numbers. Empty: those with the most validators. */
-  numbers: Array<number>, } | { "kind": "create",
+  numbers: Array<number>,
+  /** Their parts that the owner knows. */
+  known: Array<SsvKnownPart>, } | { "kind": "load_directory" } | { "kind": "suggest",
+  /** Number of all seats. */
+  seats: number,
+  /** Operators that have a seat already. */
+  numbers: Array<number>,
+  /** Their parts that the owner knows. */
+  known: Array<SsvKnownPart>, } | { "kind": "create",
   /** Operators and owner. */
   registration: SsvTerms,
   /** The new validators. */

@@ -10,7 +10,7 @@ use crate::wallet::Transaction;
 
 /// Most operators of a cluster in a rehearsal, with the owner. Each has two processes on this computer.
 pub const MAX_PRACTICE_OPERATORS: u8 = 7;
-/// Id of the owner's node in commands.
+/// Id of the own node in commands.
 pub const OWN_NODE: u8 = 1;
 
 /// Line to the rehearsal.
@@ -23,12 +23,12 @@ pub struct RehearsalRequest {
     pub command: RehearsalCommand,
 }
 
-/// Event outside of the owner's node.
+/// Event outside of the own node.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum RehearsalCommand {
-    /// Sends each open invitation of the owner's node to a practice operator.
+    /// Sends each open invitation of the own node to a practice operator.
     Invite,
     /// Cuts the power of a node.
     Stop {
@@ -85,7 +85,7 @@ pub enum RehearsalMessage {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct RehearsalState {
-    /// Data folder of the owner's node.
+    /// Data folder of the own node.
     pub folder: String,
     /// Folder for the owner's backups. It ends with the rehearsal.
     pub files: String,

@@ -17,7 +17,7 @@ use crate::output;
 
 const COMMANDS: &str = "Type here:
   invite               send the open invitations to practice operators
-  backup               make a backup of your node, and test it
+  backup               back up your node and test the backup, in place of hearth backup
   deposit              pay the next deposit with the practice wallet
   add, withdraw        add 1 ETH to the first validator, or withdraw 1 ETH
   stop N, start N      cut the power of practice operator N, or start it again
@@ -30,7 +30,7 @@ const ONE_ETH: Gwei = Gwei::new(1_000_000_000);
 
 #[derive(Default)]
 pub(super) struct Terminal {
-    /// Path of the owner's last backup.
+    /// Path of the last backup.
     backup: Option<String>,
 }
 

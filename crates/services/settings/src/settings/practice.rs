@@ -37,6 +37,8 @@ impl Settings {
             execution_client: self.execution_client.filter(is_local_url),
             metrics: self.metrics.filter(|address| address.ip().is_loopback()),
             map_ports: false,
+            // QUIC dials from a socket on all addresses.
+            quic: false,
             relays: Vec::new(),
             time_servers: Vec::new(),
             obol_api: None,
@@ -81,6 +83,7 @@ mod tests {
             beacon-nodes = ["http://127.0.0.1:5052"]
             listen = ["127.0.0.1:3611"]
             map-ports = false
+            quic = false
             time-servers = []
             check-updates = false
             peers = { 2 = ["127.0.0.1:3612"] }
