@@ -41,6 +41,8 @@ async fn one_person_rehearses_from_the_plan_to_the_exit_and_nothing_stays() {
 
     let name = ChangeSettingsRequest { nickname: Some("Sam".into()), ..ChangeSettingsRequest::default() };
     node.change_settings(name).await.unwrap();
+    let wallet = StakeAddressRequest { address: app.state.wallet.clone(), network: Some("practice".into()) };
+    node.stake_address(wallet).await.unwrap();
     let plan = PlanClusterRequest {
         name: "Family".into(),
         network: "practice".into(),

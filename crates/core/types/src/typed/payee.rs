@@ -6,7 +6,11 @@ use sha3::{Digest, Keccak256};
 use thiserror::Error;
 
 use super::text::bare;
-use crate::ExecutionAddress;
+use crate::{ExecutionAddress, Network};
+
+/// Address of the wallet in a rehearsal. It has no key, so only the simulated chain sends from it.
+pub const PRACTICE_WALLET: ExecutionAddress =
+    ExecutionAddress::new([0x7e, 0x57, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x7e, 0x57]);
 
 /// Address that a person entered to receive money. Typing errors are rejected if the checksum shows them.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -45,6 +49,12 @@ pub enum AddressError {
         "this is the zero address. It has no owner, so money sent there is lost. Enter the address of a wallet"
     )]
     Zero,
+    /// The practice wallet, outside of a rehearsal.
+    #[error(
+        "this is the practice wallet of a rehearsal. It has no owner, so money sent there is lost. Enter the \
+         address of your real wallet"
+    )]
+    Practice,
 }
 
 impl FromStr for PayeeAddress {
@@ -68,9 +78,20 @@ impl FromStr for PayeeAddress {
 }
 
 impl PayeeAddress {
-    /// The address, unless it is the zero address.
+    /// The address, unless it has no owner: the zero address, or the practice wallet.
     pub fn owned(self) -> Result<ExecutionAddress, AddressError> {
-        if self.is_zero() { Err(AddressError::Zero) } else { Ok(self.account) }
+        if self.is_zero() {
+            return Err(AddressError::Zero);
+        }
+        if self.account == PRACTICE_WALLET { Err(AddressError::Practice) } else { Ok(self.account) }
+    }
+
+    /// The same on a known chain. That of a rehearsal accepts the practice wallet.
+    pub fn owned_on(self, chain_id: u64) -> Result<ExecutionAddress, AddressError> {
+        match self.owned() {
+            Err(AddressError::Practice) if chain_id == Network::practice().chain_id => Ok(self.account),
+            owned => owned,
+        }
     }
 
     /// The address. It may be the zero address, which is acceptable on test networks only.
@@ -121,6 +142,14 @@ mod tests {
 
     /// Source: EIP-55.
     const ADDRESS: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+
+    #[test]
+    fn practice_wallet_has_an_owner_only_in_a_rehearsal() {
+        let wallet: PayeeAddress = checksum_address(&PRACTICE_WALLET).parse().unwrap();
+        assert_eq!(wallet.owned(), Err(AddressError::Practice));
+        assert!(Network::public().all(|network| wallet.owned_on(network.chain_id).is_err()));
+        assert_eq!(wallet.owned_on(Network::practice().chain_id), Ok(PRACTICE_WALLET));
+    }
 
     #[test]
     fn mixed_case_address_needs_its_checksum() {

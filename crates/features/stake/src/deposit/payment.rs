@@ -163,7 +163,7 @@ fn required_sender(
 ) -> Result<Option<ExecutionAddress>, Refusal> {
     match proof {
         Some(AddressProof::Pasted { address }) => {
-            let pasted = PayeeAddress::on_chain(address, due.chain_id).and_then(PayeeAddress::owned);
+            let pasted = PayeeAddress::on_chain(address, due.chain_id).and_then(|it| it.owned_on(due.chain_id));
             let pasted = pasted.map_err(|error| text!("plan.withdrawalAddress", error))?;
             require(pasted == due.address, || text!("payment.otherAddress"))?;
             // The page of a mistyped index shows its address, ready to be copied.

@@ -35,7 +35,7 @@ impl<H: Host> StakeService<H> {
             None => self.chain_id(self.host.clusters().await.first()),
         };
         let Some(chain_id) = chain_id else { return Ok(Controller::Unknown(Gap::Network).shown()) };
-        let address = typed.on_chain(chain_id).and_then(PayeeAddress::owned).map_err(refused)?;
+        let address = typed.on_chain(chain_id).and_then(|it| it.owned_on(chain_id)).map_err(refused)?;
         let controller = self.controller(address, chain_id).await;
         let mut reply = controller.shown();
         if matches!(controller, Controller::Unknown(Gap::Client))

@@ -40,7 +40,11 @@ pub(crate) enum FeeRecipientEvent {
 /// Address that the owner has typed. `network`: that of the cluster, if it is public.
 pub fn typed_fee_recipient(text: &str, network: Option<&str>) -> Result<Approved<ExecutionAddress>, UiError> {
     let typed = text.parse::<Prefixed<PayeeAddress>>();
-    let address = typed.and_then(|typed| typed.on_network(network)).and_then(PayeeAddress::owned);
+    let address = typed.and_then(|typed| typed.on_network(network)).and_then(|payee| match network {
+        Some(_) => payee.owned(),
+        // A private network can be that of a rehearsal.
+        None => payee.owned_on(hearth_types::Network::practice().chain_id),
+    });
     address.map(Approved::stated).map_err(|error| UiError::value_refused(sentence(&error.to_string())))
 }
 

@@ -283,12 +283,9 @@ pub(super) fn check_addresses(
     let address_error = |what| move |error| PlanError::Address { what, error };
     let fee_recipient = parse_address(&addresses.fee_recipient).map_err(address_error("fee recipient"))?;
     let withdrawal = parse_address(&addresses.withdrawal)
-        .and_then(|_| addresses.withdrawal.parse::<PayeeAddress>())
+        .and_then(|_| payee_on(&addresses.withdrawal, network.holds_real_money()))
         .map_err(address_error("withdrawal address"))?
         .account();
-    if network.holds_real_money() && withdrawal == ExecutionAddress::new([0; 20]) {
-        return Err(address_error("withdrawal address")(AddressError::Zero));
-    }
     Ok((fee_recipient, withdrawal))
 }
 
@@ -357,7 +354,7 @@ fn check_fee_recipient(text: &str, network: &Network) -> Result<(), PlanError> {
         .map_err(|error| PlanError::Address { what: "fee recipient", error })
 }
 
-/// Parses an address for payments, as entered by a user. Only test networks accept the zero address.
+/// Parses an address for payments, as entered by a user. Only test networks accept one without an owner.
 pub fn payee_on(text: &str, holds_real_money: bool) -> Result<PayeeAddress, AddressError> {
     let payee: PayeeAddress = text.parse()?;
     if holds_real_money { payee.owned().map(|_| payee) } else { Ok(payee) }

@@ -161,6 +161,7 @@ fn impossible_or_unsafe_options_are_rejected() {
     assert!(matches!(withdrawal(&ADDRESS[2..], "hoodi"), AddressError::Form(_)));
     assert_eq!(withdrawal("0x0000000000000000000000000000000000000000", "mainnet"), AddressError::Zero);
     assert_eq!(withdrawal("0x0000000000000000000000000000000000000000", "gnosis"), AddressError::Zero);
+    assert_eq!(withdrawal("0x7E57000000000000000000000000000000007E57", "mainnet"), AddressError::Practice);
 
     let fees = |to: &str, network: &str| {
         let mut plan = plan();

@@ -16,8 +16,7 @@ use crate::http::execution::{DEPOSIT_CONTRACT, GWEI, chain_id, deposit, log_entr
 use crate::requests::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
 
 /// Address of the practice wallet.
-pub const WALLET: ExecutionAddress =
-    ExecutionAddress::new([0x7e, 0x57, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x7e, 0x57]);
+pub const WALLET: ExecutionAddress = hearth_types::typed::PRACTICE_WALLET;
 
 /// Its balance at genesis.
 pub(super) const FUNDS_WEI: u128 = 10_000 * GWEI * GWEI;
