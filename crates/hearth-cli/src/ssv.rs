@@ -4,6 +4,7 @@ mod chain;
 mod change;
 mod dkg;
 mod handover;
+mod manage;
 mod operator;
 mod register;
 mod registration;
@@ -75,6 +76,8 @@ pub(crate) enum Command {
     Operators(chain::OperatorsArguments),
     /// Show the registration, balance and runway of a validator or of an owner.
     Status(chain::StatusArguments),
+    #[command(flatten)]
+    Manage(Box<manage::Command>),
 }
 
 /// Options of `hearth ssv split`.
@@ -148,6 +151,7 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
         Command::Register(arguments) => register::run(&arguments),
         Command::Operators(arguments) => chain::show_operators(&arguments),
         Command::Status(arguments) => chain::show_status(&arguments),
+        Command::Manage(command) => manage::run(*command),
     }
 }
 

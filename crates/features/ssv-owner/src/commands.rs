@@ -2,6 +2,7 @@
 
 mod ceremony;
 mod chain;
+mod changes;
 mod choice;
 mod copies;
 mod deposit;
@@ -11,6 +12,7 @@ mod handover;
 mod registration;
 mod report;
 mod stake;
+mod transaction;
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -19,6 +21,7 @@ pub use ceremony::{
     NewDeposit, folder_of_all, parse_server, parse_signature, read_proofs, read_servers, save_ceremony,
 };
 pub use chain::{ChainError, ChainSource, check_client};
+pub use changes::{ChangeRefusal, Order, prepare_change};
 pub use choice::{TypedOperators, choice_warnings, parse_operators};
 pub use copies::Copies;
 pub use deposit::chain_id;

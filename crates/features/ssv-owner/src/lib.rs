@@ -1,7 +1,7 @@
 //! Validators that their owner hands to operators of SSV Network.
 //!
 //! ```text
-//! commands          key shares, registrations and the state on the chain. All functions block
+//! commands          key shares, transactions and the state on the chain. All functions block
 //! splitter          process that splits whole keys
 //! tasks             these commands for the window
 //! deposit_check     the registration of validators, before their deposit

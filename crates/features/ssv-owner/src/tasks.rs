@@ -4,6 +4,7 @@
 //! Each runs in a thread of its own, because it can take minutes and no duty may wait for it. One runs at a
 //! time. The latest result of each kind stays until the node stops.
 
+mod changes;
 mod failure;
 mod key_shares;
 mod registrations;
@@ -19,6 +20,7 @@ use hearth_api::ssv::{
     SsvChecked, SsvMade, SsvOperators, SsvProgress, SsvReply, SsvStartRequest, SsvStep, SsvTask, SsvTaskKind,
     SsvWatched,
 };
+use hearth_api::ssv_changes::SsvPrepared;
 use hearth_home::Installation;
 use hearth_settings::SettingsHandle;
 use hearth_text::text;
@@ -55,6 +57,7 @@ enum Done {
     Made(SsvMade),
     Checked(SsvChecked),
     Watched(SsvWatched),
+    Prepared(SsvPrepared),
 }
 
 impl SsvTasks {
@@ -126,8 +129,10 @@ impl State {
             SsvTask::Watch { subject } => {
                 reply.watched = reply.watched.take().filter(|watched| watched.subject == subject.trim());
             }
+            SsvTask::Prepare { .. } => {}
         }
         reply.failed = None;
+        reply.prepared = None;
         reply.running = Some(SsvProgress { task: kind_of(task), step: SsvStep::Chain, done: 0, total: 0 });
         self.stop = Arc::default();
         Arc::clone(&self.stop)
@@ -140,6 +145,7 @@ impl State {
             Done::Made(made) => reply.made = Some(made),
             Done::Checked(checked) => reply.checked = Some(checked),
             Done::Watched(watched) => reply.watched = Some(watched),
+            Done::Prepared(prepared) => reply.prepared = Some(Box::new(prepared)),
         }
     }
 }
@@ -149,7 +155,7 @@ const fn kind_of(task: &SsvTask) -> SsvTaskKind {
         SsvTask::Operators { .. } => SsvTaskKind::Operators,
         SsvTask::Create { .. } | SsvTask::Split { .. } => SsvTaskKind::Make,
         SsvTask::Check { .. } => SsvTaskKind::Check,
-        SsvTask::Watch { .. } => SsvTaskKind::Watch,
+        SsvTask::Watch { .. } | SsvTask::Prepare { .. } => SsvTaskKind::Watch,
     }
 }
 
@@ -161,6 +167,7 @@ fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
 mod tests {
     use hearth_api::secret::Secret;
     use hearth_api::ssv::{SsvCeremony, SsvCoverage, SsvKeys, SsvTerms};
+    use hearth_api::ssv_changes::SsvChange;
     use hearth_crypto::SecretKey;
     use hearth_settings::Settings;
     use hearth_signer::keystore::{Cost, Password, encrypt};
@@ -288,6 +295,13 @@ mod tests {
             (cluster.stake_eth, cluster.runway_days, watched.warnings.len()),
             (Some(2048), Some(180), 1)
         );
+
+        let prepare = |change| SsvTask::Prepare { subject: OWNER.into(), operators: IDS.to_vec(), change };
+        let added = perform(&tasks, prepare(SsvChange::AddBalance { days: 190 })).prepared.unwrap();
+        assert_eq!(added.transaction.value_wei, (10 * 7_200 * 64 * 5 * ssv_world::FEE).to_string());
+        let refused = perform(&tasks, prepare(SsvChange::Withdraw));
+        assert_eq!(refused.prepared, None, "the earlier transaction is gone");
+        assert_eq!(refused.failed.unwrap().error.message, "The balance still pays for a validator.");
     }
 
     #[test]

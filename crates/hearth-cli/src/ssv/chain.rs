@@ -34,12 +34,16 @@ pub(super) struct BeaconArguments {
 }
 
 impl BeaconArguments {
+    pub(super) fn data_folder(&self) -> PathBuf {
+        data_folder(self.data_dir.as_deref())
+    }
+
     pub(super) fn urls(&self) -> Vec<String> {
         if !self.beacon_node.is_empty() {
             return self.beacon_node.clone();
         }
         // These commands need no node, so its settings must not stop them.
-        match Settings::load(&data_folder(self.data_dir.as_deref())) {
+        match Settings::load(&self.data_folder()) {
             Ok(settings) => settings.beacon_nodes,
             Err(error) => {
                 output::warnings(&[error.to_string()]);
@@ -127,7 +131,7 @@ impl ChainArguments {
         if let Some(amount) = self.ask(|source, progress| missing_funds(file, stake, source, progress))? {
             anyhow::bail!(
                 "the balance at SSV Network does not cover the stake of these validators, so the operators would stop. \
-                 Add {amount} ETH in its web app before you deposit"
+                 Add {amount} ETH with hearth ssv add-balance before you deposit"
             );
         }
         let left = checked.left.iter().map(|operator| format!("operator {operator} has left the network"));
@@ -259,11 +263,11 @@ fn describe(report: &ClusterReport) -> String {
     let balance = format!("balance     {} {}", short_ether(report.snapshot.balance), report.currency.name());
     lines.push(match report.funding {
         Some((currency, funding)) => describe_funding(currency, &funding),
-        None if validators == 0 => format!("{balance}. You can withdraw it in the web app of SSV Network."),
+        None if validators == 0 => format!("{balance}. Get it back with hearth ssv withdraw."),
         None => format!(
             "{balance}\nstate       liquidated. The operators have stopped, so the validators lose money.\n\
-             next step   Reactivate them in the web app of SSV Network with a new deposit. If they have paid\n\
-             \x20           with SSV tokens, migrate them to ETH there instead."
+             next step   Run hearth ssv reactivate. If they have paid with SSV tokens, migrate them\n\
+             \x20           to ETH in the web app of SSV Network instead."
         ),
     });
     lines.join("\n")
@@ -281,14 +285,18 @@ fn describe_funding(currency: Currency, funding: &Funding) -> String {
     let step = match currency {
         Currency::Eth => {
             let deposit = ether(funding.deposit_for(USUAL_DAYS));
-            format!("Deposit {deposit} ETH {when}, which lasts for {USUAL_DAYS} days.")
+            format!(
+                "Run hearth ssv add-balance {when}. With {deposit} ETH more, it lasts for {USUAL_DAYS} days."
+            )
         }
-        Currency::Ssv => format!("Migrate to ETH {when}, because SSV tokens can no longer be deposited."),
+        Currency::Ssv => {
+            format!("Migrate to ETH {when} in the web app of SSV Network. Tokens cannot be added.")
+        }
     };
     let runway = if funding.balance < funding.collateral() {
         "none. Any account can liquidate the validators, and the operators then stop".to_owned()
     } else {
         format!("{days} days. Then the operators can stop")
     };
-    format!("{balance}\nrunway      {runway}.\nnext step   {step} Use the web app of SSV Network.")
+    format!("{balance}\nrunway      {runway}.\nnext step   {step}")
 }

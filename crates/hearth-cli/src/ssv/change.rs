@@ -76,8 +76,9 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     runtime.block_on(registration.conclude(&connections, &[finished]))?;
     if !new_operators.is_empty() {
         output::line(
-            "  3. First remove the validators in the web app. Wait three epochs, then register them with the new file.\n     \
-             Meanwhile they miss duties. The old operators keep key shares that can still sign.",
+            "  3. First run hearth ssv remove. Register the new file only with Hearth, which refuses it for about\n     \
+             40 minutes, until the old operators have stopped. The web app does not wait for that.\n     \
+             Meanwhile the validators miss duties. The old operators keep key shares that can still sign.",
         );
     }
     Ok(ExitCode::SUCCESS)

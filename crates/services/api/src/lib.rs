@@ -32,6 +32,7 @@
 //! split.rs          keystores of existing validators for it
 //! lido.rs           addresses of Lido's staking module
 //! ssv.rs            validators that operators of SSV Network run
+//! ssv_changes.rs    transactions of their owner
 //! reach.rs          how the other operators reach the node meanwhile
 //! deposit.rs        deposits for its validators
 //! stake.rs          transactions that change the stake of a validator
@@ -133,6 +134,7 @@ pub mod slashings;
 pub mod socket_path;
 pub mod split;
 pub mod ssv;
+pub mod ssv_changes;
 pub mod ssv_operator;
 pub mod stake;
 pub mod tasks;

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::UiError;
 use crate::secret::Secret;
+use crate::ssv_changes::{SsvChange, SsvPrepared};
 use crate::wallet::Transaction;
 
 /// Requests the current task and the latest results.
@@ -68,6 +69,15 @@ pub enum SsvTask {
     Watch {
         /// Public key of a validator, or the account that registered it.
         subject: String,
+    },
+    /// Checks a change for registered validators, and returns its transaction.
+    Prepare {
+        /// Public key of a validator, or an account for all its validators with these operators.
+        subject: String,
+        /// Numbers of the operators. Empty: the only group that the subject has.
+        operators: Vec<u64>,
+        /// The change.
+        change: SsvChange,
     },
 }
 
@@ -170,6 +180,10 @@ pub struct SsvReply {
     pub checked: Option<SsvChecked>,
     /// Latest state of registered validators.
     pub watched: Option<SsvWatched>,
+    /// Transaction of the latest task. The next task removes it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub prepared: Option<Box<SsvPrepared>>,
 }
 
 /// Kind of a task. Creating and splitting keys have the same result.
@@ -183,7 +197,7 @@ pub enum SsvTaskKind {
     Make,
     /// Checks a file.
     Check,
-    /// Reads the state of registered validators.
+    /// Reads the state of registered validators, also for a transaction.
     Watch,
 }
 

@@ -128,6 +128,16 @@ impl ExecutionClient {
         block.map(Some).ok_or_else(|| self.malformed(BLOCK, "it is not the requested block"))
     }
 
+    /// Returns the number of the finalized block. `None`: the client knows none.
+    pub async fn finalized_block(&self) -> Result<Option<u64>, BeaconError> {
+        let block = match self.request::<WireBlock>(BLOCK, &json!(["finalized", false]), TIMEOUT).await {
+            // Some clients report it as an error.
+            Err(BeaconError { problem: Problem::Call { .. }, .. }) => None,
+            block => block?,
+        };
+        Ok(block.and_then(|block| block.read()).map(|found| found.block.number))
+    }
+
     /// Returns the logs of a contract as the client reports them. Their order and range are not checked.
     pub async fn logs(&self, filter: &LogFilter) -> Result<Vec<ContractLog>, BeaconError> {
         let LogFilter { contract, topics, first_values, from, to } = filter;

@@ -10,6 +10,7 @@ use hearth_ssv_registry::{Pace, Part, Progress, Reader, Registry, RegistryError,
 use hearth_types::SsvNetwork;
 use thiserror::Error;
 
+use super::changes::ChangeRefusal;
 use super::stake::UnknownStake;
 
 /// Reason why a command got no result from the chain.
@@ -35,6 +36,9 @@ pub enum ChainError {
     /// The deposit file is not for this chain of the execution client.
     #[error("{}", hearth_text::text!("payment.ssv.otherNetwork", chain = .0))]
     DepositNetwork(u64),
+    /// A change for registered validators is refused.
+    #[error(transparent)]
+    Change(#[from] ChangeRefusal),
     /// The fees of a validator are unknown.
     #[error(transparent)]
     Stake(#[from] UnknownStake),

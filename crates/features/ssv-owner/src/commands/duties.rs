@@ -90,14 +90,19 @@ pub fn latest_duties(
     beacon_nodes: &[String],
     network: SsvNetwork,
 ) -> Result<DutyReport, DutiesError> {
-    let report = async {
-        let (nodes, spec) = connect(beacon_nodes, network).await?;
-        let now = spec.epoch_of(spec.slot_at(clock::now()).unwrap_or_default());
-        let validators = read(&nodes, validators, now).await?;
-        let finalized = lowest_finalized(&nodes).await;
-        Ok(DutyReport { spec, now, finalized, validators })
-    };
-    block_on(report).map_err(DutiesError::System)?
+    block_on(read_duties(validators, beacon_nodes, network)).map_err(DutiesError::System)?
+}
+
+pub(super) async fn read_duties(
+    validators: &[ValidatorPubkey],
+    beacon_nodes: &[String],
+    network: SsvNetwork,
+) -> Result<DutyReport, DutiesError> {
+    let (nodes, spec) = connect(beacon_nodes, network).await?;
+    let now = spec.epoch_of(spec.slot_at(clock::now()).unwrap_or_default());
+    let validators = read(&nodes, validators, now).await?;
+    let finalized = lowest_finalized(&nodes).await;
+    Ok(DutyReport { spec, now, finalized, validators })
 }
 
 /// Those of these validators that the first answering beacon node knows. Blocks, as [`latest_duties`] does.

@@ -3,24 +3,24 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use hearth_api::wallet::{DataPart, Transaction};
-use hearth_beacon::{BeaconError, CallOutcome, Problem};
+use hearth_api::wallet::Transaction;
+use hearth_beacon::CallOutcome;
 use hearth_home::draft::{Unwritable, put_whole};
 use hearth_ssv::contract::{
     self, ClusterSnapshot, ContractRefusal, Contracts, Costs, Currency, Funding, OwnerAction, SsvClusterId,
-    check_registration, first_transaction,
+    check_registration, check_removals, first_transaction,
 };
 use hearth_ssv::keyshares::Registration;
 use hearth_ssv::{KeyShares, KeysharesFile, OperatorId};
 use hearth_ssv_registry::{Pace, Progress, RegistryError};
 use hearth_text::text;
-use hearth_types::typed::checksum_address;
 use hearth_types::{ContractCall, OwnerAddress, ValidatorPubkey};
 use serde_json::json;
 
 use super::chain::{Chain, ChainError, ChainSource, ask};
 use super::deposit::check_deposit_network;
 use super::stake::{AssumedStake, Members, StakeSources, Stakes};
+use super::transaction::for_wallet;
 
 /// Comparison of a file with the chain.
 #[derive(Clone, Debug)]
@@ -121,6 +121,7 @@ impl Chain {
     async fn check(&self, file: &KeysharesFile) -> Result<ChainCheck, ChainError> {
         let missing = check_registration(file, &self.state)?;
         if let Some((cluster, validators)) = first_transaction(&missing) {
+            check_removals(&missing, &self.state, self.client.finalized_block().await?)?;
             let snapshot = self.state.cluster(&cluster);
             let action = OwnerAction::Register(validators);
             // Without ether the contract refuses at the latest for the balance, which it checks last.
@@ -157,12 +158,7 @@ impl Chain {
         let value = costs.deposit_for(coverage.days);
         let action = OwnerAction::Register(validators);
         let transaction = Contracts::of(&self.network).transaction(action, (&cluster, &snapshot), value);
-        let lacks_ether = match self.call(&transaction).await {
-            Ok(CallOutcome::Returned(_)) => false,
-            Ok(CallOutcome::Reverted(reason)) => return Err(ContractRefusal::read(&reason).into()),
-            Err(BeaconError { problem: Problem::Call { message, .. }, .. }) if names_balance(&message) => true,
-            Err(error) => return Err(error.into()),
-        };
+        let lacks_ether = self.lacks_ether(&transaction).await?;
         Ok(Some(RegistrationPlan {
             chain_id: self.network.chain_id,
             transaction,
@@ -192,7 +188,7 @@ impl Chain {
     }
 
     /// Balance of a cluster, and its costs with this stake in ETH.
-    async fn costs(
+    pub(super) async fn costs(
         &self,
         cluster: (&SsvClusterId, &ClusterSnapshot),
         stake: u64,
@@ -203,7 +199,7 @@ impl Chain {
         for operator in id.operators.ids() {
             fees = fees.saturating_add(self.answer(&Contracts::of(&network).operator(*operator)).await?.fee);
         }
-        let balance = if snapshot.validators > 0 {
+        let balance = if snapshot.is_active && snapshot.validators > 0 {
             self.answer(&Contracts::of(&network).balance(cluster, Currency::Eth)).await?
         } else {
             snapshot.balance
@@ -218,12 +214,6 @@ impl Chain {
     }
 }
 
-/// Whether an execution client did not try a transaction because its account has too little ether.
-fn names_balance(message: &str) -> bool {
-    let message = message.to_lowercase();
-    message.contains("funds") || message.contains("balance")
-}
-
 impl RegistrationPlan {
     /// Data of the transaction as text.
     pub fn data(&self) -> String {
@@ -232,24 +222,12 @@ impl RegistrationPlan {
 
     /// The transaction for the owner's wallet.
     pub fn for_wallet(&self) -> Transaction {
-        let ContractCall { from, to, value_wei, data } = &self.transaction;
-        let (function, arguments) = data.split_at_checked(4).unwrap_or_default();
-        let part = |bytes: &[u8], meaning| DataPart { digits: hex::encode(bytes), meaning };
-        Transaction {
-            title: match self.validators.as_slice() {
-                [only] => text!("ssv.wallet.single", validator = only.validator().abbreviated()),
-                several => text!("ssv.wallet.several", validators = several.len()),
-            },
-            chain_id: self.chain_id,
-            from: from.as_ref().map(checksum_address),
-            to: checksum_address(to),
-            value_wei: value_wei.to_string(),
-            parts: vec![
-                part(function, text!("ssv.wallet.function")),
-                part(arguments, text!("ssv.wallet.shares")),
-            ],
-            ..Transaction::default()
-        }
+        let title = match self.validators.as_slice() {
+            [only] => text!("ssv.wallet.single", validator = only.validator().abbreviated()),
+            several => text!("ssv.wallet.several", validators = several.len()),
+        };
+        let meanings = [text!("ssv.wallet.function"), text!("ssv.wallet.shares")];
+        for_wallet(&self.transaction, self.chain_id, title, meanings)
     }
 
     /// Writes the transaction to a new file, in the form of `eth_sendTransaction`.

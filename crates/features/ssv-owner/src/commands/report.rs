@@ -259,7 +259,7 @@ impl Chain {
     }
 
     /// Raises the costs of clusters to their stake on the beacon chain. Returns warnings.
-    async fn add_stake(
+    pub(super) async fn add_stake(
         &self,
         reports: &mut [ClusterReport],
         sources: StakeSources<'_>,

@@ -142,6 +142,42 @@ fn validators_are_registered_followed_liquidated_and_removed() {
 }
 
 #[test]
+fn new_operators_get_no_registration_while_the_old_ones_may_sign() {
+    let folder = tempfile::tempdir().unwrap();
+    let installation = Installation::at(folder.path().join("state"));
+    let contract = Arc::new(Mutex::new(Contract::new()));
+    let url = serve(&contract);
+    let source = ChainSource { execution_client: &url, installation: &installation, private: None };
+    let keys = [hearth_crypto::SecretKey::generate(&mut rand::rng())];
+    let old = ssv_world::split_these(folder.path(), "old", &keys, 0);
+    let new = ssv_world::split_these(folder.path(), "new", &keys, 1);
+    contract.lock().unwrap().add(&old.validators()[0]);
+    contract.lock().unwrap().take_out(&old.validators()[0]);
+    let removal = contract.lock().unwrap().head;
+
+    for (name, head, finalized, wait) in [
+        ("just removed", removal, Some(removal - 64), Some(39)),
+        ("finality beyond the head", removal + 2, Some(removal + 500), Some(38)),
+        ("one block too early", removal + 160, Some(removal + 95), Some(7)),
+        ("the chain does not finalize", removal + 5_000, Some(removal), Some(0)),
+        ("unknown finality, from the stored state", removal + 6_000, None, Some(0)),
+        ("three epochs are final", removal + 6_000, Some(removal + 96), None),
+    ] {
+        contract.lock().unwrap().head = head;
+        contract.lock().unwrap().finalized = finalized;
+        let checked = check_on_chain(&new, source, &mut |_, _| true).err();
+        let planned = plan_registration(&new, entered(30, 32), source, &mut |_, _| true).err();
+        for refusal in [checked, planned] {
+            let minutes = refusal.map(|refusal| match refusal {
+                ChainError::Problem(RegistrationProblem::RecentlyRemoved { minutes, .. }) => minutes,
+                other => panic!("{name}: {other}"),
+            });
+            assert_eq!(minutes, wait, "{name}");
+        }
+    }
+}
+
+#[test]
 fn file_that_would_be_ignored_is_not_registered() {
     let folder = tempfile::tempdir().unwrap();
     let installation = Installation::at(folder.path().join("state"));

@@ -21,7 +21,7 @@ use hearth_types::{
     BlockRef, ContractCall, ContractLog, ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey,
 };
 use logs::{
-    LIQUIDATED, Part, VALIDATOR_ADDED, VALIDATOR_REMOVED, block, cluster_changed, encode, network,
+    DEPOSITED, LIQUIDATED, Part, VALIDATOR_ADDED, VALIDATOR_REMOVED, block, cluster_changed, encode, network,
     operator_added, operator_removed, place, validator_added, validator_removed,
 };
 use serde_json::{Value, json};
@@ -44,6 +44,8 @@ pub(crate) struct Contract {
     pub(crate) head: u64,
     /// Blocks from this number on belong to the second branch.
     fork: u64,
+    /// Finalized block that the client reports.
+    pub(crate) finalized: Option<u64>,
     /// Age of the newest block.
     pub(crate) age_ms: u64,
     /// Largest range of blocks for logs.
@@ -106,6 +108,7 @@ impl Contract {
             chain_id: 560_048,
             head: 250_000,
             fork: u64::MAX,
+            finalized: None,
             age_ms: 0,
             max_blocks: 60_000,
             omits_removals: false,
@@ -234,6 +237,14 @@ impl Contract {
                 let validators: Vec<_> = list(data, 0).into_iter().zip(list(data, 2)).collect();
                 self.register((owner, numbers(data, 1)), &validators, &snapshot(data, 3), call.value_wei)
             }
+            "45f47188" => {
+                let cluster = (owner, numbers(data, 1));
+                let account = self.account(&cluster, &snapshot(data, 2))?;
+                let after = ClusterSnapshot { balance: account.0.balance + call.value_wei, ..account.0 };
+                self.emit(vec![cluster_changed(DEPOSITED, (&owner, &cluster.1), &[call.value_wei], &after)]);
+                self.accounts.insert(cluster, (after, account.1));
+                Ok(())
+            }
             "5aed1142" => self.remove((owner, numbers(data, 1)), &list(data, 0), &snapshot(data, 2)),
             other => panic!("no such function: {other}"),
         }
@@ -359,6 +370,10 @@ impl Contract {
         let number = |text: &Value| u64::from_str_radix(text.as_str().unwrap().trim_start_matches("0x"), 16);
         let result = match request["method"].as_str().unwrap() {
             "eth_chainId" => Ok(json!(format!("{:#x}", self.chain_id))),
+            "eth_getBlockByNumber" if params[0] == "finalized" => Ok(self.finalized.map_or(
+                Value::Null,
+                |at| json!({ "number": format!("{at:#x}"), "hash": self.block(at).hash, "timestamp": "0x0" }),
+            )),
             "eth_getBlockByNumber" if number(&params[0]).is_ok_and(|at| at > self.head) => Ok(Value::Null),
             "eth_getBlockByNumber" => {
                 let at = number(&params[0]).unwrap_or(self.head);

@@ -73,6 +73,11 @@ impl Funding {
     }
 }
 
+/// Part of a balance that the contract pays out.
+pub const fn withdrawable(wei: u128) -> u128 {
+    wei - wei % UNIT_WEI
+}
+
 /// Amount of ether, or of SSV tokens, which have the same unit. Exact, without final zeros.
 pub fn ether(wei: u128) -> String {
     let fraction = format!("{:018}", wei % ETHER_WEI);

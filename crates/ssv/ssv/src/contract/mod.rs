@@ -48,10 +48,12 @@ pub use contracts::Contracts;
 pub use copies::{CopiedShares, CopyRisk, FoundCopy};
 pub use event::{ClusterEvent, Event};
 pub use follower::{FollowError, Follower, Request, Response};
-pub use funding::{DepositDue, Funding, USUAL_DAYS, ether, short_ether, yearly};
+pub use funding::{DepositDue, Funding, USUAL_DAYS, ether, short_ether, withdrawable, yearly};
 pub use gaps::Gap;
 pub use operator_call::{FEE_STEP, FeeLimits, OperatorAction, fee_of_yearly, yearly_fee_text};
-pub use registration::{Costs, RegistrationProblem, check_registration, check_terms, first_transaction};
+pub use registration::{
+    Costs, RegistrationProblem, check_registration, check_removals, check_terms, first_transaction,
+};
 pub use rows::Row;
 pub use saved::MAX_STATE_BYTES;
 pub use scope::EventFilter;

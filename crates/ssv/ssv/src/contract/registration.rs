@@ -18,6 +18,12 @@ use crate::operators::{OperatorId, Operators};
 
 /// Stake for which fees are stated, in ETH.
 const FEE_STAKE: u128 = 32;
+/// Blocks after a removal that must be final before a new registration. They take at least three epochs. An operator
+/// reads the removal 8 blocks late, and signs for two more epochs if it cannot read.
+const BLOCKS_AFTER_REMOVAL: u64 = 96;
+/// Usual distance of the finalized block from the newest one, at most.
+const BLOCKS_TO_FINALITY: u64 = 96;
+const BLOCKS_A_MINUTE: u64 = 5;
 
 /// Reason why key shares would cost their fee without any use, or endanger the stake.
 #[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]
@@ -48,7 +54,7 @@ pub enum RegistrationProblem {
     /// The owner has registered the validator with other key shares.
     #[error(
         "validator {number} in the file is registered with the nonce {nonce}, from another file. To replace its key \
-         shares, remove it in the web app of SSV Network first"
+         shares, remove it first, in the app or with hearth ssv remove"
     )]
     OtherFile {
         /// Number of the validator in the file, from one.
@@ -83,7 +89,7 @@ pub enum RegistrationProblem {
     /// The operators of a registered validator had another key than in the file.
     #[error(
         "validator {number} in the file is registered, but operator {operator} has another public key, so it \
-         cannot decrypt its key share. Remove the validator in the web app of SSV Network, then make a new file"
+         cannot decrypt its key share. Remove the validator, then make a new file"
     )]
     Undecryptable {
         /// Number of the validator in the file, from one.
@@ -94,21 +100,34 @@ pub enum RegistrationProblem {
     /// The registration has the nonce and the operators of the file, but other key shares.
     #[error(
         "validator {0} in the file is registered with other key shares than these. Check the file that was \
-         registered, or remove the validator in the web app of SSV Network"
+         registered, or remove the validator"
     )]
     OtherShares(usize),
     /// The cluster of a registered validator was liquidated.
     #[error(
-        "validator {0} in the file is registered, but was liquidated, so its operators have stopped. Make a new \
-         deposit for the fees in the web app of SSV Network"
+        "validator {0} in the file is registered, but was liquidated, so its operators have stopped. Reactivate \
+         it, in the app or with hearth ssv reactivate"
     )]
     Liquidated(usize),
     /// Too many operators of a registered validator have left.
     #[error(
         "validator {0} in the file is registered, but cannot sign, because too many of its operators have left. \
-         Remove it in the web app of SSV Network, then choose other operators"
+         Remove it, then choose other operators"
     )]
     NoQuorum(usize),
+    /// The earlier operators of a validator may still sign.
+    #[error(
+        "the earlier operators of validator {} may still sign, and two signers with one key get it slashed. Register \
+         it when three epochs after its removal are final. {}",
+        .validator.abbreviated(),
+        wait(.minutes)
+    )]
+    RecentlyRemoved {
+        /// The validator.
+        validator: ValidatorPubkey,
+        /// Expected wait. Zero: finality is overdue.
+        minutes: u64,
+    },
     /// New key shares would have a wrong nonce.
     #[error(
         "the next nonce of the owner is {next}, not {stated}, so operators would ignore the key shares. Use the \
@@ -122,7 +141,7 @@ pub enum RegistrationProblem {
     },
     /// A validator that would get new key shares is registered.
     #[error(
-        "the validator {} is registered by the account {owner}. Remove it in the web app of SSV Network first",
+        "the validator {} is registered by the account {owner}. Remove it from SSV Network first",
         .validator.abbreviated()
     )]
     Registered {
@@ -131,6 +150,34 @@ pub enum RegistrationProblem {
         /// The account.
         owner: OwnerAddress,
     },
+}
+
+fn wait(minutes: &u64) -> String {
+    match minutes {
+        0 => "Your execution client shows no such finality. Check that the chain finalizes".to_owned(),
+        1 => "That takes about a minute".to_owned(),
+        _ => format!("That takes about {minutes} minutes"),
+    }
+}
+
+/// Checks that no earlier operators of these validators can sign in an epoch of the new ones, whichever account
+/// removed them. `finalized`: number of the finalized block, if it is known.
+pub fn check_removals(
+    missing: &[KeyShares],
+    state: &NetworkState,
+    finalized: Option<u64>,
+) -> Result<(), RegistrationProblem> {
+    let removal = |key: ValidatorPubkey| Some((state.tables.removed.get(&key)?.block, key));
+    let Some((block, validator)) = missing.iter().map(KeyShares::validator).filter_map(removal).max() else {
+        return Ok(());
+    };
+    let newest = state.position().map_or(0, |position| position.number);
+    let stopped = block.saturating_add(BLOCKS_AFTER_REMOVAL);
+    if finalized.is_some_and(|finalized| finalized.min(newest) >= stopped) {
+        return Ok(());
+    }
+    let blocks = stopped.saturating_add(BLOCKS_TO_FINALITY).saturating_sub(newest);
+    Err(RegistrationProblem::RecentlyRemoved { validator, minutes: blocks.div_ceil(BLOCKS_A_MINUTE) })
 }
 
 /// Checks the terms of new key shares for these validators against the state of the network.

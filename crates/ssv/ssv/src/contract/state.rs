@@ -215,7 +215,7 @@ impl NetworkState {
         self.tables.ignored.iter().map(|((validator, owner), because)| (validator, owner, *because))
     }
 
-    /// Validators that were removed and not registered again. Only a state of some owners has them.
+    /// Validators that were removed and not registered again. A state of owners or of the whole network has them.
     pub fn removals(&self) -> impl Iterator<Item = (&ValidatorPubkey, &Removal)> {
         self.tables.removed.iter()
     }
@@ -399,7 +399,7 @@ impl NetworkState {
         if let Some(validator) = public_key(validator) {
             let is_owner = |known: &&Registration| known.cluster.owner == cluster.owner;
             if let Some(known) = self.registration(&validator).filter(is_owner) {
-                if matches!(self.scope, Scope::Owners(_)) {
+                if matches!(self.scope, Scope::All | Scope::Owners(_)) {
                     let block = self.position.map_or(0, |block| block.number);
                     let removal = Removal { cluster: known.cluster.clone(), block };
                     changes.push(Change::Removed(validator, Some(removal)));

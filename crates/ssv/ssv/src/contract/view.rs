@@ -239,7 +239,7 @@ pub enum ContractRefusal {
     #[error("the balance would be too low. Send more ETH")]
     BalanceTooLow,
     /// The cluster was liquidated.
-    #[error("this cluster was liquidated. Reactivate it in the web app of SSV Network first")]
+    #[error("this cluster was liquidated. Reactivate it first, in the app or with hearth ssv reactivate")]
     Liquidated,
     /// An operator does not exist.
     #[error("one of the operators has left the network. Choose another one, and make a new file")]

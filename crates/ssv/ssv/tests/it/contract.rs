@@ -369,7 +369,7 @@ fn state_of_an_owner_has_its_removed_validators_until_they_return() {
     let mut state = continued(following(), logs.clone());
     let removals: Vec<_> = state.removals().map(|(key, removal)| (*key, removal.block)).collect();
     assert_eq!(removals, [(mine.validator(), 2_005)]);
-    assert_eq!(after(logs.clone()).removals().count(), 0, "all removals of the network would be too many");
+    assert_eq!(after(logs.clone()).removals().count(), 1, "a new registration must wait for it");
     let returned = continued(following(), logs.into_iter().chain([added(&again, &SNAPSHOT)]));
     assert_eq!((returned.removals().count(), returned.registrations().count()), (0, 1));
     let mut before = state.clone();

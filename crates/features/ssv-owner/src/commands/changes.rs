@@ -1,0 +1,151 @@
+//! Transactions for registered validators: reads the facts, lets the rules decide, and tries the result.
+
+mod rules;
+mod standing;
+#[cfg(test)]
+mod tests;
+
+use std::path::Path;
+
+use hearth_api::ssv_changes::{SsvChange, SsvPrepared};
+use hearth_ssv::OperatorId;
+use hearth_ssv::contract::{ClusterSnapshot, Contracts, Funding, SsvClusterId};
+use hearth_ssv_registry::Progress;
+use hearth_text::text;
+use hearth_types::ValidatorPubkey;
+pub use rules::ChangeRefusal;
+
+use super::chain::{Chain, ChainError, ChainSource, ask};
+use super::duties::read_duties;
+use super::handover::check_own_clusters;
+use super::report::{ClusterReport, Subject};
+use super::stake::{Members, StakeSources, Stakes};
+use super::transaction::for_wallet;
+
+/// Change for one validator, or for all that an account has with the same operators.
+#[derive(Clone, Copy, Debug)]
+pub struct Order<'a> {
+    /// The validator or the account.
+    pub subject: Subject,
+    /// Numbers of the operators. Empty: the only group that the subject has.
+    pub operators: &'a [u64],
+    /// The change.
+    pub change: &'a SsvChange,
+    /// URLs of beacon nodes.
+    pub beacon_nodes: &'a [String],
+    /// Data directory of this node.
+    pub home: &'a Path,
+}
+
+/// Checks a change, and returns its transaction. The contract has accepted it in a trial, unless a warning says that
+/// the account has too little ether.
+pub fn prepare_change(
+    order: Order<'_>,
+    source: ChainSource<'_>,
+    progress: Progress<'_>,
+) -> Result<SsvPrepared, ChainError> {
+    ask(async {
+        let chain = Chain::open(source, progress).await?;
+        Box::pin(chain.prepare(order)).await
+    })
+}
+
+impl Chain {
+    async fn prepare(&self, order: Order<'_>) -> Result<SsvPrepared, ChainError> {
+        let cluster = rules::choose(self.clusters_of(order.subject), order.operators, order.change)?;
+        let mut report = self.report(cluster).await?;
+        let mut warnings = Vec::new();
+        let decision = self.decide(order, &mut report, &mut warnings).await?;
+
+        let cluster = (&report.cluster, &report.snapshot);
+        let call = Contracts::of(&self.network).transaction(decision.action(), cluster, decision.value_wei());
+        let lacks_ether = match self.lacks_ether(&call).await {
+            Err(ChainError::Refused(reason)) => return Err(ChangeRefusal::by_contract(reason).into()),
+            tried => tried?,
+        };
+        warnings.extend(lacks_ether.then(|| text!("ssv.change.lacksEther")));
+
+        let meanings = [text!("ssv.change.function"), text!("ssv.change.arguments")];
+        Ok(SsvPrepared {
+            effects: decision.effects,
+            warnings: [decision.warnings, warnings].concat(),
+            phrase: decision.phrase,
+            transaction: for_wallet(&call, self.network.chain_id, decision.title, meanings),
+        })
+    }
+
+    /// Reads the facts that the rule of this change needs. `warnings` receives doubts about the stake.
+    async fn decide(
+        &self,
+        order: Order<'_>,
+        report: &mut ClusterReport,
+        warnings: &mut Vec<String>,
+    ) -> Result<rules::Decision, ChainError> {
+        let Order { subject, change, beacon_nodes, home, .. } = order;
+        let sources = StakeSources { beacon_nodes, ..StakeSources::default() };
+        let members = self.members(&report.cluster);
+        let named = match subject {
+            Subject::Validator(validator) => vec![validator],
+            Subject::Owner(_) => members.clone(),
+        };
+
+        let decision = match change {
+            SsvChange::AddBalance { days } => {
+                warnings.extend(self.add_stake(std::slice::from_mut(report), sources).await?);
+                rules::add_balance(report, *days)
+            }
+            SsvChange::Reactivate { days } => {
+                check_own_clusters(home, &members).map_err(ChangeRefusal::because)?;
+                let stakes = Stakes::read(sources, &[], &members, self.network).await;
+                warnings.extend(stakes.unconfirmed());
+                let costs = self.costs_after_reactivation(report, &members, &stakes).await?;
+                let duties = read_duties(&members, beacon_nodes, self.network).await;
+                let duties = duties.map(|duties| duties.validators).map_err(ChangeRefusal::because);
+                rules::reactivate(report, costs, duties, *days)
+            }
+            SsvChange::FeeRecipient { address } => {
+                let current = self.state.fee_recipient(&report.cluster.owner);
+                rules::set_fee_recipient(report, current, address, self.network.chain_id)
+            }
+            SsvChange::Exit => rules::exit(report, &standing::read(&named, beacon_nodes, self.network).await),
+            SsvChange::Remove => {
+                rules::remove(report, &standing::read(&named, beacon_nodes, self.network).await)
+            }
+            SsvChange::Withdraw => rules::withdraw(report),
+        };
+        Ok(decision?)
+    }
+
+    /// The cluster of a validator, or those of an account that have validators or a balance.
+    fn clusters_of(&self, subject: Subject) -> Vec<SsvClusterId> {
+        let is_used = |snapshot: &ClusterSnapshot| snapshot.validators > 0 || snapshot.balance > 0;
+        match subject {
+            Subject::Validator(key) => {
+                Vec::from_iter(self.state.registration(&key).map(|it| it.cluster.clone()))
+            }
+            Subject::Owner(owner) => {
+                let used = self.state.clusters_of(owner).filter(|(_, snapshot)| is_used(snapshot));
+                used.map(|(id, _)| id.clone()).collect()
+            }
+        }
+    }
+
+    async fn costs_after_reactivation(
+        &self,
+        report: &ClusterReport,
+        accepted: &[ValidatorPubkey],
+        stakes: &Stakes,
+    ) -> Result<Funding, ChainError> {
+        let cluster = (&report.cluster, &report.snapshot);
+        // The contract may refuse this question for a liquidated cluster. The beacon chain shows the stake too.
+        let reported = self.try_answer(&Contracts::of(&self.network).effective_balance(cluster)).await?;
+        let reported = reported.and_then(|eth| u64::try_from(eth).ok()).unwrap_or(0);
+        let stake = stakes.of_cluster(Members { accepted, count: report.snapshot.validators, reported });
+        self.costs(cluster, stake).await
+    }
+}
+
+/// Numbers of the operators of a cluster, such as `12, 220, 221, 223`.
+fn operators_of(cluster: &SsvClusterId) -> String {
+    Vec::from_iter(cluster.operators.ids().iter().map(OperatorId::to_string)).join(", ")
+}

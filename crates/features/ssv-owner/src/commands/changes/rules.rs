@@ -1,0 +1,287 @@
+//! Rules for the transactions of an owner, as pure functions.
+//!
+//! The contract accepts many transactions that have no effect or do harm: it knows nothing of the beacon chain.
+//! Source: ssv-keyshares.md 5.
+
+use std::collections::BTreeSet;
+use std::fmt::Display;
+
+use hearth_api::ssv_changes::SsvChange;
+use hearth_ssv::contract::{
+    ContractRefusal, Currency, Funding, OwnerAction, SsvClusterId, ether, withdrawable,
+};
+use hearth_text::text;
+use hearth_types::typed::{PayeeAddress, checksum_address};
+use hearth_types::{ExecutionAddress, ValidatorPubkey};
+
+use super::operators_of;
+use super::standing::Standing;
+use crate::commands::{ChainState, ClusterReport, ValidatorDuties};
+
+/// Longest time that one payment covers. More is probably a typing error.
+const MAX_DAYS: u32 = 3_650;
+/// Most validators in one exit or removal.
+const MAX_VALIDATORS: usize = 500;
+
+/// Reason why there is no transaction. Its first sentence is the cause, and the others are the remedy.
+#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[error("{0}")]
+pub struct ChangeRefusal(String);
+
+impl ChangeRefusal {
+    pub(super) fn because(reason: impl Display) -> Self {
+        Self(reason.to_string())
+    }
+
+    pub(super) fn by_contract(reason: ContractRefusal) -> Self {
+        Self(text!("ssv.change.refused", reason))
+    }
+}
+
+/// Call of the contract.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(super) enum Call {
+    Deposit { wei: u128 },
+    Reactivate { wei: u128 },
+    SetFeeRecipient(ExecutionAddress),
+    Exit(Vec<ValidatorPubkey>),
+    Remove(Vec<ValidatorPubkey>),
+    Withdraw { wei: u128 },
+}
+
+/// Permitted change, with its explanation.
+#[derive(Debug)]
+pub(super) struct Decision {
+    pub(super) call: Call,
+    pub(super) title: String,
+    pub(super) effects: Vec<String>,
+    pub(super) warnings: Vec<String>,
+    /// Words that the owner must type.
+    pub(super) phrase: Option<String>,
+}
+
+pub(super) type Verdict = Result<Decision, ChangeRefusal>;
+
+impl Decision {
+    const fn new(call: Call, title: String, effects: Vec<String>) -> Self {
+        Self { call, title, effects, warnings: Vec::new(), phrase: None }
+    }
+
+    fn with_risk(mut self, warning: String, phrase: String) -> Self {
+        self.warnings.push(warning);
+        self.phrase = Some(phrase);
+        self
+    }
+
+    pub(super) fn action(&self) -> OwnerAction<'_> {
+        match &self.call {
+            Call::Deposit { .. } => OwnerAction::Deposit,
+            Call::Reactivate { .. } => OwnerAction::Reactivate,
+            Call::SetFeeRecipient(address) => OwnerAction::SetFeeRecipient(*address),
+            Call::Exit(validators) => OwnerAction::Exit(validators),
+            Call::Remove(validators) => OwnerAction::Remove(validators),
+            Call::Withdraw { wei } => OwnerAction::Withdraw(*wei),
+        }
+    }
+
+    pub(super) const fn value_wei(&self) -> u128 {
+        match self.call {
+            Call::Deposit { wei } | Call::Reactivate { wei } => wei,
+            _ => 0,
+        }
+    }
+}
+
+/// The one cluster with these operators. Without operators, there must be no choice.
+pub(super) fn choose(
+    mut clusters: Vec<SsvClusterId>,
+    operators: &[u64],
+    change: &SsvChange,
+) -> Result<SsvClusterId, ChangeRefusal> {
+    if clusters.is_empty() {
+        return refuse(text!("ssv.change.unregistered"));
+    }
+    let groups = Vec::from_iter(clusters.iter().map(operators_of)).join("; ");
+    let wanted = BTreeSet::from_iter(operators.iter().copied());
+    if !wanted.is_empty() {
+        clusters.retain(|cluster| cluster.operators.ids().iter().map(|id| id.get()).eq(wanted.iter().copied()));
+    }
+    let is_for_account = matches!(change, SsvChange::FeeRecipient { .. });
+    match clusters.pop() {
+        Some(cluster) if clusters.is_empty() || is_for_account => Ok(cluster),
+        Some(_) => refuse(text!("ssv.change.severalGroups", groups)),
+        None => refuse(text!("ssv.change.otherGroup", groups)),
+    }
+}
+
+pub(super) fn add_balance(report: &ClusterReport, days: u32) -> Verdict {
+    check_days(days)?;
+    let funding = match report.funding {
+        Some((Currency::Eth, funding)) => funding,
+        Some((Currency::Ssv, _)) => return Err(ChangeRefusal::because(ContractRefusal::PaysWithTokens)),
+        None if report.snapshot.validators == 0 => return refuse(text!("ssv.change.noValidators")),
+        None => return refuse(text!("ssv.add.liquidated")),
+    };
+    let wei = funding.deposit_for(days);
+    if wei == 0 {
+        return refuse(text!("ssv.add.enough", n = days));
+    }
+
+    let title = text!("ssv.add.title", amount = ether(wei));
+    let mut decision = Decision::new(Call::Deposit { wei }, title, payment_effects(report, days));
+    decision.warnings.extend((!report.has_quorum).then(|| text!("ssv.add.noQuorum")));
+    Ok(decision)
+}
+
+/// The operators sign again for all validators of the cluster. So none of them may have another signer.
+pub(super) fn reactivate(
+    report: &ClusterReport,
+    costs: Funding,
+    duties: Result<Vec<ValidatorDuties>, ChangeRefusal>,
+    days: u32,
+) -> Verdict {
+    check_days(days)?;
+    if report.snapshot.is_active {
+        return refuse(text!("ssv.reactivate.active"));
+    }
+    if !report.has_quorum {
+        return refuse(text!("ssv.reactivate.noQuorum"));
+    }
+    let duties = duties?;
+    let may_sign = |one: &&ValidatorDuties| {
+        one.state == ChainState::Active && one.attested.first().is_none_or(|(_, attested)| *attested)
+    };
+    if let Some(signing) = duties.iter().find(may_sign) {
+        return refuse(text!("ssv.reactivate.signs", validator = signing.validator.abbreviated()));
+    }
+
+    let wei = costs.deposit_for(days);
+    let title = text!("ssv.reactivate.title", amount = ether(wei));
+    let decision = Decision::new(Call::Reactivate { wei }, title, payment_effects(report, days));
+    Ok(decision.with_risk(text!("ssv.reactivate.risk"), text!("ssv.reactivate.phrase")))
+}
+
+pub(super) fn set_fee_recipient(
+    report: &ClusterReport,
+    current: ExecutionAddress,
+    typed: &str,
+    chain_id: u64,
+) -> Verdict {
+    let payee = PayeeAddress::on_chain(typed, chain_id).map_err(ChangeRefusal::because)?;
+    let recipient = payee.owned().map_err(ChangeRefusal::because)?;
+    if recipient == current {
+        return refuse(text!("ssv.recipient.same"));
+    }
+
+    let address = checksum_address(&recipient);
+    let effects = vec![
+        text!("ssv.recipient.effect", address, current = checksum_address(&current)),
+        text!("ssv.recipient.all", owner = report.cluster.owner),
+    ];
+    let mut decision = Decision::new(Call::SetFeeRecipient(recipient), text!("ssv.recipient.title"), effects);
+    decision.warnings.extend(payee.checked().is_err().then(|| text!("ssv.recipient.unchecked")));
+    Ok(decision)
+}
+
+/// The operators sign an exit once, when they read the request. It is lost if they or the chain are not ready.
+pub(super) fn exit(report: &ClusterReport, validators: &[(ValidatorPubkey, Standing)]) -> Verdict {
+    if validators.is_empty() {
+        return refuse(text!("ssv.change.noValidators"));
+    }
+    if !report.snapshot.is_active || !report.has_quorum {
+        return refuse(text!("ssv.exit.stopped"));
+    }
+    let mut keys = Vec::new();
+    for (key, standing) in validators {
+        let validator = key.abbreviated();
+        match standing {
+            Standing::Active => keys.push(*key),
+            Standing::Exiting | Standing::Exited => {}
+            Standing::Waiting => return refuse(text!("ssv.exit.waiting", validator)),
+            Standing::TooYoung(epoch) => return refuse(text!("ssv.exit.tooYoung", validator, epoch)),
+            Standing::Unknown(reason) => return refuse(text!("ssv.exit.unknown", validator, reason)),
+        }
+    }
+    if keys.is_empty() {
+        return refuse(text!("ssv.exit.already"));
+    }
+
+    let mut effects =
+        vec![text!("ssv.exit.effect", operators = operators_of(&report.cluster)), text!("ssv.exit.next")];
+    effects.extend(limit(&mut keys));
+    let title = text!("ssv.exit.title", validators = name(&keys));
+    Ok(Decision::new(Call::Exit(keys), title, effects)
+        .with_risk(text!("ssv.exit.risk"), text!("ssv.exit.phrase")))
+}
+
+/// No beacon node can prevent a removal, because it ends a double signer. But only a known exit makes it harmless.
+pub(super) fn remove(report: &ClusterReport, validators: &[(ValidatorPubkey, Standing)]) -> Verdict {
+    if validators.is_empty() {
+        return refuse(text!("ssv.change.noValidators"));
+    }
+    let mut keys = Vec::from_iter(validators.iter().map(|(key, _)| *key));
+    let mut effects = vec![text!("ssv.remove.effect", operators = operators_of(&report.cluster))];
+    effects.extend(limit(&mut keys));
+    if report.snapshot.is_active && u32::try_from(keys.len()) == Ok(report.snapshot.validators) {
+        effects.push(text!("ssv.remove.rest"));
+    }
+
+    let removed = || validators.iter().take(MAX_VALIDATORS);
+    let title = text!("ssv.remove.title", validators = name(&keys));
+    let mut decision = Decision::new(Call::Remove(keys), title, effects);
+    let running = Vec::from_iter(removed().filter(|(_, it)| *it != Standing::Exited).map(|(key, _)| *key));
+    if !running.is_empty() {
+        let risk = text!("ssv.remove.risk", validators = name(&running));
+        decision = decision.with_risk(risk, text!("ssv.remove.phrase"));
+    }
+    decision.warnings.extend(removed().find_map(|(_, standing)| match standing {
+        Standing::Unknown(reason) => Some(text!("ssv.remove.unknown", reason)),
+        _ => None,
+    }));
+    Ok(decision)
+}
+
+/// Only a cluster without validators pays out, so a withdrawal never leads to a liquidation.
+pub(super) fn withdraw(report: &ClusterReport) -> Verdict {
+    if report.snapshot.validators > 0 {
+        return refuse(text!("ssv.withdraw.inUse", n = report.snapshot.validators));
+    }
+    if report.currency == Currency::Ssv {
+        return Err(ChangeRefusal::because(ContractRefusal::PaysWithTokens));
+    }
+    let wei = withdrawable(report.snapshot.balance);
+    if wei == 0 {
+        return refuse(text!("ssv.withdraw.nothing"));
+    }
+    let effects = vec![text!("ssv.withdraw.effect", owner = report.cluster.owner)];
+    Ok(Decision::new(Call::Withdraw { wei }, text!("ssv.withdraw.title", amount = ether(wei)), effects))
+}
+
+const fn refuse<T>(reason: String) -> Result<T, ChangeRefusal> {
+    Err(ChangeRefusal(reason))
+}
+
+fn check_days(days: u32) -> Result<(), ChangeRefusal> {
+    if (1..=MAX_DAYS).contains(&days) { Ok(()) } else { refuse(text!("ssv.change.days", most = MAX_DAYS)) }
+}
+
+fn payment_effects(report: &ClusterReport, days: u32) -> Vec<String> {
+    vec![
+        text!("ssv.add.lasts", n = days),
+        text!("ssv.add.pays", operators = operators_of(&report.cluster), owner = report.cluster.owner),
+    ]
+}
+
+/// Keeps the validators that fit into one transaction. Returns a sentence about the others.
+fn limit(keys: &mut Vec<ValidatorPubkey>) -> Option<String> {
+    let more = keys.len().saturating_sub(MAX_VALIDATORS);
+    keys.truncate(MAX_VALIDATORS);
+    (more > 0).then(|| text!("ssv.change.more", more))
+}
+
+fn name(keys: &[ValidatorPubkey]) -> String {
+    match keys {
+        [only] => text!("ssv.change.single", validator = only.abbreviated()),
+        several => text!("ssv.change.several", count = several.len()),
+    }
+}

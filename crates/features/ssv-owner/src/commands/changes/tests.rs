@@ -1,0 +1,160 @@
+use hearth_beacon::ChainValidator;
+use hearth_ssv::OperatorSet;
+use hearth_ssv::contract::Currency;
+use hearth_types::Epoch;
+use serde_json::json;
+
+use super::rules::{Call, Verdict};
+use super::standing::{Standing, agreed};
+use super::*;
+use crate::commands::{ChainState, ValidatorDuties};
+use crate::ssv_world::{IDS, OWNER, owner};
+
+const KEY: ValidatorPubkey = ValidatorPubkey::new([1; 48]);
+const OTHER: ValidatorPubkey = ValidatorPubkey::new([2; 48]);
+const DAY_WEI: u128 = 7_200 * 100_000;
+/// Ten days, and one as collateral.
+const FUNDING: Funding =
+    Funding { balance: 11 * DAY_WEI, burn_rate: 100_000, minimum_collateral: 0, threshold_blocks: 7_200 };
+
+#[test]
+fn transaction_without_use_or_with_unknown_facts_is_refused() {
+    let tokens = ClusterReport { funding: Some((Currency::Ssv, FUNDING)), ..running() };
+    let deserted = |report: ClusterReport| ClusterReport { has_quorum: false, ..report };
+    let exit = |report: ClusterReport, standing| rules::exit(&report, &[(KEY, standing)]);
+    let recipient = |typed: &str| rules::set_fee_recipient(&running(), *owner().account(), typed, 560_048);
+    for (verdict, reason) in [
+        (rules::add_balance(&running(), 10), "already lasts"),
+        (rules::add_balance(&running(), 0), "between 1 and 3650"),
+        (rules::add_balance(&running(), u32::MAX), "between 1 and 3650"),
+        (rules::add_balance(&liquidated(), 90), "Reactivate"),
+        (rules::add_balance(&empty(DAY_WEI), 90), "no validator"),
+        (rules::add_balance(&tokens, 90), "SSV tokens"),
+        (reactivate(&running(), &[false]), "not liquidated"),
+        (reactivate(&deserted(liquidated()), &[false]), "too few"),
+        (reactivate(&liquidated(), &[true, false]), "another signer"),
+        (reactivate(&liquidated(), &[]), "another signer"),
+        (rules::reactivate(&liquidated(), FUNDING, Err(ChangeRefusal::because("offline")), 90), "offline"),
+        (recipient(OWNER), "already"),
+        (recipient("maya"), "not an address"),
+        (recipient(&format!("0x{}", "0".repeat(40))), "zero"),
+        (recipient(&format!("eth:0x{}", "1".repeat(40))), "mainnet"),
+        (exit(liquidated(), Standing::Active), "force the exit"),
+        (exit(deserted(running()), Standing::Active), "force the exit"),
+        (exit(running(), Standing::Waiting), "not active"),
+        (exit(running(), Standing::TooYoung(Epoch::new(300))), "epoch 300"),
+        (exit(running(), Standing::Exiting), "already"),
+        (exit(running(), Standing::Unknown("offline".into())), "offline"),
+        (rules::remove(&empty(DAY_WEI), &[]), "no validator"),
+        (rules::withdraw(&running()), "still pays"),
+        (rules::withdraw(&empty(99_999)), "no balance"),
+        (rules::withdraw(&ClusterReport { currency: Currency::Ssv, ..empty(DAY_WEI) }), "SSV tokens"),
+    ] {
+        let refusal = verdict.expect_err(reason).to_string();
+        assert!(refusal.contains(reason), "{reason}: {refusal}");
+    }
+}
+
+#[test]
+fn only_payments_send_ether_and_only_risks_need_a_phrase() {
+    let one_left = [(OTHER, Standing::Exiting), (KEY, Standing::Active)];
+    let missing = 80 * DAY_WEI;
+    for (verdict, call, value_wei, is_risky) in [
+        (rules::add_balance(&running(), 90), Call::Deposit { wei: missing }, missing, false),
+        (reactivate(&liquidated(), &[false, true]), Call::Reactivate { wei: missing }, missing, true),
+        (rules::exit(&running(), &one_left), Call::Exit(vec![KEY]), 0, true),
+        (rules::remove(&running(), &[(KEY, Standing::Exited)]), Call::Remove(vec![KEY]), 0, false),
+        (rules::withdraw(&empty(DAY_WEI + 7)), Call::Withdraw { wei: DAY_WEI }, 0, false),
+    ] {
+        let decision = verdict.unwrap();
+        assert_eq!(
+            (decision.value_wei(), decision.phrase.is_some(), decision.call),
+            (value_wei, is_risky, call)
+        );
+    }
+}
+
+#[test]
+fn removal_says_that_duties_stop_unless_all_beacon_nodes_show_the_exit() {
+    let stages = [Standing::Waiting, Standing::TooYoung(Epoch::new(9)), Standing::Active, Standing::Exiting];
+    let exited: standing::Answer = Ok(vec![Standing::Exited]);
+    let mut cases = vec![Vec::new()];
+    for other in stages.map(|stage| Ok(vec![stage])).into_iter().chain([Err("offline".to_owned()), Ok(vec![])])
+    {
+        cases.push(vec![exited.clone(), other.clone()]);
+        cases.push(vec![other.clone(), exited.clone()]);
+        cases.push(vec![other]);
+    }
+    for answers in cases {
+        let decision =
+            rules::remove(&running(), &[(OTHER, Standing::Exited), (KEY, agreed(&answers, 0))]).unwrap();
+        let expected = format!("The duties of validator {} stop.", KEY.abbreviated());
+        assert!(decision.warnings[0].starts_with(&expected) && decision.phrase.is_some(), "{answers:?}");
+    }
+    assert_eq!(agreed(&[exited.clone(), exited], 0), Standing::Exited);
+}
+
+#[test]
+fn stage_changes_in_the_epochs_that_the_chain_names() {
+    for (now, exit, expected) in [
+        (9, u64::MAX, Standing::Waiting),
+        (265, u64::MAX, Standing::TooYoung(Epoch::new(266))),
+        (266, u64::MAX, Standing::Active),
+        (299, 300, Standing::Exiting),
+        (300, 300, Standing::Exited),
+    ] {
+        let validator = json!({
+            "pubkey": KEY, "withdrawal_credentials": format!("0x{}", "00".repeat(32)), "effective_balance": "0",
+            "slashed": false, "activation_epoch": "10", "exit_epoch": exit.to_string(), "withdrawable_epoch": "0",
+        });
+        let validator: ChainValidator = serde_json::from_str(&validator.to_string()).unwrap();
+        assert_eq!(Standing::of(&validator, Epoch::new(now), 256), expected);
+    }
+}
+
+#[test]
+fn group_of_operators_is_never_guessed() {
+    let choose = |operators: &[u64], change: SsvChange| {
+        rules::choose(vec![cluster(IDS), cluster([1, 2, 3, 4])], operators, &change)
+    };
+    assert_eq!(choose(&[223, 12, 221, 220], SsvChange::Remove), Ok(cluster(IDS)));
+    assert!(choose(&[], SsvChange::Remove).unwrap_err().to_string().contains("223; 1, 2, 3, 4"));
+    assert!(choose(&[1, 2, 3], SsvChange::Remove).is_err());
+    assert!(choose(&[], SsvChange::FeeRecipient { address: OWNER.into() }).is_ok());
+}
+
+fn cluster(ids: [u64; 4]) -> SsvClusterId {
+    let operators = OperatorSet::new(ids.map(|id| OperatorId::new(id).unwrap()).to_vec()).unwrap();
+    SsvClusterId { owner: owner(), operators }
+}
+
+fn running() -> ClusterReport {
+    ClusterReport {
+        cluster: cluster(IDS),
+        snapshot: ClusterSnapshot { validators: 2, ..ClusterSnapshot::NEW },
+        funding: Some((Currency::Eth, FUNDING)),
+        currency: Currency::Eth,
+        left: Vec::new(),
+        has_quorum: true,
+        stake: Some(64),
+    }
+}
+
+fn liquidated() -> ClusterReport {
+    ClusterReport {
+        snapshot: ClusterSnapshot { is_active: false, ..running().snapshot },
+        funding: None,
+        ..running()
+    }
+}
+
+fn empty(balance: u128) -> ClusterReport {
+    ClusterReport { snapshot: ClusterSnapshot { balance, ..ClusterSnapshot::NEW }, funding: None, ..running() }
+}
+
+/// Reactivation for 90 days, of an active validator with these attestations. The newest is first.
+fn reactivate(report: &ClusterReport, attested: &[bool]) -> Verdict {
+    let attested = (0..9).rev().map(Epoch::new).zip(attested.iter().copied()).collect();
+    let duties = ValidatorDuties { validator: KEY, state: ChainState::Active, attested };
+    rules::reactivate(report, FUNDING, Ok(vec![duties]), 90)
+}

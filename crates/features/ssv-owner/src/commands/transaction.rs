@@ -1,0 +1,49 @@
+//! Last steps of each transaction of an owner: the trial, and the form for the wallet.
+
+use hearth_api::wallet::{DataPart, Transaction};
+use hearth_beacon::{BeaconError, CallOutcome, Problem};
+use hearth_ssv::contract::ContractRefusal;
+use hearth_types::ContractCall;
+use hearth_types::typed::checksum_address;
+
+use super::chain::{Chain, ChainError};
+
+impl Chain {
+    /// Tries a transaction. Returns whether its account has less ether than it sends.
+    pub(super) async fn lacks_ether(&self, call: &ContractCall) -> Result<bool, ChainError> {
+        match self.call(call).await {
+            Ok(CallOutcome::Returned(_)) => Ok(false),
+            Ok(CallOutcome::Reverted(reason)) => Err(ContractRefusal::read(&reason).into()),
+            Err(BeaconError { problem: Problem::Call { message, .. }, .. }) if names_balance(&message) => {
+                Ok(true)
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+}
+
+/// Whether an execution client did not try a transaction because its account has too little ether.
+fn names_balance(message: &str) -> bool {
+    let message = message.to_lowercase();
+    message.contains("funds") || message.contains("balance")
+}
+
+/// A call for the owner's wallet. `meanings` explain its function and its arguments.
+pub(super) fn for_wallet(
+    call: &ContractCall,
+    chain_id: u64,
+    title: String,
+    meanings: [String; 2],
+) -> Transaction {
+    let (function, arguments) = call.data.split_at_checked(4).unwrap_or_default();
+    let parts = [function, arguments].into_iter().zip(meanings);
+    Transaction {
+        title,
+        chain_id,
+        from: call.from.as_ref().map(checksum_address),
+        to: checksum_address(&call.to),
+        value_wei: call.value_wei.to_string(),
+        parts: parts.map(|(bytes, meaning)| DataPart { digits: hex::encode(bytes), meaning }).collect(),
+        ..Transaction::default()
+    }
+}

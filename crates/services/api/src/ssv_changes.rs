@@ -1,0 +1,47 @@
+//! Transactions of an owner for validators that are registered in SSV Network.
+
+use serde::{Deserialize, Serialize};
+
+use crate::wallet::Transaction;
+
+/// Change that an owner requests.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(tag = "kind", rename_all = "snake_case", deny_unknown_fields)]
+pub enum SsvChange {
+    /// Adds to the balance that pays the operators.
+    AddBalance {
+        /// Days that the balance must last.
+        days: u32,
+    },
+    /// Restarts the operators after a liquidation.
+    Reactivate {
+        /// Days that the balance must last.
+        days: u32,
+    },
+    /// Sets the fee recipient of all validators of the account.
+    FeeRecipient {
+        /// The address, as the owner entered it.
+        address: String,
+    },
+    /// Asks the operators to exit the validators.
+    Exit,
+    /// Takes the validators from their operators.
+    Remove,
+    /// Pays out the balance that remains after the last removal.
+    Withdraw,
+}
+
+/// Transaction for a change, with its explanation.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct SsvPrepared {
+    /// Its effects, as sentences.
+    pub effects: Vec<String>,
+    /// Its risks, as sentences.
+    pub warnings: Vec<String>,
+    /// Words that the owner types to get it. `None`: it endangers no duty.
+    pub phrase: Option<String>,
+    /// The transaction for the owner's wallet.
+    pub transaction: Transaction,
+}
