@@ -6,6 +6,7 @@ mod dkg;
 mod handover;
 mod manage;
 mod operator;
+mod operators;
 mod register;
 mod registration;
 
@@ -72,8 +73,8 @@ pub(crate) enum Command {
     ///
     /// The wallet of the owner sends it. If the file needs several transactions, run the command again for each.
     Register(register::Arguments),
-    /// List operators with their fees and numbers of validators.
-    Operators(chain::OperatorsArguments),
+    /// Find operators by name, check a choice of them, or get a committee suggested.
+    Operators(operators::Arguments),
     /// Show the registration, balance and runway of a validator or of an owner.
     Status(chain::StatusArguments),
     #[command(flatten)]
@@ -149,7 +150,7 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
         Command::Operator(arguments) => operator::run(&arguments),
         Command::Check(arguments) => check(&arguments),
         Command::Register(arguments) => register::run(&arguments),
-        Command::Operators(arguments) => chain::show_operators(&arguments),
+        Command::Operators(arguments) => operators::run(&arguments),
         Command::Status(arguments) => chain::show_status(&arguments),
         Command::Manage(command) => manage::run(*command),
     }
@@ -168,6 +169,9 @@ fn split(arguments: &SplitArguments) -> anyhow::Result<ExitCode> {
     output::warnings(&opened.warnings);
 
     chain.check_terms(&registration, &opened.validators)?;
+    if chain.is_given() {
+        operators::show(&chain.review(&registration.operators)?);
+    }
     choice.removal_step(keys_dir, &opened.validators)?;
     handover.check(&opened.validators, chain.url())?;
     let file = work("Encrypting the key shares", |progress| splitter.split(&registration, progress))??;

@@ -75,6 +75,9 @@ pub enum ConnectionError {
     /// The answer is longer than any message of the protocol.
     #[error("the answer is too long")]
     TooLong,
+    /// An address from a directory is not on the internet.
+    #[error("this address from the directory leads into your home network, so Hearth does not use it")]
+    HomeNetwork,
     /// The connection failed.
     #[error("{0}")]
     Failed(String),

@@ -4,13 +4,16 @@
 //! certificate has a crate of its own. Every message has the signature of an operator key instead, which
 //! `hearth-ssv` checks.
 //!
-//! Invariant: each answer has a limit in size and time. Redirects are not followed.
+//! Invariant: each answer has a limit in size and time. Redirects are not followed. An address from a directory
+//! never leads into the home network.
 
 mod error;
+mod public_only;
 mod server_url;
 mod tls;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -20,10 +23,10 @@ use hearth_ssv::ceremony::{
     CeremonyError, Change, CreatedValidator, Initiator, InitiatorIdentity, MAX_BODY_BYTES, Output, Request,
     Route, Terms, Version, read_health, read_refusal,
 };
-use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorPublicKey, Operators};
+use hearth_ssv::{Operator, OperatorId, OperatorPrivateKey, OperatorPublicKey, Operators};
 use hearth_types::UnixMillis;
 use reqwest::header::CONTENT_TYPE;
-use reqwest::{Client, Response, redirect};
+use reqwest::{Client, ClientBuilder, Response, redirect};
 use tokio::time::timeout;
 
 pub use error::{ClientError, ConnectionError};
@@ -39,6 +42,8 @@ const TIMEOUT: Duration = Duration::from_secs(90);
 /// Connections to the operators of a ceremony.
 pub struct Connections {
     client: Client,
+    /// For addresses from a directory.
+    public_client: Client,
     servers: BTreeMap<OperatorId, ServerUrl>,
 }
 
@@ -55,15 +60,16 @@ pub type Answered<'a> = &'a mut (dyn FnMut(OperatorId) -> bool + Send);
 impl Connections {
     /// Connections to these servers. None is opened yet.
     pub fn new(servers: BTreeMap<OperatorId, ServerUrl>) -> Result<Self, ClientError> {
-        let client = Client::builder()
-            .tls_backend_preconfigured(tls::any_certificate().map_err(ClientError::tls)?)
-            .user_agent(concat!("hearth/", env!("CARGO_PKG_VERSION")))
-            .redirect(redirect::Policy::none())
-            .referer(false)
-            .connect_timeout(CONNECT)
-            .build()
-            .map_err(|error| ClientError::tls(error.without_url()))?;
-        Ok(Self { client, servers })
+        // A proxy would resolve the names itself.
+        let public = Client::builder().no_proxy().dns_resolver(Arc::new(public_only::PublicResolver));
+        Ok(Self { client: build(Client::builder())?, public_client: build(public)?, servers })
+    }
+
+    /// Versions of those operators that answer soon, with the signature of their key.
+    pub async fn answering(&self, operators: &[Operator]) -> BTreeMap<OperatorId, Version> {
+        let answers =
+            operators.iter().map(|operator| timeout(CONNECT, self.version(operator.id, &operator.key)));
+        join_all(answers).await.into_iter().filter_map(|answer| answer.ok()?.ok()).collect()
     }
 
     /// Asks each operator for its version of the protocol. All must have the same one.
@@ -219,11 +225,16 @@ impl Connections {
             return (operator, Err(ClientError::NoAddress(operator)));
         };
         let url = server.route(route);
+        let client = if server.is_listed() { &self.public_client } else { &self.client };
         let request = match route {
-            Route::Health => self.client.get(url),
-            _ => self.client.post(url).header(CONTENT_TYPE, "application/octet-stream").body(body),
+            Route::Health => client.get(url),
+            _ => client.post(url).header(CONTENT_TYPE, "application/octet-stream").body(body),
         };
         let exchange = async {
+            // The resolver sees only names.
+            if let Some(ip) = server.ip().filter(|_| server.is_listed()) {
+                public_only::check(ip)?;
+            }
             let response = request.send().await?;
             let status = response.status();
             Ok::<_, ConnectionError>((status.is_success(), read(response).await?))
@@ -237,6 +248,17 @@ impl Connections {
         };
         (operator, answer)
     }
+}
+
+fn build(client: ClientBuilder) -> Result<Client, ClientError> {
+    client
+        .tls_backend_preconfigured(tls::any_certificate().map_err(ClientError::tls)?)
+        .user_agent(concat!("hearth/", env!("CARGO_PKG_VERSION")))
+        .redirect(redirect::Policy::none())
+        .referer(false)
+        .connect_timeout(CONNECT)
+        .build()
+        .map_err(|error| ClientError::tls(error.without_url()))
 }
 
 /// Key of an initiator for one ceremony. It takes about a second.

@@ -1,6 +1,7 @@
 //! Address of an operator's server for ceremonies.
 
 use std::fmt;
+use std::net::IpAddr;
 use std::str::FromStr;
 
 use hearth_ssv::ceremony::Route;
@@ -13,7 +14,10 @@ const USUAL_PORT: u16 = 3030;
 
 /// HTTPS address of an operator's server, without a path and without credentials.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct ServerUrl(Url);
+pub struct ServerUrl {
+    url: Url,
+    is_listed: bool,
+}
 
 /// Text that is no address of a server.
 #[derive(Clone, Copy, Debug, Error, Eq, PartialEq)]
@@ -21,8 +25,23 @@ pub struct ServerUrl(Url);
 pub struct InvalidServerUrl;
 
 impl ServerUrl {
+    /// Parses an address from a directory. No connection to it leads into the home network.
+    pub fn listed(text: &str) -> Result<Self, InvalidServerUrl> {
+        Ok(Self { is_listed: true, ..text.parse::<Self>()? })
+    }
+
+    /// Whether it comes from a directory, and not from the owner.
+    pub const fn is_listed(&self) -> bool {
+        self.is_listed
+    }
+
+    /// The host, unless it is a name.
+    pub(crate) fn ip(&self) -> Option<IpAddr> {
+        self.url.host_str()?.trim_matches(['[', ']']).parse().ok()
+    }
+
     pub(crate) fn route(&self, route: Route) -> Url {
-        let mut url = self.0.clone();
+        let mut url = self.url.clone();
         url.set_path(route.path());
         url
     }
@@ -49,13 +68,13 @@ impl FromStr for ServerUrl {
         if !has_port {
             url.set_port(Some(USUAL_PORT)).map_err(|()| InvalidServerUrl)?;
         }
-        Ok(Self(url))
+        Ok(Self { url, is_listed: false })
     }
 }
 
 impl fmt::Display for ServerUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.0.as_str().trim_end_matches('/'))
+        f.write_str(self.url.as_str().trim_end_matches('/'))
     }
 }
 

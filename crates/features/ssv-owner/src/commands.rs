@@ -4,6 +4,7 @@ mod ceremony;
 mod chain;
 mod changes;
 mod choice;
+mod committee;
 mod copies;
 mod deposit;
 mod duties;
@@ -11,6 +12,7 @@ mod follow;
 mod handover;
 mod registration;
 mod report;
+mod review;
 mod stake;
 mod transaction;
 
@@ -20,9 +22,10 @@ use std::path::{Path, PathBuf};
 pub use ceremony::{
     NewDeposit, folder_of_all, parse_server, parse_signature, read_proofs, read_servers, save_ceremony,
 };
-pub use chain::{ChainError, ChainSource, check_client};
+pub use chain::{ChainError, ChainSource, check_client, followed_chain};
 pub use changes::{ChangeRefusal, Order, prepare_change};
-pub use choice::{TypedOperators, choice_warnings, parse_operators};
+pub use choice::{TypedOperators, choice_warnings, parse_numbers, parse_operators};
+pub use committee::{OpenCommittee, suggest_committee};
 pub use copies::Copies;
 pub use deposit::chain_id;
 pub(crate) use deposit::deposit_obstacle;
@@ -54,6 +57,7 @@ pub use registration::{
 pub use report::{
     ClusterReport, OperatorReport, StatusReport, Subject, look_up, missing_funds, operators, status,
 };
+pub use review::review_operators;
 pub use stake::{AssumedStake, StakeSources, UnknownStake};
 use thiserror::Error;
 

@@ -2,6 +2,8 @@
 //!
 //! ```text
 //! commands          key shares, transactions and the state on the chain. All functions block
+//! directory         claims of operators: download, search, and the suggestion of a committee
+//! names             their names for the status view
 //! splitter          process that splits whole keys
 //! tasks             these commands for the window
 //! deposit_check     the registration of validators, before their deposit
@@ -14,10 +16,12 @@
 mod copy_watch;
 mod deposit_check;
 mod following;
+mod names;
 mod splitter;
 mod tasks;
 
 pub mod commands;
+pub mod directory;
 #[cfg(test)]
 #[allow(dead_code, reason = "other tests use the rest")]
 #[path = "../../../ssv/ssv-registry/tests/ssv_world/mod.rs"]
@@ -26,5 +30,6 @@ mod ssv_world;
 pub use copy_watch::{CopyVerdict, CopyWatch};
 pub use deposit_check::RegistrationCheck;
 pub use following::SsvFollow;
+pub use names::SsvNames;
 pub use splitter::{KeySplitter, run_splitter};
 pub use tasks::SsvTasks;

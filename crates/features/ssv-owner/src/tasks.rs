@@ -7,6 +7,7 @@
 mod changes;
 mod failure;
 mod key_shares;
+mod operators;
 mod registrations;
 mod worker;
 
@@ -21,7 +22,9 @@ use hearth_api::ssv::{
     SsvWatched,
 };
 use hearth_api::ssv_changes::SsvPrepared;
+use hearth_api::ssv_directory::{SsvDirectoryReply, SsvDirectoryRequest};
 use hearth_home::Installation;
+use hearth_runtime::run_blocking;
 use hearth_settings::SettingsHandle;
 use hearth_text::text;
 use hearth_types::SsvNetwork;
@@ -53,6 +56,8 @@ struct State {
 
 /// Result of a task.
 enum Done {
+    /// The directory is saved.
+    Directory,
     Operators(SsvOperators),
     Made(SsvMade),
     Checked(SsvChecked),
@@ -77,6 +82,17 @@ impl SsvTasks {
         lock(&self.state).reply.clone()
     }
 
+    /// Searches the saved directory of operators, also while a task runs.
+    pub async fn search(&self, request: SsvDirectoryRequest) -> Result<SsvDirectoryReply, UiError> {
+        let chain_id = self.network(&request.network)?.chain_id;
+        let resources = self.resources.clone();
+        run_blocking(move || Ok::<_, UiError>(resources.search(chain_id, &request))).await
+    }
+
+    fn network(&self, name: &str) -> Result<SsvNetwork, UiError> {
+        SsvNetwork::by_name(name).ok_or_else(|| UiError::value_refused(text!("ssv.otherNetwork")))
+    }
+
     /// Requests the end of the current task.
     pub fn stop(&self) -> SsvReply {
         let state = lock(&self.state);
@@ -97,8 +113,7 @@ impl SsvTasks {
     /// Marks a task as the current one. The caller lets the worker run it.
     fn prepare(&self, request: SsvStartRequest) -> Result<(Worker, SsvTask), UiError> {
         let SsvStartRequest { network, task } = request;
-        let network = SsvNetwork::by_name(&network);
-        let network = network.ok_or_else(|| UiError::value_refused(text!("ssv.otherNetwork")))?;
+        let network = self.network(&network)?;
         let mut state = lock(&self.state);
         if state.reply.running.is_some() {
             let message = text!("ssv.busy.message");
@@ -122,7 +137,8 @@ impl State {
     fn begin(&mut self, task: &SsvTask) -> Arc<AtomicBool> {
         let reply = &mut self.reply;
         match task {
-            SsvTask::Operators { .. } => reply.operators = None,
+            SsvTask::Operators { .. } | SsvTask::Suggest { .. } => reply.operators = None,
+            SsvTask::LoadDirectory => {}
             SsvTask::Create { .. } | SsvTask::Split { .. } => reply.made = None,
             SsvTask::Check { .. } => reply.checked = None,
             // The latest state stays until there is a newer one of the same validators.
@@ -141,6 +157,8 @@ impl State {
     fn finish(&mut self, done: Done) {
         let reply = &mut self.reply;
         match done {
+            // Its names and verdict came from the earlier directory.
+            Done::Directory => reply.operators = None,
             Done::Operators(operators) => reply.operators = Some(operators),
             Done::Made(made) => reply.made = Some(made),
             Done::Checked(checked) => reply.checked = Some(checked),
@@ -152,7 +170,7 @@ impl State {
 
 const fn kind_of(task: &SsvTask) -> SsvTaskKind {
     match task {
-        SsvTask::Operators { .. } => SsvTaskKind::Operators,
+        SsvTask::Operators { .. } | SsvTask::LoadDirectory | SsvTask::Suggest { .. } => SsvTaskKind::Operators,
         SsvTask::Create { .. } | SsvTask::Split { .. } => SsvTaskKind::Make,
         SsvTask::Check { .. } => SsvTaskKind::Check,
         SsvTask::Watch { .. } | SsvTask::Prepare { .. } => SsvTaskKind::Watch,
@@ -166,7 +184,7 @@ fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
 #[cfg(test)]
 mod tests {
     use hearth_api::secret::Secret;
-    use hearth_api::ssv::{SsvCeremony, SsvCoverage, SsvKeys, SsvTerms};
+    use hearth_api::ssv::{SsvCeremony, SsvCoverage, SsvKeys, SsvServer, SsvTerms};
     use hearth_api::ssv_changes::SsvChange;
     use hearth_crypto::SecretKey;
     use hearth_settings::Settings;
@@ -175,6 +193,8 @@ mod tests {
 
     use super::*;
     use crate::commands::{Operators, Registration, parse_operator, split_for_ssv};
+    use crate::directory::DirectoryFile;
+    use crate::directory::tests::{account, directory_of, listed_operator};
     use crate::ssv_world::{self, Contract, IDS};
 
     const OWNER: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
@@ -208,7 +228,7 @@ mod tests {
     fn one_task_runs_at_a_time_and_a_stopped_one_leaves_no_failure() {
         let home = tempfile::tempdir().unwrap();
         let tasks = tasks(home.path());
-        let list = SsvTask::Operators { numbers: Vec::new() };
+        let list = SsvTask::Operators { numbers: Vec::new(), known: Vec::new() };
         let (worker, task) = tasks.prepare(request(list.clone())).unwrap();
         assert_eq!(tasks.show().running.map(|running| running.task), Some(SsvTaskKind::Operators));
         assert_eq!(tasks.prepare(request(list.clone())).err().map(|error| error.code), Some(ErrorCode::Busy));
@@ -330,6 +350,45 @@ mod tests {
         ] {
             assert_eq!(perform(&tasks, task).failed.unwrap().error.remedy, "Use the nonce 0.");
         }
+    }
+
+    #[test]
+    fn address_from_the_directory_needs_the_confirmed_account_and_never_leads_home() {
+        let home = tempfile::tempdir().unwrap();
+        let tasks = tasks_on(&Arc::new(Mutex::new(Contract::new())), Vec::new(), home.path());
+        let printer = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        printer.set_nonblocking(true).unwrap();
+
+        // On the chain, all operators have the account 7.
+        for (listed, confirmed, reason) in [
+            (7, None, "address of an operator is"),
+            (8, Some(8), "another account"),
+            (8, Some(7), "no usable address"),
+            (7, Some(7), "leads into your home network"),
+        ] {
+            let mut entries = IDS.map(listed_operator);
+            for entry in &mut entries {
+                entry["owner_address"] = account(listed).to_string().into();
+                entry["dkg_address"] = printer.local_addr().unwrap().to_string().into();
+            }
+            DirectoryFile::new(&tasks.resources.installation, 560_048).write(&directory_of(&entries)).unwrap();
+            let confirmed = confirmed.map(|number| account(number).to_string());
+            let server = |operator| SsvServer { operator, address: String::new(), account: confirmed.clone() };
+            let ceremony = SsvCeremony {
+                servers: IDS.map(server).to_vec(),
+                validators: 1,
+                withdrawal_address: OWNER.into(),
+                amount_eth: 32,
+                folder: home.path().display().to_string(),
+                ..SsvCeremony::default()
+            };
+            let registration =
+                SsvTerms { operators: vec!["12,220,221,223".into()], owner: OWNER.into(), nonce: None };
+
+            let error = perform(&tasks, SsvTask::Create { registration, ceremony }).failed.unwrap().error;
+            assert!(format!("{error:?}").contains(reason), "{error:?}");
+        }
+        assert!(printer.accept().is_err(), "no connection has arrived");
     }
 
     #[test]

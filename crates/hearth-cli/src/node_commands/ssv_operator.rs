@@ -273,6 +273,7 @@ fn describe(operator: &SsvOperatorView) -> String {
         row("fee", format!("{} ETH a year for each 32 ETH", terms.yearly_fee));
         terms.announced.iter().for_each(|announced| row("announced", announcement(announced, now_ms())));
         row("earnings", own_part::earnings(terms));
+        row("name", "to publish one, edit the operator's details in the web app of SSV Network".to_owned());
     }
     row("signed", own_part::signed(operator.record.day));
     if operator.liquidated > 0 {

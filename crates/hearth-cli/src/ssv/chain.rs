@@ -5,12 +5,15 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::Args;
+use hearth_api::ssv::SsvOperators;
 use hearth_settings::Settings;
 use hearth_ssv_owner::commands::{
     ChainError, ChainSource, ClusterReport, Currency, DepositDue, Funding, KeysharesFile, Operator, OperatorId,
-    Progress, Registration, StakeSources, StatusReport, Subject, USUAL_DAYS, check_on_chain, check_terms,
-    choice_warnings, copy_warnings, ether, look_up, missing_funds, operators, short_ether, status, yearly,
+    Operators, Progress, Registration, StakeSources, StatusReport, Subject, USUAL_DAYS, check_on_chain,
+    check_terms, copy_warnings, ether, followed_chain, look_up, missing_funds, review_operators, short_ether,
+    status,
 };
+use hearth_ssv_owner::directory::{Directory, DirectoryFile};
 use hearth_types::typed::checksum_address;
 use hearth_types::{OwnerAddress, OwnerNonce, ValidatorPubkey};
 
@@ -90,6 +93,20 @@ impl ChainArguments {
         Ok(work("Reading SSV Network", |progress| question(source, progress))??)
     }
 
+    pub(super) fn chain_id(&self) -> anyhow::Result<u64> {
+        self.ask(|source, _| followed_chain(source))
+    }
+
+    /// Operators as the chain has them, with their risks and price.
+    pub(super) fn review(&self, operators: &Operators) -> anyhow::Result<SsvOperators> {
+        self.ask(|source, progress| review_operators(operators.set().ids(), &[], source, progress))
+    }
+
+    /// Saved directory of the execution client's network.
+    pub(super) fn directory(&self) -> anyhow::Result<Directory> {
+        Ok(DirectoryFile::new(&installation(), self.chain_id()?).read())
+    }
+
     /// Public keys of operators, and the next nonce of the owner.
     pub(super) fn look_up(
         &self,
@@ -148,16 +165,6 @@ impl ChainArguments {
     }
 }
 
-/// Options of `hearth ssv operators`.
-#[derive(Args)]
-pub(crate) struct OperatorsArguments {
-    /// Numbers of operators. Default: those with the most validators.
-    #[arg(value_name = "NUMBER", value_parser = operator_id)]
-    numbers: Vec<OperatorId>,
-    #[command(flatten)]
-    chain: ChainArguments,
-}
-
 /// Options of `hearth ssv status`.
 #[derive(Args)]
 pub(crate) struct StatusArguments {
@@ -168,35 +175,6 @@ pub(crate) struct StatusArguments {
     beacon: BeaconArguments,
     #[command(flatten)]
     chain: ChainArguments,
-}
-
-fn operator_id(text: &str) -> Result<OperatorId, String> {
-    let id = text.parse().ok().and_then(OperatorId::new);
-    id.ok_or_else(|| "an operator has a number, such as 12".to_owned())
-}
-
-pub(super) fn show_operators(arguments: &OperatorsArguments) -> anyhow::Result<ExitCode> {
-    let OperatorsArguments { numbers, chain } = arguments;
-    let reports = chain.ask(|source, progress| operators(numbers, source, progress))?;
-    output::line("number  validators  ETH a year for each 32 ETH  accepts");
-    for report in &reports {
-        let fee = short_ether(yearly(report.facts.fee));
-        let accepts = match (report.facts.is_active, report.facts.is_private) {
-            (false, _) => "no one, it has left",
-            (true, true) => "owners that it has admitted",
-            (true, false) => "everyone",
-        };
-        let operator = report.operator.to_string();
-        output::line(format!("{operator:<6}  {:<10}  {fee:<26}  {accepts}", report.validators));
-    }
-    let missing = numbers.iter().filter(|number| reports.iter().all(|report| report.operator != **number));
-    let missing: Vec<_> =
-        missing.map(|number| format!("operator {number} is not part of the network")).collect();
-    output::warnings(&missing);
-    if !numbers.is_empty() {
-        output::warnings(&choice_warnings(&reports));
-    }
-    Ok(if missing.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 pub(super) fn show_status(arguments: &StatusArguments) -> anyhow::Result<ExitCode> {
@@ -223,7 +201,8 @@ pub(super) fn show_status(arguments: &StatusArguments) -> anyhow::Result<ExitCod
         let fee_recipient = checksum_address(fee_recipient);
         output::line(format!("next nonce     {nonce}\nfee recipient  {fee_recipient}"));
     }
-    clusters.iter().for_each(|cluster| output::line(describe(cluster)));
+    let directory = chain.directory()?;
+    clusters.iter().for_each(|cluster| output::line(describe(cluster, &directory)));
     if *more_clusters > 0 {
         output::line(format!("\n… and {more_clusters} more groups of operators"));
     }
@@ -244,12 +223,12 @@ pub(super) fn show_status(arguments: &StatusArguments) -> anyhow::Result<ExitCod
 }
 
 /// Validators with the same operators: balance, runway, and what the owner can do.
-fn describe(report: &ClusterReport) -> String {
-    let ids: Vec<String> = report.cluster.operators.ids().iter().map(ToString::to_string).collect();
+fn describe(report: &ClusterReport, directory: &Directory) -> String {
+    let ids: Vec<String> = report.cluster.operators.ids().iter().map(|id| directory.called(*id)).collect();
     let validators = report.snapshot.validators;
     let mut lines = vec![format!("\noperators   {}\nvalidators  {validators}", ids.join(", "))];
     if !report.left.is_empty() {
-        let left: Vec<String> = report.left.iter().map(ToString::to_string).collect();
+        let left: Vec<String> = report.left.iter().map(|id| directory.called(*id)).collect();
         lines.push(format!(
             "left        {}. Remove these validators, and split their keys for other operators.\n\
              \x20           Keys of a ceremony move with hearth ssv change.",

@@ -7,7 +7,7 @@ use clap::Args;
 use hearth_ssv_client::{ClientError, Connections};
 use hearth_ssv_owner::commands::{Change, OperatorId, parse_signature, read_proofs};
 
-use super::registration::{RegistrationArguments, Servers, add_servers, parse_servers};
+use super::registration::{RegistrationArguments, Servers};
 use crate::given::path;
 use crate::installation::warn_after_sudo;
 use crate::output;
@@ -44,8 +44,9 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         registration.check_terms(&operators)?;
         Change::resign(operators, &validators)?
     } else {
-        let new = add_servers(parse_servers(new_operators)?, &mut servers)?;
+        let new = registration.parse_operators(new_operators, &mut servers)?;
         registration.check_terms(&new)?;
+        registration.confirm(&new, &servers)?;
         Change::reshare(&operators, new, &validators)?
     };
     let Some(signature) = signature else {

@@ -27,6 +27,7 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let operators = registration.operators(&mut servers)?;
     let terms = registration.terms(*num_validators)?;
     registration.check_terms(&operators)?;
+    registration.confirm(&operators, &servers)?;
     let connections = Connections::new(servers)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (finished, failure) = work("Creating the validator keys", |progress| {

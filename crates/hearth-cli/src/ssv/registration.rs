@@ -10,15 +10,17 @@ use hearth_home::clock;
 use hearth_settings::Settings;
 use hearth_ssv_client::{Connections, FinishedCeremony, ServerUrl};
 use hearth_ssv_owner::commands::{
-    NewDeposit, Operator, OperatorId, Operators, Proofs, Registration, Terms, chain_id, parse_server,
-    read_servers, save_ceremony,
+    NewDeposit, Operator, OperatorId, Operators, Proofs, Registration, Terms, chain_id, parse_numbers,
+    parse_server, read_servers, save_ceremony,
 };
 use hearth_types::typed::{PayeeAddress, Prefixed};
 use hearth_types::{Network, OwnerAddress, OwnerNonce, SsvNetwork};
 
 use super::chain::ChainArguments;
+use super::operators::show;
 use crate::data_folder::data_folder;
 use crate::given::{path, payee};
+use crate::node_commands::agreed;
 use crate::output;
 
 /// Addresses of the operators' servers.
@@ -29,8 +31,8 @@ pub(super) type Servers = BTreeMap<OperatorId, ServerUrl>;
 pub(super) struct RegistrationArguments {
     /// Number, address and public key of each operator: 4, 7, 10 or 13 of them.
     ///
-    /// The key is the text that begins with LS0t, or a file with it. Ask the operator for both, or copy them
-    /// from an explorer of the network.
+    /// The key is the text that begins with LS0t, or a file with it. With an execution client and the
+    /// directory of hearth ssv operators, the number is enough.
     #[arg(
         long = "operator",
         num_args = 1..,
@@ -67,6 +69,9 @@ pub(super) struct RegistrationArguments {
     /// Folder for the new folder with the files.
     #[arg(long, default_value = ".", value_name = "DIR", value_parser = path())]
     pub(super) output_dir: PathBuf,
+    /// Use operators from the directory without a confirmation of their numbers and accounts.
+    #[arg(long)]
+    yes: bool,
     #[command(flatten)]
     chain: ChainArguments,
 }
@@ -74,11 +79,54 @@ pub(super) struct RegistrationArguments {
 impl RegistrationArguments {
     /// Operators of the options. Adds their addresses to `servers`.
     pub(super) fn operators(&self, servers: &mut Servers) -> anyhow::Result<Operators> {
-        let listed = match &self.operators_file {
-            Some(file) => read_servers(file)?,
-            None => parse_servers(&self.operators)?,
-        };
-        add_servers(listed, servers)
+        match &self.operators_file {
+            Some(file) => Ok(Operators::sorted(add_servers(read_servers(file)?, servers)?)?),
+            None => self.parse_operators(&self.operators, servers),
+        }
+    }
+
+    /// Operators from texts. A number alone gets its key from the chain, and its address from the directory.
+    pub(super) fn parse_operators(&self, texts: &[String], servers: &mut Servers) -> anyhow::Result<Operators> {
+        let mut numbers = Vec::new();
+        let mut typed = Vec::new();
+        for text in texts {
+            match parse_numbers(text) {
+                Some(some) => numbers.extend(some),
+                None => typed.push(parse_server(text)?),
+            }
+        }
+        let mut operators = add_servers(typed, servers)?;
+        if numbers.is_empty() {
+            return Ok(Operators::sorted(operators)?);
+        }
+
+        ensure!(
+            self.chain.is_given(),
+            "the keys of operators are on the chain. Add --execution-client-rpc-endpoint"
+        );
+        operators.extend(self.chain.look_up(&numbers, &self.owner()?)?.0);
+        let operators = Operators::sorted(operators)?;
+        let review = self.chain.review(&operators)?;
+        let directory = self.chain.directory()?;
+        for found in &review.found {
+            if let Some(id) = OperatorId::new(found.number).filter(|id| numbers.contains(id)) {
+                servers.insert(id, directory.server(id, &found.account).map_err(anyhow::Error::msg)?);
+            }
+        }
+        Ok(operators)
+    }
+
+    /// Shows the operators that get key shares, if there is an execution client. The owner must confirm those
+    /// from the directory.
+    pub(super) fn confirm(&self, operators: &Operators, servers: &Servers) -> anyhow::Result<()> {
+        if !self.chain.is_given() {
+            return Ok(());
+        }
+        show(&self.chain.review(operators)?);
+        let is_settled = self.yes || !servers.values().any(ServerUrl::is_listed);
+        let question = "Type yes if these numbers and accounts are the operators that you want:";
+        ensure!(is_settled || agreed(question, "yes"), "no key shares were made");
+        Ok(())
     }
 
     /// Compares the operators of the new key shares and the nonce with the chain, if there is an execution client.
@@ -175,20 +223,15 @@ fn choose_network(
     Ok(network)
 }
 
-/// Operators with their addresses from options.
-pub(super) fn parse_servers(options: &[String]) -> anyhow::Result<Vec<(Operator, String)>> {
-    Ok(options.iter().map(|operator| parse_server(operator)).collect::<Result<_, _>>()?)
-}
-
 /// Separates operators from the addresses of their servers.
-pub(super) fn add_servers(listed: Vec<(Operator, String)>, servers: &mut Servers) -> anyhow::Result<Operators> {
+fn add_servers(listed: Vec<(Operator, String)>, servers: &mut Servers) -> anyhow::Result<Vec<Operator>> {
     let mut operators = Vec::with_capacity(listed.len());
     for (operator, address) in listed {
         let server = address.parse::<ServerUrl>().with_context(|| format!("operator {}", operator.id))?;
         servers.insert(operator.id, server);
         operators.push(operator);
     }
-    Ok(Operators::sorted(operators)?)
+    Ok(operators)
 }
 
 #[cfg(test)]

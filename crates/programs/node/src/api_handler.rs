@@ -561,6 +561,10 @@ impl Handler for ApiHandler {
         self.ssv.start(request)
     }
 
+    async fn ssv_directory(&self, request: SsvDirectoryRequest) -> Result<SsvDirectoryReply, UiError> {
+        self.ssv.search(request).await
+    }
+
     async fn ssv_stop(&self, _: SsvStopRequest) -> Result<SsvReply, UiError> {
         Ok(self.ssv.stop())
     }

@@ -272,6 +272,7 @@ fn start_tasks(folder: &DataFolder, lifetime: &Lifetime, status: &StatusService)
     };
     tasks.spawn(Arc::clone(&status.stake).run());
     tasks.spawn(following.run());
+    tasks.spawn(status.ssv_names.clone().run(status.events.clone()));
     tasks.spawn(Arc::clone(&status.copies).run(status.events.clone()));
     tasks
 }

@@ -22,7 +22,7 @@ use hearth_runtime::TaskMonitor;
 use hearth_settings::{DisplayHandle, SettingsHandle};
 use hearth_setup::forming::FormingHandle;
 use hearth_setup::{ClusterImporter, KeysHandle};
-use hearth_ssv_owner::{CopyWatch, RegistrationCheck, SsvTasks};
+use hearth_ssv_owner::{CopyWatch, RegistrationCheck, SsvNames, SsvTasks};
 use hearth_ssv_registry::Registry;
 use hearth_stake::StakeService;
 use hearth_status::Publisher;
@@ -73,6 +73,7 @@ pub(crate) struct StatusService {
     pub(crate) ssv_registry: Registry,
     data_folder: PathBuf,
     importer: ClusterImporter,
+    pub(crate) ssv_names: SsvNames,
     pub(crate) ssv_runway: SsvRunway,
     pub(crate) copies: Arc<CopyWatch>,
     pub(crate) metrics: StatusMetrics,
@@ -127,6 +128,7 @@ impl StatusService {
         let delivering = task_monitor.spawn("the alerts", dispatcher.run(view.publisher.watch()));
         let installation = keys.installation();
         let ssv = SsvTasks::new(folder, settings.clone(), Arc::clone(&installation), program);
+        let ssv_names = SsvNames::new(settings.clone(), Arc::clone(&installation), view.publisher.clone());
         let clusters = ClusterHandles::new(keys);
         let watch_list = WatchList::load(view.history());
         let contacts = Contacts::open(folder, channels.clone());
@@ -189,6 +191,7 @@ impl StatusService {
             ssv_registry: Registry::in_folder(folder),
             data_folder: folder.to_owned(),
             importer,
+            ssv_names,
             ssv_runway: SsvRunway::default(),
             copies,
             metrics: StatusMetrics::default(),

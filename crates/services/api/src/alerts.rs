@@ -486,6 +486,10 @@ pub enum AlertKind {
     SsvOperatorLeft {
         /// Number of the operator.
         operator: u64,
+        /// Name that it claims in the directory.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        name: Option<String>,
         /// Whether the remaining operators of some validators are too few to sign.
         too_few: bool,
     },
@@ -493,6 +497,10 @@ pub enum AlertKind {
     SsvFeeAnnounced {
         /// Number of the operator.
         operator: u64,
+        /// Name that it claims in the directory.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        name: Option<String>,
         /// Current fee for a year and 32 ETH of stake, in ETH.
         current: String,
         /// Announced fee for the same.

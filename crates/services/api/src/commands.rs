@@ -71,6 +71,7 @@ pub use crate::slashing::{
 };
 pub use crate::split::{FindKeystoresReply, FindKeystoresRequest, OpenKeystoresReply, OpenKeystoresRequest};
 pub use crate::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
+pub use crate::ssv_directory::{SsvDirectoryReply, SsvDirectoryRequest};
 pub use crate::ssv_operator::{SsvOperatorReply, SsvOperatorRequest};
 pub use crate::stake::{
     PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, StakeReply, StakeRequest, StakeView,
@@ -321,6 +322,8 @@ commands! {
     ACTS ssv: Ssv(SsvRequest) -> SsvReply;
     /// Starts a task for SSV Network: choosing operators, making key shares, or watching validators.
     ACTS ssv_start: SsvStart(SsvStartRequest) -> SsvReply;
+    /// Searches the saved directory of the operators of SSV Network.
+    ACTS ssv_directory: SsvDirectory(SsvDirectoryRequest) -> SsvDirectoryReply;
     /// Stops the current task for SSV Network.
     ACTS ssv_stop: SsvStop(SsvStopRequest) -> SsvReply;
     /// Makes, imports or backs up the key of an operator of SSV Network, or prepares a transaction for it.

@@ -33,6 +33,7 @@
 //! lido.rs           addresses of Lido's staking module
 //! ssv.rs            validators that operators of SSV Network run
 //! ssv_changes.rs    transactions of their owner
+//! ssv_directory.rs  names and claims of those operators
 //! reach.rs          how the other operators reach the node meanwhile
 //! deposit.rs        deposits for its validators
 //! stake.rs          transactions that change the stake of a validator
@@ -135,6 +136,7 @@ pub mod socket_path;
 pub mod split;
 pub mod ssv;
 pub mod ssv_changes;
+pub mod ssv_directory;
 pub mod ssv_operator;
 pub mod stake;
 pub mod tasks;

@@ -4,13 +4,15 @@ use serde_json::Value;
 
 /// Increases with each new variant that is sent, together with a new row below. A program sends its level in
 /// its hello.
-pub(crate) const LEVEL: u32 = 15;
+pub(crate) const LEVEL: u32 = 16;
 
 /// States that were added after level 0, with the closest older one.
 const STATES: [(&str, &str); 4] =
     [("not_signing", "dark"), ("outdated", "syncing"), ("stalled", "syncing"), ("refusing", "silent")];
 /// Kind of duty that was added after level 0, with the closest older one.
 const DUTY: (&str, &str) = ("builder_auth", "proposer_preferences");
+/// Steps of tasks for SSV Network that were added after level 0. The closest older one reads the chain.
+const SSV_STEPS: [&str; 2] = ["directory", "candidates"];
 /// Checks that were added after level 0.
 const CHECKS: [&str; 3] = ["reboot", "ssv_peers", "ssv_registry"];
 /// Kinds of alerts that were added after level 0.
@@ -73,6 +75,11 @@ pub(crate) fn translate(message: &mut Value) {
             if let Some(kind) = fields.get_mut("kind").filter(|kind| **kind == DUTY.0) {
                 *kind = Value::from(DUTY.1);
             }
+            if let Some(step) = fields.get_mut("step")
+                && step.as_str().is_some_and(|name| SSV_STEPS.contains(&name))
+            {
+                *step = Value::from("chain");
+            }
             fields.values_mut().for_each(translate);
         }
         _ => {}
@@ -94,6 +101,7 @@ mod tests {
         let mut message = json!({"snapshot": {
             "clusters": [{"seats": [{"number": 1, "state": "here"}, {"number": 2, "state": "not_signing"}]}],
             "beacons": [{"url": "b", "state": "outdated"}],
+            "running": {"step": "directory"},
             "checks": [{"measured": {"check": "reboot"}}, {"measured": {"check": "disk"}}],
             "alerts": [{"kind": {"code": "node_away", "minutes": 40}}, {"kind": {"code": "disk_low"}}],
         }});
@@ -101,6 +109,7 @@ mod tests {
         let expected = json!({"snapshot": {
             "clusters": [{"seats": [{"number": 1, "state": "here"}, {"number": 2, "state": "dark"}]}],
             "beacons": [{"url": "b", "state": "syncing"}],
+            "running": {"step": "chain"},
             "checks": [{"measured": {"check": "disk"}}],
             "alerts": [{"kind": {"code": "disk_low"}}],
         }});

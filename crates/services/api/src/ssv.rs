@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::error::UiError;
 use crate::secret::Secret;
 use crate::ssv_changes::{SsvChange, SsvPrepared};
+use crate::ssv_directory::SsvKnownPart;
 use crate::wallet::Transaction;
 
 /// Requests the current task and the latest results.
@@ -43,6 +44,20 @@ pub enum SsvTask {
     Operators {
         /// Their numbers. Empty: those with the most validators.
         numbers: Vec<u64>,
+        /// Their parts that the owner knows.
+        #[serde(default)]
+        known: Vec<SsvKnownPart>,
+    },
+    /// Downloads and saves the directory of operators. Only this task asks it, so it needs the owner's consent.
+    LoadDirectory,
+    /// Fills the free seats of a committee with operators of the saved directory.
+    Suggest {
+        /// Number of all seats.
+        seats: u8,
+        /// Operators that have a seat already.
+        numbers: Vec<u64>,
+        /// Their parts that the owner knows.
+        known: Vec<SsvKnownPart>,
     },
     /// Lets operators create new validators in a key ceremony.
     Create {
@@ -132,8 +147,12 @@ pub struct SsvCeremony {
 pub struct SsvServer {
     /// Number of the operator.
     pub operator: u64,
-    /// Its address, such as `https://dkg.example.org:3030`.
+    /// Its address, such as `https://dkg.example.org:3030`. Empty: that of the directory, which needs `account`.
     pub address: String,
+    /// Account of the operator, as the owner has confirmed it. The chain must have the same one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub account: Option<String>,
 }
 
 /// Keys of existing validators.
@@ -222,6 +241,10 @@ pub struct SsvProgress {
 pub enum SsvStep {
     /// Reads the events of the network. The first time takes minutes.
     Chain,
+    /// Downloads the directory of operators.
+    Directory,
+    /// Asks the servers of operators whether they take part in key ceremonies.
+    Candidates,
     /// Waits for the operators in a key ceremony.
     Ceremony,
     /// Opens keystores.
@@ -258,6 +281,14 @@ pub struct SsvOperators {
     pub needed: Option<u8>,
     /// Warnings about this choice.
     pub warnings: Vec<String>,
+    /// Verdict on the parts that they share, in a sentence. `None`: the choice is not complete.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub verdict: Option<String>,
+    /// Yearly price and expected rewards, in sentences. `None`: the same.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub price: Option<String>,
 }
 
 /// Operator of SSV Network.
@@ -266,6 +297,10 @@ pub struct SsvOperators {
 pub struct SsvOperator {
     /// Its number.
     pub number: u64,
+    /// Name that it claims in the directory.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub name: Option<String>,
     /// Account that it belongs to.
     pub account: String,
     /// Fee for a year and 32 ETH of stake, in ETH.

@@ -41,6 +41,17 @@ impl WebService {
         found(self.http.get_with(route(what), path, &headers, TIMEOUT).await)
     }
 
+    /// Fetches `path?query`, up to `limit_bytes`.
+    pub async fn query(
+        &self,
+        what: &'static str,
+        path: &str,
+        query: &str,
+        limit_bytes: usize,
+    ) -> Result<Vec<u8>, BeaconError> {
+        self.http.get(Route { name: what, limit_bytes }, path, Some(query), TIMEOUT).await
+    }
+
     /// Sends JSON to `path` and returns the response, which is empty if the service already has the content.
     /// `None`: the service does not know what the path names.
     pub async fn post(

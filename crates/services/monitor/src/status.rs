@@ -243,6 +243,10 @@ impl StatusTask {
             StatusEvent::SsvOperator(operator) => {
                 self.view.node.ssv_operator = operator.map(|operator| *operator)
             }
+            StatusEvent::SsvNames(names) => {
+                self.alerts.set_ssv_names(names.clone());
+                self.committees.names = names;
+            }
             StatusEvent::FollowedAccounts(accounts) => self.committees.followed = accounts,
             StatusEvent::CommitteeAccounts(accounts) => self.committees.accounts = accounts,
             StatusEvent::OperatorRecord(record) => self.committees.record = record,

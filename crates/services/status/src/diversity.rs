@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use hearth_api::diversity::{
     Dependency, DependencySource, DiversityView, FailureEffect, KnownDependency, OtherPart, SharedRisk,
 };
-use hearth_api::view::{ClusterView, NodeView};
+use hearth_api::view::{ClusterView, NodeView, OperatorStatus};
 use hearth_types::typed::bare;
 use hearth_types::{MAX_REPORTED_BEACON_NODES, client_name};
 
@@ -53,25 +53,30 @@ pub(crate) fn assess(view: &mut NodeView) {
 
 /// Verdict on the failure of any single part that operators of a cluster share.
 pub fn diversity(cluster: &ClusterView) -> DiversityView {
-    if cluster.seats.is_empty() {
+    diversity_of_seats(&cluster.seats, cluster.needed.into())
+}
+
+/// The same for any operators, of which `needed` must sign.
+pub fn diversity_of_seats(seats: &[OperatorStatus], needed: usize) -> DiversityView {
+    if seats.is_empty() {
         return DiversityView::default();
     }
-    let size = ClusterSize::of(cluster);
-    let parts = shared_parts(cluster);
-    let mut risks: Vec<SharedRisk> = parts.iter().filter_map(|part| risk(cluster, size, part)).collect();
+    let size = ClusterSize { operators: seats.len(), needed };
+    let parts = shared_parts(seats);
+    let mut risks: Vec<SharedRisk> = parts.iter().filter_map(|part| risk(seats, size, part)).collect();
     // Parts are in the order of their dependencies and names already.
     risks.sort_by_key(|risk| (Reverse(risk.effect), risk.on, Reverse(risk.operators.len())));
     let worst = risks.first().map(|risk| risk.effect).unwrap_or_default();
-    let possible = Dependency::JUDGED.map(|on| (on, possible_effect(cluster, size, on, &parts)));
+    let possible = Dependency::JUDGED.map(|on| (on, possible_effect(seats, size, on, &parts)));
     let is_safe =
         |(on, effect): (Dependency, FailureEffect)| (effect == FailureEffect::Continues).then_some(on);
     let safe: Vec<Dependency> = possible.into_iter().filter_map(is_safe).collect();
     let uncertain = possible.iter().any(|(_, effect)| *effect > worst);
-    let me = cluster.seats.iter().find(|seat| seat.me).map(|seat| seat.number);
+    let me = seats.iter().find(|seat| seat.me).map(|seat| seat.number);
     DiversityView {
-        sentence: text::verdict(cluster, risks.first(), uncertain),
+        sentence: text::verdict(seats, risks.first(), uncertain),
         summary: text::summary(safe.len()),
-        change: change::cheapest(&parts, size, me).map(|change| text::change(cluster, change)),
+        change: change::cheapest(&parts, size, me).map(|change| text::change(seats, change)),
         risks,
         safe,
         uncertain,
@@ -109,7 +114,7 @@ pub fn offline_without(cluster: &ClusterView, on: Option<Dependency>, value: &st
     let is_meant = |part: &&SharedPart| {
         on.map_or(part.on.is_client(), |on| part.on == on) && names.contains(&part.value.to_lowercase())
     };
-    let parts = shared_parts(cluster);
+    let parts = shared_parts(&cluster.seats);
     let meant = parts.iter().filter(is_meant);
     let offline = meant.flat_map(|part| &part.dependents).filter(|dependent| dependent.with == dependent.of);
     let mut numbers: Vec<u8> = offline.map(|dependent| dependent.number).collect();
@@ -119,10 +124,6 @@ pub fn offline_without(cluster: &ClusterView, on: Option<Dependency>, value: &st
 }
 
 impl ClusterSize {
-    fn of(cluster: &ClusterView) -> Self {
-        Self { operators: cluster.seats.len(), needed: cluster.needed.into() }
-    }
-
     /// Effect of the failure of a part with these dependents.
     fn effect(self, on: Dependency, dependents: &[Dependent]) -> FailureEffect {
         if on.is_client() && count(dependents, Dependent::is_misled) >= self.needed {
@@ -165,9 +166,9 @@ fn count(dependents: &[Dependent], counts: fn(&Dependent) -> bool) -> usize {
 
 /// All known parts with a verdict, in the order of their dependencies and names. Upper and lower case are the
 /// same.
-fn shared_parts(cluster: &ClusterView) -> Vec<SharedPart> {
+fn shared_parts(seats: &[OperatorStatus]) -> Vec<SharedPart> {
     let mut parts = BTreeMap::<(Dependency, String), SharedPart>::new();
-    for seat in &cluster.seats {
+    for seat in seats {
         for KnownDependency { on, values, .. } in &seat.dependencies {
             for value in values.iter().flatten().filter(|_| Dependency::JUDGED.contains(on)) {
                 let new = || SharedPart { on: *on, value: value.clone(), dependents: Vec::new() };
@@ -184,25 +185,25 @@ fn shared_parts(cluster: &ClusterView) -> Vec<SharedPart> {
     parts.into_values().collect()
 }
 
-fn risk(cluster: &ClusterView, size: ClusterSize, part: &SharedPart) -> Option<SharedRisk> {
+fn risk(seats: &[OperatorStatus], size: ClusterSize, part: &SharedPart) -> Option<SharedRisk> {
     let effect = size.effect(part.on, &part.dependents);
     (effect != FailureEffect::Continues).then(|| SharedRisk {
         on: part.on,
         value: part.value.clone(),
         effect,
         operators: part.dependents.iter().map(|dependent| dependent.number).collect(),
-        sentence: text::risk(cluster, size, part),
+        sentence: text::risk(seats, size, part),
     })
 }
 
 /// Worst effect in a dependency if all unknown parts are the same one.
 fn possible_effect(
-    cluster: &ClusterView,
+    seats: &[OperatorStatus],
     size: ClusterSize,
     on: Dependency,
     parts: &[SharedPart],
 ) -> FailureEffect {
-    let unknown = cluster.seats.iter().filter_map(|seat| {
+    let unknown = seats.iter().filter_map(|seat| {
         let known = seat.dependencies.iter().find(|known| known.on == on && !known.values.is_empty());
         let (with, of) = known.map_or((1, 1), |KnownDependency { values, .. }| {
             (values.iter().filter(|value| value.is_none()).count(), values.len())

@@ -44,7 +44,7 @@ pub fn offline_together(
             let fewer = of_one.len().min(of_other.len());
             if together >= FEWEST_TOGETHER && 2 * together >= fewer {
                 let operators = vec![*one, *other];
-                let names = capitalized(&names(cluster, &operators));
+                let names = capitalized(&names(&cluster.seats, &operators));
                 let sentence = text!("diversity.together", names, together);
                 let outages = u32::try_from(together).unwrap_or(u32::MAX);
                 pairs.push(OfflineTogether { operators, outages, sentence });

@@ -94,7 +94,7 @@ fn sentence(
     lost: &Lost,
     day: impl Fn(u64) -> String,
 ) -> String {
-    let gone = names(cluster, &reply.operators);
+    let gone = names(&cluster.seats, &reply.operators);
     let left = cluster.seats.len().saturating_sub(reply.operators.len());
     let mut sentences = Vec::new();
     if left < usize::from(cluster.needed) {
@@ -119,7 +119,7 @@ fn sentence(
     }
     if !lost.absent.is_empty() {
         let absent: Vec<u8> = lost.absent.iter().copied().collect();
-        let names = capitalized(&names(cluster, &absent));
+        let names = capitalized(&names(&cluster.seats, &absent));
         sentences.push(text!("replay.alsoUnsigned", names));
     }
     if reply.unknown > 0 {

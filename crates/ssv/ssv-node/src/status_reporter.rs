@@ -110,8 +110,6 @@ impl StatusReporter {
                 let (events, metrics) = self.host.open(membership);
                 let numbers = seats.operators().ids().iter().map(|id| id.get()).collect();
                 events.send(ClusterEvent::RegistryNumbers(numbers));
-                let name = |number| text!("ssvOperator.seat", number);
-                events.send(ClusterEvent::Names(seats.operators().ids().iter().map(name).collect()));
                 self.committees.insert(
                     id,
                     Open { starting, present, events, metrics, operators: seats.count(), absent: None },

@@ -39,6 +39,9 @@ pub enum ChainError {
     /// A change for registered validators is refused.
     #[error(transparent)]
     Change(#[from] ChangeRefusal),
+    /// No committee can be suggested, for this reason.
+    #[error("{0}")]
+    NoCommittee(String),
     /// The fees of a validator are unknown.
     #[error(transparent)]
     Stake(#[from] UnknownStake),
@@ -109,6 +112,11 @@ async fn read_network(
 /// Waits for the answer to a question about the chain. Must not be called from a task of an async runtime.
 pub(super) fn ask<T, E: From<RegistryError>>(question: impl Future<Output = Result<T, E>>) -> Result<T, E> {
     block_on(question).map_err(RegistryError::System)?
+}
+
+/// Id of the chain that the execution client follows. It need not be in sync.
+pub fn followed_chain(source: ChainSource<'_>) -> Result<u64, ChainError> {
+    Ok(ask(Source::detect(source.execution_client, source.private))?.network.chain_id)
 }
 
 /// Fails if the execution client does not follow the chain of this network. Blocks, and must not be called

@@ -19,12 +19,18 @@ pub struct TypedOperators {
     pub numbers: Vec<OperatorId>,
 }
 
-/// Parses operators: `NUMBER=KEY`, `NUMBER=FILE`, or only `NUMBER` if `has_chain`.
+/// Parses numbers of operators as the tools of SSV Network write them: `1,2,3,4`, `1, 2, 3, 4` or `[1 2 3 4]`.
+pub fn parse_numbers(text: &str) -> Option<Vec<OperatorId>> {
+    let words = bare(text).trim_matches(['[', ']']).split(|c: char| c == ',' || c.is_whitespace());
+    words.filter(|word| !word.is_empty()).map(|word| OperatorId::new(word.parse().ok()?)).collect()
+}
+
+/// Parses operators: `NUMBER=KEY`, `NUMBER=FILE`, or only numbers if `has_chain`.
 pub fn parse_operators(texts: &[String], has_chain: bool) -> Result<TypedOperators, SsvError> {
     let mut typed = TypedOperators::default();
     for text in texts {
-        match bare(text).parse().ok().and_then(OperatorId::new) {
-            Some(number) if has_chain => typed.numbers.push(number),
+        match parse_numbers(text) {
+            Some(numbers) if has_chain => typed.numbers.extend(numbers),
             _ => typed.complete.push(parse_operator(text)?),
         }
     }
@@ -111,6 +117,16 @@ mod tests {
         assert!(
             warnings.len() == 2 && warnings[0].contains("Operator 1 ") && warnings[1].contains("Operator 4 ")
         );
+    }
+
+    #[test]
+    fn lists_of_numbers_are_read_as_other_tools_write_them() {
+        for texts in [&["1,2,3,4"][..], &["1,", "2,", "3,", "4"], &["1, 2, 3, 4"], &["[1", "2", "3", "4]"]] {
+            let texts: Vec<_> = texts.iter().map(ToString::to_string).collect();
+            let numbers = parse_operators(&texts, true).unwrap().numbers;
+            assert_eq!(numbers.into_iter().map(OperatorId::get).collect::<Vec<_>>(), [1, 2, 3, 4], "{texts:?}");
+        }
+        assert_eq!((parse_numbers("1,0"), parse_numbers("1,x")), (None, None));
     }
 
     #[test]

@@ -108,26 +108,7 @@ pub fn operators(
 ) -> Result<Vec<OperatorReport>, ChainError> {
     ask(async {
         let chain = Chain::open(source, progress).await?;
-        let mut counts: BTreeMap<OperatorId, usize> = BTreeMap::new();
-        for (_, registration) in
-            chain.state.registrations().filter(|(_, known)| chain.state.cluster(&known.cluster).is_active)
-        {
-            for operator in registration.cluster.operators.ids() {
-                *counts.entry(*operator).or_default() += 1;
-            }
-        }
-        let known = chain.state.operators().keys().map(|id| (*id, counts.get(id).copied().unwrap_or_default()));
-        let mut shown: Vec<_> = known.filter(|(id, _)| wanted.is_empty() || wanted.contains(id)).collect();
-        if wanted.is_empty() {
-            shown.sort_by_key(|(id, validators)| (std::cmp::Reverse(*validators), *id));
-            shown.truncate(MAX_SHOWN);
-        }
-        let mut reports = Vec::with_capacity(shown.len());
-        for (operator, validators) in shown {
-            let facts = chain.answer(&Contracts::of(&chain.network).operator(operator)).await?;
-            reports.push(OperatorReport { operator, facts, validators });
-        }
-        Ok(reports)
+        chain.operator_reports(wanted).await
     })
 }
 
@@ -236,6 +217,33 @@ pub fn missing_funds(
 }
 
 impl Chain {
+    /// As [`operators`].
+    pub(super) async fn operator_reports(
+        &self,
+        wanted: &[OperatorId],
+    ) -> Result<Vec<OperatorReport>, ChainError> {
+        let mut counts: BTreeMap<OperatorId, usize> = BTreeMap::new();
+        for (_, registration) in
+            self.state.registrations().filter(|(_, known)| self.state.cluster(&known.cluster).is_active)
+        {
+            for operator in registration.cluster.operators.ids() {
+                *counts.entry(*operator).or_default() += 1;
+            }
+        }
+        let known = self.state.operators().keys().map(|id| (*id, counts.get(id).copied().unwrap_or_default()));
+        let mut shown: Vec<_> = known.filter(|(id, _)| wanted.is_empty() || wanted.contains(id)).collect();
+        if wanted.is_empty() {
+            shown.sort_by_key(|(id, validators)| (std::cmp::Reverse(*validators), *id));
+            shown.truncate(MAX_SHOWN);
+        }
+        let mut reports = Vec::with_capacity(shown.len());
+        for (operator, validators) in shown {
+            let facts = self.answer(&Contracts::of(&self.network).operator(operator)).await?;
+            reports.push(OperatorReport { operator, facts, validators });
+        }
+        Ok(reports)
+    }
+
     /// Warnings about these copies, or that the state cannot show any.
     pub(super) fn copy_warnings(&self, copies: &[CopiedShares]) -> Vec<String> {
         if !self.state.knows_copies() {

@@ -9,6 +9,7 @@ use hearth_text::text;
 use hearth_types::typed::AddressError;
 
 use crate::commands::{ChainError, ContractRefusal, HandoverError, RegistrationProblem, SsvError};
+use crate::directory::DirectoryError;
 use crate::splitter::SplitterError;
 
 /// Reason why a task failed. Nothing was registered.
@@ -59,6 +60,12 @@ impl From<SplitterError> for Failure {
 impl From<SsvError> for Failure {
     fn from(error: SsvError) -> Self {
         explained(ErrorCode::FileRefused, error).into()
+    }
+}
+
+impl From<DirectoryError> for Failure {
+    fn from(error: DirectoryError) -> Self {
+        explained(ErrorCode::NotDelivered, error).into()
     }
 }
 

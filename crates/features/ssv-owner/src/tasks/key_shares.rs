@@ -1,18 +1,16 @@
 //! Tasks that make key shares: a key ceremony with the operators, or splitting existing keys.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::ssv::{
-    SsvCeremony, SsvCeremonyFiles, SsvKeys, SsvMade, SsvServer, SsvShares, SsvStep, SsvTerms, SsvValidator,
+    SsvCeremony, SsvCeremonyFiles, SsvKeys, SsvMade, SsvShares, SsvStep, SsvTerms, SsvValidator,
 };
 use hearth_beacon::block_on;
 use hearth_cluster::removal_warning;
 use hearth_home::clock;
-use hearth_runtime::{absolute, sentence};
-use hearth_ssv::OperatorId;
-use hearth_ssv_client::{Connections, InvalidServerUrl, ServerUrl};
+use hearth_runtime::absolute;
+use hearth_ssv_client::Connections;
 use hearth_text::text;
 use hearth_types::typed::{PayeeAddress, without_prefix};
 use hearth_types::{Networks, OwnerAddress, OwnerNonce, ValidatorPubkey};
@@ -33,7 +31,7 @@ impl Worker {
     pub(super) fn create(&self, terms: &SsvTerms, ceremony: &SsvCeremony) -> Result<SsvMade, Failure> {
         let SsvCeremony { servers, validators, folder, .. } = ceremony;
         let place = absolute(folder)?;
-        let servers = addresses(servers)?;
+        let servers = self.addresses(servers)?;
         if !(1..=MAX_CREATED).contains(validators) {
             return Err(UiError::value_refused(text!("ssv.validators", most = MAX_CREATED)).into());
         }
@@ -159,20 +157,6 @@ fn earlier_history(file: Option<&Path>, ran_in_ssv_network: Option<bool>) -> Ear
         (None, Some(true)) => EarlierHistory::WithOperators,
         (None, _) => EarlierHistory::Missing,
     }
-}
-
-/// Addresses of the operators' servers.
-fn addresses(servers: &[SsvServer]) -> Result<BTreeMap<OperatorId, ServerUrl>, Failure> {
-    let mut addresses = BTreeMap::new();
-    for SsvServer { operator, address } in servers {
-        let refused = |reason: InvalidServerUrl| {
-            UiError::value_refused(text!("ssv.server", operator, reason = sentence(&reason.to_string())))
-        };
-        let url = address.parse::<ServerUrl>().map_err(refused)?;
-        // There is no operator with the number zero, so the ceremony would miss its address.
-        addresses.extend(OperatorId::new(*operator).map(|operator| (operator, url)));
-    }
-    Ok(addresses)
 }
 
 /// Content of key shares for a reply.

@@ -1,12 +1,11 @@
-//! Tasks that read SSV Network: operators, the check before a registration, and registered validators.
+//! Tasks that read SSV Network: the check before a registration, and registered validators.
 
 use hearth_api::ssv::{
-    SsvChecked, SsvCluster, SsvClusterState, SsvCoverage, SsvDuties, SsvOperator, SsvOperators, SsvShares,
-    SsvStep, SsvTransaction, SsvValidatorState, SsvWatched,
+    SsvChecked, SsvCluster, SsvClusterState, SsvCoverage, SsvDuties, SsvShares, SsvStep, SsvTransaction,
+    SsvValidatorState, SsvWatched,
 };
 use hearth_home::clock;
 use hearth_runtime::{absolute, sentence};
-use hearth_ssv::{OperatorId, OperatorSet};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
 
@@ -14,38 +13,11 @@ use super::failure::Failure;
 use super::key_shares::describe;
 use super::worker::{Worker, count, numbers};
 use crate::commands::{
-    ChainState, ClusterReport, Coverage, Currency, DepositDue, OperatorReport, StakeSources, Subject,
-    USUAL_DAYS, ValidatorDuties, choice_warnings, ether, latest_duties, operators, plan_registration,
-    read_keyshares, short_ether, status, yearly,
+    ChainState, ClusterReport, Coverage, Currency, DepositDue, StakeSources, Subject, USUAL_DAYS,
+    ValidatorDuties, ether, latest_duties, plan_registration, read_keyshares, short_ether, status,
 };
 
-/// Most operators of a validator.
-const MAX_OPERATORS: usize = 13;
-
 impl Worker {
-    /// Reads operators with these numbers, or those with the most validators.
-    pub(super) fn find_operators(&self, mut requested: Vec<u64>) -> Result<SsvOperators, Failure> {
-        requested.sort_unstable();
-        requested.dedup();
-        let wanted: Vec<_> = requested.iter().filter_map(|number| OperatorId::new(*number)).collect();
-        let client = self.needed_client()?;
-        let first = wanted.get(..MAX_OPERATORS).unwrap_or(&wanted);
-        let found = operators(first, self.source(&client), &mut self.progress(SsvStep::Chain))?;
-        let is_unknown = |number: &&OperatorId| found.iter().all(|report| report.operator != **number);
-        let unknown = first.iter().find(is_unknown);
-        let set = OperatorSet::new(wanted.clone());
-        let unusable = match (unknown, &set) {
-            _ if wanted.is_empty() => None,
-            (Some(operator), _) => Some(text!("ssv.unknownOperator", operator)),
-            (None, Err(error)) => Some(sentence(&error.to_string())),
-            (None, Ok(_)) => None,
-        };
-        let needed = set.ok().and_then(|set| u8::try_from(set.threshold().count()).ok());
-        let warnings = if wanted.is_empty() { Vec::new() } else { choice_warnings(&found) };
-        let found = found.iter().map(operator).collect();
-        Ok(SsvOperators { requested, found, unusable, needed, warnings })
-    }
-
     /// Checks a file immediately before its registration.
     pub(super) fn check(&self, file: &str, coverage: SsvCoverage) -> Result<SsvChecked, Failure> {
         let path = absolute(file)?;
@@ -108,16 +80,6 @@ impl Worker {
             }
         }
         Ok(watched)
-    }
-}
-
-fn operator(report: &OperatorReport) -> SsvOperator {
-    SsvOperator {
-        number: report.operator.get(),
-        account: checksum_address(&report.facts.owner),
-        fee: short_ether(yearly(report.facts.fee)),
-        validators: count(report.validators),
-        private: report.facts.is_private,
     }
 }
 

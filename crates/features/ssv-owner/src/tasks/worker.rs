@@ -50,7 +50,11 @@ impl Worker {
 
     fn perform(&self, task: SsvTask) -> Result<Done, Failure> {
         Ok(match task {
-            SsvTask::Operators { numbers } => Done::Operators(self.find_operators(numbers)?),
+            SsvTask::Operators { numbers, known } => Done::Operators(self.find_operators(&numbers, &known)?),
+            SsvTask::LoadDirectory => self.load_directory().map(|()| Done::Directory)?,
+            SsvTask::Suggest { seats, numbers, known } => {
+                Done::Operators(self.suggest(seats, &numbers, &known)?)
+            }
             SsvTask::Create { registration, ceremony } => Done::Made(self.create(&registration, &ceremony)?),
             SsvTask::Split { registration, keys } => Done::Made(self.split(&registration, &keys)?),
             SsvTask::Check { file, coverage } => Done::Checked(self.check(&file, coverage)?),

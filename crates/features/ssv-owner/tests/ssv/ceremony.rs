@@ -65,3 +65,19 @@ async fn operators_create_a_validator_over_https() {
     assert_eq!(*found, expected);
     stop.cancel();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn server_on_this_computer_is_asked_only_if_the_owner_typed_its_address() {
+    let stop = CancellationToken::new();
+    let (operator, typed) = start(1, 0, &stop).await;
+    let connect = |url| Connections::new(BTreeMap::from([(operator.id, url)])).unwrap();
+    for host in ["127.0.0.1", "localhost", "2130706433", "0x7f.1", "[::ffff:127.0.0.1]"] {
+        let listed = connect(ServerUrl::listed(&typed.to_string().replace("127.0.0.1", host)).unwrap());
+        let refused = listed.greet([(operator.id, &operator.key)]).await.unwrap_err().to_string();
+        assert!(refused.contains("leads into your home network"), "{host}: {refused}");
+        assert!(listed.answering(std::slice::from_ref(&operator)).await.is_empty(), "{host}");
+    }
+
+    assert_eq!(connect(typed).answering(std::slice::from_ref(&operator)).await.len(), 1);
+    stop.cancel();
+}

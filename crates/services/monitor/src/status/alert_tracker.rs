@@ -107,6 +107,11 @@ impl AlertTracker {
         self.engine.fail_ssv_copies(reason);
     }
 
+    /// Stores the names that operators of SSV Network claim.
+    pub(super) fn set_ssv_names(&mut self, names: BTreeMap<u64, String>) {
+        self.engine.set_ssv_names(names);
+    }
+
     /// Stores whether the node knows which validators of a cluster SSV Network runs.
     pub(super) fn read_ssv(&mut self, cluster: ClusterId, is_read: bool) {
         self.engine.read_ssv(cluster, is_read);

@@ -303,9 +303,6 @@ impl ClusterState {
                 }
             }
             ClusterEvent::FirstEpochs(epochs) => self.first_epochs = epochs,
-            ClusterEvent::Names(names) => {
-                cluster.seats.iter_mut().zip(names).for_each(|(seat, name)| seat.nickname = Some(name))
-            }
             ClusterEvent::Validators(records) => {
                 let slashed = records.iter().filter(|record| record.slashed).count();
                 cluster.slashed = u32::try_from(slashed).unwrap_or(u32::MAX);

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::duty::DutyRecord;
 use hearth_api::feature::Feature;
+use hearth_api::ssv_directory::numbered_name;
 use hearth_api::ssv_operator::{OperatorRecord, OwnPart, OwnVotes};
 use hearth_api::view::NodeView;
 use hearth_history::{DutyHistory, Missing};
 use hearth_status::AwaitedBlocks;
+use hearth_text::text;
 use hearth_types::{ClusterId, DutyKind, ExecutionAddress};
 
 const HOUR_MS: u64 = 3_600_000;
@@ -19,6 +21,8 @@ pub(super) struct Committees {
     pub(super) followed: BTreeSet<ExecutionAddress>,
     /// Accounts that have validators in each committee.
     pub(super) accounts: BTreeMap<ClusterId, BTreeSet<ExecutionAddress>>,
+    /// Names that operators claim, by number.
+    pub(super) names: BTreeMap<u64, String>,
     pub(super) record: OperatorRecord,
     pub(super) awaited_blocks: AwaitedBlocks,
     /// Attestations that the history lacks, by hour since 1970.
@@ -26,7 +30,9 @@ pub(super) struct Committees {
 }
 
 impl Committees {
-    /// Marks the committees of customers. The owner's accounts are that of the operator and the followed ones.
+    /// Names the seats, and marks the committees of customers.
+    ///
+    /// The owner's accounts are that of the operator and the followed ones.
     pub(super) fn show(&self, view: &mut NodeView) {
         let mut own = self.followed.clone();
         if let Some(operator) = &mut view.node.ssv_operator {
@@ -38,6 +44,13 @@ impl Committees {
         for committee in view.clusters.iter_mut().filter(|cluster| cluster.has(Feature::OperatorKey)) {
             committee.for_customers =
                 self.accounts.get(&committee.id).is_none_or(|accounts| accounts.is_disjoint(&own));
+            for seat in &mut committee.seats {
+                let Some(number) = seat.registry_number else { continue };
+                seat.nickname = Some(match self.names.get(&number) {
+                    Some(name) => numbered_name(number, Some(name)),
+                    None => text!("ssvOperator.seat", number),
+                });
+            }
         }
     }
 

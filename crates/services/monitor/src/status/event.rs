@@ -80,6 +80,8 @@ pub enum StatusEvent {
     SsvCopies(Vec<SsvCopy>),
     /// The search for such copies has failed for this reason.
     SsvCopiesUnknown(String),
+    /// Names that operators of SSV Network claim, by number.
+    SsvNames(BTreeMap<u64, String>),
     /// Accounts that the owner follows.
     FollowedAccounts(BTreeSet<ExecutionAddress>),
     /// Accounts that have validators in each committee.
@@ -153,8 +155,6 @@ pub enum ClusterEvent {
     },
     /// All validators of a cluster whose validators come and go.
     Members(Vec<ValidatorDetail>),
-    /// Names of the operators, in their order.
-    Names(Vec<String>),
     /// Numbers of the operators in the registry of their network, in their order.
     RegistryNumbers(Vec<u64>),
     /// First epoch with duties for each validator of a committee. A new key share waits for it.

@@ -26,6 +26,8 @@ pub struct SsvSettings {
     /// Address at which the operator takes part in key ceremonies. Off if absent.
     #[serde(deserialize_with = "values::socket")]
     pub ceremonies: Option<SocketAddr>,
+    /// URL of a directory of operators, instead of the public one.
+    pub directory: Option<String>,
     /// Network that is not public.
     pub network: Option<PrivateSsvNetwork>,
 }
@@ -39,6 +41,7 @@ impl Default for SsvSettings {
             peers: Vec::new(),
             boot_nodes: Vec::new(),
             ceremonies: None,
+            directory: None,
             network: None,
         }
     }

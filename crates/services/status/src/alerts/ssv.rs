@@ -100,12 +100,19 @@ pub(super) struct SsvReports {
     unread: BTreeSet<ClusterId>,
     /// Why the latest search for copies has failed.
     copies_unknown: Option<String>,
+    /// Names that operators claim, by number.
+    names: BTreeMap<u64, String>,
 }
 
 impl AlertEngine {
     /// Stores the state of the accounts in SSV Network that the owner follows.
     pub fn follow_ssv(&mut self, status: SsvStatus) {
         self.ssv.status = status;
+    }
+
+    /// Stores the names that operators of SSV Network claim.
+    pub fn set_ssv_names(&mut self, names: BTreeMap<u64, String>) {
+        self.ssv.names = names;
     }
 
     /// Stores the validators of the owner whose key shares were copied.
@@ -150,12 +157,21 @@ impl SsvReports {
             if left.contains(operator) {
                 let mut theirs = clusters.iter().filter(|cluster| cluster.operators.contains(operator));
                 let too_few = theirs.any(|cluster| cluster.lacks_operators(&left));
-                let kind = AlertKind::SsvOperatorLeft { operator: *operator, too_few };
+                let kind = AlertKind::SsvOperatorLeft {
+                    operator: *operator,
+                    name: self.names.get(operator).cloned(),
+                    too_few,
+                };
                 let severity = if too_few { Severity::Critical } else { Severity::Warning };
                 findings.push(found(SsvCause::OperatorLeft(*operator), severity, kind));
             }
             if let Some((current, announced)) = new_fee.clone() {
-                let kind = AlertKind::SsvFeeAnnounced { operator: *operator, current, announced };
+                let kind = AlertKind::SsvFeeAnnounced {
+                    operator: *operator,
+                    name: self.names.get(operator).cloned(),
+                    current,
+                    announced,
+                };
                 findings.push(found(SsvCause::FeeAnnounced(*operator), Severity::Info, kind));
             }
         }

@@ -3,6 +3,7 @@
 use hearth_api::alerts::AlertKind;
 use hearth_api::beacons::BeaconState;
 use hearth_api::clients::ClientsTopic;
+use hearth_api::ssv_directory::numbered_name;
 use hearth_text::{capitalized, text};
 use hearth_types::{ClockAccuracy, SSV_LOW_DAYS, SSV_URGENT_DAYS};
 
@@ -540,8 +541,8 @@ pub(crate) fn definition(kind: &AlertKind) -> Definition<'_> {
             waiting: Waiting::Nothing,
             recall: Recall::SsvAccounts,
         },
-        AlertKind::SsvOperatorLeft { operator, too_few } => Definition {
-            title: text!("alert.ssvOperatorLeft.title", operator),
+        AlertKind::SsvOperatorLeft { operator, name, too_few } => Definition {
+            title: text!("alert.ssvOperatorLeft.title", operator = numbered_name(*operator, name.as_deref())),
             text: if *too_few {
                 text!("alert.ssvOperatorLeft.tooFew")
             } else {
@@ -553,8 +554,8 @@ pub(crate) fn definition(kind: &AlertKind) -> Definition<'_> {
             waiting: Waiting::Spare,
             recall: Recall::SsvAccounts,
         },
-        AlertKind::SsvFeeAnnounced { operator, current, announced } => Definition {
-            title: text!("alert.ssvFeeAnnounced.title", operator),
+        AlertKind::SsvFeeAnnounced { operator, name, current, announced } => Definition {
+            title: text!("alert.ssvFeeAnnounced.title", operator = numbered_name(*operator, name.as_deref())),
             text: text!("alert.ssvFeeAnnounced.text", current, announced),
             action: Some(text!("alert.ssvFeeAnnounced.action")),
             rule: Rule::when(text!("condition.ssvFeeAnnounced")),

@@ -452,7 +452,7 @@ pub(crate) fn serve(contract: &Arc<Mutex<Contract>>) -> String {
     listen(Router::new().route("/", post(answer)))
 }
 
-fn listen(router: Router) -> String {
+pub(crate) fn listen(router: Router) -> String {
     let (sender, address) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();

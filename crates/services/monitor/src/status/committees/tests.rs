@@ -8,7 +8,7 @@ use hearth_api::health::HealthState;
 use hearth_api::ssv_operator::{LiquidatedValidators, SsvOperatorView};
 use hearth_api::view::{ClusterStage, ClusterView, NodeState, OperatorState, OperatorStatus, STRIP_DUTIES};
 use hearth_channels::withheld;
-use hearth_status::{can_spare_this_node, judge};
+use hearth_status::{AlertEngine, SsvOperator, SsvStatus, can_spare_this_node, judge};
 use hearth_testkit::cluster_view;
 use hearth_types::Slot;
 use hearth_types::typed::checksum_address;
@@ -20,6 +20,24 @@ use crate::status::alert_tracker::AlertTracker;
 const OWNER: ExecutionAddress = ExecutionAddress::new([0xab; 20]);
 const FOLLOWED: ExecutionAddress = ExecutionAddress::new([2; 20]);
 const CUSTOMER: ExecutionAddress = ExecutionAddress::new([3; 20]);
+
+#[test]
+fn seats_and_alerts_have_a_claimed_name_only_after_the_number() {
+    let names = BTreeMap::from([(12, "Alder".to_owned())]);
+    let seat = |number| OperatorStatus { registry_number: Some(number), ..OperatorStatus::default() };
+    let mut node = Node::new();
+    node.register(2, OWNER).seats = vec![seat(12), seat(13)];
+    Committees { names: names.clone(), ..Committees::default() }.show(&mut node.facts);
+    let called: Vec<String> = node.facts.clusters[0].seats.iter().map(OperatorStatus::called).collect();
+    assert_eq!(called, ["12 “Alder”", "SSV operator 13"]);
+
+    let mut engine = AlertEngine::default();
+    let operators = vec![SsvOperator { number: 12, has_left: true, new_fee: None }];
+    engine.set_ssv_names(names);
+    engine.follow_ssv(SsvStatus { operators, ..SsvStatus::default() });
+    engine.update(0, &NodeView::default());
+    assert_eq!(engine.current()[0].title, "Operator 12 “Alder” has left SSV Network");
+}
 
 // Shows: own-part
 #[test]

@@ -1,0 +1,71 @@
+//! Keeps connections to addresses from a directory out of the home network.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+
+use hearth_types::is_public_address;
+use reqwest::dns::{Addrs, Name, Resolve, Resolving};
+
+use crate::error::ConnectionError;
+
+/// Bits that the IPv6 addresses of one home usually share.
+const HOME_PREFIX_BITS: u32 = 56;
+
+/// Resolves only names whose addresses are all on the internet. The connection uses exactly these, so a second
+/// answer of the name server changes nothing.
+pub(crate) struct PublicResolver;
+
+impl Resolve for PublicResolver {
+    fn resolve(&self, name: Name) -> Resolving {
+        Box::pin(resolve(name.as_str().to_owned()))
+    }
+}
+
+async fn resolve(host: String) -> Result<Addrs, Box<dyn std::error::Error + Send + Sync>> {
+    let addresses: Vec<SocketAddr> = tokio::net::lookup_host((host, 0_u16)).await?.collect();
+    addresses.iter().try_for_each(|address| check(address.ip()))?;
+    Ok(Box::new(addresses.into_iter()))
+}
+
+/// Refuses private addresses, and the public ones of this computer and of its IPv6 network.
+pub(crate) fn check(target: IpAddr) -> Result<(), ConnectionError> {
+    let target = target.to_canonical();
+    if !is_public_address(target) || source_for(target).is_some_and(|own| is_same_home(own, target)) {
+        return Err(ConnectionError::HomeNetwork);
+    }
+    Ok(())
+}
+
+/// Address that this computer would connect from. Sends nothing.
+fn source_for(target: IpAddr) -> Option<IpAddr> {
+    let any: IpAddr =
+        if target.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
+    let socket = UdpSocket::bind((any, 0)).ok()?;
+    socket.connect((target, 443)).ok()?;
+    Some(socket.local_addr().ok()?.ip())
+}
+
+fn is_same_home(own: IpAddr, target: IpAddr) -> bool {
+    match (own, target) {
+        (IpAddr::V6(own), IpAddr::V6(target)) => {
+            (own.to_bits() ^ target.to_bits()).leading_zeros() >= HOME_PREFIX_BITS
+        }
+        _ => own == target,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn public_addresses_of_the_own_network_are_at_home() {
+        for (own, target, expected) in [
+            ("2001:db8:0:100::7", "2001:db8:0:1ff::1", true),
+            ("2001:db8:0:100::7", "2001:db8:0:200::1", false),
+            ("203.0.113.7", "203.0.113.7", true),
+            ("203.0.113.7", "203.0.113.8", false),
+        ] {
+            assert_eq!(is_same_home(own.parse().unwrap(), target.parse().unwrap()), expected, "{target}");
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Suggests a committee, and confirms each suggested operator with the chain and with its server.
+
+use std::collections::BTreeMap;
+
+use hearth_api::ssv::SsvOperators;
+use hearth_api::ssv_directory::SsvKnownPart;
+use hearth_ssv::contract::{Contracts, RegistrationProblem};
+use hearth_ssv::{Operator, OperatorId, OperatorSet};
+use hearth_ssv_client::Connections;
+use hearth_ssv_registry::Progress;
+use hearth_text::text;
+
+use super::chain::{Chain, ChainError, ChainSource, ask};
+use super::review::Claims;
+use crate::directory::{Candidate, Directory, DirectoryFile, Seat, suggest};
+
+/// Most suggestions that are checked. Each replaces the operators that failed in the one before.
+const MAX_ROUNDS: u64 = 12;
+
+/// Committee with free seats.
+#[derive(Clone, Copy, Debug)]
+pub struct OpenCommittee<'a> {
+    /// Number of all seats.
+    pub seats: u8,
+    /// Operators that have a seat.
+    pub taken: &'a [OperatorId],
+    /// Their parts that the owner knows.
+    pub known: &'a [SsvKnownPart],
+}
+
+/// Fills the free seats from the saved directory, and reviews the result.
+pub fn suggest_committee(
+    open: OpenCommittee<'_>,
+    source: ChainSource<'_>,
+    progress: Progress<'_>,
+) -> Result<SsvOperators, ChainError> {
+    ask(async {
+        let chain = Chain::open(source, progress).await?;
+        let directory = DirectoryFile::new(source.installation, chain.network.chain_id).read();
+        let greet = async |operators: &[Operator]| versions(&directory, operators).await;
+        chain.fill(open, &directory, rand::random(), greet, progress).await
+    })
+}
+
+/// Versions of the ceremony, of those operators that answer at their listed address.
+async fn versions(directory: &Directory, operators: &[Operator]) -> BTreeMap<OperatorId, String> {
+    let servers = operators.iter().filter_map(|it| Some((it.id, directory.get(it.id)?.server()?)));
+    let Ok(connections) = Connections::new(servers.collect()) else { return BTreeMap::new() };
+    let answers = connections.answering(operators).await;
+    answers.into_iter().map(|(operator, version)| (operator, version.to_string())).collect()
+}
+
+impl Chain {
+    async fn fill(
+        &self,
+        open: OpenCommittee<'_>,
+        directory: &Directory,
+        seed: u64,
+        greet: impl AsyncFn(&[Operator]) -> BTreeMap<OperatorId, String>,
+        progress: Progress<'_>,
+    ) -> Result<SsvOperators, ChainError> {
+        if directory.loaded_ms.is_none() {
+            return Err(ChainError::NoCommittee(text!("ssv.suggest.noDirectory")));
+        }
+        let claims = Claims { directory, known: open.known };
+        let taken = self.taken_seats(open, claims).await?;
+        let others = directory.entries.values().filter(|entry| !open.taken.contains(&entry.operator));
+        let mut candidates: Vec<Candidate> = others.filter_map(Candidate::of).collect();
+
+        let mut versions = BTreeMap::<OperatorId, String>::new();
+        for round in 0..MAX_ROUNDS {
+            let drawn = suggest(&taken, open.seats.into(), &candidates, seed);
+            let Some(drawn) = drawn.filter(|_| progress(round, MAX_ROUNDS)) else { break };
+            let unasked: Vec<_> = drawn.iter().filter(|id| !versions.contains_key(*id)).copied().collect();
+            versions.extend(greet(&self.confirmed(&unasked, directory).await?).await);
+
+            // A ceremony needs one version.
+            let usual = versions.values().max_by_key(|one| versions.values().filter(|it| it == one).count());
+            let fits = |id: &OperatorId| usual.is_some() && versions.get(id) == usual;
+            if drawn.iter().all(fits) {
+                return self.review(&[open.taken, drawn.as_slice()].concat(), claims).await;
+            }
+            candidates.retain(|it| !drawn.contains(&it.operator) || fits(&it.operator));
+        }
+        Err(ChainError::NoCommittee(text!("ssv.suggest.tooFew")))
+    }
+
+    async fn taken_seats(&self, open: OpenCommittee<'_>, claims: Claims<'_>) -> Result<Vec<Seat>, ChainError> {
+        let is_size =
+            OperatorSet::new((1..=u64::from(open.seats)).filter_map(OperatorId::new).collect()).is_ok();
+        if !is_size || open.taken.len() >= usize::from(open.seats) {
+            return Err(ChainError::NoCommittee(text!("ssv.suggest.seats")));
+        }
+        if let Some(unknown) = open.taken.iter().find(|id| !self.state.operators().contains_key(*id)) {
+            return Err(RegistrationProblem::UnknownOperator(*unknown).into());
+        }
+        if open.taken.is_empty() {
+            return Ok(Vec::new());
+        }
+        Ok(self.operator_reports(open.taken).await?.iter().map(|report| claims.seat(report)).collect())
+    }
+
+    /// Those that accept everyone and have the listed account and no higher fee, with their keys from the chain.
+    async fn confirmed(
+        &self,
+        operators: &[OperatorId],
+        directory: &Directory,
+    ) -> Result<Vec<Operator>, ChainError> {
+        let mut confirmed = Vec::new();
+        for &id in operators {
+            let key = self.state.operators().get(&id).and_then(|known| known.key.parse().ok());
+            let (Some(key), Some(entry)) = (key, directory.get(id)) else { continue };
+            let facts = self.answer(&Contracts::of(&self.network).operator(id)).await?;
+            if facts.is_active
+                && !facts.is_private
+                && facts.owner == entry.account
+                && Some(facts.fee) <= entry.fee
+            {
+                confirmed.push(Operator { id, key });
+            }
+        }
+        Ok(confirmed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::{Arc, Mutex};
+
+    use hearth_home::Installation;
+    use serde_json::json;
+
+    use super::*;
+    use crate::directory::tests::{account, directory_of, listed_operator};
+    use crate::ssv_world::{self, Contract, IDS};
+
+    #[test]
+    fn only_operators_that_chain_and_server_confirm_are_suggested() {
+        let home = tempfile::tempdir().unwrap();
+        let installation = Installation::at(home.path().join("state"));
+        let client = ssv_world::serve(&Arc::new(Mutex::new(Contract::new())));
+        let source = ChainSource { execution_client: &client, installation: &installation, private: None };
+        let open = OpenCommittee { seats: 4, taken: &[OperatorId::new(12).unwrap()], known: &[] };
+
+        // The changes are those of operator 220. The chain lacks 900 and 901.
+        for (field, value, version, is_suggested) in [
+            ("name", json!("Alder"), Some("3"), true),
+            ("name", json!("Silent"), None, false),
+            ("name", json!("Outdated"), Some("2"), false),
+            ("eth_fee", json!("1"), Some("3"), false),
+            ("owner_address", json!(account(8)), Some("3"), false),
+        ] {
+            let mut entries = [220, 221, 223, 12, 900, 901].map(listed_operator);
+            entries.iter_mut().take(4).for_each(|entry| entry["owner_address"] = json!(account(7)));
+            entries[0][field] = value.clone();
+            let greet = async |operators: &[Operator]| {
+                let answer =
+                    |id: OperatorId| Some((id, if id.get() == 220 { version? } else { "3" }.to_owned()));
+                operators.iter().filter_map(|operator| answer(operator.id)).collect::<BTreeMap<_, _>>()
+            };
+            let suggested: Result<SsvOperators, ChainError> = ask(async {
+                let chain = Chain::open(source, &mut |_, _| true).await?;
+                chain.fill(open, &directory_of(&entries), 1, greet, &mut |_, _| true).await
+            });
+
+            let expected = if is_suggested { Ok(IDS.to_vec()) } else { Err(text!("ssv.suggest.tooFew")) };
+            assert_eq!(
+                suggested.map(|it| it.requested).map_err(|error| error.to_string()),
+                expected,
+                "{value}"
+            );
+        }
+    }
+}

@@ -1,0 +1,277 @@
+//! Review of chosen operators: facts from the chain, names and parts from the directory.
+
+use std::collections::BTreeMap;
+
+use hearth_api::diversity::{Dependency, DependencySource, KnownDependency};
+use hearth_api::ssv::{SsvOperator, SsvOperators};
+use hearth_api::ssv_directory::SsvKnownPart;
+use hearth_api::view::{OperatorState, OperatorStatus};
+use hearth_runtime::sentence;
+use hearth_ssv::contract::{Contracts, short_ether, yearly};
+use hearth_ssv::{OperatorId, OperatorSet};
+use hearth_ssv_registry::Progress;
+use hearth_status::{diversity_of_seats, typed_parts};
+use hearth_text::{listed, text};
+use hearth_types::typed::checksum_address;
+
+use super::chain::{Chain, ChainError, ChainSource, ask};
+use super::choice::choice_warnings;
+use super::report::OperatorReport;
+use crate::directory::{Directory, DirectoryFile, Entry, Seat};
+
+/// Stake of the whole network that the expected rewards assume, in millions of ETH.
+const ASSUMED_MILLIONS: u128 = 36;
+const GWEI: u128 = 1_000_000_000;
+const EPOCHS_A_YEAR: u128 = 225 * 365;
+/// Source: consensus-specs, altair/beacon-chain.md, `get_base_reward_per_increment`.
+const BASE_REWARD_GWEI: u128 = 64 * GWEI / (ASSUMED_MILLIONS * 1_000_000 * GWEI).isqrt();
+/// Rewards of 32 ETH in a year, without the fees in blocks.
+const YEARLY_REWARDS_WEI: u128 = 32 * BASE_REWARD_GWEI * EPOCHS_A_YEAR * GWEI;
+
+/// Reviews the operators with these numbers, or lists those with the most validators.
+pub fn review_operators(
+    wanted: &[OperatorId],
+    known: &[SsvKnownPart],
+    source: ChainSource<'_>,
+    progress: Progress<'_>,
+) -> Result<SsvOperators, ChainError> {
+    ask(async {
+        let chain = Chain::open(source, progress).await?;
+        let directory = DirectoryFile::new(source.installation, chain.network.chain_id).read();
+        chain.review(wanted, Claims { directory: &directory, known }).await
+    })
+}
+
+/// Statements about operators that the chain cannot confirm.
+#[derive(Clone, Copy)]
+pub(super) struct Claims<'a> {
+    pub(super) directory: &'a Directory,
+    pub(super) known: &'a [SsvKnownPart],
+}
+
+impl Claims<'_> {
+    /// An entry with another account than the chain's is about another operator.
+    fn entry(&self, report: &OperatorReport) -> Option<&Entry> {
+        self.directory.get(report.operator).filter(|entry| entry.account == report.facts.owner)
+    }
+
+    pub(super) fn seat(&self, report: &OperatorReport) -> Seat {
+        let mut seat = Seat::of(report.facts.owner, self.entry(report));
+        let known = self.known.iter().filter(|part| part.operator == report.operator.get());
+        seat.parts.extend(known.map(|part| (part.on, typed_parts(part.on, &part.value))));
+        seat
+    }
+
+    fn operator(&self, report: &OperatorReport) -> SsvOperator {
+        SsvOperator {
+            number: report.operator.get(),
+            name: self.entry(report).map(|entry| entry.name.clone()).filter(|name| !name.is_empty()),
+            account: checksum_address(&report.facts.owner),
+            fee: short_ether(yearly(report.facts.fee)),
+            validators: u32::try_from(report.validators).unwrap_or(u32::MAX),
+            private: report.facts.is_private,
+        }
+    }
+}
+
+impl Chain {
+    pub(super) async fn review(
+        &self,
+        wanted: &[OperatorId],
+        claims: Claims<'_>,
+    ) -> Result<SsvOperators, ChainError> {
+        let mut wanted = wanted.to_vec();
+        wanted.sort_unstable();
+        wanted.dedup();
+        let reports = self.operator_reports(&wanted).await?;
+        let network_fee = self.answer(&Contracts::of(&self.network).network_fee()).await?;
+        Ok(review(wanted, &reports, network_fee, claims))
+    }
+}
+
+fn review(
+    wanted: Vec<OperatorId>,
+    reports: &[OperatorReport],
+    network_fee: u128,
+    claims: Claims<'_>,
+) -> SsvOperators {
+    let mut review = SsvOperators {
+        requested: wanted.iter().map(|operator| operator.get()).collect(),
+        found: reports.iter().map(|report| claims.operator(report)).collect(),
+        ..SsvOperators::default()
+    };
+    if wanted.is_empty() {
+        return review;
+    }
+
+    review.warnings = choice_warnings(reports);
+    for report in reports {
+        if claims.directory.get(report.operator) != claims.entry(report) {
+            review.warnings.push(text!("ssv.choice.contradicted", operator = report.operator));
+        }
+    }
+    if let Some(operator) = wanted.iter().find(|id| reports.iter().all(|report| report.operator != **id)) {
+        return SsvOperators { unusable: Some(text!("ssv.unknownOperator", operator)), ..review };
+    }
+    let needed = match OperatorSet::new(wanted) {
+        Ok(set) => set.threshold().count(),
+        Err(error) => return SsvOperators { unusable: Some(sentence(&error.to_string())), ..review },
+    };
+
+    let members: Vec<Member<'_>> =
+        reports.iter().map(|report| Member { report, seat: claims.seat(report) }).collect();
+    let seats: Vec<OperatorStatus> =
+        (1..).zip(&members).map(|(number, member)| member.status(number)).collect();
+    let diversity = diversity_of_seats(&seats, needed);
+    review.warnings.extend(company_warnings(&members, needed));
+    // The verdict names the first risk.
+    review.warnings.extend(diversity.risks.into_iter().skip(1).map(|risk| risk.sentence));
+    review.warnings.extend(country_warnings(&members, needed));
+
+    let fees = reports.iter().fold(network_fee, |sum, report| sum.saturating_add(report.facts.fee));
+    let rewards = format!("{:.2}", YEARLY_REWARDS_WEI as f64 / 1e18);
+    let price =
+        text!("ssv.choice.price", price = short_ether(yearly(fees)), rewards, millions = ASSUMED_MILLIONS);
+    SsvOperators {
+        needed: u8::try_from(needed).ok(),
+        verdict: Some(diversity.sentence),
+        price: Some(price),
+        ..review
+    }
+}
+
+/// Operator of a complete committee.
+struct Member<'a> {
+    report: &'a OperatorReport,
+    seat: Seat,
+}
+
+impl Member<'_> {
+    fn status(&self, number: u8) -> OperatorStatus {
+        let mut parts = self.seat.parts.clone();
+        // Operators that share a connection share its provider, so a known provider covers that risk.
+        if !self.seat.part(Dependency::Provider).is_empty() {
+            parts.entry(Dependency::Connection).or_insert_with(|| vec![self.report.operator.to_string()]);
+        }
+        let known = |(on, names): (Dependency, Vec<String>)| KnownDependency {
+            on,
+            values: names.into_iter().map(Some).collect(),
+            source: DependencySource::Reported,
+        };
+        OperatorStatus {
+            number,
+            nickname: Some(text!("operator.number", number = self.report.operator)),
+            state: OperatorState::Here,
+            dependencies: parts.into_iter().map(known).collect(),
+            ..OperatorStatus::default()
+        }
+    }
+}
+
+fn numbers(members: &[&Member<'_>]) -> String {
+    let mut operators: Vec<OperatorId> = members.iter().map(|member| member.report.operator).collect();
+    operators.sort_unstable();
+    listed(&operators.iter().map(ToString::to_string).collect::<Vec<_>>())
+}
+
+/// Companies with several accounts that can stop the validator, or sign for it.
+fn company_warnings(members: &[Member<'_>], needed: usize) -> Vec<String> {
+    let mut companies: Vec<Vec<&Member<'_>>> = Vec::new();
+    for member in members {
+        let related = companies.extract_if(.., |company| {
+            company.iter().flat_map(|other| &other.seat.company).any(|mark| member.seat.company.contains(mark))
+        });
+        let joined = related.flatten().chain([member]).collect();
+        companies.push(joined);
+    }
+
+    let mut warnings = Vec::new();
+    for company in companies {
+        let account = company.first().map(|member| member.report.facts.owner);
+        // One account has its own warning.
+        if company.iter().all(|member| Some(member.report.facts.owner) == account) {
+            continue;
+        }
+        if company.len() >= needed {
+            warnings.push(text!("ssv.choice.companySigns", numbers = numbers(&company)));
+        } else if members.len() - company.len() < needed {
+            warnings.push(text!("ssv.choice.companyStops", numbers = numbers(&company)));
+        }
+    }
+    warnings
+}
+
+fn country_warnings(members: &[Member<'_>], needed: usize) -> Vec<String> {
+    let mut countries = BTreeMap::<String, (&String, Vec<&Member<'_>>)>::new();
+    for member in members {
+        for country in member.seat.part(Dependency::Country) {
+            countries.entry(country.to_lowercase()).or_insert_with(|| (country, Vec::new())).1.push(member);
+        }
+    }
+    let stopping =
+        countries.into_values().filter(|(_, there)| members.len().saturating_sub(there.len()) < needed);
+    stopping.map(|(country, there)| text!("ssv.choice.country", country, numbers = numbers(&there))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_ssv::contract::OperatorFacts;
+    use serde_json::json;
+
+    use super::*;
+    use crate::directory::tests::{account, directory_of, listed_operator};
+
+    /// Operators 1 to 4, after these changes of their entries.
+    fn reviewed(changes: &[(usize, &str, &str)], known: &[SsvKnownPart]) -> SsvOperators {
+        let mut entries: Vec<_> = (1..=4).map(listed_operator).collect();
+        for (number, field, value) in changes {
+            entries[number - 1][*field] = json!(value);
+        }
+        let reports = [1, 2, 3, 4].map(|number| OperatorReport {
+            operator: OperatorId::new(number).unwrap(),
+            facts: OperatorFacts { owner: account(number), fee: 2 * GWEI, is_private: false, is_active: true },
+            validators: 7,
+        });
+        let wanted = reports.iter().map(|report| report.operator).collect();
+        review(wanted, &reports, 2 * GWEI, Claims { directory: &directory_of(&entries), known })
+    }
+
+    #[test]
+    fn price_has_the_fees_of_the_chain_and_of_the_network() {
+        let review = reviewed(&[(1, "eth_fee", "0")], &[]);
+        let price = review.price.unwrap();
+        assert!(price.contains("0.02628 ETH") && price.contains("0.89 ETH"), "{price}");
+        assert_eq!((review.verdict, review.warnings), (Some(text!("diversity.continues")), Vec::new()));
+    }
+
+    #[test]
+    fn each_remaining_risk_is_named() {
+        let one_company = [
+            (1, "name", "Alder #1"),
+            (4, "name", "alder 2"),
+            (4, "website_url", "https://www.alder.example/a"),
+            (2, "website_url", "alder.example"),
+        ];
+        for (changes, expected) in [
+            (&one_company[..], text!("ssv.choice.companySigns", numbers = "1, 2 and 4")),
+            (&one_company[..2], text!("ssv.choice.companyStops", numbers = "1 and 4")),
+            (&[(1, "location", "Peru"), (3, "location", "peru")], "1 and 3 are in Peru".to_owned()),
+            (&[(1, "eth1_node_client", "geth"), (2, "eth1_node_client", "Geth")], "If Geth fails".to_owned()),
+            (&[(1, "setup_provider", "")], text!("diversity.unknown")),
+        ] {
+            let review = reviewed(changes, &[]);
+            let said = review.verdict.unwrap() + &review.warnings.concat();
+            assert!(said.contains(&expected), "{changes:?}: {said}");
+        }
+    }
+
+    #[test]
+    fn chain_and_owner_count_more_than_the_directory() {
+        let review = reviewed(&[(2, "owner_address", account(9).to_string().as_str())], &[]);
+        assert!(review.found[0].name.is_some() && review.found[1].name.is_none());
+        assert_eq!(review.warnings, [text!("ssv.choice.contradicted", operator = 2)]);
+
+        let own = SsvKnownPart { operator: 1, on: Dependency::Provider, value: "Acme".into() };
+        assert!(reviewed(&[(3, "setup_provider", "Acme")], &[own]).verdict.unwrap().contains("If Acme fails"));
+    }
+}

@@ -1,0 +1,107 @@
+//! One operator in the directory.
+
+use std::collections::BTreeMap;
+
+use hearth_api::diversity::Dependency;
+use hearth_api::ssv_directory::SsvListed;
+use hearth_api::text::plain;
+use hearth_ssv::OperatorId;
+use hearth_ssv::contract::{short_ether, yearly};
+use hearth_ssv_client::ServerUrl;
+use hearth_status::typed_parts;
+use hearth_types::ExecutionAddress;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// Size limit of a name, a place or a list of clients.
+const MAX_TEXT_BYTES: usize = 48;
+/// Size limit of a ceremony address.
+const MAX_ADDRESS_BYTES: usize = 128;
+
+/// Parts that operators state, with their fields.
+pub(super) const PARTS: [(Dependency, &str); 4] = [
+    (Dependency::ExecutionClient, "eth1_node_client"),
+    (Dependency::ConsensusClient, "eth2_node_client"),
+    (Dependency::Provider, "setup_provider"),
+    (Dependency::Country, "location"),
+];
+
+/// Claims about an operator. Its texts are short and have no control characters. An empty one is unknown.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+pub struct Entry {
+    pub(crate) operator: OperatorId,
+    pub(crate) name: String,
+    pub(crate) account: ExecutionAddress,
+    pub(crate) is_verified: bool,
+    pub(crate) is_private: bool,
+    /// Wei for a block and 32 ETH.
+    pub(crate) fee: Option<u128>,
+    /// Performed duties of 30 days, in hundredths of a percent.
+    pub(crate) record: Option<u16>,
+    pub(super) validators: u32,
+    pub(super) parts: BTreeMap<Dependency, Vec<String>>,
+    /// Host of its website. It is only compared with others.
+    pub(super) website: String,
+    server: String,
+}
+
+impl Entry {
+    /// Reads an operator of a response. `None`: it was removed, or lacks number or account.
+    pub(super) fn parse(json: &Value) -> Option<Self> {
+        let raw = |field: &str| json.get(field).and_then(Value::as_str).unwrap_or_default();
+        let text = |field: &str| plain(raw(field).trim(), MAX_TEXT_BYTES).trim().to_owned();
+        let flag = |field: &str| json.get(field).and_then(Value::as_bool) == Some(true);
+        if flag("is_deleted") {
+            return None;
+        }
+
+        let percent = json.pointer("/performance/30d").and_then(Value::as_f64);
+        let validators = json.get("validators_count").and_then(Value::as_u64);
+        let website = text("website_url").to_lowercase();
+        let website = website.rsplit("://").next().and_then(|rest| rest.split('/').next()).unwrap_or_default();
+        let server = plain(raw("dkg_address").trim(), MAX_ADDRESS_BYTES);
+        let is_usable = server == raw("dkg_address").trim() && ServerUrl::listed(&server).is_ok();
+        Some(Self {
+            operator: OperatorId::new(json.get("id")?.as_u64()?)?,
+            // Texts put a name between quotation marks.
+            name: text("name").replace(['“', '”', '"'], "'"),
+            account: raw("owner_address").to_lowercase().parse().ok()?,
+            is_verified: raw("type") == "verified_operator",
+            is_private: flag("is_private"),
+            fee: raw("eth_fee").parse().ok(),
+            record: percent.filter(|it| (0.0..=100.0).contains(it)).map(|it| (it * 100.0).round() as u16),
+            validators: validators.and_then(|count| u32::try_from(count).ok()).unwrap_or_default(),
+            parts: PARTS.into_iter().map(|(on, field)| (on, typed_parts(on, &text(field)))).collect(),
+            website: website.trim_start_matches("www.").to_owned(),
+            server: if is_usable { server } else { String::new() },
+        })
+    }
+
+    /// Address of its server for key ceremonies.
+    pub fn server(&self) -> Option<ServerUrl> {
+        ServerUrl::listed(&self.server).ok()
+    }
+
+    /// The claims for people.
+    pub fn shown(&self) -> SsvListed {
+        SsvListed {
+            number: self.operator.get(),
+            name: self.name.clone(),
+            verified: self.is_verified,
+            private: self.is_private,
+            record: self.record.map(|it| format!("{}.{:02}", it / 100, it % 100)).unwrap_or_default(),
+            fee: self.fee.map(|fee| short_ether(yearly(fee))).unwrap_or_default(),
+            validators: self.validators,
+            parts: self.parts.values().flatten().cloned().collect(),
+            server: self.server.clone(),
+        }
+    }
+
+    /// Whether each of these words in lower case is its number, or occurs in its texts.
+    pub(super) fn matches(&self, words: &str) -> bool {
+        words.split_whitespace().all(|word| {
+            let mut texts = self.parts.values().flatten().chain([&self.name]);
+            self.operator.to_string() == word || texts.any(|text| text.to_lowercase().contains(word))
+        })
+    }
+}

@@ -1,0 +1,110 @@
+//! Download of the directory, limited in size and time. The requests are the same for every owner.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use hearth_beacon::{NodeUrl, Problem, WebService, block_on};
+use hearth_home::clock;
+use hearth_settings::Settings;
+use hearth_ssv_registry::Progress;
+use hearth_text::text;
+use hearth_types::SsvNetwork;
+use serde::Deserialize;
+use serde_json::Value;
+use thiserror::Error;
+
+use super::{Directory, DirectoryFile, Entry};
+
+/// Public directory. The name of the network follows.
+const PUBLIC: &str = "https://api.ssv.network/api/v4";
+const PER_PAGE: usize = 500;
+/// An operator takes about 2 KiB.
+const MAX_PAGE_BYTES: usize = 4 << 20;
+/// A server may send shorter pages than requested.
+const MAX_PAGES: u64 = 100;
+const MAX_OPERATORS: usize = 10_000;
+/// Time limit for all pages.
+const TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Reason why the directory was not loaded. The saved copy stays.
+#[derive(Debug, Error)]
+#[error("{}", text!("ssv.directory.failed", reason = .0))]
+pub struct DirectoryError(String);
+
+fn failed(reason: impl std::fmt::Display) -> DirectoryError {
+    DirectoryError(reason.to_string())
+}
+
+#[derive(Deserialize)]
+struct Page {
+    operators: Vec<Value>,
+    pagination: Pagination,
+}
+
+#[derive(Deserialize)]
+struct Pagination {
+    pages: u64,
+}
+
+/// Server with the directory of a network.
+#[derive(Debug)]
+pub struct DirectoryServer {
+    url: NodeUrl,
+    pub(super) timeout: Duration,
+}
+
+impl DirectoryServer {
+    /// That of the settings, or else the public one of the chain with this id. Sends nothing.
+    pub fn of(settings: &Settings, chain_id: u64) -> Result<Self, DirectoryError> {
+        if settings.is_practice() {
+            return Err(failed(text!("ssv.directory.practice")));
+        }
+
+        let is_private = settings.ssv.network.is_some_and(|network| network.chain_id == chain_id);
+        let public = SsvNetwork::by_chain_id(chain_id).filter(|_| !is_private);
+        let url = settings.ssv.directory.clone().or_else(|| Some(format!("{PUBLIC}/{}", public?.name)));
+        let url = url.and_then(|url| url.parse().ok()).ok_or_else(|| failed(text!("ssv.directory.unnamed")))?;
+        Ok(Self { url, timeout: TIMEOUT })
+    }
+
+    /// Its address without secrets.
+    pub fn name(&self) -> String {
+        self.url.redacted().to_string().trim_end_matches("/…").to_owned()
+    }
+
+    /// Replaces the saved copy by a complete new one. Must not be called from a task of an async runtime.
+    pub fn load(&self, file: &DirectoryFile, progress: Progress<'_>) -> Result<(), DirectoryError> {
+        let in_time = block_on(async { tokio::time::timeout(self.timeout, self.download(progress)).await });
+        let entries = in_time.map_err(failed)?.map_err(|_| failed(text!("ssv.directory.slow")))??;
+        file.write(&Directory { loaded_ms: Some(clock::now().get()), entries }).map_err(failed)
+    }
+
+    async fn download(&self, progress: Progress<'_>) -> Result<BTreeMap<u64, Entry>, DirectoryError> {
+        let service = WebService::new(self.url.clone()).map_err(failed)?;
+        let no_list = || failed(text!("ssv.directory.noList"));
+        let mut entries = BTreeMap::new();
+        for number in 1..=MAX_PAGES {
+            let query = format!("page={number}&perPage={PER_PAGE}&ordering=id:asc");
+            let json = service.query("operators", "/operators", &query, MAX_PAGE_BYTES).await;
+            let json = json.map_err(|error| match error.problem {
+                // The server's message would read as advice of Hearth.
+                Problem::Status { status, .. } => failed(format!("status {status}")),
+                problem => failed(problem),
+            })?;
+            let Page { operators, pagination } = serde_json::from_slice(&json).map_err(|_| no_list())?;
+            entries
+                .extend(operators.iter().filter_map(Entry::parse).map(|entry| (entry.operator.get(), entry)));
+
+            if entries.len() > MAX_OPERATORS || pagination.pages > MAX_PAGES {
+                break;
+            }
+            if !progress(number, pagination.pages) {
+                return Err(failed(text!("ssv.directory.stopped")));
+            }
+            if number >= pagination.pages {
+                return if entries.is_empty() { Err(no_list()) } else { Ok(entries) };
+            }
+        }
+        Err(failed(text!("ssv.directory.endless")))
+    }
+}

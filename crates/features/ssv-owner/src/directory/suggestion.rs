@@ -1,0 +1,184 @@
+//! Fills the free seats of a committee so that no single company, client, provider or country stops it, where
+//! possible. Pure: the same input and seed give the same committee.
+
+use std::collections::BTreeMap;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
+
+use hearth_api::diversity::Dependency;
+use hearth_ssv::OperatorId;
+use hearth_types::ExecutionAddress;
+
+use super::entry::{Entry, PARTS};
+
+/// Number of ratings after which the search keeps the best committee so far.
+const MAX_RATINGS: usize = 200_000;
+/// Records from this one on are equally good, in hundredths of a percent.
+const GOOD_RECORD: u16 = 9_800;
+/// Fees up to this multiple of the median are equally good.
+const USUAL_FEE_FACTOR: u128 = 2;
+
+/// Costs of a committee. Each outweighs all later ones together.
+const SHARED_COMPANY: u64 = 1 << 40;
+const SHARED_PART: u64 = 1 << 20;
+const DRAWBACK: u64 = 1;
+
+/// Known facts about the holder of a seat.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Seat {
+    /// Marks of its company: account, name and website. Seats with a common one belong together.
+    pub company: Vec<String>,
+    /// Its clients, provider and country.
+    pub parts: BTreeMap<Dependency, Vec<String>>,
+}
+
+impl Seat {
+    /// Operator of this account, with its claims.
+    pub fn of(account: ExecutionAddress, entry: Option<&Entry>) -> Self {
+        let mut company = vec![account.to_string()];
+        if let Some(entry) = entry {
+            // Companies number their operators, as in "Alder #2".
+            let name: String = entry.name.to_lowercase().chars().filter(|c| c.is_alphabetic()).collect();
+            company.extend([name, entry.website.clone()].into_iter().filter(|mark| !mark.is_empty()));
+        }
+        Self { company, parts: entry.map(|entry| entry.parts.clone()).unwrap_or_default() }
+    }
+
+    /// Names of a part. Empty: it is unknown.
+    pub(crate) fn part(&self, on: Dependency) -> &[String] {
+        self.parts.get(&on).map(Vec::as_slice).unwrap_or_default()
+    }
+}
+
+/// Operator that can take a free seat.
+#[derive(Clone, Debug)]
+pub struct Candidate {
+    pub(crate) operator: OperatorId,
+    pub(crate) seat: Seat,
+    pub(crate) fee: u128,
+    record: Option<u16>,
+}
+
+impl Candidate {
+    /// `None`: the operator is not verified, does not accept everyone, or lacks a fee or a ceremony address.
+    pub fn of(entry: &Entry) -> Option<Self> {
+        let fee = entry.fee.filter(|_| entry.is_verified && !entry.is_private && entry.server().is_some())?;
+        let seat = Seat::of(entry.account, Some(entry));
+        Some(Self { operator: entry.operator, seat, fee, record: entry.record })
+    }
+}
+
+/// Operators for the free ones of `seats` seats. Equal candidates are drawn at random. `None`: there are too few.
+pub fn suggest(taken: &[Seat], seats: usize, candidates: &[Candidate], seed: u64) -> Option<Vec<OperatorId>> {
+    let mut search = Search { spare: seats.saturating_sub(1) as u64 / 3, ..Search::default() };
+    for seat in taken {
+        let marks = search.marks(seat);
+        search.count(&marks, 1);
+    }
+
+    let mut fees: Vec<u128> = candidates.iter().map(|candidate| candidate.fee).collect();
+    fees.sort_unstable();
+    let usual_fee = fees.get(fees.len() / 2).map_or(0, |median| median.saturating_mul(USUAL_FEE_FACTOR));
+    let mut profiles = Vec::with_capacity(candidates.len());
+    for Candidate { operator, seat, fee, record } in candidates {
+        // An unknown part counts as a shared one, and a little worse.
+        let unknown = PARTS.iter().filter(|(on, _)| seat.part(*on).is_empty()).count() as u64;
+        let drawbacks = unknown + u64::from(*record < Some(GOOD_RECORD)) + u64::from(*fee > usual_fee);
+        let own_cost = unknown * SHARED_PART + drawbacks * DRAWBACK;
+        profiles.push(Profile { operator: *operator, marks: search.marks(seat), own_cost });
+    }
+    // Each operator has its own lot, so the others keep their order if one is left out.
+    profiles.sort_by_cached_key(|profile| {
+        BuildHasherDefault::<DefaultHasher>::default().hash_one((seed, profile.operator))
+    });
+
+    search.fill(seats.checked_sub(taken.len())?, 0, &profiles.iter().collect::<Vec<_>>());
+    search.best.map(|(_, operators)| operators)
+}
+
+/// Company or part that seats can share.
+#[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
+struct Mark {
+    /// Position in [`Search::holders`].
+    index: usize,
+    weight: u64,
+}
+
+/// Candidate as the search rates it.
+struct Profile {
+    operator: OperatorId,
+    marks: Vec<Mark>,
+    own_cost: u64,
+}
+
+/// Branch and bound. A further seat never lowers the cost.
+#[derive(Default)]
+struct Search {
+    /// Seats that can fail.
+    spare: u64,
+    indexes: BTreeMap<(Option<Dependency>, String), usize>,
+    /// Filled seats with each mark.
+    holders: Vec<u64>,
+    chosen: Vec<OperatorId>,
+    best: Option<(u64, Vec<OperatorId>)>,
+    ratings: usize,
+}
+
+impl Search {
+    fn marks(&mut self, seat: &Seat) -> Vec<Mark> {
+        let company = seat.company.iter().map(|name| (None, name, SHARED_COMPANY));
+        let parts = PARTS
+            .into_iter()
+            .flat_map(|(on, _)| seat.part(on).iter().map(move |name| (Some(on), name, SHARED_PART)));
+        let mut marks = Vec::new();
+        for (on, name, weight) in company.chain(parts) {
+            let next = self.indexes.len();
+            marks.push(Mark { index: *self.indexes.entry((on, name.to_lowercase())).or_insert(next), weight });
+        }
+        self.holders.resize(self.indexes.len(), 0);
+        marks.sort_unstable();
+        marks.dedup();
+        marks
+    }
+
+    fn count(&mut self, marks: &[Mark], change: i64) {
+        for mark in marks {
+            if let Some(holders) = self.holders.get_mut(mark.index) {
+                *holders = holders.saturating_add_signed(change);
+            }
+        }
+    }
+
+    /// Cost of one more seat. Each holder of a mark beyond the spare seats costs more than the one before.
+    fn rate(&self, profile: &Profile) -> u64 {
+        let excess =
+            |mark: &Mark| self.holders.get(mark.index).map_or(0, |it| (it + 1).saturating_sub(self.spare));
+        profile.own_cost + profile.marks.iter().map(|mark| excess(mark) * mark.weight).sum::<u64>()
+    }
+
+    fn fill(&mut self, free: usize, cost: u64, candidates: &[&Profile]) {
+        if free == 0 {
+            self.best = Some((cost, self.chosen.clone()));
+            return;
+        }
+
+        self.ratings += candidates.len();
+        let mut sorted = candidates.to_vec();
+        // This sort keeps the random order of equal candidates.
+        sorted.sort_by_cached_key(|profile| self.rate(profile));
+        let mut rest = sorted.as_slice();
+        while let Some((next, later)) = rest.split_first().filter(|_| rest.len() >= free) {
+            let added = self.rate(next);
+            let least = cost + added * free as u64;
+            if self.best.as_ref().is_some_and(|(best, _)| least >= *best || self.ratings > MAX_RATINGS) {
+                return;
+            }
+
+            self.count(&next.marks, 1);
+            self.chosen.push(next.operator);
+            self.fill(free - 1, cost + added, later);
+            self.chosen.pop();
+            self.count(&next.marks, -1);
+            rest = later;
+        }
+    }
+}

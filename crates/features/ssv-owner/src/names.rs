@@ -1,0 +1,57 @@
+//! Passes the names in the saved directory to the status view. Opens no connection.
+
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use hearth_home::Installation;
+use hearth_monitor::status::{StatusEvent, StatusSender};
+use hearth_settings::SettingsHandle;
+use hearth_status::Publisher;
+use hearth_types::SsvNetwork;
+
+use crate::directory::DirectoryFile;
+
+/// Time between two looks at the file, which a command can replace too.
+const PAUSE: Duration = Duration::from_secs(10);
+
+/// Names of operators in the node's network.
+#[derive(Clone)]
+pub struct SsvNames {
+    settings: SettingsHandle,
+    installation: Arc<Installation>,
+    view: Publisher,
+}
+
+impl SsvNames {
+    /// Reads nothing until it runs.
+    pub fn new(settings: SettingsHandle, installation: Arc<Installation>, view: Publisher) -> Self {
+        Self { settings, installation, view }
+    }
+
+    /// Runs until it is dropped.
+    pub async fn run(self, events: StatusSender) {
+        let mut shown: Option<SystemTime> = None;
+        loop {
+            if let Some(chain_id) = self.chain_id() {
+                let file = DirectoryFile::new(&self.installation, chain_id);
+                let read = tokio::task::spawn_blocking(move || {
+                    let modified = file.modified();
+                    (modified != shown).then(|| (modified, file.read().names()))
+                });
+                if let Ok(Some((modified, names))) = read.await {
+                    shown = modified;
+                    events.send(StatusEvent::SsvNames(names));
+                }
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+    }
+
+    fn chain_id(&self) -> Option<u64> {
+        if let Some(private) = self.settings.in_effect().ssv.network {
+            return Some(private.chain_id);
+        }
+        let view = self.view.current();
+        Some(SsvNetwork::by_name(&view.network.as_ref()?.name)?.chain_id)
+    }
+}

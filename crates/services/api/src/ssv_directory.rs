@@ -1,0 +1,98 @@
+//! Directory of the operators of SSV Network. It has no signature, so each of its values is a claim.
+
+use hearth_text::text;
+use serde::{Deserialize, Serialize};
+
+use crate::diversity::Dependency;
+
+/// Searches the saved directory. Nothing leaves this computer.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct SsvDirectoryRequest {
+    /// Ethereum network.
+    pub network: String,
+    /// Words that must all occur in number, name, clients, provider or country.
+    pub search: String,
+    /// Order of the results.
+    pub order: SsvOrder,
+    /// Operators to return whatever the search finds.
+    pub numbers: Vec<u64>,
+}
+
+/// Order of operators.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum SsvOrder {
+    /// Verified operators that accept everyone first, and then the best record.
+    #[default]
+    Record,
+    /// Lowest fee first.
+    Fee,
+    /// Most validators first.
+    Validators,
+    /// By name.
+    Name,
+}
+
+/// Result of a search in the directory.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct SsvDirectoryReply {
+    /// Server that has the directory, without secrets. `None`: this network has none.
+    pub server: Option<String>,
+    /// Time of the download. `None`: the owner has not loaded it.
+    pub loaded_ms: Option<u64>,
+    /// Number of operators that match.
+    pub matching: u32,
+    /// The first of them.
+    pub found: Vec<SsvListed>,
+    /// Operators with the requested numbers.
+    pub requested: Vec<SsvListed>,
+}
+
+/// Operator according to the directory. An empty text is unknown.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct SsvListed {
+    /// Its number.
+    pub number: u64,
+    /// Its name. Show it only with the number, because any operator can take any name.
+    pub name: String,
+    /// Whether SSV Network has verified it.
+    pub verified: bool,
+    /// Whether it accepts only accounts that it has admitted.
+    pub private: bool,
+    /// Performed duties of 30 days in percent, such as `99.87`.
+    pub record: String,
+    /// Fee for a year and 32 ETH of stake, in ETH.
+    pub fee: String,
+    /// Number of its validators.
+    pub validators: u32,
+    /// Its clients, provider and country.
+    pub parts: Vec<String>,
+    /// Address of its server for key ceremonies.
+    pub server: String,
+}
+
+/// Part of an operator that the owner knows. It counts instead of the directory's.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct SsvKnownPart {
+    /// Number of the operator.
+    pub operator: u64,
+    /// The part.
+    pub on: Dependency,
+    /// Its name, or several clients with a comma between them.
+    pub value: String,
+}
+
+/// Operator in a text, such as `12 “Alder”`. The number comes first, so a name cannot pose as another operator.
+pub fn numbered_name(number: u64, name: Option<&str>) -> String {
+    match name.filter(|name| !name.is_empty()) {
+        Some(name) => text!("ssv.directory.named", number, name),
+        None => number.to_string(),
+    }
+}
