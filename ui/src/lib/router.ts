@@ -26,7 +26,7 @@ export type Route =
   | { name: "bring-back" }
   | { name: "move-in" }
   | { name: "ssv-operator" }
-  | { name: "ssv"; page: SsvPage | null }
+  | { name: "ssv"; page: SsvPage | null; account?: string }
   | { name: "not-found"; path: string };
 
 /** Pages of a cluster. If the address has no cluster, they show the first one. */
@@ -194,6 +194,8 @@ export function parseRoute(hash: string): Route {
       break;
     case "ssv": {
       const step = SSV_STEPS.find((known) => known === second) ?? null;
+      if (step === "watch" && third !== undefined && /^0x[\da-f]{40}$/i.test(third))
+        return { name: "ssv", page: step, account: third };
       if (second === undefined || step !== null) return { name: "ssv", page: step };
       break;
     }
@@ -280,6 +282,7 @@ export function href(route: Route): string {
     case "settings":
       return route.part === undefined ? `#/settings/${route.tab}` : `#/settings/${route.tab}/${route.part}`;
     case "ssv":
+      if (route.account !== undefined) return `#/ssv/watch/${route.account}`;
       return route.page === null ? "#/ssv" : `#/ssv/${route.page}`;
     case "join":
       return route.link === null ? "#/join" : `#/join/${route.link.slice(INVITATION.length)}`;

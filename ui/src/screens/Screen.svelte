@@ -143,7 +143,7 @@
 {:else if route.name === "forming"}
   <Forming />
 {:else if route.name === "ssv"}
-  <Ssv asked={route.page} />
+  <Ssv asked={route.page} account={route.account ?? null} />
 {:else if route.name === "ssv-operator"}
   <SsvOperator />
 {:else if route.name === "about"}

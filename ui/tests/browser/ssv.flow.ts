@@ -169,6 +169,50 @@ describe("a staker without friends", () => {
       expect(await field(page, "Password of the keystores").inputValue()).toBe("");
     }));
 
+  test("follows an alert about the balance to its transaction, and is refused a needless one", () =>
+    within({ scenario: "ssv-low", at: "/alerts" }, async (window) => {
+      const { page } = window;
+      const dialog = page.getByRole("dialog");
+      await page.getByRole("link", { name: "Add balance" }).click();
+      await finishTask(window);
+      await page.getByRole("button", { name: "Add balance" }).last().click();
+      await dialog.getByRole("radio", { name: "90 days" }).check();
+      await dialog.getByRole("button", { name: "Next" }).click();
+      await finishTask(window);
+      await dialog.getByText("already lasts for 90 days").waitFor();
+      await dialog.getByRole("radio", { name: "365 days" }).check();
+      await dialog.getByRole("button", { name: "Next" }).click();
+      await finishTask(window);
+      await dialog.getByText("then lasts for 365 days").waitFor();
+      await dialog.getByRole("button", { name: "Get the transaction" }).click();
+      await dialog.getByRole("button", { name: "Sign in the browser" }).waitFor();
+    }));
+
+  test("gets a removal only after typing that the duties stop, also for a replacement", () =>
+    within({ scenario: "ssv", at: "/ssv/watch" }, async (window) => {
+      const { page } = window;
+      const confirm = page.getByRole("button", { name: "Get the transaction" });
+      await page
+        .getByRole("button", { name: /^Remove 0x/ })
+        .first()
+        .click();
+      await finishTask(window);
+      await page.getByText("The duties of validator 0x").waitFor();
+      await page.keyboard.press("Escape");
+      await finishTask(window);
+
+      await page.getByRole("button", { name: "Replace an operator" }).first().click();
+      await page.getByRole("button", { name: "Prepare the removal" }).click();
+      await finishTask(window);
+      await page.getByText("The duties of 2 validators stop.").waitFor();
+      // The page does not refresh behind the dialog, which would remove its transaction.
+      await window.advance(400_000);
+      expect(await confirm.getAttribute("aria-disabled")).toBe("true");
+      await page.getByLabel("stop the duties").fill("stop the duties");
+      await confirm.click();
+      await page.getByRole("button", { name: "Sign in the browser" }).waitFor();
+    }));
+
   test("sees no error of a short restart after the node is back", () =>
     within({ scenario: "ssv", at: "/ssv/operators" }, async (window) => {
       const list = window.page.getByRole("button", { name: "Show the largest operators" });

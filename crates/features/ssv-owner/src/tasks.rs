@@ -300,6 +300,7 @@ mod tests {
             (chain.value.as_str(), chain.stake.as_deref()),
             ("0.4307808", Some("2048 ETH (beacon chain)"))
         );
+        assert_eq!(Vec::from_iter(Settings::load(home.path()).unwrap().ssv_owners), [ssv_world::owner()]);
         let wallet = chain.transaction.unwrap();
         assert_eq!((wallet.chain_id, wallet.from.as_deref()), (560_048, Some(OWNER)));
         let call = hearth_types::ContractCall {

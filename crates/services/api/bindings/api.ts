@@ -3411,6 +3411,14 @@ export type SsvCeremonyFiles = {
   /** Deposit file for the launchpad. */
   deposit: string, };
 
+export type SsvChange = { "kind": "add_balance",
+  /** Days that the balance must last. */
+  days: number, } | { "kind": "reactivate",
+  /** Days that the balance must last. */
+  days: number, } | { "kind": "fee_recipient",
+  /** The address, as the owner entered it. */
+  address: string, } | { "kind": "exit" } | { "kind": "remove" } | { "kind": "withdraw" };
+
 export type SsvChecked = {
   /** The file. */
   file: string,
@@ -3650,6 +3658,16 @@ export type SsvOperators = {
 
 export type SsvOrder = "record" | "fee" | "validators" | "name";
 
+export type SsvPrepared = {
+  /** Its effects, as sentences. */
+  effects: Array<string>,
+  /** Its risks, as sentences. */
+  warnings: Array<string>,
+  /** Words that the owner types to get it. `None`: it endangers no duty. */
+  phrase: string | null,
+  /** The transaction for the owner's wallet. */
+  transaction: Transaction, };
+
 export type SsvProgress = {
   /** The task. */
   task: SsvTaskKind,
@@ -3672,7 +3690,9 @@ export type SsvReply = {
   /** Latest check before a registration. */
   checked: SsvChecked | null,
   /** Latest state of registered validators. */
-  watched: SsvWatched | null, };
+  watched: SsvWatched | null,
+  /** Transaction of the latest task. The next task removes it. */
+  prepared?: SsvPrepared, };
 
 export type SsvRequest = Record<symbol, never>;
 
@@ -3728,7 +3748,13 @@ export type SsvTask = { "kind": "operators",
   /** Time and stake that the balance must cover. */
   coverage: SsvCoverage, } | { "kind": "watch",
   /** Public key of a validator, or the account that registered it. */
-  subject: string, };
+  subject: string, } | { "kind": "prepare",
+  /** Public key of a validator, or an account for all its validators with these operators. */
+  subject: string,
+  /** Numbers of the operators. Empty: the only group that the subject has. */
+  operators: Array<number>,
+  /** The change. */
+  change: SsvChange, };
 
 export type SsvTaskKind = "operators" | "make" | "check" | "watch";
 

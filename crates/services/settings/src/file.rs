@@ -10,6 +10,7 @@ use hearth_beacon::{InvalidNodeUrl, NodeUrl};
 use hearth_files::write::replace_private;
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address};
 use hearth_text::text;
+use hearth_types::OwnerAddress;
 use hearth_types::typed::{bare, items};
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, value};
 
@@ -70,6 +71,21 @@ pub fn add_missing(folder: &Path, values: &toml::Table) -> Result<(Vec<String>, 
     }
     added.dedup();
     Ok((added, settings))
+}
+
+/// Adds an account to those that the node follows in SSV Network.
+pub(crate) fn add_ssv_owner(folder: &Path, owner: OwnerAddress) -> Result<Settings, UiError> {
+    rewrite(folder, |text, _| {
+        let mut file =
+            text.parse::<DocumentMut>().map_err(|error| UiError::because(ErrorCode::Unreadable, error))?;
+        let owners = file.entry("ssv-owners").or_insert(toml_edit::value(Array::new())).as_array_mut();
+        if let Some(owners) = owners {
+            owners.push(owner.to_string());
+        }
+        let text = file.to_string();
+        check_size(&text).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+        Ok(text)
+    })
 }
 
 /// Whether a value is no choice of the owner. Other empty values are one: they turn something off.

@@ -8,10 +8,11 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::settings::{ChangeSettingsRequest, NodeSettings, PeerAddresses, SettingsReply};
 use hearth_runtime::run_blocking;
 use hearth_text::text;
+use hearth_types::OwnerAddress;
 use serde_json::{Map, Value};
 use tokio::sync::Notify;
 
-use crate::file::{add_missing, change, read, without_secret};
+use crate::file::{add_missing, add_ssv_owner, change, read, without_secret};
 use crate::obol_relays::{OBOL_RELAYS, relay_learns};
 use crate::portable::apply_added;
 use crate::settings::{FILE_NAME, Settings};
@@ -148,6 +149,16 @@ impl SettingsHandle {
             }
         }
         Ok(added)
+    }
+
+    /// Lets the node follow an account in SSV Network, without a restart. Blocks.
+    pub fn follow_ssv_owner(&self, owner: OwnerAddress) -> Result<(), UiError> {
+        let _turn = self.0.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        if !read(&self.0.folder)?.ssv_owners.contains(&owner) {
+            add_ssv_owner(&self.0.folder, owner)?;
+        }
+        self.state().in_effect.ssv_owners.insert(owner);
+        Ok(())
     }
 
     /// Changes the file, then the settings in effect. Blocks.

@@ -431,6 +431,12 @@ export const SCENARIOS = {
       watched: watchedFor(terms.owner, START_MS - 4 * MINUTE),
     });
   },
+  "ssv-low": (world: World) => {
+    usesSsv(world, {});
+    const owner = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+    const kind = { code: "ssv_balance_low", owner, operators: "12, 220, 221, 223", days: 19 } as const;
+    world.alerts.push(alert(kind, "warning", null, START_MS - 90 * MINUTE));
+  },
   "ssv-unregistered": (world: World) => {
     usesSsv(world, {});
     world.ssvOperator = ssvOperator(null);

@@ -17,6 +17,7 @@ import type {
 } from "$api";
 
 import { Failure } from "../backend";
+import { preparedFor } from "./ssv-changes";
 import { pubkeyOf } from "./world";
 
 /** Time that a task takes. */
@@ -31,6 +32,7 @@ const KINDS: Record<SsvTask["kind"], SsvTaskKind> = {
   split: "make",
   check: "check",
   watch: "watch",
+  prepare: "watch",
 };
 const STEPS: Record<SsvTask["kind"], SsvStep> = {
   operators: "chain",
@@ -38,6 +40,7 @@ const STEPS: Record<SsvTask["kind"], SsvStep> = {
   split: "keystores",
   check: "chain",
   watch: "chain",
+  prepare: "chain",
 };
 
 /** Operators with the most validators. The first two have one account. */
@@ -121,6 +124,10 @@ export class FakeSsv {
         if (task.file.includes("registered"))
           return { checked: { file: task.file, shares: { ...shares, validators: [] }, remaining: 0, chain: null } };
         return { checked: { file: task.file, shares, remaining: 0, chain } };
+      }
+      case "prepare": {
+        const prepared = preparedFor(task, watchedFor(OWNER, this.now()).clusters);
+        return Array.isArray(prepared) ? failed(problem(...prepared)) : { prepared };
       }
       case "watch":
         return { watched: watchedFor(task.subject, this.now()) };

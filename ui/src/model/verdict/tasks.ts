@@ -12,6 +12,7 @@ import { lostSince } from "../outage";
 import { ownPart } from "../own-part";
 import { routeOfStep, setupOf } from "../setup";
 import { missingNote, missingOperators } from "../share";
+import { ssvRemedy } from "../ssv-alerts";
 import type { KnownValidator } from "../validator-names";
 import type { Action, Task } from "../verdict";
 import { operatorWaits } from "../words";
@@ -69,7 +70,10 @@ function details({ subject, rank, cluster: id }: OwnerTask, known: Known): Detai
       return page(t("feeRecipient.see"), "manage");
     case "alert": {
       const explained = view.alerts.find(({ kind }) => kind.code === "no_finality" && kind.code === subject.code);
-      return { ...(explained === undefined ? {} : { more: explained.text }), actions: [toAlerts(id)] };
+      const alike = view.alerts.filter(({ kind, resolved_ms }) => kind.code === subject.code && resolved_ms === null);
+      // Several accounts have their buttons on their alerts.
+      const remedy = alike.length === 1 && alike[0] !== undefined ? ssvRemedy(alike[0].kind) : null;
+      return { ...(explained === undefined ? {} : { more: explained.text }), actions: [remedy ?? toAlerts(id)] };
     }
     case "backup":
       return {

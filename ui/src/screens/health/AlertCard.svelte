@@ -16,6 +16,7 @@
   import { alertId } from "../../model/alerts";
   import { CLIENTS_TAB } from "../../model/clients";
   import type { AlertNote } from "../../model/share";
+  import { ssvRemedy } from "../../model/ssv-alerts";
   import { fixOf, severityWord } from "../../model/words";
   import ForcedExit from "../stake/ForcedExit.svelte";
   import { settingsAgainst } from "./fix";
@@ -64,6 +65,8 @@
   const settings = $derived(settingsAgainst(alert.kind));
   const link = $derived.by((): { to: string; label: string } | null => {
     const { cluster } = alert;
+    const remedy = ssvRemedy(alert.kind);
+    if (remedy !== null) return { to: href(remedy.route), label: remedy.label };
     const fix = fixOf(alert.kind);
     switch (fix) {
       case "misses":

@@ -19,7 +19,7 @@
   import { pageWords } from "./words";
 
   /** Way of a validator to operators of SSV Network, and its state there. */
-  let { asked }: { asked: SsvPage | null } = $props();
+  let { asked, account }: { asked: SsvPage | null; account: string | null } = $props();
   const app = useApp();
   const plan = new SsvPlan(app);
   const model = new SsvModel(app.backend, app.clock);
@@ -66,7 +66,7 @@
   {:else if page === "register"}
     <Register {plan} {model} />
   {:else}
-    <Watch {plan} {model} />
+    <Watch {plan} {model} {account} />
   {/if}
   <div class={["buttons", { sticks: nextLeads }]}>
     {#if before !== undefined}<Button

@@ -1,6 +1,8 @@
 <script lang="ts">
-  import { SSV_PAGES, type SsvClusterState } from "$api";
+  import { SSV_PAGES, type SsvCluster, type SsvClusterState, type SsvDuties } from "$api";
+  import { untrack } from "svelte";
 
+  import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Facts from "../../components/Facts.svelte";
   import Form from "../../components/Form.svelte";
@@ -14,12 +16,13 @@
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import type { SsvModel } from "../../model/ssv.svelte";
+  import ChangeDialog, { type Begun } from "./ChangeDialog.svelte";
   import type { SsvPlan } from "./plan.svelte";
   import TaskStatus from "./TaskStatus.svelte";
   import { clusterWords, dutyWords, hasQuorum } from "./words";
 
-  /** Registered validators: their latest duties, their operators and their balance. */
-  let { plan, model }: { plan: SsvPlan; model: SsvModel } = $props();
+  /** Registered validators: their latest duties, their operators and their balance. `account`: that of an alert. */
+  let { plan, model, account }: { plan: SsvPlan; model: SsvModel; account: string | null } = $props();
   /** Time between two updates while the page is open, about an epoch. */
   const REFRESH_MS = 384_000;
   const SHAPES: Record<SsvClusterState, ShapeName> = {
@@ -32,6 +35,24 @@
   const { clock, node } = useApp();
   const subject = $derived(plan.input.subject === "" ? plan.input.owner : plan.input.subject);
   const watched = $derived(model.reply?.watched ?? null);
+  /** The first group that needs money has the main button. */
+  const urgent = $derived(watched?.clusters.find(({ state }) => state !== "funded" && state !== "empty"));
+  let begun = $state.raw<Begun | null>(null);
+
+  /** Transactions for a group, the one for its balance first. */
+  function actsFor({ state }: SsvCluster): Begun["act"][] {
+    if (state === "empty") return ["withdraw"];
+    return [state === "liquidated" ? "reactivate" : "add_balance", "fee_recipient", "replace"];
+  }
+
+  function endsFor({ state }: SsvDuties): Begun["act"][] {
+    return state === "active" ? ["exit", "remove"] : ["remove"];
+  }
+
+  function closeDialog(): void {
+    begun = null;
+    look(watched?.subject ?? "");
+  }
 
   function look(wanted: string): void {
     if (!model.busy && wanted !== "") void model.start(plan.network, { kind: "watch", subject: wanted });
@@ -39,38 +60,27 @@
   // Only a state that the node has read before is read again by itself.
   $effect(() =>
     clock.every(REFRESH_MS, () => {
-      look(watched?.subject ?? "");
+      if (begun === null) look(watched?.subject ?? "");
     }),
   );
+
+  const isReady = $derived(model.reply !== null && !model.busy);
+  let shownAccount: string | null = null;
+  $effect(() => {
+    if (account === null || account === shownAccount || !isReady) return;
+    shownAccount = account;
+    plan.input.subject = account;
+    untrack(() => {
+      look(account);
+    });
+  });
 </script>
 
-<Card title={t("ssv.watch.title")} quiet={watched !== null}>
-  <Form>
-    <TextField
-      required
-      mono
-      label={t("ssv.watch.subject")}
-      hint={t("ssv.watch.subjectHint")}
-      bind:value={
-        () => subject,
-        (typed) => {
-          plan.input.subject = typed;
-        }
-      }
-    />
-    <SubmitButton
-      kind="first"
-      busy={model.busy}
-      missing={subject.trim() === "" ? t("ssv.needsOwner") : null}
-      onclick={() => {
-        look(subject.trim());
-      }}
-    >
-      {t("ssv.watch.look")}
-    </SubmitButton>
-  </Form>
-</Card>
-<TaskStatus {model} task="watch" />
+{#if begun === null}
+  <TaskStatus {model} task="watch" />
+{:else}
+  <ChangeDialog {begun} network={plan.network} {model} onclose={closeDialog} />
+{/if}
 {#if watched !== null}
   <p class="muted">{t("ssv.watch.asOf", { ago: ago(watched.at_ms, node.minuteMs) })}</p>
   {#if watched.ignored.length > 0}
@@ -104,9 +114,20 @@
               ? t("ssv.watch.migrate")
               : t("ssv.watch.deposit", { amount: cluster.deposit[0], days: cluster.deposit[1] })}
           </p>
-        {:else if cluster.state === "liquidated"}
-          <p>{t("ssv.watch.reactivate")}</p>
         {/if}
+        <div class="row">
+          {#each actsFor(cluster) as act, position (act)}
+            <Button
+              kind={position === 0 && cluster === urgent ? "first" : "plain"}
+              disabled={model.busy}
+              onclick={() => {
+                begun = { act, subject: cluster.owner, operators: cluster.operators };
+              }}
+            >
+              {t(`ssv.act.${act}`)}
+            </Button>
+          {/each}
+        </div>
         <Facts
           facts={[
             { term: t("ssv.watch.balance"), value: cluster.balance, mono: true },
@@ -128,11 +149,30 @@
   {#if watched.no_duties !== null}<p role="status">{watched.no_duties}</p>{/if}
   {#if watched.validators.length > 0}
     <Card title={t("ssv.watch.duties")} quiet>
-      <Table label={t("ssv.watch.duties")} columns={[t("ssv.watch.validator"), t("ssv.watch.latest")]}>
+      <Table
+        label={t("ssv.watch.duties")}
+        columns={[t("ssv.watch.validator"), t("ssv.watch.latest"), t("ssv.watch.end")]}
+      >
         {#each watched.validators as duties (duties.pubkey)}
           <tr>
             <th scope="row" class="number">{short(duties.pubkey)}</th>
             <td>{dutyWords(duties)}</td>
+            <td>
+              <div class="row">
+                {#each endsFor(duties) as act (act)}
+                  <Button
+                    small
+                    label={`${t(`ssv.act.${act}`)} ${short(duties.pubkey)}`}
+                    disabled={model.busy}
+                    onclick={() => {
+                      begun = { act, subject: duties.pubkey, operators: [] };
+                    }}
+                  >
+                    {t(`ssv.act.${act}`)}
+                  </Button>
+                {/each}
+              </div>
+            </td>
           </tr>
         {/each}
       </Table>
@@ -140,6 +180,32 @@
   {/if}
   <WebLink url={SSV_PAGES[plan.network].app} label={t("ssv.register.app")} />
 {/if}
+<Card title={t("ssv.watch.title")} quiet={watched !== null}>
+  <Form>
+    <TextField
+      required={watched === null}
+      mono
+      label={t("ssv.watch.subject")}
+      hint={t("ssv.watch.subjectHint")}
+      bind:value={
+        () => subject,
+        (typed) => {
+          plan.input.subject = typed;
+        }
+      }
+    />
+    <SubmitButton
+      kind={watched === null ? "first" : "plain"}
+      busy={model.busy}
+      missing={subject.trim() === "" ? t("ssv.needsOwner") : null}
+      onclick={() => {
+        look(subject.trim());
+      }}
+    >
+      {t("ssv.watch.look")}
+    </SubmitButton>
+  </Form>
+</Card>
 
 <style>
   .lead {

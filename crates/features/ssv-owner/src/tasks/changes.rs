@@ -2,6 +2,9 @@
 
 use hearth_api::ssv::SsvStep;
 use hearth_api::ssv_changes::{SsvChange, SsvPrepared};
+use hearth_api::wallet::Transaction;
+use hearth_text::text;
+use hearth_types::OwnerAddress;
 
 use super::failure::Failure;
 use super::worker::Worker;
@@ -19,6 +22,15 @@ impl Worker {
         let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
         let order =
             Order { subject, operators, change, beacon_nodes: &beacon_nodes, home: &self.resources.home };
-        Ok(prepare_change(order, self.source(&client), &mut self.progress(SsvStep::Chain))?)
+        let mut prepared = prepare_change(order, self.source(&client), &mut self.progress(SsvStep::Chain))?;
+        prepared.warnings.extend(self.follow_sender(&prepared.transaction));
+        Ok(prepared)
+    }
+
+    /// Turns on the alerts for the account of a transaction. Returns a warning if that fails.
+    pub(super) fn follow_sender(&self, transaction: &Transaction) -> Option<String> {
+        let owner: OwnerAddress = transaction.from.as_ref()?.parse().ok()?;
+        let error = self.resources.settings.follow_ssv_owner(owner).err()?;
+        Some(text!("ssv.change.notFollowed", reason = error.message))
     }
 }

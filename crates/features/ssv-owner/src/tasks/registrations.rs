@@ -37,14 +37,17 @@ impl Worker {
             let shares = SsvShares { validators: Vec::new(), ..shares };
             return Ok(SsvChecked { file, shares, remaining: 0, chain: None });
         };
+        let transaction = plan.for_wallet();
+        let mut warnings = plan.stake.warnings.clone();
+        warnings.extend(self.follow_sender(&transaction));
         let chain = SsvTransaction {
             contract: checksum_address(&plan.transaction.to),
             value: ether(plan.transaction.value_wei),
             days,
             lacks_ether: plan.lacks_ether,
             stake: Some(plan.stake.to_string()),
-            warnings: plan.stake.warnings.clone(),
-            transaction: Some(plan.for_wallet()),
+            warnings,
+            transaction: Some(transaction),
         };
         let shares = describe(&plan.validators);
         let remaining = count(plan.remaining);
