@@ -11,6 +11,8 @@ export function ssvRemedy(kind: AlertKind): { label: string; route: Route } | nu
       return { label: t("ssv.act.add_balance"), route: { ...route, account: kind.owner } };
     case "ssv_liquidated":
       return { label: t("ssv.act.reactivate"), route: { ...route, account: kind.owner } };
+    case "ssv_misses":
+      return { label: t("ssv.watch.look"), route: { ...route, account: kind.owner } };
     case "ssv_operator_left":
     case "ssv_fee_announced":
       return { label: t("ssv.act.replace"), route };

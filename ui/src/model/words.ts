@@ -160,6 +160,7 @@ export function fixOf(kind: AlertKind): Fix {
     case "ssv_removed":
     case "ssv_copied":
     case "ssv_ignored":
+    case "ssv_misses":
     case "ssv_registry":
     case "ssv_left_out":
     case "ssv_committees_fail":

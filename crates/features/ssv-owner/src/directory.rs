@@ -4,6 +4,7 @@
 //! [`DirectoryServer::load`] asks it, on the owner's request. Everything else reads the saved copy.
 
 mod entry;
+mod records;
 mod server;
 mod suggestion;
 #[cfg(test)]

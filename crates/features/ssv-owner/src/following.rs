@@ -12,15 +12,18 @@ use hearth_settings::{Settings, SettingsHandle};
 use hearth_ssv_registry::{RegisteredValidators, Registry, pause_after_gap, read_chain};
 use hearth_status::{SsvBalance, SsvCluster, SsvOperator, SsvStatus};
 use hearth_text::text;
-use hearth_types::{OwnerAddress, UnixMillis};
+use hearth_types::{OwnerAddress, UnixMillis, ValidatorPubkey};
 use tokio::time::sleep;
 
 use crate::commands::{
-    ClusterReport, FollowedAccounts, FollowedCluster, FollowedOperator, Progress, follow, short_ether, yearly,
+    ClusterReport, FollowedAccounts, FollowedCluster, FollowedOperator, Progress, ValidatorDuties, follow,
+    latest_duties, short_ether, yearly,
 };
 
 /// Time between two polls. A balance lasts for days, and each poll takes some requests.
 pub(crate) const PAUSE: Duration = Duration::from_secs(30 * 60);
+/// Missed attestations among the latest eight from which the owner is told. Good operators miss single ones too.
+const MANY_MISSES: usize = 3;
 /// Time between two blocks.
 const BLOCK_MS: u64 = 12_000;
 
@@ -67,9 +70,14 @@ impl SsvFollow {
             return SsvStatus { unknown: Some(text!("ssv.noExecutionClient")), ..before };
         };
         let registry = Registry::in_folder(&self.folder);
-        let read = move |progress: Progress<'_>| follow(&owners, &registry, &execution_client, progress);
+        let beacon_nodes = self.settings.in_effect().beacon_nodes;
+        let read = move |progress: Progress<'_>| {
+            let accounts = follow(&owners, &registry, &execution_client, progress);
+            accounts.map(|accounts| (read_misses(&accounts, &beacon_nodes), accounts))
+        };
         match read_chain(read).await {
-            Ok(accounts) => status_of(accounts, clock::now()),
+            // An alert about misses ends only when a beacon node shows the attestations.
+            Ok((misses, accounts)) => status_of(accounts, misses.unwrap_or(before.misses), clock::now()),
             Err(error) => {
                 if before.unknown.is_none() {
                     tracing::warn!(%error, "cannot follow accounts in SSV Network");
@@ -94,14 +102,41 @@ pub(crate) fn accounts(folder: &Path, in_effect: &Settings) -> (BTreeSet<OwnerAd
     (owners, execution_client)
 }
 
-fn status_of(accounts: FollowedAccounts, now: UnixMillis) -> SsvStatus {
-    let FollowedAccounts { clusters, more_clusters, operators, ignored: registrations } = accounts;
+/// Validators that miss attestations, counted by account. `None`: no beacon node shows them. Blocks.
+fn read_misses(accounts: &FollowedAccounts, beacon_nodes: &[String]) -> Option<BTreeMap<String, u32>> {
+    let validators = Vec::from_iter(accounts.running.keys().copied());
+    if validators.is_empty() {
+        return Some(BTreeMap::new());
+    }
+    let report = latest_duties(&validators, beacon_nodes, accounts.network).ok()?;
+    Some(count_misses(&report.validators, &accounts.running))
+}
+
+fn count_misses(
+    duties: &[ValidatorDuties],
+    owners: &BTreeMap<ValidatorPubkey, OwnerAddress>,
+) -> BTreeMap<String, u32> {
+    let mut misses = BTreeMap::new();
+    for ValidatorDuties { validator, attested, .. } in duties {
+        let missed = attested.iter().filter(|(_, attested)| !attested).count();
+        // Some beacon nodes have only two epochs.
+        let is_failing = missed >= attested.len().clamp(2, MANY_MISSES);
+        if let Some(owner) = owners.get(validator).filter(|_| is_failing) {
+            *misses.entry(owner.to_string()).or_insert(0) += 1;
+        }
+    }
+    misses
+}
+
+fn status_of(accounts: FollowedAccounts, misses: BTreeMap<String, u32>, now: UnixMillis) -> SsvStatus {
+    let FollowedAccounts { clusters, more_clusters, operators, ignored: registrations, .. } = accounts;
     let mut ignored = BTreeMap::new();
     for (owner, because) in registrations {
         ignored.entry(owner.to_string()).or_insert_with(|| (0, because.to_string())).0 += 1;
     }
     SsvStatus {
         ignored,
+        misses,
         clusters: clusters.into_iter().map(|cluster| cluster_of(cluster, now)).collect(),
         operators: operators.into_iter().map(operator_of).collect(),
         unknown: (more_clusters > 0).then(|| text!("ssv.moreClusters", n = more_clusters)),

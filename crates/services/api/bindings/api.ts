@@ -394,6 +394,10 @@ export type AlertKind = { "code": "not_signing",
   /** Numbers of their operators. */
   operators: string,
   /** Number of validators. */
+  validators: number, } | { "code": "ssv_misses",
+  /** Account that has registered them. */
+  owner: string,
+  /** Number of validators. */
   validators: number, } | { "code": "ssv_ignored",
   /** Account that has registered them. */
   owner: string,

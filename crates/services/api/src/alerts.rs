@@ -447,6 +447,13 @@ pub enum AlertKind {
         /// Number of validators.
         validators: u32,
     },
+    /// Validators that operators of SSV Network are paid for miss attestations.
+    SsvMisses {
+        /// Account that has registered them.
+        owner: String,
+        /// Number of validators.
+        validators: u32,
+    },
     /// The operators of SSV Network ignore registrations that their owner pays for.
     SsvIgnored {
         /// Account that has registered them.

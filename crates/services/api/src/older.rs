@@ -47,6 +47,7 @@ const ALERTS: &[&str] = &[
     "ssv_ignored",
     "ssv_left_out",
     "ssv_liquidated",
+    "ssv_misses",
     "ssv_operator_left",
     "ssv_registry",
     "ssv_removed",

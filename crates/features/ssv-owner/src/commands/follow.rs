@@ -6,13 +6,15 @@ use hearth_home::clock;
 use hearth_ssv::OperatorId;
 use hearth_ssv::contract::{AnnouncedFee, Contracts, IgnoredBecause, OperatorFacts, SsvClusterId};
 use hearth_ssv_registry::{Pace, Part, Progress, Reader, Registry, RegistryError, Source};
-use hearth_types::OwnerAddress;
+use hearth_types::{OwnerAddress, SsvNetwork, ValidatorPubkey};
 
 use super::chain::{Chain, ChainError, ask};
 use super::report::ClusterReport;
 
 /// Maximum number of clusters in a report. Each takes several requests.
 const MAX_CLUSTERS: usize = 200;
+/// Maximum number of validators of a cluster whose duties are read. They all have the same operators.
+const MAX_RUNNING: usize = 20;
 /// Blocks for which a removal is reported, about a day.
 const REPORTED_BLOCKS: u64 = 7_200;
 
@@ -27,6 +29,10 @@ pub struct FollowedAccounts {
     pub operators: Vec<FollowedOperator>,
     /// Registrations that the operators ignore, each with its owner.
     pub ignored: Vec<(OwnerAddress, IgnoredBecause)>,
+    /// First validators of each cluster whose operators can sign, each with its owner.
+    pub running: BTreeMap<ValidatorPubkey, OwnerAddress>,
+    /// The network.
+    pub network: SsvNetwork,
 }
 
 /// Cluster of a followed account.
@@ -74,11 +80,16 @@ impl Chain {
         ids.truncate(MAX_CLUSTERS);
         let mut clusters = Vec::with_capacity(ids.len());
         let mut members = BTreeSet::new();
+        let mut running = BTreeMap::new();
         for id in ids {
             let removed = removed.get(&id).copied().unwrap_or_default();
             let report = self.report(id).await?;
             if report.snapshot.validators > 0 {
                 members.extend(report.cluster.operators.ids().iter().copied());
+            }
+            if report.snapshot.is_active && report.has_quorum {
+                let validators = self.members(&report.cluster).into_iter().take(MAX_RUNNING);
+                running.extend(validators.map(|validator| (validator, report.cluster.owner)));
             }
             clusters.push(FollowedCluster { report, removed });
         }
@@ -89,7 +100,7 @@ impl Chain {
             operators.push(FollowedOperator { operator, facts, announced });
         }
         let ignored = self.state.ignored().map(|(_, owner, because)| (*owner, because)).collect();
-        Ok(FollowedAccounts { clusters, more_clusters, operators, ignored })
+        Ok(FollowedAccounts { clusters, more_clusters, operators, ignored, running, network: self.network })
     }
 
     /// Number of validators that were removed within a day, by their cluster.

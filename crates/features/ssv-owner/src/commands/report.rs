@@ -17,6 +17,7 @@ use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey};
 use super::chain::{Chain, ChainError, ChainSource, ask};
 use super::deposit::check_deposit_network;
 use super::stake::{Members, StakeSources, Stakes};
+use crate::directory::DirectoryFile;
 
 /// Maximum number of operators or clusters in a report. Each takes several requests.
 const MAX_SHOWN: usize = 20;
@@ -95,7 +96,7 @@ pub struct StatusReport {
     pub ignored: Vec<(ValidatorPubkey, OwnerAddress, IgnoredBecause)>,
     /// Registered validators whose key shares do not give their key.
     pub mismatched: Vec<ValidatorPubkey>,
-    /// Warnings about copied key shares, and about the stake.
+    /// Warnings about copied key shares, the stake, and the records of operators.
     pub warnings: Vec<String>,
 }
 
@@ -179,6 +180,10 @@ pub fn status(
         let mut warnings = chain.copy_warnings(&copies);
         let sources = StakeSources { beacon_nodes, ..StakeSources::default() };
         warnings.extend(chain.add_stake(&mut reports, sources).await?);
+        let in_use = reports.iter().filter(|report| report.snapshot.validators > 0);
+        let operators = in_use.flat_map(|report| report.cluster.operators.ids()).copied().collect();
+        let directory = DirectoryFile::new(source.installation, chain.network.chain_id).read();
+        warnings.extend(directory.poor_records(&operators));
         Ok(StatusReport {
             registration,
             owner,

@@ -4,10 +4,10 @@ use std::sync::{Arc, Mutex};
 
 use hearth_home::folder::LOCK;
 use hearth_ssv::contract::{ClusterSnapshot, Contracts, OwnerAction, SsvClusterId};
-use hearth_types::ContractCall;
+use hearth_types::{ContractCall, Epoch};
 
 use super::*;
-use crate::commands::KeyShares;
+use crate::commands::{ChainState, KeyShares};
 use crate::ssv_world::logs::network;
 use crate::ssv_world::{COLLATERAL, Contract, FEE, IDS, owner, serve, split};
 
@@ -66,6 +66,8 @@ async fn account_is_followed_from_its_registration_to_a_removal() {
     let SsvCluster { owner: account, operators, validators, .. } = &status.clusters[0];
     assert_eq!((days(&status), *validators, &operators[..]), (Some(60), 2, &IDS[..]));
     assert_eq!(*account, owner().to_string());
+    let missing = SsvStatus { misses: [(account.clone(), 1)].into(), ..SsvStatus::default() };
+    assert_eq!(follow.poll(missing.clone()).await.misses, missing.misses, "no beacon node shows their end");
 
     contract.lock().unwrap().advance_days(55);
     contract.lock().unwrap().announced.insert(IDS[1], 2 * FEE);
@@ -107,6 +109,16 @@ async fn unreadable_state_keeps_the_last_one_with_the_reason() {
         let status = following(folder.path(), client).poll(before.clone()).await;
         assert_eq!(status.clusters, before.clusters);
         assert!(status.unknown.as_ref().is_some_and(|unknown| unknown.contains(reason)), "{status:?}");
+    }
+}
+
+#[test]
+fn owner_is_told_of_many_misses_but_not_of_single_ones() {
+    let validator = ValidatorPubkey::new([1; 48]);
+    for (epochs, accounts) in [("", 0), ("-", 0), ("+-", 0), ("--", 1), ("-+++-+++", 0), ("+-+-+-++", 1)] {
+        let attested = epochs.chars().map(|mark| (Epoch::new(1), mark == '+')).collect();
+        let duties = ValidatorDuties { validator, state: ChainState::Active, attested };
+        assert_eq!(count_misses(&[duties], &[(validator, owner())].into()).len(), accounts, "{epochs}");
     }
 }
 

@@ -21,6 +21,8 @@ pub struct SsvStatus {
     pub operators: Vec<SsvOperator>,
     /// Registrations that the operators ignore, by account: their number, and the cause for the first.
     pub ignored: BTreeMap<String, (u32, String)>,
+    /// Number of validators that miss attestations, by account.
+    pub misses: BTreeMap<String, u32>,
     /// Why the latest state is not known, as a sentence without its full stop.
     pub unknown: Option<String>,
 }
@@ -80,6 +82,7 @@ pub(super) enum SsvCause {
     OperatorLeft(u64),
     FeeAnnounced(u64),
     Ignored(String),
+    Misses(String),
     Copied,
     CopiesUnknown,
     Registry,
@@ -149,7 +152,7 @@ impl SsvReports {
 
     /// Findings about the followed accounts. `own`: the operator of this node. `blind`: no beacon node can be used.
     pub(super) fn findings(&self, now_ms: u64, own: Option<&SsvOperatorView>, blind: bool) -> Vec<Finding> {
-        let SsvStatus { clusters, operators, ignored, unknown } = &self.status;
+        let SsvStatus { clusters, operators, ignored, misses, unknown } = &self.status;
         let mut findings: Vec<_> = clusters.iter().flat_map(|cluster| cluster.findings(now_ms)).collect();
         let left: Vec<u64> =
             operators.iter().filter(|operator| operator.has_left).map(|operator| operator.number).collect();
@@ -182,6 +185,10 @@ impl SsvReports {
                 Severity::Critical,
                 AlertKind::SsvIgnored { owner, validators, reason },
             ));
+        }
+        for (owner, validators) in misses.clone() {
+            let cause = SsvCause::Misses(owner.clone());
+            findings.push(found(cause, Severity::Warning, AlertKind::SsvMisses { owner, validators }));
         }
         findings.extend(self.copied());
         findings.extend(
@@ -407,6 +414,7 @@ mod tests {
                 "ssv_ignored",
                 SsvStatus { ignored: [("0x01".into(), (1, "a wrong nonce".into()))].into(), ..status(vec![]) },
             ),
+            ("ssv_misses", SsvStatus { misses: [("0x01".into(), 1)].into(), ..status(vec![]) }),
             ("ssv_fee_announced", SsvStatus { operators: vec![operator], ..status(vec![]) }),
         ] {
             let mut engine = AlertEngine::default();

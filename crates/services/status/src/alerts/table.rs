@@ -581,6 +581,15 @@ pub(crate) fn definition(kind: &AlertKind) -> Definition<'_> {
             waiting: Waiting::Nothing,
             recall: Recall::SsvCopies,
         },
+        AlertKind::SsvMisses { owner, validators } => Definition {
+            title: text!("alert.ssvMisses.title", n = validators),
+            text: text!("alert.ssvMisses.text", owner),
+            action: Some(text!("alert.ssvMisses.action")),
+            rule: Rule::when(text!("condition.ssvMisses")),
+            steps: Steps::Action,
+            waiting: Waiting::Misses,
+            recall: Recall::SsvAccounts,
+        },
         AlertKind::SsvIgnored { owner, validators, reason } => Definition {
             title: text!("alert.ssvIgnored.title", n = validators),
             text: text!("alert.ssvIgnored.text", owner, reason),

@@ -101,6 +101,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::SsvRemoved { owner: owner(), operators: operators_of(), validators },
         AlertKind::SsvFeeAnnounced { operator: 12, name: None, current: "1".into(), announced: "2".into() },
         AlertKind::SsvCopied { validators, validator: "0x…".into(), acute: true },
+        AlertKind::SsvMisses { owner: owner(), validators },
         AlertKind::SsvIgnored { owner: owner(), validators, reason: reason.clone() },
         AlertKind::SsvRegistry { reason: reason.clone() },
         AlertKind::SsvLeftOut { validators },
