@@ -15,6 +15,7 @@
     autocomplete = "off",
     mono = false,
     required = false,
+    placeholder,
     choose,
     onchange,
     value = $bindable(),
@@ -28,6 +29,8 @@
     mono?: boolean;
     /** Whether the main button of the screen needs it. */
     required?: boolean;
+    /** Value that applies while the field is empty. */
+    placeholder?: string;
     /** File dialog to offer, in the desktop app. */
     choose?: PathChoice;
     /** Called after Enter, after leaving a changed field, and after the file dialog. */
@@ -59,6 +62,7 @@
       spellcheck="false"
       {autocomplete}
       {required}
+      {placeholder}
       aria-describedby={hint === null ? undefined : `${id}-hint`}
       onchange={() => onchange?.()}
       bind:value

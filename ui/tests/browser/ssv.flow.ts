@@ -49,6 +49,8 @@ describe("a staker without friends", () => {
       await field(page, "Folder for the files").fill("/home/sam/ssv");
       await press("Create the validators");
       await finishTask(window);
+      await press("Confirm these operators");
+      await finishTask(window);
       await page.getByRole("link", { name: "See who gets what." }).click();
       await page.getByRole("row", { name: /Operator 223 One key share/ }).waitFor();
       await page.getByText("Back up this folder.").waitFor();
@@ -65,6 +67,51 @@ describe("a staker without friends", () => {
       await finishTask(window);
       await page.getByText("The balance lasts for 19 days.").waitFor();
       await page.getByText("7 of 8 attestations in the last hour").waitFor();
+    }));
+
+  test("searches the directory after their consent, without an execution client", () =>
+    within({ scenario: "empty", at: "/ssv" }, async (window) => {
+      const { page } = window;
+      const rows = page.getByRole("group", { name: "Directory of operators" }).getByRole("rowheader");
+      await page.getByText("api.ssv.network. It sees your IP address").waitFor();
+      expect(await window.asked("ssv_start")).toBe(0);
+      await page.getByRole("button", { name: "Load the names of operators" }).click();
+      await finishTask(window);
+      await rows.first().getByText("223 “Dogwood Labs”").waitFor();
+      await rows.getByText("230 “<img src=x>”").waitFor();
+      expect(await page.locator("main img").count()).toBe(0);
+
+      await page.getByRole("radio", { name: "Lowest fee" }).check();
+      await rows.first().getByText("12 “Alder Staking”").waitFor();
+      await field(page, "Search by name, client or place").fill("canada");
+      await page.getByText("Shown: 1 of 1.").waitFor();
+      await rows.getByText("220 “Birch Nodes”").waitFor();
+    }));
+
+  test("lets Hearth fill the free seats, types no address, and confirms the accounts", () =>
+    within({ scenario: "ssv", at: "/ssv/operators" }, async (window) => {
+      const { page } = window;
+      const press = (name: string): Promise<void> => page.getByRole("button", { name, exact: true }).click();
+      await press("Load the names of operators");
+      await finishTask(window);
+      await press("Add operator 13");
+      await press("Suggest a committee");
+      await finishTask(window);
+      await page.getByText("cost 0.193 ETH a year").waitFor();
+      expect(await field(page, "Numbers of the operators").inputValue()).toBe("13, 220, 221, 223");
+      await press("Next");
+
+      await page.getByPlaceholder("dkg220.example.org").waitFor();
+      await field(page, "Account that registers the validators").fill(OWNER);
+      await field(page, "Withdrawal address").fill(OWNER);
+      await field(page, "Folder for the files").fill("/home/sam/ssv");
+      await press("Create the validators");
+      await finishTask(window);
+      const asked = await page.getByRole("dialog").innerText();
+      for (const part of ["13 “Alder Staking 2”", OWNER]) expect(asked).toContain(part);
+      await press("Confirm these operators");
+      await finishTask(window);
+      await page.getByText("The key shares are ready.").waitFor();
     }));
 
   test("registers with a wallet after a new check, for the entered stake", () =>
@@ -116,6 +163,9 @@ describe("a staker without friends", () => {
       expect(await split.getAttribute("aria-disabled"), "no validator is named").toBe("true");
       await field(page, "Validators to split").fill("1234567");
       await split.click();
+      await finishTask(window);
+      await page.getByRole("button", { name: "Confirm these operators" }).click();
+      await page.getByLabel("keys removed").waitFor();
       const step = await page.getByRole("dialog").innerText();
       for (const part of ["1234567", "/home/sam/validator_keys", "slashing"]) expect(step).toContain(part);
       for (let second = 0; second < 11; second += 1) await window.advance(1_000);
@@ -152,6 +202,8 @@ describe("a staker without friends", () => {
       expect(await split.getAttribute("aria-disabled"), "this statement is another one").toBe("true");
       await page.getByRole("checkbox", { name: /removed in SSV Network/ }).check();
       await split.click();
+      await finishTask(window);
+      await page.getByRole("button", { name: "Confirm these operators" }).click();
       await finishTask(window);
       await page.getByText("The key shares are ready.").waitFor();
     }));

@@ -53,6 +53,7 @@ import { logs, REPORT } from "./logs";
 import { FakeWatchList, performance } from "./performance";
 import { FakeSigningHistory } from "./slashing";
 import { FakeSsv } from "./ssv";
+import { searchDirectory } from "./ssv-directory";
 import { askOperator } from "./ssv-operator";
 import { openKeystores, PLACES } from "./keystores";
 import { fakePractice } from "./practice";
@@ -294,6 +295,7 @@ export class FakeBackend implements Backend {
     leave_forming: ({ confirmed }) => this.#forming.leave(confirmed),
     ssv: () => this.#ssv.show(),
     ssv_start: (request) => this.#ssv.start(request),
+    ssv_directory: (request) => searchDirectory(request, this.#ssv.directoryMs),
     ssv_stop: () => this.#ssv.stop(),
     ssv_operator: (request) => {
       const reply = askOperator(this.world, request, this.clock.now());

@@ -18,6 +18,7 @@ import type {
 
 import { Failure } from "../backend";
 import { preparedFor } from "./ssv-changes";
+import { LISTED } from "./ssv-directory";
 import { pubkeyOf } from "./world";
 
 /** Time that a task takes. */
@@ -28,6 +29,8 @@ const FOLDER = "/home/sam/ssv/ceremony-2026-11-21--14-02-07";
 
 const KINDS: Record<SsvTask["kind"], SsvTaskKind> = {
   operators: "operators",
+  load_directory: "operators",
+  suggest: "operators",
   create: "make",
   split: "make",
   check: "check",
@@ -36,6 +39,8 @@ const KINDS: Record<SsvTask["kind"], SsvTaskKind> = {
 };
 const STEPS: Record<SsvTask["kind"], SsvStep> = {
   operators: "chain",
+  load_directory: "directory",
+  suggest: "candidates",
   create: "ceremony",
   split: "keystores",
   check: "chain",
@@ -44,16 +49,18 @@ const STEPS: Record<SsvTask["kind"], SsvStep> = {
 };
 
 /** Operators with the most validators. The first two have one account. */
-const LARGEST: SsvOperator[] = [12, 13, 220, 221, 223, 224, 230].map((number, place) => ({
+const LARGEST = LISTED.map(({ number, fee, validators, private: isPrivate }, place): SsvOperator => ({
   number,
   account: place < 2 ? OWNER : `0x${String(number).padStart(40, "0")}`,
-  fee: `0.0${place + 2}1`,
-  validators: 900 - 117 * place,
-  private: number === 224,
+  fee,
+  validators,
+  private: isPrivate,
 }));
 
 /** Tasks of a fake node for SSV Network. */
 export class FakeSsv {
+  /** Time at which the directory was loaded. */
+  directoryMs: number | null = null;
   #reply: SsvReply;
   #task: { task: SsvTask; sinceMs: number } | null = null;
 
@@ -101,6 +108,25 @@ export class FakeSsv {
     return this.#reply;
   }
 
+  #named(numbers: number[]): SsvOperators {
+    const operators = operatorsOf(numbers);
+    if (this.directoryMs === null) return operators;
+    const found = operators.found.map((one) => ({
+      ...one,
+      name: LISTED.find(({ number }) => number === one.number)?.name ?? "",
+    }));
+    const price = found.reduce((sum, { fee }) => sum + Number(fee), 0.009).toFixed(3);
+    return {
+      ...operators,
+      found,
+      verdict:
+        operators.warnings.length > 0
+          ? "If Geth fails, 2 of you are left and 3 are needed."
+          : "Any client, provider or connection can fail, and enough of you are left.",
+      price: `Operators and network cost ${price} ETH a year for each 32 ETH. Expect rewards of about 0.89 ETH, if 36 million ETH are staked in all.`,
+    };
+  }
+
   #result(task: SsvTask): Partial<SsvReply> {
     const failed = (error: UiError, retryMs: number | null = null): Partial<SsvReply> => ({
       failed: { task: KINDS[task.kind], error, retry_ms: retryMs },
@@ -111,8 +137,19 @@ export class FakeSsv {
           return failed(
             problem("No execution client is set, so your node cannot read SSV Network.", "Set its address."),
           );
-        return { operators: operatorsOf(task.numbers) };
+        return { operators: this.#named(task.numbers) };
+      case "load_directory":
+        this.directoryMs = this.now();
+        return {};
+      case "suggest": {
+        const numbers = [...new Set([...task.numbers, 220, 221, 223, 12])].slice(0, task.seats);
+        if (numbers.length < task.seats)
+          return failed(problem("Too few verified operators answer.", "Choose operators by their numbers."));
+        return { operators: this.#named(numbers.sort((a, b) => a - b)) };
+      }
       case "create":
+        if (task.ceremony.servers.some(({ address, account }) => address === "" && account === undefined))
+          return failed(problem("The address of an operator is missing.", "Enter it."));
         return { made: created(task.registration, task.ceremony.validators) };
       case "split": {
         const reason = hindrance(task.keys, this.now());

@@ -18,8 +18,11 @@
     upper: boolean;
   } = $props();
 
+  /** A name from the directory follows its number. The title of a seat without one is too long here. */
   const name = $derived(
-    seat.registry_number === undefined ? operatorTitle(seat) : t("ssvHome.seat", { number: seat.registry_number }),
+    seat.registry_number === undefined || seat.nickname?.startsWith(`${seat.registry_number} `)
+      ? operatorTitle(seat)
+      : t("ssvHome.seat", { number: seat.registry_number }),
   );
   const initial = $derived(
     seat.registry_number ?? (seat.nickname ? [...seat.nickname][0]?.toUpperCase() : seat.number),

@@ -1,10 +1,11 @@
 <script lang="ts">
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
+  import type { SsvDirectory } from "../../model/ssv-directory.svelte";
   import type { SsvPlan } from "./plan.svelte";
 
   /** Servers of a key ceremony, and the folder for its result. */
-  let { plan }: { plan: SsvPlan } = $props();
+  let { plan, directory }: { plan: SsvPlan; directory: SsvDirectory } = $props();
 </script>
 
 <TextField
@@ -18,8 +19,10 @@
 {#if plan.chosen.length > 0}
   <div role="group" aria-label={t("ssv.servers")}>
     {#each plan.chosen as operator (operator)}
+      {@const listed = directory.get(operator)?.server ?? ""}
       <TextField
-        required
+        required={listed === ""}
+        placeholder={listed}
         mono
         label={t("ssv.server", { operator })}
         bind:value={

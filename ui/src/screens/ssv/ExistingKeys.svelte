@@ -13,10 +13,16 @@
   import { Query } from "../../model/query.svelte";
   import type { SsvModel } from "../../model/ssv.svelte";
   import RemoveKeys from "../existing/RemoveKeys.svelte";
+  import ConfirmOperators from "./ConfirmOperators.svelte";
   import type { SsvPlan } from "./plan.svelte";
 
   /** Validators whose keystores the owner has. The node opens them, so that no key gets into the window. */
-  let { plan, model, missingBefore }: { plan: SsvPlan; model: SsvModel; missingBefore: string | null } = $props();
+  let {
+    plan,
+    model,
+    hasChain,
+    missingBefore,
+  }: { plan: SsvPlan; model: SsvModel; hasChain: boolean; missingBefore: string | null } = $props();
   /** Whether the validators ran in SSV Network before. */
   const returns = $derived(plan.input.ran === "ssv");
   const names = $derived(listIn(plan.input.named.toLowerCase()));
@@ -26,6 +32,9 @@
     pubkeys: string[];
     keys: KeysToRemove;
   }
+  let confirms = $state(false);
+  /** The operators can change only on another page. */
+  let areOperatorsConfirmed = false;
   let isUnknown = $state(false);
   let toRemove = $state.raw<Choice | null>(null);
   /** The latest confirmed removal, so that a second attempt does not ask again. */
@@ -63,11 +72,18 @@
   }
 
   async function begin(): Promise<void> {
+    confirms = !areOperatorsConfirmed;
+    if (confirms) return;
     const choice = await lookUp();
     isUnknown = choice === null;
     if (choice === null) return;
     if (returns || JSON.stringify(choice) === JSON.stringify(removed)) split(choice);
     else toRemove = choice;
+  }
+
+  function confirmOperators(): void {
+    areOperatorsConfirmed = true;
+    void begin();
   }
 
   function confirmRemoval(): void {
@@ -163,7 +179,9 @@
     </ol>
   </Disclosure>
 </ConfirmForm>
-{#if toRemove !== null}
+{#if confirms}
+  <ConfirmOperators {plan} {model} {hasChain} onconfirm={confirmOperators} onclose={() => (confirms = false)} />
+{:else if toRemove !== null}
   <RemoveKeys
     {...toRemove}
     after={t("ssv.existing.afterRemoval")}

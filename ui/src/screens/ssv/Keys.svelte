@@ -3,7 +3,9 @@
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
+  import { useApp } from "../../model/app.svelte";
   import type { SettingsModel } from "../../model/settings.svelte";
+  import { SsvDirectory } from "../../model/ssv-directory.svelte";
   import type { SsvModel } from "../../model/ssv.svelte";
   import { addressIn } from "../forming/plan";
   import CeremonyFields from "./CeremonyFields.svelte";
@@ -14,6 +16,13 @@
 
   /** Key shares for the operators, of new or existing validators. */
   let { plan, model, settings }: { plan: SsvPlan; model: SsvModel; settings: SettingsModel } = $props();
+  // A page never replaces its model.
+  // svelte-ignore state_referenced_locally
+  const directory = new SsvDirectory(useApp(), model, () => ({
+    network: plan.network,
+    // Only the chain can confirm that an entry is about the chosen operator.
+    numbers: settings.hasExecutionClient ? plan.chosen : [],
+  }));
   /** Missing input that both kinds of validators need. */
   const missing = $derived(
     plan.chosen.length === 0
@@ -49,12 +58,12 @@
         }}
       />
     </div>
-    {#if plan.input.way === "new"}<CeremonyFields {plan} />{/if}
+    {#if plan.input.way === "new"}<CeremonyFields {plan} {directory} />{/if}
   </div>
   {#if plan.input.way === "existing"}
-    <ExistingKeys {plan} {model} missingBefore={missing} />
+    <ExistingKeys {plan} {model} hasChain={settings.hasExecutionClient} missingBefore={missing} />
   {:else}
-    <NewValidators {plan} {model} missingBefore={missing} />
+    <NewValidators {plan} {model} {directory} hasChain={settings.hasExecutionClient} missingBefore={missing} />
   {/if}
 </div>
 <TaskStatus {model} task="make" />

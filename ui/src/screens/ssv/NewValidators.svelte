@@ -1,4 +1,6 @@
 <script lang="ts">
+  import type { SsvOperator, SsvServer } from "$api";
+
   import Card from "../../components/Card.svelte";
   import Form from "../../components/Form.svelte";
   import Segmented from "../../components/Segmented.svelte";
@@ -6,12 +8,22 @@
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
   import { stakesIn } from "../../model/currency";
+  import type { SsvDirectory } from "../../model/ssv-directory.svelte";
   import type { SsvModel } from "../../model/ssv.svelte";
   import { addressIn } from "../forming/plan";
+  import ConfirmOperators from "./ConfirmOperators.svelte";
   import type { SsvPlan } from "./plan.svelte";
 
   /** Validators that the operators create in a key ceremony. */
-  let { plan, model, missingBefore }: { plan: SsvPlan; model: SsvModel; missingBefore: string | null } = $props();
+  let {
+    plan,
+    model,
+    directory,
+    hasChain,
+    missingBefore,
+  }: { plan: SsvPlan; model: SsvModel; directory: SsvDirectory; hasChain: boolean; missingBefore: string | null } =
+    $props();
+  let confirms = $state(false);
   const stakes = $derived(stakesIn(plan.network));
   const many = $derived(/^\d{1,3}$/.test(plan.input.validators.trim()) ? Number(plan.input.validators) : 0);
   const address = $derived(addressIn(plan.input.withdrawal));
@@ -21,16 +33,22 @@
         ? t("plan.needsValidators")
         : address === null
           ? t("plan.needsWithdrawal")
-          : plan.chosen.some((operator) => plan.server(operator).trim() === "")
+          : plan.chosen.some((operator) => plan.server(operator).trim() === "" && !directory.get(operator)?.server)
             ? t("ssv.needsServers")
             : plan.input.folder.trim() === ""
               ? t("ssv.needsFolder")
               : null),
   );
 
-  function create(): void {
+  function create(confirmed: SsvOperator[]): void {
+    confirms = false;
+    // For an empty address, the node takes that of the directory and keeps it out of the home network.
+    const server = (operator: number): SsvServer => {
+      const account = confirmed.find(({ number }) => number === operator)?.account;
+      return { operator, address: plan.server(operator).trim(), ...(account === undefined ? {} : { account }) };
+    };
     const ceremony = {
-      servers: plan.chosen.map((operator) => ({ operator, address: plan.server(operator).trim() })),
+      servers: plan.chosen.map(server),
       validators: many,
       withdrawal_address: address ?? "",
       compounding: plan.input.kind === "compounding",
@@ -67,10 +85,28 @@
       bind:value={plan.input.withdrawal}
     />
     <div class="stack gap-2 sticks">
-      <SubmitButton kind="first" announced busy={model.busy} {missing} next={t("ssv.new.next")} onclick={create}>
+      <SubmitButton
+        kind="first"
+        announced
+        busy={model.busy}
+        {missing}
+        next={t("ssv.new.next")}
+        onclick={() => (confirms = true)}
+      >
         {t("ssv.new.create")}
       </SubmitButton>
     </div>
     <p class="small muted">{t("ssv.new.text")}</p>
   </Form>
 </Card>
+{#if confirms}
+  <ConfirmOperators
+    {model}
+    {plan}
+    {hasChain}
+    onconfirm={create}
+    onclose={() => {
+      confirms = false;
+    }}
+  />
+{/if}

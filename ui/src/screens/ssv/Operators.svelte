@@ -1,43 +1,57 @@
 <script lang="ts">
   import { untrack } from "svelte";
-  import { SSV_PAGES, type SsvOperator } from "$api";
+  import { SSV_PAGES, type SsvOperator, type SsvOrder } from "$api";
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
   import Folds from "../../components/Folds.svelte";
   import Form from "../../components/Form.svelte";
-  import Notice from "../../components/Notice.svelte";
   import Segmented from "../../components/Segmented.svelte";
   import Table from "../../components/Table.svelte";
   import TextField from "../../components/TextField.svelte";
   import WebLink from "../../components/WebLink.svelte";
-  import { grouped } from "../../lib/format";
+  import { dayText, grouped } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import type { SettingsModel } from "../../model/settings.svelte";
+  import { numberedName, SsvDirectory } from "../../model/ssv-directory.svelte";
   import type { SsvModel } from "../../model/ssv.svelte";
   import ExecutionClient from "../node/ExecutionClient.svelte";
   import RealMoney from "../RealMoney.svelte";
-  import { isUsable, operatorOf, SSV_NETWORKS, toggled } from "./choice";
+  import { knownParts, operatorOf, SSV_NETWORKS, toggled } from "./choice";
+  import ChoiceButton from "./ChoiceButton.svelte";
+  import ChoiceVerdict from "./ChoiceVerdict.svelte";
+  import DirectoryList from "./DirectoryList.svelte";
   import type { SsvPlan } from "./plan.svelte";
+  import Suggest from "./Suggest.svelte";
   import TaskStatus from "./TaskStatus.svelte";
 
   /** Choice of the operators, with their fees and what can stop several of them. */
   let { plan, model, settings }: { plan: SsvPlan; model: SsvModel; settings: SettingsModel } = $props();
   const found = $derived(model.reply?.operators ?? null);
-  const usable = $derived(isUsable(found, plan.chosen));
-  const { node } = useApp();
+  const app = useApp();
+  const { node } = app;
   const own = $derived(operatorOf(node.view)?.number ?? null);
   let isListed = false;
+  let search = $state("");
+  let order = $state<SsvOrder>("record");
+  // A page never replaces its model.
+  // svelte-ignore state_referenced_locally
+  const directory = new SsvDirectory(app, model, () => ({ network: plan.network, search, order }));
+  const server = $derived(directory.reply?.server ?? null);
+  const load = (): void => void model.start(plan.network, { kind: "load_directory" });
 
-  const find = (numbers: number[]): void => void model.start(plan.network, { kind: "operators", numbers });
+  const find = (numbers: number[]): void =>
+    void model.start(plan.network, { kind: "operators", numbers, known: knownParts(node.view, numbers) });
   const accepts = (operator: SsvOperator): string =>
     operator.private ? t("ssv.operators.admitted") : t("ssv.operators.everyone");
   $effect(() => {
-    if (!settings.hasExecutionClient || model.reply === null) return;
+    if (!settings.hasExecutionClient || directory.reply === null) return;
     untrack(() => {
-      if (!isListed && found === null && !model.busy) find(plan.chosen);
+      const isNeeded = plan.chosen.length > 0 || !directory.isLoaded;
+      if (isNeeded && !isListed && found === null && !model.busy) find(plan.chosen);
       isListed = true;
     });
   });
@@ -57,24 +71,22 @@
           plan.input.network = network;
         }}
       />
+      {#if directory.isLoaded && settings.hasExecutionClient}
+        <Suggest {plan} {model} />
+      {:else if !directory.isLoaded && server !== null}
+        <Button disabled={model.busy} onclick={load}>{t("ssv.directory.load")}</Button>
+      {/if}
     </div>
+    {#if directory.isLoaded}
+      <p class="small muted">{settings.hasExecutionClient ? t("ssv.suggest.text") : t("ssv.suggest.noChain")}</p>
+    {:else if server !== null}
+      <p class="small muted">{t("ssv.directory.consent", { server })}</p>
+    {/if}
     <RealMoney test={plan.network !== "mainnet"} />
     <TaskStatus {model} task="operators" />
-    {#if found !== null}
-      {#if found.unusable !== null}
-        <Notice tone="warning"><p>{found.unusable}</p></Notice>
-      {:else if usable && found.needed !== null}
-        <p role="status">
-          <strong>{t("ssv.operators.good", { needed: found.needed, all: found.requested.length })}</strong>
-        </p>
-      {/if}
-      {#if found.warnings.length > 0}
-        <Notice tone="warning">
-          <ul class="stack gap-2">
-            {#each found.warnings as warning (warning)}<li>{warning}</li>{/each}
-          </ul>
-        </Notice>
-      {/if}
+    <ErrorCard error={directory.error} />
+    {#if found !== null && (found.requested.length > 0 || !directory.isLoaded)}
+      {#if plan.chosen.length === 0 || found.requested.join() === plan.chosen.join()}<ChoiceVerdict {found} />{/if}
       <Table
         label={t("ssv.operators.found")}
         columns={[
@@ -87,23 +99,12 @@
       >
         {#each found.found as operator (operator.number)}
           {@const { number } = operator}
-          {@const isChosen = plan.chosen.includes(number)}
           <tr>
-            <th scope="row" class="number">{number}</th>
+            <th scope="row">{numberedName(number, operator.name)}</th>
             <td class="number">{operator.fee} ETH</td>
             <td class="number">{grouped(operator.validators)}</td>
             <td>{accepts(operator)}</td>
-            <td>
-              <Button
-                small
-                label={t(isChosen ? "ssv.operators.removeOf" : "ssv.operators.addOf", { number })}
-                onclick={() => {
-                  plan.input.operators = toggled(plan.input.operators, number);
-                }}
-              >
-                {isChosen ? t("ssv.operators.remove") : t("ssv.operators.add")}
-              </Button>
-            </td>
+            <td><ChoiceButton {plan} {number} /></td>
           </tr>
         {/each}
       </Table>
@@ -127,14 +128,16 @@
           >
             {t("ssv.operators.check")}
           </Button>
-          <Button
-            disabled={model.busy}
-            onclick={() => {
-              find([]);
-            }}
-          >
-            {t("ssv.operators.list")}
-          </Button>
+          {#if !directory.isLoaded}
+            <Button
+              disabled={model.busy}
+              onclick={() => {
+                find([]);
+              }}
+            >
+              {t("ssv.operators.list")}
+            </Button>
+          {/if}
         </div>
       {/if}
     </Form>
@@ -151,6 +154,13 @@
         >
           {t("ssvSeat.addOwn", { number: own })}
         </Button>
+      </div>
+    {/if}
+    {#if directory.reply !== null && directory.reply.loaded_ms !== null}
+      <DirectoryList {plan} reply={directory.reply} bind:search bind:order />
+      <div class="row">
+        <span class="small muted">{t("ssv.directory.loaded", { day: dayText(directory.reply.loaded_ms) })}</span>
+        <Button small disabled={model.busy} onclick={load}>{t("ssv.directory.again")}</Button>
       </div>
     {/if}
     <WebLink url={SSV_PAGES[plan.network].explorer} label={t("ssv.operators.explorer")} />

@@ -1,10 +1,13 @@
 <script lang="ts">
+  import { SSV_PAGES } from "$api";
+
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Disclosure from "../../components/Disclosure.svelte";
   import Facts, { type Fact } from "../../components/Facts.svelte";
   import Head from "../../components/Head.svelte";
   import Notice from "../../components/Notice.svelte";
+  import WebLink from "../../components/WebLink.svelte";
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
@@ -12,7 +15,7 @@
   import { followSettings } from "../../model/settings.svelte";
   import ExecutionClient from "../node/ExecutionClient.svelte";
   import ListSetting from "../node/ListSetting.svelte";
-  import { numbersIn, operatorOf, toggled } from "./choice";
+  import { numbersIn, operatorOf, ssvNetwork, toggled } from "./choice";
   import Committees from "./Committees.svelte";
   import OperatorChanges from "./OperatorChanges.svelte";
   import OperatorFigures from "./OperatorFigures.svelte";
@@ -105,6 +108,12 @@
     {/if}
     {#if record !== undefined && record.months.length > 0}
       <Disclosure title={t("ssvHome.report")}><OperatorMonths months={record.months} /></Disclosure>
+    {/if}
+    {#if number !== null}
+      <Disclosure title={t("ssvSeat.name")}>
+        <p>{t("ssvSeat.nameText", { number })}</p>
+        <WebLink url={SSV_PAGES[ssvNetwork(app.node.view?.network?.name ?? null)].app} label={t("ssvSeat.nameLink")} />
+      </Disclosure>
     {/if}
     <Disclosure title={t("ssvSeat.ports")}>
       <div class="stack gap-4">

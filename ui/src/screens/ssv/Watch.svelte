@@ -15,6 +15,7 @@
   import { ago, short } from "../../lib/format";
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
+  import { SsvDirectory } from "../../model/ssv-directory.svelte";
   import type { SsvModel } from "../../model/ssv.svelte";
   import ChangeDialog, { type Begun } from "./ChangeDialog.svelte";
   import type { SsvPlan } from "./plan.svelte";
@@ -74,6 +75,13 @@
       look(account);
     });
   });
+
+  // A page never replaces its model.
+  // svelte-ignore state_referenced_locally
+  const directory = new SsvDirectory(useApp(), model, () => ({
+    network: plan.network,
+    numbers: [...new Set(watched?.clusters.flatMap((cluster) => cluster.operators))],
+  }));
 </script>
 
 {#if begun === null}
@@ -99,14 +107,14 @@
   {/if}
   {#if watched.clusters.length === 0 && watched.ignored.length === 0}<p role="status">{t("ssv.watch.none")}</p>{/if}
   {#each watched.clusters as cluster (`${cluster.owner} ${cluster.operators.join()}`)}
-    <Card title={t("ssv.watch.cluster", { operators: cluster.operators.join(", ") })}>
+    <Card title={t("ssv.watch.cluster", { operators: directory.called(cluster.operators) })}>
       <div class="stack gap-4">
         <p class="lead">
           <Shape shape={hasQuorum(cluster) ? SHAPES[cluster.state] : "crossed"} />
           {clusterWords(cluster)}
         </p>
         {#if cluster.left.length > 0}<p>
-            <strong>{t("ssv.watch.left", { operators: cluster.left.join(", ") })}</strong>
+            <strong>{t("ssv.watch.left", { operators: directory.called(cluster.left) })}</strong>
           </p>{/if}
         {#if cluster.state === "low" || cluster.state === "critical"}
           <p>

@@ -1,4 +1,4 @@
-import { SSV_PAGES, type NodeView, type SsvOperators, type SsvOperatorView } from "$api";
+import { SSV_PAGES, type NodeView, type SsvKnownPart, type SsvOperators, type SsvOperatorView } from "$api";
 
 import { listIn } from "../../lib/input";
 
@@ -11,15 +11,20 @@ export function ssvNetwork(name: string | null): SsvNetwork {
   return SSV_NETWORKS.find((known) => known === name) ?? "hoodi";
 }
 
+/** Entries of a list of operators. Tools of SSV Network put brackets around it. */
+export function entriesIn(text: string): string[] {
+  return listIn(text.replace(/^\s*\[|\]\s*$/g, ""));
+}
+
 /** Numbers of the operators in an input field, which has `12` or `12=KEY` for each. Sorted, each once. */
 export function numbersIn(text: string): number[] {
-  const numbers = listIn(text).map((entry) => /^(\d{1,15})(=.*)?$/.exec(entry)?.[1]);
+  const numbers = entriesIn(text).map((entry) => /^(\d{1,15})(=.*)?$/.exec(entry)?.[1]);
   return [...new Set(numbers.flatMap((number) => (number === undefined ? [] : Number(number))))].sort((a, b) => a - b);
 }
 
 /** The same input with or without an operator. */
 export function toggled(text: string, operator: number): string {
-  const entries = listIn(text);
+  const entries = entriesIn(text);
   const others = entries.filter((entry) => entry.split("=")[0] !== String(operator));
   return (others.length < entries.length ? others : [...entries, String(operator)]).join(", ");
 }
@@ -47,4 +52,25 @@ export function serversIn(text: string): Record<string, string> {
 /** Operator that the node runs. */
 export function operatorOf(view: NodeView | null): SsvOperatorView | null {
   return view?.node.ssv_operator ?? null;
+}
+
+/** Parts that the node knows of these operators: of its own one, and of those in its committees. Later ones count. */
+export function knownParts(view: NodeView | null, operators: readonly number[]): SsvKnownPart[] {
+  if (view === null) return [];
+  const own = operatorOf(view)?.number;
+  const seats = view.clusters.flatMap((cluster) => cluster.seats);
+  const ownClients = [
+    { on: "consensus_client", values: view.beacons.map((beacon) => beacon.version) },
+    { on: "execution_client", values: view.beacons.map((beacon) => beacon.execution_client) },
+  ] as const;
+
+  return operators.flatMap((operator) => {
+    const theirs = seats.filter((seat) => (seat.me ? own : seat.registry_number) === operator);
+    const parts = [...(operator === own ? ownClients : []), ...theirs.flatMap((seat) => seat.dependencies)];
+    // Connections have their names only within one cluster.
+    return parts
+      .filter(({ on }) => on !== "connection")
+      .map(({ on, values }) => ({ operator, on, value: values.filter((name) => name !== null).join() }))
+      .filter(({ value }) => value !== "");
+  });
 }

@@ -1,11 +1,10 @@
 import type { SsvTerms } from "$api";
 
-import { listIn } from "../../lib/input";
 import { SSV_STEPS, type SsvPage } from "../../lib/router";
 import type { App } from "../../model/app.svelte";
 import { keepDraft } from "../../model/draft.svelte";
 import { addressIn } from "../forming/plan";
-import { numbersIn, serversIn, ssvNetwork, type SsvNetwork } from "./choice";
+import { entriesIn, numbersIn, serversIn, ssvNetwork, type SsvNetwork } from "./choice";
 
 /** Input on all pages. Every value is text, as typed. */
 const EMPTY = {
@@ -13,6 +12,9 @@ const EMPTY = {
   page: "operators",
   network: "",
   operators: "",
+  seats: "4",
+  /** Operators of the latest suggestion, or `awaited` while the node makes one. */
+  suggested: "",
   owner: "",
   nonce: "",
   /** Whether the validators are new: `new` or `existing`. */
@@ -67,7 +69,7 @@ export class SsvPlan {
     return ssvNetwork(this.input.network === "" ? (this.#app.node.view?.network?.name ?? null) : this.input.network);
   }
 
-  /** Address of an operator's server for key ceremonies. */
+  /** Address of an operator's server for key ceremonies, as typed. */
   server(operator: number): string {
     return this.#servers[operator] ?? "";
   }
@@ -80,7 +82,7 @@ export class SsvPlan {
   get terms(): SsvTerms {
     const { operators, owner, nonce } = this.input;
     return {
-      operators: listIn(operators),
+      operators: entriesIn(operators),
       owner: addressIn(owner) ?? owner.trim(),
       nonce: /^\d{1,9}$/.test(nonce.trim()) ? Number(nonce) : null,
     };

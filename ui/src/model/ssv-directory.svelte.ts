@@ -1,0 +1,49 @@
+import type { SsvDirectoryReply, SsvDirectoryRequest, SsvListed, UiError } from "$api";
+
+import { asUiError } from "../backend/errors";
+import { t } from "../lib/messages";
+import type { App } from "./app.svelte";
+import type { SsvModel } from "./ssv.svelte";
+
+/** Number of an operator, with the name that it claims. Any operator can take any name. */
+export function numberedName(number: number, name = ""): string {
+  return name === "" ? String(number) : t("ssv.directory.named", { number, name });
+}
+
+/** Search in the node's copy of the directory of operators, while a component is shown. It never starts a download. */
+export class SsvDirectory {
+  reply = $state.raw<SsvDirectoryReply | null>(null);
+  error = $state.raw<UiError | null>(null);
+  readonly isLoaded = $derived((this.reply?.loaded_ms ?? null) !== null);
+
+  constructor(app: App, tasks: SsvModel, request: () => Partial<SsvDirectoryRequest> & { network: string }) {
+    $effect(() => {
+      // Each reply about tasks repeats the search, because a task may have loaded the directory.
+      if (!app.node.connected || tasks.reply === null) return undefined;
+      let isLatest = true;
+      app.backend.call("ssv_directory", { search: "", order: "record", numbers: [], ...request() }).then(
+        (reply) => {
+          if (!isLatest) return;
+          this.reply = reply;
+          this.error = null;
+        },
+        (thrown: unknown) => {
+          if (isLatest) this.error = asUiError(thrown);
+        },
+      );
+      return () => {
+        isLatest = false;
+      };
+    });
+  }
+
+  /** Claims of a requested operator. */
+  get(operator: number): SsvListed | undefined {
+    return this.reply?.requested.find(({ number }) => number === operator);
+  }
+
+  /** Requested operators in a text. */
+  called(operators: readonly number[]): string {
+    return operators.map((number) => numberedName(number, this.get(number)?.name)).join(", ");
+  }
+}

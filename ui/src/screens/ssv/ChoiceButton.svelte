@@ -1,0 +1,20 @@
+<script lang="ts">
+  import Button from "../../components/Button.svelte";
+  import { t } from "../../lib/messages";
+  import { toggled } from "./choice";
+  import type { SsvPlan } from "./plan.svelte";
+
+  /** Adds an operator to the choice, or removes it. */
+  let { plan, number }: { plan: SsvPlan; number: number } = $props();
+  const isChosen = $derived(plan.chosen.includes(number));
+</script>
+
+<Button
+  small
+  label={t(isChosen ? "ssv.operators.removeOf" : "ssv.operators.addOf", { number })}
+  onclick={() => {
+    plan.input.operators = toggled(plan.input.operators, number);
+  }}
+>
+  {isChosen ? t("ssv.operators.remove") : t("ssv.operators.add")}
+</Button>

@@ -1,0 +1,79 @@
+<script lang="ts">
+  import type { SsvDirectoryReply, SsvOrder } from "$api";
+
+  import Segmented from "../../components/Segmented.svelte";
+  import Table from "../../components/Table.svelte";
+  import Tag from "../../components/Tag.svelte";
+  import TextField from "../../components/TextField.svelte";
+  import { grouped } from "../../lib/format";
+  import { t } from "../../lib/messages";
+  import { numberedName } from "../../model/ssv-directory.svelte";
+  import ChoiceButton from "./ChoiceButton.svelte";
+  import type { SsvPlan } from "./plan.svelte";
+
+  /** Operators as the directory describes them. */
+  let {
+    plan,
+    reply,
+    search = $bindable(),
+    order = $bindable(),
+  }: { plan: SsvPlan; reply: SsvDirectoryReply; search: string; order: SsvOrder } = $props();
+  const ORDERS: SsvOrder[] = ["record", "fee", "validators", "name"];
+  const unknown = t("ssv.directory.unknown");
+</script>
+
+<div class="find">
+  <TextField label={t("ssv.directory.search")} bind:value={search} />
+  <Segmented
+    legend={t("ssv.directory.order")}
+    options={ORDERS.map((value) => ({ value, label: t(`ssv.directory.order.${value}`) }))}
+    value={order}
+    onchange={(chosen) => {
+      order = chosen;
+    }}
+  />
+</div>
+<p class="small muted">
+  <span role="status">{t("ssv.directory.shown", { shown: reply.found.length, all: grouped(reply.matching) })}</span>
+  {t("ssv.directory.claims")}
+</p>
+{#if reply.found.length > 0}
+  <Table
+    label={t("ssv.directory.title")}
+    columns={[
+      t("ssv.operators.number"),
+      t("ssv.directory.record"),
+      t("ssv.operators.fee"),
+      t("ssv.operators.validators"),
+      t("ssv.operators.choice"),
+    ]}
+  >
+    {#each reply.found as operator (operator.number)}
+      <tr>
+        <th scope="row">
+          {numberedName(operator.number, operator.name)}
+          {#if operator.verified}<Tag tone="ok">{t("ssv.directory.verified")}</Tag>{/if}
+          {#if operator.private}<Tag>{t("ssv.directory.private")}</Tag>{/if}
+          {#if operator.server === ""}<Tag>{t("ssv.directory.noServer")}</Tag>{/if}
+          <p class="small muted">{operator.parts.join(", ")}</p>
+        </th>
+        <td class="number">{operator.record === "" ? unknown : `${operator.record} %`}</td>
+        <td class="number">{operator.fee === "" ? unknown : `${operator.fee} ETH`}</td>
+        <td class="number">{grouped(operator.validators)}</td>
+        <td><ChoiceButton {plan} number={operator.number} /></td>
+      </tr>
+    {/each}
+  </Table>
+{/if}
+
+<style>
+  .find {
+    display: grid;
+    grid-template-columns: repeat(auto-fit, minmax(min(22rem, 100%), 1fr));
+    gap: var(--space-2);
+    align-items: end;
+  }
+  th p {
+    font-weight: 400;
+  }
+</style>

@@ -1,0 +1,41 @@
+<script lang="ts">
+  import Button from "../../components/Button.svelte";
+  import Segmented from "../../components/Segmented.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import type { SsvModel } from "../../model/ssv.svelte";
+  import { knownParts, numbersIn } from "./choice";
+  import type { SsvPlan } from "./plan.svelte";
+
+  /** Lets the node fill the free seats. Without a free seat, it replaces the operators of its last suggestion. */
+  let { plan, model }: { plan: SsvPlan; model: SsvModel } = $props();
+  const { node } = useApp();
+
+  async function suggest(): Promise<void> {
+    const seats = Number(plan.input.seats);
+    const replaced = plan.chosen.length < seats ? [] : numbersIn(plan.input.suggested);
+    const numbers = plan.chosen.filter((number) => !replaced.includes(number));
+    await model.start(plan.network, { kind: "suggest", seats, numbers, known: knownParts(node.view, numbers) });
+    if (model.error !== null) return;
+    plan.input.operators = numbers.join(", ");
+    plan.input.suggested = "awaited";
+  }
+
+  $effect(() => {
+    if (plan.input.suggested !== "awaited" || model.reply === null || model.busy) return;
+    const all = model.reply.operators?.requested ?? plan.chosen;
+    plan.input.suggested = all.filter((number) => !plan.chosen.includes(number)).join();
+    plan.input.operators = all.join(", ");
+  });
+</script>
+
+<strong>{t("ssv.suggest.seats")}</strong>
+<Segmented
+  legend={t("ssv.suggest.seats")}
+  options={["4", "7", "10", "13"].map((value) => ({ value, label: value }))}
+  value={plan.input.seats}
+  onchange={(seats) => {
+    plan.input.seats = seats;
+  }}
+/>
+<Button disabled={model.busy} onclick={() => void suggest()}>{t("ssv.suggest")}</Button>
