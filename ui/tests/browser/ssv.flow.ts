@@ -154,6 +154,7 @@ describe("a staker without friends", () => {
       await page.getByRole("link", { name: "2 Keys" }).click();
       await field(page, "Account that registers the validators").fill(OWNER);
       await page.getByRole("radio", { name: "Existing" }).check();
+      expect(await foldFaults(window, undefined), "with existing keys").toEqual([]);
       await field(page, "Folder with the keystores").fill("/home/sam/validator_keys");
       await field(page, "Password of the keystores").fill("amber bridge");
       await field(page, "File with the key shares").fill("/home/sam/keyshares.json");

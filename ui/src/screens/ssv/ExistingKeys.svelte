@@ -112,7 +112,6 @@
 </script>
 
 <ConfirmForm
-  title={t("ssv.existing.title")}
   statement={returns ? t("ssv.existing.removed") : t("ssv.existing.statement")}
   {missing}
   next={t("ssv.existing.next")}
@@ -121,21 +120,6 @@
   act={t("ssv.existing.split")}
   onact={() => void begin()}
 >
-  <p>{t("ssv.existing.text")}</p>
-  <TextField
-    mono
-    choose={{ what: "folder" }}
-    label={t("ssv.keystores")}
-    hint={t("ssv.keystoresHint")}
-    bind:value={plan.input.keystores}
-  />
-  <TextField
-    mono
-    label={t("ssv.named")}
-    hint={t("ssv.namedHint", { all: t("ssv.named.all") })}
-    bind:value={plan.input.named}
-  />
-  <TextField kind="password" label={t("ssv.password")} hint={t("ssv.passwordHint")} bind:value={plan.password} />
   <div class="row">
     <strong>{t("ssv.ran")}</strong>
     <Segmented
@@ -163,12 +147,14 @@
     />
   {/if}
   <TextField
+    required
     mono
     choose={{ what: "new_file", name: "keyshares.json" }}
     label={t("ssv.file")}
     hint={t("export.pathHint")}
     bind:value={plan.input.file}
   />
+  <p class="small muted">{t("ssv.existing.text")}</p>
   <Disclosure title={t("ssv.cluster.title")}>
     <p><strong>{t("ssv.cluster.whole")}</strong></p>
     <ol class="stack">

@@ -10,6 +10,7 @@
   import { addressIn } from "../forming/plan";
   import CeremonyFields from "./CeremonyFields.svelte";
   import ExistingKeys from "./ExistingKeys.svelte";
+  import KeystoreFields from "./KeystoreFields.svelte";
   import NewValidators from "./NewValidators.svelte";
   import type { SsvPlan } from "./plan.svelte";
   import TaskStatus from "./TaskStatus.svelte";
@@ -58,7 +59,7 @@
         }}
       />
     </div>
-    {#if plan.input.way === "new"}<CeremonyFields {plan} {directory} />{/if}
+    {#if plan.input.way === "new"}<CeremonyFields {plan} {directory} />{:else}<KeystoreFields {plan} />{/if}
   </div>
   {#if plan.input.way === "existing"}
     <ExistingKeys {plan} {model} hasChain={settings.hasExecutionClient} missingBefore={missing} />

@@ -3,7 +3,6 @@
   import { SSV_PAGES, type SsvOperator, type SsvOrder } from "$api";
 
   import Button from "../../components/Button.svelte";
-  import Card from "../../components/Card.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Folds from "../../components/Folds.svelte";
   import Form from "../../components/Form.svelte";
@@ -57,9 +56,43 @@
   });
 </script>
 
-{#if !settings.hasExecutionClient && settings.reply !== null}<ExecutionClient {settings} />{/if}
-<Card title={t("ssv.operators.title")} quiet={!settings.hasExecutionClient}>
-  <div class="stack gap-4">
+{#snippet typedChoice()}
+  <Form>
+    <TextField
+      required
+      mono
+      label={t("ssv.operators.numbers")}
+      hint={settings.hasExecutionClient ? t("ssv.operators.numbersHint") : t("ssv.operators.keysHint")}
+      bind:value={plan.input.operators}
+    />
+    {#if settings.hasExecutionClient}
+      <div class="buttons">
+        <Button
+          submits
+          disabled={model.busy || plan.chosen.length === 0}
+          onclick={() => {
+            find(plan.chosen);
+          }}
+        >
+          {t("ssv.operators.check")}
+        </Button>
+        {#if !directory.isLoaded}
+          <Button
+            disabled={model.busy}
+            onclick={() => {
+              find([]);
+            }}
+          >
+            {t("ssv.operators.list")}
+          </Button>
+        {/if}
+      </div>
+    {/if}
+  </Form>
+{/snippet}
+
+<div class="columns">
+  <div class="stack">
     <p>{t("ssv.operators.text")}</p>
     <div class="row">
       <strong>{t("plan.network")}</strong>
@@ -82,88 +115,65 @@
     {:else if server !== null}
       <p class="small muted">{t("ssv.directory.consent", { server })}</p>
     {/if}
-    <RealMoney test={plan.network !== "mainnet"} />
-    <TaskStatus {model} task="operators" />
-    <ErrorCard error={directory.error} />
-    {#if found !== null && (found.requested.length > 0 || !directory.isLoaded)}
-      {#if plan.chosen.length === 0 || found.requested.join() === plan.chosen.join()}<ChoiceVerdict {found} />{/if}
-      <Table
-        label={t("ssv.operators.found")}
-        columns={[
-          t("ssv.operators.number"),
-          t("ssv.operators.fee"),
-          t("ssv.operators.validators"),
-          t("ssv.operators.accepts"),
-          t("ssv.operators.choice"),
-        ]}
-      >
-        {#each found.found as operator (operator.number)}
-          {@const { number } = operator}
-          <tr>
-            <th scope="row">{numberedName(number, operator.name)}</th>
-            <td class="number">{operator.fee} ETH</td>
-            <td class="number">{grouped(operator.validators)}</td>
-            <td>{accepts(operator)}</td>
-            <td><ChoiceButton {plan} {number} /></td>
-          </tr>
-        {/each}
-      </Table>
-      <p class="small muted">{t("ssv.operators.onlyAccounts")}</p>
-    {/if}
-    <Form>
-      <TextField
-        mono
-        label={t("ssv.operators.numbers")}
-        hint={settings.hasExecutionClient ? t("ssv.operators.numbersHint") : t("ssv.operators.keysHint")}
-        bind:value={plan.input.operators}
-      />
-      {#if settings.hasExecutionClient}
-        <div class="buttons">
-          <Button
-            submits
-            disabled={model.busy || plan.chosen.length === 0}
-            onclick={() => {
-              find(plan.chosen);
-            }}
-          >
-            {t("ssv.operators.check")}
-          </Button>
-          {#if !directory.isLoaded}
-            <Button
-              disabled={model.busy}
-              onclick={() => {
-                find([]);
-              }}
-            >
-              {t("ssv.operators.list")}
-            </Button>
-          {/if}
-        </div>
-      {/if}
-    </Form>
-    {#if own === null}
-      <p>{t("ssvSeat.among")} <a href={href({ name: "ssv-operator" })}>{t("ssvSeat.title")}</a></p>
-    {:else if plan.chosen.includes(own)}
-      <p>{t("ssvSeat.mustAdmit")} <a href={href({ name: "ssv-operator" })}>{t("ssvSeat.own")}</a></p>
-    {:else}
-      <div>
-        <Button
-          onclick={() => {
-            plan.input.operators = toggled(plan.input.operators, own);
-          }}
-        >
-          {t("ssvSeat.addOwn", { number: own })}
-        </Button>
-      </div>
-    {/if}
-    {#if directory.reply !== null && directory.reply.loaded_ms !== null}
-      <DirectoryList {plan} reply={directory.reply} bind:search bind:order />
-      <div class="row">
-        <span class="small muted">{t("ssv.directory.loaded", { day: dayText(directory.reply.loaded_ms) })}</span>
-        <Button small disabled={model.busy} onclick={load}>{t("ssv.directory.again")}</Button>
-      </div>
-    {/if}
-    <WebLink url={SSV_PAGES[plan.network].explorer} label={t("ssv.operators.explorer")} />
+    {#if settings.reply !== null && !settings.hasExecutionClient}{@render typedChoice()}{/if}
   </div>
-</Card>
+  {#if settings.hasExecutionClient}
+    {@render typedChoice()}
+  {:else if settings.reply !== null}
+    <ExecutionClient {settings} />
+  {/if}
+</div>
+<div class="stack">
+  <RealMoney test={plan.network !== "mainnet"} />
+  <TaskStatus {model} task="operators" />
+  <ErrorCard error={directory.error} />
+  {#if found !== null && (found.requested.length > 0 || !directory.isLoaded)}
+    {#if plan.chosen.length === 0 || found.requested.join() === plan.chosen.join()}<ChoiceVerdict {found} />{/if}
+    <Table
+      label={t("ssv.operators.found")}
+      columns={[
+        t("ssv.operators.number"),
+        t("ssv.operators.fee"),
+        t("ssv.operators.validators"),
+        t("ssv.operators.accepts"),
+        t("ssv.operators.choice"),
+      ]}
+    >
+      {#each found.found as operator (operator.number)}
+        {@const { number } = operator}
+        <tr>
+          <th scope="row">{numberedName(number, operator.name)}</th>
+          <td class="number">{operator.fee} ETH</td>
+          <td class="number">{grouped(operator.validators)}</td>
+          <td>{accepts(operator)}</td>
+          <td><ChoiceButton {plan} {number} /></td>
+        </tr>
+      {/each}
+    </Table>
+    <p class="small muted">{t("ssv.operators.onlyAccounts")}</p>
+  {/if}
+  {#if own === null}
+    <p>{t("ssvSeat.among")} <a href={href({ name: "ssv-operator" })}>{t("ssvSeat.title")}</a></p>
+  {:else if plan.chosen.includes(own)}
+    <p>{t("ssvSeat.mustAdmit")} <a href={href({ name: "ssv-operator" })}>{t("ssvSeat.own")}</a></p>
+  {:else}
+    <div>
+      <Button
+        onclick={() => {
+          plan.input.operators = toggled(plan.input.operators, own);
+        }}
+      >
+        {t("ssvSeat.addOwn", { number: own })}
+      </Button>
+    </div>
+  {/if}
+  {#if directory.reply !== null && directory.reply.loaded_ms !== null}
+    <DirectoryList {plan} reply={directory.reply} bind:search bind:order />
+    <div class="row">
+      <span class="small muted">{t("ssv.directory.loaded", { day: dayText(directory.reply.loaded_ms) })}</span>
+      <Button small disabled={model.busy} onclick={load}>{t("ssv.directory.again")}</Button>
+    </div>
+  {/if}
+  <WebLink url={SSV_PAGES[plan.network].explorer} label={t("ssv.operators.explorer")} />
+</div>
 {#if settings.hasExecutionClient}<Folds><ExecutionClient {settings} /></Folds>{/if}

@@ -29,13 +29,15 @@
   });
 </script>
 
-<strong>{t("ssv.suggest.seats")}</strong>
-<Segmented
-  legend={t("ssv.suggest.seats")}
-  options={["4", "7", "10", "13"].map((value) => ({ value, label: value }))}
-  value={plan.input.seats}
-  onchange={(seats) => {
-    plan.input.seats = seats;
-  }}
-/>
-<Button disabled={model.busy} onclick={() => void suggest()}>{t("ssv.suggest")}</Button>
+<div class="row">
+  <strong>{t("ssv.suggest.seats")}</strong>
+  <Segmented
+    legend={t("ssv.suggest.seats")}
+    options={["4", "7", "10", "13"].map((value) => ({ value, label: value }))}
+    value={plan.input.seats}
+    onchange={(seats) => {
+      plan.input.seats = seats;
+    }}
+  />
+  <Button disabled={model.busy} onclick={() => void suggest()}>{t("ssv.suggest")}</Button>
+</div>

@@ -1,0 +1,25 @@
+<script lang="ts">
+  import TextField from "../../components/TextField.svelte";
+  import { t } from "../../lib/messages";
+  import type { SsvPlan } from "./plan.svelte";
+
+  /** Keystores of existing validators. */
+  let { plan }: { plan: SsvPlan } = $props();
+</script>
+
+<TextField
+  required
+  mono
+  choose={{ what: "folder" }}
+  label={t("ssv.keystores")}
+  hint={t("ssv.keystoresHint")}
+  bind:value={plan.input.keystores}
+/>
+<TextField
+  required
+  mono
+  label={t("ssv.named")}
+  hint={t("ssv.namedHint", { all: t("ssv.named.all") })}
+  bind:value={plan.input.named}
+/>
+<TextField kind="password" label={t("ssv.password")} hint={t("ssv.passwordHint")} bind:value={plan.password} />
