@@ -25,7 +25,7 @@ const HOW_TO_LOAD: &str = "For names and records, add --load-directory. Its serv
 /// Options of `hearth ssv operators`.
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Numbers of operators to check on the chain. Default: list the directory, or else the largest operators
+    /// Numbers of operators to check on the chain. Default: those with the most validators
     #[arg(value_name = "NUMBER")]
     numbers: Vec<String>,
     /// Download the directory of SSV Network, and save it for later commands and for your node.
@@ -94,8 +94,9 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     }
 
     let directory = file.read();
+    let wants_list = *load_directory || network.is_some() || search.is_some() || sort.is_some();
     match directory.loaded_ms {
-        Some(loaded_ms) if numbers.is_empty() && suggest.is_none() => {
+        Some(loaded_ms) if wants_list && numbers.is_empty() && suggest.is_none() => {
             let found = directory.search(search.as_deref().unwrap_or_default(), sort.unwrap_or_default());
             let shown: Vec<SsvListed> = found.iter().take(*limit).map(|entry| entry.shown()).collect();
             output::line(format!(
@@ -132,14 +133,15 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 pub(super) fn show(review: &SsvOperators) {
     let row = |operator: &SsvOperator| {
         [
-            numbered_name(operator.number, operator.name.as_deref()),
+            operator.number.to_string(),
             operator.validators.to_string(),
             operator.fee.clone(),
             accepts(operator.private),
             operator.account.clone(),
+            operator.name.clone().unwrap_or_default(),
         ]
     };
-    let head = ["number", "validators", "ETH a year for each 32 ETH", "accepts", "account"];
+    let head = ["number", "validators", "ETH a year for each 32 ETH", "accepts", "account", "claimed name"];
     output::line(table(head, review.found.iter().map(row)));
     if let (Some(verdict), Some(price)) = (&review.verdict, &review.price) {
         output::line(format!("\n{verdict}\n{price}"));
@@ -169,7 +171,7 @@ fn list(operators: &[SsvListed]) -> String {
 }
 
 fn accepts(is_private: bool) -> String {
-    if is_private { "admitted owners" } else { "everyone" }.to_owned()
+    if is_private { "owners that it has admitted" } else { "everyone" }.to_owned()
 }
 
 fn table<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {

@@ -109,7 +109,8 @@ impl RegistrationArguments {
         let review = self.chain.review(&operators)?;
         let directory = self.chain.directory()?;
         for found in &review.found {
-            if let Some(id) = OperatorId::new(found.number).filter(|id| numbers.contains(id)) {
+            // An address that the owner has typed stays, also from another option.
+            if let Some(id) = OperatorId::new(found.number).filter(|id| !servers.contains_key(id)) {
                 servers.insert(id, directory.server(id, &found.account).map_err(anyhow::Error::msg)?);
             }
         }
@@ -124,7 +125,8 @@ impl RegistrationArguments {
         }
         show(&self.chain.review(operators)?);
         let is_settled = self.yes || !servers.values().any(ServerUrl::is_listed);
-        let question = "Type yes if these numbers and accounts are the operators that you want:";
+        let question =
+            "Names rest on the directory alone. Type yes if each company's own website has its number:";
         ensure!(is_settled || agreed(question, "yes"), "no key shares were made");
         Ok(())
     }

@@ -67,6 +67,8 @@ impl Chain {
         let others = directory.entries.values().filter(|entry| !open.taken.contains(&entry.operator));
         let mut candidates: Vec<Candidate> = others.filter_map(Candidate::of).collect();
 
+        let seated: Vec<Operator> = open.taken.iter().filter_map(|id| self.with_key(*id)).collect();
+        let seated_version = greet(&seated).await.into_values().next();
         let mut versions = BTreeMap::<OperatorId, String>::new();
         for round in 0..MAX_ROUNDS {
             let drawn = suggest(&taken, open.seats.into(), &candidates, seed);
@@ -74,11 +76,14 @@ impl Chain {
             let unasked: Vec<_> = drawn.iter().filter(|id| !versions.contains_key(*id)).copied().collect();
             versions.extend(greet(&self.confirmed(&unasked, directory).await?).await);
 
-            // A ceremony needs one version.
+            // A ceremony needs one version: that of a taken seat, or else the most common one.
             let usual = versions.values().max_by_key(|one| versions.values().filter(|it| it == one).count());
+            let usual = seated_version.as_ref().or(usual);
             let fits = |id: &OperatorId| usual.is_some() && versions.get(id) == usual;
             if drawn.iter().all(fits) {
-                return self.review(&[open.taken, drawn.as_slice()].concat(), claims).await;
+                let mut review = self.review(&[open.taken, drawn.as_slice()].concat(), claims).await?;
+                review.warnings.push(text!("ssv.suggest.compare"));
+                return Ok(review);
             }
             candidates.retain(|it| !drawn.contains(&it.operator) || fits(&it.operator));
         }
@@ -100,6 +105,10 @@ impl Chain {
         Ok(self.operator_reports(open.taken).await?.iter().map(|report| claims.seat(report)).collect())
     }
 
+    fn with_key(&self, id: OperatorId) -> Option<Operator> {
+        Some(Operator { id, key: self.state.operators().get(&id)?.key.parse().ok()? })
+    }
+
     /// Those that accept everyone and have the listed account and no higher fee, with their keys from the chain.
     async fn confirmed(
         &self,
@@ -108,15 +117,14 @@ impl Chain {
     ) -> Result<Vec<Operator>, ChainError> {
         let mut confirmed = Vec::new();
         for &id in operators {
-            let key = self.state.operators().get(&id).and_then(|known| known.key.parse().ok());
-            let (Some(key), Some(entry)) = (key, directory.get(id)) else { continue };
+            let (Some(operator), Some(entry)) = (self.with_key(id), directory.get(id)) else { continue };
             let facts = self.answer(&Contracts::of(&self.network).operator(id)).await?;
             if facts.is_active
                 && !facts.is_private
                 && facts.owner == entry.account
                 && Some(facts.fee) <= entry.fee
             {
-                confirmed.push(Operator { id, key });
+                confirmed.push(operator);
             }
         }
         Ok(confirmed)
@@ -142,20 +150,21 @@ mod tests {
         let source = ChainSource { execution_client: &client, installation: &installation, private: None };
         let open = OpenCommittee { seats: 4, taken: &[OperatorId::new(12).unwrap()], known: &[] };
 
-        // The changes are those of operator 220. The chain lacks 900 and 901.
-        for (field, value, version, is_suggested) in [
-            ("name", json!("Alder"), Some("3"), true),
-            ("name", json!("Silent"), None, false),
-            ("name", json!("Outdated"), Some("2"), false),
-            ("eth_fee", json!("1"), Some("3"), false),
-            ("owner_address", json!(account(8)), Some("3"), false),
+        // One operator differs in each row. The chain lacks 900 and 901.
+        for (odd, field, value, version, is_suggested) in [
+            (220, "name", json!("Alder"), Some("3"), true),
+            (220, "name", json!("Silent"), None, false),
+            (220, "name", json!("Outdated"), Some("2"), false),
+            (12, "name", json!("Outdated seat"), Some("2"), false),
+            (220, "eth_fee", json!("1"), Some("3"), false),
+            (220, "owner_address", json!(account(8)), Some("3"), false),
         ] {
             let mut entries = [220, 221, 223, 12, 900, 901].map(listed_operator);
             entries.iter_mut().take(4).for_each(|entry| entry["owner_address"] = json!(account(7)));
-            entries[0][field] = value.clone();
+            entries.iter_mut().find(|entry| entry["id"].as_u64() == Some(odd)).unwrap()[field] = value.clone();
             let greet = async |operators: &[Operator]| {
                 let answer =
-                    |id: OperatorId| Some((id, if id.get() == 220 { version? } else { "3" }.to_owned()));
+                    |id: OperatorId| Some((id, if id.get() == odd { version? } else { "3" }.to_owned()));
                 operators.iter().filter_map(|operator| answer(operator.id)).collect::<BTreeMap<_, _>>()
             };
             let suggested: Result<SsvOperators, ChainError> = ask(async {

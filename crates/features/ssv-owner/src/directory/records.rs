@@ -1,4 +1,4 @@
-//! Operators of the owner's validators that have a poor record in the saved directory.
+//! Chosen operators that have a poor record in the saved directory.
 
 use std::collections::BTreeSet;
 
