@@ -35,8 +35,8 @@ use tempfile::TempDir;
 use crate::ssv_world;
 
 /// Pages that begin from nothing. Each has its own test.
-const FROM_NOTHING: [&str; 7] =
-    ["charon", "clients", "configuration", "install", "servers", "ssv", "ssv-operator"];
+const FROM_NOTHING: [&str; 8] =
+    ["charon", "clients", "configuration", "install", "rehearsal", "servers", "ssv", "ssv-operator"];
 /// Pages whose reader has a running node with a cluster.
 const WITH_CLUSTER: [&str; 7] =
     ["alerts", "backup", "change-cluster", "improve", "operations", "privacy", "stake"];
@@ -75,6 +75,12 @@ fn every_page_with_commands_is_covered() {
 #[test]
 fn install_starts_the_demo() {
     User::new().succeeds(&format!("{} --held", first_command("install")));
+}
+
+#[test]
+fn rehearsal_prints_what_to_type() {
+    let printed = User::new().succeeds(&first_command("rehearsal"));
+    assert!(printed.contains("No real ETH") && printed.contains("hearth invite"), "{printed}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -134,10 +140,32 @@ async fn ssv_operator_starts_a_node_in_a_new_folder_and_makes_its_key() {
 
 /// The next step of the page needs four operators.
 #[test]
-fn ssv_lists_operators() {
+fn ssv_loads_the_directory_and_searches_it() {
+    let [load, search] = first_steps("ssv");
+    let operators = [(1, "Alder", "Germany"), (2, "Birch", "Canada")].map(|(id, name, location)| {
+        json!({
+            "id": id, "name": name, "owner_address": BURN_ADDRESS,
+            "eth1_node_client": "Nethermind", "location": location,
+        })
+    });
+    let page = json!({ "operators": operators, "pagination": { "pages": 1 } }).to_string();
+    let directory = ssv_world::listen(axum::Router::new().fallback(move || std::future::ready(page.clone())));
+    let user = User::new();
+    fs::create_dir_all(user.data_folder()).unwrap();
+    fs::write(user.data_folder().join("settings.toml"), format!("[ssv]\ndirectory = \"{directory}\"")).unwrap();
+
+    let listed = user.succeeds(&load);
+    assert!(listed.contains("Alder") && listed.contains("Birch"), "{listed}");
+    let found = user.succeeds(&search);
+    assert!(found.contains("Alder") && !found.contains("Birch"), "{found}");
+}
+
+#[test]
+fn ssv_lists_operators_without_a_directory() {
     // The execution client of the simulated chain has no calls of the contract.
     let client = ssv_world::serve(&Arc::new(Mutex::new(ssv_world::Contract::new())));
-    let listed = User::new().with(EXECUTION_CLIENT, client).succeeds(&first_command("ssv"));
+    let line = format!("hearth ssv operators --execution-client-rpc-endpoint {EXECUTION_CLIENT}");
+    let listed = User::new().with(EXECUTION_CLIENT, client).succeeds(&line);
     assert!(ssv_world::IDS.iter().all(|id| listed.contains(&id.to_string())), "{listed}");
 }
 
@@ -316,7 +344,10 @@ impl User {
     /// Line of a page with the values of this user. Fails if it has an address that is not one of the test.
     fn filled_in(&self, line: &str) -> String {
         let rest = self.values.iter().fold(line.to_owned(), |line, (text, _)| line.replace(*text, ""));
-        assert!(!rest.contains("://") && !rest.contains("--obol"), "this could reach a real server: {line}");
+        let settings = fs::read_to_string(self.data_folder().join("settings.toml")).unwrap_or_default();
+        let loads_public_directory = rest.contains("--load-directory") && !settings.contains("directory =");
+        let is_public = rest.contains("://") || rest.contains("--obol") || loads_public_directory;
+        assert!(!is_public, "this could reach a real server: {line}");
 
         // In one pass, because a port of the test can contain the number of a validator.
         let mut filled = String::new();
