@@ -94,6 +94,12 @@ table! {
     CHANNELS: "channels.sealed", Plain;
     /// Parameters of the chain at the last start.
     CHAIN: "chain.json", Plain;
+    /// Plan of a committee of SSV Network.
+    COMMITTEE_PLAN: "committee.json", Plain;
+    /// Invitations to its seats, and the friends who have accepted them.
+    COMMITTEE_INVITATIONS: "committee-invitations.cbor", Plain;
+    /// Invitation that this node has accepted.
+    COMMITTEE_SEAT: "committee-seat.cbor", Plain;
     /// Servers through which the node may send messages to operators.
     CONTACTS: "contacts.json", Plain;
     /// Skipped steps of the setup, and a planned consolidation.
