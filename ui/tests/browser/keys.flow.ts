@@ -1,0 +1,167 @@
+import { describe, expect, test } from "vitest";
+
+import { eventually, within } from "./window";
+
+describe("the holder of key shares", () => {
+  test("imports a signing history only after preview and phrase", () =>
+    within({ at: "/slashing" }, async (window) => {
+      const { page } = window;
+      await window.unfold("Import slashing protection");
+      const path = page.getByLabel("File", { exact: true });
+      await path.fill("/home/sam/strange.json");
+      await page.click("text=See what it changes");
+      await page.waitForSelector("[role=alert]:has-text('The file was rejected')");
+      await path.fill("/home/sam/old.json");
+      await page.click("text=See what it changes");
+      await page.waitForSelector("text=there is nothing to import");
+      expect(await page.locator("button.danger").count()).toBe(0);
+
+      await path.fill("/home/sam/new.json");
+      await page.click("text=See what it changes");
+      const add = page.locator("button.danger");
+      const phrase = page.getByLabel("Type “import” to continue");
+      await phrase.fill("import");
+      expect(await add.getAttribute("aria-disabled")).toBe("true");
+      await window.advance(11_000);
+      await phrase.fill("");
+      expect(await add.getAttribute("aria-disabled")).toBe("true");
+      await phrase.fill("import");
+      await add.click();
+      await page.waitForSelector("text=Imported.");
+    }));
+
+  test("exports the signing history, but not over another file", () =>
+    within({ at: "/slashing" }, async (window) => {
+      const { page } = window;
+      await window.unfold("Export slashing protection");
+      await page.getByLabel("Save as", { exact: true }).fill("/home/sam/taken.json");
+      await page.click("text=Save file");
+      await page.waitForSelector("[role=alert]:has-text('never overwritten')");
+      await page.getByLabel("Save as", { exact: true }).fill("/home/sam/free.json");
+      await page.click("text=Save file");
+      await page.waitForSelector("text=Saved to /home/sam/free.json");
+    }));
+
+  test("tests a backup only with the right passphrase", () =>
+    within({ at: "/keys", scenario: "unsaved" }, async (window) => {
+      const { page } = window;
+      await page.waitForSelector("text=Not backed up yet");
+      const [newFile, file] = [
+        page.getByLabel("Save as", { exact: true }),
+        page.getByLabel("Backup file", { exact: true }),
+      ];
+      await newFile.fill("/media/stick/sam.hearthbackup");
+      await page.getByLabel("Passphrase", { exact: true }).first().fill("amber bridge");
+      await page.getByLabel("Repeat the passphrase").fill("amber bridges");
+      await page.waitForSelector("text=The two passphrases are not the same.");
+      await page.getByLabel("Repeat the passphrase").fill("amber bridge");
+      await page.click("text=Save backup");
+      await page.waitForSelector("text=Backup saved to /media/stick/sam.hearthbackup");
+      await page.waitForSelector("text=The backup was never tested");
+      await file.fill("/media/stick/sam.hearthbackup");
+      await page.getByLabel("Passphrase", { exact: true }).last().fill("amber bride");
+      await page.click("button:has-text('Test backup')");
+      await page.waitForSelector("[role=alert]:has-text('Type the passphrase')");
+      await page.getByLabel("Passphrase", { exact: true }).last().fill("amber bridge");
+      await page.click("button:has-text('Test backup')");
+      await page.waitForSelector("text=This backup can be restored");
+      await page.waitForSelector("text=Backed up, and the backup was tested.");
+      expect(await page.getByRole("img", { name: /Back/ }).count(), "the menu has no mark").toBe(0);
+    }));
+
+  test("invites the others to replace an operator", () =>
+    within({ at: "/operators" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("link", { name: "Replace… Tomás" }).click();
+      await page.waitForSelector("text=A new operator takes the place of Tomás");
+      await page.click("button:has-text('Ask the operators')");
+      await page.waitForSelector("text=Tomás leaves.");
+      const seats = await page.getByRole("region", { name: "Seats" }).locator("li").allInnerTexts();
+      expect(seats.map((seat) => seat.replace(/\s+/g, " "))).toEqual([
+        "1 Maya asked in their app Send a link instead",
+        "2 Sam (you) online",
+        "3 Priya asked in their app Send a link instead",
+        "4 New operator waiting for an operator Invite",
+      ]);
+      await page.getByRole("button", { name: "Cancel this change…" }).waitFor();
+      for (let beat = 0; beat < 8; beat += 1) await window.advance(1_000);
+      await page.waitForSelector("h2:has-text('Compare the words')");
+      expect(await page.locator("ol[aria-label='Matching words'] li").count()).toBe(6);
+    }));
+
+  test("reads the request to replace an operator, and takes part without a link", () =>
+    within({ scenario: "asked" }, async ({ page }) => {
+      await page.getByRole("button", { name: "Read the request" }).click();
+      await page.getByText("Tomás leaves.").waitFor();
+      await page.getByLabel("I have talked to Maya about this change.").check();
+      await page.getByRole("button", { name: "Take part" }).click();
+      await page.waitForSelector("h2:has-text('Seats')");
+    }));
+
+  test("destroys the old key share, which makes the others worthless", () =>
+    within({ scenario: "keys-replaced" }, async (window) => {
+      const { page } = window;
+      await page.getByText("Old key shares can still sign.").waitFor();
+      await page.getByRole("button", { name: "See what to do" }).click();
+      await page.waitForSelector("text=Still dangerous");
+      await page.click("button:has-text('Destroy my old key shares')");
+      const dialog = page.getByRole("dialog");
+      await dialog.getByText("/home/sam/old.hearthbackup").waitFor();
+      await dialog.getByRole("textbox").fill("destroy");
+      const destroy = dialog.getByRole("button", { name: "Destroy my old key shares" });
+      expect(await destroy.getAttribute("aria-disabled"), "there is time to read").toBe("true");
+      await window.advance(11_000);
+      await destroy.click();
+      await dialog.getByText("Your old key shares are destroyed").waitFor();
+      await page.keyboard.press("Escape");
+      await page.waitForSelector("text=Worthless");
+    }));
+
+  test("sees keys, signing history and duties of one cluster", () =>
+    within({ at: "/shares", scenario: "several" }, async (window) => {
+      const first = window.page.locator("tbody th").first();
+      const switcher = window.page.locator("header select");
+      const ofOne = await first.innerText();
+      await switcher.selectOption({ label: "Lighthouse Guild" });
+      await window.page.waitForSelector(`tbody tr:not(:has-text("${ofOne.trim()}"))`);
+      const ofGuild = await first.innerText();
+      expect(ofGuild).not.toBe(ofOne);
+      await window.page.evaluate(() => {
+        location.hash = location.hash.replace("shares", "slashing");
+      });
+      await window.page.waitForSelector("h1:has-text('Slashing protection')");
+      await eventually(async () => {
+        expect(await first.innerText()).toBe(ofGuild);
+      });
+      await window.page.click("nav >> text=Activity");
+      expect(await switcher.locator("option:checked").innerText()).toBe("Lighthouse Guild");
+      await window.page.click("nav >> text=Alerts");
+      await switcher.selectOption({ label: "All clusters" });
+      await window.page.waitForSelector("text=The cluster in office-old does not run");
+    }));
+
+  test("imports a Charon cluster only after confirming its stop", () =>
+    within({ at: "/clusters", scenario: "empty" }, async (window) => {
+      await window.page.click("text=Move from Charon");
+      const take = window.page.locator("button", { hasText: "Move to Hearth" });
+      expect(await take.getAttribute("aria-disabled")).toBe("true");
+      const folder = window.page.getByLabel("Charon's folder", { exact: true });
+      await folder.fill("/home/sam/absent");
+      expect(await take.getAttribute("aria-disabled")).toBe("true");
+      const relays = window.page.getByRole("button", { name: "Use Obol's relays" });
+      await relays.click();
+      await relays.waitFor({ state: "detached" });
+      await window.page.click("text=Charon and its validator client are stopped");
+      await take.click();
+      await window.page.waitForSelector("text=The file could not be read.");
+      await window.page.getByLabel("Choose… (Charon's folder)").click();
+      await eventually(async () => {
+        expect(await folder.inputValue()).toBe("/home/sam/chosen");
+      });
+      await take.click();
+      await window.page.waitForSelector("text=Your node starts this cluster now");
+      await window.page.click("text=Open the cluster");
+      await window.advance(1_000);
+      await window.page.waitForSelector("h1:has-text('Sunday Supper')");
+    }));
+});

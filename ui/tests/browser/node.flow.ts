@@ -1,0 +1,68 @@
+import { describe, expect, test } from "vitest";
+
+import { within } from "./window";
+
+describe("the owner of a node", () => {
+  test("can stop the node only after ticking every statement", () =>
+    within({ at: "/settings/node" }, async (window) => {
+      const { page } = window;
+      await page.click("text=Stop node…");
+      await page.locator("dialog").getByText("Good time to restart: now until").waitFor();
+      const confirm = page.locator("dialog button.danger");
+      // A disabled button stays in the tab order, so that its reason can be found. Pressing it does nothing.
+      await confirm.press("Enter");
+      expect(await page.locator("dialog [role=status]").count()).toBe(0);
+      for (const box of await page.locator("dialog input[type=checkbox]").all()) await box.check();
+      await confirm.click();
+      await page.waitForSelector("dialog :text('Finishing first')");
+    }));
+
+  test("restarts the node in turn with the others, or at once", () =>
+    within({ at: "/settings/node" }, async (window) => {
+      const { page } = window;
+      await page.getByRole("button", { name: "Restart…" }).click();
+      const dialog = page.locator("dialog");
+      await dialog.getByText("continues without this node").waitFor();
+      await dialog.getByRole("button", { name: "Restart at a good time" }).click();
+      await dialog.getByText("1 of 3 operators agree so far.").waitFor();
+      await dialog.getByRole("button", { name: "Restart now" }).click();
+      await dialog.getByText("The node restarts.").waitFor();
+    }));
+
+  test("sees failed checks and runs them again", () =>
+    within({ scenario: "unfit", at: "/settings/checks" }, async (window) => {
+      const { page } = window;
+      await page.waitForSelector("text=2 problems can stop your node from working.");
+      await page.waitForSelector("li:has-text('240 ms ahead'):has-text('Problem')");
+      await page.click("text=Check again");
+      await page.waitForSelector("text=2 problems can stop your node from working.");
+    }));
+
+  test("learns what to do about a cluster that does not run", () =>
+    within({ at: "/clusters", scenario: "several" }, async ({ page }) => {
+      await page
+        .getByRole("listitem")
+        .filter({ hasText: "office-old" })
+        .getByRole("link", { name: "See what to do" })
+        .click();
+      await page.getByText("If the cluster does not run after 10 minutes, restart the node.").waitFor();
+    }));
+
+  test("starts a node that they stopped", () =>
+    within({ scenario: "exported" }, async (window) => {
+      const { page } = window;
+      await page.waitForSelector("text=Start it only if the other program or the new node has stopped permanently.");
+      await page.click("button:has-text('Start node')");
+      await window.advance(6_000);
+      await page.waitForSelector("#not-connected-title", { state: "detached" });
+    }));
+
+  test("sees current facts about the node while the page stays open", () =>
+    within({ at: "/settings/privacy/disclosure" }, async (window) => {
+      const fact = window.page.getByRole("switch", { name: "Unreachable operators" });
+      await fact.waitFor();
+      await window.act("maya-dark");
+      await window.advance(120_000);
+      await window.page.getByText("operator 1", { exact: true }).waitFor();
+    }));
+});

@@ -1,0 +1,40 @@
+import { describe, expect, test } from "vitest";
+
+import { within } from "./window";
+
+describe("a person who practices", () => {
+  test("stops an operator in the demo and leaves the demo", () =>
+    within({ scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await page.click("text=See a running cluster");
+      await page.waitForSelector("text=Leave practice");
+      await window.advance(1_000);
+      await page.click("text=Stop Maya");
+      await window.advance(1_000);
+      await page.waitForSelector("header .state:has-text('3 of 4')");
+      await page.click("text=Start Maya");
+      await window.advance(1_000);
+      await page.waitForSelector("header .state:has-text('4 of 4')");
+      await page.click("text=Leave practice");
+      await page.waitForSelector("text=Leave practice", { state: "detached" });
+      await window.advance(1_000);
+      await page.waitForSelector("header .state:has-text('No cluster yet')");
+      expect(await page.isVisible("text=Leave practice")).toBe(false);
+    }));
+
+  test("can stop an operator of the demo after a first try failed", () =>
+    within({ scenario: "empty" }, async (window) => {
+      const { page } = window;
+      await page.click("text=See a running cluster");
+      await page.waitForSelector("text=Leave practice");
+      await window.advance(1_000);
+      const stop = page.locator("button:not([aria-disabled=true])", { hasText: "Stop Maya" });
+      await window.act("lose");
+      await stop.click();
+      await page.getByText("The practice does not respond.").waitFor();
+      await window.act("return");
+      await stop.click();
+      await window.advance(1_000);
+      await page.waitForSelector("header .state:has-text('3 of 4')");
+    }));
+});
