@@ -46,6 +46,8 @@ describe("the holder of key shares", () => {
     within({ at: "/keys", scenario: "unsaved" }, async (window) => {
       const { page } = window;
       await page.waitForSelector("text=Not backed up yet");
+      const mark = page.getByRole("navigation").getByRole("img", { name: /back/i });
+      await mark.waitFor();
       const [newFile, file] = [
         page.getByLabel("Save as", { exact: true }),
         page.getByLabel("Backup file", { exact: true }),
@@ -66,7 +68,9 @@ describe("the holder of key shares", () => {
       await page.click("button:has-text('Test backup')");
       await page.waitForSelector("text=This backup can be restored");
       await page.waitForSelector("text=Backed up, and the backup was tested.");
-      expect(await page.getByRole("img", { name: /Back/ }).count(), "the menu has no mark").toBe(0);
+      // Tasks come with the node's next view.
+      await window.advance(1_000);
+      expect(await mark.count(), "the menu has no mark").toBe(0);
     }));
 
   test("invites the others to replace an operator", () =>
