@@ -44,7 +44,7 @@ pub(crate) async fn rpc(
             window::page_listens(&app);
         }
         "app_start_practice" => start_practice(&app, parse(request)?).await?,
-        "app_leave_practice" => leave_practice(&app),
+        "app_leave_practice" => leave_practice(&app, parse(request)?),
         "app_quit" => app.exit(0),
         "app_restart" => app.request_restart(),
         _ => {

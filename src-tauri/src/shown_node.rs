@@ -69,13 +69,14 @@ pub(crate) async fn start_practice(app: &AppHandle, kind: PracticeKind) -> Resul
     Ok(())
 }
 
-/// Ends the practice, and shows the owner's node again.
-pub(crate) fn leave_practice(app: &AppHandle) {
+/// Ends the practice, and shows the owner's node again. `opens_waiting`: whether the person leaves for the route that
+/// waits. If they chose to stay and leave later, they do not expect it.
+pub(crate) fn leave_practice(app: &AppHandle, opens_waiting: bool) {
     let shown = app.state::<ShownNode>();
     let Some(left) = lock(&shown.practice).take() else { return };
     std::thread::spawn(move || left.practice.process.end());
 
-    let route = lock(&shown.waiting_route).take();
+    let route = lock(&shown.waiting_route).take().filter(|_| opens_waiting);
     window::load_new_page(app, false, route.as_deref().unwrap_or("/"));
 }
 
@@ -85,7 +86,7 @@ pub(crate) fn open_own(app: &AppHandle, route: &str) {
     if route.is_empty() || shown.practice().is_none() {
         return window::navigate(app, route);
     }
-    // The person can stay. Later, the dialog that stops the real node would look like the end of the practice.
+    // The dialog that stops the real node would look like the end of the practice.
     *lock(&shown.waiting_route) = (route != "stop").then(|| route.to_owned());
     window::navigate(app, "leave");
 }

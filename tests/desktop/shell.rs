@@ -161,8 +161,13 @@ async fn app_opens_a_demo_and_returns_to_its_own_node() {
     shows(&client, "3 of 4 operators online, none to spare").await;
     press("Start Maya").await;
     shows(&client, "4 of 4 operators online").await;
+
+    // A page of the real node is dropped if the person stays.
+    setup.desktop().choose("Settings").await;
+    press("Stay").await;
     press("Leave practice").await;
     shows(&client, "No cluster yet.").await;
+    is_at(&client, "Welcome to Hearth").await;
 
     // The node continues without the app that started it.
     drop((driver, client));

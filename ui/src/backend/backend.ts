@@ -48,8 +48,8 @@ export interface AppShell {
   choose(choice: PathChoice): Promise<string | null>;
   /** Starts a practice. The app then replaces this page, because a page belongs to one node. */
   startPractice(kind: PracticeKind): Promise<void>;
-  /** Deletes the practice, and replaces this page as well. */
-  leavePractice(): Promise<void>;
+  /** Deletes the practice, and replaces this page as well. `opensWaiting`: with the route that asked to leave. */
+  leavePractice(opensWaiting: boolean): Promise<void>;
   /** Wallet and operators of a rehearsal; `null` in the demo. */
   rehearsal(): Promise<RehearsalState | null>;
   /** Plays the outside world. The demo can only stop and start operators. */

@@ -29,7 +29,7 @@ type AppCommands = {
   app_quit: { request: Record<symbol, never>; reply: unknown };
   app_restart: { request: Record<symbol, never>; reply: unknown };
   app_start_practice: { request: PracticeKind; reply: unknown };
-  app_leave_practice: { request: Record<symbol, never>; reply: unknown };
+  app_leave_practice: { request: boolean; reply: unknown };
   app_rehearsal: { request: Record<symbol, never>; reply: RehearsalState | null };
   app_rehearse: { request: RehearsalCommand; reply: unknown };
   app_starts_at_login: { request: { wanted: boolean | null }; reply: boolean };
@@ -100,8 +100,8 @@ export class TauriBackend implements Backend {
     startPractice: async (kind: PracticeKind) => {
       await app("app_start_practice", kind);
     },
-    leavePractice: async () => {
-      await app("app_leave_practice");
+    leavePractice: async (opensWaiting: boolean) => {
+      await app("app_leave_practice", opensWaiting);
     },
     rehearsal: () => app("app_rehearsal"),
     rehearse: async (command: RehearsalCommand) => {

@@ -12,7 +12,7 @@
   let open = $state<"things" | "leave" | null>(null);
 
   function leave(): void {
-    void app.backend.app?.leavePractice();
+    void app.backend.app?.leavePractice(app.dialog === "leave");
   }
 
   function askToLeave(): void {
