@@ -57,6 +57,7 @@ pub(crate) struct ApiHandler {
     pub(crate) channels: ChannelsHandle,
     pub(crate) importer: ClusterImporter,
     pub(crate) forming: FormingHandle,
+    pub(crate) home_seat: hearth_ssv_node::HomeSeat,
     pub(crate) ssv: SsvTasks,
     pub(crate) copies: Arc<CopyWatch>,
     pub(crate) updates: Option<UpdatesHandle>,
@@ -575,7 +576,7 @@ impl Handler for ApiHandler {
         let answer = hearth_ssv_node::answer(
             &self.folder,
             Arc::clone(&self.installation),
-            self.settings.in_effect(),
+            self.home_seat.settings(),
             number,
             self.network(),
             request,

@@ -14,6 +14,7 @@ use hearth_clients::{ClusterPlace, Host};
 use hearth_monitor::status::{Question, StatusEvent};
 use hearth_p2p::PortMapping;
 use hearth_setup::forming::Order;
+use hearth_ssv_node::folder::operator_folder;
 use hearth_status::Publisher;
 use hearth_types::{Root, Slot};
 
@@ -55,7 +56,7 @@ impl Host for ClientsHost {
     }
 
     fn uses_ssv(&self) -> bool {
-        self.view().node.ssv_operator.is_some() || !self.node.settings.in_effect().ssv_owners.is_empty()
+        operator_folder(&self.folder).is_some() || !self.node.settings.in_effect().ssv_owners.is_empty()
     }
 
     async fn learn_chain(&self, url: &str) -> bool {

@@ -29,6 +29,7 @@ use hearth_runtime::{DriverError, TaskMonitor};
 use hearth_settings::{Settings, SettingsHandle, check_settings};
 use hearth_setup::forming::{FormingHandle, LobbyResources, settle_formed};
 use hearth_setup::{ClusterImporter, KeysHandle};
+use hearth_ssv_node::HomeSeat;
 use hearth_ssv_node::folder::operator_folder;
 use hearth_ssv_owner::SsvFollow;
 use tokio::task::JoinSet;
@@ -144,6 +145,7 @@ async fn run_with(
         updates: updates.is_some().then_some(updating),
         restart: restarting.clone(),
         clients,
+        home_seat: HomeSeat::new(folder.path(), settings_handle.clone(), place.clone()),
         program: signer.clone(),
     };
     let status = StatusService::open(
@@ -176,6 +178,7 @@ async fn run_with(
 
     let ssv = SsvKind {
         signer: place.clone(),
+        home_seat: status.home_seat.clone(),
         registry: status.ssv_registry.clone(),
         observer: Arc::clone(&observer),
         commands: status.clusters.clone(),

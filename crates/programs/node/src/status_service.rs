@@ -22,6 +22,7 @@ use hearth_runtime::TaskMonitor;
 use hearth_settings::{DisplayHandle, SettingsHandle};
 use hearth_setup::forming::FormingHandle;
 use hearth_setup::{ClusterImporter, KeysHandle};
+use hearth_ssv_node::HomeSeat;
 use hearth_ssv_owner::{CopyWatch, RegistrationCheck, SsvNames, SsvTasks};
 use hearth_ssv_registry::Registry;
 use hearth_stake::StakeService;
@@ -58,6 +59,7 @@ pub(crate) struct SetupHandles {
     /// Program that splits whole keys. `None`: this process does.
     pub(crate) program: Option<PathBuf>,
     pub(crate) clients: ClientsHandle,
+    pub(crate) home_seat: HomeSeat,
 }
 
 /// Status view, alerts and local socket of a running node.
@@ -70,6 +72,7 @@ pub(crate) struct StatusService {
     /// Task that keeps the computer awake.
     waking: JoinHandle<()>,
     pub(crate) settings: SettingsHandle,
+    pub(crate) home_seat: HomeSeat,
     pub(crate) ssv_registry: Registry,
     data_folder: PathBuf,
     importer: ClusterImporter,
@@ -99,13 +102,15 @@ impl StatusService {
     /// If the socket cannot be opened, this raises an alert. Duties do not depend on it.
     pub(crate) fn open(
         folder: &Path,
-        SetupHandles { settings, keys, importer, forming, updates, restart, program, clients }: SetupHandles,
+        handles: SetupHandles,
         dispatcher: AlertDispatcher,
         channels: ChannelsHandle,
         stop_node: CancellationToken,
         task_monitor: TaskMonitor,
         reboot: RebootCheck,
     ) -> Self {
+        let SetupHandles { settings, keys, importer, forming, updates, restart, program, clients, home_seat } =
+            handles;
         let options = VerifyOptions::of(&settings.in_effect());
         let test_network =
             options.testnet.as_ref().and_then(|own| options.networks().by_name(&own.name).cloned());
@@ -166,6 +171,7 @@ impl StatusService {
             channels,
             importer: importer.clone(),
             forming,
+            home_seat: home_seat.clone(),
             ssv,
             copies: Arc::clone(&copies),
             updates,
@@ -188,6 +194,7 @@ impl StatusService {
             battery,
             waking,
             settings,
+            home_seat,
             ssv_registry: Registry::in_folder(folder),
             data_folder: folder.to_owned(),
             importer,

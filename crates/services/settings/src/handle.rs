@@ -33,6 +33,7 @@ struct Inner {
     /// state last.
     changing: Mutex<()>,
     changed: Notify,
+    execution_client_set: Notify,
 }
 
 #[derive(Debug)]
@@ -66,6 +67,7 @@ impl SettingsHandle {
             state,
             changing: Mutex::default(),
             changed: Notify::new(),
+            execution_client_set: Notify::new(),
         }))
     }
 
@@ -110,6 +112,11 @@ impl SettingsHandle {
         let mut notified = Box::pin(self.0.changed.notified());
         notified.as_mut().enable();
         notified
+    }
+
+    /// Waits until the owner sets an execution client while clusters run. For one caller, who misses no change.
+    pub async fn execution_client_set(&self) {
+        self.0.execution_client_set.notified().await;
     }
 
     /// Settings in the file, without secrets.
@@ -182,6 +189,9 @@ impl SettingsHandle {
             self.0.changed.notify_waiters();
             Ok(reply)
         } else {
+            if request.execution_client.is_some() {
+                self.0.execution_client_set.notify_one();
+            }
             let before = state.unused.take().map(|(before, _)| before).unwrap_or_default();
             state.unused = Some((both(before, request), settings.clone()));
             Ok(self.0.reply(&settings, &state.in_effect))

@@ -4,7 +4,7 @@
 //! message has the signature of the operator key.
 
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,12 +13,13 @@ use axum::Router;
 use axum::body::Bytes;
 use axum::extract::{ConnectInfo, DefaultBodyLimit};
 use axum::http::StatusCode;
-use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use hearth_home::{Installation, clock};
 use hearth_p2p::home_network;
 use hearth_runtime::http_server::{self, Bounds};
-use hearth_signer_process::{AnswerCeremony, HexBytes, RefusedCeremony, SignerHandle, SignerState};
+use hearth_signer_process::{
+    AnswerCeremony, HexBytes, OpenOperatorKey, RefusedCeremony, SignerHandle, SignerPlace, SignerState,
+};
 use hearth_ssv::ceremony::{MAX_BODY_BYTES, Route};
 use hearth_ssv::{OperatorId, OperatorPrivateKey};
 use rustls::ServerConfig;
@@ -28,8 +29,38 @@ use tokio::sync::Mutex;
 use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 
+use crate::error::{OperatorError, refused};
+use crate::folder::open_signer;
+
 const BOUNDS: Bounds =
     Bounds { connections: 64, idle: Duration::from_secs(30), answer: Duration::from_secs(60) };
+
+/// Signer that has opened the operator key for ceremonies. It ends with its last clone.
+#[derive(Clone)]
+pub struct SeatSigner(Arc<Mutex<SignerHandle>>);
+
+impl SeatSigner {
+    fn new(signer: SignerHandle) -> Self {
+        Self(Arc::new(Mutex::new(signer)))
+    }
+
+    /// `folder`: that of the operator.
+    pub(crate) async fn open(
+        place: SignerPlace,
+        folder: PathBuf,
+        number: OperatorId,
+    ) -> Result<Self, OperatorError> {
+        let open = move || open_signer(&place, &folder, OpenOperatorKey::ForCeremonies(number), || {});
+        let (signer, ..) = tokio::task::spawn_blocking(open).await.map_err(refused)??;
+        Ok(Self::new(signer))
+    }
+
+    /// HTTP status and body that the server would return. The caller checks the terms of the ceremony. Safe to drop.
+    pub async fn answer(&self, route: Route, body: Vec<u8>) -> (u16, Vec<u8>) {
+        let (status, body) = answer(Arc::clone(&self.0), Ipv4Addr::LOCALHOST.into(), route, body.into()).await;
+        (status.as_u16(), body)
+    }
+}
 
 /// Takes part in the key ceremonies of all initiators until `stop`.
 ///
@@ -42,12 +73,12 @@ pub async fn run_ssv_operator(
 ) -> io::Result<()> {
     let mut signer = SignerState::new(PathBuf::new(), Installation::at(PathBuf::new()));
     signer.hold_ceremonies(id, key);
-    serve_ceremonies(SignerHandle::Here(Box::new(signer)), listener, stop).await
+    serve_ceremonies(SeatSigner::new(SignerHandle::Here(Box::new(signer))), listener, stop).await
 }
 
 /// The same with a signer that has opened the key for ceremonies.
 pub(crate) async fn serve_ceremonies(
-    signer: SignerHandle,
+    signer: SeatSigner,
     listener: TcpListener,
     stop: CancellationToken,
 ) -> io::Result<()> {
@@ -56,8 +87,7 @@ pub(crate) async fn serve_ceremonies(
     Ok(())
 }
 
-fn router(signer: SignerHandle) -> Router {
-    let signer = Arc::new(Mutex::new(signer));
+fn router(SeatSigner(signer): SeatSigner) -> Router {
     let route = |router: Router, route: Route| {
         let signer = Arc::clone(&signer);
         let handler = move |ConnectInfo(client): ConnectInfo<SocketAddr>, body: Bytes| {
@@ -70,20 +100,25 @@ fn router(signer: SignerHandle) -> Router {
 }
 
 /// Waits for the signer without a thread. Dropping the future ends the request, unless its step has begun.
-async fn answer(signer: Arc<Mutex<SignerHandle>>, home: IpAddr, route: Route, body: Bytes) -> Response {
+async fn answer(
+    signer: Arc<Mutex<SignerHandle>>,
+    home: IpAddr,
+    route: Route,
+    body: Bytes,
+) -> (StatusCode, Vec<u8>) {
     let mut signer = signer.lock_owned().await;
     // A step of a large ceremony takes a fraction of a second.
     let step =
         move || signer.call(AnswerCeremony { now: clock::now(), home, route, body: HexBytes(body.into()) });
     match tokio::task::spawn_blocking(step).await {
-        Ok(Ok(Ok(answer))) => answer.0.into_response(),
+        Ok(Ok(Ok(answer))) => (StatusCode::OK, answer.0),
         Ok(Ok(Err(RefusedCeremony { reason, is_busy, body }))) => {
             // Filters of the log know this line as one of the component `node`.
             tracing::info!(target: "hearth_ssv_owner::ceremony_server", request = route.path(), reason, "refused a ceremony request");
             let status = if is_busy { StatusCode::TOO_MANY_REQUESTS } else { StatusCode::BAD_REQUEST };
-            (status, body.0).into_response()
+            (status, body.0)
         }
-        Ok(Err(_)) | Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+        Ok(Err(_)) | Err(_) => (StatusCode::INTERNAL_SERVER_ERROR, Vec::new()),
     }
 }
 

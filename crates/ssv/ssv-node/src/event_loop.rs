@@ -17,6 +17,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 
 use crate::event::{Event, Events, Queue};
+use crate::home_seat::Listing;
 use crate::operator::{BlockQuery, Environment, Operator};
 use crate::status_reporter::StatusReporter;
 
@@ -36,6 +37,8 @@ pub(crate) struct EventLoop {
     pub(crate) status: StatusReporter,
     /// Number of the operator, for its key ceremonies.
     pub(crate) number: watch::Sender<Option<OperatorId>>,
+    /// Its entry in the registry, for its seat.
+    pub(crate) listing: watch::Sender<Listing>,
 }
 
 impl EventLoop {
@@ -76,6 +79,7 @@ impl EventLoop {
             let has_other_peers = peers.has_changed().map_err(|_| DriverError::Network)?;
             if shown.replace(standing.reviews) != Some(standing.reviews) || has_other_peers {
                 let peers = peers.borrow_and_update().clone();
+                self.listing.send_replace(Listing::of(standing));
                 self.status.refresh(operator, &peers);
             }
         }

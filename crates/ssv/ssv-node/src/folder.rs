@@ -4,7 +4,9 @@ use std::path::{Path, PathBuf};
 
 use hearth_files::write::replace_private;
 use hearth_home::Installation;
-use hearth_signer_process::{OPERATOR_KEY, open_operator_key, seal_operator_key};
+use hearth_signer_process::{
+    OPERATOR_KEY, OpenOperatorKey, SignerHandle, SignerPlace, open_operator_key, seal_operator_key,
+};
 use hearth_ssv::{OperatorPrivateKey, OperatorPublicKey};
 
 use crate::error::{OperatorError, of_file, refused};
@@ -24,7 +26,7 @@ pub fn operator_folder(home: &Path) -> Option<PathBuf> {
     folder.join(PUBLIC_KEY).try_exists().unwrap_or(true).then_some(folder)
 }
 
-fn existing(home: &Path) -> Result<PathBuf, OperatorError> {
+pub(crate) fn existing(home: &Path) -> Result<PathBuf, OperatorError> {
     operator_folder(home).ok_or_else(|| OperatorError::Missing(home.to_owned()))
 }
 
@@ -41,6 +43,20 @@ pub(crate) fn private_key(
     installation: &Installation,
 ) -> Result<OperatorPrivateKey, OperatorError> {
     open_operator_key(&existing(home)?, installation).map_err(OperatorError::Refused)
+}
+
+/// Starts a signer for a use of the key. Returns it with the reason why it is no process, and with the public key.
+pub(crate) fn open_signer(
+    place: &SignerPlace,
+    folder: &Path,
+    request: OpenOperatorKey,
+    ended: impl FnOnce() + Send + 'static,
+) -> Result<(SignerHandle, Option<String>, OperatorPublicKey), OperatorError> {
+    let (mut signer, in_node) = place
+        .start(folder, ended)
+        .map_or_else(|reason| (place.here(folder), Some(reason)), |signer| (signer, None));
+    let key = signer.call(request)?.map_err(refused)?.parse().map_err(refused)?;
+    Ok((signer, in_node, key))
 }
 
 /// Seals the key of an operator into a data folder. The same key may be added again, to repair its file.

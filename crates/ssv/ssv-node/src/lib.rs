@@ -15,6 +15,7 @@
 //! requests      commands of the owner: key, backup and transactions; signing_history has the others
 //! ceremony_server
 //!               answers the key ceremonies of owners
+//! home_seat     the operator as a seat of a planned committee
 //! key_file      operator key in the file of any program
 //! moving_in     key and settings in the file of an SSV node
 //! transactions  calls for the wallet of the operator's owner
@@ -33,6 +34,7 @@ mod error;
 mod event;
 mod event_loop;
 pub mod folder;
+mod home_seat;
 mod key_file;
 mod moving_in;
 pub mod operator;
@@ -44,8 +46,9 @@ mod start;
 mod status_reporter;
 mod transactions;
 
-pub use ceremony_server::run_ssv_operator;
+pub use ceremony_server::{SeatSigner, run_ssv_operator};
 pub use error::OperatorError;
+pub use home_seat::{HomeSeat, SeatOperator, SeatSource, SeatStanding};
 pub use key_file::{KeyFileError, OperatorKeyFile};
 pub use registry::select_roster;
 pub use requests::{Answer, answer};

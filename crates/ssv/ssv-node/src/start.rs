@@ -27,10 +27,12 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio_util::sync::CancellationToken;
 
-use crate::ceremony_server::serve_ceremonies;
+use crate::ceremony_server::{SeatSigner, serve_ceremonies};
 use crate::error::{OperatorError, refused};
 use crate::event::{Event, Events, Queue, queue};
 use crate::event_loop::EventLoop;
+use crate::folder::open_signer;
+use crate::home_seat::{Listing, SeatSource};
 use crate::operator::Operator;
 use crate::registry::RegistrySubscriber;
 use crate::signing_history::running_operator;
@@ -62,22 +64,10 @@ pub struct RunningOperator {
     pub listener: ChainListener,
     /// Takes the owner's commands about the signing history.
     pub history: RunningHistory,
+    /// Lets the seat of the node follow this run.
+    pub seat: SeatSource,
     /// Performs the duties until the stop.
     pub work: BoxFuture<'static, Result<(), DriverError>>,
-}
-
-/// Starts a signer for a use of the key. Returns it with the reason why it is no process, and with the public key.
-fn open_signer(
-    place: &SignerPlace,
-    folder: &Path,
-    request: OpenOperatorKey,
-    ended: impl FnOnce() + Send + 'static,
-) -> Result<(SignerHandle, Option<String>, OperatorPublicKey), OperatorError> {
-    let (mut signer, in_node) = place
-        .start(folder, ended)
-        .map_or_else(|reason| (place.here(folder), Some(reason)), |signer| (signer, None));
-    let key = signer.call(request)?.map_err(refused)?.parse().map_err(refused)?;
-    Ok((signer, in_node, key))
 }
 
 impl OpenOperator {
@@ -176,6 +166,8 @@ impl OpenOperator {
 
         let (directory, directories) = watch::channel(Arc::default());
         let (number, numbers) = watch::channel(None);
+        let listing = watch::Sender::new(Listing::reading(0));
+        let seat = SeatSource(listing.subscribe());
         let mut tasks = JoinSet::new();
         tasks.spawn(chain_facts::keep(
             Arc::clone(&spec),
@@ -207,22 +199,15 @@ impl OpenOperator {
                 (settings.ssv.listen.port(), settings.ssv.discovery_port),
             ),
             number,
+            listing,
         };
-        let listen = settings.ssv.listen;
-        let ports = [settings.ssv.listen.port(), settings.ssv.discovery_port];
-        let ports: Vec<u16> = ports
-            .into_iter()
-            .chain(settings.ssv.ceremonies.map(|address| address.port()))
-            .filter(|port| *port != 0)
-            .collect();
-        let mapping =
-            (settings.map_ports && !listen.ip().is_loopback()).then(|| PortMapping::of_other_program(&ports));
+        let mapping = map_ports(&settings);
         let listener = listener(events.clone());
         let work = async move {
             let _kept = (tasks, mapping);
             run(move || event_loop.run(operator, &queue), subscriber, reader, &events, &stop).await
         };
-        Ok(RunningOperator { listener, history, work: work.boxed() })
+        Ok(RunningOperator { listener, history, seat, work: work.boxed() })
     }
 }
 
@@ -252,6 +237,19 @@ async fn run(
     };
     events.send(Event::End(outcome));
     duties.await.unwrap_or(Err(DriverError::Fault))
+}
+
+/// Asks the router for the ports of the operator.
+fn map_ports(settings: &Settings) -> Option<PortMapping> {
+    let listen = settings.ssv.listen;
+    let ports = [settings.ssv.listen.port(), settings.ssv.discovery_port];
+    let ports: Vec<u16> = ports
+        .into_iter()
+        .chain(settings.ssv.ceremonies.map(|address| address.port()))
+        .filter(|port| *port != 0)
+        .collect();
+
+    (settings.map_ports && !listen.ip().is_loopback()).then(|| PortMapping::of_other_program(&ports))
 }
 
 fn id_of(key: &OperatorPublicKey) -> ClusterId {
@@ -337,8 +335,7 @@ async fn hold_ceremonies(
 ) {
     let Ok(Some(number)) = numbers.wait_for(Option::is_some).await.map(|number| *number) else { return };
     let serve = async {
-        let open = move || open_signer(&place, &folder, OpenOperatorKey::ForCeremonies(number), || {});
-        let (signer, ..) = spawn_blocking(open).await.map_err(refused)??;
+        let signer = SeatSigner::open(place, folder, number).await?;
         serve_ceremonies(signer, listener, stop).await.map_err(refused)
     };
     if let Err(error) = serve.await {

@@ -24,7 +24,8 @@ use crate::error::{OperatorError, refused};
 
 const WEI_PER_GWEI: u128 = 1_000_000_000;
 
-struct Contract {
+/// Contract on the chain of the execution client.
+pub(crate) struct Contract {
     client: ExecutionClient,
     network: SsvNetwork,
 }
@@ -38,18 +39,8 @@ pub(crate) async fn prepare(
     number: Option<OperatorId>,
     change: &OperatorChange,
 ) -> Result<Transaction, OperatorError> {
-    let url: NodeUrl = settings
-        .execution_client
-        .as_deref()
-        .ok_or(OperatorError::NoExecutionClient)?
-        .parse()
-        .map_err(refused)?;
-    let client = ExecutionClient::new(url).map_err(refused)?;
-    let network = settings
-        .ssv
-        .network_on(client.chain_id().await.map_err(unanswered)?)
-        .ok_or(OperatorError::NoNetwork)?;
-    let contract = Contract { client, network };
+    let contract = Contract::connect(settings).await?;
+    let network = contract.network;
     let (title, call) = match (change, number) {
         (OperatorChange::Register { owner, yearly_fee, is_public }, None) => {
             let owner = account(owner, network.chain_id)?;
@@ -96,6 +87,49 @@ pub(crate) async fn prepare(
 }
 
 impl Contract {
+    pub(crate) async fn connect(settings: &Settings) -> Result<Self, OperatorError> {
+        let url: NodeUrl = settings
+            .execution_client
+            .as_deref()
+            .ok_or(OperatorError::NoExecutionClient)?
+            .parse()
+            .map_err(refused)?;
+        let client = ExecutionClient::new(url).map_err(refused)?;
+        let network = settings
+            .ssv
+            .network_on(client.chain_id().await.map_err(unanswered)?)
+            .ok_or(OperatorError::NoNetwork)?;
+        Ok(Self { client, network })
+    }
+
+    /// Whether any account has registered this key. The contract shows that only by refusing another registration.
+    pub(crate) async fn has_key(
+        &self,
+        key: &OperatorPublicKey,
+        from: ExecutionAddress,
+    ) -> Result<bool, OperatorError> {
+        let action = OperatorAction::Register { key, fee: 0, is_private: true };
+        let call = Contracts::of(&self.network).operator_transaction(from, action);
+        let CallOutcome::Reverted(reason) = self.client.try_call(&call, None).await.map_err(unanswered)? else {
+            return Ok(false);
+        };
+        Ok(matches!(ContractRefusal::read(&reason), ContractRefusal::OperatorExists))
+    }
+
+    /// Whether `owner` can register validators with an operator. Errors: also if the operator has left.
+    pub(crate) async fn accepts(
+        &self,
+        number: OperatorId,
+        owner: ExecutionAddress,
+    ) -> Result<bool, OperatorError> {
+        let contracts = Contracts::of(&self.network);
+        let facts = self.answer(&contracts.operator(number)).await?;
+        if !facts.is_active {
+            return Err(refused(text!("ssvOperator.change.hasLeft")));
+        }
+        Ok(!facts.is_private || self.answer(&contracts.admits(number, &owner)).await?)
+    }
+
     async fn of_registered(
         &self,
         number: OperatorId,

@@ -44,6 +44,7 @@ sol! {
         returns (address owner, uint256 fee, uint64 validatorCount, address allowlist, bool isPrivate, bool active);
     function getOperatorDeclaredFee(uint64 operatorId)
         returns (bool isDeclared, uint256 fee, uint64 begin, uint64 end);
+    function getWhitelistedOperators(uint64[] operatorIds, address account) returns (uint64[]);
     function getOperatorEarnings(uint64 operatorId) returns (uint256);
     function getOperatorEarningsSSV(uint64 operatorId) returns (uint256);
     function getMinimumOperatorEthFee() returns (uint256);

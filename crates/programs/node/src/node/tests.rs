@@ -9,6 +9,9 @@ use hearth_api::alerts::Severity;
 use hearth_api::channels::{ChannelTarget, SetChannelRequest};
 use hearth_api::client::Client;
 use hearth_api::message::Role;
+use hearth_api::settings::ChangeSettingsRequest;
+use hearth_api::ssv_operator::SsvOperatorRequest;
+use hearth_api::view::NodeView;
 use hearth_cluster::{Creation, Keys, create_cluster};
 use hearth_monitor::status::StatusSender;
 use hearth_monitor::{ClusterHost, NodeEvent, Services};
@@ -171,6 +174,54 @@ async fn failed_cluster_starts_while_another_runs() {
     assert_eq!(starts.recv().await.map(|(cluster, _)| cluster), Some(office));
     stop.cancel();
     node.await.unwrap().unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn operator_starts_next_to_a_running_cluster_as_soon_as_it_has_an_execution_client() {
+    let folder = tempfile::tempdir().unwrap();
+    let home = folder.path().join("home");
+    std::fs::create_dir_all(&home).unwrap();
+    let hoodi = ForkVersion::new([0x10, 0, 0x09, 0x10]);
+    let mut settings = Settings {
+        beacon_nodes: vec![beacon_node(hoodi).await],
+        time_servers: Vec::new(),
+        map_ports: false,
+        ..Settings::load(&home).unwrap()
+    };
+    settings.ssv.listen = "127.0.0.1:0".parse().unwrap();
+    settings.ssv.discovery_port = 0;
+    let (started, mut runs) = mpsc::unbounded_channel();
+    let stop = CancellationToken::new();
+    let control = Control { runners: vec![Arc::new(Controlled(started))], ..Control::from(stop.clone()) };
+    let installation = Installation::at(folder.path().join("state"));
+    let at = home.clone();
+    let node = tokio::spawn(async move {
+        let observer = Arc::new(|_, _, _: &NodeEvent| {});
+        let pause = |_: u32| Duration::from_hours(24);
+        run_with(&at, settings, installation, observer, control, &pause, TaskMonitor::default()).await
+    });
+    let other = runs.recv().await.unwrap();
+    let mut window = Client::connect(&home, Role::Window).await.unwrap();
+
+    let file = folder.path().join("key.json").display().to_string();
+    window
+        .ssv_operator(SsvOperatorRequest::Create { file, password: "six words are long enough here".into() })
+        .await
+        .unwrap();
+    await_view(&mut window, |view| !view.left_out.is_empty()).await;
+
+    let execution_client = Some(serve(Router::new()).await);
+    window.change_settings(ChangeSettingsRequest { execution_client, ..Default::default() }).await.unwrap();
+    await_view(&mut window, |view| view.node.ssv_operator.is_some()).await;
+
+    assert!(!other.stop.is_cancelled());
+    stop.cancel();
+    node.await.unwrap().unwrap();
+}
+
+async fn await_view(window: &mut Client, is_wanted: fn(&NodeView) -> bool) {
+    let watching = async { while !is_wanted(&window.status(Default::default()).await.unwrap()) {} };
+    tokio::time::timeout(Duration::from_mins(1), watching).await.expect("the view changes");
 }
 
 /// Runner whose clusters come and go. It passes the control of each run to the test.

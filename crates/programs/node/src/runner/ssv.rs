@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use hearth_monitor::{Observer, Services};
 use hearth_signer_process::SignerPlace;
 use hearth_ssv_node::folder::operator_folder;
-use hearth_ssv_node::{OpenOperator, RunningOperator};
+use hearth_ssv_node::{HomeSeat, OpenOperator, RunningOperator};
 use hearth_ssv_registry::Registry;
 use tokio_util::sync::CancellationToken;
 
@@ -23,6 +23,7 @@ pub(crate) struct SsvKind {
     pub(crate) registry: Registry,
     pub(crate) observer: Arc<dyn Observer>,
     pub(crate) commands: ClusterHandles,
+    pub(crate) home_seat: HomeSeat,
 }
 
 struct SsvRunner(OpenOperator, SsvKind);
@@ -35,7 +36,7 @@ impl RunnerKind for SsvKind {
     fn open<'a>(&'a self, opening: Opening<'a>) -> BoxFuture<'a, Result<Box<dyn Runner>, RunError>> {
         let operator = OpenOperator::open(
             opening.path.to_owned(),
-            opening.settings.clone(),
+            self.home_seat.settings(),
             self.signer.clone(),
             self.registry.clone(),
         );
@@ -53,11 +54,12 @@ impl Runner for SsvRunner {
         services: Services,
         stop: CancellationToken,
     ) -> BoxFuture<'static, Result<Duties, RunError>> {
-        let Self(operator, SsvKind { observer, commands, .. }) = *self;
+        let Self(operator, SsvKind { observer, commands, home_seat, .. }) = *self;
         Box::pin(async move {
-            let RunningOperator { listener, history, work } =
+            let RunningOperator { listener, history, seat, work } =
                 Box::pin(operator.start(services, observer, stop)).await?;
             commands.set_operator(history);
+            home_seat.attach(seat);
             Ok(Duties { listener, work })
         })
     }

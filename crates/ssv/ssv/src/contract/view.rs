@@ -101,6 +101,17 @@ impl Contracts {
         View { call, decode }
     }
 
+    /// Whether an account is on the allowlist of an operator. A public operator also accepts all others.
+    pub fn admits(&self, operator: OperatorId, account: &ExecutionAddress) -> View<bool> {
+        let question = abi::getWhitelistedOperatorsCall {
+            operatorIds: vec![operator.get()],
+            account: abi::to_address(account),
+        };
+        let decode =
+            |data: &[u8]| Some(!abi::decode_returns::<abi::getWhitelistedOperatorsCall>(data)?.is_empty());
+        View { call: view(self.views, &question), decode }
+    }
+
     /// Number of validators that pay an operator. `None`: the operator has never registered.
     pub fn validators_of(&self, operator: OperatorId) -> View<Option<u64>> {
         let decode = |data: &[u8]| {

@@ -30,6 +30,7 @@ impl ClusterSet<'_> {
             tokio::select! {
                 () = shared.stop.cancelled() => return,
                 () = tokio::time::sleep((self.pause)(attempts)), if !self.failures.is_empty() => {}
+                () = self.status.settings.execution_client_set() => {}
                 Some(failure) = failed_runners.recv() => {
                     attempts = if failure.was_stable { 0 } else { restarts };
                     restarts = attempts.saturating_add(1);
