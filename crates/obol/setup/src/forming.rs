@@ -5,6 +5,7 @@
 //! is in the new cluster's folder in `clusters/`. This folder becomes a normal cluster folder when the key
 //! ceremony writes the lock.
 
+mod charon_message;
 mod dkg_task;
 mod input;
 mod kept;

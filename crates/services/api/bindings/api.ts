@@ -1837,6 +1837,8 @@ export type FormingSeat = {
   link: string | null,
   /** Web page that passes the link to the app, if this build of Hearth has such a page. */
   page_link: string | null,
+  /** Message for an operator who runs Charon, with the commands that are due. Only the organizer has it. */
+  charon_message?: string,
   /** The link as a QR code, if requested. */
   code: LinkCode | null,
   /** Expiry of the invitation in Unix milliseconds. */

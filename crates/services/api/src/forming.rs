@@ -213,6 +213,10 @@ pub struct FormingSeat {
     pub link: Option<String>,
     /// Web page that passes the link to the app, if this build of Hearth has such a page.
     pub page_link: Option<String>,
+    /// Message for an operator who runs Charon, with the commands that are due. Only the organizer has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub charon_message: Option<String>,
     /// The link as a QR code, if requested.
     pub code: Option<LinkCode>,
     /// Expiry of the invitation in Unix milliseconds.

@@ -116,6 +116,7 @@ fn seat(
         step,
         code: link.as_ref().filter(|_| with_code).and_then(|(link, _)| code(link)),
         expires_ms: link.as_ref().map(|(_, expires_ms)| *expires_ms),
+        charon_message: lobby.charon_message(*kind, *taken, hash),
         page_link: link.as_ref().and_then(|(link, _)| page_link(JOIN_PAGE?, link)),
         link: link.map(|(link, _)| link),
     }

@@ -7,7 +7,7 @@ use hearth_api::forming::{ClusterChangeView, ClusterPlan, Forming};
 use hearth_api::reach::Reachability;
 use hearth_cluster::ChangePlan;
 use hearth_home::clock;
-use hearth_lobby::{Check, CheckKind, Numbering, SeatAccess, SeatState};
+use hearth_lobby::{Check, CheckKind, Kind, Numbering, SeatAccess, SeatState};
 use hearth_obol::cluster::{Definition, LONG_MATCHING_WORDS, MATCHING_WORDS};
 use hearth_obol::enr::Enr;
 use hearth_text::text;
@@ -15,7 +15,7 @@ use hearth_types::{Approvable, Approved, Root};
 
 use super::super::dkg_task::DkgTask;
 use super::super::kept::Side;
-use super::super::show;
+use super::super::{charon_message, show};
 use super::Lobby;
 use super::change::ChangeTask;
 use crate::forming::ChangeRequests;
@@ -147,6 +147,23 @@ impl Lobby {
         };
         let invite = organizer.invite(seat, &self.key.public(), self.local.addresses.clone())?;
         Some((invite.link(&self.key), *expires_ms))
+    }
+
+    /// Message for an operator with Charon on such a seat. `hash`: that of the definition.
+    pub(in super::super) fn charon_message(
+        &self,
+        kind: Kind,
+        is_taken: bool,
+        hash: Option<Root>,
+    ) -> Option<String> {
+        let Side::Organizer(organizer) = &self.side else { return None };
+        if self.change.is_some() || organizer.terms().split.is_some() {
+            return None;
+        }
+        if kind == Kind::Named {
+            return Some(charon_message::ceremony(hash?, &self.local.relays));
+        }
+        (!is_taken).then(|| charon_message::invitation(&self.announced()))
     }
 
     pub(in super::super) fn show(&self, code_of: Option<u8>) -> Forming {
