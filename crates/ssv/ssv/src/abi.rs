@@ -85,6 +85,11 @@ sol! {
         Cluster cluster
     );
 
+    // Only the simulated contract writes and reads these.
+    event OperatorPrivacyStatusUpdated(uint64[] operatorIds, bool toPrivate);
+    event OperatorMultipleWhitelistUpdated(uint64[] operatorIds, address[] accounts);
+    event OperatorMultipleWhitelistRemoved(uint64[] operatorIds, address[] accounts);
+
     // Source: ssv-keyshares.md 5.3.
     error IncorrectClusterState();
     error IncorrectClusterVersion();

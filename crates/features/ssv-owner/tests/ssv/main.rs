@@ -1,8 +1,9 @@
-//! The life of a validator in SSV Network, on an execution client with a contract of the test's own.
+//! The life of a validator in SSV Network, on an execution client with the simulated contract.
 
 #![allow(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "a test may fail")]
 
 mod ceremony;
+mod simulated;
 #[allow(dead_code, reason = "other tests use the rest")]
 #[path = "../../../../ssv/ssv-registry/tests/ssv_world/mod.rs"]
 mod ssv_world;
@@ -12,7 +13,9 @@ use std::sync::{Arc, Mutex};
 
 use hearth_beacon::block_on;
 use hearth_home::Installation;
-use hearth_ssv::contract::{Contracts, FollowError, OwnerAction, RegistrationProblem, SsvClusterId};
+use hearth_ssv::contract::{
+    ContractRefusal, Contracts, FollowError, OwnerAction, RegistrationProblem, SsvClusterId,
+};
 use hearth_ssv_owner::commands::{
     ChainError, ChainSource, Coverage, Currency, FollowedOperator, KeyShares, KeysharesFile, Operators,
     StakeSources, StatusReport, Subject, check_on_chain, follow, look_up, operators, plan_registration,
@@ -190,7 +193,7 @@ fn file_that_would_be_ignored_is_not_registered() {
     let plan = plan_registration(&first, coverage, source, &mut |_, _| true).unwrap().unwrap();
     let stale = plan_registration(&second, coverage, source, &mut |_, _| true).unwrap().unwrap();
     contract.lock().unwrap().send(&plan.transaction).unwrap();
-    assert_eq!(contract.lock().unwrap().send(&stale.transaction), Err("12e04c87"));
+    assert_eq!(contract.lock().unwrap().send(&stale.transaction), Err(ContractRefusal::ClusterChanged));
     let refused = plan_registration(&second, coverage, source, &mut |_, _| true).unwrap_err();
     assert!(matches!(refused, ChainError::Problem(RegistrationProblem::Nonce { number: 1, .. })), "{refused}");
 

@@ -17,6 +17,7 @@
 //! registration  checks of key shares against the chain
 //! call          transactions of an owner
 //! operator_call transactions of the owner of an operator, and its earnings
+//! simulated     the contract on a simulated chain
 //! ```
 //!
 //! The caller has the connection to an execution client. An operator of the network and an owner read the same
@@ -57,7 +58,7 @@ pub use registration::{
 pub use rows::Row;
 pub use saved::MAX_STATE_BYTES;
 pub use scope::EventFilter;
-pub use simulated::SimulatedEvents;
+pub use simulated::{SimulatedContract, SimulatedEvents};
 pub use state::{NetworkState, TooManyEntries};
 pub use tables::{IgnoredBecause, RegisteredOperator, RegisteredShares, Registration, Removal};
 pub use view::{AnnouncedFee, ContractRefusal, Currency, FeePeriods, OperatorFacts, View};

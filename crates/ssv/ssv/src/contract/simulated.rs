@@ -1,10 +1,15 @@
-//! Events of the contract, for a simulated chain.
+//! The contract on a simulated chain: a writer of any events, and the rules that apply after them.
+
+mod state;
+mod transactions;
+mod views;
 
 use std::collections::BTreeMap;
 
-use alloy_primitives::{Address, Bytes, U256};
+use alloy_primitives::{Address, Bytes, LogData, U256};
 use alloy_sol_types::{SolEvent, SolValue};
 use hearth_types::{BlockRef, ContractLog, ExecutionAddress, LogTopic, ValidatorPubkey};
+pub use state::SimulatedContract;
 
 use super::cluster::{ClusterSnapshot, operator_ids};
 use crate::abi;
@@ -35,11 +40,16 @@ impl SimulatedEvents {
 
     /// Registers an operator with the text of its key.
     pub fn add_operator(&mut self, id: OperatorId, key: &str) {
+        self.add_operator_with_fee(id, key, 0);
+    }
+
+    /// The same with a fee for each block and 32 ETH, in wei.
+    pub fn add_operator_with_fee(&mut self, id: OperatorId, key: &str, fee: u128) {
         self.emit(&abi::OperatorAdded {
             operatorId: id.get(),
             owner: self.owner,
             publicKey: key.abi_encode().into(),
-            fee: U256::ZERO,
+            fee: U256::from(fee),
         });
     }
 
@@ -92,14 +102,11 @@ impl SimulatedEvents {
     }
 
     fn emit(&mut self, event: &impl SolEvent) {
-        let topics = event.encode_topics().into_iter().map(|topic| LogTopic::new(topic.into())).collect();
-        let index = self.logs.len() as u64;
-        self.logs.push(ContractLog {
-            block: self.block,
-            index,
-            contract: self.contract,
-            topics,
-            data: event.encode_data(),
-        });
+        self.logs.push(log_of(&event.encode_log_data(), self.contract, self.block, self.logs.len() as u64));
     }
+}
+
+fn log_of(event: &LogData, contract: ExecutionAddress, block: BlockRef, index: u64) -> ContractLog {
+    let topics = event.topics().iter().map(|topic| LogTopic::new(topic.0)).collect();
+    ContractLog { block, index, contract, topics, data: event.data.to_vec() }
 }

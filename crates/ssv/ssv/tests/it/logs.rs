@@ -95,7 +95,7 @@ pub(crate) fn log(topic: &str, indexed: &[[u8; 32]], parts: &[Part<'_>]) -> Cont
 
 pub(crate) fn operator_added(id: u64, key: &str) -> ContractLog {
     let key = encode(&[Part::Bytes(key.as_bytes())]);
-    let indexed = [word(id.into()), account(&ExecutionAddress::new([7; 20]))];
+    let indexed = [word(id.into()), word(7)];
     log(OPERATOR_ADDED, &indexed, &[Part::Bytes(&key), Part::Number(1_000_000_000)])
 }
 
