@@ -30,6 +30,12 @@ impl ServerUrl {
         Ok(Self { is_listed: true, ..text.parse::<Self>()? })
     }
 
+    /// Parses an address from the directory of a rehearsal. It must be on this computer.
+    pub fn of_practice(text: &str) -> Result<Self, InvalidServerUrl> {
+        let server: Self = text.parse()?;
+        if server.ip().is_some_and(|ip| ip.is_loopback()) { Ok(server) } else { Err(InvalidServerUrl) }
+    }
+
     /// Whether it comes from a directory, and not from the owner.
     pub const fn is_listed(&self) -> bool {
         self.is_listed

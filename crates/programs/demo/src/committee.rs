@@ -7,18 +7,24 @@ use hearth_crypto::{PublicKey, SecretKey};
 use hearth_home::Installation;
 use hearth_p2p::peer_id_of;
 use hearth_sim::http::Server;
-use hearth_sim::http::execution::CHAIN_ID;
-use hearth_ssv::contract::SimulatedEvents;
+use hearth_sim::http::execution::{CHAIN_ID, block_of};
+use hearth_sim::http::other_contract::OtherContract;
+use hearth_ssv::contract::{SimulatedContract, SimulatedEvents};
 use hearth_ssv::keyshares::{Registration, split_keys};
 use hearth_ssv::{Operator, OperatorId, OperatorPrivateKey, OperatorPublicKey, Operators};
 use hearth_ssv_node::folder::{add_operator, network_key, operator_folder};
-use hearth_types::{BlockHash, BlockRef, ContractLog, ExecutionAddress, OwnerAddress, OwnerNonce};
+use hearth_types::{BlockRef, ContractLog, ExecutionAddress, OwnerAddress, OwnerNonce, Slot};
 
 use crate::operator::node_folder;
 pub use crate::operator::state_folder;
 use crate::{DemoError, system};
 
-const CONTRACT: ExecutionAddress = ExecutionAddress::new([0x55; 20]);
+pub(crate) const CONTRACT: ExecutionAddress = ExecutionAddress::new([0x55; 20]);
+/// The contract with its views and transactions.
+pub(crate) const WITH_RULES: OtherContract = OtherContract {
+    address: CONTRACT,
+    rules: |events, block, call| SimulatedContract::after(events, block).call(call),
+};
 /// Account that owns the operators and validators.
 pub const OWNER: ExecutionAddress = ExecutionAddress::new([0xde; 20]);
 
@@ -79,9 +85,7 @@ impl Registry {
 
 /// Block of the simulated execution client.
 pub fn block(number: u64) -> BlockRef {
-    let mut hash = [0; 32];
-    hash.iter_mut().rev().zip(number.to_le_bytes()).for_each(|(to, from)| *to = from);
-    BlockRef { number, hash: BlockHash::new(hash) }
+    block_of(Slot::new(number))
 }
 
 /// Makes the keys of one committee and its validators. Returns those of the validators, and their registration. Blocks.
@@ -102,16 +106,26 @@ pub fn connect(folder: &Path, clients: &[Server], ports: &[u16]) -> Result<(), D
     for (number, (client, port)) in (1..).zip(clients.iter().zip(ports)) {
         let home = node_folder(folder, number);
         let before = std::fs::read_to_string(home.join("settings.toml")).unwrap_or_default();
-        let settings = format!(
-            "execution-client = {:?}\n{before}\n[ssv]\nlisten = \"127.0.0.1:{port}\"\ndiscovery-port = 0\npeers = {peers:?}\n\n\
-             [ssv.network]\nchain-id = {CHAIN_ID}\ndomain = \"0x0000de30\"\ncontract = \"{CONTRACT}\"\nfirst-block = 0\n",
-            client.execution_url()
-        );
+        let tables = ssv_tables(*port, &peers, "");
+        let settings = format!("execution-client = {:?}\n{before}\n{tables}", client.execution_url());
         std::fs::write(home.join("settings.toml"), settings)
             .map_err(system("writing an operator's settings"))?;
-        let key = network_key(&operator_folder(&home).unwrap_or(home)).map_err(failed)?;
-        let id = peer_id_of(&NodeKey::from_bytes(&key).map_err(failed)?.public().to_bytes());
-        peers.push(format!("/ip4/127.0.0.1/tcp/{port}/p2p/{id}"));
+        peers.push(peer_address(&operator_folder(&home).unwrap_or(home), *port)?);
     }
     Ok(())
+}
+
+/// Settings of an operator on a simulated chain. `more`: further lines of the table `[ssv]`.
+pub(crate) fn ssv_tables(port: u16, peers: &[String], more: &str) -> String {
+    format!(
+        "[ssv]\nlisten = \"127.0.0.1:{port}\"\ndiscovery-port = 0\npeers = {peers:?}\n{more}\n\
+         [ssv.network]\nchain-id = {CHAIN_ID}\ndomain = \"0x0000de30\"\ncontract = \"{CONTRACT}\"\nfirst-block = 0\n"
+    )
+}
+
+/// Address at which peers reach the operator with this folder.
+pub(crate) fn peer_address(folder: &Path, port: u16) -> Result<String, DemoError> {
+    let key = network_key(folder).map_err(failed)?;
+    let id = peer_id_of(&NodeKey::from_bytes(&key).map_err(failed)?.public().to_bytes());
+    Ok(format!("/ip4/127.0.0.1/tcp/{port}/p2p/{id}"))
 }

@@ -182,6 +182,8 @@ pub(crate) fn isolate(command: &mut Command, folder: &Path) {
         }
     }
     command.env("HEARTH_IN_DEMO", "true").env(hearth_home::STATE_VARIABLE, state_folder(folder));
+    // A proxy of the user is another computer.
+    command.env("NO_PROXY", "127.0.0.1");
     command.stdin(Stdio::piped());
 }
 

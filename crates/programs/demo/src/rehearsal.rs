@@ -2,11 +2,12 @@
 
 mod computer;
 mod friend;
+mod professionals;
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use computer::Computer;
+use computer::{Computer, OwnSettings};
 use friend::{Friend, Report};
 pub use friend::{PASSPHRASE, back_up};
 use hearth_api::client::Client;
@@ -21,11 +22,13 @@ use hearth_sim::http::practice::{SLOT_MS, SLOTS_PER_EPOCH, WALLET};
 use hearth_sim::http::{Server, SharedChain, now};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
-use hearth_types::{BeaconClients, ContractCall, Network, Root, UnixMillis, client_name};
+use hearth_types::{BeaconClients, ContractCall, ExecutionAddress, Network, Root, UnixMillis, client_name};
+use professionals::Directory;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::chain_spec;
+use crate::committee::WITH_RULES;
 use crate::operator::NAMES;
 
 /// Time between two looks at a node.
@@ -46,6 +49,9 @@ pub struct Rehearsal {
     world: World,
     own: Computer,
     operators: Vec<Operator>,
+    directory: Directory,
+    /// Professionals that the owner has not needed. Their nodes have never run.
+    reserve: Vec<Operator>,
 }
 
 /// Parts that all computers share.
@@ -60,11 +66,19 @@ struct Operator {
     id: u8,
     name: &'static str,
     computer: Computer,
-    /// Task that plays the person. `None`: the operator is lost.
-    friend: Option<AbortOnDropHandle<()>>,
-    report: watch::Receiver<Report>,
+    role: Role,
     /// Link of the last invitation that it has accepted.
     invitation: Option<String>,
+}
+
+enum Role {
+    Friend {
+        /// Task that plays the person.
+        _person: AbortOnDropHandle<()>,
+        report: watch::Receiver<Report>,
+    },
+    Professional,
+    Lost,
 }
 
 impl Rehearsal {
@@ -73,11 +87,20 @@ impl Rehearsal {
         // A whole second, as the beacon API needs it.
         let genesis = UnixMillis::new(now().get() / 1_000 * 1_000);
         let spec = chain_spec(*Network::practice().fork_version.as_bytes(), genesis, SLOT_MS, SLOTS_PER_EPOCH);
-        let world = World { program, folder, chain: SharedChain::practice(spec.map_err(failed)?) };
+        let chain = SharedChain::practice(spec.map_err(failed)?).with_contract(WITH_RULES);
+        let world = World { program, folder, chain };
         std::fs::create_dir(world.files()).map_err(failed)?;
 
-        let own = world.computer(OWN_NODE, None).await?;
-        let mut rehearsal = Self { world, own, operators: Vec::new() };
+        let (reserve, directory) = world.professionals().await?;
+        let settings = OwnSettings {
+            peers: peers(&reserve),
+            directory: Some(directory.url.clone()),
+            ..OwnSettings::default()
+        };
+        let mut own = world.computer(OWN_NODE, settings).await?;
+        own.start().map_err(failed)?;
+
+        let mut rehearsal = Self { world, own, operators: Vec::new(), directory, reserve };
         for _ in 0..FIRST_OPERATORS {
             rehearsal.add_operator().await?;
         }
@@ -90,8 +113,16 @@ impl Rehearsal {
         self.own.connect().await
     }
 
-    /// Current state.
+    /// Current state. Call it after each [`POLL_INTERVAL`], because it also starts the professionals.
     pub async fn state(&mut self) -> RehearsalState {
+        if self.directory.was_asked() {
+            for mut professional in self.reserve.drain(..) {
+                // After a failure it is shown as stopped, and its next start reports the reason.
+                let _failed = professional.computer.start();
+                self.operators.push(professional);
+            }
+        }
+
         // A stopped node has no invitations.
         let open = self.invitations().await.ok().flatten().map_or(0, |(_, links)| links.len());
         RehearsalState {
@@ -116,12 +147,13 @@ impl Rehearsal {
             }
             RehearsalCommand::Lose { operator } => {
                 let operator = self.operator(operator)?;
-                operator.friend = None;
+                operator.role = Role::Lost;
                 operator.computer.destroy().await.map_err(failed)?;
             }
             RehearsalCommand::LoseComputer => {
                 self.own.destroy().await.map_err(failed)?;
-                self.own.install(None).map_err(failed)?;
+                self.own.install().map_err(failed)?;
+                self.own.start().map_err(failed)?;
                 self.own_node().await?;
             }
         }
@@ -137,7 +169,10 @@ impl Rehearsal {
     }
 
     fn operator(&mut self, id: u8) -> Result<&mut Operator, UiError> {
-        let found = self.operators.iter_mut().find(|operator| operator.id == id && operator.friend.is_some());
+        let found = self
+            .operators
+            .iter_mut()
+            .find(|operator| operator.id == id && !matches!(operator.role, Role::Lost));
         found.ok_or_else(|| UiError::value_refused(text!("rehearsal.noOperator")))
     }
 
@@ -147,17 +182,20 @@ impl Rehearsal {
 
     /// Starts another practice operator. Returns its id.
     async fn add_operator(&mut self) -> Result<u8, UiError> {
-        let last = self.operators.last().map_or(OWN_NODE, |operator| operator.id);
+        let last =
+            self.operators.iter().rfind(|it| NAMES.contains(&it.name)).map_or(OWN_NODE, |friend| friend.id);
         let name = NAMES.get(usize::from(last)).copied();
         let name =
             name.ok_or_else(|| UiError::value_refused(text!("rehearsal.noneLeft", most = NAMES.len() - 1)))?;
         let id = last + 1;
 
-        let computer = self.world.computer(id, Some(name)).await?;
+        let settings = OwnSettings { nickname: Some(name), ..OwnSettings::default() };
+        let mut computer = self.world.computer(id, settings).await?;
+        computer.start().map_err(failed)?;
         let (sender, report) = watch::channel(Report::default());
         let friend = Friend::new(computer.data_folder(), computer.disk().to_owned(), sender);
-        let friend = Some(AbortOnDropHandle::new(tokio::spawn(friend.run())));
-        self.operators.push(Operator { id, name, computer, friend, report, invitation: None });
+        let role = Role::Friend { _person: AbortOnDropHandle::new(tokio::spawn(friend.run())), report };
+        self.operators.push(Operator { id, name, computer, role, invitation: None });
         Ok(id)
     }
 
@@ -203,7 +241,7 @@ impl Rehearsal {
         for operator in &mut self.operators {
             let is_seated = forming.seats.iter().any(|seat| seat.number != forming.me && operator.has(seat));
             let may_be_member = forming.change.is_some() && operator.invitation.is_some();
-            if operator.computer.is_running() && !is_seated && !may_be_member {
+            if operator.is_present_friend() && !is_seated && !may_be_member {
                 return Ok(operator.id);
             }
         }
@@ -231,18 +269,41 @@ impl World {
         self.folder.join("files")
     }
 
-    /// Starts the clients and the node of an operator.
-    async fn computer(&self, id: u8, nickname: Option<&str>) -> Result<Computer, UiError> {
-        let (consensus, execution) = CLIENTS.into_iter().cycle().nth(id.into()).unwrap_or_default();
+    /// Registers and installs the professionals, and starts their directory.
+    async fn professionals(&self) -> Result<(Vec<Operator>, Directory), UiError> {
+        let all = professionals::register(&self.chain)?;
+        let directory = Directory::start(&all).await.map_err(failed)?;
+        let mut operators = Vec::new();
+        for professionals::Professional { id, name, key, ceremony_port, .. } in all {
+            let settings = OwnSettings {
+                peers: peers(&operators),
+                ceremony_port: Some(ceremony_port),
+                ..OwnSettings::default()
+            };
+            let computer = self.computer(id, settings).await?;
+            computer.add_key(&key).map_err(failed)?;
+            operators.push(Operator { id, name, computer, role: Role::Professional, invitation: None });
+        }
+        Ok((operators, directory))
+    }
+
+    /// Starts the clients of an operator, and installs its node.
+    async fn computer(&self, id: u8, settings: OwnSettings) -> Result<Computer, UiError> {
+        let (consensus, execution) = clients_of(id);
         let names = BeaconClients { consensus: client_name(consensus), execution: client_name(execution) };
         let clients = Server::start_as(self.chain.clone(), &names).await.map_err(failed)?;
-        let mut computer = Computer::new(self.program.clone(), self.folder.join(id.to_string()), clients);
-        computer.install(nickname).map_err(failed)?;
+        let disk = self.folder.join(id.to_string());
+        let computer = Computer::new(self.program.clone(), disk, clients, settings).map_err(failed)?;
+        computer.install().map_err(failed)?;
         Ok(computer)
     }
 }
 
 impl Operator {
+    fn is_present_friend(&mut self) -> bool {
+        matches!(self.role, Role::Friend { .. }) && self.computer.is_running()
+    }
+
     /// Whether it has taken this seat, or is about to.
     fn has(&self, seat: &FormingSeat) -> bool {
         if seat.taken {
@@ -253,13 +314,29 @@ impl Operator {
     }
 
     fn show(&mut self) -> PracticeOperator {
-        let (state, Report { words, problem }) = match (&self.friend, self.computer.is_running()) {
-            (None, _) => (PracticeOperatorState::Lost, Report::default()),
-            (Some(_), false) => (PracticeOperatorState::Stopped, Report::default()),
-            (Some(_), true) => (PracticeOperatorState::Running, self.report.borrow().clone()),
+        let (state, Report { words, problem }) = match (&self.role, self.computer.is_running()) {
+            (Role::Lost, _) => (PracticeOperatorState::Lost, Report::default()),
+            (_, false) => (PracticeOperatorState::Stopped, Report::default()),
+            (Role::Professional, true) => (PracticeOperatorState::Running, Report::default()),
+            (Role::Friend { report, .. }, true) => (PracticeOperatorState::Running, report.borrow().clone()),
         };
         PracticeOperator { id: self.id, name: self.name.to_owned(), state, words, problem }
     }
+}
+
+/// Addresses of those that are operators of SSV Network.
+fn peers(operators: &[Operator]) -> Vec<String> {
+    operators.iter().filter_map(|operator| operator.computer.peer_address()).collect()
+}
+
+/// Consensus client and execution client of an operator.
+fn clients_of(id: u8) -> (&'static str, &'static str) {
+    CLIENTS.into_iter().cycle().nth(id.into()).unwrap_or_default()
+}
+
+/// Account of a practice operator.
+const fn account_of(id: u8) -> ExecutionAddress {
+    ExecutionAddress::new([id; 20])
 }
 
 fn failed(error: impl ToString) -> UiError {

@@ -6,8 +6,11 @@ use hearth_api::commands::{ChangeSettingsRequest, Request, Responder};
 use hearth_api::error::UiError;
 use hearth_api::forming::OwnSeat;
 use hearth_api::rehearsal::MAX_PRACTICE_OPERATORS;
+use hearth_api::ssv::SsvTask;
+use hearth_api::ssv_operator::SsvOperatorRequest;
 use hearth_settings::Settings;
 use hearth_text::text;
+use hearth_types::Network;
 use serde_json::Value;
 
 /// Checks each request before its handler, if the node is a practice node.
@@ -47,6 +50,7 @@ fn refusal(request: &Request, settings: &Settings) -> Option<String> {
     let no_network = || text!("practice.noNetwork");
     let no_clients = || text!("practice.noClients");
     let no_keys = || text!("practice.noKeys");
+    let is_demo = !settings.is_rehearsal();
     match request {
         SuggestClients(_) | ChangeClients(_) | SearchHome(_) => Some(no_clients()),
         FindBeacons(search) => (search.urls != settings.beacon_nodes).then(no_clients),
@@ -55,14 +59,30 @@ fn refusal(request: &Request, settings: &Settings) -> Option<String> {
             Some(text!("practice.noChannels"))
         }
 
-        MoveIn(_) | FindKeystores(_) | OpenKeystores(_) | SsvOperator(_) => Some(no_keys()),
-        CheckDeposit(check) => check.keyshares.is_some().then(no_keys),
-        PrepareStake(prepare) => prepare.keyshares.is_some().then(no_keys),
-        // Only the network of a rehearsal tells its backups from real ones.
-        BringBack(_) => (!settings.is_rehearsal()).then(no_keys),
+        MoveIn(_) | FindKeystores(_) | OpenKeystores(_) | SsvOperator(SsvOperatorRequest::Import { .. }) => {
+            Some(no_keys())
+        }
+        // Only the network of a rehearsal tells its files from real ones.
+        CheckDeposit(check) => (check.keyshares.is_some() && is_demo).then(no_keys),
+        PrepareStake(prepare) => (prepare.keyshares.is_some() && is_demo).then(no_keys),
+        BringBack(_) | SsvOperator(_) => is_demo.then(no_keys),
+
+        SsvStart(start) if is_demo || start.network != Network::practice().name => Some(no_network()),
+        SsvStart(start) => match &start.task {
+            SsvTask::Split { .. } => Some(no_keys()),
+            SsvTask::Create { ceremony, .. } => {
+                ceremony.servers.iter().any(|server| !server.address.is_empty()).then(no_network)
+            }
+            SsvTask::Operators { .. }
+            | SsvTask::LoadDirectory
+            | SsvTask::Suggest { .. }
+            | SsvTask::Check { .. }
+            | SsvTask::Watch { .. }
+            | SsvTask::Prepare { .. } => None,
+        },
 
         SetReach(_) | PrepareRecord(_) | SetDefinition(_) | NameSeat(_) | SignDeposits(_)
-        | FetchDeposits(_) | SsvStart(_) => Some(no_network()),
+        | FetchDeposits(_) => Some(no_network()),
         ChangeSettings(change) => (!stays_local(change)).then(no_network),
         PlanCluster(plan) if plan.operators > MAX_PRACTICE_OPERATORS => {
             Some(text!("practice.operators", most = MAX_PRACTICE_OPERATORS))
@@ -146,6 +166,29 @@ mod tests {
             let refused = call(true, command, &request).await.unwrap_err();
             assert!(refused.message.contains(reason), "{command}: {refused}");
             assert!(call(false, command, &request).await.is_ok(), "{command}");
+        }
+    }
+
+    #[test]
+    fn rehearsal_uses_ssv_network_without_real_keys_networks_or_servers() {
+        let demo = Settings { in_demo: true, ..Settings::default() };
+        let rehearsal =
+            Settings { testnet: hearth_settings::Testnet::of(&Network::practice()), ..demo.clone() };
+        let task = |network: &str, task: Value| ("ssv_start", json!({"network": network, "task": task}));
+        let create = |address: &str| json!({"kind": "create", "registration": {}, "ceremony": {"servers": [{"address": address}]}});
+        let key = |action: &str| ("ssv_operator", json!({"action": action, "file": "/key", "password": "a"}));
+        for ((command, fields), is_allowed) in [
+            (task("practice", json!({"kind": "load_directory"})), true),
+            (task("mainnet", json!({"kind": "load_directory"})), false),
+            (task("practice", json!({"kind": "split", "registration": {}, "keys": {}})), false),
+            (task("practice", create("")), true),
+            (task("practice", create("dkg.example")), false),
+            (key("create"), true),
+            (key("import"), false),
+        ] {
+            let request = Request::read(Role::Window, command, fields.clone()).unwrap();
+            assert_eq!(refusal(&request, &rehearsal).is_none(), is_allowed, "{fields}");
+            assert!(refusal(&request, &demo).is_some(), "{fields}");
         }
     }
 

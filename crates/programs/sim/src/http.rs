@@ -6,6 +6,7 @@ mod constants;
 mod contracts;
 pub mod deposits;
 pub mod execution;
+pub mod other_contract;
 mod payloads;
 pub mod practice;
 mod rewards;
@@ -52,6 +53,7 @@ pub struct SharedChain {
     clock: fn() -> UnixMillis,
     /// Only a practice chain has one.
     wallet: Option<practice::Wallet>,
+    contract: Option<other_contract::OtherContract>,
     /// It belongs to one beacon node: the head at which that has stopped.
     stalled_at: Arc<Mutex<Option<Slot>>>,
 }
@@ -65,6 +67,7 @@ impl SharedChain {
             balances: Balances::default(),
             clock: now,
             wallet: None,
+            contract: None,
             stalled_at: Arc::default(),
         }
     }

@@ -43,6 +43,9 @@ pub struct Entry {
     /// Host of its website. It is only compared with others.
     pub(super) website: String,
     server: String,
+    /// Whether the node of a rehearsal has loaded it. No field of a response sets this.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_practice: bool,
 }
 
 impl Entry {
@@ -74,12 +77,14 @@ impl Entry {
             parts: PARTS.into_iter().map(|(on, field)| (on, typed_parts(on, &text(field)))).collect(),
             website: website.trim_start_matches("www.").to_owned(),
             server: if is_usable { server } else { String::new() },
+            is_practice: false,
         })
     }
 
     /// Address of its server for key ceremonies.
     pub fn server(&self) -> Option<ServerUrl> {
-        ServerUrl::listed(&self.server).ok()
+        let parse = if self.is_practice { ServerUrl::of_practice } else { ServerUrl::listed };
+        parse(&self.server).ok()
     }
 
     /// The claims for people.

@@ -8,7 +8,7 @@ use hearth_home::clock;
 use hearth_settings::Settings;
 use hearth_ssv_registry::Progress;
 use hearth_text::text;
-use hearth_types::SsvNetwork;
+use hearth_types::{Network, SsvNetwork};
 use serde::Deserialize;
 use serde_json::Value;
 use thiserror::Error;
@@ -50,6 +50,7 @@ struct Pagination {
 #[derive(Debug)]
 pub struct DirectoryServer {
     url: NodeUrl,
+    is_practice: bool,
     pub(super) timeout: Duration,
 }
 
@@ -57,14 +58,19 @@ impl DirectoryServer {
     /// That of the settings, or else the public one of the chain with this id. Sends nothing.
     pub fn of(settings: &Settings, chain_id: u64) -> Result<Self, DirectoryError> {
         if settings.is_practice() {
-            return Err(failed(text!("ssv.directory.practice")));
+            let is_own = settings.is_rehearsal() && chain_id == Network::practice().chain_id;
+            let local = settings.clone().isolated_in_practice().ssv.directory.filter(|_| is_own);
+            let url = local
+                .and_then(|url| url.parse().ok())
+                .ok_or_else(|| failed(text!("ssv.directory.practice")))?;
+            return Ok(Self { url, is_practice: true, timeout: TIMEOUT });
         }
 
         let is_private = settings.ssv.network.is_some_and(|network| network.chain_id == chain_id);
         let public = SsvNetwork::by_chain_id(chain_id).filter(|_| !is_private);
         let url = settings.ssv.directory.clone().or_else(|| Some(format!("{PUBLIC}/{}", public?.name)));
         let url = url.and_then(|url| url.parse().ok()).ok_or_else(|| failed(text!("ssv.directory.unnamed")))?;
-        Ok(Self { url, timeout: TIMEOUT })
+        Ok(Self { url, is_practice: false, timeout: TIMEOUT })
     }
 
     /// Its address without secrets.
@@ -92,8 +98,10 @@ impl DirectoryServer {
                 problem => failed(problem),
             })?;
             let Page { operators, pagination } = serde_json::from_slice(&json).map_err(|_| no_list())?;
-            entries
-                .extend(operators.iter().filter_map(Entry::parse).map(|entry| (entry.operator.get(), entry)));
+            for mut entry in operators.iter().filter_map(Entry::parse) {
+                entry.is_practice = self.is_practice;
+                entries.insert(entry.operator.get(), entry);
+            }
 
             if entries.len() > MAX_OPERATORS || pagination.pages > MAX_PAGES {
                 break;

@@ -111,10 +111,36 @@ fn only_a_public_network_has_a_directory_by_default() {
 }
 
 #[test]
-fn practice_node_has_no_directory() {
+fn node_of_a_demo_has_no_directory() {
     let mut settings = Settings { in_demo: true, ..Settings::default() };
     settings.ssv.directory = Some("https://directory.invalid".into());
     assert!(DirectoryServer::of(&settings, 1).unwrap_err().to_string().contains("practice"));
+}
+
+#[test]
+fn only_a_rehearsal_takes_ceremony_addresses_on_this_computer_and_it_takes_no_others() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = DirectoryFile(folder.path().join("directory.json"));
+    let network = hearth_types::Network::practice();
+    let mut real = Settings::default();
+    real.ssv.directory = Some(listen(paged(|_| {
+        let mut local = listed_operator(1);
+        local["dkg_address"] = json!("https://127.0.0.1:3030");
+        local["is_practice"] = json!(true);
+        page(&[local, listed_operator(2)], 1)
+    })));
+    let mut practice = Settings { testnet: hearth_settings::Testnet::of(&network), ..real.clone() };
+
+    // Connections to a listed address never lead into the home network.
+    for (settings, are_listed) in [(&real, [Some(true), Some(true)]), (&practice, [Some(false), None])] {
+        DirectoryServer::of(settings, network.chain_id).unwrap().load(&file, &mut |_, _| true).unwrap();
+        let entries = file.read().entries;
+        assert_eq!([1, 2].map(|number| entries[&number].server().map(|url| url.is_listed())), are_listed);
+    }
+
+    assert!(DirectoryServer::of(&practice, 1).is_err());
+    practice.ssv.directory = Some("https://directory.invalid".into());
+    assert!(DirectoryServer::of(&practice, network.chain_id).is_err());
 }
 
 #[test]

@@ -12,11 +12,14 @@ use hearth_api::message::Role;
 use hearth_home::Installation;
 use hearth_settings::{FILE_NAME, Testnet};
 use hearth_sim::http::Server;
+use hearth_ssv::OperatorPrivateKey;
+use hearth_ssv_node::folder::{add_operator, operator_folder};
 use hearth_types::Network;
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep};
 
-use crate::operator::isolate;
+use crate::committee::{peer_address, ssv_tables};
+use crate::operator::{isolate, state_folder};
 
 /// Time limit for a node to open its socket.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
@@ -31,12 +34,31 @@ pub(super) struct Computer {
     disk: PathBuf,
     /// Its simulated clients.
     clients: Server,
+    /// Port for its peers in SSV Network.
+    port: u16,
+    pub(super) settings: OwnSettings,
     process: Option<Child>,
 }
 
+/// Settings in which the nodes differ.
+#[derive(Clone, Default)]
+pub(super) struct OwnSettings {
+    pub(super) nickname: Option<&'static str>,
+    /// Operators of SSV Network that it dials.
+    pub(super) peers: Vec<String>,
+    pub(super) directory: Option<String>,
+    pub(super) ceremony_port: Option<u16>,
+}
+
 impl Computer {
-    pub(super) const fn new(program: PathBuf, disk: PathBuf, clients: Server) -> Self {
-        Self { program, disk, clients, process: None }
+    pub(super) fn new(
+        program: PathBuf,
+        disk: PathBuf,
+        clients: Server,
+        settings: OwnSettings,
+    ) -> io::Result<Self> {
+        let port = hearth_p2p::free_ports(1)?.pop().ok_or(io::ErrorKind::AddrNotAvailable)?;
+        Ok(Self { program, disk, clients, port, settings, process: None })
     }
 
     pub(super) fn disk(&self) -> &Path {
@@ -47,8 +69,11 @@ impl Computer {
         self.disk.join("node")
     }
 
-    /// Creates the folder of a node without a cluster, and starts it.
-    pub(super) fn install(&mut self, nickname: Option<&str>) -> io::Result<()> {
+    /// Creates the folder of the node, and writes its settings.
+    pub(super) fn install(&self) -> io::Result<()> {
+        let OwnSettings { nickname, peers, directory, ceremony_port } = &self.settings;
+        let directory = directory.iter().map(|url| format!("directory = \"{url}\"\n"));
+        let ceremonies = ceremony_port.map(|port| format!("ceremonies = \"127.0.0.1:{port}\"\n"));
         let settings = [
             nickname.map(|name| format!("nickname = \"{name}\"")).unwrap_or_default(),
             format!("beacon-nodes = [\"{}\"]", self.clients.url()),
@@ -56,10 +81,21 @@ impl Computer {
             // The node enforces these. The window shows the file.
             "map-ports = false\ntime-servers = []\ncheck-updates = false".to_owned(),
             Testnet::of(&Network::practice()).map(|testnet| testnet.to_toml()).unwrap_or_default(),
+            ssv_tables(self.port, peers, &directory.chain(ceremonies).collect::<String>()),
         ];
         Installation::make(Some(&self.data_folder()))?;
-        fs::write(self.data_folder().join(FILE_NAME), settings.join("\n"))?;
-        self.start()
+        fs::write(self.data_folder().join(FILE_NAME), settings.join("\n"))
+    }
+
+    /// Makes the node an operator of SSV Network.
+    pub(super) fn add_key(&self, key: &OperatorPrivateKey) -> io::Result<()> {
+        add_operator(&self.data_folder(), &Installation::at(state_folder(&self.disk)), key)
+            .map_err(io::Error::other)
+    }
+
+    /// Address of its operator of SSV Network, if it has one.
+    pub(super) fn peer_address(&self) -> Option<String> {
+        peer_address(&operator_folder(&self.data_folder())?, self.port).ok()
     }
 
     /// Starts the node, unless it runs.

@@ -8,14 +8,15 @@ use axum::extract::State;
 use axum::routing::post;
 use axum::{Json, Router};
 use hearth_types::{
-    ChainSpec, ContractLog, ExecutionAddress, Network, Root, SignatureBytes, Slot, ValidatorPubkey,
+    BlockHash, BlockRef, ChainSpec, ContractLog, ExecutionAddress, Network, Root, SignatureBytes, Slot,
+    ValidatorPubkey,
 };
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::SharedChain;
 use super::contracts::Contracts;
-use super::deposits::PendingDeposit;
+use super::deposits::{PendingDeposit, final_slot};
 
 /// Deposit contract of every simulated chain. It is that of mainnet and Hoodi.
 pub const DEPOSIT_CONTRACT: ExecutionAddress =
@@ -28,6 +29,21 @@ pub(super) const GWEI: u128 = 1_000_000_000;
 pub(super) fn chain_id(spec: &ChainSpec) -> u64 {
     let genesis = spec.forks.forks().first().map(|fork| fork.version);
     Network::public().find(|network| Some(network.fork_version) == genesis).map_or(CHAIN_ID, |it| it.chain_id)
+}
+
+/// Block of a slot. Its number and its hash are both the slot.
+pub fn block_of(slot: Slot) -> BlockRef {
+    let mut hash = [0; 32];
+    hash[24..].copy_from_slice(&slot.get().to_be_bytes());
+    BlockRef { number: slot.get(), hash: BlockHash::new(hash) }
+}
+
+/// Slot of the block that a request names.
+pub(super) fn slot_in(tag: &str, head: Slot) -> Option<Slot> {
+    match tag {
+        "latest" => Some(head),
+        number => u64::from_str_radix(number.strip_prefix("0x")?, 16).ok().map(Slot::new),
+    }
 }
 
 impl SharedChain {
@@ -90,9 +106,13 @@ pub(super) fn router() -> Router<SharedChain> {
 }
 
 async fn call(State(shared): State<SharedChain>, Json(request): Json<Value>) -> Json<Value> {
-    let (name, value) = match shared.answer_wallet(&request).or_else(|| read(&shared, &request).map(Ok)) {
+    let of_wallet = shared
+        .answer_wallet(&request)
+        .map(|answer| answer.map_err(|refusal| json!({ "code": -32_003, "message": refusal.to_string() })));
+    let answer = of_wallet.or_else(|| shared.answer_contract(&request));
+    let (name, value) = match answer.or_else(|| read(&shared, &request).map(Ok)) {
         Some(Ok(result)) => ("result", result),
-        Some(Err(refusal)) => ("error", json!({ "code": -32_003, "message": refusal.to_string() })),
+        Some(Err(error)) => ("error", error),
         None => ("error", json!({ "code": -32_601, "message": "the simulated client has no such call" })),
     };
     Json(json!({ "jsonrpc": "2.0", "id": request.get("id"), name: value }))
@@ -113,7 +133,16 @@ fn other_logs(request: &Value, all: &[ContractLog]) -> Option<Value> {
     let blocks = block("fromBlock")?..=block("toBlock")?;
     let mut logs = all.iter().filter(|log| log.contract == contract).peekable();
     logs.peek()?;
-    Some(Value::from_iter(logs.filter(|log| blocks.contains(&log.block.number)).map(log_entry)))
+    let topics = request.pointer("/params/0/topics").and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
+    let wanted = logs.filter(|log| blocks.contains(&log.block.number) && has_topics(log, topics));
+    Some(Value::from_iter(wanted.map(log_entry)))
+}
+
+/// Whether each list of a request has the topic at its position. An empty list allows all.
+fn has_topics(log: &ContractLog, lists: &[Value]) -> bool {
+    lists.iter().enumerate().all(|(position, list)| {
+        list.as_array().is_none_or(|list| list.is_empty() || list.contains(&json!(log.topics.get(position))))
+    })
 }
 
 pub(super) fn log_entry(log: &ContractLog) -> Value {
@@ -131,8 +160,8 @@ fn answer(request: &Value, spec: &ChainSpec, contracts: &Contracts, head: Slot) 
     let text = |pointer: &str| request.pointer(pointer)?.as_str();
     let address = |pointer: &str| text(pointer)?.parse::<ExecutionAddress>().ok();
     let block = |pointer: &str| match text(pointer)? {
-        "latest" => Some(head),
-        number => u64::from_str_radix(number.strip_prefix("0x")?, 16).ok().map(Slot::new),
+        "finalized" => Some(final_slot(spec, head)),
+        tag => slot_in(tag, head),
     };
     let quantity = |number: u64| format!("{number:#x}");
     let word = |number: u128| format!("{number:#066x}");

@@ -13,8 +13,8 @@ use axum::response::Response;
 use axum::routing::get;
 use hearth_types::{ChainSpec, Slot, ValidatorIndex};
 use serde_json::json;
-pub(super) use wallet::Wallet;
 pub use wallet::{PaymentError, WALLET};
+pub(super) use wallet::{Wallet, call_in};
 
 use super::{SharedChain, data, refuse};
 use crate::chain::Chain;

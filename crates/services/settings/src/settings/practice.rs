@@ -1,11 +1,12 @@
 //! Settings of a practice node, which reaches nothing outside of this computer.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 
 use hearth_text::text;
 use hearth_types::{ForkVersion, Network};
 
 use super::Settings;
+use super::ssv::SsvSettings;
 use crate::Testnet;
 
 impl Settings {
@@ -33,7 +34,19 @@ impl Settings {
         for addresses in self.peers.values_mut() {
             addresses.retain(|address| is_loopback(address));
         }
+        self.ssv.peers.retain(|peer| is_local_peer(peer));
+        let ssv = SsvSettings {
+            listen: SocketAddr::new(Ipv4Addr::LOCALHOST.into(), self.ssv.listen.port()),
+            discovery_port: 0,
+            public_ip: None,
+            peers: self.ssv.peers,
+            boot_nodes: Vec::new(),
+            ceremonies: self.ssv.ceremonies.filter(|address| address.ip().is_loopback()),
+            directory: self.ssv.directory.filter(is_local_url),
+            network: self.ssv.network,
+        };
         Self {
+            ssv,
             execution_client: self.execution_client.filter(is_local_url),
             metrics: self.metrics.filter(|address| address.ip().is_loopback()),
             map_ports: false,
@@ -64,6 +77,10 @@ fn is_loopback(address: &str) -> bool {
     address.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_loopback())
 }
 
+fn is_local_peer(multiaddr: &str) -> bool {
+    matches!(multiaddr.split('/').collect::<Vec<_>>().as_slice(), ["", "ip4", "127.0.0.1", "tcp", _, "p2p", _])
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -78,6 +95,12 @@ mod tests {
             metrics = "0.0.0.0:3620"
             obol-api = "https://api.example"
             peers = { 2 = ["192.0.2.2:3610", "127.0.0.1:3612"] }
+            [ssv]
+            public-ip = "192.0.2.3"
+            peers = ["/ip4/127.0.0.1/tcp/1/p2p/a", "/ip4/192.0.2.4/tcp/1/p2p/b", "/ip4/127.0.0.1/tcp/1/ip4/192.0.2.4/tcp/1/p2p/c"]
+            boot-nodes = ["enr:a"]
+            ceremonies = "0.0.0.0:3030"
+            directory = "https://directory.example"
         "#;
         let local = r#"
             beacon-nodes = ["http://127.0.0.1:5052"]
@@ -87,6 +110,7 @@ mod tests {
             time-servers = []
             check-updates = false
             peers = { 2 = ["127.0.0.1:3612"] }
+            ssv = { listen = "127.0.0.1:13001", discovery-port = 0, peers = ["/ip4/127.0.0.1/tcp/1/p2p/a"] }
         "#;
         let [real, local] = [real, local].map(|text| toml::from_str::<Settings>(text).unwrap());
         assert_eq!(real.clone().isolated_in_practice(), real);

@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hearth_crypto::k1::keccak256;
-use hearth_types::{BlockHash, BlockRef, ContractCall, ContractLog, ExecutionAddress, LogTopic, Root, Slot};
+use hearth_types::{ContractCall, ContractLog, ExecutionAddress, LogTopic, Root};
 use serde_json::{Value, json};
 use thiserror::Error;
 
 use crate::chain::Chain;
 use crate::http::SharedChain;
-use crate::http::execution::{DEPOSIT_CONTRACT, GWEI, chain_id, deposit, log_entry};
+use crate::http::execution::{DEPOSIT_CONTRACT, GWEI, block_of, chain_id, deposit, log_entry};
 use crate::requests::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
 
 /// Address of the practice wallet.
@@ -35,10 +35,8 @@ pub enum PaymentError {
         "Only {0} can send this. Start a new rehearsal with the practice wallet as the withdrawal address."
     )]
     OtherSender(ExecutionAddress),
-    /// The recipient is none of the three contracts.
-    #[error(
-        "The practice wallet sends only deposits, withdrawals, exits and consolidations. Try others on a test network."
-    )]
+    /// The recipient is no contract of the chain.
+    #[error("The practice wallet sends only to the contracts of the rehearsal. Try others on a test network.")]
     OtherRecipient,
     /// A field is malformed, or the contract reverts.
     #[error("The chain rejects the transaction: {0}. Prepare it again.")]
@@ -54,8 +52,8 @@ pub enum PaymentError {
 #[derive(Debug, Default)]
 struct Payments {
     spent_wei: u128,
-    /// The event of each transaction, by its hash.
-    events: BTreeMap<Root, ContractLog>,
+    /// The events of each transaction, by its hash.
+    events: BTreeMap<Root, Vec<ContractLog>>,
 }
 
 /// Transactions of the account. Cheap to clone.
@@ -85,11 +83,16 @@ impl SharedChain {
         }
 
         // As in the request contracts, the index of an event counts those of its contract.
-        let index = payments.events.values().filter(|event| event.contract == call.to).count() as u64;
-        let event = self.execute(call, index, &mut self.lock())?;
+        let index = payments.events.values().flatten().filter(|event| event.contract == call.to).count() as u64;
+        let events = match self.contract.filter(|contract| contract.address == call.to) {
+            Some(contract) => contract
+                .send(&mut self.lock(), &ContractCall { from: Some(WALLET), ..call.clone() })
+                .ok_or(PaymentError::Invalid("the contract refuses it"))?,
+            None => vec![self.execute(call, index, &mut self.lock())?],
+        };
         let hash = Root::new(keccak256(&[&nonce.to_be_bytes()[..], &call.data].concat()));
         payments.spent_wei += call.value_wei;
-        payments.events.insert(hash, event);
+        payments.events.insert(hash, events);
         Ok(hash)
     }
 
@@ -143,19 +146,15 @@ impl SharedChain {
         if field(fields, "chainId", quantity)?.is_some_and(|id| id != own_chain) {
             return Err(PaymentError::OtherChain);
         }
-        self.pay(&ContractCall {
-            from: field(fields, "from", address)?,
-            to: field(fields, "to", address)?.ok_or(PaymentError::OtherRecipient)?,
-            value_wei: field(fields, "value", quantity)?.unwrap_or(0),
-            data: field(fields, "data", |data| hex::decode(digits(data)?).ok())?.unwrap_or_default(),
-        })
+        self.pay(&call_in(fields)?)
     }
 
     /// `None`: no block of the execution client has the transaction.
     fn receipt(&self, wallet: &Wallet, hash: Root) -> Option<Value> {
         let head = self.balances.with_contracts(|_, head| head);
         let payments = wallet.lock();
-        let event = payments.events.get(&hash).filter(|event| event.block.number <= head.get())?;
+        let events = payments.events.get(&hash)?;
+        let event = events.first().filter(|event| event.block.number <= head.get())?;
         Some(json!({
             "transactionHash": hash,
             "status": "0x1",
@@ -163,16 +162,19 @@ impl SharedChain {
             "to": event.contract,
             "blockNumber": format!("{:#x}", event.block.number),
             "blockHash": event.block.hash,
-            "logs": [log_entry(event)],
+            "logs": Value::from_iter(events.iter().map(log_entry)),
         }))
     }
 }
 
-/// The number and the hash of a block are both its slot.
-fn block_of(slot: Slot) -> BlockRef {
-    let mut hash = [0; 32];
-    hash[24..].copy_from_slice(&slot.get().to_be_bytes());
-    BlockRef { number: slot.get(), hash: BlockHash::new(hash) }
+/// Reads the fields of a transaction or a call.
+pub(crate) fn call_in(fields: &Value) -> Result<ContractCall, PaymentError> {
+    Ok(ContractCall {
+        from: field(fields, "from", address)?,
+        to: field(fields, "to", address)?.ok_or(PaymentError::OtherRecipient)?,
+        value_wei: field(fields, "value", quantity)?.unwrap_or(0),
+        data: field(fields, "data", |data| hex::decode(digits(data)?).ok())?.unwrap_or_default(),
+    })
 }
 
 fn field<T>(fields: &Value, name: &str, read: fn(&Value) -> Option<T>) -> Result<Option<T>, PaymentError> {

@@ -1,0 +1,60 @@
+//! A contract whose rules come from outside. Its events are its only state.
+
+use hearth_types::{BlockRef, ContractCall, ContractLog, ExecutionAddress, Slot};
+use serde_json::{Value, json};
+
+use super::SharedChain;
+use super::execution::{block_of, slot_in};
+use super::practice::call_in;
+use crate::chain::Chain;
+
+/// Result and events of a call, or the bytes of its refusal.
+pub type Outcome = Result<(Vec<u8>, Vec<ContractLog>), Vec<u8>>;
+
+/// Contract in addition to those of the protocol.
+#[derive(Clone, Copy, Debug)]
+pub struct OtherContract {
+    /// Its address.
+    pub address: ExecutionAddress,
+    /// Performs a call after these events, in this block.
+    pub rules: fn(&[ContractLog], BlockRef, &ContractCall) -> Outcome,
+}
+
+impl OtherContract {
+    /// Puts a transaction into the next block. Returns its events. `None`: the contract refuses it.
+    pub fn send(&self, chain: &mut Chain, call: &ContractCall) -> Option<Vec<ContractLog>> {
+        let next = chain.head().next();
+        let (_, events) = (self.rules)(&self.events(chain, next), block_of(next), call).ok()?;
+        chain.logs.extend_from_slice(&events);
+        (!events.is_empty()).then_some(events)
+    }
+
+    fn events(&self, chain: &Chain, last: Slot) -> Vec<ContractLog> {
+        let own = chain.logs.iter().filter(|log| log.contract == self.address);
+        own.filter(|log| log.block.number <= last.get()).cloned().collect()
+    }
+}
+
+impl SharedChain {
+    /// Adds a contract.
+    #[must_use]
+    pub fn with_contract(self, contract: OtherContract) -> Self {
+        Self { contract: Some(contract), ..self }
+    }
+
+    /// Result or error of `eth_call`. `None`: the request is no call of that contract.
+    pub(super) fn answer_contract(&self, request: &Value) -> Option<Result<Value, Value>> {
+        let contract =
+            self.contract.filter(|_| request.get("method").is_some_and(|name| name == "eth_call"))?;
+        let call = call_in(request.pointer("/params/0")?).ok().filter(|call| call.to == contract.address)?;
+        let head = self.balances.with_contracts(|_, head| head);
+        let slot = slot_in(request.pointer("/params/1")?.as_str()?, head).filter(|slot| *slot <= head)?;
+
+        let events = contract.events(&self.lock(), slot);
+        let text = |bytes: Vec<u8>| format!("0x{}", hex::encode(bytes));
+        Some(match (contract.rules)(&events, block_of(slot.next()), &call) {
+            Ok((result, _)) => Ok(json!(text(result))),
+            Err(reason) => Err(json!({ "code": 3, "message": "execution reverted", "data": text(reason) })),
+        })
+    }
+}
