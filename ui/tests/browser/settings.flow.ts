@@ -123,6 +123,7 @@ describe("an operator in the settings", () => {
       await page.getByText("All is well.").waitFor();
       await page.click("text=Decide…");
       await page.click("button:has-text('Let it sleep')");
+      await window.advance(1_000);
       await page.waitForSelector("text=Decide…", { state: "detached" });
       await page.goto(page.url().replace(/#.*/, "#/settings/node/running"));
       await page.getByRole("switch", { name: "Keep this computer awake", checked: false }).waitFor();
