@@ -74,6 +74,15 @@ impl Setup {
         command.env_remove("WAYLAND_DISPLAY").env("GDK_BACKEND", "x11").env("NO_AT_BRIDGE", "1");
     }
 
+    /// Saves a picture of the screen, if `HEARTH_SHELL_PICTURES` names a folder.
+    pub(crate) async fn save_picture(&self, client: &Client, name: &str) {
+        let Some(folder) = std::env::var_os("HEARTH_SHELL_PICTURES") else { return };
+        let drawn = "requestAnimationFrame(() => requestAnimationFrame(arguments[0]))";
+        client.execute_async(drawn, Vec::new()).await.expect("the page is drawn");
+        let picture = self.desktop().picture().expect("the screen runs");
+        std::fs::write(Path::new(&folder).join(format!("{name}.ppm")), picture).expect("the folder is there");
+    }
+
     /// Starts the app through WebDriver, with these arguments.
     pub(crate) async fn window(&self, arguments: &[&str]) -> (Group, Client) {
         let port = free_ports(1)[0];

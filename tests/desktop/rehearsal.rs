@@ -23,16 +23,12 @@ struct Person {
 }
 
 impl Person {
-    /// Prints the time of a step, and saves its picture if `HEARTH_SHELL_PICTURES` names a folder.
+    /// Prints the time of a step, and saves its picture.
     #[allow(clippy::print_stdout, reason = "the times are for the reader of the test's output")]
     async fn record(&mut self, step: &str) {
         self.steps += 1;
         println!("{:3} s {step}", self.began.elapsed().as_secs());
-        if let Some(folder) = std::env::var_os("HEARTH_SHELL_PICTURES") {
-            let picture = self.app.client.screenshot().await.expect("a picture");
-            let file = Path::new(&folder).join(format!("{:02}-{step}.png", self.steps));
-            std::fs::write(file, picture).expect("the folder is there");
-        }
+        self.app.setup.save_picture(&self.app.client, &format!("{:02}-{step}", self.steps)).await;
     }
 
     /// Ends a step with its button, by keyboard. The button must be in view.

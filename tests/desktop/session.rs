@@ -11,7 +11,7 @@ use hearth_testkit::LATE;
 use x11rb::connection::Connection as _;
 use x11rb::errors::ReplyError;
 use x11rb::protocol::ErrorKind;
-use x11rb::protocol::xproto::{AtomEnum, ClientMessageEvent, ConnectionExt, EventMask, MapState};
+use x11rb::protocol::xproto::{AtomEnum, ClientMessageEvent, ConnectionExt, EventMask, ImageFormat, MapState};
 use x11rb::rust_connection::RustConnection;
 use zbus::zvariant::{OwnedValue, Value};
 use zbus::{Connection, connection, interface, proxy};
@@ -260,6 +260,20 @@ impl Desktop {
         let message = ClientMessageEvent::new(32, window, atom("WM_PROTOCOLS"), data);
         let sent = screen.send_event(false, window, EventMask::NO_EVENT, message);
         sent.expect("the screen runs").check().expect("the window is open");
+    }
+
+    /// Picture of the screen, as a PPM file. A request for WebDriver's own picture sometimes gets no response.
+    pub(crate) fn picture(&self) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
+        let (connection, number) = x11rb::connect(Some(&self.display))?;
+        let screen = connection.setup().roots.get(number).ok_or("no screen")?;
+        let (width, height) = (screen.width_in_pixels, screen.height_in_pixels);
+        let image =
+            connection.get_image(ImageFormat::Z_PIXMAP, screen.root, 0, 0, width, height, u32::MAX)?.reply()?;
+
+        let mut file = format!("P6 {width} {height} 255\n").into_bytes();
+        // A pixel has blue, green, red and an unused byte.
+        file.extend(image.data.chunks(4).flat_map(|pixel| pixel.iter().take(3).rev()));
+        Ok(file)
     }
 
     fn find_window(&self, title: &str) -> Result<Option<(RustConnection, u32)>, Box<dyn std::error::Error>> {

@@ -68,9 +68,8 @@ async fn app_shows_the_node_state_and_can_crash_without_it() {
     })
     .await;
     assert!(setup.desktop().has_app().await);
+    setup.save_picture(&client, "app").await;
     if let Some(folder) = std::env::var_os("HEARTH_SHELL_PICTURES") {
-        let picture = client.screenshot().await.expect("a picture");
-        std::fs::write(Path::new(&folder).join("app.png"), picture).expect("the folder is there");
         std::fs::write(Path::new(&folder).join("tray.json"), json!(setup.desktop().icon().await).to_string())
             .expect("the folder is there");
     }
