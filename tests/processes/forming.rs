@@ -716,7 +716,7 @@ async fn invitation_works_once_can_be_revoked_and_survives_a_restart() {
         let refused = friends.all[1].window.read_invite(preview(wrong)).await.expect_err(wrong);
         assert_eq!(refused.code, ErrorCode::ValueRefused, "{wrong}");
     }
-    let newer = friends.all[1].window.read_invite(preview("hearth://join/4/abc")).await.expect_err("newer");
+    let newer = friends.all[1].window.read_invite(preview("hearth://join/5/abc")).await.expect_err("newer");
     assert!(newer.remedy.contains("update"), "{newer:?}");
 
     let path = friends.place.path().join("seat-2.hearthinvite");

@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use data_encoding::BASE64URL_NOPAD;
 use hearth_crypto::k1::NodeKey;
+use hearth_lobby::committee::{self, CommitteeInvite};
 use hearth_lobby::{Invite, LINK, Organizer, OrganizerReply, Report};
 
 use crate::assert_is_a_line;
@@ -21,6 +22,10 @@ pub fn lobby(input: &[u8]) {
         link(text);
     }
     check_link(&format!("{LINK}{}", BASE64URL_NOPAD.encode(input)));
+    if let Err(error) = CommitteeInvite::read(&format!("{}{}", committee::LINK, BASE64URL_NOPAD.encode(input)))
+    {
+        assert_is_a_line(&error);
+    }
     if let Some(report) = Report::decode(input) {
         assert_eq!(Report::decode(&report.encode()), Some(report));
     }

@@ -22,6 +22,14 @@ pub enum ClientError {
         /// The cause.
         reason: ConnectionError,
     },
+    /// An operator without a server does not answer.
+    #[error("operator {operator} does not answer: {reason}. Check Hearth on its computer, and begin again")]
+    Unavailable {
+        /// The operator.
+        operator: OperatorId,
+        /// The cause.
+        reason: ConnectionError,
+    },
     /// The address of an operator is missing.
     #[error("the address of operator {0} is missing")]
     NoAddress(OperatorId),

@@ -1,4 +1,4 @@
-//! Key ceremonies with operators of SSV Network: the initiator's connections over HTTPS.
+//! Key ceremonies with operators of SSV Network: the initiator's connections, over HTTPS or by a [`Carrier`].
 //!
 //! The operators' servers have certificates that they made themselves, so the only client that accepts any
 //! certificate has a crate of its own. Every message has the signature of an operator key instead, which
@@ -7,6 +7,7 @@
 //! Invariant: each answer has a limit in size and time. Redirects are not followed. An address from a directory
 //! never leads into the home network.
 
+mod carrier;
 mod error;
 mod public_only;
 mod server_url;
@@ -29,6 +30,7 @@ use reqwest::header::CONTENT_TYPE;
 use reqwest::{Client, ClientBuilder, Response, redirect};
 use tokio::time::timeout;
 
+pub use carrier::{Carrier, CarrierError, Carriers};
 pub use error::{ClientError, ConnectionError};
 pub use server_url::{InvalidServerUrl, ServerUrl};
 
@@ -45,6 +47,7 @@ pub struct Connections {
     /// For addresses from a directory.
     public_client: Client,
     servers: BTreeMap<OperatorId, ServerUrl>,
+    carriers: Carriers,
 }
 
 /// Result of a ceremony.
@@ -62,7 +65,18 @@ impl Connections {
     pub fn new(servers: BTreeMap<OperatorId, ServerUrl>) -> Result<Self, ClientError> {
         // A proxy would resolve the names itself.
         let public = Client::builder().no_proxy().dns_resolver(Arc::new(public_only::PublicResolver));
-        Ok(Self { client: build(Client::builder())?, public_client: build(public)?, servers })
+        Ok(Self {
+            client: build(Client::builder())?,
+            public_client: build(public)?,
+            servers,
+            carriers: Carriers::new(),
+        })
+    }
+
+    /// The same connections, and those to operators without a server.
+    #[must_use]
+    pub fn with_carriers(self, carriers: Carriers) -> Self {
+        Self { carriers, ..self }
     }
 
     /// Versions of those operators that answer soon, with the signature of their key.
@@ -72,16 +86,21 @@ impl Connections {
         join_all(answers).await.into_iter().filter_map(|answer| answer.ok()?.ok()).collect()
     }
 
-    /// Asks each operator for its version of the protocol. All must have the same one.
+    /// Asks each operator for its version of the protocol. All servers must have the same one.
     pub async fn greet<'a>(
         &self,
         operators: impl IntoIterator<Item = (OperatorId, &'a OperatorPublicKey)>,
     ) -> Result<Version, ClientError> {
         let answers = operators.into_iter().map(|(operator, key)| self.version(operator, key));
-        let answers = join_all(answers).await;
+        let mut versions = join_all(answers).await.into_iter().collect::<Result<Vec<_>, _>>()?;
+        // Operators without a server run Hearth, which answers in the version of the request.
+        let has_server = |(operator, _): &(OperatorId, Version)| !self.carriers.contains_key(operator);
+        if versions.iter().any(has_server) {
+            versions.retain(has_server);
+        }
+
         let mut common: Option<(OperatorId, Version)> = None;
-        for answer in answers {
-            let (operator, version) = answer?;
+        for (operator, version) in versions {
             match &common {
                 Some((first, same)) if *same != version => {
                     let first = *first;
@@ -221,6 +240,9 @@ impl Connections {
         route: Route,
         body: Bytes,
     ) -> (OperatorId, Result<Vec<u8>, ClientError>) {
+        if let Some(carrier) = self.carriers.get(&operator) {
+            return (operator, ask_carrier(operator, carrier.as_ref(), route, body.into()).await);
+        }
         let Some(server) = self.servers.get(&operator) else {
             return (operator, Err(ClientError::NoAddress(operator)));
         };
@@ -248,6 +270,21 @@ impl Connections {
         };
         (operator, answer)
     }
+}
+
+async fn ask_carrier(
+    operator: OperatorId,
+    carrier: &dyn Carrier,
+    route: Route,
+    body: Vec<u8>,
+) -> Result<Vec<u8>, ClientError> {
+    let reason = match timeout(TIMEOUT, carrier.ask(route, body)).await {
+        Ok(Ok(answer)) => return Ok(answer),
+        Ok(Err(CarrierError::Refused(refusal))) => return Err(read_refusal(operator, &refusal).into()),
+        Ok(Err(CarrierError::Unavailable(reason))) => ConnectionError::Failed(reason),
+        Err(_) => ConnectionError::Timeout { seconds: TIMEOUT.as_secs() },
+    };
+    Err(ClientError::Unavailable { operator, reason })
 }
 
 fn build(client: ClientBuilder) -> Result<Client, ClientError> {

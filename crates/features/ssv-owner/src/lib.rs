@@ -4,6 +4,7 @@
 //! commands          key shares, transactions and the state on the chain. All functions block
 //! directory         claims of operators: download, search, and the suggestion of a committee
 //! names             their names for the status view
+//! link              connection with the friends in a planned committee, and key ceremonies over it
 //! splitter          process that splits whole keys
 //! tasks             these commands for the window
 //! deposit_check     the registration of validators, before their deposit
@@ -22,6 +23,7 @@ mod tasks;
 
 pub mod commands;
 pub mod directory;
+pub mod link;
 #[cfg(test)]
 #[allow(dead_code, reason = "other tests use the rest")]
 #[path = "../../../ssv/ssv-registry/tests/ssv_world/mod.rs"]

@@ -117,6 +117,9 @@ pub enum InviteError {
     /// A newer version of Hearth created it.
     #[error("{}", text!("invite.newer"))]
     Newer,
+    /// It is for a committee of SSV Network, and the caller can only join a cluster.
+    #[error("{}", text!("invite.committee"))]
+    Committee,
     /// It is incomplete or changed.
     #[error("{}", text!("invite.damaged"))]
     Damaged,
@@ -191,40 +194,18 @@ impl Invite {
 
     /// The link, signed by the organizer.
     pub fn link(&self, key: &NodeKey) -> String {
-        // Encoding into a vector cannot fail.
-        let mut bytes = minicbor::to_vec(self).unwrap_or_default();
-        let signature = key.sign(&digest(&bytes));
-        bytes.extend(signature.iter().take(SIGNATURE));
-        format!("{}{}", self.prefix(), URL_SAFE_NO_PAD.encode(bytes))
+        format!("{}{}", self.prefix(), signed(SIGNED, self, key))
     }
 
     /// Finds the link in a text that [`Invite::read`] accepts.
     pub fn link_in(text: &str) -> Result<String, InviteError> {
-        Self::find(text).map(|(invite, data)| format!("{}{data}", invite.prefix()))
+        find(text, Self::decode).map(|(invite, data)| format!("{}{data}", invite.prefix()))
     }
 
     /// Reads an invitation from a text: a link that a messenger may have broken, the address of a web page that
     /// forwards it, or a longer text with one of them. Ignores the expiry.
     pub fn read(text: &str) -> Result<Self, InviteError> {
-        Self::find(text).map(|(invite, _)| invite)
-    }
-
-    /// The invitation in a text and its data in base64url.
-    fn find(text: &str) -> Result<(Self, String), InviteError> {
-        if text.len() > INVITATION_BYTES {
-            return Err(InviteError::Foreign);
-        }
-        let message = Message::new(text);
-        let mut first = None;
-        for (version, start) in links(&message) {
-            for data in message.data(start) {
-                match Self::decode(version, data) {
-                    Ok(invite) => return Ok((invite, data.to_owned())),
-                    Err(error) => first = first.or(Some(error)),
-                }
-            }
-        }
-        Err(first.unwrap_or(InviteError::Foreign))
+        find(text, Self::decode).map(|(invite, _)| invite)
     }
 
     fn decode(version: &str, data: &str) -> Result<Self, InviteError> {
@@ -232,15 +213,12 @@ impl Invite {
             Ok(1) => (false, false),
             Ok(2) => (true, false),
             Ok(3) => (false, true),
-            Ok(4..) => return Err(InviteError::Newer),
+            Ok(4) => return Err(InviteError::Committee),
+            Ok(5..) => return Err(InviteError::Newer),
             _ => return Err(InviteError::Foreign),
         };
-        let bytes = URL_SAFE_NO_PAD.decode(data).map_err(|_| InviteError::Damaged)?;
-        let (body, signature) = bytes.split_last_chunk::<SIGNATURE>().ok_or(InviteError::Damaged)?;
-        let invite: Self = minicbor::decode(body).map_err(|_| InviteError::Damaged)?;
-        let organizer = invite.organizer().ok_or(InviteError::Damaged)?;
-        let genuine = verify_compact(&organizer, &digest(body), signature)
-            && kind == (invite.change.is_some(), invite.terms.split.is_some());
+        let invite = verified(SIGNED, data, Self::organizer)?;
+        let genuine = kind == (invite.change.is_some(), invite.terms.split.is_some());
         if genuine && invite.is_well_formed() { Ok(invite) } else { Err(InviteError::Damaged) }
     }
 
@@ -252,10 +230,61 @@ impl Invite {
                 .numbering
                 .as_ref()
                 .is_none_or(|it| it.seats.len().max(it.leaving.len()) <= MAX_OPERATORS.into())
-            && !self.rendezvous.is_empty()
-            && self.rendezvous.len() <= MAX_ADDRESSES
-            && self.rendezvous.iter().all(|address| address.len() <= ADDRESS_BYTES)
+            && is_rendezvous(&self.rendezvous)
     }
+}
+
+/// Whether an invitation may have these addresses.
+pub(crate) fn is_rendezvous(addresses: &[String]) -> bool {
+    (1..=MAX_ADDRESSES).contains(&addresses.len())
+        && addresses.iter().all(|address| address.len() <= ADDRESS_BYTES)
+}
+
+/// Data of a link: an invitation with its signature, in base64url.
+pub(crate) fn signed(domain: &[u8], invite: &impl Encode<()>, key: &NodeKey) -> String {
+    // Encoding into a vector cannot fail.
+    let mut bytes = minicbor::to_vec(invite).unwrap_or_default();
+    let signature = key.sign(&digest(domain, &bytes));
+    bytes.extend(signature.iter().take(SIGNATURE));
+    URL_SAFE_NO_PAD.encode(bytes)
+}
+
+/// The invitation in such data, if its author has signed it.
+pub(crate) fn verified<T: for<'b> Decode<'b, ()>>(
+    domain: &[u8],
+    data: &str,
+    author: fn(&T) -> Option<NodePublicKey>,
+) -> Result<T, InviteError> {
+    let bytes = URL_SAFE_NO_PAD.decode(data).map_err(|_| InviteError::Damaged)?;
+    let (body, signature) = bytes.split_last_chunk::<SIGNATURE>().ok_or(InviteError::Damaged)?;
+    let invite: T = minicbor::decode(body).map_err(|_| InviteError::Damaged)?;
+    let author = author(&invite).ok_or(InviteError::Damaged)?;
+    if verify_compact(&author, &digest(domain, body), signature) {
+        Ok(invite)
+    } else {
+        Err(InviteError::Damaged)
+    }
+}
+
+/// The invitation in a text and its data. `decode` receives version and data of each link.
+pub(crate) fn find<T>(
+    text: &str,
+    decode: fn(&str, &str) -> Result<T, InviteError>,
+) -> Result<(T, String), InviteError> {
+    if text.len() > INVITATION_BYTES {
+        return Err(InviteError::Foreign);
+    }
+    let message = Message::new(text);
+    let mut first = None;
+    for (version, start) in links(&message) {
+        for data in message.data(start) {
+            match decode(version, data) {
+                Ok(invite) => return Ok((invite, data.to_owned())),
+                Err(error) => first = first.or(Some(error)),
+            }
+        }
+    }
+    Err(first.unwrap_or(InviteError::Foreign))
 }
 
 /// Version and start of the data of each `hearth://join/<version>/<data>` and `https://<page>#<version>.<data>`
@@ -274,6 +303,6 @@ fn versioned(message: &Message, at: usize, end: char) -> Option<(&str, usize)> {
     is_number.then_some((version, at.saturating_add(version.len()).saturating_add(end.len_utf8())))
 }
 
-fn digest(body: &[u8]) -> [u8; 32] {
-    Sha256::new().chain_update(SIGNED).chain_update(body).finalize().into()
+pub(crate) fn digest(domain: &[u8], body: &[u8]) -> [u8; 32] {
+    Sha256::new().chain_update(domain).chain_update(body).finalize().into()
 }

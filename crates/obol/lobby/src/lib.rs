@@ -3,6 +3,7 @@
 //!
 //! ```text
 //! invite         invitation to one seat: a link that the organizer signs
+//! committee      the same for a seat in a committee of SSV Network
 //! terms          parameters of the cluster, which no operator can change unnoticed
 //! message        reports of participants and replies of the organizer
 //! change         change of an existing cluster, in place of a new one
@@ -20,6 +21,7 @@
 //! the design.
 
 mod change;
+pub mod committee;
 mod contribution;
 mod invite;
 mod kept;

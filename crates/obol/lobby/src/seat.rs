@@ -10,7 +10,7 @@ use crate::invite::SeatSecret;
 use crate::message::{Check, CheckKind, ParticipantStatus};
 
 /// Validity of an invitation.
-const EXPIRES_MS: u64 = 7 * 24 * 3_600_000;
+pub(crate) const EXPIRES_MS: u64 = 7 * 24 * 3_600_000;
 /// Time without a report after which a participant counts as offline.
 const SILENCE_MS: u64 = 5_000;
 

@@ -6,6 +6,7 @@
 //! ceremony writes the lock.
 
 mod charon_message;
+pub mod committee;
 mod dkg_task;
 mod input;
 mod kept;
@@ -17,6 +18,7 @@ mod old_history;
 mod own_cluster;
 mod reach;
 mod requests;
+mod route_search;
 mod routes;
 mod show;
 #[cfg(test)]
@@ -44,9 +46,11 @@ use hearth_settings::SettingsHandle;
 use hearth_settings::obol_relays::relay_learns;
 use hearth_text::text;
 use hearth_types::{ExecutionAddress, Networks, Root, ValidatorPubkey};
+pub use input::own_name;
 use keystores::{Keystores, OpenedFolder, OpenedKeys, pick};
 use lobby::Lobby;
 pub use requests::{ChangeRequests, requests_change};
+pub use show::link_code;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -186,11 +190,7 @@ impl FormingHandle {
 
     /// Reads an invitation without contacting the organizer.
     pub async fn read(&self, request: ReadInviteRequest) -> Result<InviteReply, UiError> {
-        let ReadInviteRequest { link: text, file } = request;
-        let text = match file {
-            Some(file) => run_blocking(move || read_text(&absolute(&file)?)).await?,
-            None => text,
-        };
+        let text = invitation_text(request).await?;
         let invite = Invite::read(&text).map_err(refused)?;
         let settings = self.settings.in_effect();
         let networks = settings.networks();
@@ -208,7 +208,6 @@ impl FormingHandle {
             } else {
                 Some(text!("forming.unknownNetwork"))
             };
-        let is_relayed = invite.rendezvous.iter().any(|address| address.ends_with("/p2p-circuit"));
         Ok(InviteReply {
             link: Invite::link_in(&text).map_err(refused)?,
             organizer: show::name(&invite.nickname),
@@ -218,7 +217,7 @@ impl FormingHandle {
             expires_ms: invite.expires_s.saturating_mul(1_000),
             plan,
             obstacle,
-            relay_learns: is_relayed.then(relay_learns),
+            relay_learns: relay_notice(&invite.rendezvous),
         })
     }
 }
@@ -345,6 +344,19 @@ async fn follow(current: &mut Option<Lobby>, next: Lobby) -> Result<(), UiError>
         Some(formed) => formed.give_up().await,
         None => Ok(()),
     }
+}
+
+/// Text that may contain an invitation: that of the request, or of its file.
+pub async fn invitation_text(request: ReadInviteRequest) -> Result<String, UiError> {
+    match request.file {
+        Some(file) => run_blocking(move || read_text(&absolute(&file)?)).await,
+        None => Ok(request.link),
+    }
+}
+
+/// Effect on privacy, if an address of an invitation leads through a relay.
+pub fn relay_notice(addresses: &[String]) -> Option<String> {
+    addresses.iter().any(|address| address.ends_with("/p2p-circuit")).then(relay_learns)
 }
 
 /// Reads an invitation file.

@@ -16,6 +16,7 @@ use hearth_settings::Settings;
 use hearth_text::text;
 use hearth_types::typed::{AddressError, PayeeAddress, bare, without_prefix};
 use hearth_types::{Networks, is_public_address};
+use minicbor::{Decode, Encode};
 
 use super::reach::KeptPort;
 use super::usual_relays;
@@ -77,18 +78,38 @@ fn refused(remedy: String, error: impl ToString) -> UiError {
 }
 
 /// Name and addresses of this node.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Encode, Decode)]
+#[cbor(map)]
 pub(super) struct LocalNode {
+    #[n(0)]
     pub(super) nickname: String,
+    #[n(1)]
     pub(super) listen: Vec<String>,
     /// Whether this node can choose another port. The owner has entered none, and no other operator knows it.
+    #[n(2)]
     pub(super) chooses_port: bool,
+    #[n(3)]
     pub(super) addresses: Vec<String>,
+    #[n(4)]
     pub(super) relays: Vec<String>,
     /// Whether the node finds out which addresses work. Otherwise the owner entered one.
+    #[n(5)]
     pub(super) automatic: bool,
     /// Whether all operators are in one home network, according to the owner.
+    #[n(6)]
     pub(super) one_home: bool,
+}
+
+/// Name that the other operators see: the entered one, or that of the settings.
+pub fn own_name<'a>(entered: &'a str, node: &'a Settings) -> Result<&'a str, UiError> {
+    let nickname = match entered.trim() {
+        "" => node.nickname.trim(),
+        given => given,
+    };
+    if nickname.is_empty() || nickname.len() > 32 {
+        return Err(UiError::value_refused(text!("ownSeat.name")));
+    }
+    Ok(nickname)
 }
 
 /// Determines the name and addresses of this node, from the owner's input or from defaults.
@@ -102,13 +123,7 @@ pub(super) fn local_node(
     met_at: &[String],
     finds_routes: bool,
 ) -> Result<LocalNode, UiError> {
-    let nickname = match input.nickname.trim() {
-        "" => node.nickname.trim(),
-        given => given,
-    };
-    if nickname.is_empty() || nickname.len() > 32 {
-        return Err(UiError::value_refused(text!("ownSeat.name")));
-    }
+    let nickname = own_name(&input.nickname, node)?;
     if node.is_practice() {
         return on_loopback(nickname);
     }

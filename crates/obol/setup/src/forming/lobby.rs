@@ -5,8 +5,8 @@ mod ceremony;
 mod change;
 mod facts;
 mod found;
+mod own_routes;
 mod reach_checks;
-mod route_search;
 mod split;
 
 use std::collections::BTreeMap;
@@ -31,7 +31,6 @@ use hearth_runtime::run_blocking;
 use hearth_signer::identity;
 use hearth_text::text;
 use hearth_types::{LockHash, Network, Root, UnixMillis};
-use route_search::RouteSearch;
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -43,6 +42,7 @@ use super::keystores::Keys;
 use super::lobby_connection::{ConnectionEvent, LobbyConnection};
 use super::own_cluster::OwnCluster;
 use super::reach::{Found, KeptPort};
+use super::route_search::RouteSearch;
 use super::show::name;
 use crate::planned::words_of;
 

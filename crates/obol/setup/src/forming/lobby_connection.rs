@@ -18,6 +18,8 @@ use tokio_util::sync::CancellationToken;
 use super::input::LocalNode;
 use crate::relay_finder::{RelayQuery, find_relays};
 
+const LOBBY: Protocol =
+    Protocol { id: PROTOCOL, max_frame_bytes: FRAME_BYTES, pattern: Pattern::RequestStream };
 /// Interval between a participant's reports.
 const PAUSE: Duration = Duration::from_secs(1);
 /// Time without response after which the organizer counts as offline.
@@ -63,7 +65,7 @@ impl LobbyConnection {
         let keys = organizer.seat_keys(&key.public());
         let peers = keys.iter().filter_map(|(seat, key)| Some(peer(operator(*seat)?, key, Vec::new())));
         let places = (local.listen.clone(), local.relays.clone());
-        let (host, events) = start(key, places, peers.collect(), mapping).await?;
+        let (host, events) = start(LOBBY, key, places, peers.collect(), mapping).await?;
         // There is no cluster yet that relays could be told about.
         let finding = find_relays(&host, &local.relays, &RelayQuery::default());
         Ok(Self::Organizer { host, events, _finding: finding })
@@ -82,7 +84,7 @@ impl LobbyConnection {
             addresses: participant.invite().rendezvous.clone(),
         };
         let relays = if local.automatic { local.relays.clone() } else { Vec::new() };
-        let (host, events) = match start(&key, (Vec::new(), relays.clone()), vec![peer], None).await {
+        let (host, events) = match start(LOBBY, &key, (Vec::new(), relays.clone()), vec![peer], None).await {
             Ok(started) => started,
             Err(error) => return Some(Err(error)),
         };
@@ -152,15 +154,16 @@ impl LobbyConnection {
     }
 }
 
-fn operator(seat: u8) -> Option<OperatorIndex> {
+pub(super) fn operator(seat: u8) -> Option<OperatorIndex> {
     OperatorIndex::new(seat.checked_sub(1)?)
 }
 
-fn peer(operator: OperatorIndex, key: &NodeKey, addresses: Vec<String>) -> PeerConfig {
+pub(super) fn peer(operator: OperatorIndex, key: &NodeKey, addresses: Vec<String>) -> PeerConfig {
     PeerConfig { operator, public_key: key.public().to_bytes(), addresses }
 }
 
-async fn start(
+pub(super) async fn start(
+    protocol: Protocol,
     key: &NodeKey,
     (listen, relays): (Vec<String>, Vec<String>),
     peers: Vec<PeerConfig>,
@@ -173,11 +176,7 @@ async fn start(
         map_ports: false,
         peers,
         relays,
-        protocols: vec![Protocol {
-            id: PROTOCOL,
-            max_frame_bytes: FRAME_BYTES,
-            pattern: Pattern::RequestStream,
-        }],
+        protocols: vec![protocol],
         agent: concat!("hearth/", env!("CARGO_PKG_VERSION")).into(),
         timing: hearth_p2p::Timing { redial_longest: Duration::from_secs(5), ..hearth_p2p::Timing::default() },
         limits: hearth_p2p::Limits::default(),

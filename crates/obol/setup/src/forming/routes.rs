@@ -1,7 +1,7 @@
 //! Routes on which the other operators reach this node: the addresses that they get, and the words for the
 //! owner.
 //!
-//! Pure. `lobby/route_search.rs` collects the facts.
+//! Pure. `route_search.rs` collects the facts.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;

@@ -114,7 +114,7 @@ fn seat(
         version: hearth_api::text::plain(&status.version, NAME_BYTES),
         checks: status.checks.iter().map(check).collect(),
         step,
-        code: link.as_ref().filter(|_| with_code).and_then(|(link, _)| code(link)),
+        code: link.as_ref().filter(|_| with_code).and_then(|(link, _)| link_code(link)),
         expires_ms: link.as_ref().map(|(_, expires_ms)| *expires_ms),
         charon_message: lobby.charon_message(*kind, *taken, hash),
         page_link: link.as_ref().and_then(|(link, _)| page_link(JOIN_PAGE?, link)),
@@ -178,7 +178,7 @@ pub(super) fn hex(bytes: &[u8]) -> String {
 }
 
 /// Creates the QR code of a link as an SVG path of its dark modules.
-fn code(link: &str) -> Option<LinkCode> {
+pub fn link_code(link: &str) -> Option<LinkCode> {
     let code = QrCode::with_error_correction_level(link, EcLevel::L).ok()?;
     let size = code.width();
     let colors = code.to_colors();
@@ -209,7 +209,7 @@ mod tests {
     #[test]
     fn qr_code_contains_all_dark_modules() {
         let link = format!("hearth://join/1/{}", "a".repeat(600));
-        let LinkCode { size, path } = code(&link).unwrap();
+        let LinkCode { size, path } = link_code(&link).unwrap();
         let dark = QrCode::with_error_correction_level(&link, EcLevel::L).unwrap();
         let dark = dark.to_colors().into_iter().filter(|color| *color == qrcode::Color::Dark).count();
         let drawn: usize = path
@@ -218,6 +218,6 @@ mod tests {
             .map(|run| run.split(['h', 'v']).nth(1).unwrap().parse::<usize>().unwrap())
             .sum();
         assert_eq!((drawn, size >= 21), (dark, true));
-        assert_eq!(code(&"a".repeat(5_000)), None);
+        assert_eq!(link_code(&"a".repeat(5_000)), None);
     }
 }

@@ -46,7 +46,7 @@ pub use deposit::Deposit;
 pub use envelope::Version;
 pub use health::{read_health, read_refusal};
 pub use initiator::{CeremonyError, Initiator, InitiatorIdentity, Output, Request};
-pub use operator::{Arrival, CeremonyOperator};
+pub use operator::{Arrival, CeremonyOperator, read_init};
 pub use proofs::{MAX_PROOFS_BYTES, Proofs, ProofsError};
 pub use refusal::Refusal;
 pub use result::CreatedValidator;

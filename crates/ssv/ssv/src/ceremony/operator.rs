@@ -408,6 +408,13 @@ impl Participation {
     }
 }
 
+/// Terms and operators of a request for a new key, for an operator that answers only some requests.
+pub fn read_init(body: &[u8]) -> Result<(Terms, Operators), Refusal> {
+    let init = first::<Init>(body, Kind::Init)?.message;
+    let terms = Terms::read(init.owner, init.nonce, &init.withdrawal_credentials, init.amount, init.genesis)?;
+    Ok((terms, operators(&init.operators).ok_or(Refusal::Operators)?))
+}
+
 /// Reads the first message of an initiator, which has signed it.
 fn first<T: Decode>(body: &[u8], kind: Kind) -> Result<First<T>, Refusal> {
     let signed = SignedTransport::from_ssz_bytes(body).map_err(|_| Refusal::Malformed)?;

@@ -82,6 +82,11 @@ impl Terms {
         self.owner
     }
 
+    /// Nonce of that registration.
+    pub const fn nonce(&self) -> OwnerNonce {
+        self.nonce
+    }
+
     /// The withdrawal credentials as in a message.
     pub(super) fn credentials(&self) -> Bytes<U32> {
         // 32 bytes always fit.

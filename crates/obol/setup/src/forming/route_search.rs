@@ -1,24 +1,18 @@
-//! Keeps the routes to this node open while a cluster is being formed, and finds out which ones work.
+//! Keeps the routes to this node open while it meets other operators, and finds out which ones work.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::reach::{Reachability, SetReachRequest};
-use hearth_lobby::{Kind, SeatState};
 use hearth_p2p::{PortMapping, PortMappingState, check_relay_address};
-use hearth_settings::obol_relays::{OBOL_RELAYS, is_of_obol};
+use hearth_settings::obol_relays::OBOL_RELAYS;
 use hearth_text::text;
-use hearth_types::Network;
 use hearth_types::typed::bare;
 use tokio::time::Instant;
 
-use super::super::input::{MAX_RELAYS, own_addresses};
-use super::super::kept::Side;
-use super::super::lobby_connection::LobbyConnection;
-use super::super::reach::is_found;
-use super::super::routes::{Part, Routes};
-use super::Lobby;
+use super::input::{LocalNode, MAX_RELAYS, own_addresses};
+use super::routes::Routes;
 
 /// Time in which router, relays and test connections must answer. Routers need up to ten seconds.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -63,69 +57,42 @@ impl RouteSearch {
             mapping.close().await;
         }
     }
-}
 
-impl Lobby {
-    /// Updates the addresses of this node, and the result for the owner.
-    pub(super) fn find_routes(&mut self, maps_ports: bool) {
-        if self.local.automatic && maps_ports && self.route_search.mapping.is_none() {
-            self.route_search.mapping = PortMapping::open(&self.local.listen);
+    /// Updates the addresses of this node, and the result for the owner. `known` has the facts of the caller.
+    pub(super) fn find(&mut self, local: &mut LocalNode, known: Routes, maps_ports: bool) {
+        if local.automatic && maps_ports && self.mapping.is_none() {
+            self.mapping = PortMapping::open(&local.listen);
         }
-        let routes = self.routes();
-        if self.route_search.update(routes.judge()) && self.local.automatic {
-            self.local.addresses = routes.addresses();
+        let routes = self.routes(local, known);
+        if self.update(routes.judge()) && local.automatic {
+            local.addresses = routes.addresses();
         }
     }
 
-    fn routes(&self) -> Routes {
-        let has_relay = !self.local.relays.is_empty();
-        let lacks_obol = self.lacks_obol();
-        if !self.local.automatic {
-            let is_rehearsal = self.network == Some(Network::practice());
-            return Routes { entered: true, is_rehearsal, has_relay, lacks_obol, ..Routes::default() };
+    fn routes(&self, local: &LocalNode, known: Routes) -> Routes {
+        let has_relay = !local.relays.is_empty();
+        if !local.automatic {
+            return Routes { entered: true, has_relay, ..known };
         }
-        let proven = self.connection.as_ref().map(LobbyConnection::reachability).unwrap_or_default();
-        let part = match &self.side {
-            Side::Organizer(_) | Side::Named(_) => Part::Organizer,
-            Side::Participant(participant) => {
-                let position = usize::from(participant.invite().seat).saturating_sub(1);
-                let own = participant.seats().get(position);
-                let found = own.is_some_and(|own| own.status.checks.iter().any(is_found));
-                Part::Participant { connected: self.connected, found }
-            }
-        };
         Routes {
-            part,
-            entered: false,
-            is_rehearsal: false,
-            own: self.local.listen.iter().flat_map(|listen| own_addresses(listen)).collect(),
-            router: self.route_search.mapping.as_ref().map_or(PortMappingState::NotAsked, PortMapping::state),
-            tested: proven.direct,
+            own: local.listen.iter().flat_map(|listen| own_addresses(listen)).collect(),
+            router: self.mapping.as_ref().map_or(PortMappingState::NotAsked, PortMapping::state),
             has_relay,
-            relayed: proven.relayed,
-            lacks_obol,
-            one_home: self.local.one_home,
-            waited: self.route_search.since.elapsed() >= TIMEOUT,
+            one_home: local.one_home,
+            waited: self.since.elapsed() >= TIMEOUT,
+            ..known
         }
     }
 
-    /// Whether an operator without an address may run Charon, and this node uses no relay of Obol.
-    fn lacks_obol(&self) -> bool {
-        let is_unknown = |seat: &SeatState| seat.kind == Kind::Named && seat.status.addresses.is_empty();
-        !self.local.relays.iter().any(|relay| is_of_obol(relay)) && self.states().iter().any(is_unknown)
-    }
-
-    /// Uses another relay, or only the home network.
-    pub(in super::super) async fn set_reach(&mut self, request: &SetReachRequest) -> Result<(), UiError> {
-        if self.is_in_ceremony() || self.formed.is_some() {
-            return Err(UiError::because(ErrorCode::NotReady, text!("lobby.begun")));
-        }
+    /// Uses another relay, or only the home network. Returns whether the relays have changed. The caller then opens
+    /// its connection again, because they are fixed at its start.
+    pub(super) fn choose(&mut self, local: &mut LocalNode, request: &SetReachRequest) -> Result<bool, UiError> {
         let SetReachRequest { obol_relays, relay, one_home } = request;
-        if !self.local.automatic && one_home.is_some() {
+        if !local.automatic && one_home.is_some() {
             let entered = UiError::because(ErrorCode::NotReady, text!("lobby.enteredAddress"));
             return Err(UiError { remedy: text!("lobby.enteredAddressRemedy"), ..entered });
         }
-        let mut relays = self.local.relays.clone();
+        let mut relays = local.relays.clone();
         if let Some(relay) = relay.as_deref().map(bare).filter(|relay| !relay.is_empty()) {
             check_relay_address(relay).map_err(|error| UiError::because(ErrorCode::ValueRefused, error))?;
             // First, because the number of relays is limited.
@@ -138,17 +105,12 @@ impl Lobby {
         relays.retain(|relay| seen.insert(relay.clone()));
         relays.truncate(MAX_RELAYS);
         if let Some(one_home) = one_home {
-            self.local.one_home = *one_home;
+            local.one_home = *one_home;
         }
-        if relays != self.local.relays {
-            self.local.relays = relays;
-            // Relays are fixed when the connection opens.
-            self.disconnect().await;
-            self.open().await;
-        }
-        self.route_search.restart();
-        self.find_routes(false);
-        self.keep()
+        let has_other_relays = relays != local.relays;
+        local.relays = relays;
+        self.restart();
+        Ok(has_other_relays)
     }
 }
 

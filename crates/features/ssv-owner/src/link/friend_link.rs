@@ -1,0 +1,249 @@
+//! Runs a friend's side, with a connection, the clock, a file and the operator key.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use hearth_api::error::UiError;
+use hearth_files::state::COMMITTEE_SEAT;
+use hearth_home::clock;
+use hearth_lobby::committee::CommitteeInvite;
+use hearth_runtime::{Mailbox, sentence};
+use hearth_setup::forming::committee::FriendConnection;
+use hearth_setup::forming::own_name;
+use hearth_ssv_client::{Carrier, CarrierError};
+use hearth_text::text;
+use serde::Serialize;
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio_util::sync::CancellationToken;
+
+use super::friend::{Friend, FriendView};
+use super::local_operator::LocalOperator;
+use super::message::{SignedClaim, Statement, encode};
+use super::preview::{obstacle, refused};
+use super::saved::{Saved, as_problem};
+use super::{LinkResources, WAITING};
+
+/// Interval between reports.
+const PAUSE: Duration = Duration::from_secs(1);
+/// Pause before an answer is sent. It limits the work that an owner can cause.
+const ANSWER_PAUSE: Duration = Duration::from_millis(200);
+/// Pause after the signer or the disk has failed.
+const RETRY: Duration = Duration::from_secs(5);
+
+/// Seat in the committee of a friend. Cheap to clone. Its task ends with the last handle.
+#[derive(Clone)]
+pub struct FriendLink {
+    orders: Mailbox<Order>,
+    status: watch::Sender<Statement>,
+    pub(super) view: watch::Receiver<FriendView>,
+}
+
+type Done = oneshot::Sender<Result<(), UiError>>;
+
+enum Order {
+    Confirm(Vec<String>, Done),
+    Close(Done),
+    Remove(Done),
+}
+
+impl FriendLink {
+    /// Accepts an invitation in place of the stored one, whose handle must be closed. The seat is claimed as soon as
+    /// the operator has a key. Without a name, that of the settings counts.
+    pub async fn join(
+        resources: &LinkResources,
+        link: &str,
+        name: &str,
+        operator: impl LocalOperator,
+    ) -> Result<Self, UiError> {
+        let (invite, _) = CommitteeInvite::read(link).map_err(refused)?;
+        let settings = resources.settings.in_effect();
+        if let Some(obstacle) = obstacle(&invite, &settings) {
+            return Err(refused(obstacle));
+        }
+        let name = own_name(name, &settings)?.to_owned();
+        let connection = FriendConnection::open(&invite).await?;
+
+        let earlier = Saved::<Friend>::open(&resources.home, COMMITTEE_SEAT).await?;
+        let friend = Friend::new(invite, name, earlier.map(|earlier| earlier.get().clone()));
+        let saved = Saved::create(&resources.home, COMMITTEE_SEAT, friend).await?;
+        Ok(Self::start(resources, saved, connection, Arc::new(operator)))
+    }
+
+    /// Resumes the stored invitation, if there is one.
+    pub async fn resume(
+        resources: &LinkResources,
+        operator: impl LocalOperator,
+    ) -> Result<Option<Self>, UiError> {
+        let Some(saved) = Saved::<Friend>::open(&resources.home, COMMITTEE_SEAT).await? else {
+            return Ok(None);
+        };
+        let connection = FriendConnection::open(saved.get().invite()).await?;
+        Ok(Some(Self::start(resources, saved, connection, Arc::new(operator))))
+    }
+
+    fn start(
+        resources: &LinkResources,
+        saved: Saved<Friend>,
+        connection: FriendConnection,
+        operator: Arc<dyn LocalOperator>,
+    ) -> Self {
+        let (orders, queue) = Mailbox::new(WAITING);
+        let (status, latest) = watch::channel(Statement::default());
+        let (publisher, view) = watch::channel(saved.get().view(clock::now()));
+        let task = FriendTask {
+            saved,
+            connection: Arc::new(connection),
+            carrier: operator.carrier(),
+            operator,
+            status: latest,
+            publisher,
+        };
+        tokio::spawn(task.run(queue, resources.stop.clone()));
+        Self { orders, status, view }
+    }
+
+    /// Present state.
+    pub fn view(&self) -> FriendView {
+        self.view.borrow().clone()
+    }
+
+    /// Sets the progress that the owner receives once this friend has confirmed the words.
+    pub fn set_status(&self, status: &impl Serialize) {
+        self.status.send_replace(Statement::new(status));
+    }
+
+    /// Confirms the words that the friend has seen.
+    pub async fn confirm(&self, words: &[String]) -> Result<(), UiError> {
+        self.orders.request(|done| Order::Confirm(words.to_vec(), done)).await?
+    }
+
+    /// Closes the connection, and keeps the invitation.
+    pub async fn close(&self) {
+        let _ended_before = self.orders.request(Order::Close).await;
+    }
+
+    /// Deletes the invitation, and closes the connection.
+    pub async fn remove(&self) -> Result<(), UiError> {
+        self.orders.request(Order::Remove).await?
+    }
+}
+
+/// Result of the one operation that the task waits for.
+enum Event {
+    Paused,
+    Signed(Result<SignedClaim, String>),
+    Replied(Option<Vec<u8>>),
+    Answered(u64, Result<Vec<u8>, CarrierError>),
+}
+
+type Operation = BoxFuture<'static, Event>;
+
+struct FriendTask {
+    saved: Saved<Friend>,
+    connection: Arc<FriendConnection>,
+    operator: Arc<dyn LocalOperator>,
+    carrier: Arc<dyn Carrier>,
+    status: watch::Receiver<Statement>,
+    publisher: watch::Sender<FriendView>,
+}
+
+impl FriendTask {
+    async fn run(mut self, mut orders: mpsc::Receiver<Order>, stop: CancellationToken) {
+        let mut operation = self.report();
+        let caller = loop {
+            tokio::select! {
+                () = stop.cancelled() => break None,
+                event = &mut operation => {
+                    let next = self.step(event).await;
+                    self.publish(next.as_ref().err().cloned());
+                    operation = next.unwrap_or_else(|_| pause(RETRY));
+                }
+                order = orders.recv() => match order {
+                    Some(Order::Confirm(words, done)) => drop(done.send(self.confirm(&words).await)),
+                    Some(Order::Close(done)) => break Some(done),
+                    Some(Order::Remove(done)) => match self.saved.remove().await {
+                        Ok(()) => break Some(done),
+                        Err(error) => drop(done.send(Err(error))),
+                    },
+                    None => break None,
+                },
+            }
+        };
+        self.connection.close().await;
+        if let Some(done) = caller {
+            let _unheard = done.send(Ok(()));
+        }
+    }
+
+    /// Returns the next operation. Errors: a problem of this computer.
+    async fn step(&mut self, event: Event) -> Result<Operation, String> {
+        let now = clock::now();
+        match event {
+            Event::Paused if self.saved.get().is_refused() => {
+                self.connection.close().await;
+                Ok(Box::pin(std::future::pending()))
+            }
+            Event::Paused => Ok(self.report()),
+            Event::Signed(signed) => {
+                let signed = signed.map_err(|reason| sentence(&reason))?;
+                self.change(|friend| friend.claim(signed)).await?;
+                Ok(self.report())
+            }
+            Event::Replied(None) => {
+                self.change(|friend| friend.miss_reply(now)).await?;
+                Ok(pause(PAUSE))
+            }
+            Event::Replied(Some(reply)) => {
+                let asked = self.change(|friend| friend.receive(&reply, now)).await?;
+                let Some((route, request)) = asked else { return Ok(pause(PAUSE)) };
+                let carrier = Arc::clone(&self.carrier);
+                Ok(Box::pin(async move { Event::Answered(request.id, carrier.ask(route, request.body).await) }))
+            }
+            Event::Answered(id, result) => {
+                self.change(|friend| friend.answer(id, result)).await?;
+                Ok(pause(ANSWER_PAUSE))
+            }
+        }
+    }
+
+    /// Sends a report, or first signs its claim.
+    fn report(&self) -> Operation {
+        let friend = self.saved.get();
+        if let Some(report) = friend.report(self.operator.number(), &self.status.borrow()) {
+            let connection = Arc::clone(&self.connection);
+            return Box::pin(async move { Event::Replied(connection.ask(encode(&report)).await) });
+        }
+
+        let Some(key) = self.operator.public_key() else { return pause(PAUSE) };
+        let claim = friend.draft_claim(&key, &mut rand::rng());
+        let message = friend.invite().to_prove(&claim);
+        let operator = Arc::clone(&self.operator);
+        Box::pin(async move {
+            Event::Signed(operator.prove(message).await.map(|signature| SignedClaim { claim, signature }))
+        })
+    }
+
+    async fn confirm(&mut self, words: &[String]) -> Result<(), UiError> {
+        let are_same = self.saved.change(|friend| friend.confirm(words)).await?;
+        self.publish(None);
+        if are_same { Ok(()) } else { Err(UiError::value_refused(text!("link.otherWords"))) }
+    }
+
+    async fn change<R>(&mut self, step: impl FnOnce(&mut Friend) -> R) -> Result<R, String> {
+        self.saved.change(step).await.map_err(as_problem)
+    }
+
+    fn publish(&self, own_problem: Option<String>) {
+        let mut view = self.saved.get().view(clock::now());
+        view.problem = own_problem.or(view.problem);
+        self.publisher.send_replace(view);
+    }
+}
+
+fn pause(duration: Duration) -> Operation {
+    Box::pin(async move {
+        tokio::time::sleep(duration).await;
+        Event::Paused
+    })
+}

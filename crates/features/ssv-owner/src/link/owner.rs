@@ -1,0 +1,221 @@
+//! The owner's side of one seat.
+
+use hearth_crypto::k1::NodeKey;
+use hearth_lobby::SeatSecret;
+use hearth_lobby::committee::{Claim, CommitteeInvite, LinkTerms};
+use hearth_ssv::{OperatorId, OperatorPublicKey};
+use hearth_types::UnixMillis;
+use minicbor::{Decode, Encode};
+use rand::CryptoRng;
+
+use super::message::{
+    Answer, Refusal, Reply, Report, Request, Seated, SignedClaim, Statement, is_recent, plain_name,
+};
+
+/// Seat of a friend, as the owner sees it.
+#[derive(Clone, Debug)]
+pub struct InvitedSeat {
+    /// Number of the seat.
+    pub number: u8,
+    /// The invitation. An absent friend may need it for its present addresses. `None`: no route works, or the friend
+    /// is here.
+    pub link: Option<String>,
+    /// Time at which a free seat gets a new link, in Unix milliseconds.
+    pub expires_ms: u64,
+    /// The friend who has taken it.
+    pub friend: Option<SeatedFriend>,
+}
+
+/// Friend with a seat.
+#[derive(Clone, Debug)]
+pub struct SeatedFriend {
+    /// Name that the friend chose.
+    pub name: String,
+    /// Operator key that has signed the claim.
+    pub key: OperatorPublicKey,
+    /// Words that cover the terms, both names and that key.
+    pub words: Vec<String>,
+    /// Whether the owner has confirmed them.
+    pub owner_confirmed: bool,
+    /// Whether the friend has.
+    pub friend_confirmed: bool,
+    /// Whether the friend's node is connected.
+    pub is_here: bool,
+    /// Whether the present progress was sent to it.
+    pub is_informed: bool,
+    /// Whether it is ready for a key ceremony.
+    pub can_answer: bool,
+    /// Number of the operator, according to the friend.
+    pub operator: Option<OperatorId>,
+    /// Progress of the friend.
+    pub status: Statement,
+}
+
+/// State of a seat. Its encoding survives a restart.
+#[derive(Clone, Debug, Encode, Decode)]
+#[cbor(map)]
+pub(super) struct Seat {
+    #[n(0)]
+    invite: CommitteeInvite,
+    #[n(1)]
+    salt: SeatSecret,
+    #[n(2)]
+    claim: Option<Claim>,
+    #[n(3)]
+    owner_confirmed: bool,
+    #[n(4)]
+    friend_confirmed: bool,
+    #[cbor(skip)]
+    last: Option<Exchange>,
+    /// Request that has no answer.
+    #[cbor(skip)]
+    request: Option<Request>,
+}
+
+/// A report of the friend, and the progress in its reply.
+#[derive(Clone, Debug)]
+struct Exchange {
+    at: UnixMillis,
+    operator: Option<OperatorId>,
+    status: Statement,
+    progress: Statement,
+}
+
+impl Seat {
+    pub(super) fn open(
+        terms: LinkTerms,
+        (key, nickname): (&NodeKey, &str),
+        number: u8,
+        now: UnixMillis,
+        rng: &mut impl CryptoRng,
+    ) -> Self {
+        let (invite, salt) =
+            CommitteeInvite::new(terms, (&key.public(), nickname.to_owned()), number, now, rng);
+        Self {
+            invite,
+            salt,
+            claim: None,
+            owner_confirmed: false,
+            friend_confirmed: false,
+            last: None,
+            request: None,
+        }
+    }
+
+    /// Replaces the invitation, and forgets the friend.
+    pub(super) fn reopen(&mut self, key: &NodeKey, now: UnixMillis, rng: &mut impl CryptoRng) {
+        *self = Self::open(self.invite.terms.clone(), (key, &self.invite.nickname), self.invite.seat, now, rng);
+    }
+
+    pub(super) const fn invite(&self) -> &CommitteeInvite {
+        &self.invite
+    }
+
+    pub(super) const fn has_expired(&self, now: UnixMillis) -> bool {
+        self.claim.is_none() && self.invite.is_over(now)
+    }
+
+    /// Returns the reply to a report, and its answer to the open request.
+    pub(super) fn receive(
+        &mut self,
+        report: Report,
+        progress: &Statement,
+        now: UnixMillis,
+    ) -> (Reply, Option<Answer>) {
+        if let Err(refusal) = self.admit(report.signed, now) {
+            return (Reply::Refused(refusal), None);
+        }
+        self.friend_confirmed |= report.confirmed;
+
+        let awaited = self.request.as_ref().map(|request| request.id);
+        let answer = report.answer.filter(|answer| Some(answer.id) == awaited);
+        if answer.is_some() {
+            self.request = None;
+        }
+
+        let progress = if self.owner_confirmed { progress.clone() } else { Statement::default() };
+        let operator = report.operator.and_then(OperatorId::new);
+        self.last = Some(Exchange { at: now, operator, status: report.status, progress: progress.clone() });
+        let seated = Seated {
+            salt: self.salt.clone(),
+            confirmed: self.owner_confirmed,
+            progress,
+            request: self.request.clone(),
+        };
+        (Reply::Seated(seated), answer)
+    }
+
+    fn admit(&mut self, SignedClaim { claim, signature }: SignedClaim, now: UnixMillis) -> Result<(), Refusal> {
+        let message = self.invite.to_prove(&claim);
+        if let Some(seated) = &self.claim {
+            // The time that a comparison of hashes takes reveals nothing about the secret.
+            return if self.invite.to_prove(seated) == message { Ok(()) } else { Err(Refusal::Taken) };
+        }
+        if self.has_expired(now) {
+            return Err(Refusal::Expired);
+        }
+        if !claim.key.parse::<OperatorPublicKey>().is_ok_and(|key| key.has_signed_gossip(&message, &signature))
+        {
+            return Err(Refusal::Unproved);
+        }
+        self.claim = Some(claim);
+        Ok(())
+    }
+
+    /// Confirms the words. Returns whether they are those of the seat.
+    pub(super) fn confirm(&mut self, words: &[String]) -> bool {
+        let are_same = self.words().is_some_and(|own| own == words);
+        self.owner_confirmed |= are_same;
+        are_same
+    }
+
+    /// Replaces the open request. Returns whether the friend will receive it.
+    pub(super) fn ask(&mut self, request: Request, now: UnixMillis) -> bool {
+        self.request = self.can_answer(now).then_some(request);
+        self.request.is_some()
+    }
+
+    pub(super) fn withdraw_request(&mut self) {
+        self.request = None;
+    }
+
+    pub(super) fn friend(&self, progress: &Statement, now: UnixMillis) -> Option<SeatedFriend> {
+        let claim = self.claim.as_ref()?;
+        let last = self.last.as_ref();
+        Some(SeatedFriend {
+            name: plain_name(&claim.name),
+            key: claim.key.parse().ok()?,
+            words: self.words()?,
+            owner_confirmed: self.owner_confirmed,
+            friend_confirmed: self.friend_confirmed,
+            is_here: self.is_here(now),
+            is_informed: last.is_some_and(|last| last.progress == *progress),
+            can_answer: self.can_answer(now),
+            operator: last.and_then(|last| last.operator),
+            status: last.map(|last| last.status.clone()).unwrap_or_default(),
+        })
+    }
+
+    /// The link with these addresses. `None`: the friend is here.
+    pub(super) fn link(&self, addresses: &[String], key: &NodeKey, now: UnixMillis) -> Option<String> {
+        let mut invite = self.invite.clone();
+        // A friend keeps the seat, and may need new addresses at any time.
+        if self.claim.is_some() {
+            invite.extend(now);
+        }
+        (!self.is_here(now)).then(|| invite.link(addresses, key))
+    }
+
+    fn is_here(&self, now: UnixMillis) -> bool {
+        self.last.as_ref().is_some_and(|last| is_recent(last.at, now))
+    }
+
+    fn can_answer(&self, now: UnixMillis) -> bool {
+        let is_registered = self.last.as_ref().is_some_and(|last| last.operator.is_some());
+        self.owner_confirmed && self.friend_confirmed && is_registered && self.is_here(now)
+    }
+
+    fn words(&self) -> Option<Vec<String>> {
+        self.invite.words(self.claim.as_ref()?, &self.salt)
+    }
+}

@@ -1,0 +1,340 @@
+//! Runs the owner's side of all seats, with a connection, the clock and a file.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::forming::OwnSeat;
+use hearth_api::reach::{Reachability, SetReachRequest};
+use hearth_crypto::k1::NodeKey;
+use hearth_files::state::COMMITTEE_INVITATIONS;
+use hearth_home::clock;
+use hearth_lobby::committee::LinkTerms;
+use hearth_runtime::Mailbox;
+use hearth_setup::forming::committee::{OwnerConnection, Rendezvous};
+use hearth_ssv::ceremony::Route;
+use hearth_ssv_client::{Carrier, CarrierError};
+use hearth_text::text;
+use minicbor::{Decode, Encode};
+use serde::Serialize;
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::MissedTickBehavior;
+
+use super::message::{Answer, Report, Request, Statement, encode};
+use super::owner::{InvitedSeat, Seat};
+use super::saved::{Saved, as_problem};
+use super::{LinkResources, WAITING};
+
+/// Interval of the regular tasks.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Invitations of a plan. Cheap to clone. Its task ends with the last handle.
+#[derive(Clone)]
+pub struct OwnerLink {
+    orders: Mailbox<Order>,
+    progress: watch::Sender<Statement>,
+    pub(super) published: watch::Receiver<Published>,
+}
+
+/// State of the invitations.
+#[derive(Clone, Debug, Default)]
+pub struct OwnerView {
+    /// Whether and how friends reach this node.
+    pub reach: Reachability,
+    /// A problem with the port or the file.
+    pub problem: Option<String>,
+    /// Seats of the friends.
+    pub seats: Vec<InvitedSeat>,
+}
+
+/// Facts for a view. It also depends on the time and on the progress.
+#[derive(Default)]
+pub(super) struct Published {
+    reach: Reachability,
+    problem: Option<String>,
+    /// Seats with their links.
+    seats: Vec<(Seat, Option<String>)>,
+}
+
+type Done = oneshot::Sender<Result<(), UiError>>;
+
+enum Order {
+    Change(Change, Done),
+    Ask(u8, Request, oneshot::Sender<Answer>),
+    Remove(Done),
+}
+
+enum Change {
+    Confirm(u8, Vec<String>),
+    Reopen(u8),
+    Reach(SetReachRequest),
+}
+
+/// Content of the file.
+#[derive(Clone, Encode, Decode)]
+#[cbor(map)]
+struct Invitations {
+    /// Signs the links and authenticates this node. It has no other use.
+    #[cbor(n(0), with = "minicbor::bytes")]
+    key: [u8; 32],
+    #[n(1)]
+    rendezvous: Rendezvous,
+    #[n(2)]
+    seats: BTreeMap<u8, Seat>,
+}
+
+impl OwnerLink {
+    /// Invites the friends of these terms. Replaces the stored invitations.
+    pub async fn create(resources: &LinkResources, terms: LinkTerms, own: &OwnSeat) -> Result<Self, UiError> {
+        if !terms.is_sensible() {
+            return Err(UiError::value_refused(text!("link.terms")));
+        }
+        let rendezvous = Rendezvous::choose(&resources.home, &resources.settings.in_effect(), own).await?;
+        let key = NodeKey::generate(&mut rand::rng());
+        let mut seats = BTreeMap::new();
+        for number in terms.friends() {
+            let owner = (&key, rendezvous.nickname());
+            seats.insert(number, Seat::open(terms.clone(), owner, number, clock::now(), &mut rand::rng()));
+        }
+
+        let invitations = Invitations { key: *key.to_bytes(), rendezvous, seats };
+        let saved = Saved::create(&resources.home, COMMITTEE_INVITATIONS, invitations).await?;
+        Self::start(resources, saved).await
+    }
+
+    /// Resumes the stored invitations, if there are any.
+    pub async fn resume(resources: &LinkResources) -> Result<Option<Self>, UiError> {
+        let Some(saved) = Saved::open(&resources.home, COMMITTEE_INVITATIONS).await? else { return Ok(None) };
+        Self::start(resources, saved).await.map(Some)
+    }
+
+    async fn start(resources: &LinkResources, saved: Saved<Invitations>) -> Result<Self, UiError> {
+        let key = NodeKey::from_bytes(&saved.get().key)
+            .map_err(|error| UiError::because(ErrorCode::Unreadable, error))?;
+        let (orders, queue) = Mailbox::new(WAITING);
+        let (progress, latest) = watch::channel(Statement::default());
+        let (publisher, published) = watch::channel(Published::default());
+        let mut task = OwnerTask {
+            resources: resources.clone(),
+            connection: OwnerConnection::new(saved.get().rendezvous.clone()),
+            key,
+            saved,
+            progress: latest,
+            publisher,
+            askers: BTreeMap::new(),
+            port_problem: None,
+            file_problem: None,
+        };
+        task.poll().await;
+        tokio::spawn(task.run(queue));
+        Ok(Self { orders, progress, published })
+    }
+
+    /// Present state.
+    pub fn view(&self) -> OwnerView {
+        let now = clock::now();
+        let progress = self.progress.borrow().clone();
+        let published = self.published.borrow();
+        let seats = published.seats.iter().map(|(seat, link)| InvitedSeat {
+            number: seat.invite().seat,
+            link: link.clone(),
+            expires_ms: seat.invite().expires_ms,
+            friend: seat.friend(&progress, now),
+        });
+        OwnerView { reach: published.reach.clone(), problem: published.problem.clone(), seats: seats.collect() }
+    }
+
+    /// Sets the progress for all friends whose words the owner has confirmed.
+    pub fn set_progress(&self, progress: &impl Serialize) {
+        self.progress.send_replace(Statement::new(progress));
+    }
+
+    /// Confirms the words that the owner has seen for a seat.
+    pub async fn confirm(&self, seat: u8, words: &[String]) -> Result<(), UiError> {
+        self.change(Change::Confirm(seat, words.to_vec())).await
+    }
+
+    /// Gives a seat a new link. The earlier link and its friend lose their access.
+    pub async fn reopen(&self, seat: u8) -> Result<(), UiError> {
+        self.change(Change::Reopen(seat)).await
+    }
+
+    /// Uses another relay, or only the home network.
+    pub async fn set_reach(&self, request: SetReachRequest) -> Result<(), UiError> {
+        self.change(Change::Reach(request)).await
+    }
+
+    /// Carrier to the friend of a seat, for one request at a time.
+    pub fn carrier(&self, seat: u8) -> Arc<dyn Carrier> {
+        Arc::new(FriendCarrier { orders: self.orders.clone(), seat })
+    }
+
+    /// Deletes the invitations, and closes the port.
+    pub async fn remove(&self) -> Result<(), UiError> {
+        self.orders.request(Order::Remove).await?
+    }
+
+    async fn change(&self, change: Change) -> Result<(), UiError> {
+        self.orders.request(|done| Order::Change(change, done)).await?
+    }
+}
+
+struct FriendCarrier {
+    orders: Mailbox<Order>,
+    seat: u8,
+}
+
+impl Carrier for FriendCarrier {
+    fn ask(&self, route: Route, body: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, CarrierError>> {
+        let request = Request { id: rand::random(), path: route.path().to_owned(), body };
+        Box::pin(async move {
+            match self.orders.request(|asker| Order::Ask(self.seat, request, asker)).await {
+                Ok(answer) if answer.is_refusal => Err(CarrierError::Refused(answer.body)),
+                Ok(answer) => Ok(answer.body),
+                Err(_) => Err(CarrierError::Unavailable(text!("link.absent"))),
+            }
+        })
+    }
+}
+
+struct OwnerTask {
+    resources: LinkResources,
+    key: NodeKey,
+    saved: Saved<Invitations>,
+    connection: OwnerConnection,
+    progress: watch::Receiver<Statement>,
+    publisher: watch::Sender<Published>,
+    /// Carriers that wait for an answer, by seat.
+    askers: BTreeMap<u8, oneshot::Sender<Answer>>,
+    port_problem: Option<String>,
+    file_problem: Option<String>,
+}
+
+impl OwnerTask {
+    async fn run(mut self, mut orders: mpsc::Receiver<Order>) {
+        let stop = self.resources.stop.clone();
+        let mut polls = tokio::time::interval(POLL_INTERVAL);
+        polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                () = stop.cancelled() => break,
+                _ = polls.tick() => self.poll().await,
+                (seat, report, channel) = self.connection.request() => {
+                    if let Some(reply) = self.receive(seat, &report).await {
+                        channel.send(reply);
+                    }
+                }
+                order = orders.recv() => match order {
+                    Some(Order::Change(change, done)) => {
+                        let changed = self.change(change).await;
+                        self.poll().await;
+                        let _unheard = done.send(changed);
+                    }
+                    Some(Order::Ask(seat, request, asker)) => self.ask(seat, request, asker).await,
+                    Some(Order::Remove(done)) => match self.saved.remove().await {
+                        Ok(()) => {
+                            self.connection.close().await;
+                            let _unheard = done.send(Ok(()));
+                            return;
+                        }
+                        Err(error) => drop(done.send(Err(error))),
+                    },
+                    None => break,
+                },
+            }
+        }
+        self.connection.close().await;
+    }
+
+    /// Renews expired links, withdraws abandoned requests, and maintains the connection.
+    async fn poll(&mut self) {
+        let now = clock::now();
+        self.askers.retain(|_, asker| !asker.is_closed());
+        let renewed = self.saved.change(|invitations| {
+            for (number, seat) in &mut invitations.seats {
+                if seat.has_expired(now) {
+                    seat.reopen(&self.key, now, &mut rand::rng());
+                }
+                if !self.askers.contains_key(number) {
+                    seat.withdraw_request();
+                }
+            }
+        });
+        if let Err(error) = renewed.await {
+            self.file_problem = Some(as_problem(error));
+        }
+
+        let invites: Vec<_> = self.saved.get().seats.values().map(Seat::invite).collect();
+        let settings = self.resources.settings.in_effect();
+        self.port_problem = self.connection.maintain(&self.key, &invites, &settings).await.err();
+        self.publish();
+    }
+
+    /// Returns the reply to a valid report, once its effect is stored.
+    async fn receive(&mut self, number: u8, report: &[u8]) -> Option<Vec<u8>> {
+        let report = Report::read(report)?;
+        let progress = self.progress.borrow().clone();
+        let received =
+            step(&mut self.saved, number, |seat| seat.receive(report, &progress, clock::now())).await;
+        self.file_problem = received.as_ref().err().cloned().map(as_problem);
+        self.publish();
+
+        let (reply, answer) = received.ok()?;
+        if let Some(answer) = answer
+            && let Some(asker) = self.askers.remove(&number)
+        {
+            let _unheard = asker.send(answer);
+        }
+        Some(encode(&reply))
+    }
+
+    async fn ask(&mut self, number: u8, request: Request, asker: oneshot::Sender<Answer>) {
+        self.askers.remove(&number);
+        if step(&mut self.saved, number, |seat| seat.ask(request, clock::now())).await == Ok(true) {
+            self.askers.insert(number, asker);
+        }
+    }
+
+    async fn change(&mut self, change: Change) -> Result<(), UiError> {
+        match change {
+            Change::Confirm(number, words) => {
+                let are_same = step(&mut self.saved, number, |seat| seat.confirm(&words)).await?;
+                if are_same { Ok(()) } else { Err(UiError::value_refused(text!("link.otherWords"))) }
+            }
+            Change::Reopen(number) => {
+                self.askers.remove(&number);
+                step(&mut self.saved, number, |seat| seat.reopen(&self.key, clock::now(), &mut rand::rng()))
+                    .await
+            }
+            Change::Reach(request) => {
+                let rendezvous = self.connection.set_reach(&request).await?;
+                self.saved.change(|invitations| invitations.rendezvous = rendezvous).await
+            }
+        }
+    }
+
+    fn publish(&self) {
+        let now = clock::now();
+        let seats = self.saved.get().seats.values().map(|seat| {
+            let link = self.connection.addresses().and_then(|addresses| seat.link(addresses, &self.key, now));
+            (seat.clone(), link)
+        });
+        self.publisher.send_replace(Published {
+            reach: self.connection.reachability().clone(),
+            problem: self.port_problem.clone().or_else(|| self.file_problem.clone()),
+            seats: seats.collect(),
+        });
+    }
+}
+
+/// Changes the seat with this number.
+async fn step<R>(
+    saved: &mut Saved<Invitations>,
+    number: u8,
+    change: impl FnOnce(&mut Seat) -> R,
+) -> Result<R, UiError> {
+    let result = saved.change(|invitations| invitations.seats.get_mut(&number).map(change)).await?;
+    result.ok_or_else(|| UiError::value_refused(text!("link.noSeat")))
+}

@@ -1,0 +1,218 @@
+//! Invitation to a friend's seat in a committee of SSV Network, and the six words of that seat.
+//!
+//! The invitation has the hash of a salt, which the owner's node reveals only after a friend's claim is fixed. The
+//! claim has random bytes. So an attacker between the two cannot search for equal words.
+//!
+//! Source: hearth.md 14.
+
+use hearth_crypto::k1::{NodeKey, NodePublicKey};
+use hearth_obol::cluster::matching_words;
+use hearth_types::{Root, UnixMillis};
+use minicbor::{Decode, Encode};
+use rand::CryptoRng;
+
+use crate::NAME_BYTES;
+use crate::invite::{InviteError, SeatSecret, digest, find, is_rendezvous, signed, verified};
+use crate::seat::EXPIRES_MS;
+
+/// Prefix of these invitations. Earlier versions ask for an update.
+pub const LINK: &str = "hearth://join/4/";
+/// Protocol between the nodes of owner and friend.
+pub const PROTOCOL: &str = "/hearth/committee/1.0.0";
+/// Longest message, in bytes. A step of a ceremony with 13 operators has less than half of it.
+pub const FRAME_BYTES: usize = 256 << 10;
+
+const SIGNED: &[u8] = b"hearth committee invitation 1";
+const SALTED: &[u8] = b"hearth committee salt 1";
+const IDENTITY: &[u8] = b"hearth committee seat 1";
+const PROVED: &[u8] = b"hearth committee claim 1";
+const WORDS: &[u8] = b"hearth committee words 1";
+
+/// Holder of a seat.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Encode, Decode)]
+#[cbor(index_only)]
+pub enum Holder {
+    /// The owner of the validators.
+    #[n(0)]
+    Owner,
+    /// An invited friend.
+    #[n(1)]
+    Friend,
+    /// An operator with a server for ceremonies.
+    #[n(2)]
+    Professional,
+}
+
+/// Terms that a friend sees before joining.
+#[derive(Clone, Debug, Eq, PartialEq, Encode, Decode)]
+#[cbor(map)]
+pub struct LinkTerms {
+    /// Fork version of the network at genesis.
+    #[cbor(n(0), with = "minicbor::bytes")]
+    pub fork_version: [u8; 4],
+    /// Holders of the seats, whose numbers begin with one.
+    #[n(1)]
+    pub seats: Vec<Holder>,
+    /// Account that registers the validators.
+    #[cbor(n(2), with = "minicbor::bytes")]
+    pub account: [u8; 20],
+    /// Address that gets stake and rewards.
+    #[cbor(n(3), with = "minicbor::bytes")]
+    pub withdrawal: [u8; 20],
+    /// Whether the rewards compound.
+    #[n(4)]
+    pub compounding: bool,
+    /// Deposit of each validator in ETH.
+    #[n(5)]
+    pub amount_eth: u64,
+    /// Number of validators.
+    #[n(6)]
+    pub validators: u32,
+}
+
+impl LinkTerms {
+    /// Whether such a committee can exist.
+    pub fn is_sensible(&self) -> bool {
+        matches!(self.seats.len(), 4 | 7 | 10 | 13)
+            && self.account != [0; 20]
+            && (32..=2_048).contains(&self.amount_eth)
+            && (1..=100).contains(&self.validators)
+    }
+
+    /// Numbers of the friends' seats.
+    pub fn friends(&self) -> impl Iterator<Item = u8> + '_ {
+        (1..=u8::MAX).zip(&self.seats).filter(|(_, holder)| **holder == Holder::Friend).map(|(seat, _)| seat)
+    }
+}
+
+/// Invitation to one seat.
+#[derive(Clone, Debug, Eq, PartialEq, Encode, Decode)]
+#[cbor(map)]
+pub struct CommitteeInvite {
+    /// Terms of the committee.
+    #[n(0)]
+    pub terms: LinkTerms,
+    /// Compressed public key of the inviting node.
+    #[cbor(n(1), with = "minicbor::bytes")]
+    owner: [u8; 33],
+    /// Name of the owner, at most [`NAME_BYTES`].
+    #[n(2)]
+    pub nickname: String,
+    /// Addresses of the inviting node.
+    #[n(3)]
+    pub rendezvous: Vec<String>,
+    /// Number of the seat.
+    #[n(4)]
+    pub seat: u8,
+    #[n(5)]
+    secret: SeatSecret,
+    /// Expiry in Unix milliseconds.
+    #[n(6)]
+    pub expires_ms: u64,
+    #[cbor(n(7), with = "minicbor::bytes")]
+    salt_hash: [u8; 32],
+}
+
+/// Statement with which a friend takes a seat.
+#[derive(Clone, Debug, Eq, PartialEq, Encode, Decode)]
+#[cbor(map)]
+pub struct Claim {
+    /// Name of the friend.
+    #[n(0)]
+    pub name: String,
+    /// Public operator key, as text.
+    #[n(1)]
+    pub key: String,
+    /// Secret that distinguishes this friend from others who have the link.
+    #[n(2)]
+    pub secret: SeatSecret,
+}
+
+impl CommitteeInvite {
+    /// Creates an invitation without addresses, and its salt.
+    pub fn new(
+        terms: LinkTerms,
+        (owner, nickname): (&NodePublicKey, String),
+        seat: u8,
+        now: UnixMillis,
+        rng: &mut impl CryptoRng,
+    ) -> (Self, SeatSecret) {
+        let salt = SeatSecret::generate(rng);
+        let invite = Self {
+            terms,
+            owner: owner.to_bytes(),
+            nickname,
+            rendezvous: Vec::new(),
+            seat,
+            secret: SeatSecret::generate(rng),
+            expires_ms: now.saturating_add(EXPIRES_MS).get(),
+            salt_hash: hash(SALTED, &salt),
+        };
+        (invite, salt)
+    }
+
+    /// The link with these addresses, signed by the owner.
+    pub fn link(&self, addresses: &[String], key: &NodeKey) -> String {
+        let invite = Self { rendezvous: addresses.to_vec(), ..self.clone() };
+        format!("{LINK}{}", signed(SIGNED, &invite, key))
+    }
+
+    /// Finds an invitation and its link in a text, as [`crate::Invite::read`] does. Links to clusters are foreign.
+    pub fn read(text: &str) -> Result<(Self, String), InviteError> {
+        find(text, Self::decode).map(|(invite, data)| (invite, format!("{LINK}{data}")))
+    }
+
+    fn decode(version: &str, data: &str) -> Result<Self, InviteError> {
+        if version != "4" {
+            return Err(InviteError::Foreign);
+        }
+        let invite = verified(SIGNED, data, Self::owner)?;
+        let is_well_formed = invite.terms.is_sensible()
+            && invite.terms.friends().any(|seat| seat == invite.seat)
+            && invite.nickname.len() <= NAME_BYTES
+            && is_rendezvous(&invite.rendezvous);
+        if is_well_formed { Ok(invite) } else { Err(InviteError::Damaged) }
+    }
+
+    /// Public key of the inviting node.
+    pub fn owner(&self) -> Option<NodePublicKey> {
+        NodePublicKey::from_bytes(&self.owner).ok()
+    }
+
+    /// The key whose connections the owner accepts.
+    pub fn seat_key(&self) -> Option<NodeKey> {
+        self.owner().map(|owner| self.secret.key(&owner))
+    }
+
+    /// Whether it has expired.
+    pub const fn is_over(&self, now: UnixMillis) -> bool {
+        now.get() >= self.expires_ms
+    }
+
+    /// Moves the expiry by whole periods, until it is at least one period away.
+    pub const fn extend(&mut self, now: UnixMillis) {
+        let periods = now.get().saturating_add(EXPIRES_MS).saturating_sub(self.expires_ms).div_ceil(EXPIRES_MS);
+        self.expires_ms = self.expires_ms.saturating_add(periods.saturating_mul(EXPIRES_MS));
+    }
+
+    /// Hash of everything but addresses and expiry, which may change.
+    pub fn identity(&self) -> [u8; 32] {
+        hash(IDENTITY, &Self { rendezvous: Vec::new(), expires_ms: 0, ..self.clone() })
+    }
+
+    /// Message that the operator key of a claim signs. No message of SSV Network begins like it.
+    pub fn to_prove(&self, claim: &Claim) -> Vec<u8> {
+        [PROVED, hash(&self.identity(), claim).as_slice()].concat()
+    }
+
+    /// Words that owner and friend compare. `None`: this is not the salt of the invitation.
+    pub fn words(&self, claim: &Claim, salt: &SeatSecret) -> Option<Vec<String>> {
+        let root = Root::new(hash(&[WORDS, self.to_prove(claim).as_slice()].concat(), salt));
+        (hash(SALTED, salt) == self.salt_hash).then(|| matching_words(&root).map(str::to_owned).to_vec())
+    }
+}
+
+fn hash(prefix: &[u8], value: &impl Encode<()>) -> [u8; 32] {
+    // Encoding into a vector cannot fail.
+    digest(prefix, &minicbor::to_vec(value).unwrap_or_default())
+}

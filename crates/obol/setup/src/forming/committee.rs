@@ -1,0 +1,178 @@
+//! Connections between the owner of a planned committee and the invited friends. They have the routes of a lobby,
+//! and carry the messages of `hearth-ssv-owner`.
+
+use std::path::Path;
+
+use hearth_api::error::UiError;
+use hearth_api::forming::OwnSeat;
+use hearth_api::reach::{Reachability, SetReachRequest};
+use hearth_crypto::k1::NodeKey;
+use hearth_lobby::committee::{CommitteeInvite, FRAME_BYTES, PROTOCOL};
+use hearth_p2p::{Event, Events, Host, Pattern, PeerConfig, Protocol, Reply};
+use hearth_runtime::sentence;
+use hearth_settings::Settings;
+use hearth_text::text;
+use hearth_types::OperatorIndex;
+use minicbor::{Decode, Encode};
+use tokio::task::JoinSet;
+use tokio_util::task::AbortOnDropHandle;
+
+use super::input::{LocalNode, local_node};
+use super::lobby_connection::{operator, peer, start};
+use super::route_search::RouteSearch;
+use super::routes::Routes;
+use crate::relay_finder::{RelayQuery, find_relays};
+
+const COMMITTEE: Protocol =
+    Protocol { id: PROTOCOL, max_frame_bytes: FRAME_BYTES, pattern: Pattern::RequestResponse };
+
+/// Name, port and relays of the inviting node. The caller stores them, so that its links work after a restart.
+#[derive(Clone, Debug, Encode, Decode)]
+#[cbor(transparent)]
+pub struct Rendezvous(#[n(0)] LocalNode);
+
+impl Rendezvous {
+    /// Takes them from the owner's input or from defaults.
+    pub async fn choose(home: &Path, settings: &Settings, own: &OwnSeat) -> Result<Self, UiError> {
+        local_node(home, settings, own, &[], true)?.through_relays().await.map(Self)
+    }
+
+    /// Name of the owner.
+    pub fn nickname(&self) -> &str {
+        &self.0.nickname
+    }
+}
+
+/// The owner's side. It accepts only the keys of its invitations.
+pub struct OwnerConnection {
+    local: LocalNode,
+    search: RouteSearch,
+    listener: Option<Listener>,
+}
+
+struct Listener {
+    host: Host,
+    events: Events,
+    invited: Vec<PeerConfig>,
+    /// Tasks that look up relay addresses.
+    _finding: JoinSet<()>,
+}
+
+impl OwnerConnection {
+    /// Connection that [`Self::maintain`] will open.
+    pub fn new(rendezvous: Rendezvous) -> Self {
+        Self { local: rendezvous.0, search: RouteSearch::new(), listener: None }
+    }
+
+    /// Listens for these invitations, and updates the routes. Call it about once a second.
+    ///
+    /// Errors: a sentence for the owner.
+    pub async fn maintain(
+        &mut self,
+        key: &NodeKey,
+        invites: &[&CommitteeInvite],
+        settings: &Settings,
+    ) -> Result<(), String> {
+        let proven = self.listener.as_ref().map(|listener| listener.host.reachability()).unwrap_or_default();
+        let known = Routes {
+            is_rehearsal: settings.is_rehearsal(),
+            tested: proven.direct,
+            relayed: proven.relayed,
+            ..Routes::default()
+        };
+        self.search.find(&mut self.local, known, settings.map_ports);
+
+        let invited: Vec<PeerConfig> = invites
+            .iter()
+            .filter_map(|invite| Some(peer(operator(invite.seat)?, &invite.seat_key()?, Vec::new())))
+            .collect();
+        if self.listener.as_ref().is_some_and(|listener| listener.invited == invited) {
+            return Ok(());
+        }
+
+        self.disconnect().await;
+        let places = (self.local.listen.clone(), self.local.relays.clone());
+        let started =
+            Box::pin(start(COMMITTEE, key, places, invited.clone(), self.search.mapping.as_ref())).await;
+        let (host, events) = started.map_err(|error| sentence(&error.to_string()))?;
+        let finding = find_relays(&host, &self.local.relays, &RelayQuery::default());
+        self.listener = Some(Listener { host, events, invited, _finding: finding });
+        Ok(())
+    }
+
+    /// Waits for a request: its seat, its content and the channel for the reply. Cancel-safe.
+    pub async fn request(&mut self) -> (u8, Vec<u8>, Reply) {
+        if let Some(listener) = &mut self.listener {
+            while let Some(event) = listener.events.recv().await {
+                if let Event::Request { from, bytes, reply, .. } = event {
+                    return (from.share().get(), bytes, reply);
+                }
+            }
+        }
+        std::future::pending().await
+    }
+
+    /// Whether and how friends reach this node.
+    pub const fn reachability(&self) -> &Reachability {
+        &self.search.found
+    }
+
+    /// Addresses for a link. `None`: it could not work.
+    pub fn addresses(&self) -> Option<&[String]> {
+        (self.listener.is_some() && self.search.found.way.works()).then_some(self.local.addresses.as_slice())
+    }
+
+    /// Uses another relay, or only the home network.
+    pub async fn set_reach(&mut self, request: &SetReachRequest) -> Result<Rendezvous, UiError> {
+        if self.search.choose(&mut self.local, request)? {
+            self.disconnect().await;
+        }
+        Ok(Rendezvous(self.local.clone()))
+    }
+
+    /// Closes the port, also at the router.
+    pub async fn close(&mut self) {
+        self.disconnect().await;
+        self.search.close().await;
+    }
+
+    async fn disconnect(&mut self) {
+        if let Some(listener) = self.listener.take() {
+            listener.host.shutdown().await;
+        }
+    }
+}
+
+/// A friend's side. It has no port, and answers no request.
+pub struct FriendConnection {
+    host: Host,
+    owner: OperatorIndex,
+    _draining: AbortOnDropHandle<()>,
+}
+
+impl FriendConnection {
+    /// Begins to dial the owner's node.
+    pub async fn open(invite: &CommitteeInvite) -> Result<Self, UiError> {
+        let invalid = || UiError::value_refused(sentence(&text!("lobby.invalidInvitation")));
+        let (Some(owner), Some(public), Some(key)) = (operator(1), invite.owner(), invite.seat_key()) else {
+            return Err(invalid());
+        };
+        let peer =
+            PeerConfig { operator: owner, public_key: public.to_bytes(), addresses: invite.rendezvous.clone() };
+        let started = Box::pin(start(COMMITTEE, &key, (Vec::new(), Vec::new()), vec![peer], None)).await;
+        let (host, mut events) =
+            started.map_err(|error| UiError { details: Some(error.to_string()), ..invalid() })?;
+        let draining = tokio::spawn(async move { while events.recv().await.is_some() {} });
+        Ok(Self { host, owner, _draining: AbortOnDropHandle::new(draining) })
+    }
+
+    /// Sends a request to the owner's node. `None`: it did not reply in time.
+    pub async fn ask(&self, request: Vec<u8>) -> Option<Vec<u8>> {
+        self.host.request(self.owner, PROTOCOL, request).await.ok()
+    }
+
+    /// Closes the connection.
+    pub async fn close(&self) {
+        self.host.shutdown().await;
+    }
+}
