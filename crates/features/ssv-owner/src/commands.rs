@@ -14,6 +14,7 @@ mod registration;
 mod report;
 mod review;
 mod stake;
+pub(crate) mod survey;
 mod transaction;
 
 use std::io;
@@ -23,6 +24,7 @@ pub use ceremony::{
     NewDeposit, folder_of_all, parse_server, parse_signature, read_proofs, read_servers, save_ceremony,
 };
 pub use chain::{ChainError, ChainSource, check_client, followed_chain};
+pub(crate) use changes::MAX_DAYS;
 pub use changes::{ChangeRefusal, Order, prepare_change};
 pub use choice::{TypedOperators, choice_warnings, parse_numbers, parse_operators};
 pub use committee::{OpenCommittee, suggest_committee};

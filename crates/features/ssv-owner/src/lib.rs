@@ -4,6 +4,7 @@
 //! commands          key shares, transactions and the state on the chain. All functions block
 //! directory         claims of operators: download, search, and the suggestion of a committee
 //! names             their names for the status view
+//! committee         plan of a committee with homes and professionals, and its checklist to the first duty
 //! link              connection with the friends in a planned committee, and key ceremonies over it
 //! splitter          process that splits whole keys
 //! tasks             these commands for the window
@@ -22,6 +23,7 @@ mod splitter;
 mod tasks;
 
 pub mod commands;
+pub mod committee;
 pub mod directory;
 pub mod link;
 #[cfg(test)]

@@ -25,9 +25,11 @@ use hearth_api::ssv_changes::SsvPrepared;
 use hearth_api::ssv_directory::{SsvDirectoryReply, SsvDirectoryRequest};
 use hearth_home::Installation;
 use hearth_runtime::run_blocking;
-use hearth_settings::SettingsHandle;
+use hearth_settings::{Settings, SettingsHandle};
+use hearth_ssv_client::Carriers;
 use hearth_text::text;
-use hearth_types::SsvNetwork;
+use hearth_types::{Network, SsvNetwork};
+use tokio::sync::oneshot;
 use worker::Worker;
 
 /// Starts, stops and shows the tasks.
@@ -84,13 +86,13 @@ impl SsvTasks {
 
     /// Searches the saved directory of operators, also while a task runs.
     pub async fn search(&self, request: SsvDirectoryRequest) -> Result<SsvDirectoryReply, UiError> {
-        let chain_id = self.network(&request.network)?.chain_id;
+        let chain_id = self.network(&request.network)?.0.chain_id;
         let resources = self.resources.clone();
         run_blocking(move || Ok::<_, UiError>(resources.search(chain_id, &request))).await
     }
 
-    fn network(&self, name: &str) -> Result<SsvNetwork, UiError> {
-        SsvNetwork::by_name(name).ok_or_else(|| UiError::value_refused(text!("ssv.otherNetwork")))
+    fn network(&self, name: &str) -> Result<(Network, SsvNetwork), UiError> {
+        named_network(&self.resources.settings.in_effect(), name)
     }
 
     /// Requests the end of the current task.
@@ -110,10 +112,33 @@ impl SsvTasks {
         Ok(self.show())
     }
 
+    /// Performs one task, and returns its result. Dropping the future stops the task.
+    pub(crate) async fn perform_alone(
+        self,
+        request: SsvStartRequest,
+        carriers: Carriers,
+    ) -> Result<SsvReply, UiError> {
+        let (mut worker, task) = self.prepare(request)?;
+        worker.carriers = carriers;
+        let (done, ended) = oneshot::channel();
+        let started = thread::Builder::new().name("ssv-task".into()).spawn(move || {
+            worker.run(task);
+            let _unheard = done.send(());
+        });
+        started.map_err(|error| UiError::because(ErrorCode::Internal, error))?;
+        ended.await.map_err(|error| UiError::because(ErrorCode::Internal, error))?;
+
+        let reply = self.show();
+        match reply.failed {
+            Some(failure) => Err(failure.error),
+            None => Ok(reply),
+        }
+    }
+
     /// Marks a task as the current one. The caller lets the worker run it.
     fn prepare(&self, request: SsvStartRequest) -> Result<(Worker, SsvTask), UiError> {
         let SsvStartRequest { network, task } = request;
-        let network = self.network(&network)?;
+        let (chain, network) = self.network(&network)?;
         let mut state = lock(&self.state);
         if state.reply.running.is_some() {
             let message = text!("ssv.busy.message");
@@ -121,7 +146,10 @@ impl SsvTasks {
             return Err(UiError { message, remedy, ..UiError::new(ErrorCode::Busy, None) });
         }
         let stop = state.begin(&task);
-        Ok((Worker::new(self.resources.clone(), network, Arc::clone(&self.state), stop), task))
+        Ok((
+            Worker::new(self.resources.clone(), chain.fork_version, network, Arc::clone(&self.state), stop),
+            task,
+        ))
     }
 }
 
@@ -168,6 +196,13 @@ impl State {
     }
 }
 
+/// Chain and contract of the network with this name, which can be the private one of the settings.
+pub(crate) fn named_network(settings: &Settings, name: &str) -> Result<(Network, SsvNetwork), UiError> {
+    let chain = settings.networks().by_name(name).cloned();
+    let ssv = chain.as_ref().and_then(|chain| settings.ssv.network_on(chain.chain_id));
+    chain.zip(ssv).ok_or_else(|| UiError::value_refused(text!("ssv.otherNetwork")))
+}
+
 const fn kind_of(task: &SsvTask) -> SsvTaskKind {
     match task {
         SsvTask::Operators { .. } | SsvTask::LoadDirectory | SsvTask::Suggest { .. } => SsvTaskKind::Operators,
@@ -187,7 +222,6 @@ mod tests {
     use hearth_api::ssv::{SsvCeremony, SsvCoverage, SsvKeys, SsvServer, SsvTerms};
     use hearth_api::ssv_changes::SsvChange;
     use hearth_crypto::SecretKey;
-    use hearth_settings::Settings;
     use hearth_signer::keystore::{Cost, Password, encrypt};
     use hearth_types::OwnerNonce;
 

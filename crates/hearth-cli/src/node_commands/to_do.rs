@@ -37,6 +37,7 @@ const fn is_only_a_task(subject: &TaskSubject) -> bool {
     matches!(
         subject,
         TaskSubject::Lobby
+            | TaskSubject::Committee
             | TaskSubject::Exit
             | TaskSubject::FeeRecipient
             | TaskSubject::Backup
@@ -55,6 +56,7 @@ fn command(task: &OwnerTask, setup: &SetupView) -> Option<String> {
         }
         TaskSubject::Backup => "hearth backup create FILE",
         TaskSubject::BackupTest => "hearth backup test FILE",
+        TaskSubject::Committee => "hearth committee",
         TaskSubject::OldShares => "hearth keys",
         TaskSubject::Deposit | TaskSubject::Activation => "hearth deposit",
         TaskSubject::Clients => "hearth clients",

@@ -211,6 +211,7 @@ impl FormingHandle {
         Ok(InviteReply {
             link: Invite::link_in(&text).map_err(refused)?,
             organizer: show::name(&invite.nickname),
+            committee: None,
             seat: invite.seat,
             change: invite.change(),
             leaving: invite.numbering.as_ref().map(|it| it.leaving.clone()).unwrap_or_default(),

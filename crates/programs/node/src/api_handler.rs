@@ -27,6 +27,7 @@ use hearth_runtime::{Mailbox, run_blocking};
 use hearth_settings::{DisplayHandle, SettingsHandle};
 use hearth_setup::ClusterImporter;
 use hearth_setup::forming::{FormingHandle, Order};
+use hearth_ssv_owner::committee::{CommitteeService, plan_seats};
 use hearth_ssv_owner::{CopyWatch, SsvTasks};
 use hearth_stake::StakeService;
 use hearth_status::{Publisher, checks, compare, without_this_node};
@@ -59,6 +60,7 @@ pub(crate) struct ApiHandler {
     pub(crate) forming: FormingHandle,
     pub(crate) home_seat: hearth_ssv_node::HomeSeat,
     pub(crate) ssv: SsvTasks,
+    pub(crate) committee: Arc<CommitteeService>,
     pub(crate) copies: Arc<CopyWatch>,
     pub(crate) updates: Option<UpdatesHandle>,
     pub(crate) contacts: Contacts,
@@ -490,11 +492,19 @@ impl Handler for ApiHandler {
     }
 
     async fn set_reach(&self, request: SetReachRequest) -> Result<FormingReply, UiError> {
+        let reply = self.forming.order(Order::Show(None)).await?;
+        let has_lobby = reply.forming.as_ref().is_some_and(|forming| forming.formed.is_none());
+        if !has_lobby && Box::pin(self.committee.set_reach(request.clone())).await? {
+            return Ok(FormingReply::default());
+        }
         self.forming.order(Order::Reach(request)).await
     }
 
     async fn read_invite(&self, request: ReadInviteRequest) -> Result<InviteReply, UiError> {
-        self.forming.read(request).await
+        match Box::pin(self.committee.read_invite(&request)).await? {
+            Some(invitation) => Ok(invitation),
+            None => self.forming.read(request).await,
+        }
     }
 
     async fn read_change(&self, request: ReadChangeRequest) -> Result<InviteReply, UiError> {
@@ -552,6 +562,14 @@ impl Handler for ApiHandler {
 
     async fn leave_forming(&self, request: LeaveFormingRequest) -> Result<FormingReply, UiError> {
         self.forming.order(Order::Leave(request)).await
+    }
+
+    async fn plan_seats(&self, request: PlanSeatsRequest) -> Result<SeatPlan, UiError> {
+        plan_seats(&request.seats)
+    }
+
+    async fn committee(&self, request: CommitteeRequest) -> Result<CommitteeReply, UiError> {
+        Box::pin(self.committee.respond(request)).await
     }
 
     async fn ssv(&self, _: SsvRequest) -> Result<SsvReply, UiError> {

@@ -56,7 +56,10 @@ impl Host for ClientsHost {
     }
 
     fn uses_ssv(&self) -> bool {
-        operator_folder(&self.folder).is_some() || !self.node.settings.in_effect().ssv_owners.is_empty()
+        let has_plan = self.view().node.setup.as_ref().is_some_and(|setup| setup.committee == Some(true));
+        has_plan
+            || operator_folder(&self.folder).is_some()
+            || !self.node.settings.in_effect().ssv_owners.is_empty()
     }
 
     async fn learn_chain(&self, url: &str) -> bool {

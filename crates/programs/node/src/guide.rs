@@ -17,6 +17,7 @@ use hearth_runtime::run_blocking;
 use hearth_settings::SettingsHandle;
 use hearth_setup::forming::{FormingHandle, Order};
 use hearth_ssv_node::backup::key_facts;
+use hearth_ssv_owner::committee::CommitteeService;
 use hearth_stake::StakeService;
 use hearth_status::{OwnerFacts, Publisher};
 use hearth_types::{ClusterId, ValidatorIndex, ValidatorPubkey};
@@ -29,7 +30,7 @@ use crate::cluster_handles::ClusterHandles;
 use crate::setup_choices::SetupChoices;
 use crate::stake::StakeHost;
 
-/// Time between two reads while a lobby is open.
+/// Time between two reads while a lobby or a checklist is open.
 const TICK: Duration = Duration::from_secs(1);
 /// The same while a backup is missing. The command line makes one without the node.
 const BACKUP_INTERVAL: Duration = Duration::from_secs(3);
@@ -64,6 +65,7 @@ pub(crate) struct FactCollector {
     clusters: ClusterHandles,
     settings: SettingsHandle,
     forming: FormingHandle,
+    committee: Arc<CommitteeService>,
     stake: Arc<StakeService<StakeHost>>,
     choices: Arc<SetupChoices>,
     folder: PathBuf,
@@ -79,6 +81,7 @@ impl FactCollector {
             clusters: handler.clusters.clone(),
             settings: handler.settings.clone(),
             forming: handler.forming.clone(),
+            committee: Arc::clone(&handler.committee),
             stake: Arc::clone(&handler.stake),
             choices: Arc::clone(&handler.choices),
             folder: handler.folder.clone(),
@@ -116,13 +119,14 @@ impl FactCollector {
     async fn outdated(&self, facts: &OwnerFacts) {
         let read_at = Instant::now();
         let has_lobby = facts.forming.as_ref().is_some_and(|forming| forming.formed.is_none());
+        let has_checklist = facts.committee.as_ref().is_some_and(|committee| !committee.finished);
         let lacks_backup = facts.keys.values().any(|keys| !keys.shares.is_empty() && keys.tested_ms.is_none());
         let operator_lacks_backup = facts.operator_key.as_ref().is_some_and(|key| key.tested_ms.is_none());
         let interval = if lacks_backup || operator_lacks_backup { BACKUP_INTERVAL } else { IDLE_INTERVAL };
         loop {
             sleep(TICK).await;
             let has_new_cluster = self.with_key_shares().iter().any(|id| !facts.keys.contains_key(id));
-            if has_lobby || has_new_cluster || read_at.elapsed() >= interval {
+            if has_lobby || has_checklist || has_new_cluster || read_at.elapsed() >= interval {
                 return;
             }
         }
@@ -143,6 +147,7 @@ impl FactCollector {
 
     async fn collect(&self) -> OwnerFacts {
         let forming = self.forming.order(Order::Show(None)).await.ok().and_then(|reply| reply.forming);
+        let committee = self.committee.show().await.ok().flatten();
         let mut keys = BTreeMap::new();
         for cluster in self.with_key_shares() {
             if let Ok(reply) = self.keys_of(cluster).await {
@@ -161,6 +166,7 @@ impl FactCollector {
             asks_awake: in_effect.keep_awake.is_none(),
             skipped: self.choices.subscribe().borrow().skipped.clone(),
             forming,
+            committee,
             keys,
             operator_key,
             consolidation: *self.consolidation.borrow(),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hearth_api::commands::{ChangeSettingsRequest, Request, Responder};
+use hearth_api::commands::{ChangeSettingsRequest, CommitteeRequest, Request, Responder};
 use hearth_api::error::UiError;
 use hearth_api::forming::OwnSeat;
 use hearth_api::rehearsal::MAX_PRACTICE_OPERATORS;
@@ -90,6 +90,17 @@ fn refusal(request: &Request, settings: &Settings) -> Option<String> {
         PlanCluster(plan) => has_address(&plan.seat).then(no_network),
         PlanChange(plan) => has_address(&plan.seat).then(no_network),
         TakeSeat(take) => has_address(&take.seat).then(no_network),
+        Committee(CommitteeRequest::Plan { terms, .. })
+            if terms.seats.len() > usize::from(MAX_PRACTICE_OPERATORS) =>
+        {
+            Some(text!("practice.operators", most = MAX_PRACTICE_OPERATORS))
+        }
+        Committee(CommitteeRequest::Plan { seat, .. } | CommitteeRequest::Join { seat, .. }) => {
+            (is_demo || has_address(seat)).then(no_network)
+        }
+        Committee(CommitteeRequest::Choose { professionals }) => {
+            professionals.iter().any(|server| !server.address.is_empty()).then(no_network)
+        }
 
         Status(_) | Duties(_) | ExplainDuty(_) | History(_) | Trends(_) | Performance(_) | Watch(_)
         | Charter(_) | ChangeCharter(_) | MonthlyReport(_) | Cluster(_) | Diversity(_) | WhatIf(_)
@@ -102,7 +113,7 @@ fn refusal(request: &Request, settings: &Settings) -> Option<String> {
         | Agree(_) | SetReady(_) | BeginCeremony(_) | LeaveForming(_) | Ssv(_) | SsvStop(_)
         | SsvDirectory(_) | Slashing(_) | SlashingExport(_) | SlashingImport(_) | Resume(_) | Exit(_)
         | SetFeeRecipient(_) | Away(_) | Drill(_) | Restart(_) | Stop(_) | SkipStep(_)
-        | PlanConsolidation(_) => None,
+        | PlanConsolidation(_) | PlanSeats(_) | Committee(_) => None,
     }
 }
 
@@ -183,6 +194,9 @@ mod tests {
             (task("practice", json!({"kind": "split", "registration": {}, "keys": {}})), false),
             (task("practice", create("")), true),
             (task("practice", create("dkg.example")), false),
+            (("committee", json!({"action": "join", "link": "", "seat": {}})), true),
+            (("committee", json!({"action": "join", "link": "", "seat": {"relay": "relay.example"}})), false),
+            (("committee", json!({"action": "choose", "professionals": [{"address": "dkg.example"}]})), false),
             (key("create"), true),
             (key("import"), false),
         ] {

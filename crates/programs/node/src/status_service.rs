@@ -23,6 +23,8 @@ use hearth_settings::{DisplayHandle, SettingsHandle};
 use hearth_setup::forming::FormingHandle;
 use hearth_setup::{ClusterImporter, KeysHandle};
 use hearth_ssv_node::HomeSeat;
+use hearth_ssv_owner::committee::{CommitteeHost, CommitteeService};
+use hearth_ssv_owner::link::LinkResources;
 use hearth_ssv_owner::{CopyWatch, RegistrationCheck, SsvNames, SsvTasks};
 use hearth_ssv_registry::Registry;
 use hearth_stake::StakeService;
@@ -90,6 +92,8 @@ pub(crate) struct StatusService {
     delivering: JoinHandle<()>,
     /// Task that reads the facts for steps and tasks.
     collecting: JoinHandle<()>,
+    /// Task that continues a planned committee.
+    planning: JoinHandle<()>,
     /// Task that serves the local socket.
     serving: JoinHandle<()>,
     close: CancellationToken,
@@ -156,6 +160,17 @@ impl StatusService {
             beacons: beacons.subscribe(),
         };
         let stake = Arc::new(StakeService::new(folder, host));
+        let close = CancellationToken::new();
+        let publisher = view.publisher.clone();
+        // Other programs get the paths of the committee's files.
+        let home = std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned());
+        let committee = Arc::new(CommitteeService::new(CommitteeHost {
+            node: LinkResources { home, settings: settings.clone(), stop: close.clone() },
+            installation: Arc::clone(&installation),
+            seat: home_seat.clone(),
+            view: Box::new(move || publisher.current()),
+        }));
+        let planning = tokio::spawn(Arc::clone(&committee).run());
         let handler = ApiHandler {
             stake: Arc::clone(&stake),
             publisher: view.publisher.clone(),
@@ -173,6 +188,7 @@ impl StatusService {
             forming,
             home_seat: home_seat.clone(),
             ssv,
+            committee,
             copies: Arc::clone(&copies),
             updates,
             contacts: contacts.clone(),
@@ -185,7 +201,6 @@ impl StatusService {
         let handler = GuidedHandler { handler: Arc::new(handler), changed: Arc::default() };
         let collecting = tokio::spawn(FactCollector::new(&handler).run(events.clone()));
         let handler = PracticeGuard::new(handler, settings.in_effect());
-        let close = CancellationToken::new();
         let serving = socket::open(folder, view.publisher.watch(), handler, events.clone(), close.clone());
         Self {
             events,
@@ -209,6 +224,7 @@ impl StatusService {
             beacons,
             delivering,
             collecting,
+            planning,
             serving,
             close,
             task_monitor,
@@ -332,7 +348,9 @@ impl StatusService {
         self.waking.abort();
         self.delivering.abort();
         self.collecting.abort();
+        self.planning.abort();
         let _ended = self.collecting.await;
+        let _ended = self.planning.await;
         // The history ends with its last handle.
         drop((self.watch_list, self.clusters, self.stake));
         self.view.close().await;

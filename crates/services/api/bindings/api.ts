@@ -109,6 +109,8 @@ export type Commands = {
   set_ready: { request: SetReadyRequest; reply: FormingReply; acts: true };
   begin_ceremony: { request: BeginCeremonyRequest; reply: FormingReply; acts: true };
   leave_forming: { request: LeaveFormingRequest; reply: FormingReply; acts: true };
+  plan_seats: { request: PlanSeatsRequest; reply: SeatPlan; acts: true };
+  committee: { request: CommitteeRequest; reply: CommitteeReply; acts: true };
   ssv: { request: SsvRequest; reply: SsvReply; acts: true };
   ssv_start: { request: SsvStartRequest; reply: SsvReply; acts: true };
   ssv_directory: { request: SsvDirectoryRequest; reply: SsvDirectoryReply; acts: true };
@@ -1116,6 +1118,110 @@ export type Coin = {
   /** Gwei of the beacon chain in one coin. */
   gwei: number, };
 
+export type Committee = {
+  /** Its terms. */
+  terms: CommitteeTerms,
+  /** Name that the owner chose. `None`: this node is the owner. */
+  invited_by: string | null,
+  /** All seats, by number. */
+  seats: Array<CommitteeSeat>,
+  /** How friends reach the owner's node, while it accepts their connections. `set_reach` changes it. */
+  reach: Reachability | null,
+  /** The checklist. At most one step is open. */
+  steps: Array<SetupStep>,
+  /** Action for the open step. `None`: the node waits or works, or the step names another remedy. */
+  due: CommitteeAction | null,
+  /** Verdict on the parts that the operators share, once all are known. */
+  verdict: string | null,
+  /** Their yearly price and the expected rewards, in sentences. */
+  price: string | null,
+  /** Warnings about these operators. */
+  warnings: Array<string>,
+  /** Latest problem, in whole sentences. */
+  trouble: string | null,
+  /** Whether `choose` and `reopen` are accepted. */
+  can_change: boolean,
+  /** Validators of the key ceremony. */
+  validators: string[],
+  /** Path of their key shares, for `check_deposit`. Only the owner has it. */
+  keyshares: string | null,
+  /** Costs and duties that continue after `cancel`, in whole sentences. `None`: nothing that costs money. */
+  cancel_warning: string | null,
+  /** Whether the first duty is done. A new plan can replace this one. */
+  finished: boolean, };
+
+export type CommitteeAction = "set_client" | "create_key" | "test_key_backup" | "invite" | "compare_words" | "set_account" | "register_operator" | "admit_owner" | "choose" | "begin" | "backup" | "register" | "deposit";
+
+export type CommitteeReply = {
+  /** `None`: the node has no plan. */
+  committee: Committee | null,
+  /** The transaction, after `prepare`. */
+  prepared: SsvPrepared | null, };
+
+export type CommitteeRequest = { "action": "show" } | { "action": "refresh" } | { "action": "plan",
+  /** Its terms. */
+  terms: CommitteeTerms,
+  /** Name and addresses of this node, for friends. */
+  seat: OwnSeat, } | { "action": "join",
+  /** The link. */
+  link: string,
+  /** Name and addresses of this node. */
+  seat: OwnSeat, } | { "action": "reopen",
+  /** Number of the seat. */
+  seat: number, } | { "action": "confirm_words",
+  /** Number of the friend's seat. */
+  seat: number,
+  /** The words. */
+  words: Array<string>, } | { "action": "set_account",
+  /** The account. */
+  account: string, } | { "action": "choose",
+  /** One for each of their seats. The accounts come from the chain. */
+  professionals: Array<SsvServer>, } | { "action": "begin",
+  /** Numbers and accounts as the owner saw them, in the order of the seats. */
+  operators: Array<SeatOperator>, } | { "action": "backup",
+  /** Existing folder outside of the data folder. */
+  folder: string, } | { "action": "prepare",
+  /** Days that the balance of the validators must last. Default: 180. */
+  days: number | null, } | { "action": "cancel",
+  /** Whether the owner has accepted `cancel_warning`. */
+  confirmed: boolean, };
+
+export type CommitteeSeat = {
+  /** Its number, from one. */
+  number: number,
+  /** Its kind, as this node sees it: for a friend, the owner is a friend. */
+  kind: SeatKind,
+  /** Name that its operator claims. Empty if unknown. */
+  name: string,
+  /** Its operator, once the chain has it. */
+  operator: SeatOperator | null,
+  /** Its state in a few words. Empty if unknown. */
+  state: string,
+  /** Whether it is ready for the key ceremony. */
+  ready: boolean,
+  /** Invitation to a free seat. Anyone with the link can take the seat. */
+  link: string | null,
+  /** The link as a QR code. */
+  code: LinkCode | null,
+  /** Words that this node still has to confirm for the seat. */
+  words: Array<string>, };
+
+export type CommitteeTerms = {
+  /** Ethereum network. */
+  network: string,
+  /** All seats. Their numbers begin at one. */
+  seats: Array<SeatKind>,
+  /** Account that registers the validators and pays the fees. */
+  account: string,
+  /** Address for stake and rewards. A deposit fixes it forever. */
+  withdrawal_address: string,
+  /** Number of validators. */
+  validators: number,
+  /** Whether rewards are added to the stake. */
+  compounding: boolean,
+  /** Deposit of each validator, in ETH. */
+  amount_eth: number, };
+
 export type ConfirmClientRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
   cluster: string | null, };
@@ -1962,6 +2068,8 @@ export type InviteReply = {
   organiser: string,
   /** Plan of the cluster. */
   plan: ClusterPlan,
+  /** Terms, if the seat is in a committee of SSV Network. The command `committee` takes such a seat. */
+  committee?: CommitteeTerms,
   /** The offered seat. */
   seat: number,
   /** Lock hash of the existing cluster that is changed. `None`: the cluster is new. */
@@ -2840,6 +2948,10 @@ export type PlanDepositsRequest = {
   /** Amounts in Gwei. Each validator gets one deposit of each. */
   amounts: string[], };
 
+export type PlanSeatsRequest = {
+  /** All seats. */
+  seats: Array<SeatKind>, };
+
 export type PowerSource = "unknown" | "mains_only" | "mains" | "battery";
 
 export type PracticeOperator = {
@@ -3152,6 +3264,28 @@ export type SeatCheck = {
 
 export type SeatCheckKind = "clock" | "disk" | "folder" | "version" | "reach";
 
+export type SeatKind = "me" | "friend" | "professional" | "charon";
+
+export type SeatOperator = {
+  /** Its number in SSV Network. */
+  number: number,
+  /** Account that it belongs to. */
+  account: string, };
+
+export type SeatPlan = {
+  /** Its protocol. */
+  protocol: SeatProtocol,
+  /** Operators needed to sign. */
+  needed: number,
+  /** Its cost, in a sentence. */
+  cost: string,
+  /** The operators that the owner must trust, in a sentence. */
+  trust: string,
+  /** Names of the steps after the plan. */
+  steps: Array<string>, };
+
+export type SeatProtocol = "obol" | "ssv";
+
 export type Secret = string;
 
 export type SelfReport = {
@@ -3284,7 +3418,7 @@ export type SetupStep = {
   /** Command that continues it. */
   command: string | null, };
 
-export type SetupStepKind = "name" | "plan" | "clients" | "boot" | "phone" | "invite" | "words" | "keys" | "backup" | "deposit" | "first_duty";
+export type SetupStepKind = "name" | "plan" | "clients" | "boot" | "phone" | "operator_key" | "invite" | "words" | "seats" | "operators" | "keys" | "backup" | "registration" | "deposit" | "first_duty";
 
 export type SetupStepState = "done" | "running" | "open" | "skipped" | "waiting" | "later";
 
@@ -3296,7 +3430,9 @@ export type SetupView = {
   /** Whether the node is new. Otherwise its open steps are only tasks. */
   guided: boolean,
   /** Cluster of the steps after the key ceremony, once the node has opened it. */
-  cluster: string | null, };
+  cluster: string | null,
+  /** Whether the steps are those of a planned committee. Default: no. */
+  committee?: boolean, };
 
 export type Severity = "info" | "warning" | "critical";
 
@@ -3952,7 +4088,7 @@ export type Tally = {
 
 export type TaskRank = "critical" | "wait" | "warning" | "note" | "question";
 
-export type TaskSubject = { "kind": "pause" } | { "kind": "stopped" } | { "kind": "own_part" } | { "kind": "lobby" } | { "kind": "beacon_node" } | { "kind": "clients" } | { "kind": "absent",
+export type TaskSubject = { "kind": "pause" } | { "kind": "stopped" } | { "kind": "own_part" } | { "kind": "lobby" } | { "kind": "committee" } | { "kind": "beacon_node" } | { "kind": "clients" } | { "kind": "absent",
   /** Its number. */
   seat: number, } | { "kind": "change",
   /** Its number. */

@@ -30,6 +30,7 @@ pub use crate::clients::{
     ChangeClientsReply, ChangeClientsRequest, ClientLogReply, ClientLogRequest, ClientsOffer, ClientsOptions,
 };
 pub use crate::cluster::{ClusterReply, ClusterRequest};
+pub use crate::committee::{CommitteeReply, CommitteeRequest};
 pub use crate::contact::{AllowContactReply, AllowContactRequest};
 pub use crate::controller::{StakeAddressReply, StakeAddressRequest};
 pub use crate::deposit::{
@@ -63,6 +64,7 @@ pub use crate::logs::{LogsReply, LogsRequest};
 pub use crate::payment::{CheckDepositRequest, DepositVerdict};
 pub use crate::performance::{PerformanceReply, PerformanceRequest, WatchReply, WatchRequest};
 pub use crate::reach::SetReachRequest;
+pub use crate::seats::{PlanSeatsRequest, SeatPlan};
 pub use crate::settings::{ChangeSettingsRequest, SettingsReply, SettingsRequest};
 pub use crate::setup::{PlanConsolidationRequest, SetupChoiceReply, SkipStepRequest};
 pub use crate::slashing::{
@@ -318,6 +320,10 @@ commands! {
     ACTS begin_ceremony: BeginCeremony(BeginCeremonyRequest) -> FormingReply;
     /// Leaves the key ceremony, or a cluster that is not formed yet.
     ACTS leave_forming: LeaveForming(LeaveFormingRequest) -> FormingReply;
+    /// Protocol, steps, cost and trust of a choice of seats.
+    ACTS plan_seats: PlanSeats(PlanSeatsRequest) -> SeatPlan;
+    /// Shows or continues the checklist of a planned committee.
+    ACTS committee: Committee(CommitteeRequest) -> CommitteeReply;
     /// Current task for SSV Network, and the latest results.
     ACTS ssv: Ssv(SsvRequest) -> SsvReply;
     /// Starts a task for SSV Network: choosing operators, making key shares, or watching validators.

@@ -4,6 +4,7 @@ use hearth_types::{ClusterId, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::reach::Reachability;
+use crate::seats::CommitteeTerms;
 use crate::settings::PeerAddresses;
 use crate::split::{KeysToRemove, OldHistoryView};
 
@@ -376,6 +377,10 @@ pub struct InviteReply {
     pub organizer: String,
     /// Plan of the cluster.
     pub plan: ClusterPlan,
+    /// Terms, if the seat is in a committee of SSV Network. The command `committee` takes such a seat.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub committee: Option<CommitteeTerms>,
     /// The offered seat.
     pub seat: u8,
     /// Lock hash of the existing cluster that is changed. `None`: the cluster is new.

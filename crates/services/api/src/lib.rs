@@ -31,6 +31,8 @@
 //! forming.rs        a cluster that is being formed
 //! split.rs          keystores of existing validators for it
 //! lido.rs           addresses of Lido's staking module
+//! seats.rs          effects of a choice of seats
+//! committee.rs      plan and checklist of a committee with homes and professionals
 //! ssv.rs            validators that operators of SSV Network run
 //! ssv_changes.rs    transactions of their owner
 //! ssv_directory.rs  names and claims of those operators
@@ -89,6 +91,7 @@ pub mod client;
 pub mod clients;
 pub mod cluster;
 pub mod commands;
+pub mod committee;
 pub mod contact;
 pub mod controller;
 pub mod deposit;
@@ -123,6 +126,7 @@ pub mod reach;
 pub mod rehearsal;
 pub mod restart;
 pub mod runbook;
+pub mod seats;
 pub mod secret;
 pub mod selection;
 pub mod self_report;

@@ -16,6 +16,10 @@ pub struct SetupView {
     /// Cluster of the steps after the key ceremony, once the node has opened it.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
+    /// Whether the steps are those of a planned committee. Default: no.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub committee: Option<bool>,
 }
 
 impl SetupView {
@@ -60,14 +64,22 @@ pub enum SetupStepKind {
     Boot,
     /// A notification channel.
     Phone,
+    /// Key of this node's operator in SSV Network, with a tested backup.
+    OperatorKey,
     /// An operator on each seat.
     Invite,
     /// Comparison of the words.
     Words,
+    /// Registration of the home seats as operators that admit the owner.
+    Seats,
+    /// Choice of the professionals, and confirmation of all numbers and accounts.
+    Operators,
     /// Key ceremony.
     Keys,
     /// Tested backup.
     Backup,
+    /// Registration of the validators in SSV Network.
+    Registration,
     /// Deposit, by any operator.
     Deposit,
     /// First duty.

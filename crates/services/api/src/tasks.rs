@@ -50,6 +50,8 @@ pub enum TaskSubject {
     OwnPart,
     /// A cluster is being formed.
     Lobby,
+    /// A planned committee has not reached its first duty.
+    Committee,
     /// The node needs another beacon node.
     BeaconNode,
     /// The clients that Hearth runs are not ready.

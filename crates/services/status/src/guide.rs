@@ -9,12 +9,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::checks::AfterReboot;
 use hearth_api::cluster::ValidatorDetail;
+use hearth_api::committee::Committee;
 use hearth_api::forming::{Forming, FormingStage};
 use hearth_api::keys::{KeysReply, OperatorKeyFacts};
 use hearth_api::setup::SetupStepKind;
 use hearth_api::view::{ClusterView, NodeView};
 use hearth_text::text;
 use hearth_types::{ClusterId, ValidatorIndex, ValidatorPubkey};
+
+pub use cluster_steps::CLUSTER_STEPS;
+pub use steps::{clients as clients_step, step as setup_step};
 
 const MINUTE_MS: u64 = 60_000;
 
@@ -29,6 +33,8 @@ pub struct OwnerFacts {
     pub skipped: BTreeSet<SetupStepKind>,
     /// Cluster that is being formed.
     pub forming: Option<Forming>,
+    /// Planned committee of SSV Network.
+    pub committee: Option<Committee>,
     /// Key shares that need a backup.
     pub keys: BTreeMap<ClusterId, KeysReply>,
     /// Key of the operator of SSV Network.
@@ -51,6 +57,11 @@ impl GuideInputs<'_> {
     /// Cluster that is being formed, while it has no keys.
     fn lobby(&self) -> Option<&Forming> {
         self.owner.forming.as_ref().filter(|forming| forming.stage != FormingStage::Formed)
+    }
+
+    /// Planned committee before its first duty.
+    fn committee(&self) -> Option<&Committee> {
+        self.owner.committee.as_ref().filter(|committee| !committee.finished)
     }
 
     fn validators_of(&self, cluster: &ClusterView) -> &[ValidatorDetail] {

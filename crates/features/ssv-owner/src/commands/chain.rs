@@ -122,7 +122,7 @@ pub fn followed_chain(source: ChainSource<'_>) -> Result<u64, ChainError> {
 /// Fails if the execution client does not follow the chain of this network. Blocks, and must not be called
 /// from a task of an async runtime.
 pub fn check_client(execution_client: &str, network: SsvNetwork) -> Result<(), ChainError> {
-    let found = ask(Source::detect(execution_client, None))?.network.chain_id;
+    let found = ask(Source::detect(execution_client, Some(network)))?.network.chain_id;
     let expected = network.chain_id;
     if found == expected { Ok(()) } else { Err(RegistryError::ClusterChain { expected, found }.into()) }
 }

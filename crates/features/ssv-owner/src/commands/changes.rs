@@ -15,6 +15,7 @@ use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 pub use rules::ChangeRefusal;
 
+pub(crate) use self::rules::MAX_DAYS;
 use super::chain::{Chain, ChainError, ChainSource, ask};
 use super::duties::read_duties;
 use super::handover::check_own_clusters;

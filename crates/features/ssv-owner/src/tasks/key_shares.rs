@@ -12,8 +12,8 @@ use hearth_home::clock;
 use hearth_runtime::absolute;
 use hearth_ssv_client::Connections;
 use hearth_text::text;
-use hearth_types::typed::{PayeeAddress, without_prefix};
-use hearth_types::{Networks, OwnerAddress, OwnerNonce, ValidatorPubkey};
+use hearth_types::typed::{AddressError, PayeeAddress};
+use hearth_types::{OwnerAddress, OwnerNonce, ValidatorPubkey};
 
 use super::failure::Failure;
 use super::worker::{Worker, numbers};
@@ -41,7 +41,7 @@ impl Worker {
         let Registration { operators, owner, first_nonce } = registration;
         let terms = (0..*validators).map(|number| deposit.terms(owner, first_nonce.plus(number.into())));
         let terms: Vec<Terms> = terms.collect::<Result<_, _>>()?;
-        let connections = Connections::new(servers)?;
+        let connections = Connections::new(servers)?.with_carriers(self.carriers.clone());
         let mut progress = self.progress(SsvStep::Ceremony);
         let failed = |error| Failure::from(UiError::because(ErrorCode::Internal, error));
         let created = block_on(connections.create_all(&operators, &terms, &mut progress)).map_err(failed)?;
@@ -117,7 +117,9 @@ impl Worker {
 
     /// Operators, owner and nonce. The chain has what the owner did not enter.
     fn registration(&self, terms: &SsvTerms) -> Result<Registration, Failure> {
-        let owner: OwnerAddress = without_prefix(&terms.owner, self.network.chain_id)?.parse()?;
+        let chain_id = self.network.chain_id;
+        let account = PayeeAddress::on_chain(&terms.owner, chain_id)?.owned_on(chain_id)?;
+        let owner = OwnerAddress::new(account).ok_or(AddressError::Zero)?;
         let client = self.client()?;
         let typed = parse_operators(&terms.operators, client.is_some())?;
         let mut operators = typed.complete;
@@ -141,12 +143,15 @@ impl Worker {
 
     fn deposit(&self, ceremony: &SsvCeremony) -> Result<NewDeposit, Failure> {
         let SsvCeremony { withdrawal_address, compounding, amount_eth, .. } = ceremony;
-        let withdrawal_address =
-            PayeeAddress::on_chain(withdrawal_address, self.network.chain_id)?.checked()?.owned()?;
-        let networks = Networks::known();
-        let network = networks.by_name(self.network.name);
-        let network = network.ok_or_else(|| UiError::value_refused(text!("ssv.otherNetwork")))?.fork_version;
-        Ok(NewDeposit { withdrawal_address, compounding: *compounding, amount_eth: *amount_eth, network })
+        let withdrawal_address = PayeeAddress::on_chain(withdrawal_address, self.network.chain_id)?
+            .checked()?
+            .owned_on(self.network.chain_id)?;
+        Ok(NewDeposit {
+            withdrawal_address,
+            compounding: *compounding,
+            amount_eth: *amount_eth,
+            network: self.genesis,
+        })
     }
 }
 

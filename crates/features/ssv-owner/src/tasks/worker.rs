@@ -7,8 +7,9 @@ use std::sync::{Arc, Mutex};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::ssv::{SsvFailure, SsvStep, SsvTask};
 use hearth_ssv::OperatorId;
+use hearth_ssv_client::Carriers;
 use hearth_text::text;
-use hearth_types::SsvNetwork;
+use hearth_types::{ForkVersion, SsvNetwork};
 
 use super::failure::Failure;
 use super::{Done, Resources, State, kind_of, lock};
@@ -16,7 +17,10 @@ use crate::commands::{ChainSource, check_client};
 
 pub(super) struct Worker {
     pub(super) resources: Resources,
+    pub(super) genesis: ForkVersion,
     pub(super) network: SsvNetwork,
+    /// Ways to the operators that have no server for ceremonies.
+    pub(super) carriers: Carriers,
     state: Arc<Mutex<State>>,
     stop: Arc<AtomicBool>,
 }
@@ -24,11 +28,12 @@ pub(super) struct Worker {
 impl Worker {
     pub(super) fn new(
         resources: Resources,
+        genesis: ForkVersion,
         network: SsvNetwork,
         state: Arc<Mutex<State>>,
         stop: Arc<AtomicBool>,
     ) -> Self {
-        Self { resources, network, state, stop }
+        Self { resources, genesis, network, carriers: Carriers::new(), state, stop }
     }
 
     /// Performs a task and stores its result. A stopped task has none.
@@ -101,7 +106,11 @@ impl Worker {
     }
 
     pub(super) fn source<'a>(&'a self, client: &'a str) -> ChainSource<'a> {
-        ChainSource { execution_client: client, installation: &self.resources.installation, private: None }
+        ChainSource {
+            execution_client: client,
+            installation: &self.resources.installation,
+            private: Some(self.network),
+        }
     }
 }
 

@@ -14,7 +14,8 @@ use super::GuideInputs;
 use super::activation::{Activation, activation};
 use super::steps::{step, with_command};
 
-const KINDS: [Kind; 7] =
+/// Steps of a new cluster, in order.
+pub const CLUSTER_STEPS: [Kind; 7] =
     [Kind::Plan, Kind::Invite, Kind::Words, Kind::Keys, Kind::Backup, Kind::Deposit, Kind::FirstDuty];
 /// Seat of the organizer.
 const ORGANIZER: u8 = 1;
@@ -65,7 +66,7 @@ pub(super) fn has_begun(cluster: &ClusterView) -> bool {
 /// All steps of a cluster. Those before the current one are done.
 fn around(current: &SetupStep) -> Vec<SetupStep> {
     let other = |kind| step(kind, if kind < current.kind { Done } else { Later }, String::new());
-    KINDS.map(|kind| if kind == current.kind { current.clone() } else { other(kind) }).into()
+    CLUSTER_STEPS.map(|kind| if kind == current.kind { current.clone() } else { other(kind) }).into()
 }
 
 fn waiting(kind: Kind, text: String, waiting_for: Vec<String>) -> SetupStep {

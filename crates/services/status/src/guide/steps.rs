@@ -14,8 +14,11 @@ use super::cluster_steps::{cluster_steps, has_begun};
 
 /// Steps from the first start to the first duty.
 pub(super) fn setup(view: &NodeView, inputs: &GuideInputs) -> SetupView {
-    let guided =
-        view.node.ssv_operator.is_none() && view.left_out.is_empty() && !view.own_clusters().any(has_begun);
+    let is_new_to_ssv = match &inputs.owner.committee {
+        Some(committee) => !committee.finished && !view.committees().any(has_begun),
+        None => view.node.ssv_operator.is_none(),
+    };
+    let guided = is_new_to_ssv && view.left_out.is_empty() && !view.own_clusters().any(has_begun);
     let skipped = &inputs.owner.skipped;
 
     let mut steps = Vec::new();
@@ -35,30 +38,46 @@ pub(super) fn setup(view: &NodeView, inputs: &GuideInputs) -> SetupView {
         step.state = Skipped;
     }
 
-    let (cluster, of_cluster) = cluster_steps(view, inputs, guided);
-    let current =
-        of_cluster.iter().find(|step| matches!(step.state, Open | Running | Waiting)).map(|step| step.kind);
+    let (mut cluster, mut of_cluster) = cluster_steps(view, inputs, guided);
+    // People wait in a lobby, so its steps come first.
+    let committee = inputs.committee().filter(|_| inputs.lobby().is_none());
+    if let Some(committee) = committee {
+        cluster = None;
+        of_cluster.clone_from(&committee.steps);
+        steps.retain(|step| step.kind != Kind::Clients);
+    }
+    let current = current(&of_cluster).map(|step| step.kind);
     steps.extend(of_cluster);
     steps.sort_by_key(|step| step.kind);
 
     let in_ceremony = inputs.lobby().is_some_and(|forming| forming.stage == FormingStage::Ceremony);
     let open = steps.iter().find(|step| step.state == Open).filter(|_| guided && !in_ceremony);
     let next = open.map(|step| step.kind).or(current);
-    SetupView { steps, next, guided, cluster }
+    SetupView { steps, next, guided, cluster, committee: committee.map(|_| true) }
+}
+
+/// Step that needs the owner, or else the one in progress. Clients that sync are in the background.
+pub(super) fn current(steps: &[SetupStep]) -> Option<&SetupStep> {
+    let in_progress = |step: &SetupStep| matches!(step.state, Running | Waiting) && step.kind != Kind::Clients;
+    steps.iter().find(|step| step.state == Open || in_progress(step))
 }
 
 /// Step that waits for no operator.
-pub(super) fn step(kind: Kind, state: SetupStepState, text: String) -> SetupStep {
+pub fn step(kind: Kind, state: SetupStepState, text: String) -> SetupStep {
     let (title, command) = match kind {
         Kind::Name => (text!("step.name"), Some("hearth run --nickname NAME")),
         Kind::Clients => (text!("step.clients"), Some("hearth clients install")),
         Kind::Boot => (text!("check.reboot.title"), None),
         Kind::Phone => (text!("step.phone"), Some("hearth channels add ntfy")),
         Kind::Plan => (text!("step.plan"), Some("hearth invite")),
+        Kind::OperatorKey => (text!("step.operatorKey"), None),
         Kind::Invite => (text!("step.invite"), None),
         Kind::Words => (text!("step.words"), None),
+        Kind::Seats => (text!("step.seats"), None),
+        Kind::Operators => (text!("step.operators"), None),
         Kind::Keys => (text!("step.keys"), None),
         Kind::Backup => (text!("step.backup"), Some("hearth backup create FILE")),
+        Kind::Registration => (text!("step.registration"), None),
         Kind::Deposit => (text!("step.deposit"), Some("hearth deposit")),
         Kind::FirstDuty => (text!("step.firstDuty"), None),
     };
@@ -82,14 +101,17 @@ fn name(view: &NodeView, inputs: &GuideInputs) -> SetupStep {
     });
     let mut seats = view.own_clusters().flat_map(|cluster| &cluster.seats);
     let in_cluster = seats.any(|seat| seat.me && seat.nickname.as_ref().is_some_and(|name| !name.is_empty()));
-    if inputs.owner.has_name || in_lobby || in_cluster {
+    // The name in an invitation is final, and professionals see none.
+    let in_committee = inputs.committee().is_some();
+    if inputs.owner.has_name || in_lobby || in_cluster || in_committee {
         step(Kind::Name, Done, String::new())
     } else {
         step(Kind::Name, Open, text!("step.name.open"))
     }
 }
 
-fn clients(view: &NodeView) -> SetupStep {
+/// Step for a beacon node that follows the chain.
+pub fn clients(view: &NodeView) -> SetupStep {
     let has = |state| view.beacons.iter().any(|beacon| beacon.state == state);
     let unusable = || with_command(step(Kind::Clients, Open, text!("step.clients.unusable")), "hearth checks");
     match &view.node.clients {

@@ -19,7 +19,7 @@ use hearth_api::view::{
 use hearth_text::{capitalized, listed, text};
 
 use super::activation::{Activation, activation};
-use super::steps::is_on_the_way;
+use super::steps::{current, is_on_the_way};
 use super::{GuideInputs, MINUTE_MS, how_long};
 
 /// All tasks. Within a rank, they keep the order of this function.
@@ -32,6 +32,7 @@ pub(super) fn tasks(view: &NodeView, setup: &SetupView, inputs: &GuideInputs) ->
     let mut tasks = Vec::from_iter(judged().filter_map(|cluster| signing(view, cluster)));
     tasks.extend(own_part(view));
     tasks.extend(lobby(view, setup, inputs));
+    tasks.extend(committee(view, inputs));
     tasks.extend(chain_access(view));
 
     // Any operator can keep requests open, so they get only one place before the other warnings.
@@ -188,6 +189,13 @@ fn lobby(view: &NodeView, setup: &SetupView, inputs: &GuideInputs) -> Option<Own
     let text = if name.is_empty() { text!("task.lobbyUnnamed") } else { text!("task.lobby", name) };
     let text = if setup.cluster.is_none() { with_awaited(text, setup) } else { text };
     Some(of_node(if view.clusters.is_empty() { Note } else { Warning }, Subject::Lobby, text))
+}
+
+fn committee(view: &NodeView, inputs: &GuideInputs) -> Option<OwnerTask> {
+    let step = current(&inputs.committee()?.steps)?;
+    let is_awaited = step.state == SetupStepState::Open && view.own_clusters().next().is_some();
+    let rank = if is_awaited { Warning } else { Note };
+    Some(of_node(rank, Subject::Committee, text!("task.committee", step = step.text)))
 }
 
 /// The node has no beacon node that it can use.
@@ -356,9 +364,9 @@ fn questions(view: &NodeView, inputs: &GuideInputs) -> Vec<OwnerTask> {
 
 /// Steps for this computer that are open or skipped. They matter once the node has a seat.
 fn unfinished_steps(view: &NodeView, setup: &SetupView, inputs: &GuideInputs) -> Vec<OwnerTask> {
-    let has_seat = !view.clusters.is_empty() || inputs.lobby().is_some();
+    let has_seat = !view.clusters.is_empty() || inputs.lobby().is_some() || inputs.committee().is_some();
     // Alerts report the beacon nodes of a node with duties.
-    let clients_have_task = !setup.guided || chain_access(view).is_some();
+    let clients_have_task = !setup.guided || chain_access(view).is_some() || inputs.committee().is_some();
     let steps = setup.steps.iter().filter(|step| step.kind.is_about_computer());
     let tasks = steps.filter_map(|step| {
         let rank = match step.state {

@@ -30,6 +30,7 @@ fn guided(facts: &Value) -> NodeView {
         asks_awake: true,
         skipped: from_value(facts["skipped"].clone()).unwrap(),
         forming: from_value(facts["forming"].clone()).unwrap(),
+        committee: from_value(facts["committee"].clone()).unwrap(),
         keys: [(id, from_value(facts["keys"].clone()).unwrap())].into(),
         operator_key: from_value(facts["operator_key"].clone()).unwrap(),
         consolidation: from_value(facts["consolidation"].clone()).unwrap(),
@@ -93,6 +94,33 @@ fn skip_finishes_no_step_and_leaves_a_task() {
             assert_eq!(is_task, has_seat || !setup.guided, "{}", case["with"]);
         }
     }
+}
+
+#[test]
+fn checklist_of_a_committee_guides_a_new_operator_until_its_first_duty() {
+    let mut facts = facts_with(&table(), &json!(["no cluster"]));
+    let steps = vec![
+        setup_step(SetupStepKind::Clients, SetupStepState::Running, "Reading.".into()),
+        setup_step(SetupStepKind::Words, SetupStepState::Waiting, "Waiting for Maya.".into()),
+    ];
+    facts["skipped"] = json!(["boot", "phone"]);
+    facts["view"]["node"]["ssv_operator"] = json!({});
+    facts["committee"] = json!(Committee { steps, ..Committee::default() });
+    let node = guided(&facts).node;
+    let setup = node.setup.unwrap();
+    assert_eq!((setup.guided, setup.committee, setup.next), (true, Some(true), Some(SetupStepKind::Words)));
+    assert_eq!(setup.step(SetupStepKind::Clients).unwrap().text, "Reading.");
+    assert!(
+        node.tasks
+            .unwrap()
+            .iter()
+            .any(|task| task.subject == TaskSubject::Committee && task.text.contains("Maya"))
+    );
+
+    facts["committee"]["finished"] = json!(true);
+    facts["view"]["node"]["ssv_operator"] = Value::Null;
+    let setup = guided(&facts).node.setup.unwrap();
+    assert_eq!((setup.guided, setup.next), (false, None), "an owner without a seat plans nothing else");
 }
 
 #[test]

@@ -19,7 +19,7 @@ use super::standing::Standing;
 use crate::commands::{ChainState, ClusterReport, ValidatorDuties};
 
 /// Longest time that one payment covers. More is probably a typing error.
-const MAX_DAYS: u32 = 3_650;
+pub(crate) const MAX_DAYS: u32 = 3_650;
 /// Most validators in one exit or removal.
 const MAX_VALIDATORS: usize = 500;
 

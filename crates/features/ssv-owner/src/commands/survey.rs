@@ -1,0 +1,218 @@
+//! State of a planned committee on the chain: its operators, its registration and its stake.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hearth_api::ssv::SsvOperators;
+use hearth_api::ssv_directory::SsvKnownPart;
+use hearth_runtime::sentence;
+use hearth_ssv::contract::{Contracts, RegistrationProblem, check_registration};
+use hearth_ssv::{KeyShares, KeysharesFile, OperatorId};
+use hearth_ssv_registry::Progress;
+use hearth_text::text;
+use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce, SsvNetwork, ValidatorPubkey};
+
+use super::chain::{Chain, ChainError, ChainSource, ask, check_client};
+use super::duties::{DutiesError, connect, read_duties};
+use super::review::Claims;
+use crate::directory::DirectoryFile;
+
+/// Stake from which the chain activates a validator.
+const ACTIVATION_GWEI: u64 = 32_000_000_000;
+/// Most validators that a friend follows. The owner can register any number.
+const MAX_FOLLOWED: usize = 20;
+
+/// Parts of the chain that a plan depends on.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Query {
+    pub(crate) network: SsvNetwork,
+    pub(crate) owner: OwnerAddress,
+    pub(crate) withdrawal: ExecutionAddress,
+    pub(crate) operators: BTreeSet<OperatorId>,
+    pub(crate) validators: Option<WantedValidators>,
+}
+
+/// Validators of a plan.
+#[derive(Clone, PartialEq)]
+pub(crate) enum WantedValidators {
+    /// Those of the owner's ceremony.
+    Of(KeysharesFile),
+    /// Those that the owner has registered with a friend's operator, from this nonce on.
+    With(OperatorId, OwnerNonce),
+}
+
+/// Answer to a [`Query`].
+#[derive(Clone, Debug)]
+pub(crate) struct Survey {
+    /// Those of the operators that are part of the network.
+    pub(crate) operators: BTreeMap<OperatorId, ChainOperator>,
+    pub(crate) review: SsvOperators,
+    pub(crate) next_nonce: OwnerNonce,
+    /// Number of all registered validators of the owner.
+    pub(crate) owned: usize,
+    pub(crate) validators: Vec<ValidatorPubkey>,
+    pub(crate) registration: RegistrationState,
+    /// The error is in whole sentences.
+    pub(crate) stake: Result<StakeState, String>,
+}
+
+/// Operator according to the contract.
+#[derive(Clone, Debug)]
+pub(crate) struct ChainOperator {
+    pub(crate) account: ExecutionAddress,
+    pub(crate) key: String,
+    pub(crate) admits_owner: bool,
+}
+
+/// Registration of the validators. Reasons are whole sentences.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) enum RegistrationState {
+    /// The operators would accept it.
+    Missing,
+    /// The contract has none, and the operators can never accept these key shares.
+    Outdated(String),
+    /// The contract has one that does not work.
+    Faulty(String),
+    Complete,
+}
+
+/// Stake of the validators.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(crate) enum StakeState {
+    /// The chain has no deposit at all.
+    Empty,
+    /// It may have one, but not the stake of all validators with the planned withdrawal address.
+    Partial,
+    Paid,
+    Attested,
+}
+
+/// Answers a query at the newest block.
+pub(crate) fn survey(
+    query: &Query,
+    known: &[SsvKnownPart],
+    beacon_nodes: &[String],
+    source: ChainSource<'_>,
+    progress: Progress<'_>,
+) -> Result<Survey, ChainError> {
+    check_client(source.execution_client, query.network)?;
+    ask(async {
+        let chain = Chain::open(source, progress).await?;
+        let operators = chain.planned_operators(query).await?;
+        let mut review = SsvOperators::default();
+        if !operators.is_empty() {
+            let directory = DirectoryFile::new(source.installation, query.network.chain_id).read();
+            let numbers = Vec::from_iter(operators.keys().copied());
+            review = chain.review(&numbers, Claims { directory: &directory, known }).await?;
+        }
+        for (operator, _) in operators.iter().filter(|(_, found)| found.admits_owner) {
+            review.warnings.retain(|warning| *warning != text!("ssv.choice.private", operator));
+        }
+
+        let (validators, registration) = chain.planned_validators(query);
+        let stake = stake_state(&validators, query, beacon_nodes).await;
+        Ok(Survey {
+            operators,
+            review,
+            next_nonce: chain.state.next_nonce(&query.owner),
+            owned: chain.state.registrations().filter(|(_, known)| known.cluster.owner == query.owner).count(),
+            validators,
+            registration,
+            stake: stake.map_err(|error| sentence(&error.to_string())),
+        })
+    })
+}
+
+impl Chain {
+    async fn planned_operators(
+        &self,
+        query: &Query,
+    ) -> Result<BTreeMap<OperatorId, ChainOperator>, ChainError> {
+        let mut operators = BTreeMap::new();
+        for id in &query.operators {
+            let Some(known) = self.state.operators().get(id) else { continue };
+            let admits_owner = !self.answer(&Contracts::of(&self.network).operator(*id)).await?.is_private
+                || self.answer(&Contracts::of(&self.network).admits(*id, query.owner.account())).await?;
+            operators.insert(*id, ChainOperator { account: known.owner, key: known.key.clone(), admits_owner });
+        }
+        Ok(operators)
+    }
+
+    fn planned_validators(&self, query: &Query) -> (Vec<ValidatorPubkey>, RegistrationState) {
+        match &query.validators {
+            None => (Vec::new(), RegistrationState::Missing),
+            Some(WantedValidators::Of(file)) => {
+                (file.validators().iter().map(KeyShares::validator).collect(), self.registration_state(file))
+            }
+            Some(WantedValidators::With(operator, first_nonce)) => {
+                let planned = self.state.registrations().filter(|(_, known)| {
+                    known.cluster.owner == query.owner
+                        && known.cluster.operators.ids().contains(operator)
+                        && known.nonce >= *first_nonce
+                });
+                let keys = Vec::from_iter(planned.map(|(key, _)| *key).take(MAX_FOLLOWED));
+                let state =
+                    if keys.is_empty() { RegistrationState::Missing } else { RegistrationState::Complete };
+                (keys, state)
+            }
+        }
+    }
+
+    fn registration_state(&self, file: &KeysharesFile) -> RegistrationState {
+        let in_contract = file.validators().iter().any(|shares| {
+            self.state.registration(&shares.validator()).is_some()
+                || self.state.ignored().any(|(key, by, _)| *key == shares.validator() && *by == shares.owner())
+        });
+        let is_planned = |key: &ValidatorPubkey| file.validators().iter().any(|it| it.validator() == *key);
+        if !in_contract && self.state.removals().any(|(key, _)| is_planned(key)) {
+            return RegistrationState::Outdated(text!("checklist.outdated.removed"));
+        }
+        match check_registration(file, &self.state) {
+            Ok(missing) if missing.is_empty() => RegistrationState::Complete,
+            Ok(_) => RegistrationState::Missing,
+            Err(RegistrationProblem::Nonce { stated, next, .. }) if !in_contract && next > stated => {
+                RegistrationState::Outdated(text!("checklist.outdated.nonce"))
+            }
+            Err(RegistrationProblem::UnknownOperator(operator)) if !in_contract => {
+                RegistrationState::Outdated(text!("checklist.outdated.left", operator))
+            }
+            Err(problem) => RegistrationState::Faulty(sentence(&problem.to_string())),
+        }
+    }
+}
+
+async fn stake_state(
+    validators: &[ValidatorPubkey],
+    query: &Query,
+    beacon_nodes: &[String],
+) -> Result<StakeState, DutiesError> {
+    if validators.is_empty() {
+        return Ok(StakeState::Empty);
+    }
+    let (nodes, _) = connect(beacon_nodes, query.network).await?;
+    // The queue is read first, so a deposit that leaves it meanwhile is not missed.
+    let pending = nodes.pending_deposits(validators).await?.map(|pending| pending.requested);
+    let stakes = nodes.stakes(validators).await?;
+    if stakes.is_empty() && pending.as_ref().is_some_and(Vec::is_empty) {
+        return Ok(StakeState::Empty);
+    }
+
+    let is_planned = |credentials: &[u8]| credentials.ends_with(query.withdrawal.as_bytes());
+    let is_paid = |key: &ValidatorPubkey| {
+        let deposits = pending.iter().flatten().filter(|deposit| deposit.pubkey == *key);
+        let deposits = deposits.filter(|deposit| is_planned(deposit.withdrawal_credentials.as_bytes()));
+        let queued = deposits.map(|deposit| deposit.amount.get()).fold(0, u64::saturating_add);
+        match stakes.iter().find(|stake| stake.pubkey == *key) {
+            Some(stake) if !is_planned(stake.withdrawal_credentials.as_bytes()) => false,
+            Some(stake) => !stake.waiting || stake.balance.get().saturating_add(queued) >= ACTIVATION_GWEI,
+            None => queued >= ACTIVATION_GWEI,
+        }
+    };
+    if !validators.iter().all(is_paid) {
+        return Ok(StakeState::Partial);
+    }
+
+    // A beacon node has no rewards for the epochs before an activation.
+    let duties = read_duties(validators, beacon_nodes, query.network).await;
+    let mut epochs = duties.iter().flat_map(|report| &report.validators).flat_map(|one| &one.attested);
+    Ok(if epochs.any(|(_, attested)| *attested) { StakeState::Attested } else { StakeState::Paid })
+}

@@ -1,0 +1,35 @@
+//! Steps of this node's own seat. Each function returns `None` if its step is done.
+
+use hearth_api::committee::CommitteeAction as Action;
+use hearth_api::setup::SetupStepKind as Kind;
+use hearth_ssv_node::SeatStanding;
+use hearth_text::text;
+
+use super::Current;
+use crate::committee::facts::{Facts, OwnKey};
+use crate::committee::plan::Plan;
+
+pub(super) fn key(facts: &Facts) -> Option<Current> {
+    let (action, text) = match facts.own_key {
+        OwnKey::Missing => (Action::CreateKey, text!("checklist.key.create")),
+        OwnKey::Untested => (Action::TestKeyBackup, text!("checklist.key.test")),
+        OwnKey::BackedUp => return None,
+    };
+    Some(Current::open(Kind::OperatorKey, action, text))
+}
+
+pub(super) fn seat(plan: &Plan, facts: &Facts) -> Option<Current> {
+    let open = |action, text| Some(Current::open(Kind::Seats, action, text));
+    if plan.own_account.is_none() {
+        return open(Action::SetAccount, text!("checklist.seat.account"));
+    }
+    // Only a survey shows that the execution client follows the chain of the plan.
+    match facts.survey().and(facts.own_seat.as_ref()) {
+        None | Some(SeatStanding::NoKey) => Some(Current::reading(Kind::Seats)),
+        Some(SeatStanding::Waits(reason)) => Some(Current::running(Kind::Seats, reason.clone())),
+        Some(SeatStanding::Unregistered) => open(Action::RegisterOperator, text!("checklist.seat.register")),
+        Some(SeatStanding::Taken(operator)) => open(Action::SetAccount, operator.taken_text()),
+        Some(SeatStanding::NotAdmitted(_)) => open(Action::AdmitOwner, text!("checklist.seat.admit")),
+        Some(SeatStanding::Ready(_)) => None,
+    }
+}

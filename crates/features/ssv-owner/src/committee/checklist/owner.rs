@@ -1,0 +1,220 @@
+//! Current step of the owner, and the rule for replacing keys.
+
+use hearth_api::committee::{Committee, CommitteeAction as Action, CommitteeSeat};
+use hearth_api::seats::SeatKind;
+use hearth_api::setup::SetupStepKind as Kind;
+use hearth_ssv_node::SeatStanding;
+use hearth_text::{listed, text};
+
+use super::seating::{self, names};
+use super::{Current, home, unread};
+use crate::commands::survey::{RegistrationState, StakeState, Survey};
+use crate::committee::facts::{Ceremony, Facts};
+use crate::committee::plan::{Milestone, Plan};
+
+/// Whether no money is on the latest keys, and no transaction that a wallet may have can put any there.
+fn can_replace_keys(plan: &Plan, facts: &Facts) -> bool {
+    let survey = match (&facts.ceremony, facts.survey()) {
+        (Ceremony::None, _) => return true,
+        (Ceremony::Done { .. }, Some(survey)) => survey,
+        _ => return false,
+    };
+    let stays_unregistered = match survey.registration {
+        RegistrationState::Missing => plan.milestone == Milestone::Planned,
+        RegistrationState::Outdated(_) => plan.milestone <= Milestone::Prepared,
+        RegistrationState::Faulty(_) | RegistrationState::Complete => false,
+    };
+    stays_unregistered && has_no_deposit(plan, facts)
+}
+
+/// Whether neither the chain nor a wallet has a deposit, as far as the node can know.
+fn has_no_deposit(plan: &Plan, facts: &Facts) -> bool {
+    let is_empty = facts.survey().is_some_and(|survey| survey.stake == Ok(StakeState::Empty));
+    is_empty && facts.payments.is_empty() && plan.milestone < Milestone::Paid
+}
+
+/// Reason why new keys must replace the latest ones, if they may.
+fn outdated<'a>(plan: &Plan, facts: &'a Facts) -> Option<&'a String> {
+    match &facts.survey()?.registration {
+        RegistrationState::Outdated(reason) if can_replace_keys(plan, facts) => Some(reason),
+        _ => None,
+    }
+}
+
+fn needs_keys(plan: &Plan, facts: &Facts) -> bool {
+    facts.ceremony == Ceremony::None || outdated(plan, facts).is_some()
+}
+
+/// Adds the seats, their review and the keys.
+pub(super) fn describe(plan: &Plan, facts: &Facts, committee: &mut Committee) {
+    let needs_keys = needs_keys(plan, facts);
+    committee.can_change = can_replace_keys(plan, facts);
+    committee.trouble = outdated(plan, facts).map(|reason| text!("checklist.outdated.again", reason));
+    committee.seats = match plan.attempt.as_ref().filter(|_| !needs_keys) {
+        Some(attempt) => seating::confirmed(plan, attempt, facts),
+        None => seating::for_owner(plan, facts),
+    };
+
+    let are_all_known = committee.seats.iter().all(|seat| seat.operator.is_some());
+    if let Some(Survey { review, owned, .. }) = facts.survey().filter(|_| are_all_known) {
+        committee.verdict.clone_from(&review.verdict);
+        committee.price.clone_from(&review.price);
+        committee.warnings.clone_from(&review.warnings);
+        if needs_keys && *owned > 0 {
+            committee.warnings.push(text!("checklist.hasValidators", n = *owned));
+        }
+    }
+
+    match &facts.ceremony {
+        Ceremony::Done { keyshares, validators } if !needs_keys => {
+            committee.keyshares = Some(keyshares.clone());
+            committee.validators.clone_from(validators);
+            committee.cancel_warning =
+                (!committee.can_change).then(|| text!("checklist.cancel.owner", keyshares));
+            if u32::try_from(validators.len()) != Ok(plan.terms.validators) {
+                let wanted = plan.terms.validators;
+                committee.trouble = Some(text!("checklist.keys.fewer", made = validators.len(), wanted));
+            }
+        }
+        Ceremony::Lost(reason) => committee.cancel_warning = Some(text!("checklist.cancel.lost", reason)),
+        _ => {}
+    }
+}
+
+pub(super) fn current(plan: &Plan, facts: &Facts, seats: &[CommitteeSeat]) -> Current {
+    match &facts.ceremony {
+        _ if plan.milestone == Milestone::Attested && plan.is_backed_up() => Current::finished(),
+        _ if needs_keys(plan, facts) => {
+            homes(plan, facts, seats).unwrap_or_else(|| operators(plan, facts, seats))
+        }
+        Ceremony::Running => Current::running(Kind::Keys, text!("step.keys.running")),
+        Ceremony::Lost(reason) => Current::blocked(Kind::Keys, reason.clone()),
+        _ if !plan.is_backed_up() => Current::open(Kind::Backup, Action::Backup, text!("checklist.backup")),
+        _ => facts.survey().map_or_else(|| unread(plan), |survey| on_chain(plan, facts, survey, seats)),
+    }
+}
+
+/// `None`: all home seats are ready.
+fn homes(plan: &Plan, facts: &Facts, seats: &[CommitteeSeat]) -> Option<Current> {
+    let has_seat = plan.terms.seats.contains(&SeatKind::Me);
+    let own_key = home::key(facts).filter(|_| has_seat);
+    let own_seat = home::seat(plan, facts).filter(|_| has_seat);
+    own_key.or_else(|| friends(facts, seats)).or(own_seat).or_else(|| {
+        let awaited = names(seats, |seat| seat.kind == SeatKind::Friend && !seat.ready);
+        if seats.iter().all(|seat| seat.ready || seat.kind == SeatKind::Professional) {
+            None
+        } else if awaited.is_empty() || facts.survey().is_none() {
+            Some(Current::reading(Kind::Seats))
+        } else {
+            Some(Current::waiting(Kind::Seats, text!("step.keys.waiting", names = listed(&awaited)), awaited))
+        }
+    })
+}
+
+/// `None`: all friends have their seats, and the same words.
+fn friends(facts: &Facts, seats: &[CommitteeSeat]) -> Option<Current> {
+    let free = names(seats, |seat| seat.kind == SeatKind::Friend && !facts.friends.contains_key(&seat.number));
+    if !free.is_empty() {
+        let mut current = Current::open(Kind::Invite, Action::Invite, text!("checklist.invite"));
+        current.step.waiting_for = free;
+        return Some(current);
+    }
+
+    let uncompared = names(seats, |seat| !seat.words.is_empty());
+    if !uncompared.is_empty() {
+        let text = text!("checklist.words", names = listed(&uncompared));
+        return Some(Current::open(Kind::Words, Action::CompareWords, text));
+    }
+    let awaited =
+        names(seats, |seat| facts.friends.get(&seat.number).is_some_and(|it| !it.words.are_confirmed()));
+    let text = text!("step.words.waiting", names = listed(&awaited));
+    (!awaited.is_empty()).then(|| Current::waiting(Kind::Words, text, awaited))
+}
+
+fn operators(plan: &Plan, facts: &Facts, seats: &[CommitteeSeat]) -> Current {
+    let unusable = names(seats, |seat| !seat.ready);
+    if facts.survey().is_none() {
+        Current::reading(Kind::Operators)
+    } else if plan.professionals.is_empty() {
+        Current::open(Kind::Operators, Action::Choose, text!("checklist.choose"))
+    } else if !unusable.is_empty() {
+        Current::open(Kind::Operators, Action::Choose, text!("checklist.replace", names = listed(&unusable)))
+    } else if plan.attempt.is_some() && facts.ceremony == Ceremony::None {
+        Current::open(Kind::Keys, Action::Begin, text!("checklist.keys.again"))
+    } else {
+        Current::open(Kind::Operators, Action::Begin, text!("checklist.confirm"))
+    }
+}
+
+fn on_chain(plan: &Plan, facts: &Facts, survey: &Survey, seats: &[CommitteeSeat]) -> Current {
+    let unusable = names(seats, |seat| !seat.ready);
+    let blocked = |text| Current::blocked(Kind::Registration, text);
+    match (&survey.registration, &survey.stake) {
+        (RegistrationState::Missing, _) => registration(plan, facts, &unusable),
+        (RegistrationState::Faulty(reason) | RegistrationState::Outdated(reason), _)
+            if has_no_deposit(plan, facts) =>
+        {
+            blocked(text!("checklist.giveUp", reason))
+        }
+        (RegistrationState::Faulty(reason), _) => blocked(reason.clone()),
+        (RegistrationState::Outdated(_), Err(reason)) => Current::running(Kind::Registration, reason.clone()),
+        (RegistrationState::Outdated(reason), Ok(_)) => blocked(text!("checklist.outdated.kept", reason)),
+        (RegistrationState::Complete, Err(reason)) => Current::running(unread(plan).step.kind, reason.clone()),
+        (RegistrationState::Complete, Ok(StakeState::Paid | StakeState::Attested)) => {
+            Current::running(Kind::FirstDuty, text!("checklist.firstDuty"))
+        }
+        (RegistrationState::Complete, Ok(StakeState::Empty | StakeState::Partial)) => {
+            deposit(plan, facts, &unusable)
+        }
+    }
+}
+
+fn registration(plan: &Plan, facts: &Facts, refusing: &[String]) -> Current {
+    let open = |action, text| Current::open(Kind::Registration, action, text);
+    if matches!(facts.own_seat, Some(SeatStanding::NotAdmitted(_))) {
+        open(Action::AdmitOwner, text!("checklist.seat.admit"))
+    } else if !refusing.is_empty() {
+        Current::blocked(Kind::Registration, text!("checklist.register.refused", names = listed(refusing)))
+    } else if plan.milestone == Milestone::Planned {
+        open(Action::Register, text!("checklist.register"))
+    } else {
+        open(Action::Register, text!("checklist.register.again"))
+    }
+}
+
+fn deposit(plan: &Plan, facts: &Facts, left: &[String]) -> Current {
+    let open = |text| Current::open(Kind::Deposit, Action::Deposit, text);
+    if plan.milestone >= Milestone::Paid {
+        return Current::blocked(Kind::Deposit, text!("checklist.deposit.gone"));
+    }
+    if let Some((stage, text)) = facts.payments.iter().find(|(stage, _)| stage.blocks_another()) {
+        // Only the owner can report that it was not sent. Until then, the verdict refuses a second one.
+        return if stage.is_unseen() {
+            open(text.clone())
+        } else {
+            Current::running(Kind::Deposit, text.clone())
+        };
+    }
+    if !left.is_empty() {
+        let reason = text!("checklist.deposit.left", names = listed(left));
+        let text = if has_no_deposit(plan, facts) {
+            text!("checklist.giveUp", reason)
+        } else {
+            text!("checklist.deposit.replace", reason)
+        };
+        return Current::blocked(Kind::Deposit, text);
+    }
+
+    let mut confirmed = plan.attempt.iter().flat_map(|attempt| &attempt.seats);
+    let has_own_share = match &facts.own_seat {
+        Some(SeatStanding::Waits(reason)) => return Current::running(Kind::Deposit, reason.clone()),
+        Some(SeatStanding::Ready(own) | SeatStanding::NotAdmitted(own) | SeatStanding::Taken(own)) => {
+            confirmed.any(|(_, operator)| operator.number == own.number.get())
+        }
+        Some(SeatStanding::NoKey | SeatStanding::Unregistered) | None => false,
+    };
+    if plan.terms.seats.contains(&SeatKind::Me) && !has_own_share {
+        return Current::blocked(Kind::Deposit, text!("checklist.deposit.ownKey"));
+    }
+    open(text!("checklist.deposit", eth = plan.terms.amount_eth))
+}

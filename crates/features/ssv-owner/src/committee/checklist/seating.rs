@@ -1,0 +1,164 @@
+//! Operator and state of each seat. A number counts only with the key and the account that the chain has for it.
+
+use std::collections::BTreeSet;
+
+use hearth_api::committee::{CommitteeAction as Action, CommitteeSeat, SeatOperator};
+use hearth_api::seats::SeatKind;
+use hearth_api::text::plain;
+use hearth_api::view::NAME_BYTES;
+use hearth_ssv::OperatorId;
+use hearth_ssv_node::SeatStanding;
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+
+use crate::commands::survey::ChainOperator;
+use crate::committee::facts::{Facts, Friend};
+use crate::committee::plan::{Attempt, Invitation, Milestone, Plan};
+
+/// `Ok`: the seat is ready for a ceremony. `Err`: its state in a few words.
+type Readiness = Result<(), String>;
+
+/// Seats before a ceremony.
+pub(super) fn for_owner(plan: &Plan, facts: &Facts) -> Vec<CommitteeSeat> {
+    let mut seats = empty(plan);
+    let mut professionals = plan.professionals.iter().filter_map(|server| OperatorId::new(server.operator));
+    for seat in &mut seats {
+        let readiness = match (seat.kind, facts.friends.get(&seat.number)) {
+            (SeatKind::Me, _) => own(seat, facts),
+            (SeatKind::Friend, Some(seated)) => friend(seat, seated, facts),
+            (SeatKind::Friend, None) => Err(text!("checklist.state.invited")),
+            (SeatKind::Professional | SeatKind::Charon, _) => professional(seat, professionals.next(), facts),
+        };
+        set(seat, readiness);
+    }
+
+    // Of two seats with one operator, the one that is easier to change gives way.
+    let mut ordered = Vec::from_iter(&mut seats);
+    ordered.sort_by_key(|seat| (seat.kind == SeatKind::Professional, seat.kind == SeatKind::Friend));
+    let mut numbers = BTreeSet::new();
+    for seat in ordered {
+        if seat.operator.as_ref().is_some_and(|operator| !numbers.insert(operator.number)) {
+            set(seat, Err(text!("checklist.state.twice")));
+        }
+    }
+    seats
+}
+
+/// Seats of a ceremony. An operator can still leave, and its admission matters until the registration.
+pub(super) fn confirmed(plan: &Plan, attempt: &Attempt, facts: &Facts) -> Vec<CommitteeSeat> {
+    let mut seats = empty(plan);
+    for (seat, (name, operator)) in seats.iter_mut().zip(&attempt.seats) {
+        seat.name.clone_from(name);
+        seat.operator = Some(operator.clone());
+        seat.ready = true;
+        let Some(id) = facts.survey().and(OperatorId::new(operator.number)) else { continue };
+        let is_registered = plan.milestone >= Milestone::Registered;
+        let readiness = if is_registered { on_chain(id, facts).map(drop) } else { place(seat, id, facts) };
+        if readiness.is_err() {
+            set(seat, readiness);
+        }
+    }
+    seats
+}
+
+/// The own seat, and the others as the owner reports them.
+pub(super) fn for_friend(plan: &Plan, invitation: &Invitation, facts: &Facts) -> Vec<CommitteeSeat> {
+    let mut seats = empty(plan);
+    let progress = facts.owner.as_ref().and_then(|owner| owner.progress.as_ref());
+    for (position, seat) in seats.iter_mut().enumerate() {
+        if seat.kind == SeatKind::Me {
+            seat.words = facts.owner.as_ref().map(|owner| owner.words.unconfirmed()).unwrap_or_default();
+            let readiness = own(seat, facts);
+            set(seat, readiness);
+        } else if let Some(claimed) = progress.and_then(|progress| progress.seats.get(position)) {
+            seat.name = plain(&claimed.name, NAME_BYTES);
+            let is_on_chain = claimed.operator.is_some_and(|id| place(seat, id, facts).is_ok());
+            seat.ready = is_on_chain && claimed.ready;
+        } else {
+            seat.ready = plan.milestone >= Milestone::Registered;
+        }
+        if invitation.owner_position == Some(position) {
+            seat.name.clone_from(&invitation.owner_name);
+        }
+    }
+    seats
+}
+
+/// Names of some seats, for a sentence.
+pub(super) fn names(seats: &[CommitteeSeat], is_wanted: impl Fn(&CommitteeSeat) -> bool) -> Vec<String> {
+    let name = |seat: &CommitteeSeat| match seat.kind {
+        SeatKind::Friend if !seat.name.is_empty() => seat.name.clone(),
+        _ => text!("checklist.seatNumber", number = seat.number),
+    };
+    seats.iter().filter(|seat| is_wanted(seat)).map(name).collect()
+}
+
+fn empty(plan: &Plan) -> Vec<CommitteeSeat> {
+    let seat = |(number, kind): (u8, &SeatKind)| CommitteeSeat {
+        number,
+        kind: *kind,
+        name: String::new(),
+        operator: None,
+        state: String::new(),
+        ready: false,
+        link: None,
+        code: None,
+        words: Vec::new(),
+    };
+    (1..=u8::MAX).zip(&plan.terms.seats).map(seat).collect()
+}
+
+fn set(seat: &mut CommitteeSeat, readiness: Readiness) {
+    seat.ready = readiness.is_ok();
+    seat.state = readiness.err().unwrap_or_else(|| text!("checklist.state.ready"));
+}
+
+fn own(seat: &mut CommitteeSeat, facts: &Facts) -> Readiness {
+    match &facts.own_seat {
+        Some(SeatStanding::Ready(own) | SeatStanding::NotAdmitted(own)) => place(seat, own.number, facts),
+        Some(SeatStanding::Waits(_)) => Err(text!("checklist.state.reading")),
+        _ => Err(text!("checklist.state.unregistered")),
+    }
+}
+
+fn friend(seat: &mut CommitteeSeat, friend: &Friend, facts: &Facts) -> Readiness {
+    seat.name.clone_from(&friend.name);
+    seat.words = friend.words.unconfirmed();
+    if !friend.is_here {
+        return Err(text!("checklist.state.offline"));
+    }
+    if !friend.words.are_confirmed() {
+        return Err(text!("checklist.state.words"));
+    }
+
+    let occupation = match friend.status.due {
+        Some(Action::SetClient) => text!("checklist.state.clients"),
+        Some(Action::SetAccount | Action::RegisterOperator) => text!("checklist.state.unregistered"),
+        _ => text!("checklist.state.reading"),
+    };
+    let Some(id) = friend.number else { return Err(occupation) };
+    if on_chain(id, facts)?.key != friend.key {
+        return Err(text!("checklist.state.otherKey"));
+    }
+    place(seat, id, facts)?;
+    if friend.status.ready { Ok(()) } else { Err(occupation) }
+}
+
+fn professional(seat: &mut CommitteeSeat, id: Option<OperatorId>, facts: &Facts) -> Readiness {
+    let id = id.ok_or_else(|| text!("checklist.state.free"))?;
+    let mut reviewed = facts.survey().into_iter().flat_map(|survey| &survey.review.found);
+    seat.name = reviewed.find(|it| it.number == id.get()).and_then(|it| it.name.clone()).unwrap_or_default();
+    place(seat, id, facts)
+}
+
+/// Puts an operator of the chain on the seat.
+fn place(seat: &mut CommitteeSeat, id: OperatorId, facts: &Facts) -> Readiness {
+    let operator = on_chain(id, facts)?;
+    seat.operator = Some(SeatOperator { number: id.get(), account: checksum_address(&operator.account) });
+    if operator.admits_owner { Ok(()) } else { Err(text!("checklist.state.notAdmitted")) }
+}
+
+fn on_chain(id: OperatorId, facts: &Facts) -> Result<&ChainOperator, String> {
+    let survey = facts.survey().ok_or_else(|| text!("checklist.state.reading"))?;
+    survey.operators.get(&id).ok_or_else(|| text!("checklist.state.unknown", operator = id))
+}

@@ -1,0 +1,232 @@
+//! Collects the facts for the checklist, and stores what the plan must remember.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use hearth_api::committee::{Committee, CommitteeSeat};
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::ssv::SsvReply;
+use hearth_api::stake::{RequestStage, StakeKind};
+use hearth_files::state::{COMMITTEE_PLAN, StateFile};
+use hearth_runtime::run_blocking;
+use hearth_ssv::OperatorId;
+use hearth_ssv_node::backup::key_facts;
+use hearth_status::clients_step;
+use hearth_text::text;
+use tokio::task::JoinSet;
+
+use super::CommitteeHost;
+use super::checklist::{advanced, checklist};
+use super::facts::{Ceremony, ChainRead, Facts, OwnKey};
+use super::files::Keys;
+use super::links::Link;
+use super::plan::Plan;
+use super::reading::{ChainReader, Question, pause};
+use crate::commands::survey::{Query, WantedValidators};
+use crate::tasks::named_network;
+
+/// State of the plan in a running node.
+pub(super) struct Driver {
+    pub(super) host: Arc<CommitteeHost>,
+    reader: Arc<ChainReader>,
+    file: StateFile<Option<Plan>>,
+    is_loaded: bool,
+    pub(super) plan: Option<Plan>,
+    pub(super) keys: Option<Keys>,
+    pub(super) link: Link,
+    /// The key ceremony, while it runs.
+    pub(super) ceremony: JoinSet<Result<SsvReply, UiError>>,
+    /// Reason why the latest one failed.
+    failure: Option<String>,
+    pub(super) question: Option<Question>,
+    shown_seats: Vec<CommitteeSeat>,
+}
+
+impl Driver {
+    pub(super) fn new(host: Arc<CommitteeHost>, reader: Arc<ChainReader>) -> Self {
+        Self {
+            file: StateFile::new(&host.node.home, COMMITTEE_PLAN),
+            host,
+            reader,
+            is_loaded: false,
+            plan: None,
+            keys: None,
+            link: Link::None,
+            ceremony: JoinSet::new(),
+            failure: None,
+            question: None,
+            shown_seats: Vec::new(),
+        }
+    }
+
+    /// Decides the checklist from the present facts.
+    pub(super) async fn update(&mut self) -> Result<Option<Committee>, UiError> {
+        self.load().await?;
+        let Some(plan) = self.plan.clone() else {
+            self.question = None;
+            return Ok(None);
+        };
+
+        let link_error = self.link.adjust(&self.host, &plan).await.err();
+        let facts = self.facts(&plan).await?;
+        let plan = advanced(plan, &facts);
+        if !plan.needs_link() {
+            self.link.remove().await?;
+        }
+        self.store(Some(plan.clone())).await?;
+
+        let mut committee = checklist(&plan, &facts);
+        committee.trouble = self.failure.clone().or(committee.trouble).or(link_error.map(sentences));
+        self.link.report(&plan, &facts, &committee);
+        self.link.complete(&plan, &mut committee, &self.shown_seats);
+        self.shown_seats.clone_from(&committee.seats);
+        if committee.finished {
+            self.question = None;
+        }
+        Ok(Some(committee))
+    }
+
+    /// Replaces the plan, first on disk. Another attempt ends the ceremony of the earlier one.
+    pub(super) async fn store(&mut self, plan: Option<Plan>) -> Result<(), UiError> {
+        if plan == self.plan {
+            return Ok(());
+        }
+        let file = self.file.clone();
+        let write = move || {
+            file.write(&plan).map(|()| plan).map_err(|error| UiError::because(ErrorCode::Unwritable, error))
+        };
+        // If the caller drops this future, only the file has the truth.
+        self.is_loaded = false;
+        self.adopt(run_blocking(write).await?);
+        Ok(())
+    }
+
+    /// A damaged plan is never replaced, because its validators may have money.
+    async fn load(&mut self) -> Result<(), UiError> {
+        if self.is_loaded {
+            return Ok(());
+        }
+        let file = self.file.clone();
+        let read = move || {
+            file.read().map_err(|error| UiError {
+                remedy: text!("checklist.damaged", path = file.path().display()),
+                ..UiError::because(ErrorCode::Unreadable, error)
+            })
+        };
+        self.adopt(run_blocking(read).await?.flatten());
+        Ok(())
+    }
+
+    fn adopt(&mut self, plan: Option<Plan>) {
+        let attempt = |plan: &Option<Plan>| Some(plan.as_ref()?.attempt.as_ref()?.id);
+        if attempt(&plan) != attempt(&self.plan) {
+            self.ceremony = JoinSet::new();
+            self.keys = None;
+            self.failure = None;
+        }
+        self.plan = plan;
+        self.is_loaded = true;
+    }
+
+    async fn facts(&mut self, plan: &Plan) -> Result<Facts, UiError> {
+        let ceremony = self.ceremony_state(plan).await?;
+        let home = self.host.node.home.clone();
+        let own_key = match run_blocking(move || Ok::<_, UiError>(key_facts(&home))).await? {
+            None => OwnKey::Missing,
+            Some(key) if key.tested_ms.is_none() => OwnKey::Untested,
+            Some(_) => OwnKey::BackedUp,
+        };
+
+        let view = (self.host.view)();
+        let validators = self.keys.as_ref().map(Keys::validators).unwrap_or_default();
+        let payments = view.node.stake.requests.iter().filter(|request| {
+            request.kind == StakeKind::Deposit
+                && request.stage != RequestStage::Ignored
+                && validators.contains(&request.validator)
+        });
+        let facts = Facts {
+            clients: clients_step(&view),
+            chain: ChainRead::Stale,
+            own_key,
+            own_seat: None,
+            friends: self.link.friends(),
+            owner: self.link.owner(),
+            ceremony,
+            payments: payments.map(|request| (request.stage, request.text.clone())).collect(),
+        };
+
+        self.question = self.question_for(plan, &facts);
+        let (chain, own_seat) = match &self.question {
+            Some(question) => self.reader.answer(question, plan.invitation.is_some()),
+            None => (ChainRead::Unusable(text!("ssv.otherNetwork")), None),
+        };
+        Ok(Facts { chain, own_seat, ..facts })
+    }
+
+    async fn ceremony_state(&mut self, plan: &Plan) -> Result<Ceremony, UiError> {
+        if let Some(ended) = self.ceremony.try_join_next() {
+            let ended = ended.unwrap_or_else(|error| Err(UiError::because(ErrorCode::Internal, error)));
+            self.failure = ended.err().map(sentences);
+        }
+        if !self.ceremony.is_empty() {
+            return Ok(Ceremony::Running);
+        }
+
+        if self.keys.is_none() {
+            let home = self.host.node.home.clone();
+            let plan = plan.clone();
+            match run_blocking(move || Ok::<_, UiError>(Keys::load(&home, &plan))).await? {
+                Ok(keys) => self.keys = keys,
+                Err(reason) => return Ok(Ceremony::Lost(reason)),
+            }
+        }
+        Ok(self.keys.as_ref().map_or(Ceremony::None, |keys| Ceremony::Done {
+            keyshares: keys.path.display().to_string(),
+            validators: keys.validators(),
+        }))
+    }
+
+    /// `None`: the settings have lost the network of the plan.
+    fn question_for(&self, plan: &Plan, facts: &Facts) -> Option<Question> {
+        let settings = &self.host.node.settings;
+        let (_, network) = named_network(&settings.in_effect(), &plan.terms.network).ok()?;
+        let own =
+            self.host.seat.operator().filter(|own| Some(own.account) == plan.own_account).map(|own| own.number);
+
+        let mut operators = BTreeSet::from_iter(own);
+        let progress = facts.owner.iter().filter_map(|owner| owner.progress.as_ref());
+        let claimed = progress.flat_map(|progress| &progress.seats).take(plan.terms.seats.len());
+        operators.extend(claimed.filter_map(|seat| seat.operator));
+        match plan.attempt.as_ref().filter(|_| facts.ceremony != Ceremony::None) {
+            Some(attempt) => {
+                operators.extend(attempt.seats.iter().filter_map(|(_, it)| OperatorId::new(it.number)))
+            }
+            None => {
+                operators.extend(facts.friends.values().filter_map(|friend| friend.number));
+                operators.extend(plan.professionals.iter().filter_map(|it| OperatorId::new(it.operator)));
+            }
+        }
+
+        let validators = match &plan.invitation {
+            Some(invitation) => {
+                own.zip(invitation.first_nonce).map(|(own, first)| WantedValidators::With(own, first))
+            }
+            None => self.keys.as_ref().map(|keys| WantedValidators::Of(keys.file.clone())),
+        };
+        Some(Question {
+            client: settings.execution_client(),
+            query: Query { network, owner: plan.owner, withdrawal: plan.withdrawal, operators, validators },
+            own_account: plan.own_account.filter(|_| facts.own_key != OwnKey::Missing),
+            pause: pause(network, plan.milestone),
+        })
+    }
+}
+
+/// Cause and remedy of an error. The usual message of a refused value adds nothing.
+fn sentences(error: UiError) -> String {
+    if error == UiError::value_refused(error.remedy.clone()) {
+        error.remedy
+    } else {
+        format!("{} {}", error.message, error.remedy)
+    }
+}

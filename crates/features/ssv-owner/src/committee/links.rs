@@ -1,0 +1,156 @@
+//! The link of a plan, as a source of facts and as the receiver of the checklist.
+
+use std::collections::BTreeMap;
+
+use hearth_api::committee::{Committee, CommitteeSeat};
+use hearth_api::error::UiError;
+use hearth_api::forming::OwnSeat;
+use hearth_api::seats::SeatKind;
+use hearth_api::setup::{SetupStepKind, SetupStepState};
+use hearth_ssv::OperatorId;
+use hearth_ssv_node::SeatStanding;
+use hearth_text::text;
+
+use super::facts::{ClaimedSeat, Facts, Friend, FriendStatus, OwnKey, Owner, OwnerProgress, Words};
+use super::plan::{Milestone, Plan};
+use super::{CommitteeHost, terms};
+use crate::link::{FriendLink, OwnerLink, SeatedFriend, link_code};
+use crate::tasks::named_network;
+
+/// Side of this node.
+pub(super) enum Link {
+    None,
+    Owner(OwnerLink),
+    Friend(FriendLink),
+}
+
+impl Link {
+    /// New invitations, if the plan has friends.
+    pub(super) async fn invite(host: &CommitteeHost, plan: &Plan, own: &OwnSeat) -> Result<Self, UiError> {
+        if !plan.terms.seats.contains(&SeatKind::Friend) {
+            return Ok(Self::None);
+        }
+        let (chain, _) = named_network(&host.node.settings.in_effect(), &plan.terms.network)?;
+        Ok(Self::Owner(
+            Box::pin(OwnerLink::create(&host.node, terms::for_invitations(plan, &chain), own)).await?,
+        ))
+    }
+
+    /// Opens the stored link while the plan needs one, and then removes it.
+    pub(super) async fn adjust(&mut self, host: &CommitteeHost, plan: &Plan) -> Result<(), UiError> {
+        if !plan.needs_link() {
+            return self.remove().await;
+        }
+        if !matches!(self, Self::None) {
+            return Ok(());
+        }
+
+        if plan.invitation.is_some() {
+            let link = Box::pin(FriendLink::resume(&host.node, host.seat.clone())).await?;
+            *self = Self::Friend(link.ok_or_else(|| UiError::value_refused(text!("step.invite.refused")))?);
+        } else if plan.terms.seats.contains(&SeatKind::Friend) {
+            *self = match Box::pin(OwnerLink::resume(&host.node)).await? {
+                Some(link) => Self::Owner(link),
+                None => Self::invite(host, plan, &OwnSeat::default()).await?,
+            };
+        }
+        Ok(())
+    }
+
+    /// Closes the link, and deletes its file.
+    pub(super) async fn remove(&mut self) -> Result<(), UiError> {
+        match std::mem::replace(self, Self::None) {
+            Self::None => Ok(()),
+            Self::Owner(link) => link.remove().await,
+            Self::Friend(link) => link.remove().await,
+        }
+    }
+
+    pub(super) const fn of_owner(&self) -> Option<&OwnerLink> {
+        if let Self::Owner(link) = self { Some(link) } else { None }
+    }
+
+    pub(super) fn friends(&self) -> BTreeMap<u8, Friend> {
+        let seats = self.of_owner().into_iter().flat_map(|link| link.view().seats);
+        seats.filter_map(|seat| Some((seat.number, friend(seat.friend?)))).collect()
+    }
+
+    pub(super) fn owner(&self) -> Option<Owner> {
+        let Self::Friend(link) = self else { return None };
+        let view = link.view();
+        let words = Words {
+            words: view.words,
+            confirmed_here: view.friend_confirmed,
+            confirmed_there: view.owner_confirmed,
+        };
+        let progress = view.progress.read().filter(|_| words.are_confirmed());
+        Some(Owner { words, is_here: view.connected, has_refused: view.refused, progress })
+    }
+
+    /// Sends the other side the state of this one.
+    pub(super) fn report(&self, plan: &Plan, facts: &Facts, committee: &Committee) {
+        match self {
+            Self::None => {}
+            Self::Owner(link) => link.set_progress(&progress(committee)),
+            Self::Friend(link) => {
+                let ready = facts.own_key == OwnKey::BackedUp
+                    && matches!(facts.own_seat, Some(SeatStanding::Ready(_)))
+                    && plan.invitation.as_ref().is_some_and(|invitation| invitation.first_nonce.is_some());
+                link.set_status(&FriendStatus { ready, due: committee.due });
+            }
+        }
+    }
+
+    /// Adds invitations and problems. QR codes are slow, so they come from the earlier seats if possible.
+    pub(super) fn complete(&self, plan: &Plan, committee: &mut Committee, earlier: &[CommitteeSeat]) {
+        let problem = match self {
+            Self::None => None,
+            // The owner closes the link at the registration.
+            Self::Friend(link) => link.view().problem.filter(|_| plan.milestone < Milestone::Registered),
+            Self::Owner(link) => {
+                let view = link.view();
+                for seat in committee.seats.iter_mut().filter(|seat| !seat.ready) {
+                    let invited = view.seats.iter().find(|invited| invited.number == seat.number);
+                    seat.link = invited.and_then(|invited| invited.link.clone());
+                    seat.code = match earlier.iter().find(|earlier| earlier.link == seat.link) {
+                        Some(earlier) => earlier.code.clone(),
+                        None => seat.link.as_deref().and_then(link_code),
+                    };
+                }
+                committee.reach = Some(view.reach);
+                view.problem
+            }
+        };
+        committee.trouble = committee.trouble.take().or(problem);
+    }
+}
+
+fn friend(seated: SeatedFriend) -> Friend {
+    let status: FriendStatus = seated.status.read().unwrap_or_default();
+    Friend {
+        name: seated.name,
+        key: seated.key.as_str().to_owned(),
+        words: Words {
+            words: seated.words,
+            confirmed_here: seated.owner_confirmed,
+            confirmed_there: seated.friend_confirmed,
+        },
+        is_here: seated.is_here,
+        number: seated.operator,
+        status,
+    }
+}
+
+fn progress(committee: &Committee) -> OwnerProgress {
+    let mut steps = committee.steps.iter().filter(|step| !step.kind.is_about_computer());
+    let current = steps.find(|step| step.state != SetupStepState::Done);
+    let claimed = |seat: &CommitteeSeat| ClaimedSeat {
+        name: seat.name.clone(),
+        operator: seat.operator.as_ref().and_then(|operator| OperatorId::new(operator.number)),
+        ready: seat.ready,
+    };
+    OwnerProgress {
+        step: current.map_or(SetupStepKind::FirstDuty, |step| step.kind),
+        seats: committee.seats.iter().map(claimed).collect(),
+    }
+}

@@ -1,0 +1,85 @@
+//! Content of `committee.json`: the choices that neither the chain nor another file shows.
+
+use hearth_api::committee::{CommitteeTerms, SeatOperator};
+use hearth_api::ssv::SsvServer;
+use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce};
+use serde::{Deserialize, Serialize};
+
+/// Plan of a committee, as its owner or a friend has it.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Plan {
+    pub(super) terms: CommitteeTerms,
+    /// Account of the terms.
+    pub(super) owner: OwnerAddress,
+    /// Withdrawal address of the terms.
+    pub(super) withdrawal: ExecutionAddress,
+    /// Account of this node's operator.
+    pub(super) own_account: Option<ExecutionAddress>,
+    /// `None`: this node is the owner.
+    pub(super) invitation: Option<Invitation>,
+    pub(super) professionals: Vec<SsvServer>,
+    pub(super) attempt: Option<Attempt>,
+    pub(super) milestone: Milestone,
+}
+
+/// Invitation that a friend has accepted.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Invitation {
+    pub(super) owner_name: String,
+    /// Position of the owner among the seats.
+    pub(super) owner_position: Option<usize>,
+    /// Nonce of the owner before this node answered a ceremony. Earlier validators belong to other plans.
+    pub(super) first_nonce: Option<OwnerNonce>,
+}
+
+/// Latest key ceremony. It is stored before its start, so its files are found after any interruption.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Attempt {
+    /// Name of its folder.
+    pub(super) id: u32,
+    /// Names and confirmed operators, in the order of the seats.
+    pub(super) seats: Vec<(String, SeatOperator)>,
+    pub(super) is_backed_up: bool,
+}
+
+/// Farthest point that the validators have reached. An execution client that falls back cannot undo it.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Milestone {
+    Planned,
+    /// A wallet may have the registration, and can send it at any time.
+    Prepared,
+    /// A wallet may have a deposit.
+    Registered,
+    Paid,
+    Attested,
+}
+
+impl Plan {
+    pub(super) const fn new(terms: CommitteeTerms, owner: OwnerAddress, withdrawal: ExecutionAddress) -> Self {
+        Self {
+            terms,
+            owner,
+            withdrawal,
+            own_account: None,
+            invitation: None,
+            professionals: Vec::new(),
+            attempt: None,
+            milestone: Milestone::Planned,
+        }
+    }
+
+    /// The plan without its latest ceremony.
+    pub(super) fn restarted(self) -> Self {
+        Self { attempt: None, milestone: Milestone::Planned, ..self }
+    }
+
+    pub(super) fn is_backed_up(&self) -> bool {
+        self.attempt.as_ref().is_some_and(|attempt| attempt.is_backed_up)
+    }
+
+    /// Whether another ceremony can follow. A friend can mistake another registration for that of the plan.
+    pub(super) fn needs_link(&self) -> bool {
+        self.milestone < if self.invitation.is_some() { Milestone::Paid } else { Milestone::Registered }
+    }
+}

@@ -1,0 +1,173 @@
+//! Reads the chain for a plan. An answer counts only for the question that it belongs to.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+use hearth_api::diversity::Dependency;
+use hearth_api::ssv_directory::SsvKnownPart;
+use hearth_runtime::sentence;
+use hearth_ssv_node::SeatStanding;
+use hearth_ssv_registry::{Progress, RegistryError, read_chain};
+use hearth_text::text;
+use hearth_types::{ExecutionAddress, SsvNetwork};
+use tokio::sync::{Mutex, watch};
+
+use super::CommitteeHost;
+use super::facts::ChainRead;
+use super::plan::Milestone;
+use crate::commands::survey::{Query, survey};
+use crate::commands::{ChainError, ChainSource};
+
+/// Time between two reads of a public network. Each loads the state of the whole contract.
+const PAUSE: Duration = Duration::from_secs(30);
+/// The same after the deposit. Its queue can take weeks.
+const QUEUE_PAUSE: Duration = Duration::from_secs(600);
+/// The same for a private network, whose state is small.
+const PRIVATE_PAUSE: Duration = Duration::from_secs(2);
+/// Age up to which an answer stands in for a read that takes too long.
+const MAX_AGE: Duration = Duration::from_secs(120);
+
+/// Inputs of a read.
+#[derive(Clone, PartialEq)]
+pub(super) struct Question {
+    pub(super) client: Option<String>,
+    pub(super) query: Query,
+    pub(super) own_account: Option<ExecutionAddress>,
+    /// Time until the next read.
+    pub(super) pause: Duration,
+}
+
+pub(super) fn pause(network: SsvNetwork, milestone: Milestone) -> Duration {
+    match SsvNetwork::by_chain_id(network.chain_id) {
+        None => PRIVATE_PAUSE,
+        Some(_) if milestone >= Milestone::Paid => QUEUE_PAUSE,
+        Some(_) => PAUSE,
+    }
+}
+
+struct Answer {
+    ended: Instant,
+    question: Question,
+    chain: ChainRead,
+    own_seat: Option<SeatStanding>,
+}
+
+/// Performs one read at a time, and keeps the latest answer.
+pub(super) struct ChainReader {
+    host: Arc<CommitteeHost>,
+    turn: Mutex<()>,
+    percent: Arc<AtomicU64>,
+    latest: watch::Sender<Option<Answer>>,
+}
+
+impl ChainReader {
+    pub(super) fn new(host: Arc<CommitteeHost>) -> Self {
+        Self { host, turn: Mutex::default(), percent: Arc::default(), latest: watch::Sender::new(None) }
+    }
+
+    /// Answers the newest question with a read that begins after this call. Safe to drop.
+    pub(super) async fn read(&self, mut questions: watch::Receiver<Option<Question>>) {
+        let _turn = self.turn.lock().await;
+        let question = questions.borrow().clone();
+        let Some((question, client)) = question.and_then(|it| it.client.clone().map(|client| (it, client)))
+        else {
+            return self.forget();
+        };
+
+        // The first read takes minutes, so it ends with its plan or its client.
+        let is_unwanted = |next: &Option<Question>| next.as_ref().is_none_or(|it| it.client != question.client);
+        let chain = tokio::select! {
+            chain = self.survey(client, question.query.clone()) => chain,
+            () = async { drop(questions.wait_for(is_unwanted).await) } => return self.forget(),
+        };
+        let own_seat = match question.own_account {
+            Some(account) => Some(self.host.seat.standing(account, *question.query.owner.account()).await),
+            None => None,
+        };
+        self.latest.send_replace(Some(Answer { ended: Instant::now(), question, chain, own_seat }));
+    }
+
+    /// Makes the chain unknown until the next answer, unless the latest one is recent.
+    pub(super) fn forget_old(&self) {
+        self.latest.send_if_modified(|latest| latest.take_if(|it| it.ended.elapsed() > MAX_AGE).is_some());
+    }
+
+    fn forget(&self) {
+        self.latest.send_replace(None);
+    }
+
+    /// The chain and the own seat, as far as the latest answer fits this question.
+    pub(super) fn answer(&self, question: &Question, is_friend: bool) -> (ChainRead, Option<SeatStanding>) {
+        if question.client.is_none() {
+            return (ChainRead::Unusable(text!("checklist.clients.events")), None);
+        }
+        let latest = self.latest.borrow();
+        let Some(answer) = latest.as_ref().filter(|answer| answer.question.client == question.client) else {
+            let percent = self.percent.load(Ordering::Relaxed);
+            return (ChainRead::Pending(text!("checklist.clients.reading", percent)), None);
+        };
+
+        let mut asked = answer.question.query.clone();
+        // A friend only shows the other operators, and the owner can name new ones at any time.
+        if is_friend {
+            asked.operators.clone_from(&question.query.operators);
+        }
+        let chain = match &answer.chain {
+            ChainRead::Current(_) if asked != question.query => ChainRead::Stale,
+            chain => chain.clone(),
+        };
+        let has_same_accounts =
+            answer.question.own_account == question.own_account && asked.owner == question.query.owner;
+        (chain, answer.own_seat.clone().filter(|_| has_same_accounts))
+    }
+
+    /// Clients of this node's operator, for the verdict on shared parts.
+    fn own_clients(&self) -> Vec<SsvKnownPart> {
+        let Some(own) = self.host.seat.operator() else { return Vec::new() };
+        let view = (self.host.view)();
+        let consensus = Vec::from_iter(view.beacons.iter().filter_map(|it| it.version.as_deref()));
+        let execution = Vec::from_iter(view.beacons.iter().filter_map(|it| it.execution_client.as_deref()));
+        [(Dependency::ConsensusClient, consensus), (Dependency::ExecutionClient, execution)]
+            .into_iter()
+            .filter(|(_, names)| !names.is_empty())
+            .map(|(on, names)| SsvKnownPart { operator: own.number.get(), on, value: names.join(",") })
+            .collect()
+    }
+
+    async fn survey(&self, client: String, query: Query) -> ChainRead {
+        let installation = Arc::clone(&self.host.installation);
+        let beacon_nodes = self.host.node.settings.in_effect().beacon_nodes;
+        let known = self.own_clients();
+        let percent = Arc::clone(&self.percent);
+        let read = read_chain(move |continues: Progress<'_>| {
+            let source = ChainSource {
+                execution_client: &client,
+                installation: &installation,
+                private: Some(query.network),
+            };
+            survey(&query, &known, &beacon_nodes, source, &mut |done, total| {
+                percent.store(done.saturating_mul(100) / total.max(1), Ordering::Relaxed);
+                continues(done, total)
+            })
+        });
+
+        match read.await {
+            Ok(survey) => ChainRead::Current(Box::new(survey)),
+            Err(ChainError::Registry(error)) if needs_another_client(&error) => ChainRead::Unusable(format!(
+                "{} {}",
+                text!("checklist.clients.events"),
+                sentence(&error.to_string())
+            )),
+            Err(error) => ChainRead::Pending(sentence(&error.to_string())),
+        }
+    }
+}
+
+fn needs_another_client(error: &RegistryError) -> bool {
+    error.is_permanent()
+        || matches!(
+            error,
+            RegistryError::Url(_) | RegistryError::OtherChain(_) | RegistryError::ClusterChain { .. }
+        )
+}

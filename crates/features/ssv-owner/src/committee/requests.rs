@@ -1,0 +1,306 @@
+//! Performs the requests that the checklist allows.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use hearth_api::committee::{
+    Committee, CommitteeAction as Action, CommitteeRequest, CommitteeTerms, SeatOperator,
+};
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::forming::{OwnSeat, ReadInviteRequest};
+use hearth_api::seats::SeatKind;
+use hearth_api::setup::SetupStepState;
+use hearth_api::ssv::{SsvCeremony, SsvCoverage, SsvReply, SsvServer, SsvStartRequest, SsvTask, SsvTerms};
+use hearth_api::ssv_changes::SsvPrepared;
+use hearth_runtime::{absolute, run_blocking, sentence};
+use hearth_ssv::OperatorId;
+use hearth_ssv_client::{Carriers, ServerUrl};
+use hearth_text::text;
+
+use super::driver::Driver;
+use super::links::Link;
+use super::plan::{Attempt, Invitation, Milestone, Plan};
+use super::seats::count;
+use super::{files, terms};
+use crate::commands::{MAX_DAYS, USUAL_DAYS};
+use crate::link::{FriendLink, Holder, own_carrier, preview};
+use crate::tasks::{SsvTasks, named_network};
+
+impl Driver {
+    /// Returns the transaction, if the request prepares one.
+    pub(super) async fn perform(&mut self, request: CommitteeRequest) -> Result<Option<SsvPrepared>, UiError> {
+        let shown = Box::pin(self.update()).await?;
+        let unfinished = self.plan.clone().filter(|_| shown.as_ref().is_some_and(|shown| !shown.finished));
+        match (request, self.plan.clone().zip(shown)) {
+            (CommitteeRequest::Show | CommitteeRequest::Refresh, _)
+            | (CommitteeRequest::Cancel { .. }, None) => {}
+            (CommitteeRequest::Plan { terms, seat }, _) => self.create(terms, &seat, unfinished).await?,
+            (CommitteeRequest::Join { link, seat }, _) => self.join(link, seat, unfinished).await?,
+            (_, None) => return Err(UiError::value_refused(text!("checklist.refused.noPlan"))),
+            (CommitteeRequest::Reopen { seat }, Some((plan, shown))) => self.reopen(plan, &shown, seat).await?,
+            (CommitteeRequest::ConfirmWords { seat, words }, Some((_, shown))) => match &self.link {
+                Link::Owner(link) => link.confirm(seat, &words).await?,
+                Link::Friend(link) => link.confirm(&words).await?,
+                Link::None => return Err(not_due(&shown)),
+            },
+            (CommitteeRequest::SetAccount { account }, Some((plan, shown))) => {
+                self.set_account(plan, &shown, &account).await?;
+            }
+            (CommitteeRequest::Choose { professionals }, Some((plan, shown))) => {
+                self.choose(plan, &shown, professionals).await?;
+            }
+            (CommitteeRequest::Begin { operators }, Some((plan, shown))) => {
+                self.begin(plan, &shown, operators).await?
+            }
+            (CommitteeRequest::Backup { folder }, Some((plan, shown))) => {
+                self.back_up(plan, &shown, &folder).await?
+            }
+            (CommitteeRequest::Prepare { days }, Some((plan, shown))) => {
+                return Box::pin(self.prepare(plan, &shown, days.unwrap_or(USUAL_DAYS))).await.map(Some);
+            }
+            (CommitteeRequest::Cancel { confirmed }, Some((_, shown))) => {
+                if let Some(message) = shown.cancel_warning.filter(|_| !confirmed) {
+                    return Err(UiError {
+                        message,
+                        ..UiError::value_refused(text!("checklist.refused.confirm"))
+                    });
+                }
+                self.link.remove().await?;
+                self.store(None).await?;
+            }
+        }
+        Ok(None)
+    }
+
+    async fn create(
+        &mut self,
+        terms: CommitteeTerms,
+        own: &OwnSeat,
+        unfinished: Option<Plan>,
+    ) -> Result<(), UiError> {
+        let mut plan = terms::checked(terms, &self.host.node.settings.in_effect())?;
+        if let Some(earlier) = unfinished {
+            let is_repeated = earlier.invitation.is_none() && earlier.terms == plan.terms;
+            return if is_repeated { Ok(()) } else { Err(has_plan()) };
+        }
+
+        plan.own_account = plan.terms.seats.contains(&SeatKind::Me).then(|| *plan.owner.account());
+        let link = Link::invite(&self.host, &plan, own).await?;
+        self.store(Some(plan)).await?;
+        self.link = link;
+        Ok(())
+    }
+
+    /// A newer link with the same terms keeps the progress.
+    async fn join(&mut self, link: String, own: OwnSeat, unfinished: Option<Plan>) -> Result<(), UiError> {
+        let settings = &self.host.node.settings;
+        let preview = preview(settings, &ReadInviteRequest { link, file: None }).await?;
+        let preview = preview.ok_or_else(|| UiError::value_refused(text!("checklist.refused.link")))?;
+        if let Some(obstacle) = preview.obstacle {
+            return Err(UiError::value_refused(obstacle));
+        }
+        let offered = terms::checked(terms::of_invitation(&preview), &settings.in_effect())?;
+        let mut plan = match unfinished {
+            Some(earlier) if earlier.invitation.is_some() && earlier.terms == offered.terms => earlier,
+            Some(_) => return Err(has_plan()),
+            None => offered,
+        };
+        // The owner has planned again, so the registered validators are not those of this invitation.
+        if plan.milestone >= Milestone::Registered {
+            return Err(has_plan());
+        }
+        plan.invitation = Some(Invitation {
+            owner_name: preview.owner,
+            owner_position: preview.terms.seats.iter().position(|holder| matches!(holder, Holder::Owner)),
+            first_nonce: plan.invitation.and_then(|earlier| earlier.first_nonce),
+        });
+
+        if let Link::Friend(earlier) = std::mem::replace(&mut self.link, Link::None) {
+            earlier.close().await;
+        }
+        let link =
+            Box::pin(FriendLink::join(&self.host.node, &preview.link, &own.nickname, self.host.seat.clone()))
+                .await?;
+        self.store(Some(plan)).await?;
+        self.link = Link::Friend(link);
+        Ok(())
+    }
+
+    async fn reopen(&mut self, plan: Plan, shown: &Committee, seat: u8) -> Result<(), UiError> {
+        check_change(shown)?;
+        let is_friend = shown.seats.iter().any(|it| it.number == seat && it.kind == SeatKind::Friend);
+        let link = self.link.of_owner().filter(|_| is_friend).cloned();
+        let link = link.ok_or_else(|| UiError::value_refused(text!("checklist.refused.seat", seat)))?;
+        self.store(Some(plan.restarted())).await?;
+        link.reopen(seat).await
+    }
+
+    async fn set_account(&mut self, plan: Plan, shown: &Committee, typed: &str) -> Result<(), UiError> {
+        if !plan.terms.seats.contains(&SeatKind::Me) || plan.milestone >= Milestone::Registered {
+            return Err(not_due(shown));
+        }
+        let (chain, _) = named_network(&self.host.node.settings.in_effect(), &plan.terms.network)?;
+        self.store(Some(Plan { own_account: Some(terms::account(typed, &chain)?), ..plan })).await
+    }
+
+    async fn choose(
+        &mut self,
+        plan: Plan,
+        shown: &Committee,
+        mut professionals: Vec<SsvServer>,
+    ) -> Result<(), UiError> {
+        for SsvServer { operator, address, account } in &mut professionals {
+            *account = None;
+            if let Some(reason) = address.parse::<ServerUrl>().err().filter(|_| !address.is_empty()) {
+                let reason = sentence(&reason.to_string());
+                return Err(UiError::value_refused(text!("ssv.server", operator = *operator, reason)));
+            }
+        }
+        let n = count(&plan.terms.seats, SeatKind::Professional);
+        let numbers = BTreeSet::from_iter(professionals.iter().filter_map(|it| OperatorId::new(it.operator)));
+        if numbers.len() != n || professionals.len() != n {
+            return Err(UiError::value_refused(text!("checklist.refused.professionals", n)));
+        }
+        if professionals == plan.professionals && shown.keyshares.is_some() {
+            return Ok(());
+        }
+
+        check_change(shown)?;
+        self.store(Some(Plan { professionals, ..plan.restarted() })).await
+    }
+
+    async fn begin(
+        &mut self,
+        plan: Plan,
+        shown: &Committee,
+        confirmed: Vec<SeatOperator>,
+    ) -> Result<(), UiError> {
+        if shown.due != Some(Action::Begin) {
+            return Err(not_due(shown));
+        }
+        if !shown.seats.iter().map(|seat| seat.operator.as_ref()).eq(confirmed.iter().map(Some)) {
+            return Err(UiError::value_refused(text!("checklist.refused.changed")));
+        }
+
+        let mut carriers = Carriers::new();
+        for (seat, operator) in shown.seats.iter().zip(&confirmed) {
+            let carrier = match seat.kind {
+                SeatKind::Me => Some(own_carrier(self.host.seat.clone())),
+                SeatKind::Friend => self.link.of_owner().map(|link| link.carrier(seat.number)),
+                SeatKind::Professional | SeatKind::Charon => None,
+            };
+            carriers.extend(OperatorId::new(operator.number).zip(carrier));
+        }
+        let id = rand::random();
+        let folder = files::place(&self.host.node.home, id).display().to_string();
+        let ceremony = self.task(&plan, creation(&plan, &confirmed, folder), carriers);
+
+        let seats = shown.seats.iter().map(|seat| seat.name.clone()).zip(confirmed).collect();
+        self.store(Some(Plan {
+            attempt: Some(Attempt { id, seats, is_backed_up: false }),
+            ..plan.restarted()
+        }))
+        .await?;
+        self.ceremony.spawn(ceremony);
+        Ok(())
+    }
+
+    async fn back_up(&mut self, mut plan: Plan, shown: &Committee, folder: &str) -> Result<(), UiError> {
+        let (keys, attempt) = self.keys.clone().zip(plan.attempt.as_mut()).ok_or_else(|| not_due(shown))?;
+        let home = self.host.node.home.clone();
+        let folder = absolute(folder)?;
+        run_blocking(move || keys.back_up(&home, &folder)).await?;
+        attempt.is_backed_up = true;
+        self.store(Some(plan)).await
+    }
+
+    async fn prepare(&mut self, plan: Plan, shown: &Committee, days: u32) -> Result<SsvPrepared, UiError> {
+        match (shown.due, plan.own_account, &shown.keyshares) {
+            (Some(Action::Register), _, Some(file)) => self.register(plan, file.clone(), days).await,
+            (Some(Action::RegisterOperator | Action::AdmitOwner), Some(account), _) => {
+                let transaction = self.host.seat.transaction(account, *plan.owner.account()).await;
+                let transaction =
+                    transaction.map_err(|error| UiError::value_refused(sentence(&error.to_string())))?;
+                let effects = vec![text!("checklist.effect.seat", account = plan.owner)];
+                Ok(SsvPrepared { effects, warnings: Vec::new(), phrase: None, transaction })
+            }
+            _ => Err(not_due(shown)),
+        }
+    }
+
+    async fn register(&mut self, plan: Plan, file: String, days: u32) -> Result<SsvPrepared, UiError> {
+        if !(1..=MAX_DAYS).contains(&days) {
+            return Err(UiError::value_refused(sentence(&text!("ssv.change.days", most = MAX_DAYS))));
+        }
+        let check = SsvTask::Check { file, coverage: SsvCoverage { days, stake_eth: None } };
+        let checked = self.task(&plan, check, Carriers::new()).await?.checked;
+        let registered = || UiError::value_refused(text!("checklist.refused.registered"));
+        let chain = checked.and_then(|checked| checked.chain).ok_or_else(registered)?;
+        let transaction = chain.transaction.ok_or_else(registered)?;
+
+        // Before a wallet can have it.
+        self.store(Some(Plan { milestone: plan.milestone.max(Milestone::Prepared), ..plan })).await?;
+        let mut warnings = chain.warnings;
+        warnings.extend(chain.lacks_ether.then(|| text!("checklist.effect.lacksEther", amount = chain.value)));
+        let effects = vec![text!("checklist.effect.registration", amount = chain.value, days)];
+        Ok(SsvPrepared { effects, warnings, phrase: None, transaction })
+    }
+
+    /// A task of the window, apart from those that the window shows. It starts when it is awaited.
+    fn task(
+        &self,
+        plan: &Plan,
+        task: SsvTask,
+        carriers: Carriers,
+    ) -> impl Future<Output = Result<SsvReply, UiError>> + use<> {
+        let node = &self.host.node;
+        let tasks = SsvTasks::new(&node.home, node.settings.clone(), Arc::clone(&self.host.installation), None);
+        tasks.perform_alone(SsvStartRequest { network: plan.terms.network.clone(), task }, carriers)
+    }
+}
+
+/// Key ceremony of a plan. Keys and nonce come from the chain.
+fn creation(plan: &Plan, confirmed: &[SeatOperator], folder: String) -> SsvTask {
+    let with_account = |server: &SsvServer| SsvServer {
+        account: confirmed.iter().find(|it| it.number == server.operator).map(|it| it.account.clone()),
+        ..server.clone()
+    };
+    let CommitteeTerms { account, withdrawal_address, validators, compounding, amount_eth, .. } =
+        plan.terms.clone();
+    let operators = confirmed.iter().map(|operator| operator.number.to_string()).collect();
+    let servers = plan.professionals.iter().map(with_account).collect();
+    SsvTask::Create {
+        registration: SsvTerms { operators, owner: account, nonce: None },
+        ceremony: SsvCeremony { servers, validators, withdrawal_address, compounding, amount_eth, folder },
+    }
+}
+
+fn check_change(shown: &Committee) -> Result<(), UiError> {
+    if shown.can_change {
+        Ok(())
+    } else {
+        Err(UiError { message: text!("checklist.refused.fixed"), ..not_due(shown) })
+    }
+}
+
+fn has_plan() -> UiError {
+    UiError {
+        message: text!("checklist.refused.hasPlan"),
+        ..UiError::value_refused(text!("checklist.refused.endFirst"))
+    }
+}
+
+/// Refusal whose remedy is the current step.
+fn not_due(shown: &Committee) -> UiError {
+    let current = shown
+        .steps
+        .iter()
+        .rev()
+        .find(|step| !matches!(step.state, SetupStepState::Done | SetupStepState::Later));
+    UiError {
+        message: text!("checklist.refused.notDue"),
+        stake: text!("error.nothingChanged"),
+        remedy: current.map_or_else(|| text!("checklist.refused.noPlan"), |step| step.text.clone()),
+        ..UiError::new(ErrorCode::NotReady, None)
+    }
+}

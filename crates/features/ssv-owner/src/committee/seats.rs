@@ -1,0 +1,129 @@
+//! Derives protocol, steps, cost and trust from the kinds of the seats.
+
+use hearth_api::error::UiError;
+use hearth_api::seats::SeatKind::{Charon, Friend, Me, Professional};
+use hearth_api::seats::{SeatKind, SeatPlan, SeatProtocol};
+use hearth_api::setup::{SetupStepKind as Kind, SetupStepState};
+use hearth_lobby::MAX_OPERATORS;
+use hearth_ssv::{OperatorId, OperatorSet};
+use hearth_status::{CLUSTER_STEPS, setup_step};
+use hearth_text::text;
+
+/// Effects of a choice of seats. Errors: these operators cannot run a validator together.
+pub fn plan_seats(seats: &[SeatKind]) -> Result<SeatPlan, UiError> {
+    let plan = if seats.contains(&Professional) { committee(seats) } else { cluster(seats) };
+    plan.map_err(|message| UiError { message, ..UiError::value_refused(text!("seatPlan.remedy")) })
+}
+
+fn cluster(seats: &[SeatKind]) -> Result<SeatPlan, String> {
+    let size = u8::try_from(seats.len()).ok().filter(|size| (3..=MAX_OPERATORS).contains(size));
+    let size = size.ok_or_else(|| text!("plan.operators", most = MAX_OPERATORS))?;
+    if count(seats, Me) != 1 {
+        return Err(text!("seatPlan.oneSeat"));
+    }
+
+    let needed = (size * 2).div_ceil(3);
+    Ok(SeatPlan {
+        protocol: SeatProtocol::Obol,
+        needed,
+        cost: if seats.contains(&Charon) { text!("seatPlan.cost.charon") } else { text!("seatPlan.cost.free") },
+        trust: trust(seats, needed),
+        steps: titles([Kind::Clients].into_iter().chain(CLUSTER_STEPS)),
+    })
+}
+
+fn committee(seats: &[SeatKind]) -> Result<SeatPlan, String> {
+    if seats.contains(&Charon) {
+        return Err(text!("seatPlan.mixed"));
+    }
+    if count(seats, Me) > 1 {
+        return Err(text!("seatPlan.oneSeat"));
+    }
+    let set = OperatorSet::new((1..).filter_map(OperatorId::new).take(seats.len()).collect());
+    let needed = set.ok().and_then(|set| u8::try_from(set.threshold().count()).ok());
+    let needed = needed.ok_or_else(|| text!("seatPlan.size"))?;
+
+    let n = count(seats, Professional);
+    Ok(SeatPlan {
+        protocol: SeatProtocol::Ssv,
+        needed,
+        cost: if n == seats.len() { text!("seatPlan.cost.ssv") } else { text!("seatPlan.cost.homes", n) },
+        trust: trust(seats, needed),
+        steps: titles(committee_steps(seats)),
+    })
+}
+
+/// Steps of a committee with these seats, in order.
+pub(super) fn committee_steps(seats: &[SeatKind]) -> Vec<Kind> {
+    let mut steps = vec![Kind::Plan, Kind::Clients];
+    if seats.contains(&Me) {
+        steps.push(Kind::OperatorKey);
+    }
+    if seats.contains(&Friend) {
+        steps.extend([Kind::Invite, Kind::Words]);
+    }
+    if seats.contains(&Me) || seats.contains(&Friend) {
+        steps.push(Kind::Seats);
+    }
+    steps.extend([
+        Kind::Operators,
+        Kind::Keys,
+        Kind::Backup,
+        Kind::Registration,
+        Kind::Deposit,
+        Kind::FirstDuty,
+    ]);
+    steps
+}
+
+pub(super) fn count(seats: &[SeatKind], kind: SeatKind) -> usize {
+    seats.iter().filter(|seat| **seat == kind).count()
+}
+
+fn trust(seats: &[SeatKind], needed: u8) -> String {
+    let needed = usize::from(needed);
+    let stopping = seats.len() - needed + 1;
+    match count(seats, Professional) + count(seats, Charon) {
+        0 => text!("seatPlan.trust.friends", needed, stopping),
+        professionals if professionals >= needed => text!("seatPlan.trust.professionals", needed, stopping),
+        _ => text!("seatPlan.trust.both", needed, stopping),
+    }
+}
+
+fn titles(steps: impl IntoIterator<Item = Kind>) -> Vec<String> {
+    let later = steps.into_iter().filter(|kind| *kind != Kind::Plan);
+    later.map(|kind| setup_step(kind, SetupStepState::Later, String::new()).title).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn seats_decide_protocol_cost_and_trust() {
+        for (seats, protocol, cost, trust, steps) in [
+            ([Me, Friend, Friend, Friend], SeatProtocol::Obol, "no fees", "your friends", 7),
+            ([Me, Charon, Charon, Charon], SeatProtocol::Obol, "agree", "the professionals alone", 7),
+            ([Me, Friend, Professional, Professional], SeatProtocol::Ssv, "2 professionals", "a home", 11),
+            ([Professional; 4], SeatProtocol::Ssv, "each professional", "the professionals alone", 7),
+        ] {
+            let plan = plan_seats(&seats).unwrap();
+            assert_eq!((plan.protocol, plan.needed, plan.steps.len()), (protocol, 3, steps), "{seats:?}");
+            assert!(plan.cost.contains(cost) && plan.trust.contains(trust), "{plan:?}");
+        }
+    }
+
+    #[test]
+    fn seats_that_cannot_sign_together_are_refused_with_the_reason() {
+        for (seats, reason) in [
+            (&[][..], "16"),
+            (&[Friend; 260], "16"),
+            (&[Friend; 4], "one seat"),
+            (&[Me, Me, Professional, Professional], "one seat"),
+            (&[Me, Friend, Charon, Professional], "Charon"),
+            (&[Professional; 5], "4, 7, 10 or 13"),
+        ] {
+            assert!(plan_seats(seats).unwrap_err().message.contains(reason), "{seats:?}");
+        }
+    }
+}

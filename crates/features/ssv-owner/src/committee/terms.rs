@@ -1,0 +1,124 @@
+//! Checks the terms of a plan, and converts them to and from those of an invitation.
+
+use hearth_api::committee::CommitteeTerms;
+use hearth_api::error::UiError;
+use hearth_api::forming::{AddressShare, ClusterPlan, InviteReply};
+use hearth_api::seats::{SeatKind, SeatProtocol};
+use hearth_runtime::sentence;
+use hearth_settings::Settings;
+use hearth_text::text;
+use hearth_types::typed::{AddressError, PayeeAddress, checksum_address};
+use hearth_types::{ExecutionAddress, Network, OwnerAddress, OwnerNonce};
+
+use super::plan::Plan;
+use super::seats::plan_seats;
+use crate::commands::NewDeposit;
+use crate::link::{Holder, LinkTerms, Preview};
+use crate::tasks::named_network;
+
+/// Validators that one transaction registers with any number of operators.
+const MAX_VALIDATORS: u32 = 20;
+
+/// New plan with terms that a key ceremony accepts.
+pub(super) fn checked(terms: CommitteeTerms, settings: &Settings) -> Result<Plan, UiError> {
+    if plan_seats(&terms.seats)?.protocol != SeatProtocol::Ssv {
+        return Err(UiError::value_refused(text!("checklist.refused.cluster")));
+    }
+    if !(1..=MAX_VALIDATORS).contains(&terms.validators) {
+        return Err(UiError::value_refused(text!("ssv.validators", most = MAX_VALIDATORS)));
+    }
+
+    let (chain, _) = named_network(settings, &terms.network)?;
+    let owner =
+        OwnerAddress::new(account(&terms.account, &chain)?).ok_or_else(|| refused(AddressError::Zero))?;
+    let withdrawal = PayeeAddress::on_chain(&terms.withdrawal_address, chain.chain_id)
+        .and_then(|address| address.checked()?.owned_on(chain.chain_id))
+        .map_err(refused)?;
+    let deposit = NewDeposit {
+        withdrawal_address: withdrawal,
+        compounding: terms.compounding,
+        amount_eth: terms.amount_eth,
+        network: chain.fork_version,
+    };
+    deposit.terms(owner, OwnerNonce::after(0)).map_err(refused)?;
+
+    let withdrawal_address = checksum_address(&withdrawal);
+    Ok(Plan::new(CommitteeTerms { account: owner.to_string(), withdrawal_address, ..terms }, owner, withdrawal))
+}
+
+/// Account as a person has typed it.
+pub(super) fn account(typed: &str, chain: &Network) -> Result<ExecutionAddress, UiError> {
+    PayeeAddress::on_chain(typed, chain.chain_id).and_then(|it| it.owned_on(chain.chain_id)).map_err(refused)
+}
+
+fn refused(reason: impl ToString) -> UiError {
+    UiError::value_refused(sentence(&reason.to_string()))
+}
+
+/// Terms for the invitations of a plan.
+pub(super) fn for_invitations(plan: &Plan, chain: &Network) -> LinkTerms {
+    let terms = &plan.terms;
+    let holder = |kind: &SeatKind| match kind {
+        SeatKind::Me => Holder::Owner,
+        SeatKind::Friend => Holder::Friend,
+        SeatKind::Professional | SeatKind::Charon => Holder::Professional,
+    };
+    LinkTerms {
+        fork_version: *chain.fork_version.as_bytes(),
+        seats: terms.seats.iter().map(holder).collect(),
+        account: *plan.owner.account().as_bytes(),
+        withdrawal: *plan.withdrawal.as_bytes(),
+        compounding: terms.compounding,
+        amount_eth: terms.amount_eth,
+        validators: terms.validators,
+    }
+}
+
+/// Terms as the invited friend sees them.
+pub(super) fn of_invitation(preview: &Preview) -> CommitteeTerms {
+    let terms = &preview.terms;
+    let kind = |(seat, holder): (u8, &Holder)| match holder {
+        _ if seat == preview.seat => SeatKind::Me,
+        Holder::Owner | Holder::Friend => SeatKind::Friend,
+        Holder::Professional => SeatKind::Professional,
+    };
+    CommitteeTerms {
+        network: preview.network.clone().unwrap_or_else(|| format!("0x{}", hex::encode(terms.fork_version))),
+        seats: (1..=u8::MAX).zip(&terms.seats).map(kind).collect(),
+        account: checksum_address(&ExecutionAddress::new(terms.account)),
+        withdrawal_address: checksum_address(&ExecutionAddress::new(terms.withdrawal)),
+        validators: terms.validators,
+        compounding: terms.compounding,
+        amount_eth: terms.amount_eth,
+    }
+}
+
+/// Content of an invitation, in the form that one to a cluster has.
+pub(super) fn describe(preview: Preview, settings: &Settings) -> InviteReply {
+    let terms = of_invitation(&preview);
+    let address = terms.withdrawal_address.clone();
+    let plan = ClusterPlan {
+        network: terms.network.clone(),
+        network_known: preview.network.is_some(),
+        real_money: settings.networks().by_name(&terms.network).is_some_and(Network::holds_real_money),
+        operators: u8::try_from(terms.seats.len()).unwrap_or(u8::MAX),
+        threshold: plan_seats(&terms.seats).map_or(0, |plan| plan.needed),
+        validators: terms.validators,
+        withdrawals: vec![AddressShare { address: address.clone(), validators: terms.validators }],
+        withdrawal_address: address,
+        fee_recipient: terms.account.clone(),
+        compounding: terms.compounding,
+        ..ClusterPlan::default()
+    };
+    InviteReply {
+        link: preview.link,
+        organizer: preview.owner,
+        plan,
+        seat: preview.seat,
+        expires_ms: preview.expires_ms,
+        obstacle: preview.obstacle.or_else(|| checked(terms.clone(), settings).err().map(|error| error.remedy)),
+        relay_learns: preview.relay_learns,
+        committee: Some(terms),
+        ..InviteReply::default()
+    }
+}

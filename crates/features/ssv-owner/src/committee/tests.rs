@@ -1,0 +1,202 @@
+//! An owner's node with real files, on a simulated contract. Each restart makes a new service.
+
+use std::fs;
+use std::path::Path;
+
+use hearth_api::beacons::{BeaconState, BeaconView};
+use hearth_api::committee::CommitteeRequest::{Backup, Begin, Cancel, Choose, Plan, Prepare, Refresh};
+use hearth_api::committee::{CommitteeAction as Action, CommitteeTerms};
+use hearth_api::forming::OwnSeat;
+use hearth_api::seats::SeatKind;
+use hearth_api::ssv::SsvServer;
+use hearth_settings::{Settings, SettingsHandle};
+use hearth_signer_process::SignerPlace;
+use hearth_ssv::{OperatorId, OperatorPrivateKey};
+use hearth_ssv_node::run_ssv_operator;
+use tempfile::TempDir;
+use tokio::net::TcpListener;
+use tokio_util::sync::CancellationToken;
+
+use super::*;
+use crate::commands::read_keyshares;
+use crate::ssv_world::{self, Contract, IDS, OWNER};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn plan_resumes_after_each_interruption_and_keeps_keys_that_a_wallet_can_register() {
+    let world = World::new();
+    let professionals = professionals().await;
+    let mut with_wrong_server = professionals.clone();
+    with_wrong_server[3].address.clone_from(&professionals[0].address);
+    let replacement = Choose { professionals: with_wrong_server };
+
+    world.request(plan()).await.unwrap();
+    world.request(replacement.clone()).await.unwrap();
+    assert!(world.refusal(Begin { operators: Vec::new() }).await.contains("have changed"));
+    assert!(world.ceremony().await.unwrap_err().message.contains("223"));
+    assert_eq!(world.shown().await.due, Some(Action::Begin));
+
+    world.request(Choose { professionals }).await.unwrap();
+    world.ceremony().await.unwrap();
+    assert!(world.refusal(Prepare { days: None }).await.contains("Back up"));
+    let backup = |folder: &TempDir| Backup { folder: folder.path().display().to_string() };
+    assert!(world.refusal(backup(&world.home)).await.contains("outside"));
+    let drive = tempfile::tempdir().unwrap();
+    assert!(world.request(backup(&drive)).await.unwrap().committee.unwrap().can_change);
+    let copy = fs::read_dir(drive.path()).unwrap().next().unwrap().unwrap().path();
+    fs::write(copy.join("proofs.json"), "[]").unwrap();
+    assert!(world.refusal(backup(&drive)).await.contains("differs"));
+
+    let prepared = world.request(Prepare { days: None }).await.unwrap();
+    assert_eq!(prepared.prepared.unwrap().transaction.from.as_deref(), Some(OWNER));
+    assert!(world.refusal(replacement).await.contains("cannot change"));
+    let first_keys = prepared.committee.unwrap().keyshares.unwrap();
+
+    let other = ssv_world::split(drive.path(), "other.json", (1, 0));
+    world.contract.lock().unwrap().add_funded(&other.validators()[0]);
+    assert!(world.shown().await.trouble.unwrap().contains("another validator"));
+    world.ceremony().await.unwrap();
+    let keys = world.request(backup(&drive)).await.unwrap().committee.unwrap().keyshares.unwrap();
+    let file = read_keyshares(Path::new(&keys)).unwrap();
+    world.contract.lock().unwrap().add_funded(&file.validators()[0]);
+    assert_eq!(world.shown().await.due, Some(Action::Deposit));
+
+    world.contract.lock().unwrap().take_out(&file.validators()[0]);
+    let removed = world.shown().await;
+    assert_eq!((removed.due, removed.can_change), (None, false), "a wallet may have the deposit");
+    assert!(removed.steps.iter().any(|step| step.text.contains("were removed")), "{removed:?}");
+
+    assert!(world.refusal(Cancel { confirmed: false }).await.contains(&keys));
+    assert_eq!(world.request(Cancel { confirmed: true }).await.unwrap().committee, None);
+    assert!(keys != first_keys && Path::new(&keys).exists() && Path::new(&first_keys).exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn client_without_old_events_opens_the_step_of_the_clients() {
+    let world = World::new();
+    world.contract.lock().unwrap().pruned_before = u64::MAX;
+    world.request(plan()).await.unwrap();
+    assert_eq!(world.shown().await.due, Some(Action::SetClient));
+
+    world.contract.lock().unwrap().pruned_before = 0;
+    assert_eq!(world.shown().await.due, Some(Action::Choose));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unusable_terms_are_refused_and_no_plan_replaces_an_open_or_damaged_one() {
+    let world = World::new();
+    let changed = |change: fn(&mut CommitteeTerms)| {
+        let mut terms = terms_with([SeatKind::Professional; 4]);
+        change(&mut terms);
+        Plan { terms, seat: OwnSeat::default() }
+    };
+    for request in [
+        changed(|terms| terms.validators = 21),
+        changed(|terms| terms.amount_eth = 1),
+        changed(|terms| terms.amount_eth = u64::MAX),
+        changed(|terms| terms.network = "sepolia".into()),
+        changed(|terms| terms.withdrawal_address = OWNER.to_lowercase()),
+        changed(|terms| terms.account = format!("0x{}", "00".repeat(20))),
+    ] {
+        assert!(world.request(request.clone()).await.is_err(), "{request:?}");
+    }
+
+    world.request(plan()).await.unwrap();
+    assert!(world.refusal(changed(|terms| terms.validators = 2)).await.contains("already has a plan"));
+    fs::write(world.home.path().join("committee.json"), "{").unwrap();
+    assert!(world.refusal(plan()).await.contains("committee.json"));
+}
+
+pub(super) fn terms_with(seats: [SeatKind; 4]) -> CommitteeTerms {
+    CommitteeTerms {
+        network: "hoodi".into(),
+        seats: seats.into(),
+        account: OWNER.into(),
+        withdrawal_address: OWNER.into(),
+        validators: 1,
+        compounding: true,
+        amount_eth: 32,
+    }
+}
+
+fn plan() -> CommitteeRequest {
+    Plan { terms: terms_with([SeatKind::Professional; 4]), seat: OwnSeat::default() }
+}
+
+/// Starts the servers of the contract's operators.
+async fn professionals() -> Vec<SsvServer> {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../ssv/ssv/tests/vectors/operators.json");
+    let vectors: serde_json::Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
+    let mut servers = Vec::new();
+    for (position, operator) in IDS.into_iter().enumerate() {
+        let key =
+            OperatorPrivateKey::parse(vectors["operators"][position]["private"].as_str().unwrap()).unwrap();
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = format!("https://{}", listener.local_addr().unwrap());
+        tokio::spawn(run_ssv_operator(
+            OperatorId::new(operator).unwrap(),
+            key,
+            listener,
+            CancellationToken::new(),
+        ));
+        servers.push(SsvServer { operator, address, account: None });
+    }
+    servers
+}
+
+struct World {
+    home: TempDir,
+    contract: Arc<std::sync::Mutex<Contract>>,
+    settings: Settings,
+}
+
+impl World {
+    fn new() -> Self {
+        let contract = Arc::new(std::sync::Mutex::new(Contract::new()));
+        let execution_client = Some(ssv_world::serve(&contract));
+        let beacon_nodes = vec![ssv_world::beacon::serve(&[], &[])];
+        let settings = Settings { execution_client, beacon_nodes, ..Settings::default() };
+        Self { home: tempfile::tempdir().unwrap(), contract, settings }
+    }
+
+    /// A node that has just started, and has read the chain.
+    async fn restart(&self) -> Result<CommitteeService, UiError> {
+        let home = self.home.path();
+        let settings = SettingsHandle::new(home, self.settings.clone());
+        let installation = Arc::new(Installation::at(home.join("state")));
+        let place = SignerPlace { installation: Arc::clone(&installation), program: None, in_node: false };
+        let beacons = vec![BeaconView { state: BeaconState::Ready, ..BeaconView::default() }];
+        let view = Arc::new(NodeView { beacons, ..NodeView::default() });
+        let node = CommitteeService::new(CommitteeHost {
+            seat: HomeSeat::new(home, settings.clone(), place),
+            node: LinkResources { home: home.to_owned(), settings, stop: CancellationToken::new() },
+            installation,
+            view: Box::new(move || Arc::clone(&view)),
+        });
+        node.update().await?;
+        node.read_chain().await;
+        Ok(node)
+    }
+
+    async fn request(&self, request: CommitteeRequest) -> Result<CommitteeReply, UiError> {
+        self.restart().await?.respond(request).await
+    }
+
+    async fn refusal(&self, request: CommitteeRequest) -> String {
+        let error = self.request(request).await.unwrap_err();
+        format!("{} {}", error.message, error.remedy)
+    }
+
+    async fn shown(&self) -> Committee {
+        self.request(Refresh).await.unwrap().committee.unwrap()
+    }
+
+    /// Runs a ceremony. The node stops before it has noticed the end.
+    async fn ceremony(&self) -> Result<(), UiError> {
+        let node = self.restart().await?;
+        let seats = node.update().await?.unwrap().seats;
+        let operators = seats.into_iter().map(|seat| seat.operator.unwrap()).collect();
+        let mut driver = node.driver.lock().await;
+        Box::pin(driver.perform(Begin { operators })).await?;
+        driver.ceremony.join_next().await.unwrap().unwrap().map(drop)
+    }
+}
