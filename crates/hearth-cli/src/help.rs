@@ -4,7 +4,7 @@ use clap::Command;
 
 /// Titles with their commands. The first group is in the order of a first day.
 const GROUPS: [(&str, &[&str]); 9] = [
-    ("First day", &["demo", "run", "invite", "join", "status"]),
+    ("First day", &["demo", "run", "plan", "invite", "join", "committee", "status"]),
     ("Stake", &["validators", "deposit", "stake", "fee-recipient", "exit", "exit-by-file"]),
     ("Keys and backups", &["backup", "keys", "edit", "slashing", "combine", "cluster", "enr"]),
     ("Every day", &["duties", "performance", "clients", "away", "update", "restart", "stop"]),
@@ -64,7 +64,7 @@ mod tests {
         assert_eq!(grouped, Vec::from_iter(visible(&program).map(Command::get_name).collect::<BTreeSet<_>>()));
         let help = in_groups(program.clone()).render_help().to_string();
         let listed = help.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
-        assert_eq!(listed.filter(|word| !word.is_empty()).take(5).collect::<Vec<_>>(), GROUPS[0].1, "{help}");
+        assert_eq!(listed.filter(|word| !word.is_empty()).take(7).collect::<Vec<_>>(), GROUPS[0].1, "{help}");
     }
 
     fn rows(above: &str, command: &Command) -> String {

@@ -62,6 +62,19 @@ enum Command {
     ///
     /// Exit codes: 0 if the node signs, 3 if it does not sign, 1 if it does not answer.
     Status(node_commands::StatusArguments),
+    /// Choose who runs your validator, and see the cost and the trust that this needs.
+    ///
+    /// For example: hearth plan me friend professional professional
+    ///
+    /// With only the seats, the command needs no node and changes nothing. Friends and operators with Charon form a
+    /// cluster, which hearth invite begins. With a professional, all seats form a committee in SSV Network. To begin
+    /// that, add --network and --withdrawal-address, and then follow hearth committee.
+    Plan(node_commands::PlanArguments),
+    /// Show the checklist of a validator with professionals, and the next command.
+    ///
+    /// The owner begins with hearth plan, and a friend with hearth join. The node keeps the progress and reads the chain,
+    /// so you can stop at any step and return days later.
+    Committee(node_commands::CommitteeArguments),
     /// Plan a cluster, and print an invitation for each other operator.
     ///
     /// The command follows the operators until all have compared the words and made the keys. The node does the
@@ -71,6 +84,8 @@ enum Command {
     ///
     /// The command shows the plan first. It then follows the operators until all have compared the words and made
     /// the keys. Start the node first: hearth run --wait-for-cluster
+    ///
+    /// If the plan has professionals of SSV Network, hearth committee continues after you have joined.
     Join(node_commands::JoinArguments),
     /// List the validators with their balance, earnings and success rate.
     ///
@@ -311,6 +326,8 @@ fn main() -> ExitCode {
     let outcome = match cli.command {
         Command::Run(arguments) => run::run(&arguments),
         Command::Status(arguments) => node_commands::status(&arguments),
+        Command::Plan(arguments) => node_commands::plan(&arguments),
+        Command::Committee(arguments) => node_commands::committee(&arguments),
         Command::Invite(arguments) => node_commands::invite(&arguments),
         Command::Join(arguments) => node_commands::join(&arguments),
         Command::Validators(arguments) => node_commands::validators(&arguments),

@@ -16,7 +16,7 @@ use hearth_api::settings::SettingsRequest;
 use hearth_cluster::disclosure::announcement;
 use hearth_types::ClusterId;
 
-use super::{agreed, old_client, print_json, reach};
+use super::{agreed, charon_seat, old_client, print_json, reach};
 use crate::output;
 use crate::plan_text::{lido_of, plan_text};
 
@@ -44,6 +44,10 @@ pub(super) struct Options {
 }
 
 impl Options {
+    pub(super) fn seat(&self) -> OwnSeat {
+        OwnSeat { nickname: self.name.clone(), address: self.address.clone(), ..OwnSeat::default() }
+    }
+
     /// These options with a name. Asks for one if the settings have none either.
     pub(super) async fn with_name(&self, node: &mut Client) -> anyhow::Result<Self> {
         if !self.name.trim().is_empty() {
@@ -81,8 +85,7 @@ pub(super) async fn run(
     options: &Options,
     json: bool,
 ) -> anyhow::Result<ExitCode> {
-    let seat =
-        OwnSeat { nickname: options.name.clone(), address: options.address.clone(), ..OwnSeat::default() };
+    let seat = options.seat();
     let reply = match change {
         Change::Plan { cluster, leaving, joins } => {
             node.plan_change(PlanChangeRequest { cluster, leaving, joins, seat }).await?
@@ -234,6 +237,7 @@ fn may_begin(forming: &Forming) -> bool {
         && forming
             .seats
             .iter()
+            .filter(|seat| !seat.named)
             .all(|seat| seat.ready && seat.here && seat.checks.iter().all(|check| check.good))
 }
 
@@ -249,7 +253,8 @@ fn name(seat: &FormingSeat) -> String {
 
 /// Names the operators that are missing. Empty if there are none.
 fn waiting(forming: &Forming, wanted: fn(&FormingSeat) -> bool) -> String {
-    let missing: Vec<String> = forming.seats.iter().filter(|seat| !wanted(seat)).map(name).collect();
+    let missing: Vec<String> =
+        forming.seats.iter().filter(|seat| !seat.named && !wanted(seat)).map(name).collect();
     if missing.is_empty() { String::new() } else { format!("Waiting for {}", missing.join(", ")) }
 }
 
@@ -324,7 +329,8 @@ fn text(forming: &Forming) -> String {
                     format!("Afterwards, at least {count} of the operators must destroy their old key shares.")
                 }
             };
-            vec![announced, effect, destroy, compare, waiting(forming, |seat| seat.agreed)]
+            let for_charon = charon_seat::messages(forming).join("\n");
+            vec![announced, effect, destroy, for_charon, compare, waiting(forming, |seat| seat.agreed)]
         }
         FormingStage::Lobby => {
             let failed = |seat: &FormingSeat| {
@@ -400,6 +406,15 @@ mod tests {
             keys_to_remove: None,
             old_history: None,
             folder: String::new(),
+        }
+    }
+
+    #[test]
+    fn ceremony_begins_without_an_operator_who_never_enters_the_lobby() {
+        let organizer = FormingSeat { number: 1, ready: true, here: true, ..FormingSeat::default() };
+        for named in [true, false] {
+            let seats = vec![organizer.clone(), FormingSeat { number: 2, named, ..FormingSeat::default() }];
+            assert_eq!(may_begin(&Forming { seats, ..inviting(1, ReachWay::Entered) }), named);
         }
     }
 

@@ -8,18 +8,20 @@ use hearth_api::beacons::BeaconState;
 use hearth_api::checks::{Grade, Measured};
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
-use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::committee::CommitteeRequest;
+use hearth_api::error::UiError;
 use hearth_api::forming::{
     FormingRequest, FormingStage, InviteReply, LeaveFormingRequest, OwnSeat, PlanClusterRequest,
     ReadChangeRequest, ReadInviteRequest,
 };
 use hearth_api::view::NodeView;
 
+use super::charon_seat::CharonArguments;
 use super::key_change::{self, Change, Options};
 use super::old_client::NEVER_AGAIN;
 use super::split::SplitArguments;
 use super::stake::address::mention;
-use super::{NodeArguments, agreed, asking, print_json};
+use super::{NodeArguments, agreed, asking, committee, print_json};
 use crate::output;
 use crate::plan_text::{lido_of, plan_text};
 
@@ -54,6 +56,8 @@ pub(crate) struct InviteArguments {
     #[command(flatten)]
     split: SplitArguments,
     #[command(flatten)]
+    charon: CharonArguments,
+    #[command(flatten)]
     options: Options,
     #[command(flatten)]
     node: NodeArguments,
@@ -83,7 +87,7 @@ pub(crate) struct JoinArguments {
 pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
     let InviteArguments { cluster, network, withdrawal_address, fee_recipient, options, .. } = arguments;
     asking(async {
-        let mut node = connect(&arguments.node).await?;
+        let mut node = arguments.node.connect_for_setup().await?;
         if arguments.cancel {
             if node.forming(FormingRequest::default()).await?.forming.is_some_and(|it| it.change.is_some()) {
                 bail!("this node takes part in a change of a cluster. To cancel that: hearth keys cancel");
@@ -95,6 +99,9 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
                 bail!(
                     "no cluster is planned. To plan one: hearth invite NAME --network hoodi --withdrawal-address 0x…"
                 );
+            }
+            if let Some(seat) = arguments.charon.charon {
+                return arguments.charon.run(seat, &mut node, &arguments.node).await;
             }
             arguments.split.open(&mut node).await?;
             return key_change::run(&mut node, Change::Continue, options, arguments.node.json).await;
@@ -136,14 +143,24 @@ pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
     let options = &arguments.options;
     let json = arguments.node.json;
     asking(async {
-        let mut node = connect(&arguments.node).await?;
+        let mut node = arguments.node.connect_for_setup().await?;
+        let is_forming = is_forming(&mut node).await?;
+        let joined = committee::unfinished(&mut node).await.filter(|it| it.invited_by.is_some() && !is_forming);
         if arguments.leave {
-            return leave(&mut node, json, arguments.yes).await;
+            return match &joined {
+                Some(joined) => committee::cancel(&mut node, joined, arguments.yes, json).await,
+                None => leave(&mut node, json, arguments.yes).await,
+            };
         }
-        if arguments.link.is_none() && is_forming(&mut node).await? {
+        if arguments.link.is_none() && is_forming {
             return key_change::run(&mut node, Change::Continue, options, json).await;
         }
         let view = node.status(StatusRequest {}).await?;
+        let is_asked = view.clusters.iter().flat_map(|cluster| &cluster.seats).any(|seat| seat.asks_change);
+        if arguments.link.is_none() && joined.is_some() && !is_asked {
+            committee::show(&node.committee(CommitteeRequest::Show).await?, &arguments.node);
+            return Ok(ExitCode::SUCCESS);
+        }
         let invite = if let Some(link) = &arguments.link {
             node.read_invite(ReadInviteRequest { link: link.clone(), file: None }).await?
         } else {
@@ -164,22 +181,12 @@ pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
             output::stderr_line("Nothing has changed.");
             return Ok(ExitCode::FAILURE);
         }
+        if invite.committee.is_some() {
+            let request = CommitteeRequest::Join { link: invite.link, seat: options.seat() };
+            committee::show(&node.committee(request).await?, &arguments.node);
+            return Ok(ExitCode::SUCCESS);
+        }
         key_change::run(&mut node, Change::Accept(invite.link), options, json).await
-    })
-}
-
-/// Connects to a node, which needs no cluster for these commands.
-async fn connect(node: &NodeArguments) -> Result<Client, UiError> {
-    node.connect().await.map_err(|error| match error.code {
-        ErrorCode::NotRunning => UiError {
-            stake: "Nothing has changed.".into(),
-            remedy: format!(
-                "Start a node, and keep it running: {}",
-                node.command("hearth run --wait-for-cluster")
-            ),
-            ..error
-        },
-        _ => error,
     })
 }
 
@@ -267,11 +274,14 @@ fn preview(invite: &InviteReply, view: &NodeView) -> String {
     };
     let what = if invite.change.is_some() { "change a cluster" } else { "a new cluster" };
     let leaving: Vec<String> = invite.leaving.iter().map(leaves).collect();
-    let plan = format!(
-        "{} invites you to {what}.\n\n{}",
-        output::plain(&invite.organizer),
-        plan_text(&invite.plan, &leaving)
-    );
+    let plan = match &invite.committee {
+        Some(terms) => committee::text::invitation(&invite.organizer, terms),
+        None => format!(
+            "{} invites you to {what}.\n\n{}",
+            output::plain(&invite.organizer),
+            plan_text(&invite.plan, &leaving)
+        ),
+    };
     let notes = invite.relay_learns.clone().into_iter().chain(unmet_requirements(view, &invite.plan.network));
     std::iter::once(plan).chain(notes).collect::<Vec<_>>().join("\n")
 }

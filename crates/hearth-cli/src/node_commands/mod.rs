@@ -4,9 +4,11 @@ mod alerts;
 mod away;
 mod beacons;
 mod channels;
+mod charon_seat;
 mod charter;
 mod checks;
 mod clients;
+mod committee;
 mod deposit;
 mod diagnostics;
 mod diversity;
@@ -26,12 +28,14 @@ pub(crate) mod moved_keys;
 mod old_client;
 mod own_part;
 mod performance;
+mod plan;
 mod reach;
 mod report;
 mod restart;
 mod resume;
 mod slashing;
 mod split;
+pub(crate) mod ssv_input;
 pub(crate) mod ssv_operator;
 mod stake;
 mod status;
@@ -57,6 +61,7 @@ pub(crate) use charter::{Arguments as CharterArguments, run as charter};
 pub(crate) use checks::{Arguments as ChecksArguments, run as checks};
 use clap::Args;
 pub(crate) use clients::{Arguments as ClientsArguments, run as clients};
+pub(crate) use committee::{Arguments as CommitteeArguments, run as committee};
 pub(crate) use deposit::{Arguments as DepositArguments, run as deposit};
 pub(crate) use diagnostics::{Arguments as DiagnosticsArguments, run as diagnostics};
 pub(crate) use diversity::{Arguments as DiversityArguments, run as diversity};
@@ -74,6 +79,7 @@ pub(crate) use keys::{Arguments as KeysArguments, run as keys};
 pub(crate) use lobby::{InviteArguments, JoinArguments, invite, join};
 pub(crate) use logs::{Arguments as LogsArguments, run as logs};
 pub(crate) use performance::{Arguments as PerformanceArguments, run as performance};
+pub(crate) use plan::{Arguments as PlanArguments, run as plan};
 pub(crate) use reach::{Arguments as ReachArguments, run as reach};
 pub(crate) use report::{Arguments as ReportArguments, run as report};
 pub(crate) use restart::{Arguments as RestartArguments, run as restart};
@@ -117,6 +123,21 @@ impl NodeArguments {
             );
         }
         connected
+    }
+
+    /// Connects to the node for a command that needs no cluster.
+    async fn connect_for_setup(&self) -> Result<Client, UiError> {
+        self.connect().await.map_err(|error| match error.code {
+            ErrorCode::NotRunning => UiError {
+                stake: "Nothing has changed.".into(),
+                remedy: format!(
+                    "Start a node, and keep it running: {}",
+                    self.command("hearth run --wait-for-cluster")
+                ),
+                ..error
+            },
+            _ => error,
+        })
     }
 
     fn folder(&self) -> PathBuf {

@@ -7,7 +7,7 @@ use clap::Args;
 use hearth_api::forming::{Forming, FormingRequest};
 use hearth_api::reach::{ReachWay, Reachability, SetReachRequest};
 
-use super::{NodeArguments, asking, print_json};
+use super::{NodeArguments, asking, committee, print_json};
 use crate::output;
 
 /// Options of `hearth reach`.
@@ -37,7 +37,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         } else {
             node.forming(FormingRequest::default()).await?
         };
-        let reach = reply.forming.as_ref().map(|forming| &forming.reach);
+        let of_committee = committee::unfinished(&mut node).await.and_then(|committee| committee.reach);
+        let reach = reply.forming.as_ref().map(|forming| &forming.reach).or(of_committee.as_ref());
         if arguments.node.json {
             print_json(&reach);
         } else {

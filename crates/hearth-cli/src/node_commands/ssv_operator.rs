@@ -14,7 +14,7 @@ use hearth_status::utc_date;
 use hearth_types::Gwei;
 
 use super::deposit::gwei;
-use super::{NodeArguments, agreed, asking, now_ms, own_part, print_json};
+use super::{NodeArguments, agreed, asking, committee, now_ms, own_part, print_json};
 use crate::given::path;
 use crate::output;
 use crate::secret::secret;
@@ -125,9 +125,11 @@ pub(crate) fn run(command: &Command) -> anyhow::Result<ExitCode> {
             Command::Status(node) => return status(node).await,
             Command::Create(backup) => {
                 let (file, password) = backup.read()?;
-                let done = format!(
-                    "Your operator has a key, and {file} is its backup. Register it: hearth ssv operator register"
-                );
+                let next = match committee::unfinished(&mut backup.node.connect().await?).await {
+                    Some(_) => format!("To continue: {}", backup.node.command("hearth committee")),
+                    None => "Register it: hearth ssv operator register".to_owned(),
+                };
+                let done = format!("Your operator has a key, and {file} is its backup. {next}");
                 return change_key(&backup.node, SsvOperatorRequest::Create { file, password }, &done).await;
             }
             Command::Backup(backup) => {

@@ -2,14 +2,13 @@
 
 use std::process::ExitCode;
 
-use anyhow::ensure;
 use clap::{Args, Subcommand};
-use hearth_api::ssv_changes::{SsvChange, SsvPrepared};
+use hearth_api::ssv_changes::SsvChange;
 use hearth_api::wallet::WalletResult;
 use hearth_ssv_owner::commands::{Order, Subject, USUAL_DAYS, prepare_change};
 
 use super::chain::{BeaconArguments, ChainArguments};
-use crate::node_commands::agreed;
+use crate::node_commands::ssv_input::confirmed;
 use crate::output;
 use crate::wallet::WalletArguments;
 
@@ -78,15 +77,8 @@ pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
     let home = beacon.data_folder();
     let order =
         Order { subject, operators: &operators, change: &change, beacon_nodes: &beacon_nodes, home: &home };
-    let SsvPrepared { effects, warnings, phrase, transaction } =
-        chain.ask(|source, progress| prepare_change(order, source, progress))?;
-
-    output::stderr_line(format!("{}\n\n{}\n", transaction.title, effects.join("\n")));
-    output::warnings(&warnings);
-    if let Some(phrase) = phrase.filter(|_| !yes) {
-        let question = format!("Type \"{phrase}\" to get the transaction:");
-        ensure!(agreed(&question, &phrase), "you have not confirmed it, so there is no transaction");
-    }
+    let prepared = chain.ask(|source, progress| prepare_change(order, source, progress))?;
+    let transaction = confirmed(prepared, yes)?;
 
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     if runtime.block_on(wallet.hand_over(&transaction, false))? == WalletResult::NotSent {

@@ -4,7 +4,6 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
-use hearth_api::diversity::Dependency;
 use hearth_api::ssv::{SsvOperator, SsvOperators};
 use hearth_api::ssv_directory::{SsvKnownPart, SsvListed, SsvOrder, numbered_name};
 use hearth_home::clock;
@@ -16,6 +15,7 @@ use hearth_types::{SsvNetwork, UnixMillis};
 use super::chain::ChainArguments;
 use crate::data_folder::data_folder;
 use crate::installation::installation;
+use crate::node_commands::ssv_input::known_part;
 use crate::output;
 use crate::progress::work;
 
@@ -61,16 +61,6 @@ pub(crate) struct Arguments {
 
 fn order(text: &str) -> Result<SsvOrder, &'static str> {
     serde_json::from_value(text.into()).map_err(|_| "the orders are record, fee, validators and name")
-}
-
-fn known_part(text: &str) -> Result<SsvKnownPart, &'static str> {
-    let parse = || {
-        let (operator, rest) = text.split_once(':')?;
-        let (part, value) = rest.split_once('=')?;
-        let on = Dependency::ALL.into_iter().find(|on| on.name() == part.replace('-', "_"))?;
-        Some(SsvKnownPart { operator: operator.parse().ok()?, on, value: value.to_owned() })
-    };
-    parse().ok_or("write it as 12:provider=Hetzner, or with execution_client, consensus_client or country")
 }
 
 pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {

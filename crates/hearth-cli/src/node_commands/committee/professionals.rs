@@ -1,0 +1,126 @@
+//! `hearth committee choose`.
+
+use anyhow::{Context as _, ensure};
+use clap::Args;
+use hearth_api::beacons::BeaconView;
+use hearth_api::client::Client;
+use hearth_api::committee::{Committee, CommitteeRequest};
+use hearth_api::diversity::Dependency;
+use hearth_api::error::UiError;
+use hearth_api::seats::SeatKind;
+use hearth_api::ssv::{SsvReply, SsvRequest, SsvServer, SsvStartRequest, SsvTask};
+use hearth_api::ssv_directory::SsvKnownPart;
+use hearth_types::typed::items;
+
+use super::{POLL_INTERVAL, confirm_new_keys};
+use crate::node_commands::ssv_input::known_part;
+use crate::output;
+
+/// Options of `hearth committee choose`.
+#[derive(Args)]
+pub(super) struct Arguments {
+    /// Professionals that you want, from: hearth ssv operators. Hearth suggests the rest.
+    ///
+    /// Without the directory, add each address for key ceremonies: 12=https://dkg.example.org:3030
+    #[arg(value_name = "NUMBER")]
+    operators: Vec<String>,
+    /// Download the directory of SSV Network first. Its server sees your IP address, and receives no account.
+    #[arg(long)]
+    load_directory: bool,
+    /// Part of an operator that you know, for the suggestion, such as 1021:country=Germany.
+    ///
+    /// The parts are execution_client, consensus_client, provider and country.
+    #[arg(long, value_name = "NUMBER:PART=NAME", value_parser = known_part)]
+    known: Vec<SsvKnownPart>,
+    /// Do not ask before the keys of an earlier ceremony are dropped.
+    #[arg(long)]
+    yes: bool,
+}
+
+impl Arguments {
+    /// The named professionals, and suggested ones for the other seats.
+    pub(super) async fn request(
+        &self,
+        client: &mut Client,
+        committee: &Committee,
+    ) -> anyhow::Result<CommitteeRequest> {
+        ensure!(committee.can_change, "only the owner chooses the professionals, before the registration");
+        confirm_new_keys(committee, self.yes)?;
+        let mut professionals =
+            items(&self.operators).iter().map(|text| server(text)).collect::<anyhow::Result<Vec<_>>>()?;
+        if self.load_directory {
+            output::stderr_line("Loading the directory");
+            perform(client, committee, SsvTask::LoadDirectory).await?;
+        }
+
+        let seats = committee.seats.iter().filter(|seat| seat.kind == SeatKind::Professional).count();
+        if professionals.len() < seats {
+            let suggested = self.suggest(client, committee, &professionals).await?;
+            professionals
+                .extend(suggested.into_iter().map(|operator| SsvServer { operator, ..SsvServer::default() }));
+        }
+        Ok(CommitteeRequest::Choose { professionals })
+    }
+
+    /// Numbers of operators for the free seats.
+    async fn suggest(
+        &self,
+        client: &mut Client,
+        committee: &Committee,
+        named: &[SsvServer],
+    ) -> anyhow::Result<Vec<u64>> {
+        let homes = committee.seats.iter().filter(|seat| seat.kind != SeatKind::Professional);
+        let homes: Option<Vec<u64>> = homes.map(|seat| Some(seat.operator.as_ref()?.number)).collect();
+        let mut taken = homes.context(
+            "a suggestion needs the registered operators of all homes. For the next step: hearth committee",
+        )?;
+        taken.extend(named.iter().map(|server| server.operator));
+
+        output::stderr_line("Asking the candidates");
+        let mut known = own_clients(committee, &client.status(Default::default()).await?.beacons);
+        known.extend(self.known.iter().cloned());
+        let task = SsvTask::Suggest { seats: committee.seats.len().try_into()?, numbers: taken.clone(), known };
+        let suggestion =
+            perform(client, committee, task).await?.operators.context("the suggestion was stopped")?;
+        Ok(suggestion
+            .found
+            .iter()
+            .map(|operator| operator.number)
+            .filter(|number| !taken.contains(number))
+            .collect())
+    }
+}
+
+/// Clients of the own seat, as its beacon nodes report them.
+fn own_clients(committee: &Committee, beacons: &[BeaconView]) -> Vec<SsvKnownPart> {
+    let own = committee.seats.iter().find(|seat| seat.kind == SeatKind::Me);
+    let Some(own) = own.and_then(|seat| seat.operator.as_ref()) else { return Vec::new() };
+    let consensus = Vec::from_iter(beacons.iter().filter_map(|beacon| beacon.version.as_deref()));
+    let execution = Vec::from_iter(beacons.iter().filter_map(|beacon| beacon.execution_client.as_deref()));
+
+    [(Dependency::ConsensusClient, consensus), (Dependency::ExecutionClient, execution)]
+        .into_iter()
+        .filter(|(_, names)| !names.is_empty())
+        .map(|(on, names)| SsvKnownPart { operator: own.number, on, value: names.join(",") })
+        .collect()
+}
+
+fn server(text: &str) -> anyhow::Result<SsvServer> {
+    let (number, address) = text.split_once('=').unwrap_or((text, ""));
+    let operator = number.parse().ok().context("name a professional by its number, such as 12")?;
+    Ok(SsvServer { operator, address: address.to_owned(), account: None })
+}
+
+/// Starts a task of the node, and waits for its end.
+async fn perform(client: &mut Client, committee: &Committee, task: SsvTask) -> Result<SsvReply, UiError> {
+    let mut reply =
+        client.ssv_start(SsvStartRequest { network: committee.terms.network.clone(), task }).await?;
+    while reply.running.is_some() {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        reply = client.ssv(SsvRequest {}).await?;
+    }
+    match reply.failed {
+        Some(failure) => Err(failure.error),
+        None => Ok(reply),
+    }
+}
