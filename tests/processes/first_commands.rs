@@ -35,8 +35,17 @@ use tempfile::TempDir;
 use crate::ssv_world;
 
 /// Pages that begin from nothing. Each has its own test.
-const FROM_NOTHING: [&str; 8] =
-    ["charon", "clients", "configuration", "install", "rehearsal", "servers", "ssv", "ssv-operator"];
+const FROM_NOTHING: [&str; 9] = [
+    "charon",
+    "clients",
+    "configuration",
+    "install",
+    "professionals",
+    "rehearsal",
+    "servers",
+    "ssv",
+    "ssv-operator",
+];
 /// Pages whose reader has a running node with a cluster.
 const WITH_CLUSTER: [&str; 7] =
     ["alerts", "backup", "change-cluster", "improve", "operations", "privacy", "stake"];
@@ -136,6 +145,30 @@ async fn ssv_operator_starts_a_node_in_a_new_folder_and_makes_its_key() {
     user.succeeds(&format!("{create_key} --password-file {SECRET}"));
     wait_for_view(&mut window, "an operator", |view| view.node.ssv_operator.is_some()).await;
     user.succeeds("hearth ssv operator status");
+}
+
+/// The next steps of the page need a wallet and a friend.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn professionals_explains_the_seats_and_stores_a_plan() {
+    let [explain, run, plan, checklist] = first_steps("professionals");
+    let address = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
+    let beacon = beacon_node(&[]).await;
+    let user = User::new().with(BEACON_NODE, beacon.url()).with(EXECUTION_CLIENT, beacon.execution_url());
+    let user = user.with("0x…", address).with("hoodi", "devnet");
+    assert!(user.succeeds(&explain).contains("3 of 4 operators sign"));
+
+    let settings = format!(
+        "map-ports = false\n[ssv.network]\n\
+         chain-id = {CHAIN_ID}\ndomain = '0x00000077'\ncontract = '{BURN_ADDRESS}'\nfirst-block = 0\n"
+    );
+    fs::create_dir_all(user.data_folder()).unwrap();
+    fs::write(user.data_folder().join("settings.toml"), settings).unwrap();
+    let (_node, _window) = user.start_node(&format!("{run} {}", network_options()), &user.data_folder()).await;
+    user.succeeds(&format!("{plan} --address 127.0.0.1:3610"));
+    assert!(user.succeeds(&checklist).contains(address));
+
+    user.succeeds(&format!("hearth committee cancel --yes --data-dir ~/{DATA_FOLDER}"));
+    assert!(user.succeeds(&checklist).contains("no plan"));
 }
 
 /// The next step of the page needs four operators.
