@@ -7,6 +7,8 @@
     reason = "helpers of a test fail as tests do"
 )]
 
+mod committee;
+
 use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -206,7 +208,10 @@ impl App {
 
     /// Sends a transaction as soon as the node allows it.
     async fn pay(&mut self, kind: StakeKind, validator: ValidatorPubkey, amount: Option<Gwei>) {
-        let request = PrepareStakeRequest::new(kind, &validator.to_string(), amount);
+        self.pay_request(PrepareStakeRequest::new(kind, &validator.to_string(), amount)).await;
+    }
+
+    async fn pay_request(&mut self, request: PrepareStakeRequest) {
         let prepared = self.until("a transaction", async |node| {
             let seen = Some(node.prepare_stake(request.clone()).await?.hash);
             let reply = node.prepare_stake(PrepareStakeRequest { seen, ..request.clone() }).await?;

@@ -1,5 +1,6 @@
 //! Rehearsal: the owner's node without a cluster, practice operators and a practice wallet, on the simulated chain.
 
+mod checklist;
 mod computer;
 mod friend;
 mod professionals;
@@ -7,11 +8,14 @@ mod professionals;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use checklist::FriendSeat;
+pub use checklist::{back_up_committee, unfinished_committee};
 use computer::{Computer, OwnSettings};
 use friend::{Friend, Report};
 pub use friend::{PASSPHRASE, back_up};
 use hearth_api::client::Client;
 use hearth_api::commands::{FormingRequest, StatusRequest};
+use hearth_api::committee::{CommitteeAction, CommitteeSeat};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{Forming, FormingSeat, FormingStage};
 use hearth_api::rehearsal::{
@@ -125,6 +129,8 @@ impl Rehearsal {
 
         // A stopped node has no invitations.
         let open = self.invitations().await.ok().flatten().map_or(0, |(_, links)| links.len());
+        let seats = self.inviting_committee().await.unwrap_or_default();
+        let open = open + self.unsent(&seats).len();
         RehearsalState {
             folder: self.own.data_folder().display().to_string(),
             files: self.world.files().display().to_string(),
@@ -193,7 +199,8 @@ impl Rehearsal {
         let mut computer = self.world.computer(id, settings).await?;
         computer.start().map_err(failed)?;
         let (sender, report) = watch::channel(Report::default());
-        let friend = Friend::new(computer.data_folder(), computer.disk().to_owned(), sender);
+        let seat = FriendSeat::new(self.world.chain.clone(), account_of(id));
+        let friend = Friend::new(computer.data_folder(), computer.disk().to_owned(), seat, sender);
         let role = Role::Friend { _person: AbortOnDropHandle::new(tokio::spawn(friend.run())), report };
         self.operators.push(Operator { id, name, computer, role, invitation: None });
         Ok(id)
@@ -221,14 +228,53 @@ impl Rehearsal {
         Ok(Some((forming, links)))
     }
 
+    /// Seats of the planned committee, while its checklist asks for the invitations.
+    async fn inviting_committee(&mut self) -> Result<Vec<CommitteeSeat>, UiError> {
+        let committee = unfinished_committee(&mut self.own_node().await?).await?;
+        Ok(committee
+            .filter(|it| it.due == Some(CommitteeAction::Invite))
+            .map(|it| it.seats)
+            .unwrap_or_default())
+    }
+
+    /// Links of the seats that no practice operator has.
+    fn unsent(&self, seats: &[CommitteeSeat]) -> Vec<String> {
+        let open = seats.iter().filter(|seat| !self.operators.iter().any(|operator| operator.holds(seat)));
+        open.filter_map(|seat| seat.link.clone()).collect()
+    }
+
     async fn invite(&mut self) -> Result<(), UiError> {
+        let seats = self.inviting_committee().await?;
+        let links = self.unsent(&seats);
+        if links.is_empty() {
+            return self.invite_to_lobby().await;
+        }
+
+        for link in links {
+            let id = self.free_operator(|operator| seats.iter().any(|seat| operator.holds(seat))).await?;
+            // There is no discovery, so a friend dials the professionals and the owner.
+            let peers = self.own.settings.peers.iter().cloned().chain(self.own.peer_address()).collect();
+            let operator = self.operator(id)?;
+            operator.computer.set_peers(peers).await.map_err(failed)?;
+            checklist::join(&mut operator.computer.connect().await?, &link).await?;
+            operator.invitation = Some(link);
+        }
+        Ok(())
+    }
+
+    async fn invite_to_lobby(&mut self) -> Result<(), UiError> {
         let open = self.invitations().await?.filter(|(_, links)| !links.is_empty());
         let (forming, links) = open.ok_or_else(|| UiError::value_refused(text!("rehearsal.noInvitation")))?;
         if forming.plan.operators > MAX_PRACTICE_OPERATORS {
             return Err(UiError::value_refused(text!("practice.operators", most = MAX_PRACTICE_OPERATORS)));
         }
+        let is_busy = |operator: &Operator| {
+            let is_seated = forming.seats.iter().any(|seat| seat.number != forming.me && operator.has(seat));
+            let may_be_member = forming.change.is_some() && operator.invitation.is_some();
+            is_seated || may_be_member
+        };
         for link in links {
-            let id = self.free_operator(&forming).await?;
+            let id = self.free_operator(is_busy).await?;
             let operator = self.operator(id)?;
             friend::accept(&mut operator.computer.connect().await?, &link).await?;
             operator.invitation = Some(link);
@@ -236,12 +282,10 @@ impl Rehearsal {
         Ok(())
     }
 
-    /// Id of an operator that can take a seat in this lobby. Starts one if there is none.
-    async fn free_operator(&mut self, forming: &Forming) -> Result<u8, UiError> {
+    /// Id of a friend that can take a seat. Starts one if there is none.
+    async fn free_operator(&mut self, is_busy: impl Fn(&Operator) -> bool) -> Result<u8, UiError> {
         for operator in &mut self.operators {
-            let is_seated = forming.seats.iter().any(|seat| seat.number != forming.me && operator.has(seat));
-            let may_be_member = forming.change.is_some() && operator.invitation.is_some();
-            if operator.is_present_friend() && !is_seated && !may_be_member {
+            if operator.is_present_friend() && !is_busy(operator) {
                 return Ok(operator.id);
             }
         }
@@ -249,14 +293,7 @@ impl Rehearsal {
     }
 
     fn pay(&self, transaction: &Transaction) -> Result<Root, UiError> {
-        if transaction.chain_id != Network::practice().chain_id {
-            return Err(UiError::value_refused(text!("rehearsal.otherChain")));
-        }
-        let from = transaction.from.as_deref().map(str::parse).transpose().map_err(malformed)?;
-        let to = transaction.to.parse().map_err(malformed)?;
-        let value_wei = transaction.value_wei.parse().map_err(malformed)?;
-        let data = hex::decode(transaction.data().trim_start_matches("0x")).map_err(malformed)?;
-        self.world.chain.pay(&ContractCall { from, to, value_wei, data }).map_err(|reason| UiError {
+        self.world.chain.pay(&call_of(transaction)?).map_err(|reason| UiError {
             message: text!("rehearsal.notPaid"),
             ..UiError::value_refused(reason.to_string())
         })
@@ -313,6 +350,11 @@ impl Operator {
         }
     }
 
+    /// The same for a seat of a committee.
+    fn holds(&self, seat: &CommitteeSeat) -> bool {
+        seat.name == self.name || (seat.link.is_some() && seat.link == self.invitation)
+    }
+
     fn show(&mut self) -> PracticeOperator {
         let (state, Report { words, problem }) = match (&self.role, self.computer.is_running()) {
             (Role::Lost, _) => (PracticeOperatorState::Lost, Report::default()),
@@ -322,6 +364,19 @@ impl Operator {
         };
         PracticeOperator { id: self.id, name: self.name.to_owned(), state, words, problem }
     }
+}
+
+/// Reads a transaction for the practice chain.
+fn call_of(transaction: &Transaction) -> Result<ContractCall, UiError> {
+    if transaction.chain_id != Network::practice().chain_id {
+        return Err(UiError::value_refused(text!("rehearsal.otherChain")));
+    }
+    Ok(ContractCall {
+        from: transaction.from.as_deref().map(str::parse).transpose().map_err(malformed)?,
+        to: transaction.to.parse().map_err(malformed)?,
+        value_wei: transaction.value_wei.parse().map_err(malformed)?,
+        data: hex::decode(transaction.data().trim_start_matches("0x")).map_err(malformed)?,
+    })
 }
 
 /// Addresses of those that are operators of SSV Network.

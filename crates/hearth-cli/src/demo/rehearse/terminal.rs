@@ -3,14 +3,14 @@
 use std::path::Path;
 
 use hearth_api::commands::{
-    CheckDepositRequest, ClusterRequest, DepositVerdict, PrepareStakeRequest, ReportStakeRequest,
-    RestoreBackupRequest,
+    CheckDepositRequest, ClusterRequest, CommitteeRequest, DepositVerdict, PrepareStakeRequest,
+    ReportStakeRequest, RestoreBackupRequest,
 };
 use hearth_api::error::UiError;
 use hearth_api::rehearsal::{PracticeOperator, PracticeOperatorState, RehearsalCommand, RehearsalState};
 use hearth_api::stake::StakeKind;
 use hearth_api::wallet::WalletResult;
-use hearth_demo::rehearsal::{PASSPHRASE, Rehearsal, back_up};
+use hearth_demo::rehearsal::{PASSPHRASE, Rehearsal, back_up, back_up_committee, unfinished_committee};
 use hearth_types::Gwei;
 
 use crate::output;
@@ -18,6 +18,7 @@ use crate::output;
 const COMMANDS: &str = "Type here:
   invite               send the open invitations to practice operators
   backup               back up your node and test the backup, in place of hearth backup
+  send                 send the transaction that is due, in place of hearth committee send
   deposit              pay the next deposit with the practice wallet
   add, withdraw        add 1 ETH to the first validator, or withdraw 1 ETH
   stop N, start N      cut the power of practice operator N, or start it again
@@ -55,6 +56,7 @@ impl Terminal {
             ["lose", operator] => RehearsalCommand::Lose { operator: id(operator)? },
             ["backup"] => return self.back_up(rehearsal).await,
             ["restore"] => return self.restore(rehearsal).await,
+            ["send"] => return send(rehearsal).await,
             ["deposit"] => return deposit(rehearsal).await,
             ["add"] => return change_stake(rehearsal, StakeKind::Add).await,
             ["withdraw"] => return change_stake(rehearsal, StakeKind::Withdraw).await,
@@ -65,7 +67,11 @@ impl Terminal {
 
     async fn back_up(&mut self, rehearsal: &mut Rehearsal) -> Result<(), UiError> {
         let files = rehearsal.state().await.files;
-        self.backup = Some(back_up(&mut rehearsal.own_node().await?, None, Path::new(&files)).await?);
+        let mut node = rehearsal.own_node().await?;
+        if let Some(committee) = unfinished_committee(&mut node).await? {
+            return back_up_committee(&mut node, &committee, Path::new(&files)).await;
+        }
+        self.backup = Some(back_up(&mut node, None, Path::new(&files)).await?);
         Ok(())
     }
 
@@ -76,11 +82,20 @@ impl Terminal {
     }
 }
 
+async fn send(rehearsal: &mut Rehearsal) -> Result<(), UiError> {
+    let reply = rehearsal.own_node().await?.committee(CommitteeRequest::Prepare { days: None }).await?;
+    let prepared = reply.prepared.ok_or_else(|| UiError::value_refused("Try again."))?;
+    prepared.effects.iter().chain(&prepared.warnings).for_each(output::line);
+    rehearsal.execute(RehearsalCommand::Pay { transaction: prepared.transaction }).await.map(drop)
+}
+
 async fn deposit(rehearsal: &mut Rehearsal) -> Result<(), UiError> {
-    match rehearsal.own_node().await?.check_deposit(CheckDepositRequest::default()).await? {
+    let mut node = rehearsal.own_node().await?;
+    let keyshares = unfinished_committee(&mut node).await?.and_then(|committee| committee.keyshares);
+    match node.check_deposit(CheckDepositRequest { cluster: None, keyshares: keyshares.clone() }).await? {
         DepositVerdict::Pay { next } => {
-            pay(rehearsal, PrepareStakeRequest::new(StakeKind::Deposit, &next.validator.to_string(), None))
-                .await
+            let request = PrepareStakeRequest::new(StakeKind::Deposit, &next.validator.to_string(), None);
+            pay(rehearsal, PrepareStakeRequest { keyshares, ..request }).await
         }
         DepositVerdict::Manager { reason, .. }
         | DepositVerdict::Lido { reason }
@@ -123,6 +138,8 @@ pub(super) fn show(before: Option<&RehearsalState>, state: &RehearsalState) {
 Type in another terminal:
   hearth invite family --network practice --name Sam --compounding --withdrawal-address {wallet} {node}
   hearth status {node}
+Or, with professionals. For the operator key and for the proofs, type backup here:
+  hearth plan me friend professional professional --network practice --name Sam --withdrawal-address {wallet} {node}
 Other commands, such as keys replace and exit, need the same --data-dir. Without it, they reach your real node.
 
 {COMMANDS}\n"

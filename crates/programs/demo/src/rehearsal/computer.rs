@@ -98,6 +98,16 @@ impl Computer {
         peer_address(&operator_folder(&self.data_folder())?, self.port).ok()
     }
 
+    /// Restarts the node with these peers, unless it has them.
+    pub(super) async fn set_peers(&mut self, peers: Vec<String>) -> io::Result<()> {
+        if self.settings.peers != peers {
+            self.stop().await;
+            self.settings.peers = peers;
+            self.install()?;
+        }
+        self.start()
+    }
+
     /// Starts the node, unless it runs.
     pub(super) fn start(&mut self) -> io::Result<()> {
         if self.is_running() {

@@ -11,6 +11,7 @@ use hearth_api::commands::{
 };
 use hearth_api::error::UiError;
 use hearth_api::exit::{ExitDetail, ExitStage};
+use hearth_api::feature::Feature;
 use hearth_api::forming::{Forming, FormingStage};
 use hearth_api::keys::{DUTIES_BEFORE_DESTROYING, KeyGeneration, OldKeyShare};
 use hearth_api::message::Role;
@@ -19,6 +20,7 @@ use hearth_types::ClusterId;
 use tokio::sync::watch;
 
 use super::POLL_INTERVAL;
+use super::checklist::{FriendSeat, unfinished_committee};
 
 /// Passphrase of the backups that a rehearsal makes. They protect nothing of value.
 pub const PASSPHRASE: &str = "only a rehearsal";
@@ -36,14 +38,20 @@ pub(super) struct Friend {
     data_folder: PathBuf,
     /// Folder for its backups.
     files: PathBuf,
+    seat: FriendSeat,
     report: watch::Sender<Report>,
     /// Link of the last change that it has accepted.
     accepted: Option<String>,
 }
 
 impl Friend {
-    pub(super) const fn new(data_folder: PathBuf, files: PathBuf, report: watch::Sender<Report>) -> Self {
-        Self { data_folder, files, report, accepted: None }
+    pub(super) const fn new(
+        data_folder: PathBuf,
+        files: PathBuf,
+        seat: FriendSeat,
+        report: watch::Sender<Report>,
+    ) -> Self {
+        Self { data_folder, files, seat, report, accepted: None }
     }
 
     /// Takes each step that the node offers, until the future is dropped.
@@ -67,8 +75,13 @@ impl Friend {
     async fn act(&mut self, node: &mut Client) -> Result<(), UiError> {
         let forming = node.forming(FormingRequest::default()).await?.forming;
         let forming = forming.filter(|forming| forming.stage != FormingStage::Refused);
-        let clusters = node.status(StatusRequest {}).await?.clusters;
+        let committee = unfinished_committee(node).await?;
+        let mut clusters = node.status(StatusRequest {}).await?.clusters;
+        // In a running committee, only the owner has steps.
+        clusters.retain(|cluster| cluster.has(Feature::KeyShares));
+        let is_in_lobby = forming.as_ref().is_some_and(|forming| forming.formed.is_none());
         let words = match (&forming, clusters.last()) {
+            _ if committee.is_some() && !is_in_lobby => self.seat.words.clone(),
             (Some(Forming { formed: Some(formed), .. }), _) => formed.words.clone(),
             (Some(forming), _) => forming.words.clone(),
             (None, Some(cluster)) => details(node, cluster).await?.cluster_words,
@@ -78,6 +91,9 @@ impl Friend {
 
         if let Some(forming) = &forming {
             confirm(node, forming).await?;
+        }
+        if let Some(committee) = &committee {
+            self.seat.act(node, committee, &self.files).await?;
         }
         for cluster in &clusters {
             self.join_change(node, cluster).await?;

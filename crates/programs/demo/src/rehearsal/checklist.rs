@@ -1,0 +1,103 @@
+//! Steps of a home seat in a committee of SSV Network, over the local socket of its node.
+
+use std::path::Path;
+
+use hearth_api::client::Client;
+use hearth_api::committee::{Committee, CommitteeAction, CommitteeRequest};
+use hearth_api::error::UiError;
+use hearth_api::forming::OwnSeat;
+use hearth_api::ssv_operator::SsvOperatorRequest;
+use hearth_sim::http::SharedChain;
+use hearth_types::ExecutionAddress;
+use hearth_types::typed::checksum_address;
+
+use super::{PASSPHRASE, call_of};
+use crate::committee::WITH_RULES;
+
+/// Plan of a node that has not reached its first duty.
+pub async fn unfinished_committee(node: &mut Client) -> Result<Option<Committee>, UiError> {
+    Ok(node.committee(CommitteeRequest::Show).await?.committee.filter(|committee| !committee.finished))
+}
+
+/// Makes and tests the backup that is due, in a folder. The operator key is made with its first backup.
+pub async fn back_up_committee(node: &mut Client, committee: &Committee, folder: &Path) -> Result<(), UiError> {
+    let file = folder.join(format!("{:08x}.json", rand::random::<u32>())).display().to_string();
+    let password = PASSPHRASE.into();
+    let request = match committee.due {
+        Some(CommitteeAction::CreateKey) => SsvOperatorRequest::Create { file: file.clone(), password },
+        Some(CommitteeAction::TestKeyBackup) => SsvOperatorRequest::Backup { file: file.clone(), password },
+        _ => {
+            return node
+                .committee(CommitteeRequest::Backup { folder: folder.display().to_string() })
+                .await
+                .map(drop);
+        }
+    };
+    node.ssv_operator(request).await?;
+    node.ssv_operator(SsvOperatorRequest::TestBackup { file, password: PASSPHRASE.into() }).await?;
+    node.committee(CommitteeRequest::Refresh).await.map(drop)
+}
+
+/// Accepts an invitation. Leaves an earlier plan, because the owner has only one at a time.
+pub(super) async fn join(node: &mut Client, link: &str) -> Result<(), UiError> {
+    node.committee(CommitteeRequest::Cancel { confirmed: true }).await?;
+    node.committee(CommitteeRequest::Join { link: link.to_owned(), seat: OwnSeat::default() }).await.map(drop)
+}
+
+/// A friend's part in a committee.
+pub(super) struct FriendSeat {
+    chain: SharedChain,
+    account: ExecutionAddress,
+    /// Words that the node has shown last. The owner may compare them after the friend.
+    pub(super) words: Vec<String>,
+    /// Step whose transaction is sent, while the node still shows it as due.
+    sent: Option<CommitteeAction>,
+}
+
+impl FriendSeat {
+    pub(super) const fn new(chain: SharedChain, account: ExecutionAddress) -> Self {
+        Self { chain, account, words: Vec::new(), sent: None }
+    }
+
+    /// Takes the step that is due.
+    pub(super) async fn act(
+        &mut self,
+        node: &mut Client,
+        committee: &Committee,
+        files: &Path,
+    ) -> Result<(), UiError> {
+        if committee.due == self.sent {
+            return Ok(());
+        }
+        self.sent = None;
+
+        match committee.due {
+            Some(CommitteeAction::CreateKey | CommitteeAction::TestKeyBackup) => {
+                back_up_committee(node, committee, files).await?
+            }
+            Some(CommitteeAction::CompareWords) => {
+                for seat in committee.seats.iter().filter(|seat| !seat.words.is_empty()) {
+                    self.words.clone_from(&seat.words);
+                    node.committee(CommitteeRequest::ConfirmWords {
+                        seat: seat.number,
+                        words: seat.words.clone(),
+                    })
+                    .await?;
+                }
+            }
+            Some(CommitteeAction::SetAccount) => {
+                node.committee(CommitteeRequest::SetAccount { account: checksum_address(&self.account) })
+                    .await?;
+            }
+            Some(CommitteeAction::RegisterOperator | CommitteeAction::AdmitOwner) => {
+                if let Some(prepared) = node.committee(CommitteeRequest::Prepare { days: None }).await?.prepared
+                {
+                    let call = call_of(&prepared.transaction)?;
+                    self.sent = WITH_RULES.send(&mut self.chain.lock(), &call).and(committee.due);
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
