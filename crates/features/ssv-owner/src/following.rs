@@ -70,9 +70,10 @@ impl SsvFollow {
             return SsvStatus { unknown: Some(text!("ssv.noExecutionClient")), ..before };
         };
         let registry = Registry::in_folder(&self.folder);
-        let beacon_nodes = self.settings.in_effect().beacon_nodes;
+        let Settings { beacon_nodes, ssv, .. } = self.settings.in_effect();
+        let private = ssv.network.and_then(|network| ssv.network_on(network.chain_id));
         let read = move |progress: Progress<'_>| {
-            let accounts = follow(&owners, &registry, &execution_client, progress);
+            let accounts = follow(&owners, &registry, &execution_client, private, progress);
             accounts.map(|accounts| (read_misses(&accounts, &beacon_nodes), accounts))
         };
         match read_chain(read).await {

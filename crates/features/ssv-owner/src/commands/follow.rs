@@ -60,10 +60,11 @@ pub fn follow(
     owners: &BTreeSet<OwnerAddress>,
     registry: &Registry,
     execution_client: &str,
+    private: Option<SsvNetwork>,
     progress: Progress<'_>,
 ) -> Result<FollowedAccounts, ChainError> {
     ask(async {
-        let source = Source::detect(execution_client, None).await?;
+        let source = Source::detect(execution_client, private).await?;
         let mut reader = Reader::new(registry, Part::Accounts(owners.clone()), source, Pace::Node)?;
         reader.read(progress).await?;
         Chain(reader.into_chain()).follow(owners).await
