@@ -14,6 +14,7 @@ use hearth_ssv_registry::Progress;
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 pub use rules::ChangeRefusal;
+use standing::Agreement;
 
 pub(crate) use self::rules::MAX_DAYS;
 use super::chain::{Chain, ChainError, ChainSource, ask};
@@ -93,7 +94,8 @@ impl Chain {
         let decision = match change {
             SsvChange::AddBalance { days } => {
                 warnings.extend(self.add_stake(std::slice::from_mut(report), sources).await?);
-                rules::add_balance(report, *days)
+                let stages = standing::read(&members, beacon_nodes, self.network, Agreement::Answering).await;
+                rules::add_balance(report, &stages, *days)
             }
             SsvChange::Reactivate { days } => {
                 check_own_clusters(home, &members).map_err(ChangeRefusal::because)?;
@@ -101,16 +103,19 @@ impl Chain {
                 warnings.extend(stakes.unconfirmed());
                 let costs = self.costs_after_reactivation(report, &members, &stakes).await?;
                 let duties = read_duties(&members, beacon_nodes, self.network).await;
-                let duties = duties.map(|duties| duties.validators).map_err(ChangeRefusal::because);
-                rules::reactivate(report, costs, duties, *days)
+                rules::reactivate(report, costs, duties.map_err(ChangeRefusal::because), *days)
             }
             SsvChange::FeeRecipient { address } => {
                 let current = self.state.fee_recipient(&report.cluster.owner);
                 rules::set_fee_recipient(report, current, address, self.network.chain_id)
             }
-            SsvChange::Exit => rules::exit(report, &standing::read(&named, beacon_nodes, self.network).await),
+            SsvChange::Exit => {
+                let stages = standing::read(&named, beacon_nodes, self.network, Agreement::Answering).await;
+                rules::exit(report, &stages)
+            }
             SsvChange::Remove => {
-                rules::remove(report, &standing::read(&named, beacon_nodes, self.network).await)
+                let stages = standing::read(&named, beacon_nodes, self.network, Agreement::All).await;
+                rules::remove(report, &stages)
             }
             SsvChange::Withdraw => rules::withdraw(report),
         };

@@ -111,7 +111,8 @@ pub fn check_handover(validators: &[ValidatorPubkey], handover: Handover<'_>) ->
     check_report(&latest_duties(validators, beacon_nodes, network)?, history)
 }
 
-fn check_report(report: &DutyReport, history: EarlierHistory<'_>) -> Result<(), HandoverError> {
+/// Checks that the reported validators can get a new signer.
+pub(super) fn check_report(report: &DutyReport, history: EarlierHistory<'_>) -> Result<(), HandoverError> {
     let exited = report.validators.iter().find(|duties| duties.state == ChainState::Exited);
     if let Some(ValidatorDuties { validator, .. }) = exited {
         return Err(HandoverError::Exited(*validator));

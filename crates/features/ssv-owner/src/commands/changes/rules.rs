@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 
 use hearth_api::ssv_changes::SsvChange;
+use hearth_home::clock;
 use hearth_ssv::contract::{
     ContractRefusal, Currency, Funding, OwnerAction, SsvClusterId, ether, withdrawable,
 };
@@ -16,7 +17,9 @@ use hearth_types::{ExecutionAddress, ValidatorPubkey};
 
 use super::operators_of;
 use super::standing::Standing;
-use crate::commands::{ChainState, ClusterReport, ValidatorDuties};
+use crate::commands::duties::DutyReport;
+use crate::commands::handover::{EarlierHistory, HandoverError, check_report};
+use crate::commands::{ChainState, ClusterReport};
 
 /// Longest time that one payment covers. More is probably a typing error.
 pub(crate) const MAX_DAYS: u32 = 3_650;
@@ -35,6 +38,18 @@ impl ChangeRefusal {
 
     pub(super) fn by_contract(reason: ContractRefusal) -> Self {
         Self(text!("ssv.change.refused", reason))
+    }
+
+    /// The remedies of a handover are about keystores, which a reactivation does not have.
+    fn of_reactivation(error: HandoverError) -> Self {
+        match error {
+            HandoverError::Signed { validator, ready } => {
+                let at = clock::time_of_day(ready, clock::now());
+                Self(text!("ssv.reactivate.signs", validator = validator.abbreviated(), at))
+            }
+            HandoverError::NotFinal => Self(text!("ssv.reactivate.notFinal")),
+            other => Self::because(other),
+        }
     }
 }
 
@@ -114,7 +129,11 @@ pub(super) fn choose(
     }
 }
 
-pub(super) fn add_balance(report: &ClusterReport, days: u32) -> Verdict {
+pub(super) fn add_balance(
+    report: &ClusterReport,
+    validators: &[(ValidatorPubkey, Standing)],
+    days: u32,
+) -> Verdict {
     check_days(days)?;
     let funding = match report.funding {
         Some((Currency::Eth, funding)) => funding,
@@ -130,6 +149,8 @@ pub(super) fn add_balance(report: &ClusterReport, days: u32) -> Verdict {
     let title = text!("ssv.add.title", amount = ether(wei));
     let mut decision = Decision::new(Call::Deposit { wei }, title, payment_effects(report, days));
     decision.warnings.extend((!report.has_quorum).then(|| text!("ssv.add.noQuorum")));
+    let exited = validators.iter().filter(|(_, standing)| *standing == Standing::Exited);
+    decision.warnings.extend(fees_after_exit(&Vec::from_iter(exited.map(|(key, _)| *key))));
     Ok(decision)
 }
 
@@ -137,7 +158,7 @@ pub(super) fn add_balance(report: &ClusterReport, days: u32) -> Verdict {
 pub(super) fn reactivate(
     report: &ClusterReport,
     costs: Funding,
-    duties: Result<Vec<ValidatorDuties>, ChangeRefusal>,
+    duties: Result<DutyReport, ChangeRefusal>,
     days: u32,
 ) -> Verdict {
     check_days(days)?;
@@ -147,17 +168,18 @@ pub(super) fn reactivate(
     if !report.has_quorum {
         return refuse(text!("ssv.reactivate.noQuorum"));
     }
-    let duties = duties?;
-    let may_sign = |one: &&ValidatorDuties| {
-        one.state == ChainState::Active && one.attested.first().is_none_or(|(_, attested)| *attested)
-    };
-    if let Some(signing) = duties.iter().find(may_sign) {
-        return refuse(text!("ssv.reactivate.signs", validator = signing.validator.abbreviated()));
+    let mut duties = duties?;
+    let exited = duties.validators.extract_if(.., |one| one.state == ChainState::Exited);
+    let exited = Vec::from_iter(exited.map(|one| one.validator));
+    if duties.validators.is_empty() {
+        return refuse(text!("ssv.reactivate.noDuties"));
     }
+    check_report(&duties, EarlierHistory::WithOperators).map_err(ChangeRefusal::of_reactivation)?;
 
     let wei = costs.deposit_for(days);
     let title = text!("ssv.reactivate.title", amount = ether(wei));
-    let decision = Decision::new(Call::Reactivate { wei }, title, payment_effects(report, days));
+    let mut decision = Decision::new(Call::Reactivate { wei }, title, payment_effects(report, days));
+    decision.warnings.extend(fees_after_exit(&exited));
     Ok(decision.with_risk(text!("ssv.reactivate.risk"), text!("ssv.reactivate.phrase")))
 }
 
@@ -270,6 +292,10 @@ fn payment_effects(report: &ClusterReport, days: u32) -> Vec<String> {
         text!("ssv.add.lasts", n = days),
         text!("ssv.add.pays", operators = operators_of(&report.cluster), owner = report.cluster.owner),
     ]
+}
+
+fn fees_after_exit(exited: &[ValidatorPubkey]) -> Option<String> {
+    (!exited.is_empty()).then(|| text!("ssv.add.exited", validators = name(exited)))
 }
 
 /// Keeps the validators that fit into one transaction. Returns a sentence about the others.

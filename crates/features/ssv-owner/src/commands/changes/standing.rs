@@ -1,4 +1,4 @@
-//! Stage of validators on the beacon chain, as far as all beacon nodes agree.
+//! Stage of validators on the beacon chain, as far as the beacon nodes agree.
 
 use hearth_beacon::{BeaconError, BeaconNode, ChainValidator, ValidatorName};
 use hearth_home::clock;
@@ -47,10 +47,20 @@ impl Standing {
 /// Stages of some validators from one beacon node, or the reason why it has none.
 pub(super) type Answer = Result<Vec<Standing>, String>;
 
+/// Beacon nodes that must agree on a stage.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Agreement {
+    /// Each one of the settings, if a false stage could cost stake.
+    All,
+    /// Those that answer and are in sync, if a false stage costs at most the fee of a transaction.
+    Answering,
+}
+
 pub(super) async fn read(
     validators: &[ValidatorPubkey],
     beacon_nodes: &[String],
     network: SsvNetwork,
+    agreement: Agreement,
 ) -> Vec<(ValidatorPubkey, Standing)> {
     let mut answers = Vec::new();
     match connect(beacon_nodes, network).await {
@@ -65,12 +75,13 @@ pub(super) async fn read(
         Err(DutiesError::Silent) => {}
         Err(error) => answers.push(Err(error.to_string())),
     }
-    validators.iter().enumerate().map(|(position, key)| (*key, agreed(&answers, position))).collect()
+    validators.iter().enumerate().map(|(position, key)| (*key, agreed(&answers, position, agreement))).collect()
 }
 
 /// Stage of the validator at this position. One beacon node can make it unknown, but cannot change it.
-pub(super) fn agreed(answers: &[Answer], position: usize) -> Standing {
-    if let Some(reason) = answers.iter().find_map(|answer| answer.as_ref().err()) {
+pub(super) fn agreed(answers: &[Answer], position: usize, agreement: Agreement) -> Standing {
+    let failure_counts = agreement == Agreement::All || answers.iter().all(Result::is_err);
+    if failure_counts && let Some(reason) = answers.iter().find_map(|answer| answer.as_ref().err()) {
         return Standing::Unknown(reason.clone());
     }
     let mut each = answers.iter().flatten().map(|standings| standings.get(position));

@@ -1,12 +1,14 @@
 use hearth_beacon::ChainValidator;
 use hearth_ssv::OperatorSet;
 use hearth_ssv::contract::Currency;
-use hearth_types::Epoch;
+use hearth_testkit::chain_spec;
+use hearth_types::{Epoch, ForkName};
 use serde_json::json;
 
 use super::rules::{Call, Verdict};
 use super::standing::{Standing, agreed};
 use super::*;
+use crate::commands::duties::DutyReport;
 use crate::commands::{ChainState, ValidatorDuties};
 use crate::ssv_world::{IDS, OWNER, owner};
 
@@ -20,19 +22,22 @@ const FUNDING: Funding =
 #[test]
 fn transaction_without_use_or_with_unknown_facts_is_refused() {
     let tokens = ClusterReport { funding: Some((Currency::Ssv, FUNDING)), ..running() };
+    let without_finality = DutyReport { finalized: Some(Epoch::new(90)), ..duties(&[false; 8]) };
     let deserted = |report: ClusterReport| ClusterReport { has_quorum: false, ..report };
     let exit = |report: ClusterReport, standing| rules::exit(&report, &[(KEY, standing)]);
     let recipient = |typed: &str| rules::set_fee_recipient(&running(), *owner().account(), typed, 560_048);
     for (verdict, reason) in [
-        (rules::add_balance(&running(), 10), "already lasts"),
-        (rules::add_balance(&running(), 0), "between 1 and 3650"),
-        (rules::add_balance(&running(), u32::MAX), "between 1 and 3650"),
-        (rules::add_balance(&liquidated(), 90), "Reactivate"),
-        (rules::add_balance(&empty(DAY_WEI), 90), "no validator"),
-        (rules::add_balance(&tokens, 90), "SSV tokens"),
+        (rules::add_balance(&running(), &[], 10), "already lasts"),
+        (rules::add_balance(&running(), &[], 0), "between 1 and 3650"),
+        (rules::add_balance(&running(), &[], u32::MAX), "between 1 and 3650"),
+        (rules::add_balance(&liquidated(), &[], 90), "Reactivate"),
+        (rules::add_balance(&empty(DAY_WEI), &[], 90), "no validator"),
+        (rules::add_balance(&tokens, &[], 90), "SSV tokens"),
         (reactivate(&running(), &[false]), "not liquidated"),
         (reactivate(&deserted(liquidated()), &[false]), "too few"),
         (reactivate(&liquidated(), &[true, false]), "another signer"),
+        (reactivate(&liquidated(), &[false, true]), "another signer"),
+        (rules::reactivate(&liquidated(), FUNDING, Ok(without_finality), 90), "finalizes"),
         (reactivate(&liquidated(), &[]), "another signer"),
         (rules::reactivate(&liquidated(), FUNDING, Err(ChangeRefusal::because("offline")), 90), "offline"),
         (recipient(OWNER), "already"),
@@ -60,8 +65,8 @@ fn only_payments_send_ether_and_only_risks_need_a_phrase() {
     let one_left = [(OTHER, Standing::Exiting), (KEY, Standing::Active)];
     let missing = 80 * DAY_WEI;
     for (verdict, call, value_wei, is_risky) in [
-        (rules::add_balance(&running(), 90), Call::Deposit { wei: missing }, missing, false),
-        (reactivate(&liquidated(), &[false, true]), Call::Reactivate { wei: missing }, missing, true),
+        (rules::add_balance(&running(), &[], 90), Call::Deposit { wei: missing }, missing, false),
+        (reactivate(&liquidated(), &[false, false, true]), Call::Reactivate { wei: missing }, missing, true),
         (rules::exit(&running(), &one_left), Call::Exit(vec![KEY]), 0, true),
         (rules::remove(&running(), &[(KEY, Standing::Exited)]), Call::Remove(vec![KEY]), 0, false),
         (rules::withdraw(&empty(DAY_WEI + 7)), Call::Withdraw { wei: DAY_WEI }, 0, false),
@@ -87,11 +92,37 @@ fn removal_says_that_duties_stop_unless_all_beacon_nodes_show_the_exit() {
     }
     for answers in cases {
         let decision =
-            rules::remove(&running(), &[(OTHER, Standing::Exited), (KEY, agreed(&answers, 0))]).unwrap();
+            rules::remove(&running(), &[(OTHER, Standing::Exited), (KEY, agreed(&answers, 0, Agreement::All))])
+                .unwrap();
         let expected = format!("The duties of validator {} stop.", KEY.abbreviated());
         assert!(decision.warnings[0].starts_with(&expected) && decision.phrase.is_some(), "{answers:?}");
     }
-    assert_eq!(agreed(&[exited.clone(), exited], 0), Standing::Exited);
+    assert_eq!(agreed(&[exited.clone(), exited], 0, Agreement::All), Standing::Exited);
+}
+
+#[test]
+fn spare_beacon_node_prevents_an_exit_only_if_it_disagrees() {
+    let offline = || Err("offline".to_owned());
+    let stage = |answers: &[standing::Answer]| agreed(answers, 0, Agreement::Answering);
+    assert_eq!(stage(&[offline(), Ok(vec![Standing::Active])]), Standing::Active);
+    assert_eq!(stage(&[offline(), offline()]), Standing::Unknown("offline".into()));
+    assert!(matches!(stage(&[Ok(vec![Standing::Active]), Ok(vec![Standing::Waiting])]), Standing::Unknown(_)));
+}
+
+#[test]
+fn payment_names_the_validators_that_have_exited() {
+    let warning = text!("ssv.add.exited", validators = format!("validator {}", OTHER.abbreviated()));
+    let added = rules::add_balance(&running(), &[(KEY, Standing::Exiting), (OTHER, Standing::Exited)], 90);
+    assert!(added.unwrap().warnings.contains(&warning));
+
+    let mut report = duties(&[false; 8]);
+    report.validators.push(ValidatorDuties { validator: OTHER, state: ChainState::Exited, attested: vec![] });
+    let one_exited = rules::reactivate(&liquidated(), FUNDING, Ok(report.clone()), 90);
+    assert!(one_exited.unwrap().warnings.contains(&warning));
+
+    report.validators.remove(0);
+    let all_exited = rules::reactivate(&liquidated(), FUNDING, Ok(report), 90);
+    assert_eq!(all_exited.unwrap_err().to_string(), text!("ssv.reactivate.noDuties"));
 }
 
 #[test]
@@ -152,9 +183,18 @@ fn empty(balance: u128) -> ClusterReport {
     ClusterReport { snapshot: ClusterSnapshot { balance, ..ClusterSnapshot::NEW }, funding: None, ..running() }
 }
 
-/// Reactivation for 90 days, of an active validator with these attestations. The newest is first.
+/// Reactivation for 90 days, of an active validator with these attestations.
 fn reactivate(report: &ClusterReport, attested: &[bool]) -> Verdict {
-    let attested = (0..9).rev().map(Epoch::new).zip(attested.iter().copied()).collect();
-    let duties = ValidatorDuties { validator: KEY, state: ChainState::Active, attested };
-    rules::reactivate(report, FUNDING, Ok(vec![duties]), 90)
+    rules::reactivate(report, FUNDING, Ok(duties(attested)), 90)
+}
+
+/// Report in epoch 100 about an active validator, with its attestations of the epochs 98, 97, 96 …
+fn duties(attested: &[bool]) -> DutyReport {
+    let attested = (0..=98).rev().map(Epoch::new).zip(attested.iter().copied()).collect();
+    DutyReport {
+        spec: chain_spec(ForkName::Electra, 32),
+        now: Epoch::new(100),
+        finalized: Some(Epoch::new(98)),
+        validators: vec![ValidatorDuties { validator: KEY, state: ChainState::Active, attested }],
+    }
 }
