@@ -42,6 +42,8 @@
   .outer {
     position: relative;
     overflow-x: auto;
+    /* Otherwise Tab does not scroll to a control of which only an edge is in view. */
+    scroll-padding-inline: 40%;
   }
   .inner {
     min-width: min-content;
