@@ -10,7 +10,8 @@ export type Socket = Pick<WebSocket, "send" | "close" | "onopen" | "onmessage" |
 
 type PendingCall = { resolve(reply: unknown): void; reject(failure: Failure): void };
 
-const CALL_MS = 10_000;
+/** As in the app: `ANSWER_BUDGET` of hearth-api. */
+const CALL_MS = 30_000;
 const FIRST_RETRY_MS = 250;
 const LONGEST_RETRY_MS = 2_000;
 
