@@ -221,7 +221,7 @@ impl AppSession {
 
     /// Answers the questions from the first page to the one for this operator's name.
     pub(crate) async fn start(&self) {
-        for answer in ["Start", "A new validator", "Friends and I"] {
+        for answer in ["Start", "A new validator", "Use these seats"] {
             self.expect(answer, async || self.enter(answer).await).await;
         }
     }

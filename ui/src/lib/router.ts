@@ -23,6 +23,8 @@ export type Route =
   | ExistingRoute
   | { name: "definition" }
   | { name: "forming" }
+  | { name: "committee-plan" }
+  | { name: "committee" }
   | { name: "bring-back" }
   | { name: "move-in" }
   | { name: "ssv-operator" }
@@ -183,6 +185,8 @@ export function parseRoute(hash: string): Route {
     case "plan":
     case "definition":
     case "forming":
+    case "committee-plan":
+    case "committee":
     case "bring-back":
     case "move-in":
     case "ssv-operator":

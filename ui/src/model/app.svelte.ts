@@ -5,6 +5,7 @@ import type { Backend, PracticeKind } from "../backend/backend";
 import type { Clock } from "../lib/clock";
 import { t } from "../lib/messages";
 import { parseRoute } from "../lib/router";
+import { CommitteeModel } from "./committee.svelte";
 import { Custody } from "./custody.svelte";
 import { FormingModel } from "./forming.svelte";
 import { NodeModel } from "./node.svelte";
@@ -24,6 +25,7 @@ export class App {
   readonly preferences: Preferences;
   readonly toasts: Toasts;
   readonly newCluster: FormingModel;
+  readonly committee: CommitteeModel;
   readonly validators: Validators;
   readonly custody: Custody;
   /** Clusters that waited for their first duty while the window was open. */
@@ -66,6 +68,7 @@ export class App {
     this.toasts = new Toasts(clock);
     this.rehearsal = new Rehearsal(backend, this.toasts);
     this.newCluster = new FormingModel(backend, clock);
+    this.committee = new CommitteeModel(backend);
     this.validators = new Validators(backend);
     this.custody = new Custody(backend);
   }

@@ -4,6 +4,8 @@ import type { App } from "./app.svelte";
 
 type Fields = Record<string, string | null>;
 
+const keyOf = (form: string): string => `hearth.draft.${form}`;
+
 /**
  * Keeps what is typed into a form until it is sent, also after leaving the page or closing the window. Call it while the component is
  * created. Returns a function that deletes the draft of a sent form.
@@ -16,7 +18,7 @@ export function keepDraft<F extends Fields>(
   read: () => F,
   write: (kept: F) => void,
 ): () => void {
-  const key = `hearth.draft.${form}`;
+  const key = keyOf(form);
   const empty = untrack(read);
   write(restored(storage.getItem(key), empty));
   $effect(() => {
@@ -29,16 +31,28 @@ export function keepDraft<F extends Fields>(
   };
 }
 
+/** Draft of a form on another screen. */
+export function readDraft<F extends Fields>({ storage }: App, form: string, empty: F): F {
+  return restored(storage.getItem(keyOf(form)), empty);
+}
+
+/** Sets some fields in the draft of a form on another screen. */
+export function amendDraft({ storage }: App, form: string, fields: Fields): void {
+  const stored = Object.fromEntries(entriesIn(storage.getItem(keyOf(form))));
+  storage.setItem(keyOf(form), JSON.stringify({ ...stored, ...fields }));
+}
+
+function entriesIn(text: string | null): [string, unknown][] {
+  try {
+    const found: unknown = JSON.parse(text ?? "null");
+    return Object.entries(found ?? {});
+  } catch {
+    return [];
+  }
+}
+
 /** Fields of a stored draft. Missing and invalid ones are as in the empty form. */
 export function restored<F extends Fields>(text: string | null, empty: F): F {
-  let found: unknown = null;
-  try {
-    found = JSON.parse(text ?? "null");
-  } catch {
-    // Invalid JSON: the form is empty.
-  }
-  const known = Object.entries(found ?? {}).filter(
-    ([name, value]) => Object.hasOwn(empty, name) && typeof value === "string",
-  );
+  const known = entriesIn(text).filter(([name, value]) => Object.hasOwn(empty, name) && typeof value === "string");
   return { ...empty, ...Object.fromEntries(known) };
 }

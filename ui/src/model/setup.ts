@@ -11,23 +11,29 @@ export function setupOf(view: NodeView | null): SetupView | null {
 /** Screen of a step. Outside the guided setup, backup and deposit are pages of their cluster. */
 export function routeOfStep(step: SetupStepKind, setup: SetupView | null): Route {
   const cluster = setup?.cluster ?? null;
+  const checklist = setup?.committee === true ? ({ name: "committee" } as const) : null;
   switch (step) {
     case "name":
     case "clients":
     case "boot":
     case "phone":
       return { name: "setup", step };
+    case "operator_key":
+    case "seats":
+    case "operators":
+    case "registration":
+      return { name: "committee" };
     case "plan":
     case "invite":
     case "words":
     case "keys":
-      return { name: "forming" };
+      return checklist ?? { name: "forming" };
     case "backup":
-      return setup?.guided ? { name: "setup", step } : { name: "keys", cluster };
+      return checklist ?? (setup?.guided ? { name: "setup", step } : { name: "keys", cluster });
     case "deposit":
-      return setup?.guided ? { name: "setup", step } : { name: "deposit", cluster };
+      return checklist ?? (setup?.guided ? { name: "setup", step } : { name: "deposit", cluster });
     case "first_duty":
-      return { name: "home" };
+      return checklist ?? { name: "home" };
     default:
       return unreachable(step);
   }

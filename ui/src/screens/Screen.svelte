@@ -11,6 +11,8 @@
   import Charter from "./charter/Charter.svelte";
   import Cluster from "./cluster/Cluster.svelte";
   import Clusters from "./Clusters.svelte";
+  import Committee from "./committee/Committee.svelte";
+  import CommitteePlan from "./committee/CommitteePlan.svelte";
   import Deposit from "./deposit/Deposit.svelte";
   import Diversity from "./diversity/Diversity.svelte";
   import Drills from "./drills/Drills.svelte";
@@ -37,8 +39,10 @@
   import Operators from "./operators/Operators.svelte";
   import Report from "./report/Report.svelte";
   import Settings from "./Settings.svelte";
+  import SeatPlan from "./setup/SeatPlan.svelte";
   import Setup from "./setup/Setup.svelte";
   import Start from "./setup/Start.svelte";
+  import Welcome from "./setup/Welcome.svelte";
   import Slashing from "./slashing/Slashing.svelte";
   import { operatorOf } from "./ssv/choice";
   import OperatorHome from "./ssv/OperatorHome.svelte";
@@ -112,6 +116,8 @@
   {/key}
 {:else if needsCluster(route)}
   <NoCluster {asked} />
+{:else if route.name === "home" && app.committee.unfinished !== null && !node.hasClusters}
+  <Welcome />
 {:else if (route.name === "home" || route.name === "clusters") && isOnlyOperator(node.view)}
   {@const operator = operatorOf(node.view)}
   {#if operator !== null && (operator.number !== null || ownPart(node.view).kind !== "unregistered")}<OperatorHome
@@ -125,7 +131,7 @@
 {:else if route.name === "settings"}
   <Settings {route} />
 {:else if route.name === "start"}
-  <Start question={route.question} />
+  {#if route.question === "who"}<SeatPlan />{:else}<Start question={route.question} />{/if}
 {:else if route.name === "setup"}
   <Setup step={route.step} />
 {:else if route.name === "bring-back"}
@@ -142,6 +148,10 @@
   <Definition />
 {:else if route.name === "forming"}
   <Forming />
+{:else if route.name === "committee-plan"}
+  <CommitteePlan />
+{:else if route.name === "committee"}
+  <Committee />
 {:else if route.name === "ssv"}
   <Ssv asked={route.page} account={route.account ?? null} />
 {:else if route.name === "ssv-operator"}

@@ -6,6 +6,7 @@
   import { href } from "../lib/router";
   import { alertTitle } from "../model/alerts";
   import { provideApp, type App } from "../model/app.svelte";
+  import { followCommittee } from "../model/committee.svelte";
   import { followCustody } from "../model/custody.svelte";
   import { followNewCluster } from "../model/forming.svelte";
   import { setupOf } from "../model/setup";
@@ -32,6 +33,7 @@
 
   $effect(() => app.follow());
   followNewCluster(shared);
+  followCommittee(shared);
   followValidators(shared);
   followCustody(shared);
 

@@ -36,6 +36,8 @@ export function sections(cluster: string | null): Section[] {
     "bring-back",
     "move-in",
     "forming",
+    "committee-plan",
+    "committee",
     "ssv",
     "ssv-operator",
   ] as const;

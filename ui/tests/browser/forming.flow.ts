@@ -7,7 +7,7 @@ describe("an operator of a new cluster", () => {
   test("plans a cluster, invites others and creates the cluster", () =>
     within({ scenario: "empty" }, async (window) => {
       const { page } = window;
-      await press(page, "Start", /^A new validator/, /^Friends and I/);
+      await press(page, "Start", /^A new validator/, "Use these seats");
       await planUpToMoney(page, "Sunday hearth");
       const make = page.locator("button:has-text('Create invitations')");
       expect(await make.getAttribute("aria-disabled"), "the address is missing").toBe("true");
@@ -215,7 +215,8 @@ describe("an operator of a new cluster", () => {
   test("joins a cluster that was planned elsewhere", () =>
     within({ scenario: "empty" }, async (window) => {
       const { page } = window;
-      await press(page, "Start", /^A new validator/, /^A group with a plan/);
+      await press(page, "Start", /^A new validator/);
+      await page.getByRole("link", { name: "I have a plan from elsewhere" }).click();
       await page.click("button:has-text('Create my node record')");
       await page.click("button:has-text('Copy the node record')");
       expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(/^enr:-/);

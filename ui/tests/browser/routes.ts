@@ -167,6 +167,16 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "move-in", at: "/move-in" },
   { name: "join", at: "/join", scenario: "empty" },
   { name: "join-preview", at: `/join/1/${"hEaRtHpHQ1z8Ka2_".repeat(20)}`, scenario: "empty" },
+  {
+    name: "committee-plan",
+    // Without professionals, this address leads to the seats.
+    at: "/committee-plan",
+    scenario: "empty",
+    click: ["input[value=professional] >> nth=-1", "text=Use these seats", "text=Next"],
+  },
+  { name: "committee-join", at: "/join/4/seat2", scenario: "empty" },
+  { name: "committee-home", at: "/", scenario: "committee" },
+  { name: "committee", at: "/committee", scenario: "committee" },
   { name: "plan", at: "/plan", scenario: "empty" },
   { name: "deposit-lido", at: "/deposit", scenario: "lido", answer: "text=Pay the bond" },
   { name: "plan-cluster", at: "/plan", scenario: "empty", click: "button:has-text('Next')" },

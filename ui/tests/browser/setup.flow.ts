@@ -31,7 +31,7 @@ async function accept(window: Window, ...names: string[]): Promise<void> {
 async function organize(window: Window): Promise<void> {
   const { page } = window;
   await press(page, "Start");
-  await accept(window, "A new validator", "Friends and I");
+  await accept(window, "A new validator", "Use these seats");
   await page.getByLabel("Your name").fill("Sam");
   await accept(window, "Next");
   await page.getByLabel("Name of the cluster").fill("Family");
@@ -83,9 +83,8 @@ describe("a person who accepts each default", () => {
 describe("a person in the guided setup", () => {
   test.each([
     ["/join", ["Join"]],
-    ["/plan", ["Start", /^A new validator/, /^Friends and I/]],
-    ["/ssv", ["Start", /^A new validator/, /^Professionals/]],
-    ["/definition", ["Start", /^A new validator/, /^A group/]],
+    ["/plan", ["Start", /^A new validator/, "Use these seats"]],
+    ["/ssv", ["Start", /^A validator that/, /^Give it to professionals/]],
     ["/existing", ["Start", /^A validator that/, /^Run it with friends/]],
     ["/move-in", ["Start", /^A validator that/, /^Move from Charon/]],
     ["/compared", ["Start", /^A validator that/, /^Only watch/]],
@@ -189,7 +188,7 @@ describe("a person in the guided setup", () => {
       await isAt(page, "What is your cluster like?");
       await page.reload();
       expect(await page.getByLabel("Name of the cluster").inputValue()).toBe("Family");
-      expect(await page.getByRole("radio", { name: "7", exact: true }).isChecked()).toBe(true);
+      await page.getByText("5 of 7 operators must be online").waitFor();
       expect(await page.getByRole("textbox", { name: "Validators" }).inputValue()).toBe("2");
       await press(page, "Back");
       expect(await page.getByLabel("Relay", { exact: true }).inputValue()).toBe("https://relay.example");

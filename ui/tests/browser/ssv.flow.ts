@@ -18,11 +18,9 @@ describe("a staker without friends", () => {
   }
 
   test("finds operators, creates a validator with them, and compares the values of its registration", () =>
-    within({ scenario: "empty" }, async (window) => {
+    within({ scenario: "empty", at: "/ssv" }, async (window) => {
       const { page } = window;
       const press = (name: string): Promise<void> => page.getByRole("button", { name, exact: true }).click();
-      for (const name of ["Start", "A new validator", "Professionals"])
-        await page.getByRole("button", { name }).click();
       await page.getByText("cannot know whether SSV Network runs your validators").waitFor();
       await field(page, "Address of the execution client").fill("http://127.0.0.1:8545");
       await page.getByRole("button", { name: "Save (Address of the execution client)" }).click();

@@ -147,7 +147,7 @@ test.runIf(program !== undefined)(
       const [sam, maya, priya, tomas] = four;
 
       await sam.page.getByText("hearth-test · TEST").waitFor();
-      for (const answer of ["Start", /^A new validator/, /^Friends and I/]) await press(sam, answer);
+      for (const answer of ["Start", /^A new validator/, "Use these seats"]) await press(sam, answer);
       await fillSeat(sam, PEERS);
       await planUpToMoney(sam.page, "Family");
       await sam.page.getByLabel("Withdrawal address").fill(ADDRESS);

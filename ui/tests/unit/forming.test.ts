@@ -9,6 +9,7 @@ import { signaturesNeeded } from "../../src/model/share";
 import { addressIn, mayInvite } from "../../src/screens/forming/plan";
 import Reach from "../../src/screens/forming/Reach.svelte";
 import Seats from "../../src/screens/forming/Seats.svelte";
+import { isOrganizer } from "../../src/screens/forming/words";
 
 const ADDRESS = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 
@@ -89,7 +90,9 @@ test("the author of a plan from elsewhere has no invitations, and cannot free th
     [forming.record, 0],
     [null, 1],
   ] as const) {
-    const { unmount } = render(Reach, { props: { forming: { ...unreached, record }, model } });
+    const invites = isOrganizer({ ...unreached, record });
+    const props = { reach: unreached.reach, invites, leads: false, busy: false, onchoose: () => undefined };
+    const { unmount } = render(Reach, { props });
     expect(screen.queryAllByText("The invitations appear below", { exact: false })).toHaveLength(lines);
     unmount();
   }

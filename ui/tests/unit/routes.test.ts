@@ -37,6 +37,8 @@ const ROUTES: Record<Route["name"], true> = {
   definition: true,
   deposit: true,
   forming: true,
+  committee: true,
+  "committee-plan": true,
   "bring-back": true,
   "move-in": true,
   existing: true,

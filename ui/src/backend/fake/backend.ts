@@ -40,6 +40,7 @@ import { allowContact, announceAbsence, drill, restart } from "./absences";
 import { FakeChannels } from "./channels";
 import { find, searchHome } from "./checks";
 import { changeClients, clientLog, suggest } from "./clients";
+import { FakeCommittee, planSeats, TERMS } from "./committee";
 import { controller } from "./controller";
 import { announce, confirm, depositFiles } from "./deposits";
 import { FakeDisclosure } from "./disclosure";
@@ -77,6 +78,7 @@ export class FakeBackend implements Backend {
   readonly #disclosures = new Map<string, FakeDisclosure>();
   readonly #channels: FakeChannels;
   readonly #forming: FakeForming;
+  readonly #committee: FakeCommittee;
   readonly #exits: FakeExits;
   readonly #ssv: FakeSsv;
   readonly #stake: FakeStake;
@@ -103,6 +105,7 @@ export class FakeBackend implements Backend {
     this.#stake = new FakeStake(world, clock, () => {
       this.#publish();
     });
+    this.#committee = new FakeCommittee(world, clock);
     this.#wallet = new FakeWallet(clock);
     this.#ssv = new FakeSsv(
       () => this.clock.now(),
@@ -281,7 +284,9 @@ export class FakeBackend implements Backend {
     },
     set_reach: (request) => this.#forming.reach(request),
     read_invite: ({ link, file }) =>
-      this.#forming.read(file === null ? link : `hearth://join/1/${"hEaRtHpHQ1z8Ka2_".repeat(20)}`),
+      link.includes("join/4/")
+        ? { ...this.#forming.read("hearth://join/1/friends"), link, committee: TERMS }
+        : this.#forming.read(file === null ? link : `hearth://join/1/${"hEaRtHpHQ1z8Ka2_".repeat(20)}`),
     read_change: ({ cluster }) => ({ ...this.#forming.read("hearth://join/1/change"), change: cluster, leaving: [4] }),
     prepare_record: ({ seat }) => this.#forming.prepare(seat.nickname),
     set_definition: (request) => this.#forming.define(request),
@@ -293,6 +298,8 @@ export class FakeBackend implements Backend {
     set_ready: ({ ready }) => this.#forming.ready(ready),
     begin_ceremony: (request) => this.#forming.begin(request),
     leave_forming: ({ confirmed }) => this.#forming.leave(confirmed),
+    plan_seats: planSeats,
+    committee: (request) => this.#committee.ask(request),
     ssv: () => this.#ssv.show(),
     ssv_start: (request) => this.#ssv.start(request),
     ssv_directory: (request) => searchDirectory(request, this.#ssv.directoryMs),
@@ -376,8 +383,10 @@ export class FakeBackend implements Backend {
     });
   }
 
-  signInBrowser(): Promise<WalletResult> {
-    return this.#wallet.sign();
+  async signInBrowser(): Promise<WalletResult> {
+    const result = await this.#wallet.sign();
+    if (result.kind === "sent") this.#committee.includeTransaction();
+    return result;
   }
 
   cancelSigning(): Promise<void> {
@@ -433,6 +442,7 @@ export class FakeBackend implements Backend {
         this.#cluster({ cluster }).validators.map((one) => ({ ...one, cluster, label: null })),
       ),
       forming: this.#forming.current(),
+      committee: this.#committee.unfinished(),
       asksAwake: world.settings.keep_awake === null,
       asks: !isDemo,
       isPractice: world.practice !== null,

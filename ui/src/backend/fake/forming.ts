@@ -79,7 +79,7 @@ export const RELAY_LEARNS =
   "A relay sees the internet addresses of your computers, which cluster they belong to, and when they connect. It cannot read their messages.";
 export const OPERATORS_SEE =
   "The other operators see the condition of your node: its version, alerts, checks and backups, without addresses and amounts. After a missed duty, they can also see the time of each step.";
-const DIRECT: Reachability = {
+export const DIRECT: Reachability = {
   way: "direct",
   found: "Friends can reach you directly.",
   remedy: null,
@@ -510,6 +510,9 @@ export class FakeForming {
       checks,
       step: step === null ? null : Math.max(0, step - (number === 3 ? 1 : 0)),
       page_link: null,
+      ...(invited || (named && this.#me === 1)
+        ? { charon_message: named ? "Run:\ncharon dkg" : "Run:\ncharon create enr" }
+        : {}),
       link: invited ? `hearth://join/1/${`seat${number}v${seat.link}`.padEnd(420, "hEaRtHpHQ1z8Ka2_")}` : null,
       code: invited && codeOf === number ? CODE : null,
       expires_ms: invited ? this.now() + 7 * 86_400_000 : null,
@@ -543,7 +546,7 @@ function checksOf(number: number, failed: readonly SeatCheckKind[]): SeatCheck[]
   return [...failed.map((kind) => ({ kind, good: false, detail: FAILED[kind] })), ...good];
 }
 
-function refusal(remedy: string): Failure {
+export function refusal(remedy: string): Failure {
   const error: UiError = {
     code: "value_refused",
     message: "Your input was not accepted.",
@@ -555,7 +558,7 @@ function refusal(remedy: string): Failure {
 }
 
 /** Checkered square instead of a real QR code. */
-const CODE: LinkCode = {
+export const CODE: LinkCode = {
   size: 29,
   path: Array.from({ length: 29 * 29 }, (_, at) => [at % 29, Math.floor(at / 29)] as const)
     .filter(([x, y]) => (x * 7 + y * 13 + ((x * y) % 5)) % 3 === 0 || (x < 7 && y < 7))

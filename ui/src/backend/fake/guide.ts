@@ -2,6 +2,7 @@ import type {
   AfterReboot,
   BeaconState,
   ClusterView,
+  Committee,
   Delivery,
   Forming,
   FormingSeat,
@@ -33,6 +34,8 @@ export type GuideFacts = Known & {
   afterReboot: AfterReboot;
   skipped: readonly SetupStepKind[];
   consolidation: string | null;
+  /** Committee before its first duty. */
+  committee?: Committee | null;
 };
 
 const TITLES: Record<SetupStepKind, string> = {
@@ -41,10 +44,14 @@ const TITLES: Record<SetupStepKind, string> = {
   clients: texts["step.clients"],
   boot: texts["check.reboot.title"],
   phone: texts["step.phone"],
+  operator_key: texts["step.operatorKey"],
   invite: texts["step.invite"],
   words: texts["step.words"],
+  seats: texts["step.seats"],
+  operators: texts["step.operators"],
   keys: texts["step.keys"],
   backup: texts["step.backup"],
+  registration: texts["step.registration"],
   deposit: texts["step.deposit"],
   first_duty: texts["step.firstDuty"],
 };
@@ -77,6 +84,8 @@ function tasksWith(setup: SetupView, facts: GuideFacts): OwnerTask[] {
     const text = texts["task.consolidation"].replace("{validator}", validator);
     tasks.push({ rank: reminder, cluster: null, text, subject: { kind: "consolidation", validator } });
   }
+  const due = facts.committee?.steps.find(({ state }) => state !== "done");
+  if (due !== undefined) tasks.push({ rank: "note", cluster: null, text: due.text, subject: { kind: "committee" } });
   const matters = !setup.guided || facts.view.clusters.length > 0 || facts.forming !== null;
   const clientsHaveTask =
     !setup.guided || tasks.some(({ subject }) => ["clients", "beacon_node"].includes(subject.kind));
@@ -89,9 +98,10 @@ function tasksWith(setup: SetupView, facts: GuideFacts): OwnerTask[] {
 }
 
 function setupIn(facts: GuideFacts): SetupView {
-  const { view, skipped } = facts;
+  const { view, skipped, committee = null } = facts;
   const own = view.clusters.filter((one) => has(one, "own_validators"));
-  const isNew = view.node.ssv_operator === undefined && view.left_out.length === 0 && !own.some(hasBegun);
+  const isNew =
+    (committee !== null || view.node.ssv_operator === undefined) && view.left_out.length === 0 && !own.some(hasBegun);
   const living = own.filter(({ stage }) => stage !== "exited");
   const forming = facts.forming?.change?.is_newcomer === false ? null : facts.forming;
   const cluster = forming === null ? (living.find((one) => !hasBegun(one)) ?? living[0]) : undefined;
@@ -100,7 +110,8 @@ function setupIn(facts: GuideFacts): SetupView {
   if (isNew || skipped.includes("name")) all.push(name(facts));
   if (!facts.isPractice) all.push(phone(facts));
   if (!facts.isPractice && (isNew || facts.afterReboot !== "unknown")) all.push(BOOT[facts.afterReboot]);
-  if (forming !== null) {
+  if (committee !== null) all.push(...committee.steps);
+  else if (forming !== null) {
     const hasStake = forming.change !== null || forming.plan.split.length > 0;
     all.push(...around(inLobby(forming)).filter(({ kind }) => !hasStake || kind !== "deposit"));
   } else if (cluster !== undefined) {
@@ -114,17 +125,23 @@ function setupIn(facts: GuideFacts): SetupView {
     .sort((one, other) => ORDER.indexOf(one.kind) - ORDER.indexOf(other.kind));
   const open = steps.find(({ state }) => state === "open" && isNew && facts.forming?.stage !== "ceremony");
   const current = steps.find(({ can_skip, state }) => !can_skip && state !== "done" && state !== "later");
-  return { steps, next: (open ?? current)?.kind ?? null, guided: isNew, cluster: cluster?.id ?? null };
+  return {
+    steps,
+    next: (open ?? current)?.kind ?? null,
+    guided: isNew,
+    cluster: cluster?.id ?? null,
+    ...(committee && { committee: true }),
+  };
 }
 
-function step(kind: SetupStepKind, state: SetupStepState, text = ""): SetupStep {
+export function step(kind: SetupStepKind, state: SetupStepState, text = ""): SetupStep {
   return {
     kind,
     state,
     title: TITLES[kind],
     text,
     waiting_for: [],
-    can_skip: !OF_CLUSTER.includes(kind),
+    can_skip: ["name", "clients", "boot", "phone"].includes(kind),
     command: null,
   };
 }

@@ -415,6 +415,12 @@ export const SCENARIOS = {
     past(world);
     [world.awake, world.computer] = [{ kind: "held" }, { ...FINE, sleepMinutes: 20 }];
   },
+  committee: (world: World) => {
+    usesSsv(world, {});
+    world.plansCommittee = true;
+    world.ssvOperator = ssvOperator(null);
+    world.operatorKey.tested_ms = START_MS;
+  },
   ssv: (world: World) => {
     const terms = {
       operators: ["12", "220", "221", "223"],

@@ -154,6 +154,8 @@ export class World {
   /** State of earlier key shares when the window opens. */
   oldShares: OldSharesStart = null;
   /** Results of tasks for SSV Network when the window opens. */
+  /** Whether the node has planned a committee, and made its operator key. */
+  plansCommittee = false;
   ssvOperator: SsvOperatorView | null = null;
   operatorKey: OperatorKeyFacts = {
     folder: "/home/sam/.local/share/hearth/ssv-operator",

@@ -56,6 +56,8 @@ function details({ subject, rank, cluster: id }: OwnerTask, known: Known): Detai
       return operatorOutage(view, rank === "wait");
     case "lobby":
       return opens(t("forming.goThere"), { name: "forming" });
+    case "committee":
+      return opens(t("forming.goThere"), { name: "committee" });
     case "beacon_node":
       return opens(t("checks.fixBeacon"), { name: "setup", step: "beacon" });
     case "clients":

@@ -9,9 +9,21 @@
   import { useApp } from "../../model/app.svelte";
   import { keepDraft } from "../../model/draft.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
+  import CharonMessage from "./CharonMessage.svelte";
 
   /** Assigns a seat to a node record, for an operator without an invitation link, such as an institution with Charon. */
-  let { seat, model, onclose }: { seat: number; model: FormingModel; onclose: () => void } = $props();
+  let {
+    seat,
+    message,
+    model,
+    onclose,
+  }: {
+    seat: number;
+    /** Request for the node record. */
+    message: string | undefined;
+    model: FormingModel;
+    onclose: () => void;
+  } = $props();
   let record = $state("");
   let nickname = $state("");
   let address = $state("");
@@ -39,6 +51,7 @@
 <Dialog title={t("assignSeat.title", { seat })} {onclose}>
   <Form>
     <p>{t("assignSeat.text")}</p>
+    {#if message !== undefined}<CharonMessage {message} />{/if}
     <TextField mono label={t("assignSeat.record")} hint={t("assignSeat.recordHint")} bind:value={record} />
     <TextField label={t("assignSeat.nickname")} bind:value={nickname} />
     <TextField mono label={t("assignSeat.address")} hint={t("assignSeat.addressHint")} bind:value={address} />
@@ -58,20 +71,26 @@
       <p class="small muted">{t("assignSeat.versionHint")}</p>
     </div>
     <ErrorCard error={model.error} />
-    <SubmitButton
-      kind="first"
-      announced
-      busy={model.busy}
-      {missing}
-      next={t("assignSeat.next")}
-      onclick={() => void name()}
-    >
-      {t("assignSeat.submit")}
-    </SubmitButton>
+    <div class="stack gap-2 sticks">
+      <SubmitButton
+        kind="first"
+        announced
+        busy={model.busy}
+        {missing}
+        next={t("assignSeat.next")}
+        onclick={() => void name()}
+      >
+        {t("assignSeat.submit")}
+      </SubmitButton>
+    </div>
   </Form>
 </Dialog>
 
 <style>
+  .sticks {
+    --behind: var(--surface);
+    bottom: 0;
+  }
   .field {
     display: grid;
     gap: var(--space-2);

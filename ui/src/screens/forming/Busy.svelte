@@ -5,7 +5,7 @@
   import { useApp } from "../../model/app.svelte";
 
   /** Notice that another cluster is being formed. A node forms one at a time. */
-  let { name }: { name: string } = $props();
+  let { name, to = "forming" }: { name: string; to?: "forming" | "committee" } = $props();
   const app = useApp();
 </script>
 
@@ -16,7 +16,7 @@
       <Button
         kind="first"
         onclick={() => {
-          app.router.go({ name: "forming" });
+          app.router.go({ name: to });
         }}
       >
         {t("forming.goThere")}

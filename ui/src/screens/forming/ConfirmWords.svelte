@@ -1,13 +1,13 @@
 <script lang="ts">
   import type { Forming } from "$api";
 
-  import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Confirmation from "../../components/Confirmation.svelte";
   import { count, t } from "../../lib/messages";
   import type { FormingModel } from "../../model/forming.svelte";
   import PlanFacts from "./PlanFacts.svelte";
   import Words from "./Words.svelte";
+  import WordsAnswer from "./WordsAnswer.svelte";
 
   /** Comparison of the words, which confirm that all operators have the same plan. */
   let { forming, model }: { forming: Forming; model: FormingModel } = $props();
@@ -16,7 +16,6 @@
     forming.seats.filter((seat) => seat.number !== forming.me && !seat.named && !seat.agreed).length,
   );
   const needsContact = $derived(forming.change?.needs_contact ?? false);
-  let differs = $state(false);
   let hasSpoken = $state(false);
 </script>
 
@@ -28,25 +27,12 @@
       <p role="status"><strong>{count("confirmWords.waiting", others)}</strong></p>
     {:else}
       {#if needsContact}<Confirmation text={t("keyChange.contact")} bind:checked={hasSpoken} />{/if}
-      <div class="buttons">
-        <Button
-          kind="first"
-          disabled={model.busy || (needsContact && !hasSpoken)}
-          onclick={() => {
-            void model.act("agree", { definition_hash: forming.definition_hash ?? "", knows_newcomer: hasSpoken });
-          }}
-        >
-          {t("confirmWords.same")}
-        </Button>
-        <Button
-          onclick={() => {
-            differs = true;
-          }}
-        >
-          {t("confirmWords.differs")}
-        </Button>
-      </div>
-      {#if differs}<p role="alert"><strong>{t("confirmWords.stop")}</strong></p>{/if}
+      <WordsAnswer
+        disabled={model.busy || (needsContact && !hasSpoken)}
+        onmatch={() => {
+          void model.act("agree", { definition_hash: forming.definition_hash ?? "", knows_newcomer: hasSpoken });
+        }}
+      />
     {/if}
     {#if forming.words.length > 6}<p>
         {forming.record === null ? t("confirmWords.twelveNamed") : t("confirmWords.twelveElsewhere")}

@@ -1,4 +1,6 @@
 <script lang="ts">
+  import type { Forming as Lobby } from "$api";
+
   import Button from "../../components/Button.svelte";
   import Disclosure from "../../components/Disclosure.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
@@ -6,6 +8,7 @@
   import Skeleton from "../../components/Skeleton.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
+  import { readDraft } from "../../model/draft.svelte";
   import { changeIn } from "../../model/key-shares";
   import Keystores from "../existing/Keystores.svelte";
   import ConfirmWords from "./ConfirmWords.svelte";
@@ -26,6 +29,7 @@
   const app = useApp();
   const model = app.newCluster.open();
   $effect(() => model.follow());
+  const forCharon = readDraft(app, "lobby", { charon: "" }).charon.split(",").map(Number);
   let leaving = $state(false);
 
   const forming = $derived(model.forming);
@@ -47,6 +51,17 @@
     if (done && !inCeremony) app.router.go({ name: "home" });
   }
 </script>
+
+{#snippet ways(lobby: Lobby)}
+  <Reach
+    reach={lobby.reach}
+    invites={isOrganizer(lobby)}
+    isChange={change !== null}
+    leads={lobby.stage === "inviting" && lobby.seats.every(({ link }) => link === null)}
+    busy={model.busy}
+    onchoose={(choice) => void model.act("set_reach", choice)}
+  />
+{/snippet}
 
 {#if forming === undefined}
   <Head title={t("forming.title")} />
@@ -95,7 +110,7 @@
         <ErrorCard error={model.error} />
       </div>
     {/if}
-    {#if reach !== null && (forming.stage === "inviting" || needsObol)}<Reach {forming} {model} />{/if}
+    {#if reach !== null && (forming.stage === "inviting" || needsObol)}{@render ways(forming)}{/if}
     {#if forming.stage === "agreeing"}
       <!-- A confirmation belongs to one plan. -->
       {#key forming.definition_hash}<ConfirmWords {forming} {model} />{/key}
@@ -110,9 +125,9 @@
     {:else if forming.stage === "formed" && change === null}
       <Formed {forming} {model} />
     {/if}
-    {#if reach !== null && isUnreached && !needsObol}<Reach {forming} {model} />{/if}
+    {#if reach !== null && isUnreached && !needsObol}{@render ways(forming)}{/if}
     {#if knowsSeats && forming.stage !== "formed" && forming.stage !== "refused" && forming.stage !== "defining"}
-      <Seats {forming} {model} changed={app.node.cluster(change?.cluster ?? "")} />
+      <Seats {forming} {forCharon} {model} changed={app.node.cluster(change?.cluster ?? "")} />
     {/if}
     {#if forming.stage !== "agreeing" && forming.stage !== "formed" && forming.stage !== "defining"}
       <Disclosure title={t("forming.plan")}><PlanFacts plan={forming.plan} isChange={change !== null} /></Disclosure>

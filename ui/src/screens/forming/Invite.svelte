@@ -9,7 +9,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
-  import QrCode from "./QrCode.svelte";
+  import InvitationLink from "./InvitationLink.svelte";
   import { numberOf } from "./words";
 
   /** Invitation to a free seat, as a message, a QR code or a file. */
@@ -37,16 +37,8 @@
   const shell = app.backend.app;
   const message = $derived(t(stays ? "seats.changeMessage" : "seats.message", { name: cluster, link }));
   const number = $derived(numberOf(seat));
-  /** Result of the last button. A toast would be behind this dialog. */
   let result = $state("");
 
-  async function copy(text: string, note: string): Promise<void> {
-    result = await app.copy(text, note);
-  }
-  function sendInPractice(): void {
-    void app.rehearsal.act({ kind: "invite" });
-    onclose();
-  }
   async function save(): Promise<void> {
     const path = (await shell?.choose({ what: "new_file", name: t("seats.fileName", { seat: number }) })) ?? null;
     if (path !== null && (await model.act("save_invite", { seat: seat.number, path })))
@@ -57,25 +49,9 @@
 <Dialog title={t("invite.title", { seat: number })} {onclose}>
   <div class="stack">
     <p>{t("seats.linkText", { left: howLong(Math.max(0, (seat.expires_ms ?? 0) - app.clock.now())) })}</p>
-    {#if seat.code !== null}<QrCode code={seat.code} label={t("seats.codeLabel", { seat: number })} />{/if}
-    <div class="buttons gap-2">
-      {#if app.practice === "rehearsal"}
-        <Button kind="first" onclick={sendInPractice}>{t("demo.invite")}</Button>
-      {/if}
-      <Button
-        kind={app.practice === "rehearsal" ? "plain" : "first"}
-        onclick={() => void copy(message, t("seats.messageCopied"))}
-      >
-        {t("seats.copyMessage")}
-      </Button>
-      <Button onclick={() => void copy(link, t("seats.linkCopied"))}>{t("seats.copyLink")}</Button>
-      {#if seat.page_link !== null}
-        {@const page = seat.page_link}
-        <Button onclick={() => void copy(page, t("seats.linkCopied"))}>{t("seats.copyPage")}</Button>
-      {/if}
+    <InvitationLink seat={number} {link} page={seat.page_link} code={seat.code} {message} bind:result {onclose}>
       {#if shell !== null}<Button onclick={() => void save()}>{t("seats.save")}</Button>{/if}
-    </div>
-    <p role="status">{result}</p>
+    </InvitationLink>
     <ErrorCard error={model.error} />
     <Disclosure title={t("invite.more")}>
       <p class="message">{message}</p>

@@ -13,6 +13,7 @@
   import { useApp } from "../../model/app.svelte";
   import { isChange, isNewcomer } from "../../model/key-shares";
   import { Query } from "../../model/query.svelte";
+  import Terms from "../committee/Terms.svelte";
   import { screenAfter } from "../setup/path";
   import Busy from "./Busy.svelte";
   import OwnSeat from "./OwnSeat.svelte";
@@ -26,6 +27,7 @@
   let { link, request }: { link: string | null; request?: ReadChangeRequest } = $props();
   const app = useApp();
   const model = app.newCluster.open();
+  const committee = app.committee.open();
   const preview = new Query(app.backend, "read_invite");
   const sent = new Query(app.backend, "read_change");
   const own = new OwnSeatInput(app);
@@ -42,6 +44,8 @@
   const invite = $derived(
     sent.latest ?? (preview.answer.kind === "done" && text.trim() !== "" ? preview.answer.reply : null),
   );
+  /** Only an invitation to a committee of SSV Network has them. */
+  const terms = $derived(invite?.committee);
   const changed = $derived(app.node.cluster(invite?.change ?? ""));
   // The name in a link can be any. The sender of a request is known by the key of their node.
   const organizer = $derived(request === undefined ? (invite?.organiser ?? "") : nameIn(changed, request.operator));
@@ -79,7 +83,9 @@
 
   async function take(): Promise<void> {
     await own.keepName();
-    if (!(await model.act("take_seat", { link: invite?.link ?? text.trim(), seat: own.seat }))) return;
+    const taken = { link: invite?.link ?? text.trim(), seat: own.seat };
+    const joining = terms === undefined ? model.act("take_seat", taken) : committee.act({ action: "join", ...taken });
+    if (!(await joining)) return;
     own.forget();
     app.invitation = "";
     app.router.go(isNew ? screenAfter("plan", app) : { name: "forming" });
@@ -105,9 +111,11 @@
       {#if invite !== null}
         <Card
           quiet
-          title={isNew
-            ? t("join.preview", { organizer, name: invite.plan.name })
-            : t("verdict.change", { name: organizer })}
+          title={terms !== undefined
+            ? t("join.committee", { organizer })
+            : isNew
+              ? t("join.preview", { organizer, name: invite.plan.name })
+              : t("verdict.change", { name: organizer })}
         >
           <div class="stack">
             {#if leaving.length > 0}<p>
@@ -118,7 +126,12 @@
                 </strong>
               </p>{/if}
             {#if isChange(invite) && isNew}<p><strong>{t("keyChange.invited")}</strong></p>{/if}
-            <PlanFacts plan={invite.plan} isChange={isChange(invite)} />
+            {#if terms === undefined}
+              <PlanFacts plan={invite.plan} isChange={isChange(invite)} />
+            {:else}
+              <p><strong>{t("join.committeeCost")}</strong></p>
+              <Terms {terms} />
+            {/if}
             <p class="small muted">
               {t("join.valid", { left: howLong(invite.expires_ms - app.clock.now()) })}
               {#if (invite.relay_learns ?? null) !== null}{t("reach.invitedByRelay")} {invite.relay_learns}{/if}
@@ -142,14 +155,14 @@
           statement={t(request === undefined ? "join.statement" : "join.talked", { organizer })}
           missing={own.missing}
           next={t(isNew ? "join.next" : "changeKeys.words", { organizer })}
-          busy={model.busy || own.busy}
-          error={model.error}
+          busy={model.busy || committee.busy || own.busy}
+          error={terms === undefined ? model.error : committee.error}
           act={isNew ? t("join.take") : t("join.takePart")}
           onact={() => void take()}
         >
           <OwnSeat {own} />
         </ConfirmForm>
-        {#if isNew}<p class="small muted">{own.announcement}</p>{/if}
+        {#if isNew && terms === undefined}<p class="small muted">{own.announcement}</p>{/if}
       {/if}
     </div>
   </div>

@@ -11,9 +11,9 @@
   import TextField from "../../components/TextField.svelte";
   import { textIn } from "../../lib/input";
   import { count, t } from "../../lib/messages";
+  import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
-  import { stakesIn } from "../../model/currency";
-  import { keepDraft } from "../../model/draft.svelte";
+  import { amendDraft, keepDraft } from "../../model/draft.svelte";
   import Controller from "../controller/Controller.svelte";
   import RealMoney from "../RealMoney.svelte";
   import { screenAfter } from "../setup/path";
@@ -24,6 +24,7 @@
   import { OwnSeatInput } from "./own-seat.svelte";
   import { addressIn, isSameAddress, lidoOf, needed, type Existing } from "./plan";
   import Requirements from "./Requirements.svelte";
+  import ValidatorFields from "./ValidatorFields.svelte";
 
   /** Form in which the organizer plans a cluster, one question at a time. */
   let { existing = null }: { existing?: Existing | null } = $props();
@@ -44,6 +45,8 @@
   let name = $state("");
   let chosen = $state<string | null>(null);
   let size = $state<string>("4");
+  /** Numbers of the seats for operators who run Charon. */
+  let charon = $state("");
   let validators = $state("1");
   let kind = $state<string>("plain");
   let withdrawal = $state("");
@@ -52,9 +55,9 @@
   const forget = keepDraft(
     app,
     "plan",
-    () => ({ reached, name, chosen, size, validators, kind, withdrawal, fees, source }),
+    () => ({ reached, name, chosen, size, charon, validators, kind, withdrawal, fees, source }),
     (draft) => {
-      ({ reached, name, chosen, size, validators, kind, withdrawal, fees, source } = draft);
+      ({ reached, name, chosen, size, charon, validators, kind, withdrawal, fees, source } = draft);
     },
   );
 
@@ -80,7 +83,6 @@
     if (existing === null) return brings === "lido" ? lidoHere : undefined;
     return split === null ? undefined : lidoOf(existing.address);
   });
-  const stakes = $derived(stakesIn(network));
   const operators = $derived(Number(size));
   const threshold = $derived(needed(operators));
   const many = $derived(split?.length ?? (/^\d{1,4}$/.test(validators.trim()) ? Number(validators) : 0));
@@ -153,6 +155,7 @@
         app.toasts.show(t("verdict.noReminder"));
       });
     }
+    amendDraft(app, "lobby", { charon: existing === null ? charon : "" });
     forget();
     own.forget();
     app.router.go(screenAfter("plan", app));
@@ -182,14 +185,21 @@
         <RealMoney test={network !== "mainnet" && network !== "gnosis"} />
         <div class="field">
           <span class="label">{t("plan.operators")}</span>
-          <Segmented
-            legend={t("plan.operators")}
-            options={sizes.map((value) => ({ value, label: value }))}
-            value={size}
-            onchange={(value) => {
-              size = value;
-            }}
-          />
+          {#if existing === null}
+            <p>
+              {t("plan.seats", { operators })}
+              <a href={href({ name: "start", question: "who" })}>{t("plan.changeSeats")}</a>
+            </p>
+          {:else}
+            <Segmented
+              legend={t("plan.operators")}
+              options={sizes.map((value) => ({ value, label: value }))}
+              value={size}
+              onchange={(value) => {
+                size = value;
+              }}
+            />
+          {/if}
           <p class="small muted">
             {t("plan.needed", {
               needed: threshold,
@@ -204,23 +214,7 @@
             title={t("plan.moreValidators", { validators: count("validators", many) })}
             bind:open={showsValidators}
           >
-            <TextField label={t("plan.validators")} hint={t("plan.validatorsHint")} bind:value={validators} />
-            {#if existing === null && lido === undefined}
-              <div class="field">
-                <span class="label">{t("plan.kind")}</span>
-                <Segmented
-                  legend={t("plan.kind")}
-                  options={[
-                    { value: "plain", label: stakes.least },
-                    { value: "compounding", label: t("plan.compounds", stakes) },
-                  ]}
-                  value={kind}
-                  onchange={(value) => {
-                    kind = value;
-                  }}
-                />
-              </div>
-            {/if}
+            <ValidatorFields {network} asksKind={existing === null && lido === undefined} bind:validators bind:kind />
           </Disclosure>{/if}
         {@render problem("plan.validators")}
       {:else}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { Forming, SetReachRequest } from "$api";
+  import type { Reachability, SetReachRequest } from "$api";
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
@@ -7,23 +7,34 @@
   import Form from "../../components/Form.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
-  import type { FormingModel } from "../../model/forming.svelte";
-  import { changeIn } from "../../model/key-shares";
-  import { isOrganizer } from "./words";
 
   /** How friends reach this computer. If no way works, the owner can choose one here. */
-  let { forming, model }: { forming: Forming; model: FormingModel } = $props();
-  const reach = $derived(forming.reach);
+  let {
+    reach,
+    invites,
+    isChange = false,
+    leads,
+    busy,
+    onchoose,
+  }: {
+    reach: Reachability;
+    /** Whether this computer makes the invitations. */
+    invites: boolean;
+    isChange?: boolean;
+    /** Whether it is the main part of the screen. */
+    leads: boolean;
+    busy: boolean;
+    onchoose: (choice: SetReachRequest) => void;
+  } = $props();
   // A change keeps the way of its cluster, but a new operator may live elsewhere.
-  const mayLeaveHome = $derived(reach.way === "one_home" && changeIn(forming) !== null);
+  const mayLeaveHome = $derived(reach.way === "one_home" && isChange);
   const isStuck = $derived(reach.way === "none" || reach.needs_relay || mayLeaveHome);
   const mayStayAtHome = $derived(reach.way === "none" || reach.way === "untested");
-  const hasNoInvitation = $derived(isOrganizer(forming) && (reach.way === "none" || reach.way === "checking"));
-  const leads = $derived(forming.stage === "inviting" && forming.seats.every(({ link }) => link === null));
+  const hasNoInvitation = $derived(invites && (reach.way === "none" || reach.way === "checking"));
   let relay = $state("");
 
   function choose(choice: Partial<SetReachRequest>): void {
-    void model.act("set_reach", { obol_relays: false, relay: null, one_home: null, ...choice });
+    onchoose({ obol_relays: false, relay: null, one_home: null, ...choice });
   }
 </script>
 
@@ -41,7 +52,7 @@
         {#if reach.needs_relay}
           <Button
             kind={leads ? "first" : "plain"}
-            disabled={model.busy}
+            disabled={busy}
             onclick={() => {
               choose({ obol_relays: true });
             }}
@@ -51,7 +62,7 @@
         {/if}
         {#if mayStayAtHome}
           <Button
-            disabled={model.busy}
+            disabled={busy}
             onclick={() => {
               choose({ one_home: true });
             }}
@@ -66,7 +77,7 @@
           <div>
             <Button
               submits
-              disabled={model.busy || relay.trim() === ""}
+              disabled={busy || relay.trim() === ""}
               onclick={() => {
                 choose({ relay: relay.trim() });
               }}

@@ -10,6 +10,7 @@
   import type { FormingModel } from "../../model/forming.svelte";
   import { changeIn } from "../../model/key-shares";
   import AssignSeat from "./AssignSeat.svelte";
+  import CharonMessage from "./CharonMessage.svelte";
   import Invite from "./Invite.svelte";
   import { checkWord, isOrganizer, nameIn, numberOf, reachOf, seatName, seatState } from "./words";
 
@@ -18,7 +19,14 @@
     forming,
     model,
     changed = null,
-  }: { forming: Forming; model: FormingModel; changed?: ClusterView | null } = $props();
+    forCharon = [],
+  }: {
+    forming: Forming;
+    model: FormingModel;
+    changed?: ClusterView | null;
+    /** Seats that the plan has for operators who run Charon. */
+    forCharon?: readonly number[];
+  } = $props();
   const change = $derived(changeIn(forming));
   const mayFree = $derived(isOrganizer(forming) && forming.stage !== "ceremony");
   // The request contains the invitation, which needs a way to this node.
@@ -92,6 +100,19 @@
               >
                 {t("invite.instead")}
               </Button>
+            {:else if seat.link !== null && change === null && forCharon.includes(seat.number)}
+              <Button
+                kind="quiet"
+                small
+                onclick={() => {
+                  invite(seat.number);
+                }}
+              >
+                {t("invite.instead")}
+              </Button>
+              <Button kind={seat === nextFree ? "first" : "plain"} small onclick={() => (naming = seat.number)}>
+                {t("invite.professional")}
+              </Button>
             {:else if seat.link !== null}
               <Button
                 kind={seat === nextFree ? "first" : "plain"}
@@ -121,6 +142,7 @@
             {t("seats.assigned")}
             <ShowFile folder path={forming.folder} />
           </p>{/if}
+        {#if seat.named && seat.charon_message !== undefined}<CharonMessage message={seat.charon_message} />{/if}
         {#each checksOf(seat) as { kind, detail } (kind)}<p class="small">
             <strong>✗ {checkWord(kind)}:</strong>
             {detail}
@@ -148,6 +170,7 @@
 {#if naming !== null}
   <AssignSeat
     seat={naming}
+    message={forming.seats.find(({ number }) => number === naming)?.charon_message}
     {model}
     onclose={() => {
       naming = null;

@@ -30,7 +30,9 @@
 
   const clients = $derived(clientsOf(node.view));
   const hasBeacon = $derived((node.view?.beacons.length ?? 0) > 0);
-  const network = $derived(newCluster.network ?? node.view?.network?.name ?? null);
+  const network = $derived(
+    app.committee.unfinished?.terms.network ?? newCluster.network ?? node.view?.network?.name ?? null,
+  );
   const found = $derived(
     search.latest?.found.find(
       (one) => (one.state === "ready" || one.state === "syncing") && (network === null || one.network === network),

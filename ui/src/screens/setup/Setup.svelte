@@ -24,10 +24,11 @@
   const instead = $derived.by((): Route | null => {
     if (step === "checks") return { name: "settings", tab: "node" };
     if (node.view === null || node.view.node.state.kind === "starting" || newCluster.forming === undefined) return null;
+    if ((page === "backup" || page === "deposit") && setup?.committee === true) return { name: "committee" };
     if (page === "backup" || page === "deposit") return setup?.guided === true ? null : { name: "home" };
     if (page !== null) return null;
 
-    const hasBegun = node.hasClusters || newCluster.unfinished !== null;
+    const hasBegun = node.hasClusters || newCluster.unfinished !== null || setup?.committee === true;
     return hasBegun && setup?.next ? routeOfStep(setup.next, setup) : { name: "home" };
   });
   $effect(() => {

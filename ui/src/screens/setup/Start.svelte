@@ -8,8 +8,10 @@
   import HowItWorks from "./HowItWorks.svelte";
   import Question from "./Question.svelte";
 
+  type Listed = Exclude<StartQuestion, "who">;
+
   /** Questions that lead to every way to begin. The first answer is the usual one. */
-  let { question }: { question: StartQuestion } = $props();
+  let { question }: { question: Listed } = $props();
   const { router } = useApp();
   const ANSWERS = {
     what: [
@@ -17,18 +19,13 @@
       { answer: "existing", to: { name: "start", question: "existing" } },
       { answer: "operator", to: { name: "ssv-operator" } },
     ],
-    who: [
-      { answer: "friends", to: { name: "plan" } },
-      { answer: "professionals", to: { name: "ssv", page: null } },
-      { answer: "elsewhere", to: { name: "definition" } },
-    ],
     existing: [
       { answer: "move", to: { name: "existing", validator: null, way: null } },
       { answer: "hire", to: { name: "ssv", page: null } },
       { answer: "charon", to: { name: "move-in" } },
       { answer: "watch", to: { name: "compared", cluster: null } },
     ],
-  } as const satisfies Record<StartQuestion, readonly { answer: string; to: Route }[]>;
+  } as const satisfies Record<Listed, readonly { answer: string; to: Route }[]>;
   const back: Route = $derived(question === "what" ? { name: "home" } : { name: "start", question: "what" });
 </script>
 

@@ -20,15 +20,16 @@
   const LAST = 4;
   // A restored cluster may have its deposit already.
   const isChainUnknown = $derived(node.cluster(setup.cluster ?? "")?.stage === "unknown");
-  const hasBegun = $derived(node.hasClusters || newCluster.unfinished !== null);
+  const hasBegun = $derived(node.hasClusters || newCluster.unfinished !== null || setup.committee === true);
 
   function canOpen({ kind, state }: SetupStep): boolean {
     if (!hasBegun) return false;
-    return pageOf(kind) === null ? state !== "done" && state !== "later" : state !== "later" || setup.cluster !== null;
+    const hasPage = pageOf(kind) !== null && routeOfStep(kind, setup).name !== "committee";
+    return hasPage ? state !== "later" || setup.cluster !== null : state !== "done" && state !== "later";
   }
 </script>
 
-<ol aria-label={t("steps.label")}>
+<ol class:long={setup.committee} aria-label={t("steps.label")}>
   {#each setup.steps as step, index (step.kind)}
     {@const { kind, state, title, waiting_for: awaited } = step}
     {#if !onlyDue || state !== "done" || index >= setup.steps.length - LAST}
@@ -59,6 +60,9 @@
     padding-bottom: var(--space-4);
     color: var(--text-muted);
     overflow-wrap: anywhere;
+  }
+  .long li {
+    padding-bottom: var(--space-2);
   }
   li:not(:last-child)::before {
     content: "";

@@ -8,18 +8,19 @@
   import { useApp } from "../../model/app.svelte";
   import { setupOf } from "../../model/setup";
   import Banner from "../cluster/Banner.svelte";
+  import OwnValidatorsLink from "../committee/OwnValidatorsLink.svelte";
   import Homes from "./Homes.svelte";
   import StepList from "./StepList.svelte";
 
   /** Home of a node without a cluster: three ways to begin, or the steps of the cluster that it forms. */
-  const { newCluster, node, router } = useApp();
+  const { committee, newCluster, node, router } = useApp();
   const id = $props.id();
   const setup = $derived(setupOf(node.view));
   const isPractice = $derived(node.view?.node.practice === true);
 </script>
 
-{#if newCluster.unfinished !== null}
-  {@const { name } = newCluster.unfinished.plan}
+{#if newCluster.unfinished !== null || committee.unfinished !== null}
+  {@const name = newCluster.unfinished?.plan.name ?? t("committee.title")}
   <Head title={name === "" ? t("forming.title") : name} />
   <Banner cluster={null}>
     {#if setup !== null}<Card title={t("steps.label")}><StepList {setup} onlyDue /></Card>{/if}
@@ -39,6 +40,7 @@
           {/if}
         </ul>
         <p class="row other">
+          <OwnValidatorsLink />
           <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a>
           {#if !isPractice}<a href={href({ name: "move-in" })}>{t("importCharon.title")}</a>{/if}
         </p>

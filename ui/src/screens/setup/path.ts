@@ -2,6 +2,7 @@ import type { FormingStage, NodeView, SetupStepKind } from "$api";
 
 import type { Route } from "../../lib/router";
 import type { App } from "../../model/app.svelte";
+import { currentStep } from "../../model/committee.svelte";
 import { changeIn } from "../../model/key-shares";
 import { setupOf } from "../../model/setup";
 
@@ -11,6 +12,9 @@ const COMPUTER: readonly SetupStepKind[] = ["clients", "boot", "phone"];
 /** Steps with a page of their own under `#/setup`. */
 export const SETUP_PAGES = ["name", "clients", "boot", "phone", "backup", "deposit"] as const;
 type SetupPage = (typeof SETUP_PAGES)[number];
+
+/** Screens on which a person makes or reads a plan. */
+const PLANNING: readonly Route["name"][] = ["plan", "committee-plan", "join", "definition"];
 
 const STEP_OF_STAGE: Record<FormingStage, SetupStepKind | null> = {
   defining: "plan",
@@ -30,14 +34,15 @@ export function pageOf(step: string): SetupPage | null {
 }
 
 /** Step that the window shows; `null` outside the guided setup. */
-export function shownStep({ router, node, newCluster }: App): SetupStepKind | null {
+export function shownStep({ router, node, newCluster, committee }: App): SetupStepKind | null {
   const { route } = router;
   const { forming } = newCluster;
+  if (route.name === "committee") return committee.unfinished && (currentStep(committee.unfinished)?.kind ?? null);
   if (route.name === "forming") return forming && changeIn(forming) === null ? STEP_OF_STAGE[forming.stage] : null;
   if (setupOf(node.view)?.guided !== true) return null;
   if (route.name === "setup") return pageOf(route.step);
 
-  const plans = route.name === "existing" ? route.way !== null : ["plan", "join", "definition"].includes(route.name);
+  const plans = route.name === "existing" ? route.way !== null : PLANNING.includes(route.name);
   if (!plans || node.hasClusters) return null;
   return newCluster.asksName ? "name" : "plan";
 }
@@ -53,7 +58,7 @@ export function isAhead(step: SetupStepKind, view: NodeView | null): boolean {
  *
  * The view can be older than the click, so the state of the finished step does not count.
  */
-export function screenAfter(finished: SetupStepKind, { node, newCluster, invitation }: App): Route {
+export function screenAfter(finished: SetupStepKind, { node, newCluster, committee, invitation }: App): Route {
   const setup = setupOf(node.view);
   const steps = setup?.guided === true ? setup.steps : [];
   const ahead = COMPUTER.slice(COMPUTER.indexOf(finished) + 1);
@@ -61,6 +66,7 @@ export function screenAfter(finished: SetupStepKind, { node, newCluster, invitat
   if (open !== undefined) return { name: "setup", step: open };
   if (newCluster.unfinished !== null) return { name: "forming" };
   if (finished === "keys") return { name: "setup", step: "backup" };
+  if (committee.unfinished !== null) return { name: "committee" };
   if (!node.hasClusters) return invitation === "" ? { name: "home" } : { name: "join", link: null };
 
   const due = steps.find(

@@ -1,11 +1,10 @@
 <script lang="ts">
   import Button from "../../components/Button.svelte";
   import { t } from "../../lib/messages";
-  import { toggled } from "./choice";
-  import type { SsvPlan } from "./plan.svelte";
+  import { toggled, type OperatorChoice } from "./choice";
 
   /** Adds an operator to the choice, or removes it. */
-  let { plan, number }: { plan: SsvPlan; number: number } = $props();
+  let { plan, number }: { plan: OperatorChoice; number: number } = $props();
   const isChosen = $derived(plan.chosen.includes(number));
 </script>
 

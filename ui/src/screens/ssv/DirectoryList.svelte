@@ -9,7 +9,7 @@
   import { t } from "../../lib/messages";
   import { numberedName } from "../../model/ssv-directory.svelte";
   import ChoiceButton from "./ChoiceButton.svelte";
-  import type { SsvPlan } from "./plan.svelte";
+  import type { OperatorChoice } from "./choice";
 
   /** Operators as the directory describes them. */
   let {
@@ -17,7 +17,7 @@
     reply,
     search = $bindable(),
     order = $bindable(),
-  }: { plan: SsvPlan; reply: SsvDirectoryReply; search: string; order: SsvOrder } = $props();
+  }: { plan: OperatorChoice; reply: SsvDirectoryReply; search: string; order: SsvOrder } = $props();
   const ORDERS: SsvOrder[] = ["record", "fee", "validators", "name"];
   const unknown = t("ssv.directory.unknown");
 </script>

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { type KeysToRemove, SSV_PAGES } from "$api";
+  import type { KeysToRemove } from "$api";
 
   import ConfirmForm from "../../components/ConfirmForm.svelte";
   import Disclosure from "../../components/Disclosure.svelte";
@@ -136,7 +136,7 @@
   </div>
   {#if returns}
     <p>{t("ssv.ran.ssvText")}</p>
-    <WebLink url={SSV_PAGES[plan.network].app} label={t("ssv.register.app")} />
+    <WebLink url={plan.pages.app} label={t("ssv.register.app")} />
   {:else}
     <TextField
       mono

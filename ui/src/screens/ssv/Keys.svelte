@@ -8,11 +8,11 @@
   import { SsvDirectory } from "../../model/ssv-directory.svelte";
   import type { SsvModel } from "../../model/ssv.svelte";
   import { addressIn } from "../forming/plan";
-  import CeremonyFields from "./CeremonyFields.svelte";
   import ExistingKeys from "./ExistingKeys.svelte";
   import KeystoreFields from "./KeystoreFields.svelte";
   import NewValidators from "./NewValidators.svelte";
   import type { SsvPlan } from "./plan.svelte";
+  import ServerFields from "./ServerFields.svelte";
   import TaskStatus from "./TaskStatus.svelte";
 
   /** Key shares for the operators, of new or existing validators. */
@@ -59,7 +59,19 @@
         }}
       />
     </div>
-    {#if plan.input.way === "new"}<CeremonyFields {plan} {directory} />{:else}<KeystoreFields {plan} />{/if}
+    {#if plan.input.way === "new"}
+      <TextField
+        required
+        mono
+        choose={{ what: "folder" }}
+        label={t("ssv.folder")}
+        hint={t("ssv.folderHint")}
+        bind:value={plan.input.folder}
+      />
+      <ServerFields {plan} {directory} operators={plan.chosen} />
+    {:else}
+      <KeystoreFields {plan} />
+    {/if}
   </div>
   {#if plan.input.way === "existing"}
     <ExistingKeys {plan} {model} hasChain={settings.hasExecutionClient} missingBefore={missing} />

@@ -6,6 +6,7 @@
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import Banner from "../cluster/Banner.svelte";
+  import OwnValidatorsLink from "../committee/OwnValidatorsLink.svelte";
   import Committees from "./Committees.svelte";
   import OperatorFigures from "./OperatorFigures.svelte";
 
@@ -25,5 +26,5 @@
     {@const until = when(announced.until_ms, node.nowMs)}
     <p><strong>{t("ssvSeat.announced", { amount: announced.yearly_fee, from, until })}</strong></p>
   {/if}
-  <p><a href={href({ name: "ssv-operator" })}>{t("ssvHome.manage")}</a></p>
+  <p class="row"><OwnValidatorsLink /> <a href={href({ name: "ssv-operator" })}>{t("ssvHome.manage")}</a></p>
 </Banner>

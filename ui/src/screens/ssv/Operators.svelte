@@ -1,6 +1,6 @@
 <script lang="ts">
   import { untrack } from "svelte";
-  import { SSV_PAGES, type SsvOperator, type SsvOrder } from "$api";
+  import type { SsvOperator, SsvOrder } from "$api";
 
   import Button from "../../components/Button.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
@@ -105,7 +105,18 @@
         }}
       />
       {#if directory.isLoaded && settings.hasExecutionClient}
-        <Suggest {plan} {model} />
+        <div class="row">
+          <strong>{t("ssv.suggest.seats")}</strong>
+          <Segmented
+            legend={t("ssv.suggest.seats")}
+            options={["4", "7", "10", "13"].map((value) => ({ value, label: value }))}
+            value={plan.input.seats}
+            onchange={(seats) => {
+              plan.input.seats = seats;
+            }}
+          />
+          <Suggest {plan} {model} />
+        </div>
       {:else if !directory.isLoaded && server !== null}
         <Button disabled={model.busy} onclick={load}>{t("ssv.directory.load")}</Button>
       {/if}
@@ -174,6 +185,6 @@
       <Button small disabled={model.busy} onclick={load}>{t("ssv.directory.again")}</Button>
     </div>
   {/if}
-  <WebLink url={SSV_PAGES[plan.network].explorer} label={t("ssv.operators.explorer")} />
+  <WebLink url={plan.pages.explorer} label={t("ssv.operators.explorer")} />
 </div>
 {#if settings.hasExecutionClient}<Folds><ExecutionClient {settings} /></Folds>{/if}

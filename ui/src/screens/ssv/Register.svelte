@@ -1,25 +1,22 @@
 <script lang="ts">
-  import { SSV_PAGES } from "$api";
-
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Facts, { type Fact } from "../../components/Facts.svelte";
   import Form from "../../components/Form.svelte";
   import Notice from "../../components/Notice.svelte";
-  import Segmented from "../../components/Segmented.svelte";
   import SubmitButton from "../../components/SubmitButton.svelte";
   import TextField from "../../components/TextField.svelte";
   import WebLink from "../../components/WebLink.svelte";
   import { count, t } from "../../lib/messages";
   import type { SsvModel } from "../../model/ssv.svelte";
   import SignTransaction from "../stake/SignTransaction.svelte";
+  import BalanceDays from "./BalanceDays.svelte";
   import type { SsvPlan } from "./plan.svelte";
   import SsvDeposit from "./SsvDeposit.svelte";
   import TaskStatus from "./TaskStatus.svelte";
 
   /** Last check of the key shares, and their registration with a wallet or in the web app. */
   let { plan, model }: { plan: SsvPlan; model: SsvModel } = $props();
-  const DAYS = ["90", "180", "365"] as const;
   const file = $derived(plan.input.registered === "" ? (model.reply?.made?.file ?? "") : plan.input.registered);
   const checked = $derived(model.reply?.checked ?? null);
   const rest = $derived(checked?.shares.validators.length ?? 0);
@@ -89,17 +86,7 @@
           }
         }
       />
-      <div class="row">
-        <strong>{t("ssv.days")}</strong>
-        <Segmented
-          legend={t("ssv.days")}
-          options={DAYS.map((value) => ({ value, label: count("time.days", Number(value)) }))}
-          value={DAYS.find((days) => days === plan.input.days) ?? "180"}
-          onchange={(days) => {
-            plan.input.days = days;
-          }}
-        />
-      </div>
+      <BalanceDays bind:days={plan.input.days} />
       <SubmitButton
         kind={checked === null ? "first" : "plain"}
         busy={model.busy}
@@ -158,7 +145,7 @@
             <ol class="stack">
               <li>
                 {t("ssv.register.open")}
-                <WebLink url={SSV_PAGES[plan.network].app} label={t("ssv.register.app")} />
+                <WebLink url={plan.pages.app} label={t("ssv.register.app")} />
               </li>
               <li>{t("ssv.register.upload")}</li>
               <li>{t("ssv.register.compare")}</li>

@@ -1,14 +1,12 @@
 <script lang="ts">
   import Button from "../../components/Button.svelte";
-  import Segmented from "../../components/Segmented.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import type { SsvModel } from "../../model/ssv.svelte";
-  import { knownParts, numbersIn } from "./choice";
-  import type { SsvPlan } from "./plan.svelte";
+  import { knownParts, numbersIn, type OperatorChoice } from "./choice";
 
   /** Lets the node fill the free seats. Without a free seat, it replaces the operators of its last suggestion. */
-  let { plan, model }: { plan: SsvPlan; model: SsvModel } = $props();
+  let { plan, model, leads = false }: { plan: OperatorChoice; model: SsvModel; leads?: boolean } = $props();
   const { node } = useApp();
 
   async function suggest(): Promise<void> {
@@ -29,15 +27,6 @@
   });
 </script>
 
-<div class="row">
-  <strong>{t("ssv.suggest.seats")}</strong>
-  <Segmented
-    legend={t("ssv.suggest.seats")}
-    options={["4", "7", "10", "13"].map((value) => ({ value, label: value }))}
-    value={plan.input.seats}
-    onchange={(seats) => {
-      plan.input.seats = seats;
-    }}
-  />
-  <Button disabled={model.busy} onclick={() => void suggest()}>{t("ssv.suggest")}</Button>
-</div>
+<Button kind={leads ? "first" : "plain"} disabled={model.busy} onclick={() => void suggest()}>
+  {t("ssv.suggest")}
+</Button>

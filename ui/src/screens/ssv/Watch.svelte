@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { SSV_PAGES, type SsvCluster, type SsvClusterState, type SsvDuties } from "$api";
+  import type { SsvCluster, SsvClusterState, SsvDuties } from "$api";
   import { untrack } from "svelte";
 
   import Button from "../../components/Button.svelte";
@@ -186,7 +186,7 @@
       </Table>
     </Card>
   {/if}
-  <WebLink url={SSV_PAGES[plan.network].app} label={t("ssv.register.app")} />
+  <WebLink url={plan.pages.app} label={t("ssv.register.app")} />
 {/if}
 <Card title={t("ssv.watch.title")} quiet={watched !== null}>
   <Form>

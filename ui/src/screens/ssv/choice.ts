@@ -11,6 +11,16 @@ export function ssvNetwork(name: string | null): SsvNetwork {
   return SSV_NETWORKS.find((known) => known === name) ?? "hoodi";
 }
 
+/** Choice of operators that a list and a suggestion change. */
+export type OperatorChoice = {
+  readonly network: string;
+  /** Numbers of all operators, sorted. */
+  readonly chosen: number[];
+  input: { operators: string; seats: string; suggested: string };
+  server(operator: number): string;
+  setServer(operator: number, address: string): void;
+};
+
 /** Entries of a list of operators. Tools of SSV Network put brackets around it. */
 export function entriesIn(text: string): string[] {
   return listIn(text.replace(/^\s*\[|\]\s*$/g, ""));

@@ -1,4 +1,4 @@
-import type { SsvTerms } from "$api";
+import { SSV_PAGES, type SsvTerms } from "$api";
 
 import { SSV_STEPS, type SsvPage } from "../../lib/router";
 import type { App } from "../../model/app.svelte";
@@ -65,8 +65,16 @@ export class SsvPlan {
     return SSV_STEPS.find((known) => known === this.input.page) ?? "operators";
   }
 
-  get network(): SsvNetwork {
-    return ssvNetwork(this.input.network === "" ? (this.#app.node.view?.network?.name ?? null) : this.input.network);
+  /** The default is the network that the node follows. A committee there shows that it has SSV Network. */
+  get network(): string {
+    if (this.input.network !== "") return ssvNetwork(this.input.network);
+    const followed = this.#app.node.view?.network?.name ?? null;
+    return followed === this.#app.committee.state?.terms.network ? followed : ssvNetwork(followed);
+  }
+
+  /** Web pages of SSV Network. */
+  get pages(): (typeof SSV_PAGES)[SsvNetwork] {
+    return SSV_PAGES[ssvNetwork(this.network)];
   }
 
   /** Address of an operator's server for key ceremonies, as typed. */

@@ -8,7 +8,7 @@
   let { onthings }: { onthings: () => void } = $props();
   const REFRESH_MS = 1_000;
   const app = useApp();
-  const { clock, newCluster, node, rehearsal, router } = app;
+  const { clock, committee, newCluster, node, rehearsal, router } = app;
   $effect(() => {
     void rehearsal.refresh();
     return clock.every(REFRESH_MS, () => void rehearsal.refresh());
@@ -17,8 +17,12 @@
   const operators = $derived(rehearsal.state?.operators ?? []);
   const stuck = $derived(operators.find(({ state, problem }) => state === "running" && problem !== null));
   const hasHadDuties = $derived(node.view?.clusters.some(({ strip }) => strip.length > 0) ?? false);
-  const comparesWords = $derived(newCluster.unfinished?.stage === "agreeing");
-  const needsAddress = $derived(newCluster.unfinished === null && (!hasHadDuties || router.route.name === "plan"));
+  const comparesWords = $derived(
+    newCluster.unfinished?.stage === "agreeing" || committee.state?.due === "compare_words",
+  );
+  const needsAddress = $derived(
+    newCluster.unfinished === null && (!hasHadDuties || ["plan", "committee-plan"].includes(router.route.name)),
+  );
 </script>
 
 {#if (rehearsal.state?.open_invitations ?? 0) > 0}

@@ -2,23 +2,15 @@
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
   import type { SsvDirectory } from "../../model/ssv-directory.svelte";
-  import type { SsvPlan } from "./plan.svelte";
+  import type { OperatorChoice } from "./choice";
 
-  /** Servers of a key ceremony, and the folder for its result. */
-  let { plan, directory }: { plan: SsvPlan; directory: SsvDirectory } = $props();
+  /** Servers of a key ceremony. */
+  let { plan, operators, directory }: { plan: OperatorChoice; operators: number[]; directory: SsvDirectory } = $props();
 </script>
 
-<TextField
-  required
-  mono
-  choose={{ what: "folder" }}
-  label={t("ssv.folder")}
-  hint={t("ssv.folderHint")}
-  bind:value={plan.input.folder}
-/>
-{#if plan.chosen.length > 0}
+{#if operators.length > 0}
   <div role="group" aria-label={t("ssv.servers")}>
-    {#each plan.chosen as operator (operator)}
+    {#each operators as operator (operator)}
       {@const listed = directory.get(operator)?.server ?? ""}
       <TextField
         required={listed === ""}

@@ -1,0 +1,30 @@
+<script lang="ts">
+  import Form from "../../components/Form.svelte";
+  import SubmitButton from "../../components/SubmitButton.svelte";
+  import TextField from "../../components/TextField.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { addressIn } from "../forming/plan";
+
+  /** Account that will own this computer's operator. */
+  let { ondone }: { ondone: () => void } = $props();
+  const { committee: model } = useApp();
+  let typed = $state("");
+  const account = $derived(addressIn(typed));
+
+  async function save(): Promise<void> {
+    if (account !== null && (await model.act({ action: "set_account", account }))) ondone();
+  }
+</script>
+
+<Form>
+  <TextField mono required label={t("ssvSeat.owner")} hint={t("plan.withdrawalHint")} bind:value={typed} />
+  <SubmitButton
+    kind="first"
+    busy={model.busy}
+    missing={account === null ? t("ssvSeat.needsAccount") : null}
+    onclick={() => void save()}
+  >
+    {t("setup.next")}
+  </SubmitButton>
+</Form>

@@ -1,0 +1,25 @@
+<script lang="ts">
+  import ErrorCard from "../../components/ErrorCard.svelte";
+  import Head from "../../components/Head.svelte";
+  import Skeleton from "../../components/Skeleton.svelte";
+  import { t } from "../../lib/messages";
+  import { href } from "../../lib/router";
+  import { useApp } from "../../model/app.svelte";
+  import Checklist from "./Checklist.svelte";
+
+  /** Follows the node's committee while its checklist is shown. */
+  const REFRESH_MS = 1_000;
+  const { committee, clock } = useApp();
+  const model = committee.open();
+  $effect(() => clock.every(REFRESH_MS, () => void model.refresh()));
+</script>
+
+{#if model.state === undefined}
+  <Head title={t("committee.title")} />
+  {#if model.refreshError === null}<Skeleton rows={4} />{:else}<ErrorCard error={model.refreshError} />{/if}
+{:else if model.state === null}
+  <Head title={t("committee.title")} sentence={t("committee.nothing")} />
+  <p><a href={href({ name: "start", question: "who" })}>{t("committee.planSeats")}</a></p>
+{:else}
+  <Checklist committee={model.state} />
+{/if}

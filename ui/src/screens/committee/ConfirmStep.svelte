@@ -1,0 +1,48 @@
+<script lang="ts">
+  import type { Committee } from "$api";
+
+  import Button from "../../components/Button.svelte";
+  import Notice from "../../components/Notice.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { seatTitle } from "./seat-title";
+
+  /** Numbers and accounts as the chain has them. The node starts the key ceremony only for those that are shown. */
+  let { committee }: { committee: Committee } = $props();
+  const { committee: model } = useApp();
+  const { seats, verdict, price, warnings } = $derived(committee);
+  const operators = $derived(seats.flatMap(({ operator }) => operator ?? []));
+</script>
+
+{#if warnings.length > 0}
+  <Notice tone="warning">
+    <ul class="stack gap-2">
+      {#each warnings as warning, at (at)}<li>{warning}</li>{/each}
+    </ul>
+  </Notice>
+{/if}
+<dl>
+  {#each seats as seat (seat.number)}
+    <div>
+      <dt><strong>{seatTitle(seat)}</strong></dt>
+      <dd class="small"><span class="number">{seat.operator?.account}</span></dd>
+    </div>
+  {/each}
+</dl>
+<p>{verdict === null ? "" : t("ssv.operators.claimed", { verdict })} {price}</p>
+<div class="row sticks">
+  <Button kind="first" disabled={model.busy} onclick={() => void model.act({ action: "begin", operators })}>
+    {t("committee.begin")}
+  </Button>
+  <p class="small muted">{t("ssv.confirm.text")}</p>
+</div>
+
+<style>
+  dl {
+    display: grid;
+    gap: var(--space-2);
+  }
+  .sticks p {
+    flex: 1 1 14rem;
+  }
+</style>

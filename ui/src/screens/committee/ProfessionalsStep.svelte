@@ -1,0 +1,132 @@
+<script lang="ts">
+  import type { Committee, SsvOrder } from "$api";
+  import { untrack } from "svelte";
+
+  import Button from "../../components/Button.svelte";
+  import Disclosure from "../../components/Disclosure.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
+  import TextField from "../../components/TextField.svelte";
+  import { dayText } from "../../lib/format";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { SsvDirectory } from "../../model/ssv-directory.svelte";
+  import { SsvModel } from "../../model/ssv.svelte";
+  import ChoiceButton from "../ssv/ChoiceButton.svelte";
+  import DirectoryList from "../ssv/DirectoryList.svelte";
+  import ServerFields from "../ssv/ServerFields.svelte";
+  import Suggest from "../ssv/Suggest.svelte";
+  import TaskStatus from "../ssv/TaskStatus.svelte";
+  import { Professionals } from "./professionals.svelte";
+
+  /** Choice of the professionals: suggested, by name, or by number without the directory. */
+  let { committee, ondone }: { committee: Committee; ondone: () => void } = $props();
+  const app = useApp();
+  // The home seats are complete before this step.
+  // svelte-ignore state_referenced_locally
+  const plan = new Professionals(app, committee);
+  const model = new SsvModel(app.backend, app.clock);
+  const id = $props.id();
+  let search = $state("");
+  let order = $state<SsvOrder>("record");
+  let showsNumbers = $state(false);
+  const directory = new SsvDirectory(app, model, () => ({
+    network: plan.network,
+    search,
+    order,
+    numbers: plan.numbers,
+  }));
+  $effect(() => {
+    if (app.node.connected) void untrack(() => model.refresh());
+  });
+  $effect(() => model.follow());
+
+  const server = $derived(directory.reply?.server ?? null);
+  const found = $derived(model.reply?.operators ?? null);
+  const isFull = $derived(plan.numbers.length === plan.wanted);
+  const lacksAddress = $derived(
+    plan.numbers.some((number) => plan.server(number).trim() === "" && !directory.get(number)?.server),
+  );
+  const needsNumbers = $derived(
+    directory.isLoaded
+      ? plan.numbers.some((number) => directory.get(number)?.server === "")
+      : directory.reply !== null &&
+          (server === null || plan.numbers.length > 0 || model.failureOf("operators") !== null),
+  );
+  $effect(() => {
+    if (needsNumbers) showsNumbers = true;
+  });
+
+  function load(): void {
+    void model.start(plan.network, { kind: "load_directory" });
+  }
+
+  async function choose(): Promise<void> {
+    // For an empty address, the node takes that of the directory and keeps it out of the home network.
+    const professionals = plan.numbers.map((operator) => ({ operator, address: plan.server(operator).trim() }));
+    if (!(await app.committee.act({ action: "choose", professionals }))) return;
+    plan.forget();
+    ondone();
+  }
+</script>
+
+<div class="stack">
+  {#if committee.keyshares !== null}<p><strong>{t("committee.newKeys")}</strong></p>{/if}
+  {#if directory.isLoaded}
+    <div><Suggest {plan} {model} leads={!isFull} /></div>
+    <p class="small muted">{t("ssv.suggest.text")}</p>
+  {:else if server !== null}
+    <div>
+      <Button kind={isFull ? "plain" : "first"} disabled={model.busy} onclick={load}>{t("ssv.directory.load")}</Button>
+    </div>
+    <p class="small muted">{t("ssv.directory.consent", { server })}</p>
+  {/if}
+  <TaskStatus {model} task="operators" />
+  <ErrorCard error={model.error ?? directory.error} />
+  {#if plan.numbers.length > 0}
+    <ul class="row" aria-label={t("committee.chosen")}>
+      {#each plan.numbers as number (number)}
+        <li class="row"><strong>{directory.called([number])}</strong> <ChoiceButton {plan} {number} /></li>
+      {/each}
+    </ul>
+  {/if}
+  <!-- The risks follow in the next step, whose review knows that the home seats admit the owner. -->
+  {#if isFull && found?.requested.join() === plan.chosen.join()}
+    <p>{found.price} {t("committee.suggested")}</p>
+  {/if}
+
+  <Disclosure title={t("committee.byNumber")} bind:open={showsNumbers}>
+    <TextField mono label={t("ssv.operators.numbers")} bind:value={plan.input.operators} />
+    <ServerFields {plan} {directory} operators={plan.numbers} />
+  </Disclosure>
+  {#if directory.reply !== null && directory.reply.loaded_ms !== null}
+    <DirectoryList {plan} reply={directory.reply} bind:search bind:order />
+    <div class="row">
+      <span class="small muted">{t("ssv.directory.loaded", { day: dayText(directory.reply.loaded_ms) })}</span>
+      <Button small disabled={model.busy} onclick={load}>{t("ssv.directory.again")}</Button>
+    </div>
+  {/if}
+
+  <div class="row sticks">
+    <Button
+      kind={isFull ? "first" : "plain"}
+      disabled={!isFull || lacksAddress || model.busy || app.committee.busy}
+      describedby={id}
+      onclick={() => void choose()}
+    >
+      {t("committee.choose")}
+    </Button>
+    <p {id} class="small muted" role="status">
+      {t("committee.chosenOf", { chosen: plan.numbers.length, wanted: plan.wanted })}
+      {#if isFull && lacksAddress}{t("ssv.needsServers")}{/if}
+    </p>
+  </div>
+</div>
+
+<style>
+  li {
+    padding: var(--space-2) var(--space-3);
+    border: 1px solid var(--border);
+    border-radius: var(--radius-card);
+    background: var(--surface);
+  }
+</style>

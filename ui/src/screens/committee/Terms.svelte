@@ -1,0 +1,27 @@
+<script lang="ts">
+  import type { CommitteeTerms } from "$api";
+
+  import Facts from "../../components/Facts.svelte";
+  import { count, t } from "../../lib/messages";
+  import { stakesIn } from "../../model/currency";
+  import { needed } from "../forming/plan";
+  import RealMoney from "../RealMoney.svelte";
+
+  /** Terms of a committee, which all its homes agree to. */
+  let { terms }: { terms: CommitteeTerms } = $props();
+  const { network, seats, account, withdrawal_address: address } = $derived(terms);
+  const isReal = $derived(network === "mainnet");
+  const professionals = $derived(seats.filter((kind) => kind === "professional").length);
+  const stake = $derived(count("committee.stake", terms.validators, { amount: terms.amount_eth }));
+  const facts = $derived([
+    { term: t("plan.network"), value: t(isReal ? "forming.realMoney" : "forming.testMoney", { network }) },
+    { term: t("forming.stake"), value: stake },
+    ...(terms.compounding ? [{ term: t("plan.kind"), value: t("plan.compounds", stakesIn(network)) }] : []),
+    { term: t("forming.owner"), gloss: t("gloss.withdrawalAddress"), value: address, mono: true },
+    { term: t("committee.payer"), value: account, mono: true },
+  ]);
+</script>
+
+<RealMoney test={!isReal} />
+<p>{count("committee.terms", professionals, { seats: seats.length, needed: needed(seats.length) })}</p>
+<Facts {facts} />

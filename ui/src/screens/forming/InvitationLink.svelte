@@ -1,0 +1,60 @@
+<script lang="ts">
+  import type { LinkCode } from "$api";
+  import type { Snippet } from "svelte";
+
+  import Button from "../../components/Button.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import QrCode from "./QrCode.svelte";
+
+  /** Ways to pass on an invitation, inside a dialog. `children`: further buttons. */
+  let {
+    seat,
+    link,
+    page = null,
+    code,
+    message,
+    result = $bindable(""),
+    onclose,
+    children,
+  }: {
+    seat: number;
+    link: string;
+    /** Address of a web page with the link. */
+    page?: string | null;
+    code: LinkCode | null;
+    message: string;
+    /** Result of the last button. A toast would be behind the dialog. */
+    result?: string;
+    onclose: () => void;
+    children?: Snippet;
+  } = $props();
+  const app = useApp();
+
+  async function copy(text: string, note: string): Promise<void> {
+    result = await app.copy(text, note);
+  }
+  function sendInPractice(): void {
+    void app.rehearsal.act({ kind: "invite" });
+    onclose();
+  }
+</script>
+
+{#if code !== null}<QrCode {code} label={t("seats.codeLabel", { seat })} />{/if}
+<div class="buttons gap-2">
+  {#if app.practice === "rehearsal"}
+    <Button kind="first" onclick={sendInPractice}>{t("demo.invite")}</Button>
+  {/if}
+  <Button
+    kind={app.practice === "rehearsal" ? "plain" : "first"}
+    onclick={() => void copy(message, t("seats.messageCopied"))}
+  >
+    {t("seats.copyMessage")}
+  </Button>
+  <Button onclick={() => void copy(link, t("seats.linkCopied"))}>{t("seats.copyLink")}</Button>
+  {#if page !== null}
+    <Button onclick={() => void copy(page, t("seats.linkCopied"))}>{t("seats.copyPage")}</Button>
+  {/if}
+  {@render children?.()}
+</div>
+<p role="status">{result}</p>

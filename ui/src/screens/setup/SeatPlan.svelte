@@ -1,0 +1,104 @@
+<script lang="ts">
+  import { MAX_PRACTICE_OPERATORS } from "$api";
+
+  import Button from "../../components/Button.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
+  import Segmented from "../../components/Segmented.svelte";
+  import { t } from "../../lib/messages";
+  import { href } from "../../lib/router";
+  import { useApp } from "../../model/app.svelte";
+  import { amendDraft, keepDraft } from "../../model/draft.svelte";
+  import { Query } from "../../model/query.svelte";
+  import Question from "./Question.svelte";
+  import { kindsAt, seatsIn, SIZES, USUAL_SEATS } from "./seats";
+
+  /** Kind of operator on each seat. The node derives protocol, cost and trust. */
+  const app = useApp();
+  const { node, router } = app;
+  const query = new Query(app.backend, "plan_seats");
+  const id = $props.id();
+  let kinds = $state(USUAL_SEATS.kinds);
+  keepDraft(
+    app,
+    "seats",
+    () => ({ kinds }),
+    (draft) => ({ kinds } = draft),
+  );
+
+  const seats = $derived(seatsIn(kinds));
+  const isPractice = $derived(node.view?.node.practice === true);
+  const sizes = $derived(SIZES.filter((size) => !isPractice || size <= MAX_PRACTICE_OPERATORS).map(String));
+  $effect(() => {
+    if (node.connected) void query.ask({ seats });
+  });
+  const protocol = $derived.by(() => {
+    if (query.answer.kind === "done") return query.answer.reply.protocol;
+    // A node of an earlier version knows no seats, and forms only clusters.
+    return query.error?.code === "unknown_command" && !seats.includes("professional") ? "obol" : null;
+  });
+
+  function next(): void {
+    if (protocol === "ssv") {
+      router.go({ name: "committee-plan" });
+      return;
+    }
+    const charon = seats.flatMap((kind, position) => (kind === "charon" ? position + 1 : []));
+    amendDraft(app, "plan", { size: String(seats.length), charon: charon.join() });
+    router.go({ name: "plan" });
+  }
+</script>
+
+<Question title={t("start.ask.who")} sentence={t("seatPlan.text")}>
+  <div class="stack gap-2">
+    <div class="row size">
+      <strong>{t("seats.title")}</strong>
+      <Segmented
+        legend={t("seats.title")}
+        options={sizes.map((value) => ({ value, label: value }))}
+        value={String(seats.length)}
+        onchange={(size) => (kinds = seatsIn(kinds, Number(size)).join())}
+      />
+    </div>
+    {#each seats as kind, position (position)}
+      {@const legend = t("seatPlan.seat", { number: position + 1 })}
+      {@const offered = kindsAt(position).filter((one) => !isPractice || one !== "charon")}
+      <div class="row">
+        <strong>{legend}</strong>
+        <Segmented
+          {legend}
+          options={offered.map((value) => ({ value, label: t(`seatPlan.kind.${value}`) }))}
+          value={kind}
+          onchange={(chosen) => (kinds = seats.with(position, chosen).join())}
+        />
+      </div>
+    {/each}
+    {#if !isPractice}<p class="small muted">{t("seatPlan.professionals")}</p>{/if}
+  </div>
+  <div class="stack sticks">
+    <div {id} class="stack gap-2" aria-live="polite">
+      {#if query.error === null && query.latest !== null}
+        <p>{query.latest.cost}</p>
+        <p>{query.latest.trust}</p>
+      {:else if protocol === null}
+        <ErrorCard error={query.error} />
+      {/if}
+    </div>
+    <div class="row">
+      <Button kind="first" disabled={protocol === null} describedby={id} onclick={next}>{t("seatPlan.next")}</Button>
+      <a href={href(isPractice ? { name: "plan" } : { name: "start", question: "what" })}>{t("setup.back")}</a>
+      {#if !isPractice}<a class="small end" href={href({ name: "definition" })}>{t("seatPlan.elsewhere")}</a>{/if}
+    </div>
+  </div>
+</Question>
+
+<style>
+  strong {
+    min-width: 4rem;
+  }
+  .size {
+    margin-bottom: var(--space-2);
+  }
+  .end {
+    margin-inline-start: auto;
+  }
+</style>
