@@ -50,8 +50,7 @@ impl Person {
         self.finish("name", "Next").await;
         self.app.fill("Name of the cluster", "Sunday hearth").await;
         self.finish("plan", "Next").await;
-        self.app.press("Copy the practice wallet").await;
-        self.app.fill("Withdrawal address", &format!("{}v{}", Key::Control, Key::Null)).await;
+        self.app.press("Use the practice wallet").await;
         self.finish("address", "Create invitations").await;
     }
 

@@ -1,8 +1,22 @@
 import { describe, expect, test } from "vitest";
 
+import { planUpToMoney, press } from "./setup";
 import { within } from "./window";
 
 describe("a person who practices", () => {
+  test("gets the practice wallet’s address at its field, and only in a rehearsal", () =>
+    within({ scenario: "rehearsal:empty", at: "/plan" }, async (window) => {
+      const { page } = window;
+      const field = page.getByLabel("Withdrawal address");
+      await planUpToMoney(page, "Family");
+      await press(page, "Use the practice wallet");
+      expect(await field.inputValue()).toMatch(/^0x7e57/);
+      await window.open({ scenario: "empty", at: "/plan" });
+      await planUpToMoney(page, "Family");
+      await field.waitFor();
+      expect(await page.innerText("main")).not.toContain("practice wallet");
+    }));
+
   test("stops an operator in the demo and leaves the demo", () =>
     within({ scenario: "empty" }, async (window) => {
       const { page } = window;

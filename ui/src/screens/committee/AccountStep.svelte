@@ -1,5 +1,6 @@
 <script lang="ts">
   import Form from "../../components/Form.svelte";
+  import PracticeAddress from "../../components/PracticeAddress.svelte";
   import SubmitButton from "../../components/SubmitButton.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
@@ -19,6 +20,7 @@
 
 <Form>
   <TextField mono required label={t("ssvSeat.owner")} hint={t("plan.withdrawalHint")} bind:value={typed} />
+  <PracticeAddress onuse={(wallet) => (typed = wallet)} />
   <SubmitButton
     kind="first"
     busy={model.busy}

@@ -6,6 +6,7 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Form from "../../components/Form.svelte";
   import Head from "../../components/Head.svelte";
+  import PracticeAddress from "../../components/PracticeAddress.svelte";
   import Segmented from "../../components/Segmented.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
@@ -125,6 +126,7 @@
           hint={isPractice ? t("plan.practiceWallet") : t("plan.withdrawalHint")}
           bind:value={input.withdrawal}
         />
+        <PracticeAddress onuse={(wallet) => (input.withdrawal = wallet)} />
         <p class="small muted">{t("ssv.new.money")}</p>
         <Disclosure title={t("committee.otherAccount")} bind:open={showsAccount}>
           <TextField mono label={t("ssv.owner")} hint={t("committee.otherAccountHint")} bind:value={input.account} />

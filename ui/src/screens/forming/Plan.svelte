@@ -7,6 +7,7 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Form from "../../components/Form.svelte";
   import Head from "../../components/Head.svelte";
+  import PracticeAddress from "../../components/PracticeAddress.svelte";
   import Segmented from "../../components/Segmented.svelte";
   import TextField from "../../components/TextField.svelte";
   import { textIn } from "../../lib/input";
@@ -240,6 +241,7 @@
             hint={isPractice ? t("plan.practiceWallet") : t("plan.withdrawalHint")}
             bind:value={withdrawal}
           />
+          <PracticeAddress onuse={(wallet) => (withdrawal = wallet)} />
         {:else}
           <p><span class="label">{t("forming.withdrawal")}</span><br /><span class="number">{address}</span></p>
         {/if}

@@ -8,6 +8,7 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Form from "../../components/Form.svelte";
   import Notice from "../../components/Notice.svelte";
+  import PracticeAddress from "../../components/PracticeAddress.svelte";
   import SubmitButton from "../../components/SubmitButton.svelte";
   import TextField from "../../components/TextField.svelte";
   import TypedPhrase from "../../components/TypedPhrase.svelte";
@@ -152,12 +153,10 @@
           </select>
         {/if}
         {#if kind === "add"}<Confirmation text={t("pay.otherwise")} bind:checked={paysOtherwise} />{/if}
-        {#if needsAddress}<TextField
-            mono
-            label={t("forming.withdrawal")}
-            hint={t("pay.addressHint")}
-            bind:value={pasted}
-          />{/if}
+        {#if needsAddress}
+          <TextField mono label={t("forming.withdrawal")} hint={t("pay.addressHint")} bind:value={pasted} />
+          <PracticeAddress onuse={(wallet) => (pasted = wallet)} />
+        {/if}
         <SubmitButton
           kind="first"
           busy={order.busy}

@@ -20,9 +20,8 @@
   const comparesWords = $derived(
     newCluster.unfinished?.stage === "agreeing" || committee.state?.due === "compare_words",
   );
-  const needsAddress = $derived(
-    newCluster.unfinished === null && (!hasHadDuties || ["plan", "committee-plan"].includes(router.route.name)),
-  );
+  // These pages ask for accounts in several places.
+  const needsAddress = $derived(router.route.name === "ssv" || router.route.name === "ssv-operator");
 </script>
 
 {#if (rehearsal.state?.open_invitations ?? 0) > 0}
