@@ -17,6 +17,13 @@ describe("a person who practices", () => {
       expect(await page.innerText("main")).not.toContain("practice wallet");
     }));
 
+  test("sees no values that a real wallet could send", () =>
+    within({ scenario: "rehearsal:deposit-ready", at: "/deposit" }, async ({ page }) => {
+      await press(page, "Deposit with your wallet", "Get the transaction");
+      await page.getByText("Confirm in the practice wallet").waitFor();
+      expect(await page.textContent("dialog")).not.toMatch(/[\da-f]{40}/i);
+    }));
+
   test("stops an operator in the demo and leaves the demo", () =>
     within({ scenario: "empty" }, async (window) => {
       const { page } = window;

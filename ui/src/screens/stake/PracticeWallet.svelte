@@ -2,24 +2,20 @@
   import type { Transaction } from "$api";
 
   import Button from "../../components/Button.svelte";
-  import Disclosure from "../../components/Disclosure.svelte";
   import { t } from "../../lib/messages";
   import { focused } from "./focus";
   import { valueOf } from "./transaction";
-  import TransactionValues from "./TransactionValues.svelte";
 
-  /** Question of the practice wallet, in place of the wallet in the browser. */
+  /** Question of the practice wallet. It shows no receiver and no data, because Mainnet has the same contracts. */
   let { transaction, busy, onconfirm }: { transaction: Transaction; busy: boolean; onconfirm: () => void } = $props();
 </script>
 
 <div class="wallet stack gap-2" tabindex="-1" {@attach focused}>
   <h3>{t("demo.wallet")}</h3>
   <p class="lead"><strong>{t("demo.pays", valueOf(transaction))}</strong></p>
-  <p class="small">{t("sign.to")} <span class="number">{transaction.to}</span></p>
   <p>{t("demo.walletText")}</p>
   <div><Button kind="first" disabled={busy} onclick={onconfirm}>{t("demo.pay")}</Button></div>
 </div>
-<Disclosure title={t("sign.compare")}><TransactionValues {transaction} /></Disclosure>
 
 <style>
   .wallet {
