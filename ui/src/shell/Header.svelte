@@ -88,6 +88,9 @@
     min-height: 2.5rem;
     padding-block: 0;
   }
+  .practice :global(select) {
+    min-height: 1.75rem;
+  }
   .test:not(.practice)::before {
     content: "";
     position: absolute;

@@ -47,6 +47,8 @@
   const all = $derived([...covers, ...points.flatMap(({ values }) => values.filter((value) => value !== null))]);
   const levels = $derived(ticks(Math.min(...all), Math.max(...all), height < 130 ? 2 : 4));
   const [low, high] = $derived([levels[0] ?? 0, levels.at(-1) ?? 1]);
+  /** Values that are all zero have no scale. */
+  const marked = $derived(all.every((value) => value === 0) ? [0] : levels);
   const left = $derived(14 + 7 * written(high).length);
   const x = (ms: number): number => left + ((ms - from) / (until - from)) * (width - left);
   const y = (value: number): number => TOP + ((high - value) / (high - low)) * (height - TOP - BOTTOM);
@@ -121,10 +123,10 @@
             width={Math.max(1, stepWidth)}
             height={y(low) - TOP}
           />{/if}
-        {#each levels as level (level)}
+        {#each marked as level (level)}
           <line x1={left} x2={width} y1={y(level)} y2={y(level)} />
           <text x={left - 6} y={y(level) + 4} text-anchor="end">
-            {level === high ? written(level) : digits.format(level)}
+            {level === marked.at(-1) ? written(level) : digits.format(level)}
           </text>
         {/each}
         {#each dates as ms (ms)}<text x={middle(ms)} y={height - 4} text-anchor="middle">{time(ms)}</text>{/each}

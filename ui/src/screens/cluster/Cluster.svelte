@@ -63,10 +63,14 @@
           </Card>
         {/if}
         <Card>
-          <p class="row figure">
-            <strong>{percent(cluster.effectiveness.day)}</strong>
-            {t("effect.doneIn", { period: t("effect.day") })}
-          </p>
+          {#if cluster.effectiveness.day === null}
+            <p>{t("nav.duties")}</p>
+          {:else}
+            <p class="row figure">
+              <strong>{percent(cluster.effectiveness.day)}</strong>
+              {t("effect.doneIn", { period: t("effect.day") })}
+            </p>
+          {/if}
           <Strip {cluster} />
           {#if !node.stale && cluster.next_duty !== null}
             <p class="muted">
