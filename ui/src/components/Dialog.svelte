@@ -4,6 +4,7 @@
   import type { Attachment } from "svelte/attachments";
 
   import { t } from "../lib/messages";
+  import { useApp } from "../model/app.svelte";
 
   /** Native dialog of the browser. It keeps the focus inside and closes with Escape. Afterwards the focus returns. */
   let {
@@ -17,6 +18,7 @@
     onclose: () => void;
     children: Snippet;
   } = $props();
+  const { practice } = useApp();
   const id = $props.id();
 
   const shown: Attachment<HTMLDialogElement> = (dialog) => {
@@ -44,6 +46,7 @@
     if (event.target === event.currentTarget && event.detail < 2) onclose();
   }}
 >
+  {#if practice !== null}<p class="practice small">{t("demo.dialog")}</p>{/if}
   <div class="sheet">
     <header>
       <h2 {id}>{title}</h2>
@@ -77,6 +80,11 @@
     margin: 0 0 0 auto;
     border-width: 0 0 0 1px;
     border-radius: var(--radius-card) 0 0 var(--radius-card);
+  }
+  .practice {
+    padding: var(--space-1) var(--space-5);
+    background: var(--info);
+    color: var(--on-info);
   }
   .sheet {
     padding: var(--space-5);

@@ -45,7 +45,7 @@
     const { dataset } = document.documentElement;
     dataset["theme"] = preferences.theme;
     dataset["motion"] = preferences.motion;
-    dataset["network"] = node.view?.network?.test === true ? "test" : "main";
+    dataset["network"] = app.practice !== null || node.view?.network?.test === true ? "test" : "main";
   });
 
   const critical = $derived(

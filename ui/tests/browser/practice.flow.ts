@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 
 import { planUpToMoney, press } from "./setup";
-import { within } from "./window";
+import { eventually, within } from "./window";
 
 describe("a person who practices", () => {
   test("gets the practice wallet’s address at its field, and only in a rehearsal", () =>
@@ -21,8 +21,16 @@ describe("a person who practices", () => {
     within({ scenario: "rehearsal:deposit-ready", at: "/deposit" }, async ({ page }) => {
       await press(page, "Deposit with your wallet", "Get the transaction");
       await page.getByText("Confirm in the practice wallet").waitFor();
+      expect(await page.innerText("dialog")).toMatch(/^Practice, without real ETH/);
       expect(await page.textContent("dialog")).not.toMatch(/[\da-f]{40}/i);
     }));
+
+  test("restores a backup without looking for its file", () =>
+    within({ scenario: "rehearsal:empty", at: "/bring-back" }, ({ page }) =>
+      eventually(async () => {
+        expect(await page.getByLabel("Backup file", { exact: true }).inputValue()).toBe("/home/sam/chosen");
+      }),
+    ));
 
   test("stops an operator in the demo and leaves the demo", () =>
     within({ scenario: "empty" }, async (window) => {

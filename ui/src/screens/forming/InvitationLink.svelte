@@ -41,6 +41,7 @@
 </script>
 
 {#if code !== null}<QrCode {code} label={t("seats.codeLabel", { seat })} />{/if}
+{#if app.practice === "rehearsal"}<p>{t("demo.inviteAll")}</p>{/if}
 <div class="buttons gap-2">
   {#if app.practice === "rehearsal"}
     <Button kind="first" onclick={sendInPractice}>{t("demo.invite")}</Button>

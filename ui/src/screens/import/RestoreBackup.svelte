@@ -13,13 +13,15 @@
   import ImportResult from "./ImportResult.svelte";
 
   /** Replaces a lost computer with this one, from its backup. */
-  const { backend, node } = useApp();
+  const { backend, node, practice } = useApp();
   const restored = new Query(backend, "bring_back");
   const restoredKey = new Query(backend, "ssv_operator");
   let ofOperator = $state(false);
   const query = $derived(ofOperator ? restoredKey : restored);
   let path = $state("");
   let passphrase = $state("");
+  // A practice answers with its latest backup, and opens no dialog.
+  if (practice !== null) void backend.app?.choose({ what: "file" }).then((latest) => (path ||= latest ?? ""));
 
   async function restore(): Promise<void> {
     if (ofOperator) await restoredKey.ask({ action: "import", file: path.trim(), password: passphrase });

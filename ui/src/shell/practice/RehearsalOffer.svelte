@@ -37,7 +37,7 @@
   {/each}
 {:else}
   <p>{t("demo.text")}</p>
-  {#if rehearsal.hasLostComputer && !node.hasClusters}
+  {#if rehearsal.hasLostComputer && !node.hasClusters && router.route.name !== "bring-back"}
     <Button
       small
       onclick={() => {
