@@ -78,8 +78,7 @@ impl Person {
         self.app.wait_for_text(&format!("Pays {eth} practice ETH")).await;
         self.finish("wallet", "Confirm in the practice wallet").await;
         self.app.wait_for_text("The transaction was sent").await;
-        self.app.press("Close").await;
-        self.record("sent").await;
+        self.finish("sent", "Done").await;
     }
 }
 
@@ -99,7 +98,8 @@ async fn one_person_rehearses_from_the_first_start_to_an_attestation() {
     person.deposit(1).await;
     person.deposit(31).await;
     person.app.wait_for_text("did your first duty together").await;
-    person.finish("first-duty", "Things to try").await;
+    person.finish("first-duty", "Open the cluster").await;
+    person.finish("home", "Things to try").await;
     person.finish("things-to-try", "Stop Maya").await;
     let app = &person.app;
     shows(&app.client, "3 of 4 operators online").await;

@@ -85,7 +85,7 @@ export class FakeStake {
   check(): DepositVerdict {
     const [index] = this.#unpaid();
     if (index === undefined)
-      return { kind: "refuse", reason: "The next deposits are on their way. Another one would pay twice." };
+      return { kind: "refuse", reason: "Wait for the deposits that are on their way. Another one would pay twice." };
     const controller = {
       kind: this.world.hasSafe ? ("safe" as const) : ("account" as const),
       summary: "",

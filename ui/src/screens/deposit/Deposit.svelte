@@ -21,7 +21,7 @@
   import Words from "../forming/Words.svelte";
   import type { DepositOrder } from "../stake/order.svelte";
   import StakeDialog from "../stake/StakeDialog.svelte";
-  import { fileFor, hasBackup, isSame, needsConfirmation, neededDeposits, totalOf } from "./deposit";
+  import { fileFor, hasBackup, isSame, needsConfirmation, neededDeposits, pendingDeposits, totalOf } from "./deposit";
   import ValidatorName from "../validators/ValidatorName.svelte";
   import LidoDeposit from "./LidoDeposit.svelte";
   import MakeDeposit from "./MakeDeposit.svelte";
@@ -70,6 +70,7 @@
   const upgrade = $derived(node.view?.alerts.find(({ kind }) => kind.code === "new_rules") ?? null);
   const same = $derived(cluster.seats.every(isSame));
   const able = $derived(!cluster.seats.some(preventsDeposit));
+  const isPending = $derived(pendingDeposits(node.view, app.validators.all, id).length > 0);
   const ready = $derived(backups && same && able);
 </script>
 
@@ -80,7 +81,7 @@
     : step.kind === "elsewhere"
       ? t("activation.elsewhere")
       : lido === null
-        ? t("deposit.sentence")
+        ? t(step.kind === "rest" ? "deposit.arrived" : "deposit.sentence")
         : t("lido.sentence")}
 />
 <div class="stack gap-4">
@@ -180,7 +181,7 @@
             : t("deposit.rest", { amount: money(step.missing) })}
         >
           <div class="stack">
-            <p><strong>{t("deposit.total", { amount: money(totalOf(step)) })}</strong></p>
+            {#if !isPending}<p><strong>{t("deposit.total", { amount: money(totalOf(step)) })}</strong></p>{/if}
             {#if step.kind === "first" && step.whole}
               <p><strong>{t("deposit.wholeText", { amount: money(step.amount) })}</strong></p>
             {/if}

@@ -45,7 +45,11 @@
   {#if check.busy}<p role="status">{t("stake.checking")}</p>{/if}
   <ErrorCard error={check.error} onretry={ask} />
   {#if verdict !== null}
-    {#if verdict.kind !== "pay"}<Notice tone="warning"><p>{verdict.reason}</p></Notice>{/if}
+    {#if verdict.kind === "refuse" && waiting > 0}
+      <p role="status">{verdict.reason}</p>
+    {:else if verdict.kind !== "pay"}
+      <Notice tone="warning"><p>{verdict.reason}</p></Notice>
+    {/if}
     {#if verdict.kind === "pay" || verdict.kind === "manager"}
       {@const { validator } = verdict.next}
       {@const ways = waysOf(verdict).filter((way) => practice === null || way !== "launchpad")}

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import Button from "../../components/Button.svelte";
   import Head from "../../components/Head.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
   import { t } from "../../lib/messages";
@@ -13,6 +14,7 @@
   import NameStep from "./NameStep.svelte";
   import { pageOf } from "./path";
   import PhoneStep from "./PhoneStep.svelte";
+  import Question from "./Question.svelte";
 
   /** Page of a step. Any other address resumes the setup at the node's next step. */
   let { step }: { step: string } = $props();
@@ -20,8 +22,15 @@
   const page = $derived(pageOf(step));
   const setup = $derived(setupOf(node.view));
   const cluster = $derived(node.cluster(setup?.cluster ?? ""));
+  /** Cluster whose activation this page has waited for. The page stays, so that the person sees the end. */
+  let awaited = $state("");
+  const finished = $derived.by(() => {
+    const found = page === "deposit" ? node.cluster(awaited) : null;
+    return found?.stage === "active" ? found : null;
+  });
 
   const instead = $derived.by((): Route | null => {
+    if (finished !== null) return null;
     if (step === "checks") return { name: "settings", tab: "node" };
     if (node.view === null || node.view.node.state.kind === "starting" || newCluster.forming === undefined) return null;
     if ((page === "backup" || page === "deposit") && setup?.committee === true) return { name: "committee" };
@@ -35,11 +44,30 @@
     if (instead !== null) router.replace(instead);
   });
   $effect(() => {
-    if (cluster?.stage === "queued") waitingForDuty.add(cluster.id);
+    if (cluster?.stage !== "queued") return;
+    awaited = cluster.id;
+    waitingForDuty.add(cluster.id);
   });
 </script>
 
-{#if page === "name"}
+{#if finished !== null}
+  {@const hasSigned = finished.strip.some(({ mark }) => mark === "done")}
+  <Question
+    title={hasSigned ? t("committee.finished") : t("firstDuty.active")}
+    sentence={hasSigned ? t("firstDuty.text", { n: finished.seats.length }) : t("firstDuty.awaited")}
+  >
+    <div>
+      <Button
+        kind="first"
+        onclick={() => {
+          router.go({ name: "home" });
+        }}
+      >
+        {t("formed.done")}
+      </Button>
+    </div>
+  </Question>
+{:else if page === "name"}
   <NameStep />
 {:else if page === "clients"}
   <ClientsStep />

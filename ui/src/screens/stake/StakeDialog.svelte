@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { StakeKind } from "$api";
+  import type { StakeKind, WalletResult } from "$api";
   import { onDestroy, onMount } from "svelte";
 
   import Button from "../../components/Button.svelte";
@@ -60,6 +60,7 @@
   const hasAmount = $derived(kind === "add" || kind === "withdraw");
   let pasted = $state("");
   let paysOtherwise = $state(false);
+  let isSent = $state(false);
   const pays = $derived(kind === "deposit" || kind === "add");
   const needsAddress = $derived(way !== "sender" || paysOtherwise);
   const fileFor = $derived(way === "launchpad" || way === "manager" ? way : null);
@@ -81,6 +82,10 @@
     if (fileFor !== null) request.file_for = fileFor;
     if (keyshares !== undefined) request.keyshares = keyshares;
     void order.explain(request);
+  }
+  function report(result: WalletResult): void {
+    isSent = result.kind === "sent";
+    void order.report(result);
   }
   function restart(): void {
     order.restart();
@@ -105,14 +110,15 @@
       <SignTransaction
         transaction={step.transaction}
         onlyBrowser={step.request.proof?.kind === "sender"}
-        onresult={(result) => void order.report(result)}
+        onresult={report}
         onleave={(left) => {
           order.leave(left);
         }}
       />
+      {#if !pays && !isSent}<p class="small muted">{t("stake.onlyFee")}</p>{/if}
       {#if step.reply.request === null}<p>{t("stake.notFollowed")}</p>{/if}
     {:else if step.kind === "file"}
-      <UseFile prepared={step.file} onresult={(result) => void order.report(result)} />
+      <UseFile prepared={step.file} onresult={report} />
     {:else if step.kind === "not_sent"}
       <p tabindex="-1" {@attach focused}><strong>{t("stake.notSent")}</strong></p>
       <div><Button disabled={order.busy} onclick={() => void order.confirm(step)}>{t("error.retry")}</Button></div>
@@ -176,6 +182,7 @@
     {:else}
       <ErrorCard error={order.error} onretry={restart} />
     {/if}
+    {#if isSent}<div><Button onclick={onclose}>{t("stake.finish")}</Button></div>{/if}
   </div>
 </Dialog>
 
