@@ -8,12 +8,13 @@ export function startOfLastDays(days: number, nowMs: number): number {
   return nowMs - (nowMs % DAY_MS) - (days - 1) * DAY_MS;
 }
 
-/** Trends of a cluster, loaded again each minute. */
+/** Trends of a cluster, loaded again each minute and when its earnings change. */
 export function followTrends({ backend, node }: App, cluster: () => string): Query<"trends"> {
   const trends = new Query(backend, "trends");
   const id = $derived(cluster());
+  const earned = $derived(node.cluster(id)?.earnings.week.gwei);
   $effect(() => {
-    void node.minuteMs;
+    void [node.minuteMs, earned];
     if (!node.stale) void trends.ask({ cluster: id, validators: false });
   });
   return trends;

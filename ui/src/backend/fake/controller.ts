@@ -14,7 +14,7 @@ export function controller({ address }: StakeAddressRequest, usesBuilders: boole
     kind: "account",
     summary:
       "This is an ordinary account. Anyone with its key can take the stake. " +
-      "A Safe of another network looks the same, so check that you can send from it on this one.",
+      "Check that your wallet can send from it on this network. A Safe of another network cannot.",
     details: [],
     warning: false,
   };

@@ -197,7 +197,7 @@ export const SCENARIOS = {
       "Operator 4 leaves.",
       "One new operator joins.",
       "Needed to sign: 3 of 4 operators before, 3 of 4 after.",
-      "Any 3 operators together can then take the full key.",
+      "As in every cluster, any 3 operators who can sign can also take the full key.",
     ];
     const change = {
       cluster: first(world) ?? "",

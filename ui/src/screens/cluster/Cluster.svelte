@@ -30,6 +30,11 @@
     if (isQueued) waitingForDuty.add(id);
   });
   const isNew = $derived(waitingForDuty.has(id) && strip.length < FEW && strip.some(({ mark }) => mark === "done"));
+  const praise = $derived.by(() => {
+    if (cluster.stage === "exited") return Number(earnings.balance) > 0 ? t("exit.payout") : undefined;
+    return isNew ? t("firstDuty.text", { n: seats.length }) : undefined;
+  });
+  const unknown = $derived(seats.filter(({ state }) => state === "unknown").length);
   // In a planned wait, operators are online without signing.
   const online = $derived(
     cluster.pause === null
@@ -39,14 +44,18 @@
 </script>
 
 <h1 class="aside" tabindex="-1">{cluster.name}</h1>
-<Banner cluster={id} praise={isNew ? t("firstDuty.text", { n: seats.length }) : undefined}>
+<Banner cluster={id} {praise}>
   <div class="columns">
     <Card>
       <Ring {cluster} flame={node.healthOf(cluster).flame} stale={node.stale} />
       <p class="lead online" class:below={seats.some(({ me, state }) => me && state !== "here")}>
         {node.stale || seats.every(({ me, state }) => me || state === "unknown")
           ? t("operators.unknown")
-          : t("clusters.online", { here: online, operators: seats.length })}
+          : t(unknown > 0 ? "clusters.onlineOrUnknown" : "clusters.online", {
+              here: online,
+              operators: seats.length,
+              unknown,
+            })}
       </p>
     </Card>
     {#if setup?.cluster === id && (isQueued || setup.guided)}

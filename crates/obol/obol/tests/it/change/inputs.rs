@@ -48,7 +48,7 @@ fn added_operator_and_the_organizer_do_not_reach_the_threshold() {
         "No operator leaves.",
         "One new operator joins.",
         "Needed to sign: 2 of 3 operators before, 3 of 4 after.",
-        "Any 3 operators together can then take the full key.",
+        "As in every cluster, any 3 operators who can sign can also take the full key.",
     ];
     assert_eq!(plan.effect().sentences(), expected);
 }
