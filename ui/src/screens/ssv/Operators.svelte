@@ -19,7 +19,7 @@
   import type { SsvModel } from "../../model/ssv.svelte";
   import ExecutionClient from "../node/ExecutionClient.svelte";
   import RealMoney from "../RealMoney.svelte";
-  import { knownParts, operatorOf, SSV_NETWORKS, toggled } from "./choice";
+  import { knownParts, operatorOf, toggled } from "./choice";
   import ChoiceButton from "./ChoiceButton.svelte";
   import ChoiceVerdict from "./ChoiceVerdict.svelte";
   import DirectoryList from "./DirectoryList.svelte";
@@ -98,7 +98,7 @@
       <strong>{t("plan.network")}</strong>
       <Segmented
         legend={t("plan.network")}
-        options={SSV_NETWORKS.map((value) => ({ value, label: value }))}
+        options={plan.networks.map((value) => ({ value, label: value }))}
         value={plan.network}
         onchange={(network) => {
           plan.input.network = network;

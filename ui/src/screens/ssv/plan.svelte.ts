@@ -4,7 +4,7 @@ import { SSV_STEPS, type SsvPage } from "../../lib/router";
 import type { App } from "../../model/app.svelte";
 import { keepDraft } from "../../model/draft.svelte";
 import { addressIn } from "../forming/plan";
-import { entriesIn, numbersIn, serversIn, ssvNetwork, type SsvNetwork } from "./choice";
+import { entriesIn, numbersIn, serversIn, SSV_NETWORKS, ssvNetwork, type SsvNetwork } from "./choice";
 
 /** Input on all pages. Every value is text, as typed. */
 const EMPTY = {
@@ -65,11 +65,17 @@ export class SsvPlan {
     return SSV_STEPS.find((known) => known === this.input.page) ?? "operators";
   }
 
-  /** The default is the network that the node follows. A committee there shows that it has SSV Network. */
+  /** Networks to choose from. The node's own can be a private one with SSV Network. */
+  get networks(): string[] {
+    return [...SSV_NETWORKS, this.#followed].filter((name, position, all) => all.indexOf(name) === position);
+  }
+
   get network(): string {
-    if (this.input.network !== "") return ssvNetwork(this.input.network);
-    const followed = this.#app.node.view?.network?.name ?? null;
-    return followed === this.#app.committee.state?.terms.network ? followed : ssvNetwork(followed);
+    return this.networks.includes(this.input.network) ? this.input.network : this.#followed;
+  }
+
+  get #followed(): string {
+    return this.#app.node.view?.network?.name ?? ssvNetwork(null);
   }
 
   /** Web pages of SSV Network. */
