@@ -18,11 +18,16 @@
     upper: boolean;
   } = $props();
 
-  /** A name from the directory follows its number. The title of a seat without one is too long here. */
+  /** A name from the directory follows its number, which the circle shows already. */
+  const prefix = $derived(`${seat.registry_number} `);
+  const claimed = $derived(
+    !seat.me && seat.registry_number !== undefined && seat.nickname?.startsWith(prefix)
+      ? seat.nickname.slice(prefix.length)
+      : null,
+  );
+  /** The title of a seat without such a name is too long here. */
   const name = $derived(
-    seat.registry_number === undefined || seat.nickname?.startsWith(`${seat.registry_number} `)
-      ? operatorTitle(seat)
-      : t("ssvHome.seat", { number: seat.registry_number }),
+    seat.registry_number === undefined ? operatorTitle(seat) : t("ssvHome.seat", { number: seat.registry_number }),
   );
   const initial = $derived(
     seat.registry_number ?? (seat.nickname ? [...seat.nickname][0]?.toUpperCase() : seat.number),
@@ -40,7 +45,11 @@
     <span class="badge"><Shape shape={seatShape(seat)} size={18} /></span>
   </span>
   <span class="words">
-    <span class="name">{seat.me ? t("seat.me") : name}</span>
+    {#if claimed === null}
+      <span class="name">{seat.me ? t("seat.me") : name}</span>
+    {:else}
+      <span class="name claimed" title={claimed}><span class="aside">{prefix}</span>{claimed}</span>
+    {/if}
     <span class={seat.state === "here" || seat.state === "unknown" ? "aside" : "path"}>
       {operatorStateWord(seat)}
     </span>
@@ -130,6 +139,9 @@
     font-weight: 600;
     text-overflow: ellipsis;
     white-space: nowrap;
+  }
+  .claimed {
+    font-size: var(--size-1);
   }
   .path {
     color: var(--text-muted);
