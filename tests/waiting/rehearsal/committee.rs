@@ -70,11 +70,11 @@ async fn owner_friend_and_two_professionals_follow_the_checklist_to_an_attestati
     .await;
 
     let change = SsvChange::AddBalance { days: 365 };
-    let added = app.perform(SsvTask::Prepare { subject: subject.clone(), operators: Vec::new(), change }).await;
+    let added = app.perform(SsvTask::Prepare { subject, operators: Vec::new(), change }).await;
     app.send(RehearsalCommand::Pay { transaction: added.prepared.unwrap().transaction }).await.unwrap();
 
     app.checklist("an attestation on the chain", |committee| committee.finished).await;
-    let watched = app.perform(SsvTask::Watch { subject }).await.watched.unwrap();
+    let watched = app.perform(SsvTask::Watch { subject: app.state.wallet.clone() }).await.watched.unwrap();
     assert_eq!(watched.clusters[0].runway_days, Some(364));
 }
 

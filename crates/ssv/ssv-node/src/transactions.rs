@@ -258,7 +258,7 @@ impl Contract {
 }
 
 fn account(text: &str, chain_id: u64) -> Result<ExecutionAddress, OperatorError> {
-    PayeeAddress::on_chain(text, chain_id).and_then(PayeeAddress::owned).map_err(refused)
+    PayeeAddress::on_chain(text, chain_id).and_then(|address| address.owned_on(chain_id)).map_err(refused)
 }
 
 fn unanswered(error: BeaconError) -> OperatorError {

@@ -11,7 +11,7 @@ use hearth_ssv::contract::{
 use hearth_ssv::{KeysharesFile, Operator, OperatorId, OperatorPublicKey};
 use hearth_ssv_registry::Progress;
 use hearth_text::text;
-use hearth_types::typed::{AddressError, Prefixed, bare};
+use hearth_types::typed::{AddressError, PayeeAddress, Prefixed, bare};
 use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey};
 
 use super::chain::{Chain, ChainError, ChainSource, ask};
@@ -55,7 +55,10 @@ impl FromStr for Subject {
         let digits = digits.strip_prefix("0x").unwrap_or(&digits);
         match format!("0x{digits}").parse::<ValidatorPubkey>() {
             Ok(validator) => Ok(Self::Validator(validator)),
-            Err(_) => text.parse().map(Prefixed::for_lookup).map(Self::Owner),
+            Err(_) => {
+                let account = text.parse::<Prefixed<PayeeAddress>>()?.for_lookup().account();
+                OwnerAddress::new(account).map(Self::Owner).ok_or(AddressError::Zero)
+            }
         }
     }
 }

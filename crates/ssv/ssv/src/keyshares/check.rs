@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use hearth_crypto::threshold::recombine_public;
 use hearth_crypto::{PublicKey, Signature};
 use hearth_types::OwnerAddress;
+use hearth_types::typed::{AddressError, PayeeAddress};
 
 use super::error::SharesError;
 use super::json::{Entry, digits};
@@ -19,7 +20,9 @@ pub(super) fn check(entry: &Entry, keys: &OperatorKeys<'_>) -> Result<KeyShares,
     let operators = operators(entry, keys)?;
     let validator = validator(entry)?;
     let (data, public_keys) = shares(entry, &operators)?;
-    let owner: OwnerAddress = entry.data.owner_address.parse().map_err(SharesError::Owner)?;
+    // The file names no chain, so its owner may be the wallet of a rehearsal.
+    let owner: PayeeAddress = entry.data.owner_address.parse().map_err(SharesError::Owner)?;
+    let owner = OwnerAddress::new(owner.account()).ok_or(SharesError::Owner(AddressError::Zero))?;
     let checked = KeyShares { validator, operators, owner, nonce: entry.data.owner_nonce, data };
     check_signature(&checked)?;
     check_polynomial(&checked.validator, checked.operators.set(), &public_keys)?;

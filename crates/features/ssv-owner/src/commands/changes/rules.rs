@@ -190,7 +190,7 @@ pub(super) fn set_fee_recipient(
     chain_id: u64,
 ) -> Verdict {
     let payee = PayeeAddress::on_chain(typed, chain_id).map_err(ChangeRefusal::because)?;
-    let recipient = payee.owned().map_err(ChangeRefusal::because)?;
+    let recipient = payee.owned_on(chain_id).map_err(ChangeRefusal::because)?;
     if recipient == current {
         return refuse(text!("ssv.recipient.same"));
     }
