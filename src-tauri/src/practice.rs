@@ -78,10 +78,12 @@ impl Practice {
             "app_show_file" => show_file(&request, &self.named_files).await.map(|()| Value::Null)?,
             "app_stopped_log" => stopped_log(&self.program, folder, request).await?,
             "app_collect_report" => self.report.collect(&self.program, folder).await?,
-            "app_save_report" => self.report.save(&self.files.confine(request)).map(|()| Value::Null)?,
+            "app_save_report" => {
+                self.report.save(&self.files.confine(request, folder)).map(|()| Value::Null)?
+            }
             _ if command.starts_with("app_") || asks_for_deposit_file(&request) => return Err(refused()),
             _ => {
-                let reply = ask(folder, command, self.files.confine(request)).await?;
+                let reply = ask(folder, command, self.files.confine(request, folder)).await?;
                 self.named_files.note(command, &reply);
                 self.wallet.note(&reply);
                 reply

@@ -1,6 +1,6 @@
 //! The one folder for backups and other files of a practice. It is deleted at the end.
 
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use hearth_api::error::{ErrorCode, UiError};
 use serde_json::Value;
@@ -20,14 +20,21 @@ impl PracticeFiles {
         Ok(Self(folder.to_owned()))
     }
 
-    /// Replaces each path in a request by the same name in this folder.
-    pub(super) fn confine(&self, request: Value) -> Value {
+    /// Replaces each path in a request by the same name in this folder, and each folder by this one.
+    ///
+    /// Key shares in the data folder of the practice `node` stay, because its checklist pays the deposit from there.
+    pub(super) fn confine(&self, request: Value, node: &Path) -> Value {
         let Value::Object(fields) = request else { return request };
         let confined = fields.into_iter().map(|(name, value)| match value {
             Value::String(path) if PATH_FIELDS.contains(&name.as_str()) && !path.is_empty() => {
-                (name, Value::String(self.0.join(last_name(&path)).display().to_string()))
+                let inside = match name.as_str() {
+                    "folder" => self.0.clone(),
+                    "keyshares" if is_below(Path::new(&path), node) => PathBuf::from(path),
+                    _ => self.0.join(last_name(&path)),
+                };
+                (name, Value::String(inside.display().to_string()))
             }
-            other => (name, self.confine(other)),
+            other => (name, self.confine(other, node)),
         });
         Value::Object(confined.collect())
     }
@@ -68,6 +75,11 @@ impl PracticeFiles {
     }
 }
 
+fn is_below(path: &Path, folder: &Path) -> bool {
+    path.strip_prefix(folder)
+        .is_ok_and(|rest| rest.components().all(|part| matches!(part, Component::Normal(_))))
+}
+
 /// Last part of a path. On Windows, a colon in it could name a drive.
 fn last_name(path: &str) -> String {
     Path::new(path).file_name().unwrap_or_default().to_string_lossy().replace(':', "-")
@@ -92,9 +104,25 @@ mod tests {
         ] {
             let inside = files.0.join(name);
             assert_eq!(
-                files.confine(json!({"path": typed, "split": {"folder": typed}, "passphrase": typed})),
-                json!({"path": inside, "split": {"folder": inside}, "passphrase": typed}),
+                files.confine(
+                    json!({"path": typed, "split": {"folder": typed}, "passphrase": typed}),
+                    Path::new("/node")
+                ),
+                json!({"path": inside, "split": {"folder": files.0}, "passphrase": typed}),
             );
+        }
+    }
+
+    #[test]
+    fn only_key_shares_are_read_from_the_folder_of_the_practice_node() {
+        let files = PracticeFiles("/practice".into());
+        for (field, typed, expected) in [
+            ("keyshares", "/node/ceremony/a", PathBuf::from("/node/ceremony/a")),
+            ("keyshares", "/node/../real/a", files.0.join("a")),
+            ("keyshares", "/real/a", files.0.join("a")),
+            ("file", "/node/ceremony/a", files.0.join("a")),
+        ] {
+            assert_eq!(files.confine(json!({field: typed}), Path::new("/node")), json!({field: expected}));
         }
     }
 

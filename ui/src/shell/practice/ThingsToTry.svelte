@@ -6,11 +6,14 @@
   import { t } from "../../lib/messages";
   import type { Route } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import { has } from "../../model/features";
 
   /** Events in the life of a cluster. Each leads to the real screen that handles it. */
   let { onclose }: { onclose: () => void } = $props();
   const { node, rehearsal, router, validators } = useApp();
   const cluster = $derived(node.chosen(null));
+  // A committee of SSV Network has other screens, and a practice node imports no operator key.
+  const hasKeyShares = $derived(cluster === null || has(cluster, "key_shares"));
   const seated = $derived(
     (rehearsal.state?.operators ?? []).flatMap((operator) => {
       const seat = cluster?.seats.find(({ me, nickname }) => !me && nickname === operator.name);
@@ -43,7 +46,7 @@
         {@render thing(t(`demo.${kind}`, { name }), { name: "home" }, { kind, operator: id })}
       {/each}
     </div>
-    {#if leaver !== undefined}
+    {#if hasKeyShares && leaver !== undefined}
       {@const { id, name, seat, state } = leaver}
       <h3>{t("demo.loseTitle")}</h3>
       <p class="muted">{t("demo.loseText")}</p>
@@ -55,12 +58,20 @@
         {/if}
       </div>
     {/if}
-    <h3>{t("demo.computerTitle")}</h3>
-    <p class="muted">{t("demo.computerText")}</p>
-    <div class="buttons">
-      {@render thing(t("demo.loseComputer"), { name: "bring-back" }, { kind: "lose_computer" })}
-    </div>
-    {#if validator !== undefined}
+    {#if hasKeyShares}
+      <h3>{t("demo.computerTitle")}</h3>
+      <p class="muted">{t("demo.computerText")}</p>
+      <div class="buttons">
+        {@render thing(t("demo.loseComputer"), { name: "bring-back" }, { kind: "lose_computer" })}
+      </div>
+    {:else if rehearsal.state !== null}
+      <h3>{t("demo.ssvTitle")}</h3>
+      <p class="muted">{t("demo.ssvText")}</p>
+      <div class="buttons">
+        {@render thing(t("committee.watch"), { name: "ssv", page: "watch", account: rehearsal.state.wallet })}
+      </div>
+    {/if}
+    {#if hasKeyShares && validator !== undefined}
       <h3>{t("demo.stakeTitle")}</h3>
       <p class="muted">{t("demo.stakeText")}</p>
       <div class="buttons">
