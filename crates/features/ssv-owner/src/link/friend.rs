@@ -122,6 +122,12 @@ impl Friend {
         self.signed.get_or_insert(signed);
     }
 
+    /// Problem of a friend whose present operator key is not that of the claim.
+    pub(super) fn key_problem(&self, key: &OperatorPublicKey) -> Option<String> {
+        let is_replaced = self.signed.as_ref()?.claim.key != key.as_str();
+        is_replaced.then(|| text!("link.otherKey", name = plain_name(&self.invite.nickname)))
+    }
+
     /// The next report. `None`: there is no claim.
     pub(super) fn report(&self, operator: Option<OperatorId>, status: &Statement) -> Option<Report> {
         Some(Report {

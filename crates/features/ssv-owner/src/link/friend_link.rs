@@ -236,7 +236,8 @@ impl FriendTask {
 
     fn publish(&self, own_problem: Option<String>) {
         let mut view = self.saved.get().view(clock::now());
-        view.problem = own_problem.or(view.problem);
+        let key_problem = self.operator.public_key().and_then(|key| self.saved.get().key_problem(&key));
+        view.problem = own_problem.or(key_problem).or(view.problem);
         self.publisher.send_replace(view);
     }
 }

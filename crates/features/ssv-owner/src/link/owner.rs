@@ -41,8 +41,6 @@ pub struct SeatedFriend {
     pub friend_confirmed: bool,
     /// Whether the friend's node is connected.
     pub is_here: bool,
-    /// Whether the present progress was sent to it.
-    pub is_informed: bool,
     /// Whether it is ready for a key ceremony.
     pub can_answer: bool,
     /// Number of the operator, according to the friend.
@@ -66,19 +64,18 @@ pub(super) struct Seat {
     #[n(4)]
     friend_confirmed: bool,
     #[cbor(skip)]
-    last: Option<Exchange>,
+    last: Option<Reported>,
     /// Request that has no answer.
     #[cbor(skip)]
     request: Option<Request>,
 }
 
-/// A report of the friend, and the progress in its reply.
+/// Facts from a report of the friend.
 #[derive(Clone, Debug)]
-struct Exchange {
+struct Reported {
     at: UnixMillis,
     operator: Option<OperatorId>,
     status: Statement,
-    progress: Statement,
 }
 
 impl Seat {
@@ -135,7 +132,7 @@ impl Seat {
 
         let progress = if self.owner_confirmed { progress.clone() } else { Statement::default() };
         let operator = report.operator.and_then(OperatorId::new);
-        self.last = Some(Exchange { at: now, operator, status: report.status, progress: progress.clone() });
+        self.last = Some(Reported { at: now, operator, status: report.status });
         let seated = Seated {
             salt: self.salt.clone(),
             confirmed: self.owner_confirmed,
@@ -179,7 +176,7 @@ impl Seat {
         self.request = None;
     }
 
-    pub(super) fn friend(&self, progress: &Statement, now: UnixMillis) -> Option<SeatedFriend> {
+    pub(super) fn friend(&self, now: UnixMillis) -> Option<SeatedFriend> {
         let claim = self.claim.as_ref()?;
         let last = self.last.as_ref();
         Some(SeatedFriend {
@@ -189,7 +186,6 @@ impl Seat {
             owner_confirmed: self.owner_confirmed,
             friend_confirmed: self.friend_confirmed,
             is_here: self.is_here(now),
-            is_informed: last.is_some_and(|last| last.progress == *progress),
             can_answer: self.can_answer(now),
             operator: last.and_then(|last| last.operator),
             status: last.map(|last| last.status.clone()).unwrap_or_default(),

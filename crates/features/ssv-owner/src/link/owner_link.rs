@@ -35,7 +35,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 pub struct OwnerLink {
     orders: Mailbox<Order>,
     progress: watch::Sender<Statement>,
-    pub(super) published: watch::Receiver<Published>,
+    pub(super) published: watch::Receiver<OwnerView>,
 }
 
 /// State of the invitations.
@@ -47,15 +47,6 @@ pub struct OwnerView {
     pub problem: Option<String>,
     /// Seats of the friends.
     pub seats: Vec<InvitedSeat>,
-}
-
-/// Facts for a view. It also depends on the time and on the progress.
-#[derive(Default)]
-pub(super) struct Published {
-    reach: Reachability,
-    problem: Option<String>,
-    /// Seats with their links.
-    seats: Vec<(Seat, Option<String>)>,
 }
 
 type Done = oneshot::Sender<Result<(), UiError>>;
@@ -115,7 +106,7 @@ impl OwnerLink {
             .map_err(|error| UiError::because(ErrorCode::Unreadable, error))?;
         let (orders, queue) = Mailbox::new(WAITING);
         let (progress, latest) = watch::channel(Statement::default());
-        let (publisher, published) = watch::channel(Published::default());
+        let (publisher, published) = watch::channel(OwnerView::default());
         let mut task = OwnerTask {
             resources: resources.clone(),
             connection: OwnerConnection::new(saved.get().rendezvous.clone()),
@@ -134,16 +125,7 @@ impl OwnerLink {
 
     /// Present state.
     pub fn view(&self) -> OwnerView {
-        let now = clock::now();
-        let progress = self.progress.borrow().clone();
-        let published = self.published.borrow();
-        let seats = published.seats.iter().map(|(seat, link)| InvitedSeat {
-            number: seat.invite().seat,
-            link: link.clone(),
-            expires_ms: seat.invite().expires_ms,
-            friend: seat.friend(&progress, now),
-        });
-        OwnerView { reach: published.reach.clone(), problem: published.problem.clone(), seats: seats.collect() }
+        self.published.borrow().clone()
     }
 
     /// Sets the progress for all friends whose words the owner has confirmed.
@@ -205,7 +187,7 @@ struct OwnerTask {
     saved: Saved<Invitations>,
     connection: OwnerConnection,
     progress: watch::Receiver<Statement>,
-    publisher: watch::Sender<Published>,
+    publisher: watch::Sender<OwnerView>,
     /// Carriers that wait for an answer, by seat.
     askers: BTreeMap<u8, oneshot::Sender<Answer>>,
     port_problem: Option<String>,
@@ -319,9 +301,10 @@ impl OwnerTask {
         let now = clock::now();
         let seats = self.saved.get().seats.values().map(|seat| {
             let link = self.connection.addresses().and_then(|addresses| seat.link(addresses, &self.key, now));
-            (seat.clone(), link)
+            let invite = seat.invite();
+            InvitedSeat { number: invite.seat, link, expires_ms: invite.expires_ms, friend: seat.friend(now) }
         });
-        self.publisher.send_replace(Published {
+        self.publisher.send_replace(OwnerView {
             reach: self.connection.reachability().clone(),
             problem: self.port_problem.clone().or_else(|| self.file_problem.clone()),
             seats: seats.collect(),

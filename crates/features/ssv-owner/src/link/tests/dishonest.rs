@@ -71,7 +71,7 @@ fn refusal(seat: &mut Seat, report: Report, now: UnixMillis) -> Option<Refusal> 
 }
 
 fn seen(seat: &Seat) -> SeatedFriend {
-    seat.friend(&Statement::default(), NOW).unwrap()
+    seat.friend(NOW).unwrap()
 }
 
 fn seated() -> (Seat, Friend) {
@@ -185,6 +185,18 @@ fn friend_keeps_the_seat_with_a_later_link_to_it() {
     let mut with_other_terms = seat.invite().clone();
     with_other_terms.terms.withdrawal = [8; 20];
     assert!(!Friend::new(with_other_terms, "Maya".to_owned(), Some(again)).view(NOW).friend_confirmed);
+}
+
+#[test]
+fn friend_with_a_new_operator_key_is_told_to_ask_for_a_new_link() {
+    let (mut seat, friend) = confirmed();
+    let new_key = private_key(3).public_key().clone();
+    assert_eq!(friend.key_problem(private_key(2).public_key()), None);
+    assert!(friend.key_problem(&new_key).unwrap().contains("Ask Sam to open the seat again"));
+
+    seat.reopen(&node_key(), NOW, &mut rand::rng());
+    let invited_again = Friend::new(seat.invite().clone(), "Maya".to_owned(), Some(friend));
+    assert_eq!(invited_again.key_problem(&new_key), None);
 }
 
 #[test]
