@@ -21,6 +21,7 @@ jobs:
           - { tests: -p hearth-qbft --test it simulation, seeds: 10000 }
           - { tests: -p hearth-slashing --test forgetful, seeds: 10000 }
           - { tests: -p hearth-obol --test it change, seeds: 500 }
+          - { tests: -p hearth-ssv-owner --lib link::tests::dishonest, seeds: 20000 }
           - { tests: -p hearth-ssv-duties --test ssv_duties liar, seeds: 200 }
           - { tests: -p hearth-ssv-duties --test ssv_duties bad_days, seeds: 1000 }
           - { tests: -p hearth-ssv-duties --test ssv_duties status, seeds: 200 }
