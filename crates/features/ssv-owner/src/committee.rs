@@ -6,6 +6,7 @@
 //! plan        the stored choices
 //! files       files of key ceremonies, and their backup
 //! facts       all other inputs of the checklist
+//! clients     Ethereum clients of the home seats
 //! checklist   decides the steps, and the action that is due
 //! reading     reads the chain
 //! links       the connection between owner and friends
@@ -16,6 +17,7 @@
 //! Invariant: keys are replaced only while no money is on them, and no prepared transaction can put any there.
 
 mod checklist;
+mod clients;
 mod driver;
 mod facts;
 mod files;
@@ -36,6 +38,7 @@ use hearth_api::committee::{Committee, CommitteeReply, CommitteeRequest};
 use hearth_api::error::UiError;
 use hearth_api::forming::{InviteReply, ReadInviteRequest};
 use hearth_api::reach::SetReachRequest;
+use hearth_api::ssv::SsvTask;
 use hearth_api::view::NodeView;
 use hearth_home::Installation;
 use hearth_ssv_node::HomeSeat;
@@ -146,6 +149,16 @@ impl CommitteeService {
     pub async fn read_invite(&self, request: &ReadInviteRequest) -> Result<Option<InviteReply>, UiError> {
         let settings = &self.host.node.settings;
         Ok(preview(settings, request).await?.map(|preview| terms::describe(preview, &settings.in_effect())))
+    }
+
+    /// Adds the clients of the home seats to a choice of operators. Parts that the task names count more.
+    pub fn add_home_parts(&self, task: &mut SsvTask) {
+        let has_plan = self.question.borrow().is_some();
+        if has_plan && let SsvTask::Operators { known, .. } | SsvTask::Suggest { known, .. } = task {
+            let mut parts = self.reader.home_parts.borrow().clone();
+            parts.append(known);
+            *known = parts;
+        }
     }
 
     /// Sets how friends reach this node. Returns whether it has invited any.

@@ -576,7 +576,8 @@ impl Handler for ApiHandler {
         Ok(self.ssv.show())
     }
 
-    async fn ssv_start(&self, request: SsvStartRequest) -> Result<SsvReply, UiError> {
+    async fn ssv_start(&self, mut request: SsvStartRequest) -> Result<SsvReply, UiError> {
+        self.committee.add_home_parts(&mut request.task);
         self.ssv.start(request)
     }
 

@@ -34,7 +34,7 @@ pub(crate) struct Query {
 /// Validators of a plan.
 #[derive(Clone, PartialEq)]
 pub(crate) enum WantedValidators {
-    /// Those of the owner's ceremony.
+    /// Those of the latest ceremony.
     Of(KeysharesFile),
     /// Those that the owner has registered with a friend's operator, from this nonce on.
     With(OperatorId, OwnerNonce),

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use hearth_api::committee::{Committee, CommitteeSeat};
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::seats::SeatKind;
 use hearth_api::ssv::SsvReply;
+use hearth_api::ssv_directory::SsvKnownPart;
 use hearth_api::stake::{RequestStage, StakeKind};
 use hearth_files::state::{COMMITTEE_PLAN, StateFile};
 use hearth_runtime::run_blocking;
@@ -17,6 +19,7 @@ use tokio::task::JoinSet;
 
 use super::CommitteeHost;
 use super::checklist::{advanced, checklist};
+use super::clients::HomeClients;
 use super::facts::{Ceremony, ChainRead, Facts, OwnKey};
 use super::files::Keys;
 use super::links::Link;
@@ -77,7 +80,9 @@ impl Driver {
 
         let mut committee = checklist(&plan, &facts);
         committee.trouble = self.failure.clone().or(committee.trouble).or(link_error.map(sentences));
-        self.link.report(&plan, &facts, &committee);
+        let clients = HomeClients::of(&(self.host.view)().beacons);
+        self.reader.home_parts.send_replace(home_parts(&committee.seats, &facts, &clients));
+        self.link.report(&plan, &facts, &committee, clients);
         self.link.complete(&plan, &mut committee, &self.shown_seats);
         self.shown_seats.clone_from(&committee.seats);
         if committee.finished {
@@ -220,6 +225,16 @@ impl Driver {
             pause: pause(network, plan.milestone),
         })
     }
+}
+
+/// A friend's claim counts only for the operator on that friend's seat.
+fn home_parts(seats: &[CommitteeSeat], facts: &Facts, own: &HomeClients) -> Vec<SsvKnownPart> {
+    let parts = |seat: &CommitteeSeat| {
+        let clients =
+            if seat.kind == SeatKind::Me { own } else { &facts.friends.get(&seat.number)?.status.clients };
+        Some(clients.parts(seat.operator.as_ref()?.number))
+    };
+    seats.iter().filter_map(parts).flatten().collect()
 }
 
 /// Cause and remedy of an error. The usual message of a refused value adds nothing.

@@ -10,6 +10,7 @@ use hearth_ssv_node::SeatStanding;
 use hearth_types::ValidatorPubkey;
 use serde::{Deserialize, Serialize};
 
+use super::clients::HomeClients;
 use crate::commands::survey::Survey;
 
 /// Facts from files, links and the chain.
@@ -114,13 +115,14 @@ pub(super) struct Owner {
 }
 
 /// Statement of a friend's node.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct FriendStatus {
+    pub(super) clients: HomeClients,
     pub(super) ready: bool,
     pub(super) due: Option<CommitteeAction>,
 }
 
-/// Statement of the owner's node. It is only shown.
+/// Statement that the owner sends. It is only shown.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct OwnerProgress {
     pub(super) step: SetupStepKind,

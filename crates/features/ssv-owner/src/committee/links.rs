@@ -11,6 +11,7 @@ use hearth_ssv::OperatorId;
 use hearth_ssv_node::SeatStanding;
 use hearth_text::text;
 
+use super::clients::HomeClients;
 use super::facts::{ClaimedSeat, Facts, Friend, FriendStatus, OwnKey, Owner, OwnerProgress, Words};
 use super::plan::{Milestone, Plan};
 use super::{CommitteeHost, terms};
@@ -88,7 +89,7 @@ impl Link {
     }
 
     /// Sends the other side the state of this one.
-    pub(super) fn report(&self, plan: &Plan, facts: &Facts, committee: &Committee) {
+    pub(super) fn report(&self, plan: &Plan, facts: &Facts, committee: &Committee, clients: HomeClients) {
         match self {
             Self::None => {}
             Self::Owner(link) => link.set_progress(&progress(committee)),
@@ -96,7 +97,7 @@ impl Link {
                 let ready = facts.own_key == OwnKey::BackedUp
                     && matches!(facts.own_seat, Some(SeatStanding::Ready(_)))
                     && plan.invitation.as_ref().is_some_and(|invitation| invitation.first_nonce.is_some());
-                link.set_status(&FriendStatus { ready, due: committee.due });
+                link.set_status(&FriendStatus { clients, ready, due: committee.due });
             }
         }
     }

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use hearth_api::diversity::Dependency;
 use hearth_api::ssv_directory::SsvKnownPart;
 use hearth_runtime::sentence;
 use hearth_ssv_node::SeatStanding;
@@ -56,6 +55,8 @@ struct Answer {
 /// Performs one read at a time, and keeps the latest answer.
 pub(super) struct ChainReader {
     host: Arc<CommitteeHost>,
+    /// Clients of the home seats, for the review of the operators.
+    pub(super) home_parts: watch::Sender<Vec<SsvKnownPart>>,
     turn: Mutex<()>,
     percent: Arc<AtomicU64>,
     latest: watch::Sender<Option<Answer>>,
@@ -63,7 +64,13 @@ pub(super) struct ChainReader {
 
 impl ChainReader {
     pub(super) fn new(host: Arc<CommitteeHost>) -> Self {
-        Self { host, turn: Mutex::default(), percent: Arc::default(), latest: watch::Sender::new(None) }
+        Self {
+            host,
+            home_parts: watch::Sender::new(Vec::new()),
+            turn: Mutex::default(),
+            percent: Arc::default(),
+            latest: watch::Sender::new(None),
+        }
     }
 
     /// Answers the newest question with a read that begins after this call. Safe to drop.
@@ -122,23 +129,10 @@ impl ChainReader {
         (chain, answer.own_seat.clone().filter(|_| has_same_accounts))
     }
 
-    /// Clients of this node's operator, for the verdict on shared parts.
-    fn own_clients(&self) -> Vec<SsvKnownPart> {
-        let Some(own) = self.host.seat.operator() else { return Vec::new() };
-        let view = (self.host.view)();
-        let consensus = Vec::from_iter(view.beacons.iter().filter_map(|it| it.version.as_deref()));
-        let execution = Vec::from_iter(view.beacons.iter().filter_map(|it| it.execution_client.as_deref()));
-        [(Dependency::ConsensusClient, consensus), (Dependency::ExecutionClient, execution)]
-            .into_iter()
-            .filter(|(_, names)| !names.is_empty())
-            .map(|(on, names)| SsvKnownPart { operator: own.number.get(), on, value: names.join(",") })
-            .collect()
-    }
-
     async fn survey(&self, client: String, query: Query) -> ChainRead {
         let installation = Arc::clone(&self.host.installation);
         let beacon_nodes = self.host.node.settings.in_effect().beacon_nodes;
-        let known = self.own_clients();
+        let known = self.home_parts.borrow().clone();
         let percent = Arc::clone(&self.percent);
         let read = read_chain(move |continues: Progress<'_>| {
             let source = ChainSource {

@@ -38,7 +38,7 @@ pub(super) fn current(plan: &Plan, invitation: &Invitation, facts: &Facts, seats
         _ => return waiting(Kind::Invite, text!("checklist.awaits.node", name)),
     };
     if !owner.words.confirmed_here {
-        return Current::open(Kind::Words, Action::CompareWords, text!("checklist.words", names = name));
+        return Current::open(Kind::Words, Action::CompareWords, text!("checklist.words.friend", name));
     }
     if !owner.words.confirmed_there {
         return waiting(Kind::Words, text!("step.words.waiting", names = name));

@@ -270,7 +270,7 @@ impl World {
             words: confirmed(),
             is_here: true,
             number: Some(id(2)),
-            status: FriendStatus { ready: true, due: None },
+            status: FriendStatus { ready: true, ..FriendStatus::default() },
         };
         let in_wallet = self.keys.filter(|keys| keys.deposit_in_wallet);
         Facts {

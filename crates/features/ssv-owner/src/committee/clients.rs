@@ -1,0 +1,64 @@
+//! Ethereum clients of the home seats, for the suggestion of professionals and the verdict on shared parts.
+
+use hearth_api::beacons::BeaconView;
+use hearth_api::diversity::Dependency;
+use hearth_api::ssv_directory::SsvKnownPart;
+use hearth_api::text::plain;
+use hearth_api::view::TEXT_BYTES;
+use hearth_status::typed_parts;
+use serde::{Deserialize, Serialize};
+
+/// Names of the clients of one home, without versions, and with a comma between several.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct HomeClients {
+    consensus: String,
+    execution: String,
+}
+
+impl HomeClients {
+    pub(super) fn of(beacons: &[BeaconView]) -> Self {
+        let consensus = Vec::from_iter(beacons.iter().filter_map(|it| it.version.as_deref()));
+        let execution = Vec::from_iter(beacons.iter().filter_map(|it| it.execution_client.as_deref()));
+        Self {
+            consensus: names(Dependency::ConsensusClient, &consensus.join(",")),
+            execution: names(Dependency::ExecutionClient, &execution.join(",")),
+        }
+    }
+
+    /// Parts of the home's operator. A friend's node can send any text.
+    pub(super) fn parts(&self, operator: u64) -> Vec<SsvKnownPart> {
+        [(Dependency::ConsensusClient, &self.consensus), (Dependency::ExecutionClient, &self.execution)]
+            .into_iter()
+            .map(|(on, text)| SsvKnownPart { operator, on, value: names(on, &plain(text, TEXT_BYTES)) })
+            .filter(|part| !part.value.is_empty())
+            .collect()
+    }
+}
+
+fn names(on: Dependency, text: &str) -> String {
+    typed_parts(on, text).join(",")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn home_sends_only_the_names_of_its_clients_and_a_false_text_stays_short_and_plain() {
+        let beacon =
+            BeaconView { version: Some("Lighthouse/v7.1.0/x86_64-linux".into()), ..BeaconView::default() };
+        let clients = HomeClients::of(&[beacon]);
+        assert_eq!(clients.consensus, "Lighthouse");
+        let expected =
+            SsvKnownPart { operator: 7, on: Dependency::ConsensusClient, value: "Lighthouse".into() };
+        assert_eq!(clients.parts(7), [expected]);
+
+        let hostile = HomeClients { consensus: "Teku\u{1b}[2J,".repeat(1_000), ..HomeClients::default() };
+        assert!(
+            hostile
+                .parts(7)
+                .iter()
+                .all(|it| it.value.len() <= TEXT_BYTES && !it.value.contains(char::is_control))
+        );
+    }
+}
