@@ -5,7 +5,7 @@ import type { Backend } from "../../src/backend/backend";
 import { HeldClock } from "../../src/backend/fake/clocks";
 import { operatorsOf, watchedFor } from "../../src/backend/fake/ssv";
 import { SsvModel } from "../../src/model/ssv.svelte";
-import { isUsable, numbersIn, serversIn, ssvNetwork, toggled } from "../../src/screens/ssv/choice";
+import { enteredParts, isUsable, numbersIn, textsIn, ssvNetwork, toggled } from "../../src/screens/ssv/choice";
 import { clusterWords, dutyWords } from "../../src/screens/ssv/words";
 
 test.each<[string, number[]]>([
@@ -37,7 +37,12 @@ test.each<[string, Record<string, string>]>([
   ["{", {}],
   ["null", {}],
 ])("stored addresses %j", (text, expected) => {
-  expect(serversIn(text)).toEqual(expected);
+  expect(textsIn(text)).toEqual(expected);
+});
+
+test("an empty field does not replace a part that the node knows", () => {
+  const entered = enteredParts([8, 9], (operator, on) => (operator === 9 && on === "country" ? " Peru " : " "));
+  expect(entered).toEqual([{ operator: 9, on: "country", value: "Peru" }]);
 });
 
 test("a network without SSV Network leads to the test network", () => {

@@ -16,6 +16,7 @@
   import ServerFields from "../ssv/ServerFields.svelte";
   import Suggest from "../ssv/Suggest.svelte";
   import TaskStatus from "../ssv/TaskStatus.svelte";
+  import HomeParts from "./HomeParts.svelte";
   import { Professionals } from "./professionals.svelte";
 
   /** Choice of the professionals: suggested, by name, or by number without the directory. */
@@ -91,9 +92,16 @@
   {/if}
   <!-- The risks follow in the next step, whose review knows that the home seats admit the owner. -->
   {#if isFull && found?.requested.join() === plan.chosen.join()}
-    <p>{found.price} {t("committee.suggested")}</p>
+    <p>
+      {#if found.verdict !== undefined}{t("ssv.operators.claimed", {
+          verdict: found.verdict,
+        })}{/if}
+      {found.price}
+      {t("committee.suggested")}
+    </p>
   {/if}
 
+  {#if directory.isLoaded}<HomeParts {plan} seats={committee.seats} />{/if}
   <Disclosure title={t("committee.byNumber")} bind:open={showsNumbers}>
     <TextField mono label={t("ssv.operators.numbers")} bind:value={plan.input.operators} />
     <ServerFields {plan} {directory} operators={plan.numbers} />

@@ -1,12 +1,12 @@
-import type { Committee } from "$api";
+import type { Committee, SsvKnownPart } from "$api";
 
 import type { App } from "../../model/app.svelte";
 import { keepDraft } from "../../model/draft.svelte";
-import { numbersIn, serversIn, type OperatorChoice } from "../ssv/choice";
+import { enteredParts, numbersIn, textsIn, type OperatorChoice, type TypedPart } from "../ssv/choice";
 
 /** Operators for the professionals' seats of a committee, kept as a draft. Its home seats are always chosen. */
 export class Professionals implements OperatorChoice {
-  input = $state({ operators: "", seats: "", suggested: "", servers: "{}" });
+  input = $state({ operators: "", seats: "", suggested: "", servers: "{}", parts: "{}" });
   readonly network: string;
   /** Seats to fill. */
   readonly wanted: number;
@@ -38,12 +38,25 @@ export class Professionals implements OperatorChoice {
     return [...this.#homes, ...this.numbers].sort((one, other) => one - other);
   }
 
+  get entered(): SsvKnownPart[] {
+    return enteredParts(this.#homes, (operator, on) => this.part(operator, on));
+  }
+
+  /** Client or place of a home, as typed. */
+  part(operator: number, on: TypedPart): string {
+    return textsIn(this.input.parts)[`${operator} ${on}`] ?? "";
+  }
+
+  setPart(operator: number, on: TypedPart, name: string): void {
+    this.input.parts = JSON.stringify({ ...textsIn(this.input.parts), [`${operator} ${on}`]: name });
+  }
+
   /** Address of an operator's server for key ceremonies, as typed. */
   server(operator: number): string {
-    return serversIn(this.input.servers)[operator] ?? "";
+    return textsIn(this.input.servers)[operator] ?? "";
   }
 
   setServer(operator: number, address: string): void {
-    this.input.servers = JSON.stringify({ ...serversIn(this.input.servers), [operator]: address });
+    this.input.servers = JSON.stringify({ ...textsIn(this.input.servers), [operator]: address });
   }
 }

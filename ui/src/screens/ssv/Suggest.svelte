@@ -13,7 +13,8 @@
     const seats = Number(plan.input.seats);
     const replaced = plan.chosen.length < seats ? [] : numbersIn(plan.input.suggested);
     const numbers = plan.chosen.filter((number) => !replaced.includes(number));
-    await model.start(plan.network, { kind: "suggest", seats, numbers, known: knownParts(node.view, numbers) });
+    const known = [...knownParts(node.view, numbers), ...(plan.entered ?? [])];
+    await model.start(plan.network, { kind: "suggest", seats, numbers, known });
     if (model.error !== null) return;
     plan.input.operators = numbers.join(", ");
     plan.input.suggested = "awaited";

@@ -16,10 +16,23 @@ export type OperatorChoice = {
   readonly network: string;
   /** Numbers of all operators, sorted. */
   readonly chosen: number[];
+  /** Parts of chosen operators that the owner has entered. They replace those that the node knows. */
+  readonly entered?: SsvKnownPart[];
   input: { operators: string; seats: string; suggested: string };
   server(operator: number): string;
   setServer(operator: number, address: string): void;
 };
+
+/** Parts that a suggestion compares. */
+export const TYPED_PARTS = ["execution_client", "consensus_client", "provider", "country"] as const;
+export type TypedPart = (typeof TYPED_PARTS)[number];
+
+/** Parts of these operators whose fields are not empty. */
+export function enteredParts(operators: number[], typed: (operator: number, on: TypedPart) => string): SsvKnownPart[] {
+  return operators
+    .flatMap((operator) => TYPED_PARTS.map((on) => ({ operator, on, value: typed(operator, on).trim() })))
+    .filter(({ value }) => value !== "");
+}
 
 /** Entries of a list of operators. Tools of SSV Network put brackets around it. */
 export function entriesIn(text: string): string[] {
@@ -46,8 +59,8 @@ export function isUsable(found: SsvOperators | null, chosen: readonly number[]):
   );
 }
 
-/** Addresses by operator, as stored. */
-export function serversIn(text: string): Record<string, string> {
+/** Typed texts by their keys, as stored. */
+export function textsIn(text: string): Record<string, string> {
   try {
     const found: unknown = JSON.parse(text);
     const known = Object.entries(found ?? {}).filter(

@@ -4,7 +4,7 @@ import { SSV_STEPS, type SsvPage } from "../../lib/router";
 import type { App } from "../../model/app.svelte";
 import { keepDraft } from "../../model/draft.svelte";
 import { addressIn } from "../forming/plan";
-import { entriesIn, numbersIn, serversIn, SSV_NETWORKS, ssvNetwork, type SsvNetwork } from "./choice";
+import { entriesIn, numbersIn, textsIn, SSV_NETWORKS, ssvNetwork, type SsvNetwork } from "./choice";
 
 /** Input on all pages. Every value is text, as typed. */
 const EMPTY = {
@@ -45,7 +45,7 @@ export class SsvPlan {
   /** Password of the keystores. It is not stored. */
   password = $state("");
   readonly #app: App;
-  readonly #servers = $derived(serversIn(this.input.servers));
+  readonly #servers = $derived(textsIn(this.input.servers));
   readonly chosen = $derived(numbersIn(this.input.operators));
 
   constructor(app: App) {
