@@ -22,7 +22,11 @@ pub(super) struct Failure {
 
 /// Error from a text whose first sentence is the cause. The others are the remedy.
 fn explained(code: ErrorCode, error: impl Display) -> UiError {
-    let usual = UiError::new(code, None);
+    explained_as(UiError::new(code, None), error)
+}
+
+/// The same. A text of one sentence gets the remedy of `usual`.
+fn explained_as(usual: UiError, error: impl Display) -> UiError {
     let text = error.to_string();
     let (cause, remedy) = match text.split_once(". ") {
         Some((cause, remedy)) => (cause, format!("{}.", remedy.trim_end_matches('.'))),
@@ -71,7 +75,8 @@ impl From<DirectoryError> for Failure {
 
 impl From<ClientError> for Failure {
     fn from(error: ClientError) -> Self {
-        explained(ErrorCode::NotDelivered, error).into()
+        let usual = UiError { remedy: text!("ssv.askOperator"), ..UiError::new(ErrorCode::NotDelivered, None) };
+        explained_as(usual, error).into()
     }
 }
 
@@ -120,6 +125,7 @@ mod tests {
                 "Validator 1 in the file has the nonce 0, but the next one of the owner is 2.",
                 "Make a new file with key shares.",
             ),
+            (ClientError::NoOperators.into(), "There are no operators.", "If that happens again"),
             (
                 AddressError::Form("maya".into()).into(),
                 "\"maya\" is not an address.",
