@@ -5,7 +5,7 @@ import { asUiError } from "../backend/errors";
 import type { Clock } from "../lib/clock";
 
 /** Time between two updates while the node works on a task. */
-const REFRESH_MS = 1_000;
+const REFRESH_MS = 250;
 
 /** Tasks of the node for SSV Network. The node keeps their results, also while the window is closed. */
 export class SsvModel {

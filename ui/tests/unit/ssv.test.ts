@@ -6,7 +6,7 @@ import { HeldClock } from "../../src/backend/fake/clocks";
 import { operatorsOf, watchedFor } from "../../src/backend/fake/ssv";
 import { SsvModel } from "../../src/model/ssv.svelte";
 import { enteredParts, isUsable, numbersIn, textsIn, ssvNetwork, toggled } from "../../src/screens/ssv/choice";
-import { clusterWords, dutyWords } from "../../src/screens/ssv/words";
+import { clusterWords, dutyWords, urgentFirst } from "../../src/screens/ssv/words";
 
 test.each<[string, number[]]>([
   ["", []],
@@ -64,6 +64,13 @@ test("each state of registered validators has its own sentence", () => {
   expect(new Set(states.map((state) => dutyWords({ ...duties, state }))).size).toBe(4);
 });
 
+test("validators that have stopped come first", () => {
+  const [cluster] = watchedFor("0x", 0).clusters;
+  if (cluster === undefined) throw new Error("the fake has validators");
+  const groups = (["empty", "funded", "low", "liquidated"] as const).map((state) => ({ ...cluster, state }));
+  expect(urgentFirst(groups).map(({ state }) => state)).toEqual(["liquidated", "low", "funded", "empty"]);
+});
+
 describe("the tasks of the node", () => {
   const idle: SsvReply = { running: null, failed: null, operators: null, made: null, checked: null, watched: null };
   const busy: SsvReply = { ...idle, running: { task: "watch", step: "chain", done: 1, total: 2 } };
@@ -85,8 +92,8 @@ describe("the tasks of the node", () => {
     expect(called).toEqual([]);
     await model.start("hoodi", task);
     expect([model.busy, model.progressOf("watch")?.done, model.progressOf("make")]).toEqual([true, 1, null]);
-    for (let second = 0; second < 5; second += 1) {
-      clock.advance(1_000);
+    for (let tick = 0; tick < 5; tick += 1) {
+      clock.advance(250);
       await Promise.resolve();
       await Promise.resolve();
       await Promise.resolve();

@@ -20,7 +20,7 @@
   import ChangeDialog, { type Begun } from "./ChangeDialog.svelte";
   import type { SsvPlan } from "./plan.svelte";
   import TaskStatus from "./TaskStatus.svelte";
-  import { clusterWords, dutyWords, hasQuorum } from "./words";
+  import { clusterWords, dutyWords, hasQuorum, urgentFirst } from "./words";
 
   /** Registered validators: their latest duties, their operators and their balance. `account`: that of an alert. */
   let { plan, model, account }: { plan: SsvPlan; model: SsvModel; account: string | null } = $props();
@@ -36,8 +36,9 @@
   const { clock, node } = useApp();
   const subject = $derived(plan.input.subject === "" ? plan.input.owner : plan.input.subject);
   const watched = $derived(model.reply?.watched ?? null);
+  const clusters = $derived(urgentFirst(watched?.clusters ?? []));
   /** The first group that needs money has the main button. */
-  const urgent = $derived(watched?.clusters.find(({ state }) => state !== "funded" && state !== "empty"));
+  const urgent = $derived(clusters.find(({ state }) => state !== "funded" && state !== "empty"));
   let begun = $state.raw<Begun | null>(null);
 
   /** Transactions for a group, the one for its balance first. */
@@ -106,7 +107,7 @@
     </Notice>
   {/if}
   {#if watched.clusters.length === 0 && watched.ignored.length === 0}<p role="status">{t("ssv.watch.none")}</p>{/if}
-  {#each watched.clusters as cluster (`${cluster.owner} ${cluster.operators.join()}`)}
+  {#each clusters as cluster (`${cluster.owner} ${cluster.operators.join()}`)}
     <Card title={t("ssv.watch.cluster", { operators: directory.called(cluster.operators) })}>
       <div class="stack gap-4">
         <p class="lead">

@@ -1,4 +1,4 @@
-import type { SsvCluster, SsvDuties, SsvStep } from "$api";
+import type { SsvCluster, SsvClusterState, SsvDuties, SsvStep } from "$api";
 
 import { count, t } from "../../lib/messages";
 import type { SsvPage } from "../../lib/router";
@@ -31,4 +31,13 @@ export function clusterWords(cluster: SsvCluster): string {
 export function dutyWords({ state, attested, due }: SsvDuties): string {
   if (state !== "active") return t(`ssv.duties.${state}`);
   return due === 0 ? t("ssv.duties.new") : t("ssv.duties.attested", { attested, due });
+}
+
+const URGENCY: Record<SsvClusterState, number> = { liquidated: 0, critical: 1, low: 2, funded: 3, empty: 4 };
+
+/** Groups of validators, first those that have stopped, then those that need money. */
+export function urgentFirst(clusters: readonly SsvCluster[]): SsvCluster[] {
+  const rank = (cluster: SsvCluster): number =>
+    cluster.state === "empty" || hasQuorum(cluster) ? URGENCY[cluster.state] : URGENCY.liquidated;
+  return [...clusters].sort((one, other) => rank(one) - rank(other));
 }
