@@ -11,7 +11,7 @@ use hearth_api::error::ErrorCode;
 use hearth_api::message::Role;
 use hearth_api::view::Mode;
 use hearth_monitor::lifetime::{Service, Unit, lift_stop, stop_reason};
-use tokio::runtime::{Builder, Runtime};
+use tokio::runtime::Builder;
 
 use crate::installation::installation;
 use crate::keychain::place_secret;
@@ -33,10 +33,12 @@ pub(crate) struct Start {
 
 /// Prepares the start of a node. `None`: it stays stopped, or the service runs it.
 pub(crate) fn prepare_start(folder: &Path, mode: Mode, is_automatic: bool) -> anyhow::Result<Option<Start>> {
-    let runtime = runtime()?;
     if mode == Mode::AlwaysOn {
         let unit = Unit::of_this_node(mode).filter(|_| stop_reason(folder).is_some());
-        let is_by_owner = unit.is_some_and(|unit| runtime.block_on(unit.is_started_by_command()));
+        let is_by_owner = match unit {
+            Some(unit) => block_on(unit.is_started_by_command())?,
+            None => false,
+        };
         return Ok(Some(Start { is_automatic: !is_by_owner, is_signed_in: false }));
     }
 
@@ -46,11 +48,11 @@ pub(crate) fn prepare_start(folder: &Path, mode: Mode, is_automatic: bool) -> an
         return Ok(None);
     }
 
-    let service = runtime.block_on(Service::of_folder(folder));
+    let service = block_on(Service::of_folder(folder))?;
     let is_of_app = mode == Mode::WhileSignedIn;
     let here = Start { is_automatic, is_signed_in: is_of_app && !service.may_be_on() };
     // Next to a running node, the start fails with the usual message.
-    if service != Service::On || runtime.block_on(responds(folder)) {
+    if service != Service::On || block_on(responds(folder))? {
         return Ok(Some(here));
     }
 
@@ -64,7 +66,7 @@ pub(crate) fn prepare_start(folder: &Path, mode: Mode, is_automatic: bool) -> an
         if !is_automatic {
             lift_stop(folder).with_context(|| format!("the node of {} stays stopped", folder.display()))?;
         }
-        runtime.block_on(start_service(folder))
+        block_on(start_service(folder))?
     } else {
         Err("the service takes no options. Put them into settings.toml".to_owned())
     };
@@ -78,7 +80,7 @@ pub(crate) fn prepare_start(folder: &Path, mode: Mode, is_automatic: bool) -> an
 
 /// `hearth service-state`: prints the state of the user's service.
 pub(crate) fn print_state() -> anyhow::Result<ExitCode> {
-    output::line(match runtime()?.block_on(Service::of_user()) {
+    output::line(match block_on(Service::of_user())? {
         Service::On => "on",
         Service::Off => "off",
         Service::Missing => "missing",
@@ -113,13 +115,29 @@ fn has_options(mut arguments: impl Iterator<Item = OsString>) -> bool {
     })
 }
 
-fn runtime() -> std::io::Result<Runtime> {
-    Builder::new_current_thread().enable_all().build()
+/// Runs a request, and does not wait for the threads that it leaves. On Windows, one reads the output of a tool
+/// for as long as any process has that pipe open, also after the time limit.
+fn block_on<T>(request: impl Future<Output = T>) -> std::io::Result<T> {
+    let runtime = Builder::new_current_thread().enable_all().build()?;
+    let reply = runtime.block_on(request);
+    runtime.shutdown_background();
+    Ok(reply)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn request_ends_while_a_thread_still_reads() {
+        let (pipe, reader) = std::sync::mpsc::sync_channel::<()>(0);
+        let request = async {
+            tokio::task::spawn_blocking(move || reader.iter().count());
+            pipe.send(()).unwrap();
+        };
+        block_on(request).unwrap();
+        assert_eq!(pipe.send(()), Ok(()));
+    }
 
     #[test]
     fn option_that_the_service_would_lose_is_noticed() {
