@@ -1,5 +1,8 @@
 //! Transactions that change the stake, from a real node to the simulated chain.
 
+#[cfg(target_os = "linux")]
+mod mainnet;
+
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, Mutex};

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use hearth_beacon::{
-    BeaconError, BeaconNode, BeaconNodes, BlockId, ChainValidator, PendingDeposits, QueuePace, ValidatorName,
+    BeaconError, BeaconNode, BeaconNodes, BlockId, ChainValidator, PendingDeposits, Problem, QueuePace,
+    ValidatorName,
 };
 use hearth_home::clock;
 use hearth_text::text;
@@ -19,12 +20,14 @@ use crate::state::ChainState;
 const MAX_BEHIND: u64 = 8;
 /// Time for all answers of a node. A command must reply within 30 s.
 const TIME: Duration = Duration::from_secs(20);
+/// The same for a look at the deposit queue, which may first wait for two other reads of it.
+const WATCH_TIME: Duration = Duration::from_secs(60);
 
 /// Parts of the state that are needed.
 #[derive(Debug, Default)]
 pub(crate) struct Wanted {
     pub(crate) names: BTreeSet<ValidatorName>,
-    /// The queue of deposits, which has up to 45 MB.
+    /// The queue of deposits, which has tens of megabytes.
     pub(crate) deposits: bool,
     /// All else that a new transaction needs.
     pub(crate) checks: bool,
@@ -64,7 +67,8 @@ async fn of_one(
     wanted: &Wanted,
 ) -> Result<ChainState, Refusal> {
     let state = if is_on_chain {
-        let state = tokio::time::timeout(TIME, Box::pin(read(node, spec, wanted))).await;
+        let time = if wanted.deposits && !wanted.checks { WATCH_TIME } else { TIME };
+        let state = tokio::time::timeout(time, Box::pin(read(node, spec, wanted))).await;
         state.unwrap_or_else(|_| Err(Unread(text!("stake.unread.slow"))))
     } else {
         Err(Unread(text!("stake.unread.offline")))
@@ -90,8 +94,13 @@ async fn read(node: &BeaconNode, spec: &ChainSpec, wanted: &Wanted) -> Result<Ch
             .names
             .iter()
             .filter_map(|name| if let ValidatorName::Key(key) = name { Some(*key) } else { None });
-        deposits =
-            node.pending_deposits(&Vec::from_iter(named.chain(validators.iter().map(|it| it.pubkey)))).await?;
+        let keys = Vec::from_iter(named.chain(validators.iter().map(|it| it.pubkey)));
+        let queue =
+            if wanted.checks { node.pending_deposits(&keys).await } else { node.watched_deposits(&keys).await };
+        deposits = queue.map_err(|error| match error.problem {
+            Problem::TooLong { .. } => Unread(text!("stake.unread.longQueue")),
+            _ => Unread::from(error),
+        })?;
         // In this order, a deposit that leaves the queue meanwhile counts twice. It is never missed.
         validators = validators_of(node, &wanted.names).await?;
     }

@@ -2,13 +2,12 @@
 //!
 //! Source: consensus-specs, electra/beacon-chain.md, `process_pending_deposits`, `get_expected_withdrawals`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_duties::BeaconFailure;
 use hearth_types::{Gwei, Slot, ValidatorIndex, ValidatorPubkey};
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 
 use crate::balances::TIMEOUT;
 use crate::error::BeaconError;
@@ -38,7 +37,7 @@ impl BeaconNodes {
 
     /// Returns the requested withdrawals that wait in the state of a slot.
     pub async fn pending_withdrawals_at(&self, slot: Slot) -> Result<Vec<PendingWithdrawal>, BeaconFailure> {
-        let ask = |node: Arc<BeaconNode>| async move { node.queue_at(slot, WITHDRAWALS).await };
+        let ask = |node: Arc<BeaconNode>| async move { node.withdrawals_at(slot).await };
         self.query(Some(self.spec.epoch_of(slot)), ask).await
     }
 }
@@ -50,18 +49,30 @@ impl BeaconNode {
         to: Slot,
         validators: &[ValidatorIndex],
     ) -> Result<BTreeMap<ValidatorIndex, Gwei>, BeaconError> {
-        let before = self.queue_at(from, DEPOSITS).await?;
-        let after = self.queue_at(to, DEPOSITS).await?;
+        let keys: Vec<KeyEntry> = self.validators_at(to, validators).await?;
+        let ours = BTreeSet::from_iter(keys.iter().map(|entry| entry.validator.pubkey));
+        let before = self.deposits_at(from, &ours).await?;
+        let after = self.deposits_at(to, &ours).await?;
         let sums = removed(before, after);
 
-        let keys: Vec<KeyEntry> = self.validators_at(to, validators).await?;
         Ok(keys.iter().filter_map(|entry| Some((entry.index, *sums.get(&entry.validator.pubkey)?))).collect())
     }
 
-    async fn queue_at<T: DeserializeOwned>(&self, slot: Slot, route: Route) -> Result<Vec<T>, BeaconError> {
-        let path = route.name.replace("{slot}", &slot.to_string());
-        let body = self.http().get(route, &path, None, TIMEOUT).await?;
-        wire::verified_data(&body).map_err(|problem| self.http().error(route, problem))
+    async fn deposits_at(
+        &self,
+        slot: Slot,
+        keys: &BTreeSet<ValidatorPubkey>,
+    ) -> Result<Vec<Deposit>, BeaconError> {
+        let path = DEPOSITS.name.replace("{slot}", &slot.to_string());
+        let queue = self.load_deposits(DEPOSITS, &path).await?;
+        let ours = queue.iter().filter(|it| keys.contains(&it.pubkey));
+        Ok(ours.map(|it| Deposit { pubkey: it.pubkey, amount: it.amount, slot: it.slot }).collect())
+    }
+
+    async fn withdrawals_at(&self, slot: Slot) -> Result<Vec<PendingWithdrawal>, BeaconError> {
+        let path = WITHDRAWALS.name.replace("{slot}", &slot.to_string());
+        let body = self.http().get(WITHDRAWALS, &path, None, TIMEOUT).await?;
+        wire::verified_data(&body).map_err(|problem| self.http().error(WITHDRAWALS, problem))
     }
 }
 
@@ -78,7 +89,7 @@ struct KeyField {
 }
 
 /// Entry of the deposit queue. A block can have equal ones.
-#[derive(Clone, Copy, Deserialize, Eq, Ord, PartialEq, PartialOrd)]
+#[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 struct Deposit {
     pubkey: ValidatorPubkey,
     amount: Gwei,

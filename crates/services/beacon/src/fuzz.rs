@@ -101,7 +101,7 @@ fn about_the_chain(body: &[u8], chain: &Chain, errors: &mut ReadErrors) {
     if let Some(entries) = errors.data::<Vec<stake::StakeEntry>>(body) {
         errors.note(stake::asked_for(&[], entries.into_iter().map(stake::ValidatorStake::from).collect()));
     }
-    errors.data::<Vec<stake::PendingDeposit>>(body);
+    errors.data::<Vec<crate::queue_reads::PendingDeposit>>(body);
     if let Some(entries) = errors.data::<Vec<balances::BalanceEntry>>(body) {
         let _balances: Vec<_> = entries.into_iter().map(balances::ValidatorBalance::from).collect();
     }

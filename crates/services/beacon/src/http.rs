@@ -102,6 +102,13 @@ pub(crate) struct Ssz {
     pub(crate) body: Vec<u8>,
 }
 
+/// Body in the format that the node has chosen.
+pub(crate) enum Encoded {
+    Ssz(Vec<u8>),
+    Json(Vec<u8>),
+}
+
+const SSZ_OR_JSON: &str = "application/octet-stream;q=1.0,application/json;q=0.9";
 const SSZ: &str = "application/octet-stream";
 const JSON: &str = "application/json";
 
@@ -175,6 +182,34 @@ impl Http {
     ) -> Result<Ssz, BeaconError> {
         let query = Some(query).filter(|query| !query.is_empty());
         self.in_ssz(route, self.client.get(self.base.route(path, query)), timeout).await
+    }
+
+    /// As [`Http::get`], for a long list that only some nodes serve in SSZ. After a refusal it asks for JSON alone.
+    pub(crate) async fn get_ssz_or_json(
+        &self,
+        route: Route,
+        path: &str,
+        timeout: Duration,
+    ) -> Result<Encoded, BeaconError> {
+        let failed = |problem| self.error(route, problem);
+        let exchange = async {
+            let request =
+                ProxyRequest { path: path.into(), accept: Some(SSZ_OR_JSON.into()), ..ProxyRequest::default() };
+            let response = self.open(route, &request, timeout).await?;
+            let format = response.headers().get(CONTENT_TYPE);
+            let is_ssz = format.is_some_and(|format| format.as_bytes().starts_with(SSZ.as_bytes()));
+            // A list in SSZ that breaks off can look like a shorter one, and a lost body like an empty one.
+            let has_length = response.content_length().is_some_and(|length| length > 0);
+            if response.status().as_u16() != 200 || (is_ssz && !has_length) {
+                drop(response);
+                return self.get(route, path, None, timeout).await.map(Encoded::Json);
+            }
+
+            let body = read(response, route.limit_bytes).await.map_err(failed)?;
+            Ok(if is_ssz { Encoded::Ssz(body) } else { Encoded::Json(body) })
+        };
+        let budget_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
+        tokio::time::timeout(timeout, exchange).await.map_err(|_| failed(Problem::Timeout { budget_ms }))?
     }
 
     /// As [`Http::get_ssz`], with a JSON body in the format of `fork`.

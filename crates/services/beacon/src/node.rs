@@ -23,6 +23,7 @@ use crate::failing::FailingRoutes;
 use crate::heads::HeadEvent;
 use crate::http::{Http, NoTrustRoots, Route, Timeouts};
 use crate::network;
+use crate::queue_reads::QueueReads;
 use crate::url::{NodeUrl, RedactedUrl};
 use crate::wire::{self, Block, BlockHeader, Committee, Config, Genesis, ScheduleEntry, Syncing};
 pub(crate) use service::Order;
@@ -42,6 +43,7 @@ pub struct BeaconNode {
     /// Last block that the node built with a builder's bid, and the URL of that builder. The node needs both
     /// back together.
     builder: Arc<Mutex<Option<(Root, String)>>>,
+    pub(crate) queue_reads: Arc<QueueReads>,
 }
 
 /// Result of `node/health`.
@@ -101,7 +103,14 @@ impl BeaconNode {
     /// Errors: an `https` URL on a system without certificates.
     pub fn new(url: NodeUrl, timeouts: Timeouts) -> Result<Self, NoTrustRoots> {
         let http = Arc::new(Http::new(url)?);
-        Ok(Self { http, timeouts, until: None, failing: Arc::default(), builder: Arc::default() })
+        Ok(Self {
+            http,
+            timeouts,
+            until: None,
+            failing: Arc::default(),
+            builder: Arc::default(),
+            queue_reads: Arc::default(),
+        })
     }
 
     /// The same node, for requests that stay open until this time.

@@ -1,5 +1,5 @@
-//! Attestation duty of a past epoch, with the committees of its slot. Only nodes that keep old states (archive
-//! nodes) know them.
+//! Attestation duty of a past epoch, with the committees of its slot. A node needs an old state for
+//! them, which it stores, computes or lacks.
 
 use std::sync::Arc;
 use std::time::Duration;

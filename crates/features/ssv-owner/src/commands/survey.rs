@@ -1,9 +1,11 @@
 //! State of a planned committee on the chain: its operators, its registration and its stake.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
 
 use hearth_api::ssv::SsvOperators;
 use hearth_api::ssv_directory::SsvKnownPart;
+use hearth_beacon::BeaconNodes;
 use hearth_runtime::sentence;
 use hearth_ssv::contract::{Contracts, RegistrationProblem, check_registration};
 use hearth_ssv::{KeyShares, KeysharesFile, OperatorId};
@@ -53,6 +55,17 @@ pub(crate) struct Survey {
     pub(crate) registration: RegistrationState,
     /// The error is in whole sentences.
     pub(crate) stake: Result<StakeState, String>,
+    pub(crate) queued: Option<QueuedStake>,
+}
+
+/// The whole stake of these validators is final, and waits in the deposit queue.
+#[derive(Clone, Debug)]
+pub(crate) struct QueuedStake {
+    validators: Vec<ValidatorPubkey>,
+    withdrawal: ExecutionAddress,
+    beacon_nodes: Vec<String>,
+    /// Time before which none of it can leave the queue.
+    until: Instant,
 }
 
 /// Operator according to the contract.
@@ -86,9 +99,10 @@ pub(crate) enum StakeState {
     Attested,
 }
 
-/// Answers a query at the newest block.
+/// Answers a query at the newest block. `queued`: that of the last answer.
 pub(crate) fn survey(
     query: &Query,
+    mut queued: Option<QueuedStake>,
     known: &[SsvKnownPart],
     beacon_nodes: &[String],
     source: ChainSource<'_>,
@@ -109,7 +123,7 @@ pub(crate) fn survey(
         }
 
         let (validators, registration) = chain.planned_validators(query);
-        let stake = stake_state(&validators, query, beacon_nodes).await;
+        let stake = stake_state(&validators, query, beacon_nodes, &mut queued).await;
         Ok(Survey {
             operators,
             review,
@@ -118,6 +132,7 @@ pub(crate) fn survey(
             validators,
             registration,
             stake: stake.map_err(|error| sentence(&error.to_string())),
+            queued,
         })
     })
 }
@@ -184,13 +199,26 @@ async fn stake_state(
     validators: &[ValidatorPubkey],
     query: &Query,
     beacon_nodes: &[String],
+    queued: &mut Option<QueuedStake>,
 ) -> Result<StakeState, DutiesError> {
     if validators.is_empty() {
         return Ok(StakeState::Empty);
     }
     let (nodes, _) = connect(beacon_nodes, query.network).await?;
+    if let Some(known) = queued.take()
+        && known.validators == validators
+        && known.withdrawal == query.withdrawal
+        && known.beacon_nodes == beacon_nodes
+        && Instant::now() < known.until
+        && nodes.stakes(validators).await?.is_empty()
+    {
+        *queued = Some(known);
+        return Ok(StakeState::Paid);
+    }
+
     // The queue is read first, so a deposit that leaves it meanwhile is not missed.
-    let pending = nodes.pending_deposits(validators).await?.map(|pending| pending.requested);
+    let (queue, unchanged) = nodes.deposits_with_unchanged_epochs(validators).await?.unzip();
+    let pending = queue.map(|queue| queue.requested);
     let stakes = nodes.stakes(validators).await?;
     if stakes.is_empty() && pending.as_ref().is_some_and(Vec::is_empty) {
         return Ok(StakeState::Empty);
@@ -211,8 +239,22 @@ async fn stake_state(
         return Ok(StakeState::Partial);
     }
 
+    if let Some(epochs) = unchanged.filter(|_| stakes.is_empty()) {
+        *queued = time_after(epochs, &nodes).map(|until| QueuedStake {
+            validators: validators.to_vec(),
+            withdrawal: query.withdrawal,
+            beacon_nodes: beacon_nodes.to_vec(),
+            until,
+        });
+    }
+
     // A beacon node has no rewards for the epochs before an activation.
     let duties = read_duties(validators, beacon_nodes, query.network).await;
     let mut epochs = duties.iter().flat_map(|report| &report.validators).flat_map(|one| &one.attested);
     Ok(if epochs.any(|(_, attested)| *attested) { StakeState::Attested } else { StakeState::Paid })
+}
+
+fn time_after(epochs: u64, nodes: &BeaconNodes) -> Option<Instant> {
+    let epoch_ms = nodes.spec().slot_ms().checked_mul(nodes.spec().slots_per_epoch())?;
+    Instant::now().checked_add(Duration::from_millis(epochs.checked_mul(epoch_ms)?))
 }

@@ -134,13 +134,17 @@ impl ChainReader {
         let beacon_nodes = self.host.node.settings.in_effect().beacon_nodes;
         let known = self.home_parts.borrow().clone();
         let percent = Arc::clone(&self.percent);
+        let queued = match &*self.latest.borrow() {
+            Some(Answer { chain: ChainRead::Current(survey), .. }) => survey.queued.clone(),
+            _ => None,
+        };
         let read = read_chain(move |continues: Progress<'_>| {
             let source = ChainSource {
                 execution_client: &client,
                 installation: &installation,
                 private: Some(query.network),
             };
-            survey(&query, &known, &beacon_nodes, source, &mut |done, total| {
+            survey(&query, queued, &known, &beacon_nodes, source, &mut |done, total| {
                 percent.store(done.saturating_mul(100) / total.max(1), Ordering::Relaxed);
                 continues(done, total)
             })

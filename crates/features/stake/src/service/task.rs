@@ -1,12 +1,13 @@
 //! Looks at the chain for the open transactions, and for requests that this node has not prepared.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_api::stake::{RequestStage, StakeAnnouncement, UnannouncedRequest};
 use hearth_beacon::{BeaconNodes, ChainValidator, ValidatorName};
 use hearth_home::clock;
-use hearth_types::ChainSpec;
+use hearth_types::{ChainSpec, Epoch};
 use tokio::time::{sleep, timeout};
 
 use super::{Clusters, Host, StakeService};
@@ -32,6 +33,7 @@ impl<H: Host> StakeService<H> {
         let mut is_unreadable = false;
         let stored = self.book(&mut *self.memory.lock().await).await.unwrap_or_default();
         let mut exits = ExitWatch::resume(stored.lido);
+        let mut queue = QueueSchedule::default();
         loop {
             let book = self.book(&mut *self.memory.lock().await).await;
             if let Err(error) = &book
@@ -42,7 +44,7 @@ impl<H: Host> StakeService<H> {
             let book = book.unwrap_or_default();
             let mut pause = WAITING;
             if let Some(beacons) = self.host.beacons() {
-                Box::pin(self.look(&beacons, &book, &mut exits)).await;
+                Box::pin(self.look(&beacons, &book, &mut exits, &mut queue)).await;
                 pause = pause_after(&book, beacons.spec());
             }
             tokio::select! {
@@ -52,19 +54,21 @@ impl<H: Host> StakeService<H> {
         }
     }
 
-    async fn look(&self, beacons: &BeaconNodes, book: &Book, exits: &mut ExitWatch) {
+    async fn look(&self, beacons: &BeaconNodes, book: &Book, exits: &mut ExitWatch, queue: &mut QueueSchedule) {
         let clusters = self.clusters().await;
         let announced = self.announce(&clusters, book).await;
         let own = clusters.validators.iter().filter(|own| own.index.is_some()).map(|own| own.pubkey);
         let targets =
             book.open().filter_map(|it| if let Action::Move(target) = it.action { Some(target) } else { None });
+        let epoch = beacons.spec().epoch_of(beacons.spec().slot_at(clock::now()).unwrap_or_default());
+        let is_deposit = |request: &Request| request.action.deposited().is_some();
         let wanted = Wanted {
             names: own
                 .chain(book.open().map(|it| it.validator))
                 .chain(targets)
                 .map(ValidatorName::Key)
                 .collect(),
-            deposits: book.open().any(|request| request.action.deposited().is_some()),
+            deposits: book.open().any(|request| is_deposit(request) && queue.is_due(request.stage, epoch)),
             checks: false,
         };
         if wanted.names.is_empty() {
@@ -78,10 +82,18 @@ impl<H: Host> StakeService<H> {
                 "cannot read the stake"
             );
         };
+        if wanted.deposits {
+            *queue = QueueSchedule::after(&states, epoch);
+        }
+
         let url = self.host.execution_client().filter(|_| book.open().any(|it| it.stage.blocks_another()));
         let contracts = Contracts::connect(url, state.limits.chain_id).await;
         let mut steps = Vec::new();
         for request in book.open() {
+            // Without the queue, a waiting deposit would look done.
+            if is_deposit(request) && !wanted.deposits {
+                continue;
+            }
             let next = step(request, &states, states.len() == answers.len(), contracts.as_ref()).await;
             steps.extend(next.map(|next| (request, next)));
         }
@@ -157,6 +169,25 @@ impl<H: Host> StakeService<H> {
     }
 }
 
+/// Decides which looks read the deposit queue.
+#[derive(Default)]
+struct QueueSchedule {
+    /// Epochs in which no final deposit can leave it.
+    unchanged: Range<Epoch>,
+}
+
+impl QueueSchedule {
+    fn after(states: &[&ChainState], now: Epoch) -> Self {
+        let epochs = states.iter().map(|state| state.deposits.unchanged_epochs(state.finalized)).min();
+        Self { unchanged: now..now.saturating_add(epochs.unwrap_or(0)) }
+    }
+
+    /// Whether an open deposit needs the queue.
+    fn is_due(&self, stage: RequestStage, now: Epoch) -> bool {
+        stage != RequestStage::Queued || !self.unchanged.contains(&now)
+    }
+}
+
 /// The request after this look. `None`: the beacon nodes disagree, or the execution client has failed.
 async fn step(
     request: &Request,
@@ -193,4 +224,39 @@ fn pause_after(book: &Book, spec: &ChainSpec) -> Duration {
     } else {
         epoch_ms
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_beacon::PendingDeposit;
+    use hearth_types::{Gwei, Root, SignatureBytes};
+
+    use super::*;
+    use crate::testing::{chain, key};
+
+    #[test]
+    fn queue_is_left_out_only_while_each_answer_has_the_final_deposit_far_back() {
+        use RequestStage::{Accepted, Prepared, Queued};
+        let without = chain();
+        let mut far = chain();
+        far.deposits.requested.push(PendingDeposit {
+            pubkey: key(1),
+            withdrawal_credentials: Root::new([0; 32]),
+            amount: Gwei::new(1),
+            signature: SignatureBytes::new([0; 96]),
+            slot: far.finalized,
+            place: 161,
+        });
+        for (name, states, stage, epoch, is_due) in [
+            ("it waits", vec![&far], Queued, 109, false),
+            ("it may be at the front", vec![&far], Queued, 110, true),
+            ("the clock was set back", vec![&far], Queued, 99, true),
+            ("a new deposit", vec![&far], Prepared, 101, true),
+            ("not final", vec![&far], Accepted, 101, true),
+            ("a beacon node lacks it", vec![&far, &without], Queued, 101, true),
+        ] {
+            let schedule = QueueSchedule::after(&states, Epoch::new(100));
+            assert_eq!(schedule.is_due(stage, Epoch::new(epoch)), is_due, "{name}");
+        }
+    }
 }

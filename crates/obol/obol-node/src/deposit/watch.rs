@@ -1,16 +1,17 @@
 //! Watches a cluster's stake on the chain, for the next deposit step and for wrong withdrawal addresses.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hearth_api::deposit::{DepositQueue, DepositStep};
-use hearth_beacon::{BeaconNodes, PendingDeposits};
+use hearth_beacon::{BeaconNodes, PendingDeposits, ValidatorStake};
 use hearth_cluster::{ChainStake, ExpectedStart, QueueState, StakePlan, StakeState};
 use hearth_duties::BeaconFailure;
 use hearth_home::clock;
 use hearth_monitor::status::{ClusterStatusSender, ViewPart};
-use hearth_types::{ChainSpec, Gwei, UnixMillis, ValidatorPubkey};
+use hearth_types::{ChainSpec, Epoch, Gwei, UnixMillis, ValidatorPubkey};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -20,6 +21,7 @@ const EPOCHS_WHEN_COMPLETE: u32 = 8;
 /// time.
 const LONGEST_WAIT_MS: u64 = 10 * 365 * 86_400_000;
 
+const ETH: u64 = 1_000_000_000;
 /// Most validators that are named for the next deposit, as many as the app shows.
 const MAX_NAMED: usize = 10;
 
@@ -41,15 +43,33 @@ pub(crate) struct StakeWatch {
     pub(crate) link: Arc<StakeLink>,
 }
 
+/// The whole stake is final and waits in the deposit queue. No later deposit can change its withdrawal address.
+struct QueuedStake {
+    state: StakeState,
+    /// Epochs in which none of it can leave the queue.
+    epochs: Range<Epoch>,
+    basis: Basis,
+}
+
+/// Facts whose change makes the watch read the queue again.
+#[derive(PartialEq)]
+struct Basis {
+    /// With balances in whole ether, because rewards change them in each epoch.
+    stakes: Vec<ValidatorStake>,
+    /// Whether each beacon node follows the chain.
+    following: Vec<bool>,
+}
+
 impl StakeWatch {
     /// Runs until it is dropped.
     pub(crate) async fn run(self) {
         let slot = Duration::from_millis(self.spec.slot_ms());
         let epoch = slot.saturating_mul(u32::try_from(self.spec.slots_per_epoch()).unwrap_or(u32::MAX));
         let mut before = None;
+        let mut queued = None;
         loop {
             let polled = Instant::now();
-            let pause = match self.poll().await {
+            let pause = match self.poll(&mut queued).await {
                 Ok(StakeState { step, least, mut validators, start }) => {
                     *self.link.needed.lock().unwrap_or_else(PoisonError::into_inner) = match step {
                         DepositStep::First { amount, .. } | DepositStep::Rest { amount, .. } => {
@@ -77,18 +97,29 @@ impl StakeWatch {
             };
             tokio::select! {
                 () = sleep(pause) => {}
-                () = self.link.wanted.notified() => sleep_until(polled + slot).await,
+                () = self.link.wanted.notified() => {
+                    queued = None;
+                    sleep_until(polled + slot).await;
+                }
             }
         }
     }
 
-    async fn poll(&self) -> Result<StakeState, BeaconFailure> {
+    async fn poll(&self, queued: &mut Option<QueuedStake>) -> Result<StakeState, BeaconFailure> {
         let validators = self.plan.validators();
         let stakes = self.beacon.stakes(&validators).await?;
         if let Some(state) = self.plan.judge_without_pending(&stakes) {
             return Ok(state);
         }
-        let pending = self.beacon.pending_deposits(&validators).await?;
+
+        let now = self.spec.epoch_of(self.spec.slot_at(clock::now()).unwrap_or_default());
+        let basis = self.basis(stakes);
+        queued.take_if(|queued| !queued.epochs.contains(&now) || queued.basis != basis);
+        if let Some(queued) = queued {
+            return Ok(queued.state.clone());
+        }
+
+        let (pending, unchanged) = self.beacon.deposits_with_unchanged_epochs(&validators).await?.unzip();
         // In this order, a deposit that leaves the queue meanwhile counts twice. It is never missed.
         let stakes = self.beacon.stakes(&validators).await?;
         let finalized = self.beacon.finalized_slot().await;
@@ -100,7 +131,25 @@ impl StakeWatch {
             Some(amounts) if is_deposited => self.queue(amounts).await,
             _ => None,
         };
-        Ok(self.plan.judge(&ChainStake { stakes, pending, finalized, queue }))
+
+        let has_date = queue.is_some();
+        let state = self.plan.judge(&ChainStake { stakes, pending, finalized, queue });
+        if let Some(unchanged) = unchanged
+            && state.step == DepositStep::Complete
+            && has_date
+        {
+            *queued =
+                Some(QueuedStake { state: state.clone(), epochs: now..now.saturating_add(unchanged), basis });
+        }
+        Ok(state)
+    }
+
+    fn basis(&self, mut stakes: Vec<ValidatorStake>) -> Basis {
+        for stake in &mut stakes {
+            stake.balance = stake.balance.saturating_sub(stake.balance.get() % ETH);
+        }
+        let following = self.beacon.status().borrow().iter().map(|it| it.usable() && !it.stalled).collect();
+        Basis { stakes, following }
     }
 
     /// Deposit queue of the chain. Without its speed, only the place of a deposit is known.

@@ -1,8 +1,8 @@
 //! Stake and balances of validators as a node reports them.
 
-use hearth_beacon::{BlockId, BlockPayload, PendingDeposits, Timeouts, Withdrawal};
+use hearth_beacon::{BlockId, BlockPayload, PendingDeposit, PendingDeposits, Timeouts, Withdrawal};
 use hearth_duties::BeaconFailure;
-use hearth_types::{Gwei, Root, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{Gwei, Root, SignatureBytes, Slot, ValidatorIndex, ValidatorPubkey};
 use serde_json::{Value, json};
 
 use crate::support::{Act, FakeNode, connected, respond};
@@ -38,6 +38,81 @@ async fn stakes_and_pending_deposits_are_read() {
     let amounts: Vec<_> = pending.iter().map(|deposit| (deposit.amount, deposit.slot)).collect();
     assert_eq!(amounts, [(Gwei::new(1_000_000_000), Slot::new(30)), (Gwei::new(stake), Slot::new(33))]);
     assert_eq!(nodes.finalized_slot().await, None, "this node has no such header");
+}
+
+fn deposit(place: u32, slot: u64) -> PendingDeposit {
+    PendingDeposit {
+        pubkey: key(1),
+        withdrawal_credentials: Root::new([2; 32]),
+        amount: Gwei::new(3),
+        signature: SignatureBytes::new([4; 96]),
+        slot: Slot::new(slot),
+        place,
+    }
+}
+
+#[tokio::test]
+async fn queue_in_ssz_counts_only_if_it_is_whole_and_verified() {
+    let node = FakeNode::healthy().await;
+    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+    let keys = [key(1)];
+    let queue =
+        [&[0; 192][..], &[1; 48], &[2; 32], &3_u64.to_le_bytes(), &[4; 96], &5_u64.to_le_bytes()].concat();
+    let expected = PendingDeposits { requested: vec![deposit(2, 5)], amounts: [0, 3].map(Gwei::new).to_vec() };
+
+    for (name, act, expected) in [
+        ("two deposits", Act::Ssz("fulu", queue.clone()), Some(expected)),
+        ("empty, and not confirmed in JSON", Act::Ssz("fulu", Vec::new()), None),
+        ("a byte is missing", Act::Ssz("fulu", queue[..383].to_vec()), None),
+        ("empty, and not named as SSZ", Act::Say(200, String::new()), None),
+    ] {
+        node.script(PENDING, [act]);
+        assert_eq!(nodes.pending_deposits(&keys).await.ok(), expected.map(Some), "{name}");
+    }
+
+    node.script(PENDING, [Act::Ssz("fulu", queue)]);
+    node.change("/eth/v1/node/syncing", |body| body["data"]["is_optimistic"] = json!(true));
+    assert!(nodes.pending_deposits(&keys).await.is_err());
+}
+
+#[tokio::test]
+async fn recorded_queue_of_prysm_is_the_same_in_both_formats() {
+    let node = FakeNode::healthy().await;
+    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+    let ssz = hex::decode(include_str!("../vectors/prysm_deposits.hex").trim()).unwrap();
+    let json = include_str!("../vectors/prysm_deposits.json");
+    let keys = [ValidatorPubkey::new(ssz[..48].try_into().unwrap())];
+    node.script(PENDING, [Act::Ssz("fulu", ssz), Act::Say(200, json.into())]);
+
+    let from_ssz = nodes.pending_deposits(&keys).await.unwrap().unwrap();
+    assert_eq!(from_ssz.requested.len(), 1);
+    assert_eq!(nodes.pending_deposits(&keys).await, Ok(Some(from_ssz)));
+}
+
+#[tokio::test]
+async fn node_that_refuses_ssz_is_asked_for_json() {
+    let node = FakeNode::healthy().await;
+    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+    node.script_first(PENDING, respond(406, &json!({ "message": "only JSON" })));
+    assert_eq!(nodes.pending_deposits(&[]).await.unwrap().unwrap().amounts.len(), 4);
+
+    let seen = node.seen(PENDING);
+    assert!(seen[0].headers["accept"].as_bytes().starts_with(b"application/octet-stream"));
+    assert_eq!(seen[1].headers["accept"], "application/json");
+}
+
+#[test]
+fn only_final_deposits_far_from_the_front_stay_unchanged() {
+    for (name, requested, epochs) in [
+        ("no deposit", vec![], 0),
+        ("it can leave in this epoch", vec![deposit(16, 64)], 0),
+        ("the first one counts", vec![deposit(33, 60), deposit(200_000, 64)], 2),
+        ("one is not final", vec![deposit(100_000, 64), deposit(200_000, 65)], 0),
+        ("any place", vec![deposit(u32::MAX, 64)], 113),
+    ] {
+        let pending = PendingDeposits { requested, amounts: Vec::new() };
+        assert_eq!(pending.unchanged_epochs(Slot::new(64)), epochs, "{name}");
+    }
 }
 
 #[tokio::test]

@@ -49,6 +49,24 @@ impl EpochSearch {
         self.take_epoch().map(|query| query.answered(Some(results))).into_iter().collect()
     }
 
+    /// Gives up the epochs that only count, and returns them as unknown. The search of the last [`DETAILED_EPOCHS`]
+    /// continues, because it can find another program that signs.
+    pub fn end_counting(&mut self, now: Epoch) -> Vec<(ClusterId, EpochsResult)> {
+        let detailed = now.saturating_sub(DETAILED_EPOCHS);
+        let mut unknown = Vec::new();
+        for query in std::mem::take(&mut self.queries) {
+            let (first, last) = query.epochs.clone().into_inner();
+            if first < detailed {
+                let epochs = first..=last.min(detailed.saturating_sub(1));
+                unknown.push(EpochsQuery { epochs, ..query.clone() }.answered(None));
+            }
+            if last >= detailed {
+                self.queries.push(EpochsQuery { epochs: first.max(detailed)..=last, ..query });
+            }
+        }
+        unknown
+    }
+
     /// Removes the epoch of that request, and returns it.
     pub fn take_epoch(&mut self) -> Option<EpochsQuery> {
         self.errors = 0;
@@ -108,6 +126,17 @@ mod tests {
         [query(3, 3), query(6, 6)].into_iter().for_each(|query| search.add(query));
         assert_eq!(search.question(Epoch::new(7)).map(|(_, epoch, _)| epoch.get()), Some(3));
         assert_eq!(search.take_epoch(), Some(query(3, 3)));
+    }
+
+    #[test]
+    fn end_of_counting_makes_old_epochs_unknown_and_keeps_recent_ones() {
+        let mut search = EpochSearch::default();
+        [query(4, 9), query(50, 84), query(90, 95)].into_iter().for_each(|query| search.add(query));
+        assert_eq!(
+            search.end_counting(Epoch::new(100)),
+            [query(4, 9).answered(None), query(50, 83).answered(None)]
+        );
+        assert_eq!(search.queries, [query(84, 84), query(90, 95)]);
     }
 
     #[test]

@@ -68,6 +68,12 @@ impl PastSearch {
         self.validators.iter().filter_map(next).max_by_key(|(_, epoch)| *epoch)
     }
 
+    /// Ends the searches, and returns the validators that had one.
+    pub fn end(&mut self) -> Vec<ValidatorIndex> {
+        self.validators.values_mut().for_each(|progress| progress.first = progress.known);
+        self.validators.keys().copied().collect()
+    }
+
     /// Handles the response to that request. Returns `true` if the search for the validator ends, because the
     /// beacon nodes do not have these votes.
     pub fn answer(&mut self, (validator, epoch): (ValidatorIndex, Epoch), is_known: bool) -> bool {
@@ -130,6 +136,16 @@ mod tests {
         assert_eq!(search.new_among(&[OURS, OTHER]), [OTHER]);
         assert_eq!(search.question(Slot::new(1), &[]), None);
         assert_eq!(search.new_among(&[OURS, OTHER]), [OURS, OTHER]);
+    }
+
+    #[test]
+    fn ended_searches_send_no_request_and_do_not_start_again() {
+        let mut search = PastSearch::default();
+        search.add(OURS, JOINED, None);
+        search.add(OTHER, JOINED, None);
+        assert_eq!(search.end(), [OURS, OTHER]);
+        assert_eq!(search.question(Slot::new(0), &[OURS, OTHER]), None);
+        assert!(search.new_among(&[OURS, OTHER]).is_empty());
     }
 
     #[test]

@@ -1,0 +1,196 @@
+//! Entries and reads of the deposit queue, the largest response that Hearth reads.
+//!
+//! A slow link carries one queue in the time of a check, but not two. So the tasks that watch the chain take turns,
+//! give way to a check, and share each read that begins while they wait. No queue is kept.
+
+use std::sync::Arc;
+
+use hearth_types::{Gwei, Root, SignatureBytes, Slot, ValidatorPubkey};
+use serde::Deserialize;
+use tokio::sync::{Mutex, broadcast, watch};
+use tokio::time::Instant;
+
+use crate::error::{BeaconError, Problem};
+
+/// 699,000 deposits in SSZ, or 290,000 in JSON.
+pub(crate) const MAX_QUEUE_BYTES: usize = 128 << 20;
+/// Size of a deposit in SSZ.
+const DEPOSIT_BYTES: usize = 192;
+
+/// Deposit that the chain has accepted but not yet added to a validator.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq)]
+pub struct PendingDeposit {
+    /// Group public key.
+    pub pubkey: ValidatorPubkey,
+    /// Withdrawal credentials, used if this is the first deposit of its validator.
+    pub withdrawal_credentials: Root,
+    /// Amount.
+    pub amount: Gwei,
+    /// Signature by the validator's key. Not verified yet.
+    pub signature: SignatureBytes,
+    /// Slot of the block with the deposit. Zero if it is older than this queue.
+    pub slot: Slot,
+    /// Place in the queue, counted from 1.
+    #[serde(skip)]
+    pub place: u32,
+}
+
+type Queue = Arc<Vec<PendingDeposit>>;
+type Loaded = Result<Vec<PendingDeposit>, BeaconError>;
+
+/// Running reads of the queue at one node's head. All methods are cancel-safe.
+#[derive(Debug)]
+pub(crate) struct QueueReads {
+    /// Number of running checks.
+    checks: watch::Sender<usize>,
+    /// Held by the watching task that may read.
+    turn: Mutex<()>,
+    /// Each queue, with the time at which its read began.
+    results: broadcast::Sender<(Instant, Queue)>,
+}
+
+impl Default for QueueReads {
+    fn default() -> Self {
+        Self { checks: watch::Sender::new(0), turn: Mutex::new(()), results: broadcast::Sender::new(1) }
+    }
+}
+
+impl QueueReads {
+    /// Reads at once, and never takes the result of another read.
+    pub(crate) async fn check(&self, load: impl Future<Output = Loaded>) -> Result<Queue, BeaconError> {
+        let _running = RunningCheck::new(&self.checks);
+        self.share(load).await
+    }
+
+    /// Returns the first queue whose read begins after this call.
+    pub(crate) async fn watch<Load>(&self, load: impl Fn() -> Load) -> Result<Queue, BeaconError>
+    where
+        Load: Future<Output = Loaded>,
+    {
+        let asked = Instant::now();
+        let mut results = self.results.subscribe();
+        let shared = async move {
+            loop {
+                if let Ok((began, queue)) = results.recv().await
+                    && began > asked
+                {
+                    return queue;
+                }
+            }
+        };
+        let own = async move {
+            let _turn = self.turn.lock().await;
+            loop {
+                self.wait_for_checks(|running| *running == 0).await;
+                tokio::select! {
+                    queue = self.share(load()) => return queue,
+                    () = self.wait_for_checks(|running| *running > 0) => {}
+                }
+            }
+        };
+
+        tokio::select! {
+            biased;
+            queue = shared => Ok(queue),
+            queue = own => queue,
+        }
+    }
+
+    async fn wait_for_checks(&self, condition: fn(&usize) -> bool) {
+        let _never_closed = self.checks.subscribe().wait_for(condition).await.is_ok();
+    }
+
+    async fn share(&self, load: impl Future<Output = Loaded>) -> Result<Queue, BeaconError> {
+        let began = Instant::now();
+        let queue = Arc::new(load.await?);
+        let _none_may_wait = self.results.send((began, Arc::clone(&queue)));
+        Ok(queue)
+    }
+}
+
+/// Counts a check until it is dropped.
+struct RunningCheck<'a>(&'a watch::Sender<usize>);
+
+impl<'a> RunningCheck<'a> {
+    fn new(checks: &'a watch::Sender<usize>) -> Self {
+        checks.send_modify(|running| *running += 1);
+        Self(checks)
+    }
+}
+
+impl Drop for RunningCheck<'_> {
+    fn drop(&mut self) {
+        self.0.send_modify(|running| *running -= 1);
+    }
+}
+
+pub(crate) fn deposits_from_ssz(body: &[u8]) -> Result<Vec<PendingDeposit>, Problem> {
+    let deposits: Option<Vec<_>> = body.chunks(DEPOSIT_BYTES).map(deposit_from_ssz).collect();
+    deposits.ok_or_else(|| Problem::Malformed("the last deposit is incomplete".into()))
+}
+
+/// Source: consensus-specs, electra/beacon-chain.md, `PendingDeposit`.
+fn deposit_from_ssz(bytes: &[u8]) -> Option<PendingDeposit> {
+    let (pubkey, rest) = bytes.split_first_chunk()?;
+    let (credentials, rest) = rest.split_first_chunk()?;
+    let (amount, rest) = rest.split_first_chunk()?;
+    let (signature, slot) = rest.split_first_chunk()?;
+    Some(PendingDeposit {
+        pubkey: ValidatorPubkey::new(*pubkey),
+        withdrawal_credentials: Root::new(*credentials),
+        amount: Gwei::new(u64::from_le_bytes(*amount)),
+        signature: SignatureBytes::new(*signature),
+        slot: Slot::new(u64::from_le_bytes(slot.try_into().ok()?)),
+        place: 0,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+    use std::time::Duration;
+
+    use futures::future::join_all;
+    use tokio::time::{sleep, timeout};
+
+    use super::*;
+
+    #[derive(Clone, Copy)]
+    enum Reader {
+        Check,
+        CanceledCheck,
+        Watch,
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn check_has_its_own_read_and_watches_share_a_later_read() {
+        use Reader::{CanceledCheck, Check, Watch};
+        // The readers come one second apart. Each gets the result of the read with this number.
+        for (name, readers, expected) in [
+            ("a check interrupts", vec![Watch, Watch, Check], vec![2, 2, 2]),
+            ("checks share nothing", vec![Check, Check], vec![1, 2]),
+            ("an earlier read is too old", vec![Check, Watch, Watch], vec![1, 2, 2]),
+            ("watches take turns", vec![Watch, Watch, Watch], vec![1, 2, 2]),
+            ("a canceled check blocks no watch", vec![Watch, CanceledCheck], vec![3, 0]),
+        ] {
+            let reads = &QueueReads::default();
+            let begun = &Cell::new(0);
+            let load = move || async move {
+                begun.set(begun.get() + 1);
+                let queue = deposits_from_ssz(&vec![0; begun.get() * DEPOSIT_BYTES]).unwrap();
+                sleep(Duration::from_secs(16)).await;
+                Ok(queue)
+            };
+            let results = (0..).zip(readers).map(|(second, reader)| async move {
+                sleep(Duration::from_secs(second)).await;
+                let queue = match reader {
+                    Check => Some(reads.check(load()).await),
+                    CanceledCheck => timeout(Duration::from_secs(1), reads.check(load())).await.ok(),
+                    Watch => Some(reads.watch(load).await),
+                };
+                queue.map_or(0, |queue| queue.unwrap().len())
+            });
+            assert_eq!(join_all(results).await, expected, "{name}");
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! Requests of a real node to a beacon node with Mainnet's sizes.
+//!
+//! The epochs are short. So the tables have too few of the small requests that follow slots or seconds.
+
+#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a measurement prints its result")]
+
+mod link;
+
+use hearth_api::deposit::{DepositRequest, DepositStep};
+use link::Link;
+
+use super::*;
+
+const DEPOSITS: usize = 200_000;
+/// Members of the committees of a slot, with two million validators.
+const MEMBERS: u64 = 62_500;
+const EPOCHS_OF_A_DAY: u64 = 225;
+/// Speeds in bits per second.
+const UNLIMITED: u64 = u64::MAX;
+const SLOW: u64 = 20_000_000;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
+    let Some(world) = world(1, 500, 2) else { return };
+    world.chain.deposits().expect([world.key(0)]);
+    let beacon = world.beacon_node().await;
+    let link = Link::start(&beacon.url(), DEPOSITS, UNLIMITED).await;
+    let (_node, mut window) = world.start(0, &commands(&world, &link, &beacon)[0]).await;
+
+    let deposit = order(StakeKind::Deposit, world.key(0), 0);
+    for _ in 0..2 {
+        let prepared = prepare_after(&mut window, &deposit, &["running cluster", "final"]).await;
+        let (id, transaction) = prepared.expect("it is due");
+        link.deposit(&transaction, world.chain.lock().head());
+        reaches(&mut window, id, RequestStage::Queued).await;
+    }
+    let is_complete = |view: &NodeView| view.clusters[0].deposit.step == DepositStep::Complete;
+    wait_for_view(&mut window, "the whole stake waits", is_complete).await;
+    pass_epochs(&world, 16).await;
+
+    assert!(measure_day("a deposit waits", &world, &link, EPOCHS_OF_A_DAY).await < 200_000_000);
+    let refusal = window.prepare_stake(deposit).await.expect_err("the stake is complete");
+    assert!(link.take_traffic().keys().any(|route| route.ends_with("pending_deposits")), "{refusal:?}");
+    let view = wait_for_view(&mut window, "the whole stake still waits", is_complete).await;
+    assert!(view.node.stake.requests.iter().all(|request| request.stage == RequestStage::Queued));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn day_of_attestations_takes_less_than_a_gigabyte() {
+    let Some(world) = world(1, 1_000, 4) else { return };
+    let beacon = world.beacon_node().await;
+    let link = Link::start(&beacon.url(), DEPOSITS, UNLIMITED).await;
+    let _nodes = attesting_pair(&world, &link, &beacon).await;
+    pass_epochs(&world, 4).await;
+
+    assert!(measure_day("one validator attests", &world, &link, 25).await < 1_000_000_000);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn deposit_is_prepared_over_a_slow_link_without_a_missed_duty() {
+    let Some(world) = world(2, 6_000, 2) else { return };
+    world.chain.deposits().expect([world.key(0)]);
+    let beacon = world.beacon_node().await;
+    let link = Link::start(&beacon.url(), DEPOSITS, SLOW).await;
+    let [(_node, mut window), _friend] = attesting_pair(&world, &link, &beacon).await;
+
+    let first = world.chain.lock().head().get();
+    window.deposit(DepositRequest::default()).await.expect("the page opens, so the watch reads too");
+    let began = Instant::now();
+    try_prepare(&mut window, &order(StakeKind::Deposit, world.key(0), 0)).await.expect("both checks pass");
+    println!("two checks at 20 Mbit/s: {:.1?}", began.elapsed());
+
+    pass_epochs(&world, 2).await;
+    let chain = world.chain.lock();
+    let votes = (first..first + 8).flat_map(|slot| chain.included_in(Slot::new(slot)));
+    assert_eq!(votes.count(), 4, "one in each epoch");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn queue_of_ten_times_the_size_is_refused() {
+    let Some(world) = world(1, 6_000, 2) else { return };
+    world.chain.deposits().expect([world.key(0)]);
+    let beacon = world.beacon_node().await;
+    let link = Link::start(&beacon.url(), 10 * DEPOSITS, UNLIMITED).await;
+    let (_node, mut window) = world.start(0, &commands(&world, &link, &beacon)[0]).await;
+
+    let deposit = order(StakeKind::Deposit, world.key(0), 0);
+    until("the refusal names the queue", async || {
+        try_prepare(&mut window, &deposit).await.expect_err("it is unread").contains("deposit queue is longer")
+    })
+    .await;
+}
+
+/// `None`: the measurement is not wanted.
+fn world(validators: u8, slot_ms: u64, slots_per_epoch: u64) -> Option<World> {
+    if std::env::var_os("HEARTH_MAINNET_SIZES").is_none() {
+        hearth_testkit::skip("it takes minutes, and HEARTH_MAINNET_SIZES is not set");
+        return None;
+    }
+    let World { folder, keys, .. } = World::new(Some(&["--num-validators", &validators.to_string()]), 0);
+    let public = keys.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
+    let chain =
+        SharedChain::new(Chain::new(new_chain(slot_ms, slots_per_epoch), public).with_network(MEMBERS, 0));
+    Some(World { folder, _watch: SlashingWatch::of(&chain), chain, keys })
+}
+
+/// Only the first node uses the link.
+fn commands(world: &World, link: &Link, beacon: &Server) -> Vec<Command> {
+    let direct = beacon.url();
+    let url = |number| if number == 0 { link.url.as_str() } else { direct.as_str() };
+    let mut commands = node_commands(world.folder.path(), OPERATORS, url);
+    for command in &mut commands {
+        command.args(["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION]);
+        command.args(["--testnet-chain-id", "3735928", "--testnet-genesis-timestamp", "1"]);
+    }
+    commands
+}
+
+/// Two of three operators, so each duty needs both.
+async fn attesting_pair(world: &World, link: &Link, beacon: &Server) -> [(Running, Client); 2] {
+    let commands = commands(world, link, beacon);
+    let nodes = [world.start(0, &commands[0]).await, world.start(1, &commands[1]).await];
+    pass_epochs(world, 2).await;
+    until("the cluster attests", async || {
+        let chain = world.chain.lock();
+        !chain.included_in(chain.head()).is_empty()
+    })
+    .await;
+    nodes
+}
+
+async fn pass_epochs(world: &World, epochs: u64) {
+    let slots = epochs * world.chain.lock().spec().slots_per_epoch();
+    let first = world.chain.lock().head().get();
+    for slot in first..first + slots {
+        until("the next block", async || world.chain.lock().head().get() > slot).await;
+    }
+}
+
+/// Prints the traffic of these epochs, scaled to a day. Returns its bytes.
+async fn measure_day(title: &str, world: &World, link: &Link, epochs: u64) -> u64 {
+    link.take_traffic();
+    pass_epochs(world, epochs).await;
+
+    let mut table = format!("\nA day on which {title}\n requests        bytes  route\n");
+    let mut total = 0;
+    for (route, traffic) in link.take_traffic() {
+        let [requests, bytes] = [traffic.requests, traffic.bytes].map(|count| count * EPOCHS_OF_A_DAY / epochs);
+        table += &format!("{requests:>9} {bytes:>12}  {route}\n");
+        total += bytes;
+    }
+    println!("{table}{total:>22}  all");
+    total
+}

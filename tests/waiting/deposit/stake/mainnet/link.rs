@@ -1,0 +1,149 @@
+//! Proxy that gives a simulated beacon node full blocks and a long deposit queue, and counts its responses.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use axum::Router;
+use axum::body::{Body, Bytes};
+use axum::extract::State;
+use axum::http::request::Parts;
+use axum::response::Response;
+use futures::{StreamExt, stream};
+use hearth_api::wallet::Transaction;
+use hearth_types::Slot;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::{Instant, sleep_until};
+
+use super::ETH;
+
+/// Transactions and attestations of a full block, in JSON.
+const BLOCK_BYTES: usize = 400_000;
+const CHUNK_BYTES: usize = 125_000;
+/// Time for which the buffers of a link make up for a late sender.
+const BUFFERED: Duration = Duration::from_millis(100);
+const SSZ: &str = "application/octet-stream";
+
+#[derive(Clone, Copy, Default)]
+pub(super) struct Traffic {
+    pub(super) requests: u64,
+    /// Sum of the bodies of the responses.
+    pub(super) bytes: u64,
+}
+
+pub(super) struct Link {
+    pub(super) url: String,
+    upstream: String,
+    bits_per_second: u64,
+    state: Mutex<LinkState>,
+}
+
+struct LinkState {
+    /// Deposits in SSZ. They never leave.
+    queue: Bytes,
+    traffic: BTreeMap<String, Traffic>,
+    busy_until: Instant,
+}
+
+impl Link {
+    pub(super) async fn start(upstream: &str, deposits: usize, bits_per_second: u64) -> Arc<Self> {
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port is free");
+        let deposit = [&[7; 80][..], &(32 * ETH).to_le_bytes(), &[7; 96], &[0; 8]].concat();
+        let queue = deposit.repeat(deposits).into();
+        let link = Arc::new(Self {
+            url: format!("http://{}", listener.local_addr().expect("it listens")),
+            upstream: upstream.trim_start_matches("http://").into(),
+            bits_per_second,
+            state: Mutex::new(LinkState { queue, traffic: BTreeMap::new(), busy_until: Instant::now() }),
+        });
+        let router = Router::new().fallback(respond).with_state(Arc::clone(&link));
+        tokio::spawn(async move { axum::serve(listener, router).await });
+        link
+    }
+
+    /// Puts a call of the deposit contract at the end of the queue.
+    pub(super) fn deposit(&self, transaction: &Transaction, slot: Slot) {
+        let data = hex::decode(transaction.data().trim_start_matches("0x")).expect("hex digits");
+        let [key, credentials, signature] = [164..212, 260..292, 324..420].map(|field| &data[field]);
+        let wei: u128 = transaction.value_wei.parse().expect("a number");
+        let gwei = u64::try_from(wei / 1_000_000_000).expect("an amount");
+
+        let mut state = self.state();
+        let parts =
+            [&state.queue[..], key, credentials, &gwei.to_le_bytes(), signature, &slot.get().to_le_bytes()]
+                .concat();
+        state.queue = parts.into();
+    }
+
+    /// Traffic of each route since the last call.
+    pub(super) fn take_traffic(&self) -> BTreeMap<String, Traffic> {
+        std::mem::take(&mut self.state().traffic)
+    }
+
+    fn state(&self) -> MutexGuard<'_, LinkState> {
+        self.state.lock().expect("no holder panics")
+    }
+
+    fn count(&self, path: &str, bytes: usize) {
+        let parts = path.split('/').map(|part| if part.parse::<u64>().is_ok() { "N" } else { part });
+        let mut state = self.state();
+        let traffic = state.traffic.entry(Vec::from_iter(parts).join("/")).or_default();
+        traffic.requests += 1;
+        traffic.bytes += bytes as u64;
+    }
+
+    /// Time at which these bytes have arrived. All responses share the link.
+    fn reserve(&self, bytes: usize) -> Instant {
+        let time = Duration::from_micros(bytes as u64 * 8_000_000 / self.bits_per_second);
+        let mut state = self.state();
+        state.busy_until = state.busy_until.max(Instant::now() - BUFFERED) + time;
+        state.busy_until
+    }
+
+    async fn forward(&self, request: &Parts, body: &[u8]) -> Option<(u16, Bytes)> {
+        let mut head = format!("{} {} HTTP/1.0\r\n", request.method, request.uri);
+        for (name, value) in &request.headers {
+            head += &format!("{name}: {}\r\n", value.to_str().ok()?);
+        }
+        let mut connection = TcpStream::connect(&self.upstream).await.ok()?;
+        connection.write_all(&[head.as_bytes(), b"\r\n", body].concat()).await.ok()?;
+        let mut response = String::new();
+        connection.read_to_string(&mut response).await.ok()?;
+
+        let (head, body) = response.split_once("\r\n\r\n")?;
+        let status = head.split(' ').nth(1)?.parse().ok()?;
+        let is_block = status == 200 && request.uri.path().starts_with("/eth/v2/beacon/blocks/");
+        let padding = if is_block { BLOCK_BYTES.saturating_sub(body.len()) } else { 0 };
+        Some((status, (body.to_owned() + &" ".repeat(padding)).into()))
+    }
+}
+
+async fn respond(State(link): State<Arc<Link>>, request: Parts, body: Bytes) -> Response {
+    let path = request.uri.path();
+    let is_queue = path.ends_with("/pending_deposits");
+    let (status, body) = if is_queue {
+        assert!(request.headers["accept"].as_bytes().starts_with(SSZ.as_bytes()));
+        (200, link.state().queue.clone())
+    } else if path == "/eth/v1/events" {
+        (404, Bytes::new())
+    } else {
+        link.forward(&request, &body).await.unwrap_or((502, Bytes::new()))
+    };
+    let length = body.len();
+    link.count(path, length);
+
+    let chunks = stream::iter((0..length).step_by(CHUNK_BYTES)).then(move |start| {
+        let chunk = body.slice(start..length.min(start + CHUNK_BYTES));
+        let arrival = link.reserve(chunk.len());
+        async move {
+            sleep_until(arrival).await;
+            Ok::<_, Infallible>(chunk)
+        }
+    });
+    let format = if is_queue { SSZ } else { "application/json" };
+    let response =
+        Response::builder().status(status).header("content-type", format).header("content-length", length);
+    response.body(Body::from_stream(chunks)).expect("valid headers")
+}
