@@ -96,6 +96,9 @@
     gap: var(--space-4);
     margin-bottom: var(--space-4);
   }
+  h2 {
+    overflow-wrap: anywhere;
+  }
   .close {
     display: grid;
     place-items: center;
