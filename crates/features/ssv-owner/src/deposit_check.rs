@@ -166,6 +166,8 @@ mod tests {
         assert_refused("another network");
         write_deposit("10000910", 2_048);
         assert_refused("does not cover");
+        contract.lock().unwrap().leave(220);
+        assert_refused("220 has left");
         contract.lock().unwrap().advance_days(200);
         contract.lock().unwrap().liquidate();
         assert_refused("liquidated");

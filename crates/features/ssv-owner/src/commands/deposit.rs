@@ -21,7 +21,11 @@ pub(crate) fn deposit_obstacle(
     source: ChainSource<'_>,
     progress: Progress<'_>,
 ) -> Result<Option<String>, ChainError> {
-    if !check_on_chain(file, source, progress)?.missing.is_empty() {
+    let check = check_on_chain(file, source, progress)?;
+    if let Some(operator) = check.left.first() {
+        return Ok(Some(text!("payment.ssv.left", operator)));
+    }
+    if !check.missing.is_empty() {
         return Ok(Some(text!("payment.ssv.unregistered")));
     }
 

@@ -227,12 +227,15 @@ async fn stake_state(
     let is_planned = |credentials: &[u8]| credentials.ends_with(query.withdrawal.as_bytes());
     let is_paid = |key: &ValidatorPubkey| {
         let deposits = pending.iter().flatten().filter(|deposit| deposit.pubkey == *key);
+        // The first one can set another address. Then only the verdict of the deposit can tell what holds.
+        let begins_as_planned =
+            deposits.clone().next().is_some_and(|first| is_planned(first.withdrawal_credentials.as_bytes()));
         let deposits = deposits.filter(|deposit| is_planned(deposit.withdrawal_credentials.as_bytes()));
         let queued = deposits.map(|deposit| deposit.amount.get()).fold(0, u64::saturating_add);
         match stakes.iter().find(|stake| stake.pubkey == *key) {
             Some(stake) if !is_planned(stake.withdrawal_credentials.as_bytes()) => false,
             Some(stake) => !stake.waiting || stake.balance.get().saturating_add(queued) >= ACTIVATION_GWEI,
-            None => queued >= ACTIVATION_GWEI,
+            None => begins_as_planned && queued >= ACTIVATION_GWEI,
         }
     };
     if !validators.iter().all(is_paid) {

@@ -1,6 +1,7 @@
 //! Current step of the owner, and the rule for replacing keys.
 
 use hearth_api::committee::{Committee, CommitteeAction as Action, CommitteeSeat};
+use hearth_api::lido::LIDO;
 use hearth_api::seats::SeatKind;
 use hearth_api::setup::SetupStepKind as Kind;
 use hearth_ssv_node::SeatStanding;
@@ -30,7 +31,10 @@ fn can_replace_keys(plan: &Plan, facts: &Facts) -> bool {
 /// Whether neither the chain nor a wallet has a deposit, as far as the node can know.
 fn has_no_deposit(plan: &Plan, facts: &Facts) -> bool {
     let is_empty = facts.survey().is_some_and(|survey| survey.stake == Ok(StakeState::Empty));
-    is_empty && facts.payments.is_empty() && plan.milestone < Milestone::Paid
+    // Keys can wait at Lido without any trace on the beacon chain.
+    let may_wait_at_lido = plan.milestone >= Milestone::Registered
+        && LIDO.iter().any(|lido| lido.vault.eq_ignore_ascii_case(&plan.terms.withdrawal_address));
+    is_empty && !may_wait_at_lido && facts.payments.is_empty() && plan.milestone < Milestone::Paid
 }
 
 /// Reason why new keys must replace the latest ones, if they may.
@@ -171,7 +175,9 @@ fn on_chain(plan: &Plan, facts: &Facts, survey: &Survey, seats: &[CommitteeSeat]
 
 fn registration(plan: &Plan, facts: &Facts, refusing: &[String]) -> Current {
     let open = |action, text| Current::open(Kind::Registration, action, text);
-    if matches!(facts.own_seat, Some(SeatStanding::NotAdmitted(_))) {
+    if let Some(current) = own_share(Kind::Registration, plan, facts) {
+        current
+    } else if matches!(facts.own_seat, Some(SeatStanding::NotAdmitted(_))) {
         open(Action::AdmitOwner, text!("checklist.seat.admit"))
     } else if !refusing.is_empty() {
         Current::blocked(Kind::Registration, text!("checklist.register.refused", names = listed(refusing)))
@@ -184,12 +190,9 @@ fn registration(plan: &Plan, facts: &Facts, refusing: &[String]) -> Current {
 
 fn deposit(plan: &Plan, facts: &Facts, left: &[String]) -> Current {
     let open = |text| Current::open(Kind::Deposit, Action::Deposit, text);
-    if plan.milestone >= Milestone::Paid {
-        return Current::blocked(Kind::Deposit, text!("checklist.deposit.gone"));
-    }
     if let Some((stage, text)) = facts.payments.iter().find(|(stage, _)| stage.blocks_another()) {
         // Only the owner can report that it was not sent. Until then, the verdict refuses a second one.
-        return if stage.is_unseen() {
+        return if stage.is_unseen() && plan.milestone < Milestone::Paid {
             open(text.clone())
         } else {
             Current::running(Kind::Deposit, text.clone())
@@ -205,16 +208,25 @@ fn deposit(plan: &Plan, facts: &Facts, left: &[String]) -> Current {
         return Current::blocked(Kind::Deposit, text);
     }
 
+    if let Some(current) = own_share(Kind::Deposit, plan, facts) {
+        return current;
+    }
+    if plan.milestone >= Milestone::Paid {
+        return Current::blocked(Kind::Deposit, text!("checklist.deposit.gone"));
+    }
+    open(text!("checklist.deposit", eth = plan.terms.amount_eth))
+}
+
+/// `None`: this node has no seat, or runs the operator that has its key share.
+fn own_share(kind: Kind, plan: &Plan, facts: &Facts) -> Option<Current> {
     let mut confirmed = plan.attempt.iter().flat_map(|attempt| &attempt.seats);
     let has_own_share = match &facts.own_seat {
-        Some(SeatStanding::Waits(reason)) => return Current::running(Kind::Deposit, reason.clone()),
+        Some(SeatStanding::Waits(reason)) => return Some(Current::running(kind, reason.clone())),
         Some(SeatStanding::Ready(own) | SeatStanding::NotAdmitted(own) | SeatStanding::Taken(own)) => {
             confirmed.any(|(_, operator)| operator.number == own.number.get())
         }
         Some(SeatStanding::NoKey | SeatStanding::Unregistered) | None => false,
     };
-    if plan.terms.seats.contains(&SeatKind::Me) && !has_own_share {
-        return Current::blocked(Kind::Deposit, text!("checklist.deposit.ownKey"));
-    }
-    open(text!("checklist.deposit", eth = plan.terms.amount_eth))
+    let is_lost = plan.terms.seats.contains(&SeatKind::Me) && !has_own_share;
+    is_lost.then(|| Current::blocked(kind, text!("checklist.deposit.ownKey")))
 }
