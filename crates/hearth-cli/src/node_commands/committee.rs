@@ -15,6 +15,7 @@ use hearth_api::client::Client;
 use hearth_api::committee::{Committee, CommitteeAction, CommitteeReply, CommitteeRequest};
 use hearth_api::setup::{SetupStepKind, SetupStepState};
 use hearth_api::wallet::WalletResult;
+use hearth_types::Network;
 
 use super::ssv_input::confirmed;
 use super::{NodeArguments, agreed, asking, print_json};
@@ -119,7 +120,10 @@ pub(crate) fn run(Arguments { command, node }: &Arguments) -> anyhow::Result<Exi
         let request = match command {
             Command::Words { words } => compare(committee, words)?,
             Command::Account { address } => CommitteeRequest::SetAccount { account: address.clone() },
-            Command::Send { days, yes, wallet } => return send(&mut client, *days, *yes, wallet, node).await,
+            Command::Send { days, yes, wallet } => {
+                check_real(committee)?;
+                return send(&mut client, *days, *yes, wallet, node).await;
+            }
             Command::Choose(choice) => choice.request(&mut client, committee).await?,
             Command::Begin { yes } => return begin(&mut client, committee, *yes, node).await,
             Command::Backup { folder } => {
@@ -184,6 +188,15 @@ fn confirm_new_keys(committee: &Committee, yes: bool) -> anyhow::Result<()> {
         );
         ensure!(yes || agreed("Drop the earlier keys? Type yes to continue:", "yes"), "the operators stay");
     }
+    Ok(())
+}
+
+/// Only the rehearsal itself can use its wallet.
+fn check_real(committee: &Committee) -> anyhow::Result<()> {
+    ensure!(
+        committee.terms.network != Network::practice().name,
+        "a rehearsal pays with its practice wallet. In the terminal of the rehearsal, type: send"
+    );
     Ok(())
 }
 
@@ -285,6 +298,14 @@ mod tests {
             keyshares: Some("/a.json".into()),
             ..Committee::default()
         }
+    }
+
+    #[test]
+    fn sending_in_a_rehearsal_says_what_to_type_instead() {
+        let mut committee = committee("Maya");
+        check_real(&committee).unwrap();
+        committee.terms.network = "practice".into();
+        assert!(check_real(&committee).unwrap_err().to_string().ends_with("type: send"));
     }
 
     #[test]
