@@ -122,7 +122,14 @@
   {@const operator = operatorOf(node.view)}
   {#if operator !== null && (operator.number !== null || ownPart(node.view).kind !== "unregistered")}<OperatorHome
       {operator}
-    />{:else}<SsvOperator />{/if}
+    />{:else}
+    <SsvOperator />
+    <!-- The key can be left from a cancelled plan. -->
+    <p class="operator row">
+      <a href={href({ name: "join", link: null })}>{t("clusters.join")}</a>
+      <a href={href({ name: "start", question: "what" })}>{t("clusters.start")}</a>
+    </p>
+  {/if}
 {:else if route.name === "home" || route.name === "clusters"}
   <Clusters />
   {@render operatorLink()}

@@ -170,6 +170,12 @@ describe("a plan by seats", () => {
       expect(await window.asked("ssv_start")).toBe(0);
     }));
 
+  test("offers to join and to start with an operator key that is not registered", () =>
+    within({ scenario: "ssv-unregistered", at: "/" }, async ({ page }) => {
+      expect(await page.getByRole("link", { name: "Join a cluster" }).getAttribute("href")).toContain("/join");
+      expect(await page.getByRole("link", { name: "Start a cluster" }).getAttribute("href")).toContain("/start");
+    }));
+
   test("refuses seats that no protocol has, and invites a professional who runs Charon with commands", () =>
     within({ scenario: "empty", at: "/start/who" }, async ({ page }) => {
       await page.getByRole("radio", { name: "5", exact: true }).check();
