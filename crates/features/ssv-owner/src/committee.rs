@@ -6,7 +6,7 @@
 //! plan        the stored choices
 //! files       files of key ceremonies, and their backup
 //! facts       all other inputs of the checklist
-//! clients     Ethereum clients of the home seats
+//! clients     clients and places of the home seats
 //! checklist   decides the steps, and the action that is due
 //! reading     reads the chain
 //! links       the connection between owner and friends
@@ -38,7 +38,7 @@ use hearth_api::committee::{Committee, CommitteeReply, CommitteeRequest};
 use hearth_api::error::UiError;
 use hearth_api::forming::{InviteReply, ReadInviteRequest};
 use hearth_api::reach::SetReachRequest;
-use hearth_api::ssv::SsvTask;
+use hearth_api::ssv::{SsvStartRequest, SsvTask};
 use hearth_api::view::NodeView;
 use hearth_home::Installation;
 use hearth_ssv_node::HomeSeat;
@@ -48,6 +48,7 @@ use tokio::sync::{Mutex, watch};
 use tokio::time::{sleep, timeout};
 
 use crate::link::{LinkResources, preview};
+use crate::tasks::named_network;
 
 /// Time between two looks at links and files.
 const TICK: Duration = Duration::from_secs(1);
@@ -151,13 +152,22 @@ impl CommitteeService {
         Ok(preview(settings, request).await?.map(|preview| terms::describe(preview, &settings.in_effect())))
     }
 
-    /// Adds the clients of the home seats to a choice of operators. Parts that the task names count more.
-    pub fn add_home_parts(&self, task: &mut SsvTask) {
-        let has_plan = self.question.borrow().is_some();
-        if has_plan && let SsvTask::Operators { known, .. } | SsvTask::Suggest { known, .. } = task {
-            let mut parts = self.reader.home_parts.borrow().clone();
-            parts.append(known);
-            *known = parts;
+    /// Gives a choice of operators and the plan's verdict the same parts. Errors: the plan cannot be stored.
+    pub async fn share_parts(&self, request: &mut SsvStartRequest) -> Result<(), UiError> {
+        if let SsvTask::Operators { known, .. } | SsvTask::Suggest { known, .. } = &mut request.task {
+            *known = Box::pin(self.driver.lock().await.enter_parts(&request.network, known)).await?;
+        }
+        Ok(())
+    }
+
+    /// Operators of the other homes on this chain, with their names from the link.
+    pub(crate) async fn friend_names(&self, chain_id: u64) -> Vec<(u64, String)> {
+        let Some(plan) = self.driver.lock().await.plan.clone() else { return Vec::new() };
+        let network = named_network(&self.host.node.settings.in_effect(), &plan.terms.network);
+        if network.is_ok_and(|(_, network)| network.chain_id == chain_id) {
+            plan.friend_names
+        } else {
+            Vec::new()
         }
     }
 

@@ -1,5 +1,6 @@
-//! Passes the names in the saved directory to the status view. Opens no connection.
+//! Passes the names of friends and of the saved directory to the status view. Opens no connection.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -9,6 +10,7 @@ use hearth_settings::SettingsHandle;
 use hearth_status::Publisher;
 use hearth_types::SsvNetwork;
 
+use crate::committee::CommitteeService;
 use crate::directory::DirectoryFile;
 
 /// Time between two looks at the file, which a command can replace too.
@@ -20,17 +22,25 @@ pub struct SsvNames {
     settings: SettingsHandle,
     installation: Arc<Installation>,
     view: Publisher,
+    committee: Arc<CommitteeService>,
 }
 
 impl SsvNames {
     /// Reads nothing until it runs.
-    pub fn new(settings: SettingsHandle, installation: Arc<Installation>, view: Publisher) -> Self {
-        Self { settings, installation, view }
+    pub fn new(
+        settings: SettingsHandle,
+        installation: Arc<Installation>,
+        view: Publisher,
+        committee: Arc<CommitteeService>,
+    ) -> Self {
+        Self { settings, installation, view, committee }
     }
 
     /// Runs until it is dropped.
     pub async fn run(self, events: StatusSender) {
         let mut shown: Option<SystemTime> = None;
+        let mut listed = BTreeMap::new();
+        let mut sent = BTreeMap::new();
         loop {
             if let Some(chain_id) = self.chain_id() {
                 let file = DirectoryFile::new(&self.installation, chain_id);
@@ -40,6 +50,14 @@ impl SsvNames {
                 });
                 if let Ok(Some((modified, names))) = read.await {
                     shown = modified;
+                    listed = names;
+                }
+
+                // The directory counts more, so the owner of a plan cannot rename a listed operator for a friend.
+                let mut names = BTreeMap::from_iter(self.committee.friend_names(chain_id).await);
+                names.extend(listed.clone());
+                if names != sent {
+                    sent.clone_from(&names);
                     events.send(StatusEvent::SsvNames(names));
                 }
             }

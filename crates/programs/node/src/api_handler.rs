@@ -577,7 +577,7 @@ impl Handler for ApiHandler {
     }
 
     async fn ssv_start(&self, mut request: SsvStartRequest) -> Result<SsvReply, UiError> {
-        self.committee.add_home_parts(&mut request.task);
+        self.committee.share_parts(&mut request).await?;
         self.ssv.start(request)
     }
 

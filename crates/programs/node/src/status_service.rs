@@ -137,7 +137,6 @@ impl StatusService {
         let delivering = task_monitor.spawn("the alerts", dispatcher.run(view.publisher.watch()));
         let installation = keys.installation();
         let ssv = SsvTasks::new(folder, settings.clone(), Arc::clone(&installation), program);
-        let ssv_names = SsvNames::new(settings.clone(), Arc::clone(&installation), view.publisher.clone());
         let clusters = ClusterHandles::new(keys);
         let watch_list = WatchList::load(view.history());
         let contacts = Contacts::open(folder, channels.clone());
@@ -170,6 +169,12 @@ impl StatusService {
             seat: home_seat.clone(),
             view: Box::new(move || publisher.current()),
         }));
+        let ssv_names = SsvNames::new(
+            settings.clone(),
+            Arc::clone(&installation),
+            view.publisher.clone(),
+            Arc::clone(&committee),
+        );
         let planning = tokio::spawn(Arc::clone(&committee).run());
         let handler = ApiHandler {
             stake: Arc::clone(&stake),

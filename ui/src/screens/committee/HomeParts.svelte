@@ -8,7 +8,7 @@
   import type { Professionals } from "./professionals.svelte";
   import { seatTitle } from "./seat-title";
 
-  /** Clients and places of the homes, for a suggestion. A friend's node does not send them unasked. */
+  /** Clients and places of the homes. A friend's node reports only its clients. */
   let { plan, seats }: { plan: Professionals; seats: CommitteeSeat[] } = $props();
   const homes = $derived(
     seats.flatMap((seat) =>

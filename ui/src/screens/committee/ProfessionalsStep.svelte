@@ -62,6 +62,11 @@
   }
 
   async function choose(): Promise<void> {
+    // The node keeps the parts of a review for the verdict.
+    if (plan.entered.length > 0) {
+      await model.start(plan.network, { kind: "operators", numbers: plan.chosen, known: plan.entered });
+      if (model.error !== null) return;
+    }
     // For an empty address, the node takes that of the directory and keeps it out of the home network.
     const professionals = plan.numbers.map((operator) => ({ operator, address: plan.server(operator).trim() }));
     if (!(await app.committee.act({ action: "choose", professionals }))) return;

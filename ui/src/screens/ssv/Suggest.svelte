@@ -13,7 +13,7 @@
     const seats = Number(plan.input.seats);
     const replaced = plan.chosen.length < seats ? [] : numbersIn(plan.input.suggested);
     const numbers = plan.chosen.filter((number) => !replaced.includes(number));
-    const known = [...knownParts(node.view, numbers), ...(plan.entered ?? [])];
+    const known = plan.entered ?? knownParts(node.view, numbers);
     await model.start(plan.network, { kind: "suggest", seats, numbers, known });
     if (model.error !== null) return;
     plan.input.operators = numbers.join(", ");

@@ -16,7 +16,7 @@ export type OperatorChoice = {
   readonly network: string;
   /** Numbers of all operators, sorted. */
   readonly chosen: number[];
-  /** Parts of chosen operators that the owner has entered. They replace those that the node knows. */
+  /** In a plan by seats: parts that the owner has entered. The node adds those that it knows. */
   readonly entered?: SsvKnownPart[];
   input: { operators: string; seats: string; suggested: string };
   server(operator: number): string;

@@ -1,10 +1,12 @@
-//! Ethereum clients of the home seats, for the suggestion of professionals and the verdict on shared parts.
+//! Clients and places of the home seats, for the suggestion of professionals and the verdict on shared parts.
 
 use hearth_api::beacons::BeaconView;
+use hearth_api::committee::CommitteeSeat;
 use hearth_api::diversity::Dependency;
+use hearth_api::seats::SeatKind;
 use hearth_api::ssv_directory::SsvKnownPart;
 use hearth_api::text::plain;
-use hearth_api::view::TEXT_BYTES;
+use hearth_api::view::{NodeView, TEXT_BYTES};
 use hearth_status::typed_parts;
 use serde::{Deserialize, Serialize};
 
@@ -33,6 +35,21 @@ impl HomeClients {
             .filter(|part| !part.value.is_empty())
             .collect()
     }
+}
+
+/// Provider and country of a seat, as far as the node knows them from its other clusters.
+pub(super) fn known_place(seat: &CommitteeSeat, view: &NodeView) -> Vec<SsvKnownPart> {
+    let Some(operator) = seat.operator.as_ref().map(|operator| operator.number) else { return Vec::new() };
+    view.clusters
+        .iter()
+        .flat_map(|cluster| &cluster.seats)
+        .filter(
+            |other| if other.me { seat.kind == SeatKind::Me } else { other.registry_number == Some(operator) },
+        )
+        .flat_map(|other| &other.dependencies)
+        .filter(|part| matches!(part.on, Dependency::Provider | Dependency::Country))
+        .filter_map(|part| Some(SsvKnownPart { operator, on: part.on, value: part.values.first()?.clone()? }))
+        .collect()
 }
 
 fn names(on: Dependency, text: &str) -> String {

@@ -9,17 +9,19 @@ use hearth_api::seats::SeatKind;
 use hearth_api::ssv::SsvReply;
 use hearth_api::ssv_directory::SsvKnownPart;
 use hearth_api::stake::{RequestStage, StakeKind};
+use hearth_api::view::NodeView;
 use hearth_files::state::{COMMITTEE_PLAN, StateFile};
 use hearth_runtime::run_blocking;
 use hearth_ssv::OperatorId;
 use hearth_ssv_node::backup::key_facts;
-use hearth_status::clients_step;
+use hearth_ssv_node::folder::FOLDER;
+use hearth_status::{clients_step, typed_parts};
 use hearth_text::text;
 use tokio::task::JoinSet;
 
 use super::CommitteeHost;
 use super::checklist::{advanced, checklist};
-use super::clients::HomeClients;
+use super::clients::{HomeClients, known_place};
 use super::facts::{Ceremony, ChainRead, Facts, OwnKey};
 use super::files::Keys;
 use super::links::Link;
@@ -76,12 +78,21 @@ impl Driver {
         if !plan.needs_link() {
             self.link.remove().await?;
         }
-        self.store(Some(plan.clone())).await?;
 
         let mut committee = checklist(&plan, &facts);
+        self.store(Some(plan.clone().with_names(&committee.seats))).await?;
+
+        let view = (self.host.view)();
         committee.trouble = self.failure.clone().or(committee.trouble).or(link_error.map(sentences));
-        let clients = HomeClients::of(&(self.host.view)().beacons);
-        self.reader.home_parts.send_replace(home_parts(&committee.seats, &facts, &clients));
+        if plan.terms.seats.contains(&SeatKind::Me) {
+            show_failed_operator(&mut committee, &view);
+        }
+        let clients = HomeClients::of(&view.beacons);
+        // Of two parts of one kind, the later one counts.
+        let mut parts = Vec::from_iter(committee.seats.iter().flat_map(|seat| known_place(seat, &view)));
+        parts.extend(home_parts(&committee.seats, &facts, &clients));
+        parts.extend_from_slice(&plan.entered_parts);
+        self.reader.home_parts.send_replace(parts);
         self.link.report(&plan, &facts, &committee, clients);
         self.link.complete(&plan, &mut committee, &self.shown_seats);
         self.shown_seats.clone_from(&committee.seats);
@@ -89,6 +100,30 @@ impl Driver {
             self.question = None;
         }
         Ok(Some(committee))
+    }
+
+    /// Stores entered parts, and returns all known ones. Without an open plan in this network, adds none.
+    pub(super) async fn enter_parts(
+        &mut self,
+        network: &str,
+        entered: &[SsvKnownPart],
+    ) -> Result<Vec<SsvKnownPart>, UiError> {
+        let plan = self.plan.clone().filter(|plan| self.question.is_some() && plan.terms.network == network);
+        let Some(mut plan) = plan else { return Ok(entered.to_vec()) };
+
+        let mut known = self.reader.home_parts.borrow().clone();
+        let names = |part: &SsvKnownPart| typed_parts(part.on, &part.value);
+        for part in entered {
+            let is_same_kind = |other: &SsvKnownPart| (other.operator, other.on) == (part.operator, part.on);
+            // A copy of a home's report would hide its next one.
+            if known.iter().rfind(|other| is_same_kind(other)).map(names) != Some(names(part)) {
+                plan.entered_parts.retain(|other| !is_same_kind(other));
+                plan.entered_parts.push(part.clone());
+                known.push(part.clone());
+            }
+        }
+        self.store(Some(plan)).await?;
+        Ok(known)
     }
 
     /// Replaces the plan, first on disk. Another attempt ends the ceremony of the earlier one.
@@ -224,6 +259,19 @@ impl Driver {
             own_account: plan.own_account.filter(|_| facts.own_key != OwnKey::Missing),
             pause: pause(network, plan.milestone),
         })
+    }
+}
+
+/// If its only operator cannot start, a node connects to no beacon node.
+pub(super) fn show_failed_operator(committee: &mut Committee, view: &NodeView) {
+    let Some(failed) = view.left_out.iter().find(|failed| failed.folder == FOLDER) else { return };
+    let failure = text!("checklist.operatorFailed", reason = failed.reason);
+    committee.trouble = Some(match committee.trouble.take() {
+        Some(other) => format!("{failure} {other}"),
+        None => failure,
+    });
+    for step in committee.steps.iter_mut().filter(|step| step.text == text!("step.clients.connecting")) {
+        step.text = text!("checklist.clients.needsOperator");
     }
 }
 

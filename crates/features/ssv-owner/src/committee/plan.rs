@@ -1,7 +1,9 @@
 //! Content of `committee.json`: the choices that neither the chain nor another file shows.
 
-use hearth_api::committee::{CommitteeTerms, SeatOperator};
+use hearth_api::committee::{CommitteeSeat, CommitteeTerms, SeatOperator};
+use hearth_api::seats::SeatKind;
 use hearth_api::ssv::SsvServer;
+use hearth_api::ssv_directory::SsvKnownPart;
 use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce};
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +22,12 @@ pub(super) struct Plan {
     pub(super) professionals: Vec<SsvServer>,
     pub(super) attempt: Option<Attempt>,
     pub(super) milestone: Milestone,
+    /// Clients and places that the owner has entered.
+    #[serde(default)]
+    pub(super) entered_parts: Vec<SsvKnownPart>,
+    /// Operators of the other homes, with their names from the link.
+    #[serde(default)]
+    pub(super) friend_names: Vec<(u64, String)>,
 }
 
 /// Invitation that a friend has accepted.
@@ -66,12 +74,22 @@ impl Plan {
             professionals: Vec::new(),
             attempt: None,
             milestone: Milestone::Planned,
+            entered_parts: Vec::new(),
+            friend_names: Vec::new(),
         }
     }
 
     /// The plan without its latest ceremony.
     pub(super) fn restarted(self) -> Self {
         Self { attempt: None, milestone: Milestone::Planned, ..self }
+    }
+
+    /// The plan with the names on these seats. They outlast the link.
+    pub(super) fn with_names(self, seats: &[CommitteeSeat]) -> Self {
+        let named = seats.iter().filter(|seat| seat.kind == SeatKind::Friend && !seat.name.is_empty());
+        let friend_names =
+            Vec::from_iter(named.filter_map(|seat| Some((seat.operator.as_ref()?.number, seat.name.clone()))));
+        if friend_names.is_empty() { self } else { Self { friend_names, ..self } }
     }
 
     pub(super) fn is_backed_up(&self) -> bool {

@@ -55,7 +55,7 @@ struct Answer {
 /// Performs one read at a time, and keeps the latest answer.
 pub(super) struct ChainReader {
     host: Arc<CommitteeHost>,
-    /// Clients of the home seats, for the review of the operators.
+    /// Reported and entered parts, for the review of the operators.
     pub(super) home_parts: watch::Sender<Vec<SsvKnownPart>>,
     turn: Mutex<()>,
     percent: Arc<AtomicU64>,

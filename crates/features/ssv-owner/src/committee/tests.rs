@@ -9,10 +9,12 @@ use hearth_api::committee::{CommitteeAction as Action, CommitteeTerms};
 use hearth_api::forming::OwnSeat;
 use hearth_api::seats::SeatKind;
 use hearth_api::ssv::SsvServer;
+use hearth_api::view::FailedCluster;
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_signer_process::SignerPlace;
 use hearth_ssv::{OperatorId, OperatorPrivateKey};
 use hearth_ssv_node::run_ssv_operator;
+use serde_json::{Value, from_value, json};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
@@ -106,6 +108,59 @@ async fn unusable_terms_are_refused_and_no_plan_replaces_an_open_or_damaged_one(
     assert!(world.refusal(plan()).await.contains("committee.json"));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn parts_entered_for_a_suggestion_count_in_the_verdict_after_a_restart() {
+    let world = World::new();
+    world.request(plan()).await.unwrap();
+    world.request(Choose { professionals: professionals().await }).await.unwrap();
+
+    for (network, counts) in [("mainnet", false), ("hoodi", true)] {
+        let parts = IDS.map(|operator| json!({ "operator": operator, "on": "provider", "value": "Acme" }));
+        let task = SsvTask::Suggest { seats: 4, numbers: Vec::new(), known: from_value(json!(parts)).unwrap() };
+        let mut request = SsvStartRequest { network: network.into(), task };
+        world.restart().await.unwrap().share_parts(&mut request).await.unwrap();
+        let shown = json!(world.shown().await).to_string();
+        assert_eq!(shown.contains("Acme"), counts, "{shown}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn plan_without_names_opens_and_keeps_those_of_friends_after_the_link() {
+    let world = World::new();
+    world.request(plan()).await.unwrap();
+    let node = world.restart().await.unwrap();
+    let mut older = json!(node.driver.lock().await.plan.clone());
+    older.as_object_mut().unwrap().retain(|key, _| key != "friend_names" && key != "entered_parts");
+
+    let mut seats = world.shown().await.seats;
+    for (seat, number) in seats.iter_mut().zip(IDS) {
+        seat.name = "Maya".into();
+        seat.operator = from_value(json!({ "number": number, "account": OWNER })).unwrap();
+    }
+    seats[1].kind = SeatKind::Friend;
+    let named = from_value::<plan::Plan>(older).unwrap().with_names(&seats);
+    node.driver.lock().await.store(Some(named)).await.unwrap();
+
+    let node = world.restart().await.unwrap();
+    assert_eq!(node.friend_names(560_048).await, [(IDS[1], "Maya".to_owned())]);
+    assert!(node.friend_names(1).await.is_empty());
+}
+
+#[test]
+fn checklist_says_why_the_own_operator_cannot_start() {
+    for (folder, is_own) in [("ssv-operator", true), ("family", false)] {
+        let view = NodeView {
+            beacons: vec![BeaconView { state: BeaconState::Unknown, ..BeaconView::default() }],
+            left_out: vec![FailedCluster { folder: folder.into(), reason: "port taken".into(), cluster: None }],
+            ..NodeView::default()
+        };
+        let mut shown = Committee { steps: vec![hearth_status::clients_step(&view)], ..Committee::default() };
+        driver::show_failed_operator(&mut shown, &view);
+        assert_eq!(shown.trouble.is_some_and(|text| text.contains("port taken")), is_own);
+        assert_eq!(shown.steps[0].text.contains("Hearth connects"), !is_own);
+    }
+}
+
 pub(super) fn terms_with(seats: [SeatKind; 4]) -> CommitteeTerms {
     CommitteeTerms {
         network: "hoodi".into(),
@@ -125,7 +180,7 @@ fn plan() -> CommitteeRequest {
 /// Starts the servers of the contract's operators.
 async fn professionals() -> Vec<SsvServer> {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../ssv/ssv/tests/vectors/operators.json");
-    let vectors: serde_json::Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
+    let vectors: Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
     let mut servers = Vec::new();
     for (position, operator) in IDS.into_iter().enumerate() {
         let key =

@@ -2,10 +2,8 @@
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
-use hearth_api::beacons::BeaconView;
 use hearth_api::client::Client;
 use hearth_api::committee::{Committee, CommitteeRequest};
-use hearth_api::diversity::Dependency;
 use hearth_api::error::UiError;
 use hearth_api::seats::SeatKind;
 use hearth_api::ssv::{SsvReply, SsvRequest, SsvServer, SsvStartRequest, SsvTask};
@@ -27,9 +25,9 @@ pub(super) struct Arguments {
     /// Download the directory of SSV Network first. Its server sees your IP address, and receives no account.
     #[arg(long)]
     load_directory: bool,
-    /// Part of an operator that you know, for the suggestion, such as 1021:country=Germany.
+    /// Part of an operator that you know, such as 1021:country=Germany.
     ///
-    /// The parts are execution_client, consensus_client, provider and country.
+    /// The parts are execution_client, consensus_client, provider and country. The homes report their clients.
     #[arg(long, value_name = "NUMBER:PART=NAME", value_parser = known_part)]
     known: Vec<SsvKnownPart>,
     /// Do not ask before the keys of an earlier ceremony are dropped.
@@ -58,6 +56,10 @@ impl Arguments {
             let suggested = self.suggest(client, committee, &professionals).await?;
             professionals
                 .extend(suggested.into_iter().map(|operator| SsvServer { operator, ..SsvServer::default() }));
+        } else if !self.known.is_empty() {
+            // The node keeps the parts of a review for the verdict.
+            let numbers = professionals.iter().map(|server| server.operator).collect();
+            perform(client, committee, SsvTask::Operators { numbers, known: self.known.clone() }).await?;
         }
         Ok(CommitteeRequest::Choose { professionals })
     }
@@ -77,8 +79,7 @@ impl Arguments {
         taken.extend(named.iter().map(|server| server.operator));
 
         output::stderr_line("Asking the candidates");
-        let mut known = own_clients(committee, &client.status(Default::default()).await?.beacons);
-        known.extend(self.known.iter().cloned());
+        let known = self.known.clone();
         let task = SsvTask::Suggest { seats: committee.seats.len().try_into()?, numbers: taken.clone(), known };
         let suggestion =
             perform(client, committee, task).await?.operators.context("the suggestion was stopped")?;
@@ -89,20 +90,6 @@ impl Arguments {
             .filter(|number| !taken.contains(number))
             .collect())
     }
-}
-
-/// Clients of the own seat, as its beacon nodes report them.
-fn own_clients(committee: &Committee, beacons: &[BeaconView]) -> Vec<SsvKnownPart> {
-    let own = committee.seats.iter().find(|seat| seat.kind == SeatKind::Me);
-    let Some(own) = own.and_then(|seat| seat.operator.as_ref()) else { return Vec::new() };
-    let consensus = Vec::from_iter(beacons.iter().filter_map(|beacon| beacon.version.as_deref()));
-    let execution = Vec::from_iter(beacons.iter().filter_map(|beacon| beacon.execution_client.as_deref()));
-
-    [(Dependency::ConsensusClient, consensus), (Dependency::ExecutionClient, execution)]
-        .into_iter()
-        .filter(|(_, names)| !names.is_empty())
-        .map(|(on, names)| SsvKnownPart { operator: own.number, on, value: names.join(",") })
-        .collect()
 }
 
 fn server(text: &str) -> anyhow::Result<SsvServer> {
