@@ -124,7 +124,14 @@ fn start(app: &mut App) -> anyhow::Result<()> {
         tauri::async_runtime::spawn(start_with_demo(app.handle().clone()));
         return Ok(());
     }
-    tauri::async_runtime::spawn(start_node(app.handle().clone()));
+    let node_start = tauri::async_runtime::spawn(start_node(app.handle().clone()));
+    open_first_window(app, &arguments, has_link).inspect_err(|_| {
+        // The app ends next. On Windows, a process that it is still creating would stay suspended.
+        let _failed = tauri::async_runtime::block_on(node_start);
+    })
+}
+
+fn open_first_window(app: &App, arguments: &[String], has_link: bool) -> anyhow::Result<()> {
     let hidden = arguments.iter().any(|argument| argument == login::HIDDEN);
     match deep_link::among(arguments.iter().map(String::as_str)) {
         Some(route) => window::navigate(app.handle(), &route),

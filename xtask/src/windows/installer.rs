@@ -161,10 +161,14 @@ pub(super) fn try_out(toolchain: &Toolchain, package: &Path, place: &Place) -> R
     let mut running = toolchain.run(&node);
     running.args(["run", "--wait-for-cluster", "--data-dir", data_dir]).stdin(Stdio::null());
     let mut running = Running(running.spawn()?);
+    let responds = || {
+        let mut status = toolchain.run(&node);
+        status.args(["status", "--data-dir", data_dir]).stdout(Stdio::null()).stderr(Stdio::null());
+        anyhow::Ok((status.status()?.code() != Some(1)).then_some(()))
+    };
     eventually("a node that responds", || {
         ensure!(matches!(running.0.try_wait(), Ok(None)), "the node ended");
-        let status = toolchain.run(&node).args(["status", "--data-dir", data_dir]).output()?;
-        Ok((status.status.code() != Some(1)).then_some(()))
+        responds()
     })?;
     let seconds = began.elapsed().as_secs_f64();
     print_line(&format!("From the start of the installer to a node that responds: {seconds:.1} s."));
@@ -175,6 +179,7 @@ pub(super) fn try_out(toolchain: &Toolchain, package: &Path, place: &Place) -> R
     if cfg!(not(windows)) {
         app_ends_without_a_window(toolchain, &programs.join("hearth-app.exe"))?;
     }
+    eventually("a node that responds after the update", responds)?;
 
     succeeds(&programs.join("uninstall.exe"), &["/S"])?;
     // The uninstaller continues in a copy of itself.
