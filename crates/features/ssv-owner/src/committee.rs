@@ -42,7 +42,7 @@ use hearth_api::ssv::{SsvStartRequest, SsvTask};
 use hearth_api::view::NodeView;
 use hearth_home::Installation;
 use hearth_ssv_node::HomeSeat;
-use reading::{ChainReader, Question};
+use reading::{ChainReader, LoadQueue, Question};
 pub use seats::plan_seats;
 use tokio::sync::{Mutex, watch};
 use tokio::time::{sleep, timeout};
@@ -106,7 +106,7 @@ impl CommitteeService {
             let mut questions = self.question.subscribe();
             loop {
                 let pause = questions.borrow_and_update().as_ref().map_or(Duration::MAX, |it| it.pause);
-                self.read_chain().await;
+                self.read_chain(LoadQueue::IfDue).await;
                 let _unchanged = timeout(pause, questions.changed()).await;
             }
         };
@@ -132,7 +132,7 @@ impl CommitteeService {
         self.update().await?;
         let gives_up_keys = matches!(request, Begin { .. } | Cancel { .. } | Choose { .. } | Reopen { .. })
             && self.question.borrow().as_ref().is_some_and(|it| it.query.validators.is_some());
-        if gives_up_keys && timeout(MAX_WAIT, self.read_chain()).await.is_err() {
+        if gives_up_keys && timeout(MAX_WAIT, self.read_chain(LoadQueue::Always)).await.is_err() {
             self.reader.forget_old();
         }
 
@@ -140,7 +140,7 @@ impl CommitteeService {
         let prepared = Box::pin(self.driver.lock().await.perform(request)).await;
         let mut committee = self.update().await?;
         let prepared = prepared?;
-        if needs_read && timeout(MAX_WAIT, self.read_chain()).await.is_ok() {
+        if needs_read && timeout(MAX_WAIT, self.read_chain(LoadQueue::Always)).await.is_ok() {
             committee = self.update().await?;
         }
         Ok(CommitteeReply { committee, prepared })
@@ -189,7 +189,7 @@ impl CommitteeService {
         shown
     }
 
-    async fn read_chain(&self) {
-        Box::pin(self.reader.read(self.question.subscribe())).await;
+    async fn read_chain(&self, load: LoadQueue) {
+        Box::pin(self.reader.read(self.question.subscribe(), load)).await;
     }
 }

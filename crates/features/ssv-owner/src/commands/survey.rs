@@ -55,16 +55,20 @@ pub(crate) struct Survey {
     pub(crate) registration: RegistrationState,
     /// The error is in whole sentences.
     pub(crate) stake: Result<StakeState, String>,
-    pub(crate) queued: Option<QueuedStake>,
+    pub(crate) queue_read: Option<QueueRead>,
 }
 
-/// The whole stake of these validators is final, and waits in the deposit queue.
+/// Result of a read of the deposit queue, which is too large for each survey.
 #[derive(Clone, Debug)]
-pub(crate) struct QueuedStake {
+pub(crate) struct QueueRead {
     validators: Vec<ValidatorPubkey>,
     withdrawal: ExecutionAddress,
     beacon_nodes: Vec<String>,
-    /// Time before which none of it can leave the queue.
+    /// Number of these validators that the chain had created.
+    created: usize,
+    state: StakeState,
+    pub(crate) ended: Instant,
+    /// Time of the next read: after an epoch, or when a whole and final stake can leave the queue.
     until: Instant,
 }
 
@@ -99,10 +103,10 @@ pub(crate) enum StakeState {
     Attested,
 }
 
-/// Answers a query at the newest block. `queued`: that of the last answer.
+/// Answers a query at the newest block. `queue_read`: that of the last answer.
 pub(crate) fn survey(
     query: &Query,
-    mut queued: Option<QueuedStake>,
+    mut queue_read: Option<QueueRead>,
     known: &[SsvKnownPart],
     beacon_nodes: &[String],
     source: ChainSource<'_>,
@@ -123,7 +127,7 @@ pub(crate) fn survey(
         }
 
         let (validators, registration) = chain.planned_validators(query);
-        let stake = stake_state(&validators, query, beacon_nodes, &mut queued).await;
+        let stake = stake_state(&validators, query, beacon_nodes, &mut queue_read).await;
         Ok(Survey {
             operators,
             review,
@@ -132,7 +136,7 @@ pub(crate) fn survey(
             validators,
             registration,
             stake: stake.map_err(|error| sentence(&error.to_string())),
-            queued,
+            queue_read,
         })
     })
 }
@@ -199,28 +203,39 @@ async fn stake_state(
     validators: &[ValidatorPubkey],
     query: &Query,
     beacon_nodes: &[String],
-    queued: &mut Option<QueuedStake>,
+    queue_read: &mut Option<QueueRead>,
 ) -> Result<StakeState, DutiesError> {
     if validators.is_empty() {
         return Ok(StakeState::Empty);
     }
     let (nodes, _) = connect(beacon_nodes, query.network).await?;
-    if let Some(known) = queued.take()
+    if let Some(known) = queue_read.take()
         && known.validators == validators
         && known.withdrawal == query.withdrawal
         && known.beacon_nodes == beacon_nodes
         && Instant::now() < known.until
-        && nodes.stakes(validators).await?.is_empty()
+        && nodes.stakes(validators).await?.len() == known.created
     {
-        *queued = Some(known);
-        return Ok(StakeState::Paid);
+        return Ok(queue_read.insert(known).state);
     }
 
     // The queue is read first, so a deposit that leaves it meanwhile is not missed.
     let (queue, unchanged) = nodes.deposits_with_unchanged_epochs(validators).await?.unzip();
     let pending = queue.map(|queue| queue.requested);
     let stakes = nodes.stakes(validators).await?;
+    let mut keep = |state, epochs| {
+        *queue_read = time_after(epochs, &nodes).map(|until| QueueRead {
+            validators: validators.to_vec(),
+            withdrawal: query.withdrawal,
+            beacon_nodes: beacon_nodes.to_vec(),
+            created: stakes.len(),
+            state,
+            ended: Instant::now(),
+            until,
+        });
+    };
     if stakes.is_empty() && pending.as_ref().is_some_and(Vec::is_empty) {
+        keep(StakeState::Empty, 1);
         return Ok(StakeState::Empty);
     }
 
@@ -239,16 +254,12 @@ async fn stake_state(
         }
     };
     if !validators.iter().all(is_paid) {
+        keep(StakeState::Partial, 1);
         return Ok(StakeState::Partial);
     }
 
     if let Some(epochs) = unchanged.filter(|_| stakes.is_empty()) {
-        *queued = time_after(epochs, &nodes).map(|until| QueuedStake {
-            validators: validators.to_vec(),
-            withdrawal: query.withdrawal,
-            beacon_nodes: beacon_nodes.to_vec(),
-            until,
-        });
+        keep(StakeState::Paid, epochs);
     }
 
     // A beacon node has no rewards for the epochs before an activation.

@@ -15,7 +15,7 @@ use tokio::sync::{Mutex, watch};
 use super::CommitteeHost;
 use super::facts::ChainRead;
 use super::plan::Milestone;
-use crate::commands::survey::{Query, survey};
+use crate::commands::survey::{Query, QueueRead, survey};
 use crate::commands::{ChainError, ChainSource};
 
 /// Time between two reads of a public network. Each loads the state of the whole contract.
@@ -52,6 +52,26 @@ struct Answer {
     own_seat: Option<SeatStanding>,
 }
 
+impl Answer {
+    fn queue_read(&self) -> Option<&QueueRead> {
+        if let ChainRead::Current(survey) = &self.chain { survey.queue_read.as_ref() } else { None }
+    }
+
+    /// Age of its oldest part.
+    fn age(&self) -> Duration {
+        self.queue_read().map_or(self.ended, |read| read.ended).elapsed()
+    }
+}
+
+/// Whether a read loads the deposit queue.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(super) enum LoadQueue {
+    /// For a request, which may give up keys.
+    Always,
+    /// In the background.
+    IfDue,
+}
+
 /// Performs one read at a time, and keeps the latest answer.
 pub(super) struct ChainReader {
     host: Arc<CommitteeHost>,
@@ -74,7 +94,7 @@ impl ChainReader {
     }
 
     /// Answers the newest question with a read that begins after this call. Safe to drop.
-    pub(super) async fn read(&self, mut questions: watch::Receiver<Option<Question>>) {
+    pub(super) async fn read(&self, mut questions: watch::Receiver<Option<Question>>, load: LoadQueue) {
         let _turn = self.turn.lock().await;
         let question = questions.borrow().clone();
         let Some((question, client)) = question.and_then(|it| it.client.clone().map(|client| (it, client)))
@@ -85,7 +105,7 @@ impl ChainReader {
         // The first read takes minutes, so it ends with its plan or its client.
         let is_unwanted = |next: &Option<Question>| next.as_ref().is_none_or(|it| it.client != question.client);
         let chain = tokio::select! {
-            chain = self.survey(client, question.query.clone()) => chain,
+            chain = self.survey(client, question.query.clone(), load) => chain,
             () = async { drop(questions.wait_for(is_unwanted).await) } => return self.forget(),
         };
         let own_seat = match question.own_account {
@@ -97,7 +117,12 @@ impl ChainReader {
 
     /// Makes the chain unknown until the next answer, unless the latest one is recent.
     pub(super) fn forget_old(&self) {
-        self.latest.send_if_modified(|latest| latest.take_if(|it| it.ended.elapsed() > MAX_AGE).is_some());
+        self.latest.send_if_modified(|latest| latest.take_if(|it| it.age() > MAX_AGE).is_some());
+    }
+
+    /// Read of the deposit queue on which the latest answer rests.
+    pub(super) fn queue_read(&self) -> Option<QueueRead> {
+        self.latest.borrow().as_ref()?.queue_read().cloned()
     }
 
     fn forget(&self) {
@@ -129,22 +154,19 @@ impl ChainReader {
         (chain, answer.own_seat.clone().filter(|_| has_same_accounts))
     }
 
-    async fn survey(&self, client: String, query: Query) -> ChainRead {
+    async fn survey(&self, client: String, query: Query, load: LoadQueue) -> ChainRead {
         let installation = Arc::clone(&self.host.installation);
         let beacon_nodes = self.host.node.settings.in_effect().beacon_nodes;
         let known = self.home_parts.borrow().clone();
         let percent = Arc::clone(&self.percent);
-        let queued = match &*self.latest.borrow() {
-            Some(Answer { chain: ChainRead::Current(survey), .. }) => survey.queued.clone(),
-            _ => None,
-        };
+        let queue_read = self.queue_read().filter(|_| load == LoadQueue::IfDue);
         let read = read_chain(move |continues: Progress<'_>| {
             let source = ChainSource {
                 execution_client: &client,
                 installation: &installation,
                 private: Some(query.network),
             };
-            survey(&query, queued, &known, &beacon_nodes, source, &mut |done, total| {
+            survey(&query, queue_read, &known, &beacon_nodes, source, &mut |done, total| {
                 percent.store(done.saturating_mul(100) / total.max(1), Ordering::Relaxed);
                 continues(done, total)
             })

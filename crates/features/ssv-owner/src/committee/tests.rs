@@ -73,6 +73,22 @@ async fn plan_resumes_after_each_interruption_and_keeps_keys_that_a_wallet_can_r
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn unpaid_plan_loads_the_deposit_queue_again_only_for_a_request() {
+    let world = World::new();
+    world.request(plan()).await.unwrap();
+    world.request(Choose { professionals: professionals().await }).await.unwrap();
+    world.ceremony().await.unwrap();
+    let node = world.restart().await.unwrap();
+    let loaded = || node.reader.queue_read().unwrap().ended;
+    let first = loaded();
+
+    node.read_chain(LoadQueue::IfDue).await;
+    assert_eq!(loaded(), first);
+    node.respond(Refresh).await.unwrap();
+    assert_ne!(loaded(), first);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn client_without_old_events_opens_the_step_of_the_clients() {
     let world = World::new();
     world.contract.lock().unwrap().pruned_before = u64::MAX;
@@ -228,7 +244,7 @@ impl World {
             view: Box::new(move || Arc::clone(&view)),
         });
         node.update().await?;
-        node.read_chain().await;
+        node.read_chain(LoadQueue::IfDue).await;
         Ok(node)
     }
 

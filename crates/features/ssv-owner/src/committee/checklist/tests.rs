@@ -305,7 +305,7 @@ impl World {
                 Some(keys) if keys.nonce != self.nonce => RegistrationState::Outdated("Used.".into()),
                 _ => RegistrationState::Missing,
             },
-            queued: None,
+            queue_read: None,
             stake: Ok(match self.keys {
                 Some(keys) if keys.has_attested => StakeState::Attested,
                 Some(keys) if keys.is_paid => StakeState::Paid,
