@@ -3,8 +3,9 @@
 use std::path::PathBuf;
 use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
-use clap::{Args, value_parser};
+use anyhow::{Context, Result, bail, ensure};
+use clap::{Args, ValueEnum, value_parser};
+use serde::Serialize;
 use serde_json::json;
 use xtask::steps::{self, Runner, cargo};
 
@@ -22,12 +23,13 @@ const INSIDE: &str =
 pub(crate) struct Arguments {
     /// Measure four operators with a delay between them, and run no other benchmarks. Needs Linux and root.
     ///
-    /// Each operator has its own network namespace, on a private chain of Geth and Prysm. The table has the time
+    /// Each operator has its own network namespace, on a private chain of Geth and Prysm. The tables have the time
     /// from due until a beacon node has each attestation and block, its stages, and the processor time, memory and
     /// traffic of a node: first with all operators, then with one stopped. The limit is four times the delay: three
     /// hops for consensus and one for the partial signatures.
     ///
-    /// One call measures one condition, in about 5 minutes. Each other program adds 8. Use an idle computer.
+    /// One call measures one condition. Hearth runs as a cluster and as a committee of SSV Network. Each such line-up
+    /// takes 5 to 8 minutes. Use an idle computer.
     ///
     /// Example: cargo xtask bench --homes --chain FOLDER --delay-ms 75 --loss 1 --charon PROGRAM
     #[arg(long, conflicts_with_all = ["filter", "unknown_peers"])]
@@ -54,17 +56,70 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "NUMBER", default_value_t = 32, requires = "homes", value_parser = value_parser!(u16).range(1..=1_000))]
     slots: u16,
     /// Length of a slot. With less than 12, a block that needs a second round may miss its deadline.
+    ///
+    /// Only with 12 are the rounds of Hearth as long as those of the SSV node.
     #[arg(long, value_name = "SECONDS", default_value_t = 4, requires = "homes", value_parser = value_parser!(u8).range(3..=12))]
     slot_seconds: u8,
     /// Repeat the measurement with this Charon program.
     #[arg(long, value_name = "PROGRAM", requires = "homes")]
     charon: Option<PathBuf>,
-    /// Repeat the measurement with this program of the SSV node, as a committee of four.
+    /// Repeat the measurement with this program of the SSV node, as a committee of four and with two of each.
     #[arg(long, value_name = "PROGRAM", requires = "homes")]
     ssv_node: Option<PathBuf>,
-    /// Measure this hearth program, such as one from before a change. Default: a new release build
+    /// Measure this hearth program. Default: a new release build
     #[arg(long, value_name = "PROGRAM", requires = "homes")]
     hearth: Option<PathBuf>,
+    /// Repeat the measurement with this earlier hearth program, as a cluster and as a committee.
+    #[arg(long, value_name = "PROGRAM", requires = "homes")]
+    earlier: Option<PathBuf>,
+    /// Measure only these line-ups, such as committee,ssv-node. Default: all whose programs are given
+    ///
+    /// The ratios compare the first line-up of each protocol with the others.
+    #[arg(long, value_name = "NAMES", requires = "homes", value_delimiter = ',')]
+    line_ups: Vec<LineUp>,
+}
+
+/// Programs of the four operators, and their protocol.
+#[derive(Clone, Copy, Serialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+enum LineUp {
+    /// Four Hearth nodes as a cluster
+    Cluster,
+    /// The same with the program of --earlier
+    EarlierCluster,
+    /// Four nodes of --charon
+    Charon,
+    /// Four Hearth nodes as a committee of SSV Network
+    Committee,
+    /// The same with the program of --earlier
+    EarlierCommittee,
+    /// Four nodes of --ssv-node
+    SsvNode,
+    /// Two Hearth nodes and two of --ssv-node. The stopped one is an SSV node
+    Mixed,
+}
+
+impl Arguments {
+    fn chosen_line_ups(&self) -> Result<Vec<LineUp>> {
+        if self.line_ups.is_empty() {
+            let all = LineUp::value_variants().iter().copied();
+            return Ok(all.filter(|line_up| self.missing_option(*line_up).is_none()).collect());
+        }
+        if let Some(option) = self.line_ups.iter().find_map(|line_up| self.missing_option(*line_up)) {
+            bail!("one of the line-ups needs another program. Add {option} PROGRAM");
+        }
+        Ok(self.line_ups.clone())
+    }
+
+    fn missing_option(&self, line_up: LineUp) -> Option<&'static str> {
+        let (option, program) = match line_up {
+            LineUp::Cluster | LineUp::Committee => return None,
+            LineUp::EarlierCluster | LineUp::EarlierCommittee => ("--earlier", &self.earlier),
+            LineUp::Charon => ("--charon", &self.charon),
+            LineUp::SsvNode | LineUp::Mixed => ("--ssv-node", &self.ssv_node),
+        };
+        program.is_none().then_some(option)
+    }
 }
 
 fn percentage(text: &str) -> Result<f64, &'static str> {
@@ -74,6 +129,7 @@ fn percentage(text: &str) -> Result<f64, &'static str> {
 /// Builds and runs the measurement, which is a part of `tests/external/realchain`.
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     ensure!(cfg!(target_os = "linux"), "--homes needs the network namespaces of Linux");
+    let line_ups = arguments.chosen_line_ups()?;
     let chain =
         arguments.chain.clone().or_else(|| std::env::var_os("HEARTH_CHAIN_PROGRAMS").map(PathBuf::from));
     let chain = realchain::programs_in(&chain.context("add --chain with a folder that has Geth and Prysm")?)?;
@@ -83,6 +139,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
             .transpose()
     };
     let others = [
+        ("HEARTH_EARLIER", find("--earlier", &arguments.earlier)?),
         ("HEARTH_CHARON", find("--charon", &arguments.charon)?),
         ("HEARTH_SSV_NODE", find("--ssv-node", &arguments.ssv_node)?),
     ];
@@ -107,6 +164,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         "sync_committee": arguments.sync_committee,
         "slots": arguments.slots,
         "slot_seconds": arguments.slot_seconds,
+        "line_ups": line_ups,
     });
     let mut test = realchain::external_tests("test");
     test.args(["--quiet", "--offline", "--"]);
@@ -124,4 +182,30 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         "the measurement failed. The reason is above"
     );
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{Arg, FromArgMatches};
+
+    use super::*;
+
+    #[test]
+    fn line_ups_are_the_named_ones_or_all_whose_programs_are_given() {
+        let chosen = |options: &str| {
+            let bench = clap::Command::new("bench").args(["filter", "unknown_peers"].map(Arg::new));
+            let words = ["bench", "--homes"].into_iter().chain(options.split_whitespace());
+            let matches = Arguments::augment_args(bench).try_get_matches_from(words).unwrap();
+            Arguments::from_arg_matches(&matches).unwrap().chosen_line_ups().map(|chosen| json!(chosen))
+        };
+        for (options, expected) in [
+            ("", json!(["cluster", "committee"])),
+            ("--ssv-node a", json!(["cluster", "committee", "ssv-node", "mixed"])),
+            ("--earlier a", json!(["cluster", "earlier-cluster", "committee", "earlier-committee"])),
+            ("--charon a --line-ups charon,cluster", json!(["charon", "cluster"])),
+        ] {
+            assert_eq!(chosen(options).unwrap(), expected, "{options}");
+        }
+        assert!(chosen("--line-ups cluster,mixed").unwrap_err().to_string().contains("--ssv-node"));
+    }
 }

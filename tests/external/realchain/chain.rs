@@ -23,7 +23,8 @@ pub(crate) const EXECUTION: u16 = 8_545;
 const ENGINE: u16 = 8_551;
 pub(crate) const GRPC: u16 = 8_552;
 pub(crate) const PEERS: u16 = 8_554;
-const SECONDS_TO_GENESIS: u64 = 30;
+/// Time in which the clients start.
+const SECONDS_TO_BEGINNING: u64 = 30;
 
 /// Options of every program of Prysm.
 pub(crate) const PRYSM: &str = "--accept-terms-of-use --chain-config-file config.yaml --disable-monitoring \
@@ -31,6 +32,19 @@ pub(crate) const PRYSM: &str = "--accept-terms-of-use --chain-config-file config
 
 /// Option of a beacon node. Without it, two peers exchange only 64 blocks in 30 s.
 pub(crate) const SYNC_FROM_ONE_PEER: &str = "--block-batch-limit-burst-factor=64";
+
+/// First slots of a chain.
+#[derive(Clone, Copy)]
+pub(crate) struct Beginning {
+    /// Slot by which the clients run. With more than a few, the genesis is in the past.
+    pub(crate) slot: u64,
+    /// Slot from which our validators propose.
+    pub(crate) first_proposal: u64,
+}
+
+impl Beginning {
+    pub(crate) const GENESIS: Self = Self { slot: 0, first_proposal: 8 };
+}
 
 pub(crate) struct Chain {
     /// Running programs by name: `validator`, and `geth` and `beacon` with the number of their pair.
@@ -83,9 +97,20 @@ impl Chain {
         pairs: u16,
         fillers: Fillers,
     ) -> Self {
+        Self::start_at(Beginning::GENESIS, folder, ours, seconds, pairs, fillers)
+    }
+
+    pub(crate) fn start_at(
+        beginning: Beginning,
+        folder: &Path,
+        ours: &[ValidatorPubkey],
+        seconds: u64,
+        pairs: u16,
+        fillers: Fillers,
+    ) -> Self {
         let programs =
             std::env::var_os("HEARTH_CHAIN_PROGRAMS").expect("`cargo xtask realchain` sets it").into();
-        let genesis_time = now_ms() / 1_000 + SECONDS_TO_GENESIS;
+        let genesis_time = now_ms() / 1_000 + SECONDS_TO_BEGINNING - beginning.slot * seconds;
         let mut chain = Self {
             running: BTreeMap::new(),
             programs,
@@ -106,7 +131,7 @@ impl Chain {
         chain.output(&generate);
         genesis::complete_execution(&folder.join("genesis.json"), &chain.output("geth --dev dumpgenesis"));
         chain.output(&format!("{generate} --geth-genesis-json-in genesis.json"));
-        genesis::complete_beacon(&folder.join("genesis.ssz"), ours, fillers);
+        genesis::complete_beacon(&folder.join("genesis.ssz"), ours, fillers, beginning.first_proposal);
         for pair in 0..pairs {
             chain.output(&format!("geth init --datadir geth{pair} genesis.json"));
             chain.start_geth(pair);

@@ -11,15 +11,24 @@ use hearth_ssv::OperatorPrivateKey;
 use hearth_ssv_node::folder::{add_operator, network_key, operator_folder};
 use hearth_tests::free_ports;
 use hearth_types::{ContractLog, ValidatorPubkey};
+use serde_json::Value;
 
 use crate::realchain::chain::{CHAIN_ID, EXECUTION};
 use crate::realchain::life::OPERATORS;
 use crate::realchain::wallet;
 
-// Instructions of the EVM.
-const MSTORE: u8 = 0x52;
-const PUSH0: u8 = 0x5f;
-const LOG0: u8 = 0xa0;
+/// Creation of a contract that emits its call data as an event: three topics, then the data.
+const EMITTER: &str = concat!(
+    "60258060095f395ff3",   // Returns the 37 bytes that follow as the code.
+    "60603610602357",       // A call without three topics jumps to the end.
+    "606036038060605f37",   // Copies the data to memory.
+    "6040356020355f35835f", // Pushes the topics, and the place of the data.
+    "84602057a200",         // Emits two topics if the third is zero,
+    "5ba300",               // and else three.
+    "5b00",
+);
+/// Domain of the private SSV network.
+pub(crate) const DOMAIN: &str = "0x00000077";
 
 pub(crate) struct Committee {
     pub(crate) validators: Vec<ValidatorPubkey>,
@@ -45,19 +54,13 @@ impl Committee {
 
     /// Creates a contract that only emits the events of the registration, and names it in the settings of the nodes.
     pub(crate) fn register(&self, folder: &Path) {
-        let receipt = wallet::transact(None, 0, &Vec::from_iter(self.events.iter().flat_map(emit)));
-        assert_eq!(receipt["status"], "0x1", "{receipt}");
-
+        let receipt = emit(&self.events);
         let mut peers = Vec::new();
         for (operator, port) in free_ports(OPERATORS).into_iter().enumerate() {
             let home = folder.join(format!("node{operator}"));
             let before = std::fs::read_to_string(home.join("settings.toml")).unwrap_or_default();
-            let settings = format!(
-                "execution-client = \"http://127.0.0.1:{EXECUTION}\"\n{before}\n\
-                 [ssv]\nlisten = \"127.0.0.1:{port}\"\ndiscovery-port = 0\npeers = {peers:?}\n\
-                 [ssv.network]\nchain-id = {CHAIN_ID}\ndomain = \"0x00000077\"\ncontract = {}\nfirst-block = 0\n",
-                receipt["contractAddress"]
-            );
+            let tables = ssv_tables(&format!("127.0.0.1:{port}"), &peers, &receipt);
+            let settings = format!("execution-client = \"http://127.0.0.1:{EXECUTION}\"\n{before}\n{tables}");
             std::fs::write(home.join("settings.toml"), settings).expect("the folder is ours");
             let key = network_key(&operator_folder(&home).expect("it was added")).expect("the folder is ours");
             let id = peer_id_of(&NodeKey::from_bytes(&key).expect("a key").public().to_bytes());
@@ -66,15 +69,25 @@ impl Committee {
     }
 }
 
-/// Code that emits an event.
-fn emit(event: &ContractLog) -> Vec<u8> {
-    let count = |length: usize| u8::try_from(length).expect("32 at most");
-    let push = |value: &[u8]| [&[PUSH0 + count(value.len())], value].concat();
-    let mut code = Vec::new();
-    for (position, word) in event.data.chunks(32).enumerate() {
-        code.extend([push(word), push(&(32 * position).to_be_bytes()), vec![MSTORE]]);
-    }
-    code.extend(event.topics.iter().rev().map(|topic| push(topic.as_bytes())));
-    code.extend([push(&event.data.len().to_be_bytes()), vec![PUSH0, LOG0 + count(event.topics.len())]]);
-    code.concat()
+/// Lets a new contract emit these events. Returns the receipt of the last one.
+pub(crate) fn emit(events: &[ContractLog]) -> Value {
+    let call = |event: &ContractLog| {
+        let mut data: Vec<u8> = event.topics.iter().flat_map(|topic| *topic.as_bytes()).collect();
+        data.resize(3 * 32, 0);
+        data.extend_from_slice(&event.data);
+        data
+    };
+    let creation = hex::decode(EMITTER).expect("hexadecimal digits");
+    let receipt = wallet::create_and_call(&creation, events.iter().map(call));
+    assert!(receipt["logs"][0].is_object(), "{receipt}");
+    receipt
+}
+
+/// Settings of an operator that reads the contract of a receipt of [`emit`].
+pub(crate) fn ssv_tables(listen: &str, peers: &[String], receipt: &Value) -> String {
+    format!(
+        "[ssv]\nlisten = {listen:?}\ndiscovery-port = 0\npeers = {peers:?}\n\
+         [ssv.network]\nchain-id = {CHAIN_ID}\ndomain = {DOMAIN:?}\ncontract = {}\nfirst-block = 0\n",
+        receipt["to"]
+    )
 }

@@ -53,7 +53,7 @@ pub(crate) fn complete_execution(path: &Path, development: &[u8]) {
 
 /// Puts our validators behind the fillers, and lets all pay to the test account. The state has one more validator,
 /// which is never active.
-pub(crate) fn complete_beacon(path: &Path, ours: &[ValidatorPubkey], fillers: Fillers) {
+pub(crate) fn complete_beacon(path: &Path, ours: &[ValidatorPubkey], fillers: Fillers, first_proposal: u64) {
     let mut state = std::fs::read(path).expect("it was made");
     let offset = |at: usize| u32::from_le_bytes(state[at..at + 4].try_into().expect("four bytes")) as usize;
     let [fixed_end, validators, balances] =
@@ -89,7 +89,7 @@ pub(crate) fn complete_beacon(path: &Path, ours: &[ValidatorPubkey], fillers: Fi
     put(FIRST_DEPOSIT_REQUEST, &[0; 8]);
     // The tool leaves the first two epochs to validator 0. We get every other block, four slots in a row, so that
     // each operator leads some.
-    for slot in (8..PLANNED_PROPOSERS).filter(|slot| slot % 8 < 4 && !ours.is_empty()) {
+    for slot in (first_proposal as usize..PLANNED_PROPOSERS).filter(|slot| slot % 8 < 4 && !ours.is_empty()) {
         let proposer = (FILLERS + slot % ours.len()) as u64;
         put(fixed_end - 8 * (PLANNED_PROPOSERS - slot), &proposer.to_le_bytes());
     }

@@ -48,11 +48,21 @@ fn amount(number: u128) -> Vec<u8> {
 
 /// Geth keeps one account's transactions with blobs apart from its others, so those have a second account.
 fn send(to: &str, wei: u128, data: &[u8], blobs: usize) -> Value {
-    let key = NodeKey::from_hex(&format!("{:064x}", 1 + u8::from(blobs > 0))).expect("a key");
+    let key = account_key(1 + u8::from(blobs > 0));
+    send_as(&key, next_nonce(&key), to, wei, data, blobs)
+}
+
+fn account_key(number: u8) -> NodeKey {
+    NodeKey::from_hex(&format!("{number:064x}")).expect("a key")
+}
+
+fn next_nonce(key: &NodeKey) -> u128 {
     let from = hearth_crypto::k1::ethereum_address(&key.public());
     let nonce = call(EXECUTION, "eth_getTransactionCount", &json!([from, "pending"]));
-    let nonce =
-        u128::from_str_radix(&nonce["result"].as_str().expect("Geth responds")[2..], 16).expect("a number");
+    u128::from_str_radix(&nonce["result"].as_str().expect("Geth responds")[2..], 16).expect("a number")
+}
+
+fn send_as(key: &NodeKey, nonce: u128, to: &str, wei: u128, data: &[u8], blobs: usize) -> Value {
     let mut fields = [CHAIN_ID.into(), nonce, GWEI, 100 * GWEI, 8_000_000].map(amount).to_vec();
     fields.extend([text(&bytes(&to.into())), amount(wei), text(data), list(&[])]);
     // The commitment to a blob of zeros, and all its proofs, are the point at infinity.
@@ -80,7 +90,25 @@ fn pay(to: &str, wei: u128, data: &[u8]) {
 
 /// Sends a transaction, and returns its receipt. Without a receiver, it creates a contract.
 pub(crate) fn transact(to: Option<&str>, wei: u128, data: &[u8]) -> Value {
-    let response = send(to.unwrap_or("0x"), wei, data, 0);
+    receipt_of(&send(to.unwrap_or("0x"), wei, data, 0))
+}
+
+/// Creates a contract and calls it, without waiting for a block in between. Returns the receipt of the last call.
+pub(crate) fn create_and_call(creation: &[u8], calls: impl Iterator<Item = Vec<u8>>) -> Value {
+    let key = account_key(1);
+    let first = next_nonce(&key);
+    let hash = keccak256(&list(&[text(&bytes(&ACCOUNT.into())), amount(first)]));
+    let contract = hex::encode(&hash[12..]);
+
+    let mut response = send_as(&key, first, "0x", 0, creation, 0);
+    for (nonce, data) in (first + 1..).zip(calls) {
+        assert!(response["result"].is_string(), "{response}");
+        response = send_as(&key, nonce, &contract, 0, &data, 0);
+    }
+    receipt_of(&response)
+}
+
+fn receipt_of(response: &Value) -> Value {
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let receipt =

@@ -5,13 +5,14 @@ use std::ops::Range;
 
 use serde_json::Value;
 
+use super::line_up::{LineUp, Program, Protocol};
 use super::network::{Homes, RELAY, Traffic};
-use super::nodes::{Nodes, Program};
+use super::nodes::Nodes;
 use super::recorder::Exchange;
-use super::requests::{Kind, arrivals_ms, fetch_ms, first_fetch_ms};
+use super::requests::{Kind, arrivals_ms, clock_start_ms, fetch_ms};
 use super::stages::{Events, STAGES};
 use super::table::{Column, MISSED, percentile};
-use super::usage::{Cores, largest_mib, nodes_ms};
+use super::usage::{Cores, Usage};
 use crate::realchain::chain::{BEACON, Chain, FILLERS, SLOTS, get};
 use crate::realchain::http::{items, number, request};
 
@@ -19,38 +20,29 @@ use crate::realchain::http::{items, number, request};
 const FULL_PERCENT: f64 = 75.0;
 
 /// Observations in a range of slots.
-pub(super) struct Period<'a> {
-    program: &'a Program,
+pub(super) struct Period {
+    line_up: LineUp,
     slots: Range<u64>,
-    /// Number of running nodes.
-    nodes: usize,
     /// Our duties by slot and validator, as the beacon node lists them.
     attesters: BTreeSet<(u64, u64)>,
     proposers: BTreeSet<(u64, u64)>,
-    processor_ms: u64,
-    memory_mib: [Option<f64>; 3],
+    /// Usage of each running node, by home.
+    usage: Vec<Usage>,
     traffic: Traffic,
     /// Load of the cores in each slot.
     busy_percent: Vec<f64>,
 }
 
-/// Name of each figure of memory, and what it counts of a node and of its signer.
-const MEMORY: [(&str, &str, &str); 3] = [
-    ("memory of the largest node and its signer, MiB", "VmRSS:", "VmRSS:"),
-    ("memory, the pages of the program counted once, MiB", "VmRSS:", "RssAnon:"),
-    ("memory without the pages of the program, MiB", "RssAnon:", "RssAnon:"),
-];
-
-impl<'a> Period<'a> {
+impl Period {
     /// Watches the nodes until these slots have ended.
-    pub(super) fn watch(slots: Range<u64>, chain: &Chain, nodes: &mut Nodes<'a>, homes: &Homes) -> Self {
+    pub(super) fn watch(slots: Range<u64>, chain: &Chain, nodes: &mut Nodes, homes: &Homes) -> Self {
         let processes = nodes.processes();
         let mut attesters = BTreeSet::new();
         let mut proposers = BTreeSet::new();
         let mut busy_percent = Vec::new();
         chain.sleep_until(slots.start);
         homes.take_traffic();
-        let before_ms = nodes_ms(&processes);
+        let before: Vec<_> = processes.iter().copied().map(Usage::of).collect();
         for slot in slots.clone() {
             let cores = Cores::now();
             if slot == slots.start || slot % SLOTS == 0 {
@@ -65,11 +57,13 @@ impl<'a> Period<'a> {
             nodes.assert_running();
         }
         Self {
-            program: nodes.program,
+            line_up: nodes.line_up,
             traffic: homes.take_traffic(),
-            processor_ms: nodes_ms(&processes).saturating_sub(before_ms),
-            memory_mib: MEMORY.map(|(_, node, signer)| largest_mib(&processes, node, signer)),
-            nodes: processes.len(),
+            usage: processes
+                .into_iter()
+                .zip(before)
+                .map(|(node, before)| Usage::of(node).since(before))
+                .collect(),
             slots,
             attesters,
             proposers,
@@ -84,20 +78,17 @@ impl<'a> Period<'a> {
         events: &Events,
         delay_ms: u64,
     ) -> Column {
-        let mut column = Column::new(self.program.name(), self.nodes);
+        let mut column = Column::new(self.line_up.name());
         for kind in [Kind::Attestation, Kind::Block] {
             self.add_duties(&mut column, kind, chain, exchanges, events, 4.0 * delay_ms as f64);
         }
+        for program in BTreeSet::from(self.line_up.programs()) {
+            self.add_usage(&mut column, program);
+        }
+
         let slots = self.slots.clone().count();
-        let of_node_in_slot = |sum: f64| Some(sum / (self.nodes * slots) as f64);
-        column.add(
-            "processor time of a node and its signer in a slot, ms",
-            of_node_in_slot(self.processor_ms as f64),
-        );
-        MEMORY.iter().zip(self.memory_mib).for_each(|((name, ..), mib)| column.add(name, mib));
         let Traffic { bytes, packets, lost, late_ms } = &self.traffic;
-        let sent: usize = bytes[..self.nodes].iter().sum();
-        column.add("sent by a node to the others in a slot, kB", of_node_in_slot(sent as f64 / 1e3));
+        let sent: usize = bytes[..RELAY].iter().sum();
         column.add_condition("packets lost, %", Some(100.0 * *lost as f64 / *packets as f64));
         column.add_condition("packets later than the delay, p99, ms", percentile(late_ms, 99));
         column
@@ -112,6 +103,27 @@ impl<'a> Period<'a> {
             column.warnings.push("nodes sent messages through the relay, which doubles the delay.".into());
         }
         column
+    }
+
+    /// Adds the usage of the nodes with this program: the mean, and for memory the largest.
+    fn add_usage(&self, column: &mut Column, program: Program) {
+        let homes =
+            Vec::from_iter((0..self.usage.len()).filter(|home| self.line_up.programs()[*home] == program));
+        let usage = || homes.iter().map(|home| self.usage[*home]);
+        let in_slot = |sum: f64| Some(sum / (homes.len() * self.slots.clone().count()) as f64);
+        let mib = |kib: Option<u64>| kib.map(|kib| kib as f64 / 1_024.0);
+        let sent_kb = homes.iter().map(|home| self.traffic.bytes[*home] as f64 / 1e3).sum();
+
+        let prefix =
+            if self.line_up == LineUp::Mixed { format!("{}: ", program.name()) } else { String::new() };
+        for (name, value) in [
+            ("processor time of a node in a slot, ms", in_slot(usage().map(|it| it.processor_ms as f64).sum())),
+            ("resident memory of the largest node, MiB", mib(usage().map(|it| it.resident_kib).max())),
+            ("private memory of the largest node, MiB", mib(usage().map(|it| it.private_kib).max())),
+            ("sent by a node to the others in a slot, kB", in_slot(sent_kb)),
+        ] {
+            column.add(&format!("{prefix}{name}"), value);
+        }
     }
 
     fn add_duties(
@@ -130,30 +142,38 @@ impl<'a> Period<'a> {
         let arrivals = arrivals_ms(exchanges, kind);
         let mut times = Vec::new();
         let mut own_times = Vec::new();
+        let mut times_in_slot = Vec::new();
         let mut stages = Vec::new();
         for slot in self.slots.clone() {
-            let due_ms = (chain.genesis_ms + slot * chain.slot_ms + offset_ms) as f64;
-            // The SSV node attests soon after the block of the slot has arrived.
-            let began_ms =
-                first_fetch_ms(exchanges, kind, slot).filter(|_| matches!(self.program, Program::SsvNode(_)));
-            let due_ms = began_ms.map_or(due_ms, |began_ms| began_ms.min(due_ms));
-            let time = |duty| arrivals.get(duty).map_or(MISSED, |arrival| arrival - due_ms);
+            let slot_start_ms = (chain.genesis_ms + slot * chain.slot_ms) as f64;
+            let start_ms =
+                clock_start_ms(exchanges, self.line_up, kind, slot, slot_start_ms + offset_ms as f64);
+            let time = |duty| arrivals.get(duty).map_or(MISSED, |arrival| arrival - start_ms);
             // A slot is one sample, with the time of its last validator.
             let Some(time) = duties.range((slot, 0)..(slot + 1, 0)).map(time).reduce(f64::max) else {
                 continue;
             };
             // Only Hearth has events. The first home leads after the last one.
-            let first_running = Some(self.program.first_leader(kind, slot)).filter(|home| *home < self.nodes);
+            let first_running =
+                Some(self.line_up.protocol().first_leader(kind, slot)).filter(|home| *home < self.usage.len());
             let leader = events.leader(kind, slot).or(first_running).unwrap_or_default();
             times.push(time);
-            own_times.push(time - fetch_ms(exchanges, leader, kind, slot, due_ms).unwrap_or_default());
-            stages.extend(events.stages_ms(kind, slot, due_ms));
+            own_times.push(time - fetch_ms(exchanges, leader, kind, slot, start_ms).unwrap_or_default());
+            times_in_slot.push(start_ms + time - slot_start_ms);
+            // Stages need the events of all nodes.
+            stages.extend(events.stages_ms(kind, slot, start_ms).filter(|_| self.line_up != LineUp::Mixed));
         }
         let missed = duties.iter().filter(|duty| !arrivals.contains_key(duty)).count();
         column.add_condition(&format!("{name}: slots measured"), Some(times.len() as f64));
         column.add_condition(&format!("{name}: duties missed"), Some(missed as f64));
         column.add_times(name, &times, limit_ms);
         column.add_times(&format!("{name} without the beacon node's time"), &own_times, limit_ms);
+        if kind == Kind::Attestation && self.line_up.protocol() == Protocol::Ssv {
+            for percent in [50, 90] {
+                let name = format!("{name} from the start of its slot, p{percent}, ms");
+                column.add(&name, percentile(&times_in_slot, percent));
+            }
+        }
         for (at, stage) in STAGES.iter().enumerate() {
             let times: Vec<f64> = stages.iter().map(|times| times[at]).collect();
             column.add(&format!("{name}: stage {stage}, ms"), percentile(&times, 50));

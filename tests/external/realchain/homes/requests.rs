@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::line_up::{LineUp, Program, Protocol};
 use super::recorder::Exchange;
 use crate::realchain::http::{items, number};
 use crate::realchain::life::OPERATORS;
@@ -79,9 +80,26 @@ pub(super) fn arrivals_ms(exchanges: &[Exchange], kind: Kind) -> BTreeMap<(u64, 
     arrivals
 }
 
-/// Time of the first request for the data of a duty.
-pub(super) fn first_fetch_ms(exchanges: &[Exchange], kind: Kind, slot: u64) -> Option<f64> {
-    exchanges.iter().find(|exchange| exchange.fetches(kind, slot)).map(|exchange| exchange.sent_ms)
+/// Moment from which the time of a duty counts.
+///
+/// A committee attests before `due_ms` if the block has arrived, and the SSV node pauses before it begins. So the time
+/// counts from the first request for the data. With two programs, a quorum needs both, and the later one counts.
+pub(super) fn clock_start_ms(
+    exchanges: &[Exchange],
+    line_up: LineUp,
+    kind: Kind,
+    slot: u64,
+    due_ms: f64,
+) -> f64 {
+    if line_up.protocol() == Protocol::Obol {
+        return due_ms;
+    }
+    let programs = line_up.programs();
+    let began_ms = |program: Program| {
+        let first = exchanges.iter().find(|it| programs[it.home] == program && it.fetches(kind, slot));
+        first.map_or(due_ms, |first| first.sent_ms.min(due_ms))
+    };
+    programs.into_iter().map(began_ms).fold(0.0, f64::max)
 }
 
 /// Time after `due_ms` for which a home waited for the data of a duty.
@@ -120,6 +138,26 @@ fn duty_arrives_with_its_first_request_in_json_or_ssz() {
     ];
     assert_eq!(arrivals_ms(&exchanges, Kind::Attestation), [((9, 50), 1.0), ((9, 51), 2.0)].into());
     assert_eq!(arrivals_ms(&exchanges, Kind::Block), [((10, 52), 3.0), ((11, 53), 4.0)].into());
+}
+
+#[test]
+fn clock_of_a_committee_starts_when_each_program_has_begun() {
+    let request = b"GET /eth/v1/validator/attestation_data?slot=12 HTTP/1.1";
+    let exchanges = [(1, 100.0), (0, 105.0), (3, 400.0), (2, 405.0)].map(|(home, sent_ms)| Exchange {
+        home,
+        request: request.to_vec(),
+        sent_ms,
+        ..Exchange::default()
+    });
+    for (line_up, due_ms, expected) in [
+        (LineUp::Cluster, 900.0, 900.0),
+        (LineUp::Committee, 900.0, 100.0),
+        (LineUp::SsvNode, 900.0, 100.0),
+        (LineUp::Mixed, 900.0, 400.0),
+        (LineUp::Mixed, 300.0, 300.0),
+    ] {
+        assert_eq!(clock_start_ms(&exchanges, line_up, Kind::Attestation, 12, due_ms), expected, "{line_up:?}");
+    }
 }
 
 #[test]

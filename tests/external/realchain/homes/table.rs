@@ -1,11 +1,9 @@
 //! Percentiles, and the table of the figures.
 
-use crate::realchain::life::OPERATORS;
-
 /// Time of a duty that never arrived.
 pub(super) const MISSED: f64 = f64::INFINITY;
 
-/// Figures of a program with a number of running operators.
+/// Figures of a line-up with a number of running operators.
 pub(super) struct Column {
     pub(super) name: String,
     figures: Vec<Figure>,
@@ -18,7 +16,7 @@ struct Figure {
     value: Option<f64>,
     /// Limit that the value is compared with.
     limit: Option<f64>,
-    /// Whether the ratio of two programs means something.
+    /// Whether the ratio of two line-ups means something.
     is_comparable: bool,
 }
 
@@ -30,15 +28,15 @@ pub(super) fn percentile(values: &[f64], percent: usize) -> Option<f64> {
 }
 
 impl Column {
-    pub(super) fn new(program: &str, running: usize) -> Self {
-        Self { name: format!("{program}, {running} of {OPERATORS}"), figures: Vec::new(), warnings: Vec::new() }
+    pub(super) fn new(name: &str) -> Self {
+        Self { name: name.into(), figures: Vec::new(), warnings: Vec::new() }
     }
 
     pub(super) fn add(&mut self, name: &str, value: Option<f64>) {
         self.figures.push(Figure { name: name.into(), value, limit: None, is_comparable: true });
     }
 
-    /// Adds a figure that has no ratio between the programs.
+    /// Adds a figure that has no ratio between the line-ups.
     pub(super) fn add_condition(&mut self, name: &str, value: Option<f64>) {
         self.figures.push(Figure { name: name.into(), value, limit: None, is_comparable: false });
     }
@@ -73,7 +71,7 @@ impl Column {
 
     fn cell(&self, name: &str) -> String {
         match self.figure(name) {
-            Some(Figure { value: Some(MISSED), limit: Some(_), .. }) => "missed".into(),
+            Some(Figure { value: Some(MISSED), .. }) => "missed".into(),
             Some(Figure { value: Some(value), limit: Some(limit), .. }) => {
                 format!("{value:.0} ({:.2})", value / limit)
             }
@@ -82,15 +80,16 @@ impl Column {
     }
 }
 
-/// Table in Markdown. Each program has two columns. The last columns compare the first program with each other one.
-pub(super) fn table(columns: &[Column]) -> String {
+/// Table in Markdown. The last columns compare the first line-up with each other one.
+pub(super) fn table(columns: &[&Column]) -> String {
     type Cell<'a> = &'a dyn Fn(&Column) -> String;
     let line = |name: &str, cell: Cell<'_>, ratio: Cell<'_>| {
         let cells: Vec<String> =
-            columns.iter().map(cell).chain(columns.iter().step_by(2).skip(1).map(ratio)).collect();
+            columns.iter().copied().map(cell).chain(columns.iter().copied().skip(1).map(ratio)).collect();
         format!("| {name} | {} |\n", cells.join(" | "))
     };
-    let mut text = line("figure", &|column| column.name.clone(), &|other| format!("Hearth / {}", other.name));
+    let mut text =
+        line("figure", &|column| column.name.clone(), &|other| format!("{} / {}", columns[0].name, other.name));
     text += &line("---", &|_| "---:".into(), &|_| "---:".into());
     let mut listed = Vec::new();
     for Figure { name, is_comparable, .. } in columns.iter().flat_map(|column| &column.figures) {
@@ -124,29 +123,33 @@ fn percentile_is_one_of_the_values() {
 }
 
 #[test]
-fn table_has_ratios_to_the_limit_to_all_operators_and_to_the_other_program() {
-    let program = |name, all_ms: f64, three_ms: &[f64]| {
-        let mut all = Column::new(name, 4);
-        let mut three = Column::new(name, 3);
+fn table_has_ratios_to_the_limit_to_all_operators_and_to_the_other_line_up() {
+    let line_up = |name, all_ms: f64, three_ms: &[f64]| {
+        let mut all = Column::new(name);
+        let mut three = Column::new(name);
         all.add_times("block", &[all_ms], 100.0);
         all.add_condition("load", Some(12.34));
         three.add_times("block", three_ms, 100.0);
         three.compare_with(&all);
         [all, three]
     };
-    let columns: Vec<_> =
-        [program("Hearth", 130.0, &[140.0, 195.0]), program("Charon", 520.0, &[600.0, MISSED])]
-            .into_iter()
-            .flatten()
-            .collect();
-    let expected = "\
-        | figure | Hearth, 4 of 4 | Hearth, 3 of 4 | Charon, 4 of 4 | Charon, 3 of 4 | Hearth / Charon, 4 of 4 |\n\
-        | --- | ---: | ---: | ---: | ---: | ---: |\n\
-        | block, p50, ms (× limit) | 130 (1.30) | 140 (1.40) | 520 (5.20) | 600 (6.00) | 0.25 |\n\
-        | block, p90, ms (× limit) | 130 (1.30) | 195 (1.95) | 520 (5.20) | missed | 0.25 |\n\
-        | block, p99, ms (× limit) | 130 (1.30) | 195 (1.95) | 520 (5.20) | missed | 0.25 |\n\
-        | load | 12.3 | – | 12.3 | – | – |\n\
-        | block, p90 / p90 with all operators | – | 1.50 | – | – | – |\n";
-    assert_eq!(table(&columns), expected);
-    assert!(table(&columns[..2]).starts_with("| figure | Hearth, 4 of 4 | Hearth, 3 of 4 |\n"));
+    let hearth = line_up("Hearth", 130.0, &[150.0, 195.0]);
+    let charon = line_up("Charon", 520.0, &[600.0, MISSED]);
+    let all = "\
+        | figure | Hearth | Charon | Hearth / Charon |\n\
+        | --- | ---: | ---: | ---: |\n\
+        | block, p50, ms (× limit) | 130 (1.30) | 520 (5.20) | 0.25 |\n\
+        | block, p90, ms (× limit) | 130 (1.30) | 520 (5.20) | 0.25 |\n\
+        | block, p99, ms (× limit) | 130 (1.30) | 520 (5.20) | 0.25 |\n\
+        | load | 12.3 | 12.3 | – |\n";
+    let three = "\
+        | figure | Hearth | Charon | Hearth / Charon |\n\
+        | --- | ---: | ---: | ---: |\n\
+        | block, p50, ms (× limit) | 150 (1.50) | 600 (6.00) | 0.25 |\n\
+        | block, p90, ms (× limit) | 195 (1.95) | missed | – |\n\
+        | block, p99, ms (× limit) | 195 (1.95) | missed | – |\n\
+        | block, p90 / p90 with all operators | 1.50 | – | – |\n";
+    assert_eq!(table(&[&hearth[0], &charon[0]]), all);
+    assert_eq!(table(&[&hearth[1], &charon[1]]), three);
+    assert!(table(&[&hearth[0]]).starts_with("| figure | Hearth |\n"));
 }

@@ -2,19 +2,32 @@
 
 use hearth_demo::process::{children, memory_kib, processor_ms};
 
-/// Processor time of these nodes and their signers since their start.
-pub(super) fn nodes_ms(nodes: &[u32]) -> u64 {
-    nodes.iter().flat_map(|node| children(*node).into_iter().chain([*node])).filter_map(processor_ms).sum()
+/// Usage of a node with all its processes, such as the signer.
+#[derive(Clone, Copy)]
+pub(super) struct Usage {
+    /// Linux reports it in steps of 10 ms. Its finer figures leave out the threads that have ended.
+    pub(super) processor_ms: u64,
+    /// All pages in memory. One that two processes share counts twice.
+    pub(super) resident_kib: u64,
+    /// Resident pages that belong to no file, so the system cannot drop them.
+    pub(super) private_kib: u64,
 }
 
-/// Memory of the largest node with its signer, in MiB. The names of the figures in `/proc/PID/status` choose what
-/// counts of each.
-pub(super) fn largest_mib(nodes: &[u32], of_node: &str, of_signer: &str) -> Option<f64> {
-    let kib = |node: &u32| {
-        let signers = children(*node).into_iter().filter_map(|child| memory_kib(child, of_signer));
-        Some(memory_kib(*node, of_node)? + signers.sum::<u64>())
-    };
-    nodes.iter().filter_map(kib).max().map(|kib| kib as f64 / 1_024.0)
+impl Usage {
+    pub(super) fn of(node: u32) -> Self {
+        let processes = [vec![node], children(node)].concat();
+        let kib = |name: &str| processes.iter().filter_map(|process| memory_kib(*process, name)).sum::<u64>();
+        Self {
+            processor_ms: processes.iter().copied().filter_map(processor_ms).sum(),
+            resident_kib: kib("VmRSS:"),
+            private_kib: kib("RssAnon:"),
+        }
+    }
+
+    /// The same memory, and only the processor time after `before`.
+    pub(super) const fn since(self, before: Self) -> Self {
+        Self { processor_ms: self.processor_ms.saturating_sub(before.processor_ms), ..self }
+    }
 }
 
 /// Ticks of all cores since the start of the computer.
