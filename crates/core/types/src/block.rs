@@ -117,6 +117,18 @@ impl SignedExecutionPayloadEnvelope {
     }
 }
 
+impl Shape {
+    /// `SignedBeaconBlock` of a fork from Electra on.
+    pub fn signed_block(fork: ForkName) -> &'static Self {
+        if fork >= ForkName::Gloas { &gloas::SIGNED_BLOCK } else { &SIGNED_BLOCK }
+    }
+
+    /// `SignedExecutionPayloadEnvelope`.
+    pub fn signed_envelope() -> &'static Self {
+        &gloas::SIGNED_ENVELOPE
+    }
+}
+
 const OFFSET_BYTES: usize = 4;
 const BLOB_BYTES: usize = 131_072;
 const COMMITMENT_BYTES: usize = 48;
@@ -490,6 +502,7 @@ static PAYLOAD_HEADER: Shape = payload!(("transactions_root", &B32), ("withdrawa
 static BODY: Shape = body!("execution_payload", &PAYLOAD);
 static BLINDED_BODY: Shape = body!("execution_payload_header", &PAYLOAD_HEADER);
 static BLOCK: Shape = block!(&BODY);
+static SIGNED_BLOCK: Shape = Container(&[("message", &BLOCK), ("signature", &B96)]);
 static BLINDED_BLOCK: Shape = block!(&BLINDED_BODY);
 /// The limit of proofs is that of Fulu, which has cell proofs and so many more than Electra.
 static BLOCK_CONTENTS: Shape = Container(&[

@@ -207,6 +207,24 @@ impl<'a> Part<'a> {
         self.shape.part(preset, self.bytes, name)
     }
 
+    /// Values of this list.
+    ///
+    /// Errors: it is no list, or its bytes do not fit its shape or its limit.
+    pub fn items(self, preset: &Preset) -> Result<Vec<Self>, ShapeError> {
+        let refused = ShapeError { what: "a list" };
+        let (Shape::List(inner, most) | Shape::Progressive(Shape::List(inner, most))) = self.shape else {
+            return Err(refused);
+        };
+        let count = match inner.fixed_length(preset) {
+            Some(length) => self.bytes.len() / length.max(1),
+            None => offset(self.bytes, 0).unwrap_or(0) / OFFSET_BYTES,
+        };
+        if count as u64 > most.get(preset) {
+            return Err(refused);
+        }
+        items(inner, preset, self.bytes).ok_or(refused)
+    }
+
     /// Its hash-tree-root.
     ///
     /// Errors: as [`Shape::root`].

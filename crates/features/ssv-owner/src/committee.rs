@@ -146,6 +146,11 @@ impl CommitteeService {
         Ok(CommitteeReply { committee, prepared })
     }
 
+    /// Looks for new deposits with the next read of the chain.
+    pub fn refresh_stake(&self) {
+        self.reader.want_queue();
+    }
+
     /// Content of an invitation. `None`: it is not one to a committee.
     pub async fn read_invite(&self, request: &ReadInviteRequest) -> Result<Option<InviteReply>, UiError> {
         let settings = &self.host.node.settings;

@@ -18,19 +18,28 @@ use crate::state::ChainState;
 
 /// Slots that the head of a beacon node may be old.
 const MAX_BEHIND: u64 = 8;
-/// Time for all answers of a node. A command must reply within 30 s.
+/// Time for all answers of a node.
 const TIME: Duration = Duration::from_secs(20);
-/// The same for a look at the deposit queue, which may first wait for two other reads of it.
-const WATCH_TIME: Duration = Duration::from_secs(60);
+/// The same with the deposit queue. A node that is silent or trickles fails much earlier, in one of its requests.
+const TIME_WITH_QUEUE: Duration = Duration::from_secs(200);
 
 /// Parts of the state that are needed.
 #[derive(Debug, Default)]
 pub(crate) struct Wanted {
     pub(crate) names: BTreeSet<ValidatorName>,
     /// The queue of deposits, which has tens of megabytes.
-    pub(crate) deposits: bool,
+    pub(crate) deposits: Option<QueueRead>,
     /// All else that a new transaction needs.
     pub(crate) checks: bool,
+}
+
+/// Kind of a read of the deposit queue.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum QueueRead {
+    /// Before a payment: at once, and never the result of another read.
+    Check,
+    /// It gives way to a check, and shares a later read.
+    Watch,
 }
 
 /// Reason why a node has given no state.
@@ -67,7 +76,7 @@ async fn of_one(
     wanted: &Wanted,
 ) -> Result<ChainState, Refusal> {
     let state = if is_on_chain {
-        let time = if wanted.deposits && !wanted.checks { WATCH_TIME } else { TIME };
+        let time = if wanted.deposits.is_some() { TIME_WITH_QUEUE } else { TIME };
         let state = tokio::time::timeout(time, Box::pin(read(node, spec, wanted))).await;
         state.unwrap_or_else(|_| Err(Unread(text!("stake.unread.slow"))))
     } else {
@@ -89,16 +98,19 @@ async fn read(node: &BeaconNode, spec: &ChainSpec, wanted: &Wanted) -> Result<Ch
 
     let mut validators = validators_of(node, &wanted.names).await?;
     let mut deposits = PendingDeposits::default();
-    if wanted.deposits {
+    if let Some(kind) = wanted.deposits {
         let named = wanted
             .names
             .iter()
             .filter_map(|name| if let ValidatorName::Key(key) = name { Some(*key) } else { None });
         let keys = Vec::from_iter(named.chain(validators.iter().map(|it| it.pubkey)));
-        let queue =
-            if wanted.checks { node.pending_deposits(&keys).await } else { node.watched_deposits(&keys).await };
+        let queue = match kind {
+            QueueRead::Check => node.pending_deposits(&keys).await,
+            QueueRead::Watch => node.watched_deposits(&keys).await,
+        };
         deposits = queue.map_err(|error| match error.problem {
             Problem::TooLong { .. } => Unread(text!("stake.unread.longQueue")),
+            Problem::Timeout { .. } => Unread(text!("stake.unread.slow")),
             _ => Unread::from(error),
         })?;
         // In this order, a deposit that leaves the queue meanwhile counts twice. It is never missed.
@@ -126,7 +138,7 @@ async fn read(node: &BeaconNode, spec: &ChainSpec, wanted: &Wanted) -> Result<Ch
             .chain_validators(&Vec::from_iter(validators.iter().map(|it| ValidatorName::Key(it.pubkey))), true)
             .await?;
     }
-    if wanted.checks || wanted.deposits {
+    if wanted.checks || wanted.deposits.is_some() {
         // Only estimates need it.
         let committees = node.committees(syncing.head_slot).await.ok();
         let members = committees.map(|all| all.iter().map(|it| it.validators.len() as u64).sum::<u64>());

@@ -398,7 +398,12 @@ impl Handler for ApiHandler {
             self.clusters.require(request.cluster, Feature::Deposits)?;
             request.cluster = self.clusters.id(request.cluster)?;
         }
-        Box::pin(self.stake.check_deposit(request)).await
+        let verdict = Box::pin(self.stake.check_deposit(request)).await?;
+        // The reason can be a deposit that the plan has not seen.
+        if matches!(verdict, DepositVerdict::Refuse { .. }) {
+            self.committee.refresh_stake();
+        }
+        Ok(verdict)
     }
 
     async fn announce_deposit(&self, request: AnnounceDepositRequest) -> Result<AnnounceDepositReply, UiError> {

@@ -20,6 +20,11 @@ use crate::view::NodeView;
 const HELLO_BUDGET: Duration = Duration::from_secs(5);
 /// Time limit for a reply.
 const ANSWER_BUDGET: Duration = Duration::from_secs(30);
+/// The same for [`QUEUE_COMMANDS`].
+const QUEUE_BUDGET: Duration = Duration::from_secs(300);
+/// Commands that read the deposit queue, or wait for a command that does. On a slow link that takes minutes.
+const QUEUE_COMMANDS: [&str; 6] =
+    ["deposit", "check_deposit", "announce_deposit", "stake", "prepare_stake", "report_stake"];
 /// Bytes per read.
 const CHUNK: usize = 16 << 10;
 
@@ -116,7 +121,8 @@ impl Client {
                 }
             }
         };
-        let reply = within(ANSWER_BUDGET, answer).await?;
+        let budget = if QUEUE_COMMANDS.contains(&command) { QUEUE_BUDGET } else { ANSWER_BUDGET };
+        let reply = within(budget, answer).await?;
         serde_json::from_value(reply).map_err(|error| UiError::because(ErrorCode::ConnectionLost, error))
     }
 

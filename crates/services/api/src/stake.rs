@@ -227,6 +227,13 @@ pub struct FollowedRequest {
     pub hash: Option<Root>,
 }
 
+impl FollowedRequest {
+    /// Whether it is a payment that the owner has received, and that is not final.
+    pub fn is_expected_payment(&self) -> bool {
+        self.kind.pays() && self.stage.blocks_another()
+    }
+}
+
 /// Progress of a transaction, in order.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]

@@ -12,11 +12,12 @@ use serde::Deserialize;
 use crate::balances::TIMEOUT;
 use crate::error::BeaconError;
 use crate::http::Route;
+use crate::large::TimeLimit;
 use crate::node::BeaconNode;
 use crate::nodes::BeaconNodes;
+use crate::queue_entries::PendingWithdrawal;
+use crate::queue_reads::PendingDeposit;
 use crate::stake::PENDING;
-use crate::stake_queues::PendingWithdrawal;
-use crate::wire;
 
 const DEPOSITS: Route = Route { name: "/eth/v1/beacon/states/{slot}/pending_deposits", ..PENDING };
 const WITHDRAWALS: Route =
@@ -64,15 +65,14 @@ impl BeaconNode {
         keys: &BTreeSet<ValidatorPubkey>,
     ) -> Result<Vec<Deposit>, BeaconError> {
         let path = DEPOSITS.name.replace("{slot}", &slot.to_string());
-        let queue = self.load_deposits(DEPOSITS, &path).await?;
+        let queue: Vec<PendingDeposit> = self.queue(DEPOSITS, &path, TimeLimit::fixed(TIMEOUT)).await?;
         let ours = queue.iter().filter(|it| keys.contains(&it.pubkey));
         Ok(ours.map(|it| Deposit { pubkey: it.pubkey, amount: it.amount, slot: it.slot }).collect())
     }
 
     async fn withdrawals_at(&self, slot: Slot) -> Result<Vec<PendingWithdrawal>, BeaconError> {
         let path = WITHDRAWALS.name.replace("{slot}", &slot.to_string());
-        let body = self.http().get(WITHDRAWALS, &path, None, TIMEOUT).await?;
-        wire::verified_data(&body).map_err(|problem| self.http().error(WITHDRAWALS, problem))
+        self.queue(WITHDRAWALS, &path, TimeLimit::fixed(TIMEOUT)).await
     }
 }
 

@@ -36,8 +36,8 @@ impl BeaconNode {
         if head < slot {
             return Err(self.http().error(BLOCK, Problem::NotYet(format!("its head is in slot {head}"))));
         }
-        let attestations =
-            self.block(BlockId::Slot(slot)).await?.map(|block| block.attestations).unwrap_or_default();
+        let block = self.shared_block(spec, BlockId::Slot(slot)).await?;
+        let attestations = block.map(|block| block.attestations).unwrap_or_default();
         let attested: BTreeSet<_> = attestations.iter().map(|attestation| attestation.data.slot).collect();
 
         let mut votes = Vec::new();

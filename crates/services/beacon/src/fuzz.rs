@@ -20,7 +20,7 @@ use crate::wire::{
     self, Block, BlockData, Clients, Committee, Config, Genesis, HeaderData, Refusal, RefusedEntry, RootData,
     ScheduleEntry, Syncing, ValidatorEntry, Version, data, verified_data,
 };
-use crate::{balances, batch, check, execution, network, rewards, stake, withdrawals};
+use crate::{balances, batch, check, execution, network, rewards, ssz, stake, withdrawals};
 
 /// Chain as a node describes it.
 struct Chain {
@@ -143,7 +143,11 @@ fn about_duties(body: &[u8], spec: &ChainSpec, errors: &mut ReadErrors) {
     }
 }
 
-fn about_blocks(body: &[u8], Chain { committees, block, .. }: &Chain, errors: &mut ReadErrors) {
+fn about_blocks(body: &[u8], Chain { committees, block, spec, .. }: &Chain, errors: &mut ReadErrors) {
+    for fork in [hearth_types::ForkName::Fulu, hearth_types::ForkName::Gloas] {
+        errors.note(ssz::block(&spec.preset, fork, body));
+    }
+    errors.note(ssz::envelope(&spec.preset, body));
     errors.data::<RootData>(body);
     errors.data::<withdrawals::EnvelopeData>(body);
     if let Some(header) = errors.data::<HeaderData>(body) {

@@ -102,14 +102,7 @@ pub(crate) struct Ssz {
     pub(crate) body: Vec<u8>,
 }
 
-/// Body in the format that the node has chosen.
-pub(crate) enum Encoded {
-    Ssz(Vec<u8>),
-    Json(Vec<u8>),
-}
-
-const SSZ_OR_JSON: &str = "application/octet-stream;q=1.0,application/json;q=0.9";
-const SSZ: &str = "application/octet-stream";
+pub(crate) const SSZ: &str = "application/octet-stream";
 const JSON: &str = "application/json";
 
 /// Names the fork that defines the format of a body.
@@ -182,34 +175,6 @@ impl Http {
     ) -> Result<Ssz, BeaconError> {
         let query = Some(query).filter(|query| !query.is_empty());
         self.in_ssz(route, self.client.get(self.base.route(path, query)), timeout).await
-    }
-
-    /// As [`Http::get`], for a long list that only some nodes serve in SSZ. After a refusal it asks for JSON alone.
-    pub(crate) async fn get_ssz_or_json(
-        &self,
-        route: Route,
-        path: &str,
-        timeout: Duration,
-    ) -> Result<Encoded, BeaconError> {
-        let failed = |problem| self.error(route, problem);
-        let exchange = async {
-            let request =
-                ProxyRequest { path: path.into(), accept: Some(SSZ_OR_JSON.into()), ..ProxyRequest::default() };
-            let response = self.open(route, &request, timeout).await?;
-            let format = response.headers().get(CONTENT_TYPE);
-            let is_ssz = format.is_some_and(|format| format.as_bytes().starts_with(SSZ.as_bytes()));
-            // A list in SSZ that breaks off can look like a shorter one, and a lost body like an empty one.
-            let has_length = response.content_length().is_some_and(|length| length > 0);
-            if response.status().as_u16() != 200 || (is_ssz && !has_length) {
-                drop(response);
-                return self.get(route, path, None, timeout).await.map(Encoded::Json);
-            }
-
-            let body = read(response, route.limit_bytes).await.map_err(failed)?;
-            Ok(if is_ssz { Encoded::Ssz(body) } else { Encoded::Json(body) })
-        };
-        let budget_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
-        tokio::time::timeout(timeout, exchange).await.map_err(|_| failed(Problem::Timeout { budget_ms }))?
     }
 
     /// As [`Http::get_ssz`], with a JSON body in the format of `fork`.
@@ -357,6 +322,13 @@ impl Http {
         answer.map_err(|error| self.error(route, broken(error)))
     }
 
+    /// Error for a response of [`Http::open`] that is not successful.
+    pub(crate) async fn refusal(&self, route: Route, response: Response) -> BeaconError {
+        let status = response.status().as_u16();
+        let body = read(response, REFUSAL_LIMIT_BYTES).await.unwrap_or_default();
+        self.error(route, refused(&Reply { status, headers: HeaderMap::new(), body }))
+    }
+
     async fn successful(
         &self,
         route: Route,
@@ -419,7 +391,16 @@ fn tls(https: bool) -> Result<ClientConfig, rustls::Error> {
 }
 
 /// Reads a body up to its end or its size limit. Rejects an announced length above the limit before reading.
-async fn read(mut response: Response, limit_bytes: usize) -> Result<Vec<u8>, Problem> {
+async fn read(response: Response, limit_bytes: usize) -> Result<Vec<u8>, Problem> {
+    read_counting(response, limit_bytes, |_| {}).await
+}
+
+/// As [`read`]. Calls `on_chunk` with the length of each part that arrives.
+pub(crate) async fn read_counting(
+    mut response: Response,
+    limit_bytes: usize,
+    on_chunk: impl Fn(usize),
+) -> Result<Vec<u8>, Problem> {
     let too_long = Problem::TooLong { limit_bytes };
     if response.content_length().is_some_and(|length| length > limit_bytes as u64) {
         return Err(too_long);
@@ -429,6 +410,7 @@ async fn read(mut response: Response, limit_bytes: usize) -> Result<Vec<u8>, Pro
         if body.len() + chunk.len() > limit_bytes {
             return Err(too_long);
         }
+        on_chunk(chunk.len());
         body.extend_from_slice(&chunk);
     }
     Ok(body)

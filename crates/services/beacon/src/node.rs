@@ -3,6 +3,7 @@
 mod payload;
 mod service;
 
+use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -44,7 +45,11 @@ pub struct BeaconNode {
     /// back together.
     builder: Arc<Mutex<Option<(Root, String)>>>,
     pub(crate) queue_reads: Arc<QueueReads>,
+    pub(crate) recent_blocks: Arc<tokio::sync::Mutex<RecentBlocks>>,
 }
+
+/// The last blocks that a node has sent, with their state roots, oldest first.
+type RecentBlocks = VecDeque<(Block, Root)>;
 
 /// Result of `node/health`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -110,6 +115,7 @@ impl BeaconNode {
             failing: Arc::default(),
             builder: Arc::default(),
             queue_reads: Arc::default(),
+            recent_blocks: Arc::default(),
         })
     }
 
@@ -314,7 +320,16 @@ impl BeaconNode {
         checked.map_err(|wrong| self.wrong(HEADER.name, wrong))
     }
 
-    /// `GET beacon/blocks/{id}`. `None` if there is no such block.
+    /// State root in that header. `None`: the node does not show a verified block of its chain.
+    pub(crate) async fn state_root(&self, id: BlockId) -> Option<Root> {
+        let path = format!("/eth/v1/beacon/headers/{id}");
+        self.get::<wire::HeaderData>(HEADER, &path, None, wire::verified_data)
+            .await
+            .ok()?
+            .canonical_state_root()
+    }
+
+    /// `GET beacon/blocks/{id}` in JSON, for a caller that does not know the chain. `None` if there is no such block.
     pub async fn block(&self, id: BlockId) -> Result<Option<Block>, BeaconError> {
         let path = format!("/eth/v2/beacon/blocks/{id}");
         let block = found(self.get::<wire::BlockData>(BLOCK, &path, None, wire::verified_data).await)?;
@@ -415,7 +430,7 @@ pub(crate) fn json(body: &impl Serialize) -> Vec<u8> {
 }
 
 /// Turns "not found" into `None`.
-fn found<T>(answer: Result<T, BeaconError>) -> Result<Option<T>, BeaconError> {
+pub(crate) fn found<T>(answer: Result<T, BeaconError>) -> Result<Option<T>, BeaconError> {
     match answer {
         Err(BeaconError { problem: Problem::Status { status: 404, .. }, .. }) => Ok(None),
         answer => answer.map(Some),

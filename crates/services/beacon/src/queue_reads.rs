@@ -1,6 +1,6 @@
 //! Entries and reads of the deposit queue, the largest response that Hearth reads.
 //!
-//! A slow link carries one queue in the time of a check, but not two. So the tasks that watch the chain take turns,
+//! On a slow link, each further read makes the owner wait longer. So the tasks that watch the chain take turns,
 //! give way to a check, and share each read that begins while they wait. No queue is kept.
 
 use std::sync::Arc;
@@ -10,12 +10,10 @@ use serde::Deserialize;
 use tokio::sync::{Mutex, broadcast, watch};
 use tokio::time::Instant;
 
-use crate::error::{BeaconError, Problem};
+use crate::error::BeaconError;
 
 /// 699,000 deposits in SSZ, or 290,000 in JSON.
 pub(crate) const MAX_QUEUE_BYTES: usize = 128 << 20;
-/// Size of a deposit in SSZ.
-const DEPOSIT_BYTES: usize = 192;
 
 /// Deposit that the chain has accepted but not yet added to a validator.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq)]
@@ -124,27 +122,6 @@ impl Drop for RunningCheck<'_> {
     }
 }
 
-pub(crate) fn deposits_from_ssz(body: &[u8]) -> Result<Vec<PendingDeposit>, Problem> {
-    let deposits: Option<Vec<_>> = body.chunks(DEPOSIT_BYTES).map(deposit_from_ssz).collect();
-    deposits.ok_or_else(|| Problem::Malformed("the last deposit is incomplete".into()))
-}
-
-/// Source: consensus-specs, electra/beacon-chain.md, `PendingDeposit`.
-fn deposit_from_ssz(bytes: &[u8]) -> Option<PendingDeposit> {
-    let (pubkey, rest) = bytes.split_first_chunk()?;
-    let (credentials, rest) = rest.split_first_chunk()?;
-    let (amount, rest) = rest.split_first_chunk()?;
-    let (signature, slot) = rest.split_first_chunk()?;
-    Some(PendingDeposit {
-        pubkey: ValidatorPubkey::new(*pubkey),
-        withdrawal_credentials: Root::new(*credentials),
-        amount: Gwei::new(u64::from_le_bytes(*amount)),
-        signature: SignatureBytes::new(*signature),
-        slot: Slot::new(u64::from_le_bytes(slot.try_into().ok()?)),
-        place: 0,
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use std::cell::Cell;
@@ -154,6 +131,9 @@ mod tests {
     use tokio::time::{sleep, timeout};
 
     use super::*;
+
+    /// Size of a deposit in SSZ.
+    const DEPOSIT_BYTES: usize = 192;
 
     #[derive(Clone, Copy)]
     enum Reader {
@@ -177,7 +157,7 @@ mod tests {
             let begun = &Cell::new(0);
             let load = move || async move {
                 begun.set(begun.get() + 1);
-                let queue = deposits_from_ssz(&vec![0; begun.get() * DEPOSIT_BYTES]).unwrap();
+                let queue = crate::ssz::queue(&vec![0; begun.get() * DEPOSIT_BYTES]).unwrap();
                 sleep(Duration::from_secs(16)).await;
                 Ok(queue)
             };

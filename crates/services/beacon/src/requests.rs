@@ -260,7 +260,7 @@ impl BeaconNodes {
     /// Returns a block's attestations from the first healthy node that answers. `None` if there is no such
     /// block.
     pub async fn block(&self, id: BlockId) -> Result<Option<Block>, BeaconFailure> {
-        self.query(None, |node: Arc<BeaconNode>| async move { node.block(id).await }).await
+        self.query(None, |node: Arc<BeaconNode>| async move { node.shared_block(&self.spec, id).await }).await
     }
 
     /// Returns the committees of a slot from the first healthy node that answers.

@@ -8,20 +8,22 @@ use std::time::Duration;
 use hearth_duties::{BeaconFailure, ValidatorRecord};
 use hearth_types::{Epoch, Gwei, Root, Slot, ValidatorPubkey};
 use serde::Deserialize;
-use tokio::task::spawn_blocking;
 
 use crate::block_id::BlockId;
-use crate::error::{BeaconError, Problem, WrongAnswer};
-use crate::http::{Encoded, Route};
+use crate::error::{BeaconError, WrongAnswer};
+use crate::http::Route;
+use crate::large::TimeLimit;
 use crate::node::{BeaconNode, VALIDATORS};
 use crate::nodes::BeaconNodes;
-use crate::queue_reads::{MAX_QUEUE_BYTES, PendingDeposit, deposits_from_ssz};
-use crate::wire;
+use crate::queue_reads::{MAX_QUEUE_BYTES, PendingDeposit};
 
 pub(crate) const PENDING: Route =
     Route { name: "/eth/v1/beacon/states/head/pending_deposits", limit_bytes: MAX_QUEUE_BYTES };
-/// 200,000 deposits in SSZ take 16 s at 20 Mbit/s.
-const TIMEOUT: Duration = Duration::from_secs(20);
+/// At 20 Mbit/s, 200,000 deposits take 16 s in SSZ and 37 s in JSON. Several nodes and tasks may share that link.
+const MAX_QUEUE_TIME: Duration = Duration::from_secs(180);
+pub(crate) const QUEUE_TIME: TimeLimit = TimeLimit { least: Duration::from_secs(20), most: MAX_QUEUE_TIME };
+/// Length of the queue for each epoch between two reads. A short queue is cheap, and is read in each epoch.
+const DEPOSITS_PER_PAUSED_EPOCH: u64 = 500;
 /// Source: consensus-specs, presets, `MAX_PENDING_DEPOSITS_PER_EPOCH`.
 const MAX_DEPOSITS_PER_EPOCH: u64 = 16;
 /// Most epochs for which the place of a deposit and its date are not read again: half a day on Mainnet.
@@ -74,6 +76,13 @@ impl PendingDeposits {
             if deposit.slot <= finalized { ahead / MAX_DEPOSITS_PER_EPOCH } else { 0 }
         });
         epochs.min().unwrap_or(0).min(MAX_UNCHANGED_EPOCHS)
+    }
+
+    /// Epochs until the next read, while no payment is expected. An unexpected deposit still waits in the queue then.
+    pub fn pause_epochs(&self, finalized: Slot) -> u64 {
+        let most =
+            if self.requested.is_empty() { MAX_UNCHANGED_EPOCHS } else { self.unchanged_epochs(finalized) };
+        most.min(self.amounts.len() as u64 / DEPOSITS_PER_PAUSED_EPOCH)
     }
 }
 
@@ -128,27 +137,6 @@ pub(crate) fn asked_for(
 }
 
 impl BeaconNode {
-    /// `GET states/{id}/pending_deposits`, without places. SSZ does not tell whether the node has verified that state,
-    /// so `GET node/syncing` follows it.
-    pub(crate) async fn load_deposits(
-        &self,
-        route: Route,
-        path: &str,
-    ) -> Result<Vec<PendingDeposit>, BeaconError> {
-        let failed = |problem| self.http().error(route, problem);
-        let body = self.http().get_ssz_or_json(route, path, TIMEOUT).await?;
-        if matches!(body, Encoded::Ssz(_)) && self.syncing().await?.is_optimistic {
-            return Err(failed(Problem::Optimistic));
-        }
-
-        // On another thread, so that no duty waits for it.
-        let decoded = spawn_blocking(move || match body {
-            Encoded::Ssz(body) => deposits_from_ssz(&body),
-            Encoded::Json(body) => wire::verified_data(&body),
-        });
-        decoded.await.unwrap_or_else(|error| Err(Problem::Malformed(error.to_string()))).map_err(failed)
-    }
-
     /// `POST states/head/validators`, in batches. Uses `GET` if the node does not support `POST`. Validators
     /// that the chain does not know are left out.
     pub async fn stakes(&self, pubkeys: &[ValidatorPubkey]) -> Result<Vec<ValidatorStake>, BeaconError> {
@@ -161,14 +149,14 @@ impl BeaconNode {
     ///
     /// Errors: also [`crate::Problem::Status`] from a node that does not have the route, and before Electra.
     pub async fn pending_deposits(&self, pubkeys: &[ValidatorPubkey]) -> Result<PendingDeposits, BeaconError> {
-        let queue = self.queue_reads.check(Box::pin(self.load_deposits(PENDING, PENDING.name))).await?;
+        let queue = self.queue_reads.check(Box::pin(self.queue(PENDING, PENDING.name, QUEUE_TIME))).await?;
         Ok(PendingDeposits::of(&queue, pubkeys))
     }
 
     /// As [`Self::pending_deposits`], for a task that watches the chain. It gives way to that method, and shares a read
     /// that begins meanwhile.
     pub async fn watched_deposits(&self, pubkeys: &[ValidatorPubkey]) -> Result<PendingDeposits, BeaconError> {
-        let queue = self.queue_reads.watch(|| Box::pin(self.load_deposits(PENDING, PENDING.name))).await?;
+        let queue = self.queue_reads.watch(|| Box::pin(self.queue(PENDING, PENDING.name, QUEUE_TIME))).await?;
         Ok(PendingDeposits::of(&queue, pubkeys))
     }
 }
@@ -195,16 +183,16 @@ impl BeaconNodes {
         if_supported(self.query(None, ask).await)
     }
 
-    /// As [`Self::pending_deposits`], with their [`PendingDeposits::unchanged_epochs`]. The finalized slot is that of
+    /// As [`Self::pending_deposits`], with their [`PendingDeposits::pause_epochs`]. The finalized slot is that of
     /// the same node before the read, because another one may be on another branch.
-    pub async fn deposits_with_unchanged_epochs(
+    pub async fn deposits_with_pause(
         &self,
         pubkeys: &[ValidatorPubkey],
     ) -> Result<Option<(PendingDeposits, u64)>, BeaconFailure> {
         let ask = |node: Arc<BeaconNode>| async move {
             let finalized = node.header(BlockId::Finalized).await.ok().flatten();
             let pending = node.watched_deposits(pubkeys).await?;
-            let epochs = finalized.map_or(0, |header| pending.unchanged_epochs(header.slot));
+            let epochs = finalized.map_or(0, |header| pending.pause_epochs(header.slot));
             Ok((pending, epochs))
         };
         if_supported(self.query(None, ask).await)

@@ -10,8 +10,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{BeaconError, WrongAnswer};
 use crate::http::Route;
+use crate::large::{LargeRequest, TimeLimit};
 use crate::node::{BeaconNode, KEYS_PER_POST, VALIDATORS, json, per_validator};
 use crate::nodes::BeaconNodes;
+use crate::queue_entries::{PendingConsolidation, PendingWithdrawal};
+use crate::ssz::{self, QueueEntry};
 use crate::stake::ValidatorStake;
 use crate::status::NodeStatus;
 use crate::wire;
@@ -104,26 +107,6 @@ pub(crate) struct Entry {
     validator: ChainValidator,
 }
 
-/// Partial withdrawal that the chain has accepted.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct PendingWithdrawal {
-    /// Its validator.
-    pub validator_index: ValidatorIndex,
-    /// Its amount.
-    pub amount: Gwei,
-    /// Epoch from which it is paid.
-    pub withdrawable_epoch: Epoch,
-}
-
-/// Consolidation that the chain has accepted.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
-pub struct PendingConsolidation {
-    /// Validator that ends.
-    pub source_index: ValidatorIndex,
-    /// Validator that gets the stake.
-    pub target_index: ValidatorIndex,
-}
-
 /// Checks that each entry was requested and appears once.
 fn requested(names: &[ValidatorName], entries: Vec<Entry>) -> Result<Vec<ChainValidator>, WrongAnswer> {
     let names = BTreeSet::from_iter(names);
@@ -163,17 +146,23 @@ impl BeaconNode {
 
     /// `GET states/head/pending_partial_withdrawals`.
     pub async fn pending_withdrawals(&self) -> Result<Vec<PendingWithdrawal>, BeaconError> {
-        self.queue(WITHDRAWALS).await
+        self.queue(WITHDRAWALS, WITHDRAWALS.name, TimeLimit::fixed(TIMEOUT)).await
     }
 
     /// `GET states/head/pending_consolidations`.
     pub async fn pending_consolidations(&self) -> Result<Vec<PendingConsolidation>, BeaconError> {
-        self.queue(CONSOLIDATIONS).await
+        self.queue(CONSOLIDATIONS, CONSOLIDATIONS.name, TimeLimit::fixed(TIMEOUT)).await
     }
 
-    async fn queue<T: DeserializeOwned>(&self, route: Route) -> Result<Vec<T>, BeaconError> {
-        let body = self.http().get(route, route.name, None, TIMEOUT).await?;
-        wire::verified_data(&body).map_err(|problem| self.http().error(route, problem))
+    /// Reads a queue of a state. Deposits come without their places.
+    pub(crate) async fn queue<T: QueueEntry + DeserializeOwned + Send + 'static>(
+        &self,
+        route: Route,
+        path: &str,
+        time: TimeLimit,
+    ) -> Result<Vec<T>, BeaconError> {
+        let request = LargeRequest { route, path, time, is_list: true };
+        self.get_large(request, |_, body| ssz::queue(body), wire::verified_data).await
     }
 }
 

@@ -116,7 +116,7 @@ pub struct Withdrawal {
 /// Longest aggregation bitlist: 64 committees of 2,048 validators and the length bit.
 ///
 /// Source: consensus-specs, electra/beacon-chain.md, `MAX_VALIDATORS_PER_COMMITTEE * MAX_COMMITTEES_PER_SLOT`.
-const MAX_BIT_BYTES: usize = 64 * 2_048 / 8 + 1;
+pub(crate) const MAX_BIT_BYTES: usize = 64 * 2_048 / 8 + 1;
 
 /// Aggregate in a block, from Electra on.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq)]
@@ -282,11 +282,19 @@ struct Signed<T> {
 struct HeaderFields {
     slot: Slot,
     parent_root: Root,
+    state_root: Option<Root>,
+}
+
+impl HeaderData {
+    /// State root of the block, if it is on the node's chain.
+    pub(crate) fn canonical_state_root(&self) -> Option<Root> {
+        self.header.message.state_root.filter(|_| self.canonical)
+    }
 }
 
 impl From<HeaderData> for BlockHeader {
     fn from(data: HeaderData) -> Self {
-        let HeaderFields { slot, parent_root } = data.header.message;
+        let HeaderFields { slot, parent_root, .. } = data.header.message;
         Self { root: data.root, slot, parent_root, canonical: data.canonical }
     }
 }
@@ -302,6 +310,7 @@ struct BlockFields {
     slot: Slot,
     proposer_index: ValidatorIndex,
     parent_root: Root,
+    state_root: Option<Root>,
     body: BodyFields,
 }
 
@@ -329,9 +338,15 @@ struct PayloadFields {
     withdrawals: Option<Vec<Withdrawal>>,
 }
 
+impl BlockData {
+    pub(crate) const fn state_root(&self) -> Option<Root> {
+        self.message.state_root
+    }
+}
+
 impl From<BlockData> for Block {
     fn from(data: BlockData) -> Self {
-        let BlockFields { slot, proposer_index, parent_root, body } = data.message;
+        let BlockFields { slot, proposer_index, parent_root, body, .. } = data.message;
         let withdrawals = body.execution_payload.and_then(|payload| payload.withdrawals);
         let bid = body.signed_execution_payload_bid.map(|bid| BlockPayload::Bid(bid.message));
         let payload = bid.or_else(|| withdrawals.map(BlockPayload::Included));

@@ -4,13 +4,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_duties::BeaconFailure;
-use hearth_types::{Root, Slot};
+use hearth_types::{ForkName, Preset, Root, Slot};
 use serde::Deserialize;
 
-use crate::error::{BeaconError, WrongAnswer};
+use crate::error::{BeaconError, Problem, WrongAnswer};
 use crate::http::Route;
+use crate::large::{LargeRequest, TimeLimit};
 use crate::node::{BLOCK, BeaconNode};
 use crate::nodes::BeaconNodes;
+use crate::ssz;
 use crate::wire::{self, Withdrawal};
 
 const ENVELOPE: Route = Route { name: "/eth/v1/beacon/execution_payload_envelopes/{block_id}", ..BLOCK };
@@ -39,22 +41,37 @@ impl BeaconNodes {
     ///
     /// Errors: also if no node has a payload with this hash in that slot.
     pub async fn withdrawals(&self, slot: Slot, block_hash: Root) -> Result<Vec<Withdrawal>, BeaconFailure> {
-        self.query(None, |node: Arc<BeaconNode>| async move { node.withdrawals(slot, block_hash).await }).await
+        let preset = self.spec.preset;
+        self.query(
+            None,
+            |node: Arc<BeaconNode>| async move { node.withdrawals(preset, slot, block_hash).await },
+        )
+        .await
     }
 }
 
 impl BeaconNode {
     /// `GET beacon/execution_payload_envelopes/{slot}`.
-    async fn withdrawals(&self, slot: Slot, asked: Root) -> Result<Vec<Withdrawal>, BeaconError> {
+    async fn withdrawals(
+        &self,
+        preset: Preset,
+        slot: Slot,
+        asked: Root,
+    ) -> Result<Vec<Withdrawal>, BeaconError> {
         let path = format!("/eth/v1/beacon/execution_payload_envelopes/{slot}");
-        let body = self.http().get(ENVELOPE, &path, None, TIMEOUT).await?;
-        let envelope: EnvelopeData =
-            wire::verified_data(&body).map_err(|problem| self.http().error(ENVELOPE, problem))?;
+        let request =
+            LargeRequest { route: ENVELOPE, path: &path, time: TimeLimit::fixed(TIMEOUT), is_list: false };
+        let from_ssz = move |_: ForkName, body: &[u8]| ssz::envelope(&preset, body).ok();
 
-        let PayloadFields { block_hash: answered, withdrawals } = envelope.message.payload;
+        let (answered, withdrawals) = self.get_large(request, from_ssz, from_json).await?;
         if answered != asked {
             return Err(self.wrong(ENVELOPE.name, WrongAnswer::Root { asked, answered }));
         }
         Ok(withdrawals)
     }
+}
+
+fn from_json(body: &[u8]) -> Result<(Root, Vec<Withdrawal>), Problem> {
+    let PayloadFields { block_hash, withdrawals } = wire::verified_data::<EnvelopeData>(body)?.message.payload;
+    Ok((block_hash, withdrawals))
 }

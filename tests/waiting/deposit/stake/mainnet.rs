@@ -4,41 +4,50 @@
 
 #![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a measurement prints its result")]
 
+mod formats;
 mod link;
 
 use hearth_api::deposit::{DepositRequest, DepositStep};
-use link::Link;
+use hearth_api::stake::StakeRequest;
+use hearth_demo::process::memory_kib;
+use link::{Conditions, Link};
 
 use super::*;
 
-const DEPOSITS: usize = 200_000;
 /// Members of the committees of a slot, with two million validators.
 const MEMBERS: u64 = 62_500;
 const EPOCHS_OF_A_DAY: u64 = 225;
-/// Speeds in bits per second.
-const UNLIMITED: u64 = u64::MAX;
-const SLOW: u64 = 20_000_000;
+const FAST: Conditions = Conditions { scale: 1, bits_per_second: u64::MAX, has_ssz: true, beacon_nodes: 1 };
+const SLOW: Conditions = Conditions { bits_per_second: 20_000_000, ..FAST };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
     let Some(world) = world(1, 500, 2) else { return };
     world.chain.deposits().expect([world.key(0)]);
     let beacon = world.beacon_node().await;
-    let link = Link::start(&beacon.url(), DEPOSITS, UNLIMITED).await;
+    let link = Link::start(&beacon.url(), FAST).await;
     let (_node, mut window) = world.start(0, &commands(&world, &link, &beacon)[0]).await;
 
     let deposit = order(StakeKind::Deposit, world.key(0), 0);
-    for _ in 0..2 {
+    let is_complete = |view: &NodeView| view.clusters[0].deposit.step == DepositStep::Complete;
+    pass_epochs(&world, 8).await;
+    for (title, is_whole) in [("the first deposit waits", false), ("the whole stake waits", true)] {
         let prepared = prepare_after(&mut window, &deposit, &["running cluster", "final"]).await;
         let (id, transaction) = prepared.expect("it is due");
         link.deposit(&transaction, world.chain.lock().head());
         reaches(&mut window, id, RequestStage::Queued).await;
-    }
-    let is_complete = |view: &NodeView| view.clusters[0].deposit.step == DepositStep::Complete;
-    wait_for_view(&mut window, "the whole stake waits", is_complete).await;
-    pass_epochs(&world, 16).await;
+        pass_epochs(&world, 16).await;
+        let view = wait_for_view(&mut window, "any view", |_| true).await;
+        let is_rest_due = matches!(view.clusters[0].deposit.step, DepositStep::Rest { .. });
+        assert_eq!(
+            (is_complete(&view), is_rest_due),
+            (is_whole, !is_whole),
+            "the payment shows before a pause ends"
+        );
 
-    assert!(measure_day("a deposit waits", &world, &link, EPOCHS_OF_A_DAY).await < 200_000_000);
+        assert!(measure_day(title, &world, &link, EPOCHS_OF_A_DAY).await < 200_000_000);
+    }
+
     let refusal = window.prepare_stake(deposit).await.expect_err("the stake is complete");
     assert!(link.take_traffic().keys().any(|route| route.ends_with("pending_deposits")), "{refusal:?}");
     let view = wait_for_view(&mut window, "the whole stake still waits", is_complete).await;
@@ -46,49 +55,80 @@ async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn day_of_attestations_takes_less_than_a_gigabyte() {
+async fn day_of_attestations_takes_less_than_500_megabytes() {
     let Some(world) = world(1, 1_000, 4) else { return };
     let beacon = world.beacon_node().await;
-    let link = Link::start(&beacon.url(), DEPOSITS, UNLIMITED).await;
+    let link = Link::start(&beacon.url(), FAST).await;
     let _nodes = attesting_pair(&world, &link, &beacon).await;
     pass_epochs(&world, 4).await;
 
-    assert!(measure_day("one validator attests", &world, &link, 25).await < 1_000_000_000);
+    assert!(measure_day("one validator attests", &world, &link, 25).await < 500_000_000);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn deposit_is_prepared_over_a_slow_link_without_a_missed_duty() {
-    let Some(world) = world(2, 6_000, 2) else { return };
-    world.chain.deposits().expect([world.key(0)]);
-    let beacon = world.beacon_node().await;
-    let link = Link::start(&beacon.url(), DEPOSITS, SLOW).await;
-    let [(_node, mut window), _friend] = attesting_pair(&world, &link, &beacon).await;
-
-    let first = world.chain.lock().head().get();
-    window.deposit(DepositRequest::default()).await.expect("the page opens, so the watch reads too");
-    let began = Instant::now();
-    try_prepare(&mut window, &order(StakeKind::Deposit, world.key(0), 0)).await.expect("both checks pass");
-    println!("two checks at 20 Mbit/s: {:.1?}", began.elapsed());
-
-    pass_epochs(&world, 2).await;
-    let chain = world.chain.lock();
-    let votes = (first..first + 8).flat_map(|slot| chain.included_in(Slot::new(slot)));
-    assert_eq!(votes.count(), 4, "one in each epoch");
+    Box::pin(prepare_over(SLOW)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn queue_of_ten_times_the_size_is_refused() {
-    let Some(world) = world(1, 6_000, 2) else { return };
+async fn deposit_is_prepared_with_two_beacon_nodes_in_json_on_that_link() {
+    Box::pin(prepare_over(Conditions { has_ssz: false, beacon_nodes: 2, ..SLOW })).await;
+}
+
+async fn prepare_over(conditions: Conditions) {
+    let Some(world) = world(2, 6_000, 2) else { return };
     world.chain.deposits().expect([world.key(0)]);
     let beacon = world.beacon_node().await;
-    let link = Link::start(&beacon.url(), 10 * DEPOSITS, UNLIMITED).await;
-    let (_node, mut window) = world.start(0, &commands(&world, &link, &beacon)[0]).await;
+    let link = Link::start(&beacon.url(), conditions).await;
+    let [(mut node, mut window), _friend] = attesting_pair(&world, &link, &beacon).await;
 
+    let first = world.chain.lock().head().get();
+    window.deposit(DepositRequest::default()).await.expect("the page opens, so the watch reads too");
+    let mut page = open_window(&world.home(0), &mut node).await;
     let deposit = order(StakeKind::Deposit, world.key(0), 0);
-    until("the refusal names the queue", async || {
-        try_prepare(&mut window, &deposit).await.expect_err("it is unread").contains("deposit queue is longer")
-    })
-    .await;
+    let began = Instant::now();
+    let (shown, prepared) = tokio::join!(
+        page.stake(StakeRequest { validator: world.key(1).to_string() }),
+        try_prepare(&mut window, &deposit)
+    );
+    prepared.expect("both checks pass");
+    let shown = shown.expect("the stake page opens");
+    assert!(!shown.summary.contains("cannot check"), "{}", shown.summary);
+    println!("{conditions:?}: two checks in {:.1?}, at most {} MiB", began.elapsed(), peak_mib(&node));
+
+    pass_epochs(&world, 2).await;
+    let chain = world.chain.lock();
+    let epochs = (chain.head().get() - first) / 2;
+    let votes = (first..first + 2 * epochs).flat_map(|slot| chain.included_in(Slot::new(slot)));
+    assert_eq!(votes.count() as u64, epochs, "one in each epoch");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn memory_is_bounded_and_a_queue_of_ten_times_the_size_is_refused() {
+    for (scale, has_ssz) in [(3, true), (10, true), (10, false)] {
+        let Some(world) = world(2, 3_000, 2) else { return };
+        world.chain.deposits().expect([world.key(0)]);
+        let beacon = world.beacon_node().await;
+        let conditions = Conditions { scale, has_ssz, ..FAST };
+        let link = Link::start(&beacon.url(), conditions).await;
+        let [(node, mut window), _friend] = attesting_pair(&world, &link, &beacon).await;
+
+        let deposit = order(StakeKind::Deposit, world.key(0), 0);
+        until("it is prepared, or the refusal names the queue", async || {
+            match try_prepare(&mut window, &deposit).await {
+                Ok(_) => scale < 10,
+                Err(refusal) => scale == 10 && refusal.contains("deposit queue is longer"),
+            }
+        })
+        .await;
+        pass_epochs(&world, 2).await;
+        println!("{conditions:?}: at most {} MiB", peak_mib(&node));
+        assert!(peak_mib(&node) < 1_024);
+    }
+}
+
+fn peak_mib(node: &Running) -> u64 {
+    memory_kib(node.process(), "VmHWM:").expect("Linux") / 1_024
 }
 
 /// `None`: the measurement is not wanted.
@@ -107,8 +147,11 @@ fn world(validators: u8, slot_ms: u64, slots_per_epoch: u64) -> Option<World> {
 /// Only the first node uses the link.
 fn commands(world: &World, link: &Link, beacon: &Server) -> Vec<Command> {
     let direct = beacon.url();
-    let url = |number| if number == 0 { link.url.as_str() } else { direct.as_str() };
+    let url = |number| if number == 0 { link.urls[0].as_str() } else { direct.as_str() };
     let mut commands = node_commands(world.folder.path(), OPERATORS, url);
+    for url in &link.urls[1..] {
+        commands[0].args(["--beacon-node", url]);
+    }
     for command in &mut commands {
         command.args(["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION]);
         command.args(["--testnet-chain-id", "3735928", "--testnet-genesis-timestamp", "1"]);

@@ -99,6 +99,7 @@ static BODY: Shape = Progressive(&Container(&[
     ("parent_execution_requests", &EXECUTION_REQUESTS),
 ]));
 pub(super) static BLOCK: Shape = block!(&BODY);
+pub(super) static SIGNED_BLOCK: Shape = Container(&[("message", &BLOCK), ("signature", &B96)]);
 static PAYLOAD: Shape = Progressive(&Container(&[
     ("parent_hash", &B32),
     ("fee_recipient", &B20),

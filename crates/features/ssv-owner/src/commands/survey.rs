@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 
 use hearth_api::ssv::SsvOperators;
 use hearth_api::ssv_directory::SsvKnownPart;
-use hearth_beacon::BeaconNodes;
+use hearth_api::stake::FollowedRequest;
+use hearth_beacon::ValidatorStake;
 use hearth_runtime::sentence;
 use hearth_ssv::contract::{Contracts, RegistrationProblem, check_registration};
 use hearth_ssv::{KeyShares, KeysharesFile, OperatorId};
@@ -64,12 +65,25 @@ pub(crate) struct QueueRead {
     validators: Vec<ValidatorPubkey>,
     withdrawal: ExecutionAddress,
     beacon_nodes: Vec<String>,
-    /// Number of these validators that the chain had created.
-    created: usize,
+    created: Created,
     state: StakeState,
     pub(crate) ended: Instant,
-    /// Time of the next read: after an epoch, or when a whole and final stake can leave the queue.
-    until: Instant,
+    /// Length of an epoch.
+    epoch: Duration,
+    /// Epochs until the next read, unless a payment is expected.
+    pause_epochs: u32,
+}
+
+/// Validators that the chain has created, and whether each waits for its activation.
+type Created = BTreeMap<ValidatorPubkey, bool>;
+
+impl QueueRead {
+    /// Whether it stands in for a new read at this age. `requests`: the transactions that the node follows.
+    pub(crate) fn is_current(&self, age: Duration, requests: &[FollowedRequest]) -> bool {
+        let expects_payment =
+            requests.iter().any(|it| it.is_expected_payment() && self.validators.contains(&it.validator));
+        age < self.epoch.saturating_mul(if expects_payment { 1 } else { self.pause_epochs.max(1) })
+    }
 }
 
 /// Operator according to the contract.
@@ -103,7 +117,7 @@ pub(crate) enum StakeState {
     Attested,
 }
 
-/// Answers a query at the newest block. `queue_read`: that of the last answer.
+/// Answers a query at the newest block. `queue_read`: that of the last answer, if it is current.
 pub(crate) fn survey(
     query: &Query,
     mut queue_read: Option<QueueRead>,
@@ -208,34 +222,34 @@ async fn stake_state(
     if validators.is_empty() {
         return Ok(StakeState::Empty);
     }
-    let (nodes, _) = connect(beacon_nodes, query.network).await?;
+    let (nodes, spec) = connect(beacon_nodes, query.network).await?;
     if let Some(known) = queue_read.take()
         && known.validators == validators
         && known.withdrawal == query.withdrawal
         && known.beacon_nodes == beacon_nodes
-        && Instant::now() < known.until
-        && nodes.stakes(validators).await?.len() == known.created
+        && created(&nodes.stakes(validators).await?) == known.created
     {
         return Ok(queue_read.insert(known).state);
     }
 
     // The queue is read first, so a deposit that leaves it meanwhile is not missed.
-    let (queue, unchanged) = nodes.deposits_with_unchanged_epochs(validators).await?.unzip();
+    let (queue, pause) = nodes.deposits_with_pause(validators).await?.unzip();
     let pending = queue.map(|queue| queue.requested);
     let stakes = nodes.stakes(validators).await?;
-    let mut keep = |state, epochs| {
-        *queue_read = time_after(epochs, &nodes).map(|until| QueueRead {
+    let mut keep = |state| {
+        *queue_read = Some(QueueRead {
             validators: validators.to_vec(),
             withdrawal: query.withdrawal,
             beacon_nodes: beacon_nodes.to_vec(),
-            created: stakes.len(),
+            created: created(&stakes),
             state,
             ended: Instant::now(),
-            until,
+            epoch: Duration::from_millis(spec.slot_ms().saturating_mul(spec.slots_per_epoch())),
+            pause_epochs: pause.and_then(|epochs| u32::try_from(epochs).ok()).unwrap_or(0),
         });
     };
     if stakes.is_empty() && pending.as_ref().is_some_and(Vec::is_empty) {
-        keep(StakeState::Empty, 1);
+        keep(StakeState::Empty);
         return Ok(StakeState::Empty);
     }
 
@@ -254,12 +268,12 @@ async fn stake_state(
         }
     };
     if !validators.iter().all(is_paid) {
-        keep(StakeState::Partial, 1);
+        keep(StakeState::Partial);
         return Ok(StakeState::Partial);
     }
 
-    if let Some(epochs) = unchanged.filter(|_| stakes.is_empty()) {
-        keep(StakeState::Paid, epochs);
+    if stakes.iter().all(|stake| stake.waiting) {
+        keep(StakeState::Paid);
     }
 
     // A beacon node has no rewards for the epochs before an activation.
@@ -268,7 +282,46 @@ async fn stake_state(
     Ok(if epochs.any(|(_, attested)| *attested) { StakeState::Attested } else { StakeState::Paid })
 }
 
-fn time_after(epochs: u64, nodes: &BeaconNodes) -> Option<Instant> {
-    let epoch_ms = nodes.spec().slot_ms().checked_mul(nodes.spec().slots_per_epoch())?;
-    Instant::now().checked_add(Duration::from_millis(epochs.checked_mul(epoch_ms)?))
+fn created(stakes: &[ValidatorStake]) -> Created {
+    stakes.iter().map(|stake| (stake.pubkey, stake.waiting)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_api::stake::{RequestStage, StakeKind};
+
+    use super::*;
+
+    #[test]
+    fn expected_payment_shortens_the_pause_to_an_epoch() {
+        use RequestStage::{Accepted, Prepared, Queued};
+        let [planned, other] = [1, 2].map(|byte| ValidatorPubkey::new([byte; 48]));
+        let read = QueueRead {
+            validators: vec![planned],
+            withdrawal: ExecutionAddress::new([3; 20]),
+            beacon_nodes: Vec::new(),
+            created: Created::new(),
+            state: StakeState::Partial,
+            ended: Instant::now(),
+            epoch: Duration::from_secs(384),
+            pause_epochs: 113,
+        };
+        for (validator, stage, epochs) in
+            [(planned, Prepared, 1), (planned, Accepted, 1), (planned, Queued, 113), (other, Prepared, 113)]
+        {
+            let requests = [FollowedRequest {
+                id: 1,
+                kind: StakeKind::Deposit,
+                validator,
+                title: String::new(),
+                at_ms: 0,
+                stage,
+                text: String::new(),
+                until_ms: None,
+                hash: None,
+            }];
+            let is_current = [epochs - 1, epochs].map(|age: u32| read.is_current(read.epoch * age, &requests));
+            assert_eq!(is_current, [true, false], "{stage:?}");
+        }
+    }
 }

@@ -1,7 +1,7 @@
 //! Reads the chain for a plan. An answer counts only for the question that it belongs to.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use hearth_api::ssv_directory::SsvKnownPart;
@@ -78,6 +78,8 @@ pub(super) struct ChainReader {
     /// Reported and entered parts, for the review of the operators.
     pub(super) home_parts: watch::Sender<Vec<SsvKnownPart>>,
     turn: Mutex<()>,
+    /// A request has asked for the deposit queue. If it cannot wait that long, the next read loads the queue.
+    is_queue_wanted: AtomicBool,
     percent: Arc<AtomicU64>,
     latest: watch::Sender<Option<Answer>>,
 }
@@ -88,6 +90,7 @@ impl ChainReader {
             host,
             home_parts: watch::Sender::new(Vec::new()),
             turn: Mutex::default(),
+            is_queue_wanted: AtomicBool::new(false),
             percent: Arc::default(),
             latest: watch::Sender::new(None),
         }
@@ -95,7 +98,11 @@ impl ChainReader {
 
     /// Answers the newest question with a read that begins after this call. Safe to drop.
     pub(super) async fn read(&self, mut questions: watch::Receiver<Option<Question>>, load: LoadQueue) {
+        if load == LoadQueue::Always {
+            self.want_queue();
+        }
         let _turn = self.turn.lock().await;
+        let load = if self.is_queue_wanted.load(Ordering::Relaxed) { LoadQueue::Always } else { load };
         let question = questions.borrow().clone();
         let Some((question, client)) = question.and_then(|it| it.client.clone().map(|client| (it, client)))
         else {
@@ -112,7 +119,15 @@ impl ChainReader {
             Some(account) => Some(self.host.seat.standing(account, *question.query.owner.account()).await),
             None => None,
         };
+        if load == LoadQueue::Always {
+            self.is_queue_wanted.store(false, Ordering::Relaxed);
+        }
         self.latest.send_replace(Some(Answer { ended: Instant::now(), question, chain, own_seat }));
+    }
+
+    /// Makes the next read load the deposit queue.
+    pub(super) fn want_queue(&self) {
+        self.is_queue_wanted.store(true, Ordering::Relaxed);
     }
 
     /// Makes the chain unknown until the next answer, unless the latest one is recent.
@@ -159,7 +174,9 @@ impl ChainReader {
         let beacon_nodes = self.host.node.settings.in_effect().beacon_nodes;
         let known = self.home_parts.borrow().clone();
         let percent = Arc::clone(&self.percent);
-        let queue_read = self.queue_read().filter(|_| load == LoadQueue::IfDue);
+        let is_current =
+            |read: &QueueRead| read.is_current(read.ended.elapsed(), &(self.host.view)().node.stake.requests);
+        let queue_read = self.queue_read().filter(|read| load == LoadQueue::IfDue && is_current(read));
         let read = read_chain(move |continues: Progress<'_>| {
             let source = ChainSource {
                 execution_client: &client,

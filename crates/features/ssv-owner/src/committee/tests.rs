@@ -85,7 +85,14 @@ async fn unpaid_plan_loads_the_deposit_queue_again_only_for_a_request() {
     node.read_chain(LoadQueue::IfDue).await;
     assert_eq!(loaded(), first);
     node.respond(Refresh).await.unwrap();
-    assert_ne!(loaded(), first);
+    let second = loaded();
+    assert_ne!(second, first);
+
+    node.read_chain(LoadQueue::IfDue).await;
+    assert_eq!(loaded(), second);
+    node.refresh_stake();
+    node.read_chain(LoadQueue::IfDue).await;
+    assert_ne!(loaded(), second);
 }
 
 #[tokio::test(flavor = "multi_thread")]

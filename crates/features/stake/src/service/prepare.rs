@@ -69,7 +69,7 @@ impl<H: Host> StakeService<H> {
             book => Some(book?),
         };
         let wanted =
-            Wanted { names: target.into_iter().chain([validator]).collect(), deposits: false, checks: true };
+            Wanted { names: target.into_iter().chain([validator]).collect(), deposits: None, checks: true };
         let states = match self.host.beacons() {
             Some(beacons) => of_each(&beacons, &wanted).await,
             None => Vec::new(),

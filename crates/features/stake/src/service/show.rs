@@ -14,7 +14,7 @@ use crate::controller::Controller;
 use crate::deposit::{room_of, top_up};
 use crate::explain::{pending, summary};
 use crate::limits::ETH;
-use crate::read::{Wanted, of_first};
+use crate::read::{QueueRead, Wanted, of_first};
 use crate::rules::Rule;
 use crate::state::ChainState;
 
@@ -36,8 +36,11 @@ impl<H: Host> StakeService<H> {
             .iter()
             .filter(|it| it.index.is_some() && Some(it.pubkey) != own.map(|own| own.pubkey));
         let others = Vec::from_iter(others.take(MAX_TARGETS).map(|it| ValidatorName::Key(it.pubkey)));
-        let wanted =
-            Wanted { names: others.iter().copied().chain([name]).collect(), deposits: true, checks: true };
+        let wanted = Wanted {
+            names: others.iter().copied().chain([name]).collect(),
+            deposits: Some(QueueRead::Watch),
+            checks: true,
+        };
         let state = match self.host.beacons() {
             Some(beacons) => of_first(&beacons, &wanted).await,
             None => Err(text!("stake.refusal.noBeaconNode")),

@@ -15,7 +15,7 @@ use crate::book::Book;
 use crate::contracts::Contracts;
 use crate::follow::Request;
 use crate::lido::{ExitWatch, running};
-use crate::read::{Wanted, of_each};
+use crate::read::{QueueRead, Wanted, of_each};
 use crate::state::ChainState;
 use crate::transaction::Action;
 use crate::watch::{Author, described, note_switches, unannounced};
@@ -62,13 +62,14 @@ impl<H: Host> StakeService<H> {
             book.open().filter_map(|it| if let Action::Move(target) = it.action { Some(target) } else { None });
         let epoch = beacons.spec().epoch_of(beacons.spec().slot_at(clock::now()).unwrap_or_default());
         let is_deposit = |request: &Request| request.action.deposited().is_some();
+        let reads_queue = book.open().any(|request| is_deposit(request) && queue.is_due(request.stage, epoch));
         let wanted = Wanted {
             names: own
                 .chain(book.open().map(|it| it.validator))
                 .chain(targets)
                 .map(ValidatorName::Key)
                 .collect(),
-            deposits: book.open().any(|request| is_deposit(request) && queue.is_due(request.stage, epoch)),
+            deposits: reads_queue.then_some(QueueRead::Watch),
             checks: false,
         };
         if wanted.names.is_empty() {
@@ -82,7 +83,7 @@ impl<H: Host> StakeService<H> {
                 "cannot read the stake"
             );
         };
-        if wanted.deposits {
+        if reads_queue {
             *queue = QueueSchedule::after(&states, epoch);
         }
 
@@ -91,7 +92,7 @@ impl<H: Host> StakeService<H> {
         let mut steps = Vec::new();
         for request in book.open() {
             // Without the queue, a waiting deposit would look done.
-            if is_deposit(request) && !wanted.deposits {
+            if is_deposit(request) && !reads_queue {
                 continue;
             }
             let next = step(request, &states, states.len() == answers.len(), contracts.as_ref()).await;

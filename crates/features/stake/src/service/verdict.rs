@@ -18,11 +18,11 @@ use super::{Clusters, Host, StakeService, refused};
 use crate::book::Book;
 use crate::check::Refusal;
 use crate::deposit::{Due, Finding, Verdict, by_all, next_of_plan, top_up};
-use crate::read::{Wanted, of_each};
+use crate::read::{QueueRead, Wanted, of_each};
 use crate::rules::Rule;
 use crate::state::ChainState;
 
-/// Time for all answers. A command must reply within 30 s.
+/// Time for the answers that follow those of the beacon nodes.
 const TIME: Duration = Duration::from_secs(26);
 /// File that a key ceremony in SSV Network writes next to the key shares.
 const SSV_DEPOSITS: &str = "deposit_data.json";
@@ -101,8 +101,8 @@ impl<H: Host> StakeService<H> {
         clusters: &Clusters,
         book: &Book,
     ) -> Judgment {
+        let states = Box::pin(self.states(source)).await;
         let judge = async {
-            let states = self.states(source).await;
             let due = by_all(&states, |state| source.due(wanted, clusters, book, state));
             let keys = match source {
                 Source::Cluster(_, plan) | Source::Ssv { plan, .. } => plan.validators(),
@@ -139,7 +139,7 @@ impl<H: Host> StakeService<H> {
             }
             Source::TopUp(name, _) => [*name].into(),
         };
-        of_each(&beacons, &Wanted { names, deposits: true, checks: true }).await
+        of_each(&beacons, &Wanted { names, deposits: Some(QueueRead::Check), checks: true }).await
     }
 
     async fn registration(&self, source: &Source) -> Finding {

@@ -153,9 +153,11 @@ impl Features<'_> {
 
     /// Follows the stake on the chain.
     fn deposits(&mut self) -> DepositHandle {
-        let Services { spec, beacon, events, .. } = self.services;
+        let Services { spec, beacon, events, view, .. } = self.services;
         let link = Arc::new(StakeLink::default());
         let watch = StakeWatch {
+            cluster: self.member.lock_hash,
+            view: view.clone(),
             plan: self.member.stake.clone(),
             beacon: Arc::clone(beacon),
             spec: Arc::clone(spec),

@@ -6,12 +6,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hearth_api::deposit::{DepositQueue, DepositStep};
+use hearth_api::publish::Watcher;
 use hearth_beacon::{BeaconNodes, PendingDeposits, ValidatorStake};
 use hearth_cluster::{ChainStake, ExpectedStart, QueueState, StakePlan, StakeState};
 use hearth_duties::BeaconFailure;
 use hearth_home::clock;
 use hearth_monitor::status::{ClusterStatusSender, ViewPart};
-use hearth_types::{ChainSpec, Epoch, Gwei, UnixMillis, ValidatorPubkey};
+use hearth_types::{ChainSpec, ClusterId, Epoch, Gwei, UnixMillis, ValidatorPubkey};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -36,6 +37,8 @@ pub(crate) struct StakeLink {
 
 /// Checks the stake repeatedly. Failed requests do not lower the rating of a beacon node.
 pub(crate) struct StakeWatch {
+    pub(crate) cluster: ClusterId,
+    pub(crate) view: Watcher,
     pub(crate) plan: StakePlan,
     pub(crate) beacon: Arc<BeaconNodes>,
     pub(crate) spec: Arc<ChainSpec>,
@@ -43,10 +46,10 @@ pub(crate) struct StakeWatch {
     pub(crate) link: Arc<StakeLink>,
 }
 
-/// The whole stake is final and waits in the deposit queue. No later deposit can change its withdrawal address.
+/// Result of the last read of the deposit queue. No payment relies on it, because its check has its own read.
 struct QueuedStake {
     state: StakeState,
-    /// Epochs in which none of it can leave the queue.
+    /// Epochs in which only a new deposit can change its step.
     epochs: Range<Epoch>,
     basis: Basis,
 }
@@ -114,12 +117,13 @@ impl StakeWatch {
 
         let now = self.spec.epoch_of(self.spec.slot_at(clock::now()).unwrap_or_default());
         let basis = self.basis(stakes);
-        queued.take_if(|queued| !queued.epochs.contains(&now) || queued.basis != basis);
+        let expects_payment = self.expects_payment(&validators);
+        queued.take_if(|queued| !queued.epochs.contains(&now) || queued.basis != basis || expects_payment);
         if let Some(queued) = queued {
             return Ok(queued.state.clone());
         }
 
-        let (pending, unchanged) = self.beacon.deposits_with_unchanged_epochs(&validators).await?.unzip();
+        let (pending, pause) = self.beacon.deposits_with_pause(&validators).await?.unzip();
         // In this order, a deposit that leaves the queue meanwhile counts twice. It is never missed.
         let stakes = self.beacon.stakes(&validators).await?;
         let finalized = self.beacon.finalized_slot().await;
@@ -132,16 +136,23 @@ impl StakeWatch {
             _ => None,
         };
 
-        let has_date = queue.is_some();
+        let lacks_date = is_deposited && queue.is_none();
         let state = self.plan.judge(&ChainStake { stakes, pending, finalized, queue });
-        if let Some(unchanged) = unchanged
-            && state.step == DepositStep::Complete
-            && has_date
+        if let Some(pause) = pause
+            && !matches!(state.step, DepositStep::Settling { .. })
+            && !lacks_date
         {
-            *queued =
-                Some(QueuedStake { state: state.clone(), epochs: now..now.saturating_add(unchanged), basis });
+            *queued = Some(QueuedStake { state: state.clone(), epochs: now..now.saturating_add(pause), basis });
         }
         Ok(state)
+    }
+
+    /// Whether an operator has announced or prepared a payment. Another withdrawal address must then show at once.
+    fn expects_payment(&self, validators: &[ValidatorPubkey]) -> bool {
+        let view = self.view.clone().current();
+        let is_announced = view.clusters.iter().any(|it| it.id == self.cluster && !it.deposit.said.is_empty());
+        let mut requests = view.node.stake.requests.iter();
+        is_announced || requests.any(|it| it.is_expected_payment() && validators.contains(&it.validator))
     }
 
     fn basis(&self, mut stakes: Vec<ValidatorStake>) -> Basis {

@@ -7,6 +7,7 @@ mod block_votes;
 mod conduct;
 mod execution;
 mod gloas;
+mod large;
 mod misbehavior;
 mod own_vectors;
 mod recorded;

@@ -64,6 +64,7 @@ async fn queue_in_ssz_counts_only_if_it_is_whole_and_verified() {
         ("two deposits", Act::Ssz("fulu", queue.clone()), Some(expected)),
         ("empty, and not confirmed in JSON", Act::Ssz("fulu", Vec::new()), None),
         ("a byte is missing", Act::Ssz("fulu", queue[..383].to_vec()), None),
+        ("an unknown fork", Act::Ssz("heze", queue.clone()), None),
         ("empty, and not named as SSZ", Act::Say(200, String::new()), None),
     ] {
         node.script(PENDING, [act]);
@@ -115,6 +116,21 @@ fn only_final_deposits_far_from_the_front_stay_unchanged() {
     }
 }
 
+#[test]
+fn only_a_long_queue_without_a_fresh_deposit_is_read_rarely() {
+    for (name, length, requested, epochs) in [
+        ("a short queue", 400, vec![], 0),
+        ("a longer one", 5_000, vec![], 10),
+        ("Mainnet", 200_000, vec![], 113),
+        ("the first deposit waits", 200_000, vec![deposit(200_000, 64)], 113),
+        ("it is near the front", 200_000, vec![deposit(33, 64)], 2),
+        ("it is not final", 200_000, vec![deposit(200_000, 65)], 0),
+    ] {
+        let pending = PendingDeposits { requested, amounts: vec![Gwei::new(1); length] };
+        assert_eq!(pending.pause_epochs(Slot::new(64)), epochs, "{name}");
+    }
+}
+
 #[tokio::test]
 async fn speed_of_the_deposit_queue_follows_from_two_routes() {
     let node = FakeNode::healthy().await;
@@ -152,6 +168,10 @@ async fn balances_and_withdrawals_of_a_slot_are_read() {
 
     let id = BlockId::Slot(Slot::new(35));
     assert_eq!(nodes.block(id).await.unwrap().unwrap().payload, None);
+    // Another block has another state root.
+    node.change("/eth/v1/beacon/headers/35", |body| {
+        body["data"]["header"]["message"]["state_root"] = json!(Root::new([9; 32]));
+    });
     node.change("/eth/v2/beacon/blocks/35", |body| {
         let withdrawal = json!({ "index": "3", "validator_index": "7", "address": "0x", "amount": "5" });
         body["data"]["message"]["body"]["execution_payload"]["withdrawals"] = json!([withdrawal]);

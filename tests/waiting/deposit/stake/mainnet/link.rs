@@ -15,15 +15,19 @@ use hearth_api::wallet::Transaction;
 use hearth_types::Slot;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep_until};
 
 use super::ETH;
+use super::formats::{block_in_ssz, queue_in_json};
 
-/// Transactions and attestations of a full block, in JSON.
-const BLOCK_BYTES: usize = 400_000;
+const DEPOSITS: usize = 200_000;
+/// Transactions of a full block. JSON doubles them.
+const BLOCK_BYTES: usize = 200_000;
 const CHUNK_BYTES: usize = 125_000;
 /// Time for which the buffers of a link make up for a late sender.
 const BUFFERED: Duration = Duration::from_millis(100);
+const JSON: &str = "application/json";
 const SSZ: &str = "application/octet-stream";
 
 #[derive(Clone, Copy, Default)]
@@ -33,10 +37,21 @@ pub(super) struct Traffic {
     pub(super) bytes: u64,
 }
 
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Conditions {
+    /// Multiple of Mainnet's deposit queue and blocks.
+    pub(super) scale: usize,
+    pub(super) bits_per_second: u64,
+    /// Otherwise all responses are JSON, without an announced length.
+    pub(super) has_ssz: bool,
+    pub(super) beacon_nodes: usize,
+}
+
 pub(super) struct Link {
-    pub(super) url: String,
+    /// One for each beacon node behind the link.
+    pub(super) urls: Vec<String>,
     upstream: String,
-    bits_per_second: u64,
+    conditions: Conditions,
     state: Mutex<LinkState>,
 }
 
@@ -48,18 +63,26 @@ struct LinkState {
 }
 
 impl Link {
-    pub(super) async fn start(upstream: &str, deposits: usize, bits_per_second: u64) -> Arc<Self> {
-        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port is free");
+    pub(super) async fn start(upstream: &str, conditions: Conditions) -> Arc<Self> {
+        let mut listeners = Vec::new();
+        for _ in 0..conditions.beacon_nodes {
+            listeners.push(TcpListener::bind("127.0.0.1:0").await.expect("a port is free"));
+        }
         let deposit = [&[7; 80][..], &(32 * ETH).to_le_bytes(), &[7; 96], &[0; 8]].concat();
-        let queue = deposit.repeat(deposits).into();
+        let queue = deposit.repeat(conditions.scale * DEPOSITS).into();
         let link = Arc::new(Self {
-            url: format!("http://{}", listener.local_addr().expect("it listens")),
+            urls: listeners
+                .iter()
+                .map(|it| format!("http://{}", it.local_addr().expect("it listens")))
+                .collect(),
             upstream: upstream.trim_start_matches("http://").into(),
-            bits_per_second,
+            conditions,
             state: Mutex::new(LinkState { queue, traffic: BTreeMap::new(), busy_until: Instant::now() }),
         });
-        let router = Router::new().fallback(respond).with_state(Arc::clone(&link));
-        tokio::spawn(async move { axum::serve(listener, router).await });
+        for listener in listeners {
+            let router = Router::new().fallback(respond).with_state(Arc::clone(&link));
+            tokio::spawn(async move { axum::serve(listener, router).await });
+        }
         link
     }
 
@@ -96,13 +119,13 @@ impl Link {
 
     /// Time at which these bytes have arrived. All responses share the link.
     fn reserve(&self, bytes: usize) -> Instant {
-        let time = Duration::from_micros(bytes as u64 * 8_000_000 / self.bits_per_second);
+        let time = Duration::from_micros(bytes as u64 * 8_000_000 / self.conditions.bits_per_second);
         let mut state = self.state();
         state.busy_until = state.busy_until.max(Instant::now() - BUFFERED) + time;
         state.busy_until
     }
 
-    async fn forward(&self, request: &Parts, body: &[u8]) -> Option<(u16, Bytes)> {
+    async fn forward(&self, request: &Parts, body: &[u8]) -> Option<(u16, String)> {
         let mut head = format!("{} {} HTTP/1.0\r\n", request.method, request.uri);
         for (name, value) in &request.headers {
             head += &format!("{name}: {}\r\n", value.to_str().ok()?);
@@ -114,22 +137,30 @@ impl Link {
 
         let (head, body) = response.split_once("\r\n\r\n")?;
         let status = head.split(' ').nth(1)?.parse().ok()?;
-        let is_block = status == 200 && request.uri.path().starts_with("/eth/v2/beacon/blocks/");
-        let padding = if is_block { BLOCK_BYTES.saturating_sub(body.len()) } else { 0 };
-        Some((status, (body.to_owned() + &" ".repeat(padding)).into()))
+        Some((status, body.to_owned()))
     }
 }
 
 async fn respond(State(link): State<Arc<Link>>, request: Parts, body: Bytes) -> Response {
     let path = request.uri.path();
-    let is_queue = path.ends_with("/pending_deposits");
-    let (status, body) = if is_queue {
-        assert!(request.headers["accept"].as_bytes().starts_with(SSZ.as_bytes()));
-        (200, link.state().queue.clone())
+    let Conditions { scale, has_ssz, .. } = link.conditions;
+    let is_ssz = has_ssz && request.headers["accept"].as_bytes().starts_with(SSZ.as_bytes());
+    let (status, format, body) = if path.ends_with("/pending_deposits") {
+        let queue = link.state().queue.clone();
+        if is_ssz {
+            (200, SSZ, queue)
+        } else {
+            (200, JSON, spawn_blocking(move || queue_in_json(&queue)).await.expect("it ends").into())
+        }
     } else if path == "/eth/v1/events" {
-        (404, Bytes::new())
+        (404, JSON, Bytes::new())
     } else {
-        link.forward(&request, &body).await.unwrap_or((502, Bytes::new()))
+        let is_block = path.starts_with("/eth/v2/beacon/blocks/");
+        match link.forward(&request, &body).await.unwrap_or((502, String::new())) {
+            (200, block) if is_block && is_ssz => (200, SSZ, block_in_ssz(&block, scale * BLOCK_BYTES).into()),
+            (200, block) if is_block => (200, JSON, (block + &"  ".repeat(scale * BLOCK_BYTES)).into()),
+            (status, body) => (status, JSON, body.into()),
+        }
     };
     let length = body.len();
     link.count(path, length);
@@ -142,8 +173,9 @@ async fn respond(State(link): State<Arc<Link>>, request: Parts, body: Bytes) -> 
             Ok::<_, Infallible>(chunk)
         }
     });
-    let format = if is_queue { SSZ } else { "application/json" };
-    let response =
-        Response::builder().status(status).header("content-type", format).header("content-length", length);
+    let mut response = Response::builder().status(status).header("content-type", format);
+    if has_ssz {
+        response = response.header("content-length", length).header("eth-consensus-version", "fulu");
+    }
     response.body(Body::from_stream(chunks)).expect("valid headers")
 }

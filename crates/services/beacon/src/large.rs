@@ -1,0 +1,168 @@
+//! Large responses: in SSZ where the node serves it, and with more time while their bytes keep arriving.
+//!
+//! Any doubt about a response in SSZ leads to a request for JSON. So only JSON can report that nothing is there.
+
+use std::pin::pin;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use hearth_types::ForkName;
+use reqwest::Response;
+use reqwest::header::CONTENT_TYPE;
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, timeout_at};
+
+use crate::error::{BeaconError, Problem};
+use crate::http::{CONSENSUS_VERSION, ProxyRequest, Route, SSZ, read_counting};
+use crate::node::BeaconNode;
+
+const SSZ_OR_JSON: &str = "application/octet-stream;q=1.0,application/json;q=0.9";
+/// Bytes for which a response gets another millisecond: 2 Mbit/s.
+const BYTES_PER_MS: usize = 250;
+
+/// Time for a response.
+#[derive(Clone, Copy)]
+pub(crate) struct TimeLimit {
+    /// For a node that sends nothing.
+    pub(crate) least: Duration,
+    /// For a node that keeps sending.
+    pub(crate) most: Duration,
+}
+
+impl TimeLimit {
+    pub(crate) const fn fixed(time: Duration) -> Self {
+        Self { least: time, most: time }
+    }
+
+    /// Waits for a read that counts its bytes in `received`. Cancel-safe.
+    async fn apply<T>(self, received: &AtomicUsize, read: impl Future<Output = T>) -> Result<T, Problem> {
+        let began = Instant::now();
+        let mut read = pin!(read);
+        let mut allowed = self.least;
+        loop {
+            if let Ok(result) = timeout_at(began + allowed, &mut read).await {
+                return Ok(result);
+            }
+            let earned = Duration::from_millis((received.load(Ordering::Relaxed) / BYTES_PER_MS) as u64);
+            let extended = self.most.min(self.least + earned);
+            if extended <= allowed {
+                return Err(Problem::Timeout {
+                    budget_ms: u64::try_from(allowed.as_millis()).unwrap_or(u64::MAX),
+                });
+            }
+            allowed = extended;
+        }
+    }
+}
+
+/// `GET` request for data that has a form in SSZ.
+pub(crate) struct LargeRequest<'a> {
+    pub(crate) route: Route,
+    pub(crate) path: &'a str,
+    pub(crate) time: TimeLimit,
+    /// A list in SSZ that breaks off can look like a shorter one, so its response must announce its length.
+    pub(crate) is_list: bool,
+}
+
+enum Format {
+    Json,
+    Ssz(ForkName),
+}
+
+impl LargeRequest<'_> {
+    /// `None`: the response is not usable.
+    fn format_of(&self, response: &Response) -> Option<Format> {
+        let header = |name: &str| response.headers().get(name).and_then(|value| value.to_str().ok());
+        if response.status().as_u16() != 200 {
+            return None;
+        }
+        if !header(CONTENT_TYPE.as_str()).is_some_and(|format| format.starts_with(SSZ)) {
+            return Some(Format::Json);
+        }
+        if self.is_list && response.content_length().is_none_or(|length| length == 0) {
+            return None;
+        }
+
+        let name = header(CONSENSUS_VERSION)?;
+        let fork = ForkName::ALL.into_iter().find(|fork| fork.as_str().eq_ignore_ascii_case(name))?;
+        (fork >= ForkName::Electra).then_some(Format::Ssz(fork))
+    }
+}
+
+impl BeaconNode {
+    /// Reads verified data. SSZ does not tell whether the node has verified it, so `GET node/syncing` follows it.
+    pub(crate) async fn get_large<T: Send + 'static>(
+        &self,
+        request: LargeRequest<'_>,
+        from_ssz: impl FnOnce(ForkName, &[u8]) -> Option<T> + Send + 'static,
+        from_json: fn(&[u8]) -> Result<T, Problem>,
+    ) -> Result<T, BeaconError> {
+        let LargeRequest { route, path, time, .. } = request;
+        let failed = |problem: Problem| self.http().error(route, problem);
+        let received = AtomicUsize::new(0);
+        let count = |bytes: usize| {
+            received.fetch_add(bytes, Ordering::Relaxed);
+        };
+        let only_json = ProxyRequest { path: path.into(), ..ProxyRequest::default() };
+        let either = ProxyRequest { accept: Some(SSZ_OR_JSON.into()), ..only_json.clone() };
+
+        let read = async {
+            let first = self.http().open(route, &either, time.least).await?;
+            let response = match request.format_of(&first) {
+                Some(Format::Json) => first,
+                Some(Format::Ssz(fork)) => {
+                    let body = read_counting(first, route.limit_bytes, count).await.map_err(failed)?;
+                    if let Some(data) = decode(move || Ok(from_ssz(fork, &body))).await.map_err(failed)? {
+                        let is_verified = !self.syncing().await?.is_optimistic;
+                        return if is_verified { Ok(data) } else { Err(failed(Problem::Optimistic)) };
+                    }
+                    self.http().open(route, &only_json, time.least).await?
+                }
+                None => {
+                    drop(first);
+                    self.http().open(route, &only_json, time.least).await?
+                }
+            };
+
+            if !response.status().is_success() {
+                return Err(self.http().refusal(route, response).await);
+            }
+            let body = read_counting(response, route.limit_bytes, count).await.map_err(failed)?;
+            decode(move || from_json(&body)).await.map_err(failed)
+        };
+        time.apply(&received, Box::pin(read)).await.map_err(failed)?
+    }
+}
+
+/// Decodes on another thread, so that no duty waits for it.
+async fn decode<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, Problem> + Send + 'static,
+) -> Result<T, Problem> {
+    spawn_blocking(work).await.unwrap_or_else(|error| Err(Problem::Malformed(error.to_string())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::stake::QUEUE_TIME;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_response_that_keeps_arriving_gets_more_time() {
+        const JSON_QUEUE_BYTES: usize = 92_000_000;
+        for (name, bytes_per_second, expected) in [
+            ("a third of 20 Mbit/s", 833_000, Ok(())),
+            ("silence", 0, Err(20_000)),
+            ("a trickle", 10, Err(20_000)),
+            ("just fast enough, for too long", 260_000, Err(180_000)),
+        ] {
+            let received = AtomicUsize::new(0);
+            let read = async {
+                while received.fetch_add(bytes_per_second, Ordering::Relaxed) < JSON_QUEUE_BYTES {
+                    tokio::time::sleep(Duration::from_secs(1)).await;
+                }
+            };
+            let expected = expected.map_err(|budget_ms| Problem::Timeout { budget_ms });
+            assert_eq!(QUEUE_TIME.apply(&received, read).await, expected, "{name}");
+        }
+    }
+}

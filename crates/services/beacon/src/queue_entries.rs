@@ -1,0 +1,24 @@
+//! Entries of the chain's queues of withdrawals and consolidations.
+
+use hearth_types::{Epoch, Gwei, ValidatorIndex};
+use serde::{Deserialize, Serialize};
+
+/// Partial withdrawal that the chain has accepted.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct PendingWithdrawal {
+    /// Its validator.
+    pub validator_index: ValidatorIndex,
+    /// Its amount.
+    pub amount: Gwei,
+    /// Epoch from which it is paid.
+    pub withdrawable_epoch: Epoch,
+}
+
+/// Consolidation that the chain has accepted.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct PendingConsolidation {
+    /// Validator that ends.
+    pub source_index: ValidatorIndex,
+    /// Validator that gets the stake.
+    pub target_index: ValidatorIndex,
+}

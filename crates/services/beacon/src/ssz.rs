@@ -1,0 +1,172 @@
+//! SSZ of the beacon API, decoded into the types of its JSON. Pure.
+//!
+//! Source: consensus-specs, `beacon-chain.md` of electra and gloas, "Containers".
+
+use hearth_types::{
+    AttestationData, Checkpoint, CommitteeIndex, Epoch, ForkName, Gwei, Part, Preset, Root, Shape, ShapeError,
+    SignatureBytes, Slot, ValidatorIndex, ValidatorPubkey,
+};
+
+use crate::queue_entries::{PendingConsolidation, PendingWithdrawal};
+use crate::queue_reads::PendingDeposit;
+use crate::wire::{Block, BlockAttestation, BlockPayload, MAX_BIT_BYTES, PayloadBid, Withdrawal};
+
+/// Entry of a queue in the state.
+pub(crate) trait QueueEntry: Sized {
+    /// Removes one entry from the front of these bytes.
+    fn take(bytes: &mut &[u8]) -> Option<Self>;
+}
+
+impl QueueEntry for PendingDeposit {
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        Some(Self {
+            pubkey: ValidatorPubkey::new(take_array(bytes)?),
+            withdrawal_credentials: Root::new(take_array(bytes)?),
+            amount: Gwei::new(take_number(bytes)?),
+            signature: SignatureBytes::new(take_array(bytes)?),
+            slot: Slot::new(take_number(bytes)?),
+            place: 0,
+        })
+    }
+}
+
+impl QueueEntry for PendingWithdrawal {
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        Some(Self {
+            validator_index: ValidatorIndex::new(take_number(bytes)?),
+            amount: Gwei::new(take_number(bytes)?),
+            withdrawable_epoch: Epoch::new(take_number(bytes)?),
+        })
+    }
+}
+
+impl QueueEntry for PendingConsolidation {
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        Some(Self {
+            source_index: ValidatorIndex::new(take_number(bytes)?),
+            target_index: ValidatorIndex::new(take_number(bytes)?),
+        })
+    }
+}
+
+/// `None`: the last entry is incomplete.
+pub(crate) fn queue<T: QueueEntry>(mut bytes: &[u8]) -> Option<Vec<T>> {
+    let mut entries = Vec::new();
+    while !bytes.is_empty() {
+        entries.push(T::take(&mut bytes)?);
+    }
+    Some(entries)
+}
+
+fn take_array<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
+    let (first, rest) = bytes.split_first_chunk::<N>()?;
+    *bytes = rest;
+    Some(*first)
+}
+
+fn take_number(bytes: &mut &[u8]) -> Option<u64> {
+    take_array(bytes).map(u64::from_le_bytes)
+}
+
+/// A signed block, and its state root. Other fields follow those that are read, so a cut in these is an error.
+pub(crate) fn block(preset: &Preset, fork: ForkName, bytes: &[u8]) -> Result<(Block, Root), ShapeError> {
+    let message = Shape::signed_block(fork).part(preset, bytes, "message")?;
+    let body = message.part(preset, "body")?;
+    let payload = if fork >= ForkName::Gloas {
+        let bid = body.part(preset, "signed_execution_payload_bid")?.part(preset, "message")?;
+        BlockPayload::Bid(PayloadBid {
+            parent_block_hash: root(preset, bid, "parent_block_hash")?,
+            block_hash: root(preset, bid, "block_hash")?,
+        })
+    } else {
+        BlockPayload::Included(withdrawals(preset, body.part(preset, "execution_payload")?)?)
+    };
+    let attestations = body.part(preset, "attestations")?.items(preset)?;
+    let sync_bits = body.part(preset, "sync_aggregate")?.part(preset, "sync_committee_bits")?;
+
+    let block = Block {
+        slot: Slot::new(number(preset, message, "slot")?),
+        proposer_index: ValidatorIndex::new(number(preset, message, "proposer_index")?),
+        parent_root: root(preset, message, "parent_root")?,
+        attestations: attestations.into_iter().map(|it| attestation(preset, it)).collect::<Result<_, _>>()?,
+        sync_bits: Some(sync_bits.bytes().to_vec()),
+        payload: Some(payload),
+    };
+    Ok((block, root(preset, message, "state_root")?))
+}
+
+/// Hash and withdrawals of the payload in a signed envelope.
+pub(crate) fn envelope(preset: &Preset, bytes: &[u8]) -> Result<(Root, Vec<Withdrawal>), ShapeError> {
+    let payload = Shape::signed_envelope().part(preset, bytes, "message")?.part(preset, "payload")?;
+    Ok((root(preset, payload, "block_hash")?, withdrawals(preset, payload)?))
+}
+
+fn attestation(preset: &Preset, attestation: Part<'_>) -> Result<BlockAttestation, ShapeError> {
+    let bits = attestation.part(preset, "aggregation_bits")?.bytes();
+    if bits.len() > MAX_BIT_BYTES {
+        return Err(ShapeError { what: "aggregation_bits" });
+    }
+
+    let data = attestation.part(preset, "data")?;
+    Ok(BlockAttestation {
+        data: AttestationData {
+            slot: Slot::new(number(preset, data, "slot")?),
+            index: CommitteeIndex::new(number(preset, data, "index")?),
+            beacon_block_root: root(preset, data, "beacon_block_root")?,
+            source: checkpoint(preset, data.part(preset, "source")?)?,
+            target: checkpoint(preset, data.part(preset, "target")?)?,
+        },
+        aggregation_bits: bits.to_vec(),
+        committee_bits: attestation.part(preset, "committee_bits")?.bytes().to_vec(),
+    })
+}
+
+fn checkpoint(preset: &Preset, part: Part<'_>) -> Result<Checkpoint, ShapeError> {
+    Ok(Checkpoint { epoch: Epoch::new(number(preset, part, "epoch")?), root: root(preset, part, "root")? })
+}
+
+fn withdrawals(preset: &Preset, payload: Part<'_>) -> Result<Vec<Withdrawal>, ShapeError> {
+    let mut all = Vec::new();
+    for part in payload.part(preset, "withdrawals")?.items(preset)? {
+        all.push(Withdrawal {
+            validator_index: ValidatorIndex::new(number(preset, part, "validator_index")?),
+            amount: Gwei::new(number(preset, part, "amount")?),
+        });
+    }
+    Ok(all)
+}
+
+fn number(preset: &Preset, container: Part<'_>, field: &'static str) -> Result<u64, ShapeError> {
+    container.part(preset, field)?.number()
+}
+
+fn root(preset: &Preset, container: Part<'_>, field: &'static str) -> Result<Root, ShapeError> {
+    container.part(preset, field)?.array().map(Root::new)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PRESET: &Preset = &Preset::MAINNET;
+
+    #[test]
+    fn cut_block_never_looks_like_another_block() {
+        let bytes = hex::decode(include_str!("../tests/vectors/prysm_block.hex").trim()).unwrap();
+        let whole = block(PRESET, ForkName::Fulu, &bytes).unwrap();
+        for length in 0..bytes.len() {
+            let cut = block(PRESET, ForkName::Fulu, &bytes[..length]);
+            assert!(cut.ok().is_none_or(|cut| cut == whole), "{length} bytes");
+        }
+    }
+
+    #[test]
+    fn block_of_gloas_has_a_bid_and_its_envelope_the_withdrawals() {
+        let zero = Root::new([0; 32]);
+        let bytes = Shape::signed_block(ForkName::Gloas).least(PRESET);
+        let bid = BlockPayload::Bid(PayloadBid { parent_block_hash: zero, block_hash: zero });
+        assert_eq!(block(PRESET, ForkName::Gloas, &bytes).unwrap().0.payload, Some(bid));
+        assert!(envelope(PRESET, &bytes).is_err());
+        assert_eq!(envelope(PRESET, &Shape::signed_envelope().least(PRESET)), Ok((zero, Vec::new())));
+    }
+}

@@ -1,0 +1,111 @@
+//! Blocks and queues in SSZ, and blocks that two readers share.
+
+use hearth_beacon::{Attesters, BlockId, BlockPayload, Timeouts};
+use hearth_types::{Root, Slot};
+use serde_json::json;
+
+use crate::activity::syncing;
+use crate::support::{Act, FakeNode, connected, respond};
+
+const SLOT: Slot = Slot::new(34);
+const ID: BlockId = BlockId::Slot(SLOT);
+const BLOCK: &str = "/eth/v2/beacon/blocks/34";
+const HEADER: &str = "/eth/v1/beacon/headers/34";
+const SYNCING: &str = "/eth/v1/node/syncing";
+
+fn block_in_ssz() -> Vec<u8> {
+    hex::decode(include_str!("../vectors/prysm_block.hex").trim()).unwrap()
+}
+
+fn block_in_json() -> Act {
+    Act::Say(200, include_str!("../vectors/prysm_block.json").into())
+}
+
+#[tokio::test]
+async fn recorded_block_is_the_same_in_both_formats() {
+    let node = FakeNode::healthy().await;
+    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+    node.script(BLOCK, [block_in_json(), Act::Ssz("fulu", block_in_ssz())]);
+
+    let block = nodes.block(ID).await.unwrap().unwrap();
+    assert!(!block.attestations.is_empty());
+    assert!(matches!(&block.payload, Some(BlockPayload::Included(withdrawals)) if !withdrawals.is_empty()));
+    assert_eq!(nodes.block(ID).await, Ok(Some(block)));
+    assert_eq!(node.seen(BLOCK).len(), 2);
+
+    node.change(SYNCING, |body| body["data"]["is_optimistic"] = json!(true));
+    assert!(nodes.block(ID).await.is_err());
+}
+
+#[tokio::test]
+async fn doubtful_block_in_ssz_is_read_in_json_and_never_counts_as_an_empty_slot() {
+    let node = FakeNode::healthy().await;
+    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+    let whole = block_in_ssz();
+    for (name, act) in [
+        ("empty", Act::Ssz("fulu", Vec::new())),
+        ("cut", Act::Ssz("fulu", whole[..whole.len() / 2].to_vec())),
+        ("zeros", Act::Ssz("fulu", vec![0; whole.len()])),
+        ("an unknown fork", Act::Ssz("heze", whole.clone())),
+        ("not the fork of its slot", Act::Ssz("electra", whole.clone())),
+        ("not found", respond(404, &json!({ "message": "no SSZ" }))),
+    ] {
+        node.script(BLOCK, [act.clone(), block_in_json(), act, Act::BreakOff]);
+        assert!(nodes.block(ID).await.unwrap().is_some(), "{name}");
+        assert_eq!(node.seen(BLOCK).pop().unwrap().headers["accept"], "application/json", "{name}");
+        assert!(nodes.block(ID).await.is_err(), "{name}");
+    }
+}
+
+#[tokio::test]
+async fn block_is_shared_only_while_the_node_confirms_it() {
+    for block in [block_in_json(), Act::Ssz("fulu", block_in_ssz())] {
+        for (field, value, transfers) in [
+            ("/data/canonical", json!(true), 1),
+            ("/data/canonical", json!(false), 2),
+            ("/data/header/message/state_root", json!(Root::new([9; 32])), 2),
+            ("/execution_optimistic", json!(true), 2),
+            ("/data", json!(null), 2),
+        ] {
+            let node = FakeNode::healthy().await;
+            node.script(SYNCING, [syncing(SLOT.get(), false)]);
+            node.script(BLOCK, [block.clone()]);
+            node.script(HEADER, [Act::Say(200, include_str!("../vectors/prysm_header.json").into())]);
+            node.change(HEADER, |body| *body.pointer_mut(field).unwrap() = value);
+            let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+
+            let attesters = Attesters::default();
+            let (votes, read) = tokio::join!(nodes.votes_in_block(SLOT, &attesters), nodes.block(ID));
+            assert!(votes.is_ok() && read.unwrap().is_some(), "{field}");
+            assert_eq!(node.seen(BLOCK).len(), transfers, "{field}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn recorded_withdrawals_and_consolidations_are_the_same_in_both_formats() {
+    let node = FakeNode::healthy().await;
+    for (route, json, ssz) in [
+        (
+            "pending_partial_withdrawals",
+            include_str!("../vectors/prysm_withdrawals.json"),
+            include_str!("../vectors/prysm_withdrawals.hex"),
+        ),
+        (
+            "pending_consolidations",
+            include_str!("../vectors/prysm_consolidations.json"),
+            include_str!("../vectors/prysm_consolidations.hex"),
+        ),
+    ] {
+        let acts = [Act::Say(200, json.into()), Act::Ssz("fulu", hex::decode(ssz.trim()).unwrap())];
+        node.script(&format!("/eth/v1/beacon/states/head/{route}"), acts);
+    }
+    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+    let (asked, _) = nodes.each().remove(0);
+
+    let withdrawals = asked.pending_withdrawals().await.unwrap();
+    let consolidations = asked.pending_consolidations().await.unwrap();
+    assert_eq!((withdrawals.len(), consolidations.len()), (1, 1));
+    assert_eq!(asked.pending_withdrawals().await, Ok(withdrawals));
+    assert_eq!(asked.pending_consolidations().await, Ok(consolidations));
+}
