@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::num::NonZeroU64;
+use std::sync::Arc;
 
 use hearth_crypto::SharePoint;
 use hearth_types::Threshold;
@@ -45,8 +46,14 @@ impl fmt::Display for OperatorId {
 
 /// Ids of a validator's operators: 4, 7, 10 or 13 of them, ascending.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-#[serde(try_from = "Vec<OperatorId>")]
-pub struct OperatorSet(Vec<OperatorId>);
+#[serde(try_from = "Vec<OperatorId>", into = "Vec<OperatorId>")]
+pub struct OperatorSet(Arc<[OperatorId]>);
+
+impl From<OperatorSet> for Vec<OperatorId> {
+    fn from(set: OperatorSet) -> Self {
+        set.ids().to_vec()
+    }
+}
 
 impl TryFrom<Vec<OperatorId>> for OperatorSet {
     type Error = InvalidOperatorSet;
@@ -88,7 +95,7 @@ impl OperatorSet {
             }
         }
         if matches!(ids.len(), 4 | 7 | 10 | 13) {
-            Ok(Self(ids))
+            Ok(Self(ids.into()))
         } else {
             Err(InvalidOperatorSet::Count(ids.len()))
         }

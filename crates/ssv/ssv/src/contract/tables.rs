@@ -172,7 +172,10 @@ impl Tables {
                 let before = set(&mut self.clusters, id.clone(), entry);
                 Change::Cluster(id, before)
             }
-            Change::Validator(key, entry) => Change::Validator(key, set(&mut self.validators, key, entry)),
+            Change::Validator(key, entry) => {
+                let entry = entry.map(|entry| Registration { cluster: self.shared(entry.cluster), ..entry });
+                Change::Validator(key, set(&mut self.validators, key, entry))
+            }
             Change::Shares(key, entry) => Change::Shares(key, set(&mut self.shares, key, entry)),
             Change::Payload(key, entry) => Change::Payload(key, set(&mut self.payloads, key, entry)),
             Change::Binding(key, entry) => Change::Binding(key, set(&mut self.bindings, key, entry)),
@@ -187,6 +190,11 @@ impl Tables {
                 Change::ClusterCount(id, before)
             }
         }
+    }
+
+    /// An equal id that shares its memory with the other validators of the cluster.
+    fn shared(&self, id: SsvClusterId) -> SsvClusterId {
+        self.clusters.get_key_value(&id).map_or(id, |(known, _)| known.clone())
     }
 
     /// Changes that give these tables from empty ones.
