@@ -56,6 +56,32 @@ pub fn all_hold(claims: &[Claims]) -> bool {
     curve::pairings_hold(&keys, &messages, signature.as_ref())
 }
 
+/// Like [`all_hold`], for keys that have signed one root each. The factors multiply the keys, which costs less.
+pub fn all_single_hold(claims: &[(PublicKey, SigningRoot, Signature)]) -> bool {
+    const BITS: usize = 128;
+    let bytes = |(key, root, signature): &(PublicKey, SigningRoot, Signature)| {
+        [&key.to_bytes()[..], root.as_bytes(), signature.to_bytes().as_bytes()].concat()
+    };
+    let seed = keccak256(&claims.iter().flat_map(bytes).collect::<Vec<u8>>());
+    let factor =
+        |number: u64| keccak256(&[&seed[..], &number.to_le_bytes()].concat()).into_iter().take(BITS / 8);
+    let factors: Vec<u8> = (0..).take(claims.len()).flat_map(factor).collect();
+
+    let mut keys = Vec::new();
+    let mut messages = Vec::new();
+    let mut signatures = Vec::new();
+    for ((key, root, signature), factor) in claims.iter().zip(factors.chunks(BITS / 8)) {
+        let Some(key) = curve::g1_affine(&curve::g1_multiply_sum(&[key.point()], factor, BITS)) else {
+            return false;
+        };
+        keys.push(key);
+        messages.push(curve::hash_to_g2(root));
+        signatures.push(signature.point());
+    }
+    let signature = curve::g2_affine(&curve::g2_multiply_sum(&signatures, &factors, BITS));
+    curve::pairings_hold(&keys, &messages, signature.as_ref())
+}
+
 /// Whether every key is the value at zero of a polynomial of degree below `threshold` through all its shares.
 /// Element `i` of the shares is share `i + 1`. False if the keys have different numbers of shares, or too few.
 ///

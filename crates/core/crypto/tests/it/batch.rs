@@ -1,6 +1,6 @@
 //! Tests of batch checks.
 
-use hearth_crypto::batch::{Claims, all_hold, all_interpolate, find_invalid};
+use hearth_crypto::batch::{Claims, all_hold, all_interpolate, all_single_hold, find_invalid};
 use hearth_crypto::threshold::split;
 use hearth_crypto::{PublicKey, SecretKey, Signature};
 use hearth_types::{SigningRoot, Threshold};
@@ -21,6 +21,22 @@ fn batch_of_valid_signatures_has_no_errors() {
     for count in [0, 1, 2, 3, 31, 32, 33, 64, 200] {
         let (_, claims) = signers(count);
         assert_eq!(find_invalid(&ROOT, &claims, &mut seeded(1)), [0usize; 0], "{count}");
+    }
+}
+
+#[test]
+fn single_signatures_hold_together_only_with_their_own_keys() {
+    for count in [2, 17, 64] {
+        let (keys, _) = signers(count);
+        let roots = (0..).map(|byte| SigningRoot::new([byte; 32]));
+        let mut claims: Vec<_> =
+            keys.iter().zip(roots).map(|(key, root)| (key.public_key(), root, key.sign(&root))).collect();
+        assert!(all_single_hold(&claims) && all_single_hold(&claims[..1]), "{count}");
+
+        // The sum of the signatures stays the same.
+        let [(_, _, first), .., (_, _, last)] = claims.as_mut_slice() else { panic!("too few") };
+        std::mem::swap(first, last);
+        assert!(!all_single_hold(&claims) && !all_single_hold(&claims[..1]), "{count}");
     }
 }
 

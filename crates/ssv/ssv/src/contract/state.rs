@@ -4,9 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use hearth_crypto::batch::all_single_hold;
 use hearth_crypto::k1::keccak256;
 use hearth_crypto::{PublicKey, Signature};
-use hearth_types::{BlockRef, ContractLog, ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey};
+use hearth_types::{
+    BlockRef, ContractLog, ExecutionAddress, OwnerAddress, OwnerNonce, SigningRoot, ValidatorPubkey,
+};
 use rayon::prelude::*;
 use thiserror::Error;
 
@@ -25,6 +28,8 @@ const UNDONE_BLOCKS: u64 = 128;
 const MAX_ENTRIES: usize = 4_000_000;
 /// Longest text of an operator key that is stored. A real one has 612 characters.
 const MAX_KEY_BYTES: usize = 1024;
+/// Events whose signatures are verified together, in half of the time. If that fails, each is verified alone.
+const BATCH: usize = 64;
 
 /// Operators, clusters and validators of the network after one block.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -65,6 +70,9 @@ struct CheckedEvent {
 
 /// Result for the key shares of a registration. `None`: the state does not store them.
 type Content = Result<Option<RegisteredShares>, IgnoredBecause>;
+
+/// Validator key, message about owner and nonce, and the unverified signature in a registration.
+type Claim = (PublicKey, SigningRoot, Signature);
 
 impl NetworkState {
     /// State before the first event, for all validators.
@@ -269,19 +277,32 @@ impl NetworkState {
             Some((log.block, event, nonce))
         });
         let numbered: Vec<_> = numbered.collect();
-        let check = |(block, event, nonce): (BlockRef, Event, Option<OwnerNonce>)| {
-            let content = match (&event, nonce) {
-                (Event::ValidatorAdded { cluster, validator, shares }, Some(nonce))
-                    if public_key(validator).is_some_and(|validator| self.stores(&validator)) =>
-                {
-                    let stored = || (self.scope == Scope::All).then(|| summary(cluster, validator, shares));
-                    check_shares(cluster, nonce, validator, shares).map(|()| stored().flatten())
-                }
-                _ => Ok(None),
+        numbered.into_par_iter().chunks(BATCH).flat_map_iter(|batch| self.check_batch(batch)).collect()
+    }
+
+    fn check_batch(&self, events: Vec<(BlockRef, Event, Option<OwnerNonce>)>) -> Vec<CheckedEvent> {
+        let claims: Vec<_> = events.iter().map(|(_, event, nonce)| self.claim(event, (*nonce)?)).collect();
+        let decoded: Vec<Claim> = claims.iter().flatten().flatten().copied().collect();
+        let are_all_signed = all_single_hold(&decoded);
+        let is_signed = |(key, message, signature): &Claim| are_all_signed || signature.verify(key, message);
+
+        let checked = events.into_iter().zip(claims).map(|((block, event, _), claim)| {
+            let content = match claim {
+                Some(Err(because)) => Err(because),
+                Some(Ok(claim)) if !is_signed(&claim) => Err(IgnoredBecause::Signature),
+                Some(Ok(_)) if self.scope == Scope::All => Ok(summary(&event)),
+                Some(Ok(_)) | None => Ok(None),
             };
             CheckedEvent { block, event, content }
-        };
-        numbered.into_par_iter().map(check).collect()
+        });
+        checked.collect()
+    }
+
+    /// `None`: the event registers no validator that this state stores.
+    fn claim(&self, event: &Event, nonce: OwnerNonce) -> Option<Result<Claim, IgnoredBecause>> {
+        let Event::ValidatorAdded { cluster, validator, shares } = event else { return None };
+        let validator = public_key(validator).filter(|validator| self.stores(validator))?;
+        Some(decode_claim(cluster, nonce, &validator, shares))
     }
 
     /// Counts an event, whatever its content is.
@@ -437,26 +458,24 @@ fn bounded(key: String) -> String {
     if key.len() > MAX_KEY_BYTES { hex::encode(keccak256(key.as_bytes())) } else { key }
 }
 
-fn summary(cluster: &ClusterEvent, validator: &[u8], shares: &[u8]) -> Option<RegisteredShares> {
+fn summary(event: &Event) -> Option<RegisteredShares> {
+    let Event::ValidatorAdded { cluster, validator, shares } = event else { return None };
     let operators = SsvClusterId::of_event(cluster.owner, &cluster.operators)?.operators;
     Some(RegisteredShares::of(&public_key(validator)?, &operators, shares))
 }
 
-/// Checks the length of the key shares, and the signature for the owner and this nonce.
-fn check_shares(
+/// Checks the length of the key shares, and decodes key and signature.
+fn decode_claim(
     cluster: &ClusterEvent,
     nonce: OwnerNonce,
-    validator: &[u8],
+    validator: &ValidatorPubkey,
     shares: &[u8],
-) -> Result<(), IgnoredBecause> {
+) -> Result<Claim, IgnoredBecause> {
     if shares.len() != SharesData::length(cluster.operators.len()) {
         return Err(IgnoredBecause::Length);
     }
     let signature = shares.first_chunk().and_then(|bytes| Signature::from_bytes(bytes).ok());
-    let key = validator.try_into().ok().and_then(|bytes| PublicKey::from_bytes(bytes).ok());
-    let is_signed = signature.zip(key).is_some_and(|(signature, key)| {
-        let message = cluster.owner.message(nonce);
-        signature.verify(&key, &message)
-    });
-    if is_signed { Ok(()) } else { Err(IgnoredBecause::Signature) }
+    let key = PublicKey::from_bytes(validator.as_bytes()).ok();
+    let (key, signature) = key.zip(signature).ok_or(IgnoredBecause::Signature)?;
+    Ok((key, cluster.owner.message(nonce), signature))
 }

@@ -209,6 +209,47 @@ fn ignored_registrations_raise_the_nonce_and_have_a_reason() {
 }
 
 #[test]
+fn each_of_many_registrations_in_a_block_gets_its_own_verdict() {
+    let keys = secrets(140, 1);
+    let validator = |at: usize| ValidatorPubkey::new(keys[at].public_key().to_bytes());
+    let sign = |at: usize| keys[at].sign(&owner().message(OwnerNonce::after(at as u64))).to_bytes();
+    for seed in 0..4 {
+        let mut payloads: Vec<_> =
+            (0..keys.len()).map(|at| [&sign(at).as_bytes()[..], &[0; 1216]].concat()).collect();
+        let mut draws = rng(seed);
+        let [swapped, cut, no_point] = [(); 3].map(|()| draws.next_u32() as usize % (keys.len() - 1));
+        let mut expected = vec![None; keys.len()];
+        // The sum of the signatures stays the same.
+        payloads.swap(swapped, swapped + 1);
+        payloads[no_point].fill(7);
+        for at in [swapped, swapped + 1, no_point] {
+            expected[at] = Some(IgnoredBecause::Signature);
+        }
+        payloads[cut].pop();
+        expected[cut] = Some(IgnoredBecause::Length);
+
+        let mut logs = four_operators();
+        for (at, data) in payloads.iter().enumerate() {
+            logs.push(validator_added(
+                owner().account(),
+                (&IDS[..4], validator(at).as_bytes(), data),
+                &SNAPSHOT,
+            ));
+        }
+        let mut state = NetworkState::new();
+        state.apply(block(2_000, 0), &place(logs, block(2_000, 0))).unwrap();
+
+        for (at, expected) in expected.into_iter().enumerate() {
+            let key = validator(at);
+            let ignored = state.ignored().find(|(known, ..)| **known == key).map(|(.., because)| because);
+            let nonce = state.registration(&key).map(|known| known.nonce);
+            assert_eq!(ignored, expected, "seed {seed}, event {at}");
+            assert_eq!(nonce, expected.is_none().then(|| OwnerNonce::after(at as u64)), "seed {seed}");
+        }
+    }
+}
+
+#[test]
 fn validator_belongs_to_its_first_valid_owner_until_it_is_removed() {
     let other: OwnerAddress = OwnerAddress::new(ExecutionAddress::new([1; 20])).unwrap();
     let of_other = {
