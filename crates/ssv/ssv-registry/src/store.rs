@@ -4,6 +4,7 @@
 
 mod repair;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -194,7 +195,7 @@ impl Store {
             Content::Behind(due) if *due <= Instant::now() => self.replace(state, newest_time),
             Content::Unread | Content::Behind(_) | Content::Diverged => {}
             Content::At(stored) if *stored == header && rows.is_empty() => {}
-            Content::At(_) | Content::Obsolete => self.write(header, newest_time, rows.into_iter()),
+            Content::At(_) | Content::Obsolete => self.write(header, newest_time, latest(rows)),
         }
     }
 
@@ -303,6 +304,15 @@ impl Store {
         }
         outcome.ok()
     }
+}
+
+/// The last row of each key. Every registration changes the rows of its owner and its cluster again.
+fn latest(rows: Vec<Row>) -> impl Iterator<Item = Row> {
+    let mut latest = BTreeMap::new();
+    for row in rows {
+        latest.insert(row.key.clone(), row);
+    }
+    latest.into_values()
 }
 
 fn saved_block(state: &NetworkState) -> Option<u64> {
