@@ -4,6 +4,7 @@
 //! early, the reader must be dropped too.
 
 mod gaps;
+mod pauses;
 mod progress;
 mod requests;
 mod second_read;
@@ -17,6 +18,7 @@ use hearth_ssv::contract::{Follower, Request, Row};
 use hearth_types::{ContractLog, UnixMillis};
 use tokio::time::sleep;
 
+use self::pauses::Pauses;
 use self::progress::ShownProgress;
 use self::requests::advance;
 use crate::chain::{Chain, Source};
@@ -42,7 +44,7 @@ pub type Progress<'a> = &'a mut (dyn FnMut(u64, u64) -> bool + Send);
 pub enum Pace {
     /// Large requests without pauses, while a person waits.
     Command,
-    /// Small requests in half of the time. The other half belongs to the beacon node.
+    /// Small requests with pauses, which leave time for the beacon node and for duties.
     Node,
 }
 
@@ -218,7 +220,12 @@ impl Reader {
     ) -> Result<(), RegistryError> {
         let mut shown = ShownProgress::default();
         let mut received = Vec::new();
+        let mut pauses = Pauses::default();
         while let Some(request) = follower.request() {
+            if let Some(pause) = pauses.before(request, Instant::now()) {
+                sleep(pause).await;
+            }
+
             let (done, all) = follower.progress();
             if !progress(done, all) {
                 return Err(RegistryError::Interrupted);
@@ -271,7 +278,7 @@ impl Reader {
                 if let Some(percent) = shown.next(done, all) {
                     tracing::info!(percent, "reading events of SSV Network");
                 }
-                sleep(began.elapsed()).await;
+                pauses.record(request, began, Instant::now());
             }
         }
         Ok(())
