@@ -1,6 +1,6 @@
 //! Messages that each operator has sent lately.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_qbft::MessageKind;
 use hearth_types::{ChainSpec, Epoch, Root, Slot, UnixMillis};
@@ -15,22 +15,18 @@ const QUORUM: u64 = 0;
 /// Most sets of signers for the decision of one duty. With 13 operators there are over a thousand.
 const MAX_DECISIONS: usize = 64;
 
-/// Accepted messages, by their address, signer and slot.
+/// Accepted messages.
 #[derive(Debug, Default)]
 pub(super) struct Sent {
-    slots: BTreeMap<(MessageId, u64), BTreeMap<Slot, InSlot>>,
+    /// Each list is sorted by signer. Most have a few messages, and there is one for each validator on the topics.
+    messages: BTreeMap<MessageId, Vec<Seen>>,
     swept: Epoch,
-}
-
-#[derive(Debug, Default)]
-struct InSlot {
-    round: u64,
-    /// Messages of that round, and partial signatures.
-    messages: Vec<Seen>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Seen {
+    signer: u64,
+    slot: Slot,
     kind: Kind,
     /// Tells messages apart of whose kind there may be several.
     mark: u64,
@@ -39,8 +35,16 @@ struct Seen {
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Kind {
-    QbftMessage(MessageKind),
+    /// Consensus message of one operator, with its round.
+    InRound(MessageKind, u64),
+    Decided,
     Partials(u64),
+}
+
+impl Kind {
+    const fn is_of_round_before(self, other: Self) -> bool {
+        matches!((self, other), (Self::InRound(_, round), Self::InRound(_, later)) if round < later)
+    }
 }
 
 /// Signer, kind and mark of a message.
@@ -49,9 +53,9 @@ fn describe(envelope: &SignedSsvMessage, body: &Body) -> (u64, Kind, u64) {
     let short = |root: Root| root.as_bytes().first_chunk().copied().map_or(0, u64::from_le_bytes);
     match body {
         Body::Consensus(MessageKind::Decided, _) => {
-            (QUORUM, Kind::QbftMessage(MessageKind::Decided), short(hash(&envelope.signers.as_ssz_bytes())))
+            (QUORUM, Kind::Decided, short(hash(&envelope.signers.as_ssz_bytes())))
         }
-        Body::Consensus(kind, _) => (signer, Kind::QbftMessage(*kind), 0),
+        Body::Consensus(kind, qbft_message) => (signer, Kind::InRound(*kind, qbft_message.round), 0),
         Body::Partials(partials) => {
             let root = partials.items.first().map_or(0, |item| short(Root::new(*item.root.as_bytes())));
             (signer, Kind::Partials(partials.kind), root)
@@ -70,33 +74,30 @@ impl Sent {
     ) -> Judged {
         let (signer, kind, mark) = describe(envelope, body);
         let slot = body.slot();
-        let Some(slots) = self.slots.get(&(*address, signer)) else { return Ok(()) };
-        if let Some(known) = slots.get(&slot) {
-            let round = match body {
-                Body::Consensus(_, qbft_message) if signer != QUORUM => qbft_message.round,
-                _ => known.round,
-            };
-            ignore_if(round < known.round, "earlier round")?;
-            let mut same = known.messages.iter().filter(|seen| seen.kind == kind && round == known.round);
-            let most = match (kind, address.role) {
-                (Kind::QbftMessage(MessageKind::Decided), _) => MAX_DECISIONS,
-                (Kind::Partials(BUILDER_REQUEST), _) => MAX_BUILDER_REQUESTS,
-                (_, RunnerRole::Preferences) => 4,
-                _ => 1,
-            };
-            if most > 1 {
-                ignore_if(same.clone().count() >= most || same.any(|seen| seen.mark == mark), "repeated")?;
-            } else if let Some(first) = same.next() {
-                // Another peer cannot know of the first one, and must not suffer for a faulty signer.
-                return Err(if first.peer == peer {
-                    ValidationResult::Reject("second message")
-                } else {
-                    ValidationResult::Ignore("second message")
-                });
-            }
+        let known = self.of_signer(address, signer);
+        let in_slot = || known.iter().filter(|seen| seen.slot == slot);
+        ignore_if(in_slot().any(|seen| kind.is_of_round_before(seen.kind)), "earlier round")?;
+
+        let mut same = in_slot().filter(|seen| seen.kind == kind);
+        let most = match (kind, address.role) {
+            (Kind::Decided, _) => MAX_DECISIONS,
+            (Kind::Partials(BUILDER_REQUEST), _) => MAX_BUILDER_REQUESTS,
+            (_, RunnerRole::Preferences) => 4,
+            _ => 1,
+        };
+        if most > 1 {
+            ignore_if(same.clone().count() >= most || same.any(|seen| seen.mark == mark), "repeated")?;
+        } else if let Some(first) = same.next() {
+            // Another peer cannot know of the first one, and must not suffer for a faulty signer.
+            return Err(if first.peer == peer {
+                ValidationResult::Reject("second message")
+            } else {
+                ValidationResult::Ignore("second message")
+            });
         }
+
         let overlaps = matches!(address.role, RunnerRole::Committee | RunnerRole::Preferences);
-        ignore_if(!overlaps && slots.last_key_value().is_some_and(|(last, _)| *last > slot), "earlier slot")
+        ignore_if(!overlaps && known.iter().any(|seen| seen.slot > slot), "earlier slot")
     }
 
     /// Refuses a message for more slots of an epoch than its executor can have.
@@ -108,10 +109,15 @@ impl Sent {
         slot: Slot,
         most: impl FnOnce() -> usize,
     ) -> Judged {
-        let slots = envelope.signers.first().and_then(|signer| self.slots.get(&(*address, *signer)));
-        let Some(slots) = slots.filter(|slots| !slots.contains_key(&slot)) else { return Ok(()) };
-        let duties = slots.keys().filter(|known| spec.epoch_of(**known) == spec.epoch_of(slot)).count();
-        ignore_if(duties >= most(), "too many duties")
+        let Some(signer) = envelope.signers.first() else { return Ok(()) };
+        let known = self.of_signer(address, *signer);
+        if known.is_empty() || known.iter().any(|seen| seen.slot == slot) {
+            return Ok(());
+        }
+
+        let slots = known.iter().map(|seen| seen.slot);
+        let duties: BTreeSet<_> = slots.filter(|known| spec.epoch_of(*known) == spec.epoch_of(slot)).collect();
+        ignore_if(duties.len() >= most(), "too many duties")
     }
 
     /// Stores an accepted message.
@@ -119,23 +125,26 @@ impl Sent {
         let epoch = spec.epoch_of(spec.slot_at(now).unwrap_or_default());
         let oldest = spec.first_slot(epoch).saturating_sub(spec.slots_per_epoch().max(EVENT_LIFE) + 3);
         if std::mem::replace(&mut self.swept, epoch) != epoch {
-            self.slots.retain(|_, slots| {
-                slots.retain(|slot, _| *slot >= oldest);
-                !slots.is_empty()
+            self.messages.retain(|_, known| {
+                known.retain(|seen| seen.slot >= oldest);
+                known.shrink_to(2 * known.len());
+                !known.is_empty()
             });
         }
+
         let (signer, kind, mark) = describe(&message.envelope, &message.body);
         let slot = message.body.slot();
-        let slots = self.slots.entry((message.address, signer)).or_default();
+        let known = self.messages.entry(message.address).or_default();
+        known
+            .retain(|seen| !(seen.slot == slot && seen.signer == signer && seen.kind.is_of_round_before(kind)));
+        let position = known.partition_point(|seen| seen.signer <= signer);
+        known.insert(position, Seen { signer, slot, kind, mark, peer });
+    }
 
-        let known = slots.entry(slot).or_default();
-        if let Body::Consensus(_, qbft_message) = &message.body
-            && signer != QUORUM
-            && qbft_message.round > known.round
-        {
-            known.round = qbft_message.round;
-            known.messages.retain(|seen| matches!(seen.kind, Kind::Partials(_)));
-        }
-        known.messages.push(Seen { kind, mark, peer });
+    fn of_signer(&self, address: &MessageId, signer: u64) -> &[Seen] {
+        let Some(known) = self.messages.get(address) else { return &[] };
+        let start = known.partition_point(|seen| seen.signer < signer);
+        let end = known.partition_point(|seen| seen.signer <= signer);
+        known.get(start..end).unwrap_or_default()
     }
 }

@@ -169,6 +169,46 @@ fn second_vote_of_a_round_counts_only_against_the_peer_that_brought_the_first() 
 }
 
 #[test]
+fn each_signer_has_its_own_round() {
+    let Some(record) = Record::read() else { return };
+    let (at, vote) = first(&record, 0, "prepare");
+    let mut message_validator = record.message_validator();
+    for (signer, round, verdict) in [
+        (220, 1, Accept),
+        (12, 2, Accept),
+        (7, 1, Accept),
+        (12, 1, Ignore("earlier round")),
+        (220, 1, Reject("second message")),
+        (220, 2, Accept),
+        (220, 1, Ignore("earlier round")),
+        (7, 1, Reject("second message")),
+    ] {
+        let mut vote = SignedSsvMessage { signers: bounded_list([signer]), ..vote.clone() };
+        data(&mut vote, |qbft_message: &mut QbftMessage| qbft_message.round = round);
+        let (found, _) = message_validator.validate(at, 1, SUBNET, &signed(&record, vote));
+        assert_eq!(found, verdict, "operator {signer}, round {round}");
+    }
+}
+
+#[test]
+fn signer_goes_back_to_no_slot_and_has_two_registrations_in_an_epoch() {
+    let Some(record) = Record::read() else { return };
+    let (at, mut partial) = first(&record, 4, "partial");
+    let mut message_validator = record.message_validator();
+    for (slot, verdict) in [
+        (60, Accept),
+        (59, Ignore("earlier slot")),
+        (61, Accept),
+        (62, Ignore("too many duties")),
+        (64, Accept),
+    ] {
+        data(&mut partial, |all: &mut PartialSignatureMessages| all.slot = Slot::new(slot));
+        let (found, _) = message_validator.validate(at, 1, SUBNET, &signed(&record, partial.clone()));
+        assert_eq!(found, verdict, "slot {slot}");
+    }
+}
+
+#[test]
 fn committee_without_stake_or_with_a_large_value_gets_no_memory() {
     let Some(record) = Record::read() else { return };
     let (at, mut decision) = first(&record, 0, "decided");
