@@ -15,6 +15,7 @@ use libp2p_request_response as request_response;
 use crate::config::{Config, StartError, Subnets, system};
 use crate::filter::{Filtered, Gossipsub};
 use crate::handshake::{self, AGENT};
+use crate::seen::{LIBRARY_LIFE, message_id};
 
 /// Most peers, and most of them that have opened the connection.
 pub(crate) const MAX_PEERS: usize = 150;
@@ -34,13 +35,6 @@ pub(crate) struct Behaviour {
     ping: ping::Behaviour,
     pub(crate) handshake: request_response::Behaviour<handshake::Codec>,
     pub(crate) gossip: Filtered,
-}
-
-/// Id of a message: xxHash64 of its bytes, and four zeros.
-pub fn message_id(data: &[u8]) -> [u8; 12] {
-    let mut id = [0; 12];
-    id.iter_mut().zip(twox_hash::XxHash64::oneshot(0, data).to_le_bytes()).for_each(|(to, from)| *to = from);
-    id
 }
 
 pub(crate) fn topic(subnet: u8) -> gossipsub::IdentTopic {
@@ -104,7 +98,7 @@ fn gossip(peer: libp2p::PeerId, config: &Config) -> Result<Gossipsub, StartError
         .history_length(6)
         .history_gossip(4)
         .max_ihave_messages_heartbeat(32)
-        .duplicate_cache_time(550 * HEARTBEAT)
+        .duplicate_cache_time(LIBRARY_LIFE)
         // With room for the topic, the author and the frame. The library applies the limit to all that it has read,
         // which includes up to 8 KiB of the next messages, and then drops the stream.
         .max_transmit_size(config.max_bytes + (9 << 10))

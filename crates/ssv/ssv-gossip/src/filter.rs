@@ -10,6 +10,7 @@
 
 use std::collections::VecDeque;
 use std::task::{Context, Poll};
+use std::time::Instant;
 
 use libp2p::core::Endpoint;
 use libp2p::core::transport::PortUse;
@@ -20,6 +21,8 @@ use libp2p::swarm::{
 use libp2p::{Multiaddr, PeerId};
 use libp2p_gossipsub::{self as gossipsub, RawMessage};
 
+use crate::seen::SeenCache;
+
 pub(crate) type Gossipsub =
     gossipsub::Behaviour<gossipsub::IdentityTransform, gossipsub::WhitelistSubscriptionFilter>;
 /// Report of a connection. The library exports this type under no name.
@@ -28,6 +31,7 @@ type HandlerEvent = THandlerOutEvent<Gossipsub>;
 /// Gossipsub that gets only messages of its own topics, in the form that SSV nodes send.
 pub(crate) struct Filtered {
     pub(crate) inner: Gossipsub,
+    pub(crate) seen: SeenCache,
     local: PeerId,
     /// The swarm takes all of them before it reads from a connection again.
     waste: VecDeque<Event>,
@@ -44,8 +48,8 @@ pub(crate) enum Event {
 }
 
 impl Filtered {
-    pub(crate) const fn new(inner: Gossipsub, local: PeerId) -> Self {
-        Self { inner, local, waste: VecDeque::new() }
+    pub(crate) fn new(inner: Gossipsub, local: PeerId) -> Self {
+        Self { inner, seen: SeenCache::new(Instant::now()), local, waste: VecDeque::new() }
     }
 
     /// Returns the message for the library. `None`: it is dropped.
@@ -56,7 +60,8 @@ impl Filtered {
         if was_altered || !is_subscribed {
             self.waste.push_back(Event::Waste { peer, bytes });
         }
-        is_subscribed.then_some(message)
+        let is_needed = is_subscribed && !self.seen.is_recent(&message.data, Instant::now());
+        is_needed.then_some(message)
     }
 }
 

@@ -4,6 +4,7 @@
 //! config      settings, and the judge of messages
 //! behaviour   protocols of a connection, and the scores of peers
 //! filter      drops messages of other topics, and cleans the rest
+//! seen        ids of the messages of the last minutes
 //! handshake   record that peers exchange first
 //! discovery   search for peers with the same topics
 //! waste       limit on messages that are not relayed
@@ -23,11 +24,12 @@ mod discovery;
 mod filter;
 pub mod handshake;
 mod network;
+mod seen;
 mod waste;
 
-pub use behaviour::message_id;
 pub use config::{
     Config, Discovery, Judge, StartError, Subnets, Verdict, is_secret_key, read_boot_node, read_peer,
 };
 pub use discovery::{Found, read_record};
 pub use network::{Gossip, Status};
+pub use seen::message_id;

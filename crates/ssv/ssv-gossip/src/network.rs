@@ -176,18 +176,22 @@ impl Network {
                 biased;
                 command = orders.recv() => match command {
                     Some(Command::Subscribe(subnets)) => self.subscribe(subnets),
-                    Some(Command::Publish(subnet, data)) => {
-                        // Two operators with the same quorum make the same decision, so a duplicate is no failure.
-                        if let Err(error) = self.swarm.behaviour_mut().gossip.inner.publish(topic(subnet), data) {
-                            tracing::debug!(%error, subnet, "message not published");
-                        }
-                    }
+                    Some(Command::Publish(subnet, data)) => self.publish(subnet, &data),
                     None => return,
                 },
                 _ = review.tick() => self.review(),
                 Some(found) = self.searches.next() => self.meet(found),
                 event = self.swarm.select_next_some() => self.handle(event),
             }
+        }
+    }
+
+    fn publish(&mut self, subnet: u8, data: &[u8]) {
+        let gossip = &mut self.swarm.behaviour_mut().gossip;
+        match gossip.inner.publish(topic(subnet), data) {
+            Ok(_) => gossip.seen.insert(data, Instant::now()),
+            // Two operators with the same quorum make the same decision, so a duplicate is no failure.
+            Err(error) => tracing::debug!(%error, subnet, "message not published"),
         }
     }
 
@@ -270,6 +274,13 @@ impl Network {
     }
 
     fn read(&mut self, peer: PeerId, id: &gossipsub::MessageId, message: &gossipsub::Message) {
+        let now = Instant::now();
+        let gossip = &mut self.swarm.behaviour_mut().gossip;
+        if gossip.seen.contains(&message.data, now) {
+            gossip.inner.report_message_validation_result(id, &peer, MessageAcceptance::Ignore);
+            return;
+        }
+
         let verdict = subnet_of(&message.topic)
             .map_or(Verdict::Ignore, |subnet| (self.judge)(self.numbers.hash_one(peer), subnet, &message.data));
         let acceptance = match verdict {
@@ -277,7 +288,11 @@ impl Network {
             Verdict::Ignore => MessageAcceptance::Ignore,
             Verdict::Reject => MessageAcceptance::Reject,
         };
-        self.swarm.behaviour_mut().gossip.inner.report_message_validation_result(id, &peer, acceptance);
+        gossip.inner.report_message_validation_result(id, &peer, acceptance);
+
+        if verdict != Verdict::Reject {
+            gossip.seen.insert(&message.data, now);
+        }
         if verdict != Verdict::Accept {
             self.count_waste(peer, message.data.len());
         }

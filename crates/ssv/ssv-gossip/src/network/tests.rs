@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 use libp2p::StreamProtocol;
 
 use super::*;
+use crate::seen::{LIBRARY_LIFE, SeenCache};
 
 /// Subnet of the recorded committee.
 const SUBNET: u8 = 125;
@@ -146,6 +147,34 @@ async fn copy_of_another_topic_or_form_hides_no_message_and_costs_its_relay_no_s
         let score = pair.node.swarm.behaviour().gossip.inner.peer_score(pair.peer.local_peer_id());
         assert!(score >= Some(0.0), "{name}: {score:?}");
     }
+}
+
+#[tokio::test]
+async fn message_that_the_library_has_forgotten_is_not_judged_again() {
+    let author = Keypair::generate_secp256k1();
+    let frames = [b"duty", b"last"].map(|data| frame(&message(&author, &topic(SUBNET).to_string(), data)));
+    let mut pair = Pair::sending(frames.concat()).await;
+    let earlier = Instant::now() - LIBRARY_LIFE;
+    let seen = &mut pair.node.swarm.behaviour_mut().gossip.seen;
+    *seen = SeenCache::new(earlier);
+    seen.insert(b"duty", earlier);
+
+    assert_eq!(pair.judged_until(b"last").await, [b"last"]);
+    assert!(pair.node.swarm.behaviour().gossip.seen.contains(b"last", Instant::now()));
+}
+
+#[tokio::test]
+async fn copy_of_a_rejected_message_counts_against_its_peer() {
+    let author = Keypair::generate_secp256k1();
+    let invalid = frame(&message(&author, &topic(SUBNET).to_string(), b"invalid"));
+    let mut pair = Pair::sending(invalid.repeat(30)).await;
+    pair.node.judge = Box::new(|_, _, _| Verdict::Reject);
+
+    let peer = *pair.peer.local_peer_id();
+    pair.run_until(|pair| {
+        pair.node.swarm.behaviour().gossip.inner.peer_score(&peer).is_some_and(is_graylisted)
+    })
+    .await;
 }
 
 #[tokio::test]

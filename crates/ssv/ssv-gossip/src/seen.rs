@@ -1,0 +1,89 @@
+//! Seen cache: the messages that this node has published, relayed or ignored.
+//!
+//! The library needs about 200 bytes for an id, and 80 or more for each peer that sends a copy. So it keeps ids only for a
+//! short time, and does not get the usual copies. It gets those of rejected messages, which count against their peers.
+//!
+//! Source: ssv-network.md 4.4.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+/// Shortest time for which a message is known.
+const LIFE_SECS: u32 = 385;
+/// Time for which the library knows a message.
+pub(crate) const LIBRARY_LIFE: Duration = Duration::from_secs(30);
+/// Age up to which the library certainly knows a message.
+const RECENT_SECS: u32 = 10;
+/// Time between two removals of old ids.
+const SWEEP_SECS: u32 = 30;
+
+/// Id of a message: xxHash64 of its bytes, and four zeros.
+pub fn message_id(data: &[u8]) -> [u8; 12] {
+    let mut id = [0; 12];
+    id.iter_mut().zip(twox_hash::XxHash64::oneshot(0, data).to_le_bytes()).for_each(|(to, from)| *to = from);
+    id
+}
+
+/// Times are seconds since `began`.
+pub(crate) struct SeenCache {
+    began: Instant,
+    times: BTreeMap<[u8; 12], u32>,
+    swept: u32,
+}
+
+impl SeenCache {
+    pub(crate) const fn new(now: Instant) -> Self {
+        Self { began: now, times: BTreeMap::new(), swept: 0 }
+    }
+
+    pub(crate) fn insert(&mut self, data: &[u8], now: Instant) {
+        let now = self.seconds(now);
+        if now.saturating_sub(self.swept) >= SWEEP_SECS {
+            self.times.retain(|_, time| now.saturating_sub(*time) <= LIFE_SECS);
+            self.swept = now;
+        }
+        self.times.insert(message_id(data), now);
+    }
+
+    pub(crate) fn contains(&self, data: &[u8], now: Instant) -> bool {
+        self.age(data, now).is_some_and(|age| age <= LIFE_SECS)
+    }
+
+    /// Whether a copy can be dropped unseen. The library may have requested a later one, and penalizes the peer if it
+    /// does not arrive.
+    pub(crate) fn is_recent(&self, data: &[u8], now: Instant) -> bool {
+        self.age(data, now).is_some_and(|age| age <= RECENT_SECS)
+    }
+
+    fn age(&self, data: &[u8], now: Instant) -> Option<u32> {
+        self.times.get(&message_id(data)).map(|time| self.seconds(now).saturating_sub(*time))
+    }
+
+    fn seconds(&self, now: Instant) -> u32 {
+        now.duration_since(self.began).as_secs().try_into().unwrap_or(u32::MAX)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn message_is_known_for_385_seconds_and_recent_only_while_the_library_knows_it() {
+        let began = Instant::now();
+        let mut seen = SeenCache::new(began);
+        seen.insert(b"duty", began);
+        for (age, expected) in [
+            (1, (true, true)),
+            (LIBRARY_LIFE.as_secs() / 2, (false, true)),
+            (385, (false, true)),
+            (386, (false, false)),
+            (415, (false, false)),
+        ] {
+            let now = began + Duration::from_secs(age);
+            seen.insert(b"other", now);
+            assert_eq!((seen.is_recent(b"duty", now), seen.contains(b"duty", now)), expected, "{age} s");
+        }
+        assert_eq!(seen.times.len(), 1);
+    }
+}
