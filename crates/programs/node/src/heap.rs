@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 /// Pause between two returns. Each takes some milliseconds of a thread.
-const PAUSE: Duration = Duration::from_secs(600);
+const PAUSE: Duration = Duration::from_mins(1);
 
 /// Sets limits for the heap. Call it early, because they count only for later threads and blocks.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
