@@ -14,6 +14,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use crowd::{Crowd, HISTORY_BLOCKS};
+use hearth_api::commands::StatusRequest;
 use hearth_crypto::SecretKey;
 use hearth_demo::committee::{self, Registry};
 use hearth_demo::process::{children, memory_kib, processor_ms};
@@ -21,7 +22,7 @@ use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain, now};
 use hearth_ssv_duties::CommitteeId;
 use hearth_ssv_gossip::{Subnets, Verdict};
-use hearth_tests::{Running, free_ports, hearth, new_chain, open_window, wait_for_view};
+use hearth_tests::{Running, free_ports, hearth, new_chain, open_window};
 use hearth_types::{Slot, ValidatorIndex};
 
 use crate::ssv_operator::{new_key, set, unknown_peer};
@@ -35,6 +36,8 @@ const TOPICS: usize = 8;
 const OWN: usize = 8;
 /// Peers that each deliver all messages.
 const SENDERS: usize = 3;
+/// Longest first read, on a slow or busy machine.
+const MAX_READ: Duration = Duration::from_mins(30);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
@@ -91,17 +94,34 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
         command.env("HEARTH_STATE_DIR", committee::state_folder(folder.path()));
         Running::start(command, &folder.path().join(format!("node{number}.log")))
     };
+    let simulated = || processor_ms(std::process::id()).expect("Linux");
+    let simulated_before = simulated();
     let began = Instant::now();
     let mut nodes = [0, 1, 2].map(start);
     let _logs = hearth_tests::LogsOfFailure { folder: folder.path().to_owned(), name: "ssv-load".into() };
     let mut window = open_window(&folder.path().join("node0"), &mut nodes[0]).await;
     let node = nodes[0].process();
-    let view = wait_for_view(&mut window, "all committees", |view| view.clusters.len() == TOPICS).await;
+    let view = loop {
+        let view = window.status(StatusRequest {}).await.expect("the node responds");
+        if view.clusters.len() == TOPICS {
+            break view;
+        }
+        assert!(began.elapsed() < MAX_READ, "committees are missing: {view:#?}");
+        // More requests would add to the processor time.
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    };
     let mib = |name| {
         let signer: u64 = children(node).into_iter().filter_map(|child| memory_kib(child, "RssAnon:")).sum();
         (memory_kib(node, name).expect("Linux") + signer) / 1_024
     };
-    println!("first read of the registry: {} s, at most {} MiB", began.elapsed().as_secs(), mib("VmHWM:"));
+    let worked = || children(node).into_iter().chain([node]).filter_map(processor_ms).sum::<u64>();
+    println!(
+        "first read of the registry: {} s, with {} s of processor time in the node and {} s in the simulated chain",
+        began.elapsed().as_secs(),
+        worked() / 1_000,
+        (simulated() - simulated_before) / 1_000
+    );
+    println!("at most {} MiB resident, and {} MiB private at its end", mib("VmHWM:"), mib("RssAnon:"));
 
     let address = view.node.ssv_operator.expect("it runs").address;
     let relayed = Arc::new(AtomicUsize::new(0));
@@ -118,7 +138,6 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
     }
     // The node listens for a whole epoch before it signs.
     let epoch = spec.epoch_of(spec.slot_at(now()).expect("after genesis").next()).saturating_add(2);
-    let worked = || children(node).into_iter().chain([node]).filter_map(processor_ms).sum::<u64>();
     let until = async |slot: u64, thirds: u64| {
         let at = spec.slot_start(Slot::new(slot)).saturating_add(thirds * SLOT_MS / 3);
         tokio::time::sleep(Duration::from_millis(at.millis_since(now()))).await;
@@ -131,7 +150,8 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
     };
     let mut next = sign(first);
     let mut sent = 0;
-    let mut max_mib = 0;
+    let mut resident_mib = 0;
+    let mut private_mib = 0;
     until(first, 0).await;
     let before = worked();
     for slot in first..first + SLOTS {
@@ -144,16 +164,15 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
                 senders.iter().for_each(|sender| sender.publish(subnet, bytes.clone()));
             }
         }
-        max_mib = max_mib.max(mib("VmRSS:"));
+        resident_mib = resident_mib.max(mib("VmRSS:"));
+        private_mib = private_mib.max(mib("RssAnon:"));
     }
     until(first + SLOTS, 0).await;
     let slot_ms = (worked() - before) / SLOTS;
     let relayed = relayed.load(Ordering::Relaxed);
     println!("{} messages a slot, {relayed} of {sent} relayed", sent as u64 / SLOTS);
-    println!(
-        "{slot_ms} ms of processor time a slot, which is {} % of 12 s; at most {max_mib} MiB",
-        slot_ms / 120
-    );
+    println!("{slot_ms} ms of processor time a slot, which is {} % of 12 s", slot_ms / 120);
+    println!("at most {resident_mib} MiB resident, and {private_mib} MiB private");
 
     let chain = chains[0].lock();
     let own = (0..(TOPICS * OWN) as u64).map(ValidatorIndex::new);

@@ -1,6 +1,7 @@
 //! The other operators and validators of a generated SSV network, and their messages.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_demo::committee::{OWNER, block};
@@ -30,6 +31,7 @@ const COMMITTEE_VALIDATORS: u64 = 200;
 const SIGNERS: std::ops::Range<u64> = 100..124;
 /// Length of the key shares for four operators.
 const SHARES_BYTES: usize = 96 + 4 * (48 + 256);
+const SIGNED_KEY_BYTES: usize = 48 + 96;
 
 /// Subnet and bytes.
 type Message = (u8, Vec<u8>);
@@ -56,7 +58,8 @@ impl Crowd {
             );
             crowd.keys.extend(key.map(|key| (id, key)));
         }
-        let owner = OwnerAddress::new(OWNER).expect("not zero");
+        let signed_keys = signed_keys();
+        let mut signed_keys = signed_keys.chunks(SIGNED_KEY_BYTES).skip(chain.len());
         let mut nonce = chain.len() as u64;
         let mut busy = subnets.iter().flat_map(|subnet| [*subnet; BUSY]);
         while nonce < VALIDATORS {
@@ -75,16 +78,15 @@ impl Crowd {
             let operators = std::iter::repeat_with(draw).find(fits).expect("it never ends");
             let mut members = Vec::new();
             for _ in 0..COMMITTEE_VALIDATORS.min(VALIDATORS - nonce) {
-                let secret = SecretKey::generate(&mut rand::rng());
-                let key = secret.public_key();
-                let mut shares =
-                    secret.sign(&owner.message(OwnerNonce::after(nonce))).to_bytes().as_bytes().to_vec();
+                let signed = signed_keys.next().expect("one for each nonce");
+                let (key, signature) = signed.split_first_chunk::<48>().expect("it begins with the key");
+                let mut shares = signature.to_vec();
                 shares.resize(SHARES_BYTES, 0);
-                let validator = ValidatorPubkey::new(key.to_bytes());
+                let validator = ValidatorPubkey::new(*key);
                 events.block = block(nonce * HISTORY_BLOCKS / VALIDATORS);
                 events.add_validator(&operators, &validator, &shares);
                 members.push((validator, ValidatorIndex::new(chain.len() as u64)));
-                chain.extend(wanted.map(|_| key));
+                chain.extend(wanted.map(|_| PublicKey::from_bytes(key).expect("a key")));
                 nonce += 1;
             }
             crowd.committees.extend(wanted.map(|_| (operators, members)));
@@ -122,6 +124,26 @@ impl Crowd {
         }
         thirds
     }
+}
+
+/// A validator key and its signature for each nonce of the owner. They take a minute, so a file keeps them.
+fn signed_keys() -> Vec<u8> {
+    let owner = OwnerAddress::new(OWNER).expect("not zero");
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR"));
+    let path = folder.join(format!("ssv-load-{}", owner.account()));
+    let mut bytes = std::fs::read(&path).unwrap_or_default();
+    if bytes.len() as u64 != VALIDATORS * SIGNED_KEY_BYTES as u64 {
+        bytes.clear();
+        for nonce in 0..VALIDATORS {
+            let secret = SecretKey::generate(&mut rand::rng());
+            bytes.extend(secret.public_key().to_bytes());
+            bytes.extend(secret.sign(&owner.message(OwnerNonce::after(nonce))).to_bytes().as_bytes());
+        }
+        std::fs::create_dir_all(folder)
+            .and_then(|()| std::fs::write(path, &bytes))
+            .expect("the folder is ours");
+    }
+    bytes
 }
 
 #[derive(Clone, Copy)]
