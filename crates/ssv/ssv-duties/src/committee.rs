@@ -19,6 +19,7 @@ use crate::inbox::Inbox;
 use crate::message::VerifiedMessage;
 use crate::outcome::Outcomes;
 use crate::output::{Job, Output, RunId};
+use crate::presence::Presence;
 use crate::run::{Context, DutyRunner, OperatorConfig, SlotResults};
 use crate::seats::Committee;
 use crate::task::{EVENT_DELAY, Task};
@@ -71,6 +72,7 @@ pub(crate) struct CommitteeWork {
     registrations: BTreeMap<ValidatorPubkey, SignedObject<ValidatorRegistration>>,
     /// Latest slot of a vote in which each operator took part.
     heard: BTreeMap<OperatorId, Slot>,
+    presence: Presence,
     /// Slot in which this node learned of the committee.
     since: Slot,
 }
@@ -90,6 +92,7 @@ impl CommitteeWork {
             registered: BTreeMap::new(),
             registrations: BTreeMap::new(),
             heard: BTreeMap::new(),
+            presence: Presence::default(),
             since,
         }
     }
@@ -185,6 +188,7 @@ impl CommitteeWork {
                 self.heard.entry(operator).and_modify(|last| *last = id.slot.max(*last)).or_insert(id.slot);
             }
         }
+        self.presence.record(moment.spec, &self.committee.seats, &message, moment.slot);
         if message.is_decision() {
             self.report_decision(id, &message.envelope.value, moment, out);
         }
@@ -240,7 +244,15 @@ impl CommitteeWork {
         let Some(run) = self.runs.get_mut(&id) else { return };
         input(
             run,
-            &mut Context { spec, config, now, committee: &self.committee, outcomes: &mut self.outcomes, out },
+            &mut Context {
+                spec,
+                config,
+                now,
+                committee: &self.committee,
+                presence: &self.presence,
+                outcomes: &mut self.outcomes,
+                out,
+            },
         );
         if let Some(value) = run.take_decision() {
             self.report_decision(id, &value, moment, out);
@@ -270,8 +282,15 @@ impl CommitteeWork {
                 }
                 self.registered.insert(pubkey, slot);
             }
-            let mut context =
-                Context { spec, config, now, committee: &self.committee, outcomes: &mut self.outcomes, out };
+            let mut context = Context {
+                spec,
+                config,
+                now,
+                committee: &self.committee,
+                presence: &self.presence,
+                outcomes: &mut self.outcomes,
+                out,
+            };
             self.runs.insert(id, DutyRunner::begin(id, task, &mut context));
             for message in self.inbox.take(id) {
                 self.with_run(id, moment, out, |run, context| run.receive(&message, context));

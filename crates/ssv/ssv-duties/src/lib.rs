@@ -14,6 +14,7 @@
 //! task, run    one duty, from its first signature to its submission, with run/value_check
 //! outcome      results of duties
 //! inbox        messages that come before their duty
+//! presence     operators that took part in recent duties
 //! committee    all duties of one committee
 //! workflow     all committees of an operator
 //! ```
@@ -38,6 +39,7 @@ mod message;
 mod message_validation;
 mod outcome;
 mod output;
+mod presence;
 mod run;
 mod seats;
 mod task;

@@ -23,9 +23,10 @@ use crate::consensus::{Consensus, Step};
 use crate::message::{Body, Draft, VerifiedMessage};
 use crate::outcome::{Outcome, Outcomes};
 use crate::output::{Job, Output, RunId};
+use crate::presence::Presence;
 use crate::seats::Committee;
 use crate::task::{Item, Task, Who};
-use crate::timing::round_end;
+use crate::timing::{early_end, round_end};
 use crate::value::{Agreed, TargetCheck};
 use crate::wire::{PartialSignatureMessage, PartialSignatureMessages};
 
@@ -58,6 +59,7 @@ pub(crate) struct Context<'a> {
     pub(crate) spec: &'a ChainSpec,
     pub(crate) config: &'a OperatorConfig,
     pub(crate) committee: &'a Committee,
+    pub(crate) presence: &'a Presence,
     pub(crate) now: UnixMillis,
     pub(crate) outcomes: &'a mut Outcomes,
     pub(crate) out: &'a mut Vec<Output>,
@@ -81,6 +83,10 @@ pub(crate) struct DutyRunner {
     decided: PartialSigContainer,
     consensus: Option<Consensus>,
     round_ends: Option<UnixMillis>,
+    /// When to end the round if its leader is silent.
+    leader_check_at: Option<UnixMillis>,
+    /// When to answer a proposal that fails the check of the first round, in a round that began early.
+    proposal_check_at: Option<UnixMillis>,
     /// When to ask the beacon nodes.
     fetch_at: Option<UnixMillis>,
     /// Group signatures that the value needs: the RANDAO reveal, or selection proofs by subcommittee.
@@ -133,6 +139,8 @@ impl DutyRunner {
             decided: PartialSigContainer::default(),
             consensus,
             round_ends: None,
+            leader_check_at: None,
+            proposal_check_at: None,
             fetch_at,
             proofs: BTreeMap::new(),
             own: None,
@@ -163,7 +171,10 @@ impl DutyRunner {
 
     /// Time at which [`Self::tick`] has work.
     pub(crate) fn next_tick(&self) -> Option<UnixMillis> {
-        self.fetch_at.into_iter().chain(self.round_ends).min()
+        [self.fetch_at, self.leader_check_at, self.proposal_check_at, self.round_ends]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// Asks the beacon nodes at once for the vote, because they have the block of its slot.
@@ -185,6 +196,12 @@ impl DutyRunner {
     pub(crate) fn tick(&mut self, results: SlotResults, context: &mut Context<'_>) {
         if self.fetch_at.take_if(|at| *at <= context.now).is_some() {
             self.fetch(results, context);
+        }
+        if self.leader_check_at.take_if(|at| *at <= context.now).is_some() && self.lacks_leader(context) {
+            self.agree(Consensus::time_out, context);
+        }
+        if self.proposal_check_at.take_if(|at| *at <= context.now).is_some() {
+            self.agree(|_| Vec::new(), context);
         }
         if self.round_ends.take_if(|at| *at <= context.now).is_some() {
             self.agree(Consensus::time_out, context);
@@ -297,6 +314,16 @@ impl DutyRunner {
         }
     }
 
+    /// Whether the leader of the round is silent, and the operators of this slot are enough for the next one.
+    /// Consensus is safe whenever a round ends (ADR 36).
+    fn lacks_leader(&self, context: &Context<'_>) -> bool {
+        let Some(consensus) = &self.consensus else { return false };
+        let seats = &context.committee.seats;
+        let round = consensus.round();
+        context.presence.is_silent(seats, consensus.leader(round), self.id.slot)
+            && context.presence.has_quorum_with(seats, consensus.leader(round.next()), self.id.slot)
+    }
+
     /// Gives an input to the consensus, and does what follows from it.
     fn agree(&mut self, input: impl FnOnce(&mut Consensus) -> Vec<Step>, context: &mut Context<'_>) {
         let mut steps = self.consensus.as_mut().map(input).unwrap_or_default();
@@ -308,6 +335,8 @@ impl DutyRunner {
                 Step::Began(round) => {
                     self.round_ends =
                         Some(round_end(context.spec, self.id.role, self.id.slot, round.get(), context.now));
+                    self.leader_check_at = early_end(context.spec, self.id.role, self.id.slot, round)
+                        .map(|at| at.max(context.now));
                 }
                 Step::Decided(round, value) => {
                     self.decide(round, &value, context);
@@ -319,6 +348,8 @@ impl DutyRunner {
 
     fn decide(&mut self, round: Round, value: &[u8], context: &mut Context<'_>) {
         self.round_ends = None;
+        self.leader_check_at = None;
+        self.proposal_check_at = None;
         self.fetch_at = None;
         let Some(leader) = self.consensus.as_ref().map(|consensus| consensus.leader(round)) else { return };
         self.expect(context);

@@ -2,6 +2,7 @@
 //!
 //! Source: ssv-network.md 6, 8, 11.1.
 
+use hearth_qbft::Round;
 use hearth_types::{ChainSpec, Duty, DutyKind, Slot, UnixMillis};
 
 use crate::address::RunnerRole;
@@ -29,6 +30,15 @@ pub(crate) fn round_end(
     spec.due(Duty { slot, kind })
         .saturating_add(round.min(SHORT_ROUNDS) * spec.slot_ms() / 6)
         .saturating_add(long)
+}
+
+/// Time from which on a round may end because its leader is silent. `None`: it runs until [`round_end`].
+pub(crate) fn early_end(spec: &ChainSpec, role: RunnerRole, slot: Slot, round: Round) -> Option<UnixMillis> {
+    // Peers ignore a round that is two ahead of their clock. They time the last round of a block from its start,
+    // so they would abandon the block sooner.
+    let may_end = round == Round::FIRST && role != RunnerRole::Proposer;
+    // The selection proofs of a leader that has returned need time to arrive.
+    may_end.then(|| spec.slot_start(slot).saturating_add(spec.slot_ms() / 24))
 }
 
 /// Round in which a committee that never decides is at `now`. `None`: the rounds of the role follow no clock.

@@ -11,6 +11,7 @@ use super::{Context, DutyRunner};
 use crate::address::RunnerRole;
 use crate::consensus::Step;
 use crate::output::Output;
+use crate::timing::round_end;
 use crate::value::{Agreed, TargetCheck};
 
 impl DutyRunner {
@@ -33,6 +34,17 @@ impl DutyRunner {
         let is_first = self.consensus.as_ref()?.round() == Round::FIRST;
         let target = if is_first { TargetCheck::EpochAndRoot } else { TargetCheck::EpochOnly };
         let objection = self.check_value(context.spec, &value, target).err();
+        if self.id.role == RunnerRole::Committee && !is_first && objection.is_none() {
+            // A round that began early has the check of the first, for as long as that would have lasted.
+            let first_ends =
+                round_end(context.spec, self.id.role, self.id.slot, Round::FIRST.get(), context.now);
+            if context.now < first_ends
+                && self.check_value(context.spec, &value, TargetCheck::EpochAndRoot).is_err()
+            {
+                self.proposal_check_at = Some(first_ends);
+                return None;
+            }
+        }
         if let Some(((duty, _), reason)) =
             self.task.duties(self.id.slot).into_iter().next().zip(objection.clone())
         {

@@ -13,6 +13,7 @@ mod published;
 mod record;
 mod recorded;
 mod signing_gate;
+mod silent_leader;
 mod status;
 mod validation;
 mod world;

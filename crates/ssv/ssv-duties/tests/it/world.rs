@@ -9,7 +9,10 @@ use hearth_duties::{Announcement, BeaconRequest, BeaconResponse, DutyEvent, Sign
 use hearth_home::folder::SIGNING_HISTORY;
 use hearth_sim::chain::{Chain, ChainView};
 use hearth_ssv_duties::wire::{Encode, SignedSsvMessage};
-use hearth_ssv_duties::{ChainFacts, Directory, Input, OperatorConfig, OwnerEvent, Seats, ValidationResult};
+use hearth_ssv_duties::{
+    ChainFacts, Directory, Executor, Input, MessageId, OperatorConfig, OwnerEvent, RunnerRole, Seats,
+    ValidationResult,
+};
 use hearth_ssv_node::operator::{BlockQuery, BlockVotes, Reading};
 use hearth_ssv_node::select_roster;
 use hearth_types::{
@@ -59,6 +62,10 @@ pub(crate) struct Program {
     pub(crate) is_honest: bool,
     /// Whether its peers receive invalid partial signatures.
     pub(crate) forges: bool,
+    /// Programs that receive none of its messages, except for relayed decisions.
+    pub(crate) unheard_by: BTreeSet<usize>,
+    /// Whether it waits for a silent leader, as an SSV node does. For that, it receives no selection proofs.
+    pub(crate) keeps_timer: bool,
     /// Events that no test has taken.
     pub(crate) reports: Vec<DutyEvent>,
     /// Operators that took no part in its last vote.
@@ -203,6 +210,8 @@ impl World {
             lacks_blocks: false,
             is_honest: true,
             forges: false,
+            unheard_by: BTreeSet::new(),
+            keeps_timer: false,
             reports: Vec::new(),
             absent: None,
             signed: Chain::new((*self.spec).clone(), Vec::new()),
@@ -382,7 +391,22 @@ impl World {
         if self.programs[from].forges {
             spoil_partials(self, from, &mut message);
         }
+        let vote = MessageId {
+            domain: CONFIG.domain,
+            role: RunnerRole::Committee,
+            executor: Executor::Committee(self.seats.id()),
+        };
+        let is_of_vote = message.content.address == vote.to_bytes();
+        let mut unheard_by = self.programs[from].unheard_by.clone();
+        // An operator that receives a decision sends none itself, because gossip relays that one.
+        let has_listener = (0..self.programs.len()).any(|to| to != from && !unheard_by.contains(&to));
+        if message.signers.len() > 1 && has_listener {
+            unheard_by.clear();
+        }
         for to in (0..self.programs.len()).filter(|to| *to != from) {
+            if unheard_by.contains(&to) || (self.programs[to].keeps_timer && !is_of_vote) {
+                continue;
+            }
             if self.programs[from].is_honest || (self.programs[to].is_honest && self.rng.random_bool(0.7)) {
                 let at = self.now.saturating_add(self.rng.random_range(1..=self.delay_ms));
                 let gossip = Arrival::Gossip { from, subnet, bytes: message.as_ssz_bytes() };

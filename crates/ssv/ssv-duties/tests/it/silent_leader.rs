@@ -1,0 +1,203 @@
+//! Rounds of leaders that send nothing. The operator at position `slot % operators` leads the first round.
+
+use std::collections::BTreeSet;
+
+use hearth_duties::DutyEvent;
+use hearth_sim::chain::Chain;
+use hearth_ssv_duties::Input;
+use hearth_testkit::{chain_spec, seeds};
+use hearth_types::{Duty, DutyKind, ForkName, Slot};
+use rand::RngExt;
+
+use crate::operator::News;
+use crate::world::{FIRST, World};
+
+/// Resolution of all times here. The hops of a duty take less.
+const STEP_MS: u64 = 100;
+/// Usual arrival of a block, after the start of its slot.
+const BLOCK_MS: u64 = 1_000;
+/// Ends of a vote's rounds on an SSV node.
+const FIRST_END_MS: u64 = 6_000;
+const SECOND_END_MS: u64 = 8_000;
+
+/// With four validators, each slot has a vote.
+fn world(seed: u64, operators: usize, validators: usize) -> World {
+    let mut world = World::new(seed, chain_spec(ForkName::Fulu, 4), operators, validators, |chain| chain);
+    world.delay_ms = 10;
+    world
+}
+
+fn run_into(world: &mut World, slot: u64, after_ms: u64) {
+    world.run_until(world.spec.slot_start(Slot::new(slot)).saturating_add(after_ms));
+}
+
+fn decided_round(reports: &[DutyEvent], slot: u64, kind: DutyKind) -> Option<u64> {
+    let wanted = Duty { slot: Slot::new(slot), kind };
+    reports.iter().find_map(|report| match report {
+        DutyEvent::Decided { duty, round, .. } if *duty == wanted => Some(round.get()),
+        _ => None,
+    })
+}
+
+/// Round and time in which a quorum has decided the vote of a slot. Each program gets the block at its time in
+/// `blocks_ms`. `act` runs before each step.
+fn vote_with(world: &mut World, slot: u64, blocks_ms: &[u64], act: impl Fn(&mut World, u64)) -> (u64, u64) {
+    run_into(world, slot, 0);
+    for after_ms in (0..=SECOND_END_MS / STEP_MS).map(|step| step * STEP_MS) {
+        act(world, after_ms);
+        for program in (0..blocks_ms.len()).filter(|program| blocks_ms[*program] == after_ms) {
+            world.tell(program, News::Input(Input::BlockCame(Slot::new(slot))));
+        }
+        run_into(world, slot, after_ms + STEP_MS);
+        let rounds: Vec<_> = world
+            .programs
+            .iter()
+            .filter_map(|it| decided_round(&it.reports, slot, DutyKind::Attester))
+            .collect();
+        if rounds.len() >= world.seats.quorum() {
+            return (rounds[0], after_ms);
+        }
+    }
+    panic!("no decision in slot {slot}");
+}
+
+fn vote(world: &mut World, slot: u64) -> (u64, u64) {
+    let blocks_ms = vec![BLOCK_MS; world.programs.len()];
+    vote_with(world, slot, &blocks_ms, |_, _| {})
+}
+
+#[test]
+fn leader_that_has_missed_a_duty_costs_no_wait() {
+    let mut world = world(1, 4, 4);
+    world.run_to(10);
+    world.stop(2);
+    assert_eq!(
+        [10, 11, 14].map(|slot| vote(&mut world, slot)),
+        [(2, FIRST_END_MS), (1, BLOCK_MS), (2, BLOCK_MS)]
+    );
+}
+
+#[test]
+fn committee_with_one_validator_remembers_the_vote_of_the_last_epoch() {
+    // The validator attests in the slots 10 and 15.
+    let mut world = world(1, 4, 1);
+    world.stop(3);
+    assert_eq!(vote(&mut world, 15), (2, BLOCK_MS));
+}
+
+#[test]
+fn aggregates_leave_the_round_early_and_blocks_keep_their_timer() {
+    let mut world = World::new(1, chain_spec(ForkName::Fulu, 4), 4, 4, Chain::with_all_duties);
+    world.stop(1);
+    run_into(&mut world, 9, 1_500);
+    assert_eq!(decided_round(&world.reports, 9, DutyKind::Proposer), None);
+    run_into(&mut world, 9, 9_000);
+    for kind in [DutyKind::Proposer, DutyKind::Aggregator, DutyKind::SyncContribution] {
+        assert_eq!(decided_round(&world.reports, 9, kind), Some(2), "{kind:?}");
+    }
+}
+
+#[test]
+fn two_operators_take_those_with_a_timer_along_and_one_causes_no_delay() {
+    for (with_timer, expected_ms) in
+        [(vec![2], BLOCK_MS), (vec![3], BLOCK_MS), (vec![2, 3], FIRST_END_MS), (vec![0, 3], FIRST_END_MS)]
+    {
+        let mut world = world(1, 4, 4);
+        world.stop(1);
+        with_timer.iter().for_each(|program| world.programs[*program].keeps_timer = true);
+        assert_eq!(vote(&mut world, 9), (2, expected_ms), "{with_timer:?}");
+    }
+}
+
+#[test]
+fn leader_that_returns_keeps_its_round() {
+    // Its block is the last. The others may have theirs before its selection proof.
+    for others_ms in [0, BLOCK_MS] {
+        let mut world = world(1, 4, 4);
+        world.programs[1].unheard_by = (0..4).collect();
+        world.run_to(9);
+        world.programs[1].unheard_by.clear();
+        let blocks_ms = [others_ms, 3_000, others_ms, others_ms];
+        assert_eq!(vote_with(&mut world, 9, &blocks_ms, |_, _| {}), (1, 3_000));
+    }
+}
+
+#[test]
+fn operator_that_has_left_a_round_alone_learns_its_decision() {
+    let mut world = world(1, 4, 4);
+    (1..4).for_each(|program| world.programs[program].keeps_timer = true);
+    world.programs[1].unheard_by = [0].into();
+    assert_eq!(vote_with(&mut world, 9, &[BLOCK_MS, 2_000, 2_000, 2_000], |_, _| {}), (1, 2_000));
+    assert_eq!(decided_round(&world.programs[0].reports, 9, DutyKind::Attester), Some(1));
+}
+
+#[test]
+fn round_is_kept_without_a_quorum_or_a_leader_for_the_next_one() {
+    // Slot 9 has the leaders 1 and 2 among four operators, and 2 and 3 among seven.
+    for (operators, leader, stopped) in [(4, 1, 3), (7, 2, 3)] {
+        let mut world = world(1, operators, 4);
+        world.programs[leader].unheard_by = (0..operators).collect();
+        world.run_to(9);
+        world.stop(stopped);
+        let mut blocks_ms = vec![BLOCK_MS; operators];
+        blocks_ms[leader] = 3_000;
+        let reconnect = |world: &mut World, after_ms: u64| {
+            if after_ms == 2_000 {
+                world.programs[leader].unheard_by.clear();
+            }
+        };
+        assert_eq!(vote_with(&mut world, 9, &blocks_ms, reconnect), (1, 3_000), "{operators} operators");
+    }
+}
+
+#[test]
+fn early_round_ends_at_the_same_time_as_on_an_ssv_node() {
+    let mut world = world(1, 7, 4);
+    world.stop(2);
+    let stop_second_leader = |world: &mut World, after_ms: u64| {
+        if after_ms == BLOCK_MS {
+            world.stop(3);
+        }
+    };
+    assert_eq!(vote_with(&mut world, 9, &[BLOCK_MS; 7], stop_second_leader), (3, SECOND_END_MS));
+}
+
+#[test]
+fn early_round_supports_no_other_target_during_the_time_of_the_first() {
+    let mut world = world(1, 4, 4);
+    world.stop(2);
+    world.run_to(10);
+    world.chain.reorg(3, true);
+    world.programs[3].view.old_history = true;
+    assert_eq!(vote(&mut world, 10), (2, FIRST_END_MS));
+}
+
+#[test]
+fn operator_that_chooses_its_listeners_costs_no_round_but_its_own() {
+    for seed in seeds(6) {
+        let mut world = world(seed, 4, 4);
+        let faulty: usize = world.rng.random_range(0..4);
+        for program in &mut world.programs {
+            program.keeps_timer = world.rng.random_bool(0.4);
+        }
+        let choose_listeners = |world: &mut World, _: u64| {
+            if world.rng.random_bool(0.03) {
+                let unheard_by: BTreeSet<usize> = (0..4).filter(|_| world.rng.random_bool(0.7)).collect();
+                world.programs[faulty].unheard_by = unheard_by;
+            }
+        };
+        for slot in FIRST..FIRST + 12 {
+            let blocks_ms = [(); 4].map(|()| STEP_MS * world.rng.random_range(0..40_u64));
+            let (round, after_ms) = vote_with(&mut world, slot, &blocks_ms, choose_listeners);
+            let (last_round, latest_ms) = if slot % 4 == faulty as u64 {
+                (2, FIRST_END_MS)
+            } else {
+                (1, blocks_ms.into_iter().max().unwrap())
+            };
+            assert!(
+                round <= last_round && after_ms <= latest_ms,
+                "round {round} after {after_ms} ms in slot {slot} of seed {seed}"
+            );
+        }
+    }
+}
