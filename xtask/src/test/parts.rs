@@ -97,6 +97,7 @@ const TABLE: &[Row] = &[
     everyday("hearth-qbft", 5),
     everyday("hearth-duties", 5),
     everyday("hearth-signer", 5),
+    everyday("hearth-signer-process", 5),
     everyday("hearth-lobby", 5),
     everyday("hearth-keystore", 1),
     everyday("hearth-types", 1),

@@ -1,6 +1,8 @@
 //! Rights that processes with secret keys give up. Windows and macOS have no well-kept library for this.
 
 #[cfg(target_os = "linux")]
+mod filter;
+#[cfg(target_os = "linux")]
 mod linux;
 
 use std::path::Path;

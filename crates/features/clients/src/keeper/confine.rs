@@ -45,6 +45,8 @@ const FORBIDDEN: [libc::c_long; 8] = [
 ];
 /// Mark of the same system calls with 32-bit pointers. Source: Linux, `__X32_SYSCALL_BIT`.
 const SHORT_POINTERS: libc::c_long = 0x4000_0000;
+/// Forbidden calls that have another number with 32-bit pointers: `ptrace`, `process_vm_readv`, `process_vm_writev`.
+const RENUMBERED: [libc::c_long; 3] = [521, 539, 540];
 
 /// Whether the kernel has Landlock.
 pub(super) fn is_possible() -> bool {
@@ -102,8 +104,9 @@ fn filter() -> Result<BpfProgram, BackendError> {
     // Before Linux 6.2, Landlock lets a process empty any file of its user by its path.
     let truncate = (!controls(AccessFs::Truncate.into())).then_some(libc::SYS_truncate);
     let calls = FORBIDDEN.into_iter().chain(truncate).map(|call| (call, Vec::new())).chain([socket]);
-    let rules: BTreeMap<_, _> =
+    let mut rules: BTreeMap<_, _> =
         calls.flat_map(|(call, rules)| [(call | SHORT_POINTERS, rules.clone()), (call, rules)]).collect();
+    rules.extend(RENUMBERED.map(|call| (call | SHORT_POINTERS, Vec::new())));
     let refuse = SeccompAction::Errno(libc::EPERM.unsigned_abs());
     SeccompFilter::new(rules, SeccompAction::Allow, refuse, std::env::consts::ARCH.try_into()?)?.try_into()
 }

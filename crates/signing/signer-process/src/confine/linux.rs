@@ -1,6 +1,7 @@
 //! Landlock for files, seccomp for system calls.
 
 use std::collections::BTreeSet;
+use std::env::consts::ARCH;
 use std::path::{Path, PathBuf};
 
 use hearth_signer::folder::FOLDER_NAME;
@@ -8,53 +9,18 @@ use landlock::{
     ABI, Access, AccessFs, AccessNet, BitFlags, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetError,
     RulesetStatus, path_beneath_rules,
 };
-use seccompiler::{BackendError, BpfProgram, SeccompAction, SeccompFilter};
 
-use super::Confinement;
+use super::{Confinement, filter};
 
 /// Features of Landlock that this code knows. Kernels without the latest ones enforce the others.
 const LANDLOCK: ABI = ABI::V5;
-
-/// System calls that signing never needs.
-///
-/// The list names what is refused, not what is allowed: the system's libraries use others with each version, and a
-/// refused one could cost a duty.
-const FORBIDDEN: [libc::c_long; 21] = [
-    // Connections, also by way of io_uring or of another process.
-    libc::SYS_socket,
-    libc::SYS_socketpair,
-    libc::SYS_connect,
-    libc::SYS_accept,
-    libc::SYS_accept4,
-    libc::SYS_io_uring_setup,
-    libc::SYS_pidfd_getfd,
-    // Other programs and processes.
-    libc::SYS_execve,
-    libc::SYS_execveat,
-    libc::SYS_ptrace,
-    libc::SYS_process_vm_readv,
-    libc::SYS_process_vm_writev,
-    // Parts of the kernel that attacks on it use.
-    libc::SYS_bpf,
-    libc::SYS_userfaultfd,
-    libc::SYS_perf_event_open,
-    libc::SYS_keyctl,
-    libc::SYS_add_key,
-    libc::SYS_request_key,
-    libc::SYS_unshare,
-    libc::SYS_setns,
-    libc::SYS_mount,
-];
-
-/// Mark of the same system calls with 32-bit pointers. Source: Linux, `__X32_SYSCALL_BIT`.
-const SHORT_POINTERS: libc::c_long = 0x4000_0000;
 
 /// Confines this thread and the threads that it starts.
 pub(super) fn confine(cluster: &Path) -> Confinement {
     // Lists of processes show this name.
     let _named = rustix::thread::set_name(c"hearth-signer");
     let files = confine_files(&folders(cluster), AccessFs::from_all(LANDLOCK));
-    let calls = filter(FORBIDDEN).is_ok_and(|filter| seccompiler::apply_filter(&filter).is_ok());
+    let calls = filter::for_signer(ARCH).is_ok_and(|filter| seccompiler::apply_filter(&filter).is_ok());
     Confinement { files: files.is_ok_and(|status| status != RulesetStatus::NotEnforced), calls }
 }
 
@@ -64,8 +30,7 @@ pub(super) fn give_up_files(cluster: &Path) {
 }
 
 pub(super) fn give_up_network() {
-    // A pair of sockets leads nowhere else. The handler of Ctrl-C needs one.
-    let filter = filter(FORBIDDEN.into_iter().filter(|call| *call != libc::SYS_socketpair));
+    let filter = filter::with_socket_pairs(ARCH);
     let _enforced = filter.is_ok_and(|filter| seccompiler::apply_filter_all_threads(&filter).is_ok());
 }
 
@@ -92,13 +57,6 @@ fn confine_files(
         .handle_access(AccessNet::from_all(LANDLOCK))?
         .create()?;
     Ok(ruleset.add_rules(rules)?.add_rules(random)?.restrict_self()?.ruleset)
-}
-
-fn filter(calls: impl IntoIterator<Item = libc::c_long>) -> Result<BpfProgram, BackendError> {
-    let forbidden = calls.into_iter().flat_map(|call| [call, call | SHORT_POINTERS]);
-    let rules = forbidden.map(|call| (call, Vec::new())).collect();
-    let refuse = SeccompAction::Errno(libc::EPERM.unsigned_abs());
-    SeccompFilter::new(rules, SeccompAction::Allow, refuse, std::env::consts::ARCH.try_into()?)?.try_into()
 }
 
 #[cfg(test)]
