@@ -1,4 +1,4 @@
-# The checks of a pull request: the parts of .ci/run in parallel, a compiler run on other systems, and the rules for dependencies.
+# The checks of a pull request: the parts of .ci/run in parallel, tests on arm64, a compiler run on other systems, and the rules for dependencies.
 name: checks
 on:
   pull_request:
@@ -30,6 +30,14 @@ jobs:
     with:
       part: ${{ matrix.part }}
       cache: ${{ matrix.cache }}
+  # A real processor and kernel. QEMU shows neither the signer's limits nor the order in which arm64 writes to memory.
+  arm64:
+    uses: ./.github/workflows/tests.yml
+    with:
+      part: everyday
+      cache: everyday
+      runner: ubuntu-24.04-arm
+      demo: true
   other-systems:
     strategy:
       fail-fast: false

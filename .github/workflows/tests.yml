@@ -15,6 +15,14 @@ on:
         description: Seed of the tests with random input, instead of the usual one.
         type: string
         default: ""
+      runner:
+        description: Kind of machine.
+        type: string
+        default: ubuntu-latest
+      demo:
+        description: Whether the demo runs after the tests.
+        type: boolean
+        default: false
 permissions:
   contents: read
 env:
@@ -23,7 +31,7 @@ env:
   HEARTH_SKIP_MISSING_VECTORS: 1
 jobs:
   run:
-    runs-on: ubuntu-latest
+    runs-on: ${{ inputs.runner }}
     timeout-minutes: 120
     container:
       image: rust:1.95.0-bookworm
@@ -62,10 +70,15 @@ jobs:
             echo "To repeat: \`PROPTEST_RNG_SEED=$SEED .ci/run $PART\`" | tee -a "$GITHUB_STEP_SUMMARY"
           fi
           .ci/run "$PART"
+      - if: inputs.demo
+        run: cargo --locked xtask run -- --slots 12
+        env:
+          # As in .ci/run, so that nothing is built again.
+          CARGO_INCREMENTAL: 0
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
-          name: output-${{ inputs.part }}-${{ github.run_attempt }}
+          name: output-${{ inputs.part }}-${{ runner.arch }}-${{ github.run_attempt }}
           path: target/tests
           if-no-files-found: ignore
           retention-days: 7

@@ -1,9 +1,11 @@
 //! `cargo xtask …`: sets up, runs, tests, measures and fuzzes Hearth, the same way on every system.
 
+mod arm64;
 mod bench;
 mod catalogue;
 mod check;
 mod compatibility;
+mod cross;
 mod demo;
 mod devnet;
 mod homes;
@@ -114,6 +116,10 @@ enum Task {
         #[command(flatten)]
         tools: windows::Tools,
     },
+    /// Build hearth for Linux on arm64, and run its demo in QEMU.
+    ///
+    /// Needs Debian's cross compiler on x86-64. The demo also needs qemu-user, and Linux 6.7 or newer.
+    Arm64(arm64::Arguments),
     /// Install the package in a booted Debian: sign-out, reboot, a closed keychain, stop, upgrade and removal.
     ///
     /// Needs Linux, root and a mirror of Debian's packages.
@@ -192,6 +198,7 @@ fn perform(task: Task) -> Result<()> {
         Task::Catalogue(Passed { arguments }) => catalogue::run(&arguments),
         Task::Soak(Passed { arguments }) => soak(&arguments),
         Task::Windows { installer, only, tools } => windows::run(installer, only, &tools),
+        Task::Arm64(arguments) => arm64::run(arguments),
         Task::System(arguments) => system::run(arguments),
         Task::Screens => window::screens(),
         Task::Compatibility { program } => compatibility::run(program),
@@ -248,7 +255,7 @@ mod tests {
         for page in pages {
             let text = std::fs::read_to_string(&page).unwrap();
             for rest in text.split("cargo xtask ").skip(1) {
-                let is_other = |letter: char| !letter.is_ascii_lowercase() && letter != '-';
+                let is_other = |letter: char| !matches!(letter, 'a'..='z' | '0'..='9' | '-');
                 let task = rest.split(is_other).next().unwrap_or_default();
                 // Some texts have a placeholder instead.
                 let exists = task.is_empty() || program.find_subcommand(task).is_some();

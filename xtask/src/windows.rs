@@ -12,7 +12,9 @@ use clap::{Args, ValueEnum};
 
 use installer::Place;
 use scenario::{Running, Scenario, eventually};
-use xtask::steps::{Runner, cargo, in_ui, print_line, root, target_folder};
+use xtask::steps::{Runner, cargo, in_ui, print_line, target_folder};
+
+use crate::cross::Target;
 
 /// Target of the cross compiler. Builds on Windows use the target of their own compiler.
 const TARGET: &str = "x86_64-pc-windows-gnu";
@@ -71,19 +73,19 @@ pub(crate) struct Tools {
 pub(crate) struct Toolchain {
     /// Variables of `env.sh`.
     environment: Vec<(OsString, OsString)>,
-    /// Whether the standard library must be built, too.
-    builds_std: bool,
+    /// Unused on Windows.
+    target: Target,
 }
 
 impl Toolchain {
     /// Prepares the machine with the scripts in `tools`, if there are any, and checks what it lacks.
     fn prepare(Tools { tools }: &Tools) -> Result<Self> {
+        let target = Target::new(TARGET);
         if cfg!(windows) {
-            return Ok(Self { environment: Vec::new(), builds_std: false });
+            return Ok(Self { environment: Vec::new(), target });
         }
         let environment = tools.as_deref().map(run_scripts).transpose()?.unwrap_or_default();
-        let builds_std = !has_std();
-        let toolchain = Self { environment, builds_std };
+        let toolchain = Self { environment, target };
         let linker = toolchain.variable(LINKER_VARIABLE).unwrap_or_else(|| LINKER.into());
         let mut missing = Vec::new();
         if !toolchain.answers(Command::new(&linker).arg("--version")) {
@@ -92,9 +94,7 @@ impl Toolchain {
         if !toolchain.answers(Command::new("wine").arg("--version")) {
             missing.push("Wine (Debian: wine)".to_owned());
         }
-        if builds_std && !has_std_source() {
-            missing.push(format!("the standard library (rustup target add {TARGET})"));
-        }
+        missing.extend(toolchain.target.missing_std());
         ensure!(
             missing.is_empty(),
             "This machine lacks {}. Install that, or name a folder with prepare.sh and env.sh: --tools DIR",
@@ -118,17 +118,8 @@ impl Toolchain {
         if cfg!(windows) {
             return cargo(arguments);
         }
-        let (first, others) = arguments.split_at(arguments.len().min(1));
-        let mut command = if self.builds_std {
-            // Only this toolchain can build the standard library.
-            let mut command = Command::new("cargo");
-            command.arg("+nightly").args(first).arg("-Zbuild-std=std,panic_abort,panic_unwind");
-            command.env_remove("RUSTUP_TOOLCHAIN").current_dir(root());
-            command
-        } else {
-            cargo(first)
-        };
-        command.args(["--target", TARGET]).args(others).envs(self.environment.iter().cloned());
+        let mut command = self.target.cargo(arguments);
+        command.envs(self.environment.iter().cloned());
         // Line numbers take minutes to link, and the installer would pack them.
         command.env("CARGO_PROFILE_DEV_DEBUG", "0");
         // Tests run in Wine, and find the libraries next to the programs.
@@ -225,22 +216,6 @@ fn run_scripts(folder: &Path) -> Result<Vec<(OsString, OsString)>> {
     let is_own = |name: &str| ["_", "SHLVL", "PWD", "OLDPWD"].contains(&name);
     let changed = variables.filter(is_new).filter(|(name, _)| !is_own(name));
     Ok(changed.map(|(name, value)| (name.into(), value.into())).collect())
-}
-
-/// Whether this toolchain has the standard library of the target.
-fn has_std() -> bool {
-    let output = Command::new("rustc").args(["--print", "target-libdir", "--target", TARGET]).output();
-    output.is_ok_and(|output| Path::new(String::from_utf8_lossy(&output.stdout).trim()).is_dir())
-}
-
-/// Whether the nightly toolchain can build it.
-fn has_std_source() -> bool {
-    let mut rustc = Command::new("rustc");
-    let output = rustc.args(["+nightly", "--print", "sysroot"]).env_remove("RUSTUP_TOOLCHAIN").output();
-    output.is_ok_and(|output| {
-        let sysroot = PathBuf::from(String::from_utf8_lossy(&output.stdout).trim());
-        sysroot.join("lib/rustlib/src/rust/library/std/src/lib.rs").exists()
-    })
 }
 
 /// Builds the programs, runs the tests that depend on Windows, and uses the node. `only`: the only part to run.
