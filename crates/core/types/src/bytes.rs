@@ -33,8 +33,7 @@ macro_rules! byte_string {
 
         impl std::fmt::Display for $name {
             fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                f.write_str("0x")?;
-                self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+                f.write_str(const_hex::Buffer::<$len, true>::new().format(&self.0))
             }
         }
 
@@ -47,10 +46,10 @@ macro_rules! byte_string {
         impl std::str::FromStr for $name {
             type Err = HexError;
             fn from_str(text: &str) -> Result<Self, HexError> {
-                let refused = HexError { expected_bytes: $len };
-                let digits = text.strip_prefix("0x").ok_or(refused.clone())?;
                 let mut bytes = [0; $len];
-                hex::decode_to_slice(digits, &mut bytes).map_err(|_| refused)?;
+                if !text.starts_with("0x") || const_hex::decode_to_slice(text, &mut bytes).is_err() {
+                    return Err(HexError { expected_bytes: $len });
+                }
                 Ok(Self(bytes))
             }
         }
@@ -176,5 +175,21 @@ impl ValidatorPubkey {
         let head = text.get(..6).unwrap_or(&text);
         let tail = text.get(94..).unwrap_or("");
         format!("{head}…{tail}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_has_one_prefix_and_two_digits_for_each_byte() {
+        let version = ForkVersion::new([0, 1, 0xab, 0xff]);
+        assert_eq!(version.to_string(), "0x0001abff");
+        assert_eq!("0x0001aBFf".parse(), Ok(version));
+        for text in ["", "0x", "0001abff", "0X0001abff", "0x0x0001abff", "0x0x01abff", "0x001abff", "0x0001abé"]
+        {
+            assert_eq!(text.parse::<ForkVersion>(), Err(HexError { expected_bytes: 4 }), "{text}");
+        }
     }
 }

@@ -187,7 +187,7 @@ fn decode_aggregate(bytes: &[u8]) -> Result<AggregatedAttestation, Malformed> {
 
 /// Encodes a group public key for a set: `0x` and 96 lower-case hex digits.
 pub(crate) fn write_key(key: &ValidatorPubkey) -> String {
-    format!("0x{}", hex::encode(key.as_bytes()))
+    key.to_string()
 }
 
 /// Decodes the result of [`write_key`]. Other spellings are rejected, because they would be different map keys.
