@@ -157,15 +157,21 @@ pub(crate) fn find_invalid_over(
     rng: &mut impl CryptoRng,
 ) -> Vec<usize> {
     let mut invalid = Vec::new();
-    let mut factors = vec![0; claims.len() * FACTOR_BYTES];
-    rng.fill_bytes(&mut factors);
-    Batch::new(message, claims, factors, FACTOR_BYTES).search(0..claims.len(), Known::Nothing, &mut invalid);
+    Batch::random(message, claims, rng).search(0..claims.len(), Known::Nothing, &mut invalid);
     invalid
 }
 
-/// Whether all signatures over a hashed root are valid. Costs one pairing check. The factors are made as in
-/// [`all_hold`].
-pub(crate) fn hold_over(message: blst_p2_affine, claims: &[(PublicKey, Signature)]) -> bool {
+/// Whether all signatures over a hashed root are valid. Costs one pairing check.
+pub(crate) fn hold_over(
+    message: blst_p2_affine,
+    claims: &[(PublicKey, Signature)],
+    rng: &mut impl CryptoRng,
+) -> bool {
+    Batch::random(message, claims, rng).holds(0..claims.len())
+}
+
+/// Like [`hold_over`], with factors as in [`all_hold`]. They are twice as long, so multiplying takes longer.
+pub(crate) fn hold_over_without_rng(message: blst_p2_affine, claims: &[(PublicKey, Signature)]) -> bool {
     const BYTES: usize = 16;
     let bytes = |(key, signature): &(PublicKey, Signature)| {
         [&key.to_bytes()[..], signature.to_bytes().as_bytes()].concat()
@@ -199,6 +205,12 @@ impl Batch {
     ) -> Self {
         let (keys, signatures) = claims.iter().map(|(key, signature)| (key.point(), signature.point())).unzip();
         Self { message, keys, signatures, factors, factor_bytes }
+    }
+
+    fn random(message: blst_p2_affine, claims: &[(PublicKey, Signature)], rng: &mut impl CryptoRng) -> Self {
+        let mut factors = vec![0; claims.len() * FACTOR_BYTES];
+        rng.fill_bytes(&mut factors);
+        Self::new(message, claims, factors, FACTOR_BYTES)
     }
 
     fn search(&self, range: Range<usize>, known: Known, invalid: &mut Vec<usize>) {

@@ -6,7 +6,7 @@ use blst::blst_p2_affine;
 use hearth_types::{ShareIndex, SignatureBytes, SigningRoot, Threshold};
 use rand::CryptoRng;
 
-use crate::batch::{find_invalid_over, hold_over};
+use crate::batch::{find_invalid_over, hold_over, hold_over_without_rng};
 use crate::bls::{PublicKey, Signature};
 use crate::curve;
 use crate::share_point::SharePoint;
@@ -76,10 +76,14 @@ pub fn complete_slot(job: &SlotJob, rng: &mut impl CryptoRng) -> SlotOutcome {
         (partials.len() == job.threshold.count()).then(|| (*group, parts.collect()))
     };
     let sets: Option<Vec<_>> = job.validators.iter().map(set).collect();
-    if let Some(signatures) = sets.and_then(|sets| complete_all(&job.root, &sets)) {
-        return SlotOutcome { signatures: signatures.into_iter().map(Some).collect(), invalid: Vec::new() };
-    }
     let message = curve::hash_to_g2(&job.root);
+    if let Some(claims) = sets.and_then(|sets| recombine_all(&sets))
+        && hold_over(message, &claims, rng)
+    {
+        let signatures = claims.iter().map(|(_, signature)| Some(signature.to_bytes())).collect();
+        return SlotOutcome { signatures, invalid: Vec::new() };
+    }
+
     let (read, mut invalid) = read(job);
     invalid.extend(find_invalid_partials(message, &read, rng));
     let mut good = vec![BTreeMap::new(); job.validators.len()];
@@ -107,6 +111,15 @@ pub fn complete_all<P: SharePoint + Copy>(
     root: &SigningRoot,
     validators: &[(PublicKey, Vec<(P, SignatureBytes)>)],
 ) -> Option<Vec<SignatureBytes>> {
+    let claims = recombine_all(validators)?;
+    hold_over_without_rng(curve::hash_to_g2(root), &claims)
+        .then(|| claims.iter().map(|(_, signature)| signature.to_bytes()).collect())
+}
+
+/// Key and unverified group signature of each validator. `None`: a result is no point of the subgroup.
+fn recombine_all<P: SharePoint + Copy>(
+    validators: &[(PublicKey, Vec<(P, SignatureBytes)>)],
+) -> Option<Vec<(PublicKey, Signature)>> {
     let read = |(share, bytes): &(P, SignatureBytes)| {
         Some((*share, Signature::from_bytes_unchecked(bytes.as_bytes()).ok()?))
     };
@@ -115,8 +128,7 @@ pub fn complete_all<P: SharePoint + Copy>(
         let parts: Vec<_> = parts.iter().map(read).collect::<Option<_>>()?;
         claims.push((*key, recombine(&parts).ok()?.in_subgroup()?));
     }
-    hold_over(curve::hash_to_g2(root), &claims)
-        .then(|| claims.iter().map(|(_, signature)| signature.to_bytes()).collect())
+    Some(claims)
 }
 
 /// Decoded partial signature that may still be invalid.

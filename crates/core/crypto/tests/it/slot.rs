@@ -191,6 +191,17 @@ fn signatures_that_are_valid_only_in_their_sum_are_rejected() {
 }
 
 #[test]
+fn operator_whose_errors_cancel_out_between_validators_is_reported() {
+    let [one, other] = [1, 2].map(Validator::new);
+    let swapped = |v: &Validator, w: &Validator| {
+        v.with(vec![v.own(1), Partial { signature: w.good(2).signature, ..v.good(2) }, v.good(3)])
+    };
+    let outcome = run(vec![swapped(&one, &other), swapped(&other, &one)]);
+    assert_eq!(outcome.signatures, [None, None]);
+    assert_eq!(outcome.invalid, [(0, share(2)), (1, share(2))]);
+}
+
+#[test]
 fn job_without_validators_has_an_empty_result() {
     assert_eq!(run(vec![]), SlotOutcome { signatures: vec![], invalid: vec![] });
 }
