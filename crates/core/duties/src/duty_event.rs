@@ -139,7 +139,7 @@ pub enum DutyEvent {
         /// The objection.
         reason: String,
     },
-    /// Result of a duty, sent once for each duty that began, one slot after it was due. For a slower duty it
+    /// Result of a duty, sent once for each duty that began, about a slot after it was due. For a slower duty it
     /// names the missing step, and [`Self::Submitted`] may still follow.
     Finished {
         /// The duty.

@@ -524,7 +524,7 @@ impl<D: DutyProtocol> Workflow<D> {
         // are stored when the duty expires.
         let previous = Duty::attester(slot.saturating_sub(1));
         self.keep(previous, out);
-        // Its result is due together with the next attestation, which must not wait for the samples.
+        // Its result is due shortly before the next attestation, which must not wait for the samples.
         self.confirm_signers(previous);
         for query in self.schedule.at_slot(&self.spec, &self.cluster.validators, slot) {
             self.ask_within_slot(slot, query, out);

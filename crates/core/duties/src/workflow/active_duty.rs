@@ -22,6 +22,9 @@ use crate::{Cluster, DutyMessage, DutyProtocol, PartialSet};
 /// the duty is due, and send those of each sync subcommittee separately.
 const MORE_PROOFS_MS: u64 = 500;
 
+/// Part of a slot by which the result of an attestation precedes the next one. Storing and showing it takes time.
+const RESULT_LEAD_PART: u64 = 12;
+
 /// A duty in progress.
 #[derive(Debug)]
 pub(super) struct ActiveDuty {
@@ -214,7 +217,8 @@ impl<D: DutyProtocol> Workflow<D> {
         self.ask_first(duty, deadline, out);
         // The results of other duties are reported when they expire, which is soon.
         let judged = match duty.kind {
-            DutyKind::Attester | DutyKind::Aggregator => Some(due),
+            DutyKind::Attester => Some(due.saturating_sub(self.spec.slot_ms() / RESULT_LEAD_PART)),
+            DutyKind::Aggregator => Some(due),
             kind => selected_by(kind).map(|kind| self.spec.due(Duty { kind, ..duty })),
         };
         if duty.kind == DutyKind::ProposerPreferences {

@@ -39,7 +39,7 @@ fn duty_begins_with_a_request_and_alarms_for_its_end() {
     assert_eq!(queries(&outputs), [BeaconRequest::AttestationData { slot: slot(THEIRS) }]);
     let alarms = alarms(&outputs);
     let due = spec().attestation_due(slot(THEIRS));
-    assert_eq!(alarms[&Alarm::Verdict(duty(THEIRS))], due.saturating_add(spec().slot_ms()));
+    assert_eq!(alarms[&Alarm::Verdict(duty(THEIRS))], due.saturating_add(spec().slot_ms() * 11 / 12));
     let expired = spec().slot_start(slot(THEIRS + 4)).saturating_add(1_000);
     assert_eq!(alarms[&Alarm::Expired(duty(THEIRS))], expired);
     let first_round = alarms.iter().find(|(alarm, _)| matches!(alarm, Alarm::RoundEnd(..))).unwrap();
