@@ -83,7 +83,7 @@ pub struct HostConfig {
     pub limits: Limits,
 }
 
-/// Deadlines and intervals. The defaults match the cluster's other implementations.
+/// Deadlines and intervals. The default deadlines match the cluster's other implementations.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Timing {
     /// Time to read a message and process it, from the opening of the stream.
@@ -120,7 +120,8 @@ impl Default for Timing {
             initiator: Duration::from_secs(7),
             retry: Duration::from_millis(100),
             silence: Duration::from_secs(60),
-            ping_interval: Duration::from_secs(1),
+            // Pings are the largest part of an idle node's work. Charon ends a ping stream after 10 s of silence.
+            ping_interval: Duration::from_secs(3),
             // As long as a responder has for a message. On a slower connection no message arrives in time.
             ping_timeout: Duration::from_secs(5),
             redial_first: Duration::from_secs(1),
