@@ -1,0 +1,25 @@
+//! Packs the relocations of `hearth` where the C library can read that form.
+//!
+//! The node and each signer load all of them at their start. Unpacked, they are over 4 MB.
+
+use std::env;
+use std::process::Command;
+
+/// First version of glibc that reads packed relocations.
+const FIRST_GLIBC: (u32, u32) = (2, 36);
+
+fn main() {
+    println!("cargo::rerun-if-changed=build.rs");
+    let is_native = env::var_os("HOST") == env::var_os("TARGET");
+    let uses_glibc = env::var("TARGET").is_ok_and(|target| target.ends_with("-linux-gnu"));
+    if is_native && uses_glibc && glibc_version().is_some_and(|version| version >= FIRST_GLIBC) {
+        println!("cargo::rustc-link-arg-bins=-Wl,-z,pack-relative-relocs");
+    }
+}
+
+fn glibc_version() -> Option<(u32, u32)> {
+    let output = Command::new("getconf").arg("GNU_LIBC_VERSION").output().ok()?;
+    let text = String::from_utf8(output.stdout).ok()?;
+    let mut numbers = text.trim().strip_prefix("glibc ")?.split('.').map(str::parse);
+    Some((numbers.next()?.ok()?, numbers.next()?.ok()?))
+}
