@@ -181,8 +181,8 @@ impl Driver {
             let has_reported_all = self.peer_protocols.switch.has_reported_all();
             let peers_know = has_reported_all && self.protocol_events.receiver.is_empty();
             let may_leave = self.replaced.is_none_or(|(since, _)| peers_know || since.elapsed() >= FAREWELL);
-            let is_idle = may_leave && !self.workflow.is_busy(now);
-            let enough = |deadline| is_idle || Instant::now() >= deadline;
+            let is_idle = || may_leave && !self.workflow.is_busy(now);
+            let enough = |deadline| is_idle() || Instant::now() >= deadline;
             if stop_by.is_some_and(enough) {
                 return Ok(());
             }
