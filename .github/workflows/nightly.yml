@@ -25,6 +25,7 @@ jobs:
           - { tests: -p hearth-ssv-duties --test ssv_duties liar, seeds: 200 }
           - { tests: -p hearth-ssv-duties --test ssv_duties bad_days, seeds: 1000 }
           - { tests: -p hearth-ssv-duties --test ssv_duties status, seeds: 200 }
+          - { tests: -p hearth-ssv-duties --test ssv_duties silent_leader, seeds: 200 }
     runs-on: ubuntu-latest
     container: rust:1.95.0-bookworm
     env:
