@@ -85,8 +85,8 @@ pub(crate) struct DutyRunner {
     round_ends: Option<UnixMillis>,
     /// When to end the round if its leader is silent.
     leader_check_at: Option<UnixMillis>,
-    /// When to answer a proposal that fails the check of the first round, in a round that began early.
-    proposal_check_at: Option<UnixMillis>,
+    /// Check of the proposal of this round.
+    target_check: TargetCheck,
     /// When to ask the beacon nodes.
     fetch_at: Option<UnixMillis>,
     /// Group signatures that the value needs: the RANDAO reveal, or selection proofs by subcommittee.
@@ -140,7 +140,7 @@ impl DutyRunner {
             consensus,
             round_ends: None,
             leader_check_at: None,
-            proposal_check_at: None,
+            target_check: TargetCheck::EpochAndRoot,
             fetch_at,
             proofs: BTreeMap::new(),
             own: None,
@@ -171,10 +171,7 @@ impl DutyRunner {
 
     /// Time at which [`Self::tick`] has work.
     pub(crate) fn next_tick(&self) -> Option<UnixMillis> {
-        [self.fetch_at, self.leader_check_at, self.proposal_check_at, self.round_ends]
-            .into_iter()
-            .flatten()
-            .min()
+        [self.fetch_at, self.leader_check_at, self.round_ends].into_iter().flatten().min()
     }
 
     /// Asks the beacon nodes at once for the vote, because they have the block of its slot.
@@ -199,9 +196,6 @@ impl DutyRunner {
         }
         if self.leader_check_at.take_if(|at| *at <= context.now).is_some() && self.lacks_leader(context) {
             self.agree(Consensus::time_out, context);
-        }
-        if self.proposal_check_at.take_if(|at| *at <= context.now).is_some() {
-            self.agree(|_| Vec::new(), context);
         }
         if self.round_ends.take_if(|at| *at <= context.now).is_some() {
             self.agree(Consensus::time_out, context);
@@ -327,6 +321,9 @@ impl DutyRunner {
     /// Gives an input to the consensus, and does what follows from it.
     fn agree(&mut self, input: impl FnOnce(&mut Consensus) -> Vec<Step>, context: &mut Context<'_>) {
         let mut steps = self.consensus.as_mut().map(input).unwrap_or_default();
+        if steps.iter().any(|step| matches!(step, Step::Began(_))) {
+            self.target_check = self.check_of_new_round(context);
+        }
         steps.extend(self.answer_proposal(context));
         for step in steps {
             match step {
@@ -349,7 +346,6 @@ impl DutyRunner {
     fn decide(&mut self, round: Round, value: &[u8], context: &mut Context<'_>) {
         self.round_ends = None;
         self.leader_check_at = None;
-        self.proposal_check_at = None;
         self.fetch_at = None;
         let Some(leader) = self.consensus.as_ref().map(|consensus| consensus.leader(round)) else { return };
         self.expect(context);

@@ -41,6 +41,13 @@ pub(crate) fn early_end(spec: &ChainSpec, role: RunnerRole, slot: Slot, round: R
     may_end.then(|| spec.slot_start(slot).saturating_add(spec.slot_ms() / 24))
 }
 
+/// Whether a round that begins at `now` takes the place of the first. It does not if the timers of other operators
+/// have only ended a moment before ours.
+pub(crate) fn begins_early(spec: &ChainSpec, role: RunnerRole, slot: Slot, now: UnixMillis) -> bool {
+    let clock_offset_ms = spec.slot_ms() / 24;
+    now.saturating_add(clock_offset_ms) < round_end(spec, role, slot, Round::FIRST.get(), now)
+}
+
 /// Round in which a committee that never decides is at `now`. `None`: the rounds of the role follow no clock.
 pub(crate) fn estimated_round(spec: &ChainSpec, role: RunnerRole, slot: Slot, now: UnixMillis) -> Option<u64> {
     let last = role.last_round().filter(|_| role != RunnerRole::Proposer)?;

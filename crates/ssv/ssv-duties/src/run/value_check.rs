@@ -11,7 +11,7 @@ use super::{Context, DutyRunner};
 use crate::address::RunnerRole;
 use crate::consensus::Step;
 use crate::output::Output;
-use crate::timing::round_end;
+use crate::timing::begins_early;
 use crate::value::{Agreed, TargetCheck};
 
 impl DutyRunner {
@@ -26,25 +26,22 @@ impl DutyRunner {
         self.own.as_ref().and_then(|own| agreed.contradicts(own, target)).map_or(Ok(agreed), Err)
     }
 
+    /// A false target would cost the attestations. Rounds after the time of the first accept it, because beacon nodes
+    /// differ after a late block.
+    pub(super) fn check_of_new_round(&self, context: &Context<'_>) -> TargetCheck {
+        let is_first = self.consensus.as_ref().is_some_and(|consensus| consensus.round() == Round::FIRST);
+        if is_first || begins_early(context.spec, self.id.role, self.id.slot, context.now) {
+            TargetCheck::EpochAndRoot
+        } else {
+            TargetCheck::EpochOnly
+        }
+    }
+
     pub(super) fn answer_proposal(&mut self, context: &mut Context<'_>) -> Option<Step> {
         // A later source than that of the chain would forbid the following attestations.
         let can_judge = self.id.role != RunnerRole::Committee || self.own.is_some();
         let (leader, value) = self.consensus.as_ref()?.proposal().filter(|_| can_judge)?;
-        // A false target would cost the attestations. Later rounds accept it, because beacon nodes differ after a late block.
-        let is_first = self.consensus.as_ref()?.round() == Round::FIRST;
-        let target = if is_first { TargetCheck::EpochAndRoot } else { TargetCheck::EpochOnly };
-        let objection = self.check_value(context.spec, &value, target).err();
-        if self.id.role == RunnerRole::Committee && !is_first && objection.is_none() {
-            // A round that began early has the check of the first, for as long as that would have lasted.
-            let first_ends =
-                round_end(context.spec, self.id.role, self.id.slot, Round::FIRST.get(), context.now);
-            if context.now < first_ends
-                && self.check_value(context.spec, &value, TargetCheck::EpochAndRoot).is_err()
-            {
-                self.proposal_check_at = Some(first_ends);
-                return None;
-            }
-        }
+        let objection = self.check_value(context.spec, &value, self.target_check).err();
         if let Some(((duty, _), reason)) =
             self.task.duties(self.id.slot).into_iter().next().zip(objection.clone())
         {

@@ -163,13 +163,14 @@ fn early_round_ends_at_the_same_time_as_on_an_ssv_node() {
 }
 
 #[test]
-fn early_round_supports_no_other_target_during_the_time_of_the_first() {
+fn early_round_supports_no_other_target() {
     let mut world = world(1, 4, 4);
     world.stop(2);
     world.run_to(10);
     world.chain.reorg(3, true);
+    // The leader of the second round.
     world.programs[3].view.old_history = true;
-    assert_eq!(vote(&mut world, 10), (2, FIRST_END_MS));
+    assert_eq!(vote(&mut world, 10), (3, SECOND_END_MS));
 }
 
 #[test]
