@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! due       the deposit on which all beacon nodes agree
+//! status    what the node has learned while those answers arrived
 //! verdict   with the controller and other findings: pay, hand over, refuse or unknown
 //! payment   with the payer's proof of the address: a transaction, or a deposit file
 //! ```
@@ -10,10 +11,12 @@
 
 mod due;
 mod payment;
+mod status;
 mod verdict;
 
 pub(crate) use due::{Due, by_all, next_of_plan, room_of, top_up};
 pub(crate) use payment::{Payment, Way};
+pub(crate) use status::compare_status;
 pub(crate) use verdict::{Finding, Verdict};
 
 #[cfg(test)]

@@ -70,15 +70,7 @@ pub(crate) fn next_of_plan(
     book: &Book,
     state: &ChainState,
 ) -> Result<Due, Refusal> {
-    let genesis = state.spec.forks.forks().first().map(|fork| fork.version);
-    require(genesis == Some(plan.genesis()), || text!("payment.otherNetwork"))?;
-
-    let chain = ChainStake {
-        stakes: state.validators.iter().map(|validator| validator.stake(state.epoch())).collect(),
-        pending: Some(state.deposits.requested.clone()),
-        finalized: Some(state.finalized),
-        queue: None,
-    };
+    let chain = chain_stake(plan, state)?;
     let StakeState { step, validators: needing, .. } = plan.judge(&chain);
     amounts_of(step, state)?;
 
@@ -103,6 +95,19 @@ pub(crate) fn next_of_plan(
         is_planned: true,
         call: contract_of(state).and_then(|contract| Ok((contract, deposit?))),
         batch: Some(Batch { validators, signed, rest: rest.map(|_| amount) }),
+    })
+}
+
+/// Answer of a beacon node in the form that a plan judges.
+pub(super) fn chain_stake(plan: &StakePlan, state: &ChainState) -> Result<ChainStake, Refusal> {
+    let genesis = state.spec.forks.forks().first().map(|fork| fork.version);
+    require(genesis == Some(plan.genesis()), || text!("payment.otherNetwork"))?;
+
+    Ok(ChainStake {
+        stakes: state.validators.iter().map(|validator| validator.stake(state.epoch())).collect(),
+        pending: Some(state.deposits.requested.clone()),
+        finalized: Some(state.finalized),
+        queue: None,
     })
 }
 

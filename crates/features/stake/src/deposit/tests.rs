@@ -1,3 +1,5 @@
+mod slow_check;
+
 use std::sync::LazyLock;
 
 use hearth_api::deposit::{DepositFile, DepositProgress, DepositReply, DepositStep, DepositView};

@@ -6,6 +6,7 @@ use hearth_api::deposit::{DepositFile, DepositProgress};
 use hearth_api::error::UiError;
 use hearth_api::payment::{CheckDepositRequest, DepositVerdict, PreparedFile};
 use hearth_api::stake::{PrepareStakeReply, PrepareStakeRequest, StakeKind};
+use hearth_api::view::NodeView;
 use hearth_api::wallet::WalletResult;
 use hearth_beacon::ValidatorName;
 use hearth_cluster::leave_out_funded;
@@ -42,12 +43,13 @@ impl<H: Host> StakeService<H> {
 
         let mut memory = self.memory.lock().await;
         let mut book = self.book(&mut memory).await?;
-        let Judgment { verdict, states } = self.judge(&source, key, &clusters, &book).await;
+        let Judgment { verdict, states, views } = self.judge(&source, key, &clusters, &book).await;
         let payment = Payment::new(verdict, file_for, proof.as_ref()).map_err(refused)?;
         let state = states.first().ok_or_else(|| refused(text!("stake.refusal.noBeaconNode")))?;
-        let announced = self.announced(&source, &book);
+        // An announcement ends once the status has its deposit, which can be during the check.
+        let announced = BTreeSet::from_iter(views.iter().flat_map(|view| announcements(view, &source, &book)));
         if !announced.is_empty() && !anyway {
-            return Err(refused(announced.join(" ")));
+            return Err(refused(Vec::from_iter(announced).join(" ")));
         }
 
         let Explanation { title, effects, mut warnings } = payment.explain(state);
@@ -93,7 +95,8 @@ impl<H: Host> StakeService<H> {
         let mut memory = self.memory.lock().await;
         let mut book = self.book(&mut memory).await?;
         let is_open = book.report_files(&keys, result, clock::now().get()).map_err(UiError::value_refused)?;
-        let may_be_late = progress == DepositProgress::Made && !self.has_begun_another(cluster, &keys, &book);
+        let may_be_late =
+            progress == DepositProgress::Made && !has_begun_another(&self.host.view(), cluster, &keys, &book);
         let is_followed = is_open || (may_be_late && book.report_late(&keys, clock::now().get()));
         self.store(&mut memory, book.clone()).await?;
         if is_followed {
@@ -101,16 +104,6 @@ impl<H: Host> StakeService<H> {
         }
         self.changed.notify_one();
         Ok(is_followed)
-    }
-
-    /// Whether the owner has announced a deposit that the node does not follow.
-    fn has_begun_another(&self, id: ClusterId, keys: &[ValidatorPubkey], book: &Book) -> bool {
-        let view = self.host.view();
-        let Some(cluster) = view.clusters.iter().find(|it| it.id == id) else { return false };
-
-        let is_own = |number| cluster.seats.iter().any(|seat| seat.me && seat.number == number);
-        let own = cluster.deposit.said.iter().find(|word| is_own(word.seat));
-        own.is_some_and(|word| !book.explains(keys, cluster.deposit.stake, word.made))
     }
 
     /// A program of an earlier version shows the deposit file once it has announced the deposit.
@@ -138,23 +131,6 @@ impl<H: Host> StakeService<H> {
         }
     }
 
-    /// Warns of announced deposits that this node does not follow. No beacon node may have them yet.
-    fn announced(&self, source: &Source, book: &Book) -> Vec<String> {
-        let Source::Cluster(id, plan) = source else { return Vec::new() };
-        let view = self.host.view();
-        let Some(cluster) = view.clusters.iter().find(|it| it.id == *id) else { return Vec::new() };
-
-        let warnings = cluster.deposit.said.iter().filter_map(|word| {
-            let seat = cluster.seats.iter().find(|seat| seat.number == word.seat)?;
-            if seat.me {
-                self.has_begun_another(*id, &plan.validators(), book).then(|| text!("payment.announced"))
-            } else {
-                Some(text!("stake.warning.announced", name = seat.called_first()))
-            }
-        });
-        warnings.collect()
-    }
-
     /// Deposit file with exactly the validators of a payment. `None`: the payment is a transaction.
     async fn file(
         &self,
@@ -179,4 +155,29 @@ impl<H: Host> StakeService<H> {
         let file = all.files.iter().find(is_exact).ok_or_else(|| refused(text!("payment.noFile")))?;
         Ok(Some(batch.instruct(file.clone(), *receiver, &all, state)))
     }
+}
+
+/// Warns of announced deposits that this node does not follow. No beacon node may have them yet.
+fn announcements(view: &NodeView, source: &Source, book: &Book) -> Vec<String> {
+    let Source::Cluster(id, plan) = source else { return Vec::new() };
+    let Some(cluster) = view.clusters.iter().find(|it| it.id == *id) else { return Vec::new() };
+
+    let warnings = cluster.deposit.said.iter().filter_map(|word| {
+        let seat = cluster.seats.iter().find(|seat| seat.number == word.seat)?;
+        if seat.me {
+            has_begun_another(view, *id, &plan.validators(), book).then(|| text!("payment.announced"))
+        } else {
+            Some(text!("stake.warning.announced", name = seat.called_first()))
+        }
+    });
+    warnings.collect()
+}
+
+/// Whether the owner has announced a deposit that the node does not follow.
+fn has_begun_another(view: &NodeView, id: ClusterId, keys: &[ValidatorPubkey], book: &Book) -> bool {
+    let Some(cluster) = view.clusters.iter().find(|it| it.id == id) else { return false };
+
+    let is_own = |number| cluster.seats.iter().any(|seat| seat.me && seat.number == number);
+    let own = cluster.deposit.said.iter().find(|word| is_own(word.seat));
+    own.is_some_and(|word| !book.explains(keys, cluster.deposit.stake, word.made))
 }

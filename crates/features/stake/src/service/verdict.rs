@@ -1,12 +1,14 @@
 //! Collects the facts for the verdict about a deposit.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_api::deposit::DepositReply;
+use hearth_api::deposit::{DepositReply, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::payment::{CheckDepositRequest, DepositVerdict, Objection};
 use hearth_api::stake::StakeKind;
+use hearth_api::view::NodeView;
 use hearth_beacon::ValidatorName;
 use hearth_cluster::{StakePlan, single_deposit_file};
 use hearth_runtime::{absolute, run_blocking};
@@ -17,7 +19,7 @@ use tokio::time::timeout;
 use super::{Clusters, Host, StakeService, refused};
 use crate::book::Book;
 use crate::check::Refusal;
-use crate::deposit::{Due, Finding, Verdict, by_all, next_of_plan, top_up};
+use crate::deposit::{Due, Finding, Verdict, by_all, compare_status, next_of_plan, top_up};
 use crate::read::{QueueRead, Wanted, of_each};
 use crate::rules::Rule;
 use crate::state::ChainState;
@@ -38,6 +40,8 @@ pub(super) enum Source {
 pub(super) struct Judgment {
     pub(super) verdict: Verdict,
     pub(super) states: Vec<ChainState>,
+    /// The status before and after the check.
+    pub(super) views: [Arc<NodeView>; 2],
 }
 
 impl<H: Host> StakeService<H> {
@@ -101,8 +105,9 @@ impl<H: Host> StakeService<H> {
         clusters: &Clusters,
         book: &Book,
     ) -> Judgment {
+        let before = self.host.view();
         let states = Box::pin(self.states(source)).await;
-        let judge = async {
+        let others = async {
             let due = by_all(&states, |state| source.due(wanted, clusters, book, state));
             let keys = match source {
                 Source::Cluster(_, plan) | Source::Ssv { plan, .. } => plan.validators(),
@@ -115,20 +120,18 @@ impl<H: Host> StakeService<H> {
                 Ok((due, controller))
             };
             let are_own = keys.iter().all(|key| clusters.of(*key).is_some());
-            let (due, copies, registration) = tokio::join!(
-                with_controller,
-                self.host.check_copies(&keys, are_own),
-                self.registration(source)
-            );
-            Judgment {
-                verdict: Verdict::of(due, &[copies, registration]),
-                states: states.into_iter().flatten().collect(),
-            }
+            tokio::join!(with_controller, self.host.check_copies(&keys, are_own), self.registration(source))
         };
-        timeout(TIME, Box::pin(judge)).await.unwrap_or_else(|_| Judgment {
-            verdict: Verdict::Objection(Objection::Unknown(text!("payment.late"))),
-            states: Vec::new(),
-        })
+        let others = timeout(TIME, Box::pin(others)).await;
+
+        let views = [before, self.host.view()];
+        let verdict = match others {
+            Ok((due, copies, registration)) => {
+                Verdict::of(due, &[copies, registration, source.status(&states, &views)])
+            }
+            Err(_) => Verdict::Objection(Objection::Unknown(text!("payment.late"))),
+        };
+        Judgment { verdict, states: states.into_iter().flatten().collect(), views }
     }
 
     async fn states(&self, source: &Source) -> Vec<Result<ChainState, Refusal>> {
@@ -149,7 +152,21 @@ impl<H: Host> StakeService<H> {
     }
 }
 
+pub(super) fn deposit_of(cluster: ClusterId, view: &NodeView) -> DepositView {
+    view.clusters.iter().find(|it| it.id == cluster).map(|it| it.deposit.clone()).unwrap_or_default()
+}
+
 impl Source {
+    /// The status has the deposits of clusters only.
+    pub(super) fn status(
+        &self,
+        states: &[Result<ChainState, Refusal>],
+        [before, after]: &[Arc<NodeView>; 2],
+    ) -> Finding {
+        let Self::Cluster(id, plan) = self else { return Ok(None) };
+        compare_status(plan, states, [&deposit_of(*id, before), &deposit_of(*id, after)])
+    }
+
     fn due(
         &self,
         wanted: Option<ValidatorPubkey>,

@@ -1,0 +1,34 @@
+//! Deposits that come between a read of the chain and a payment.
+
+use super::*;
+
+#[test]
+fn status_stops_all_ways_to_pay_if_it_has_learned_more_than_the_check() {
+    use Answer::{FirstIsFinal, Nothing};
+    let shown = |step, gwei| DepositView { step, stake: Gwei::new(gwei), ..DepositView::default() };
+    let amount = Gwei::new(ETH);
+    let first = |validators| shown(DepositStep::First { validators, amount, whole: false, blind: false }, 0);
+    let rest = |validators, gwei| shown(DepositStep::Rest { validators, amount, missing: amount }, gwei);
+    let settling = || shown(DepositStep::Settling { validators: 2 }, ETH);
+    let complete = shown(DepositStep::Complete, 32 * ETH);
+    let elsewhere =
+        shown(DepositStep::Elsewhere { validators: 1, found: "0xbb".into(), planned: String::new() }, 0);
+
+    for (name, answer, before, after, refusal) in [
+        ("first deposits", Nothing, first(2), settling(), Some("pay twice")),
+        ("one of them", Nothing, first(2), first(1), Some("pay twice")),
+        ("the rest", FirstIsFinal, rest(2, ETH), complete, Some("pay twice")),
+        ("the rest of one", FirstIsFinal, rest(2, ETH), rest(1, ETH), Some("pay twice")),
+        ("a part of the rest", FirstIsFinal, rest(2, ETH), rest(2, 2 * ETH), Some("pay twice")),
+        ("another address", Nothing, elsewhere.clone(), elsewhere, Some("0xbb")),
+        ("the status catches up", FirstIsFinal, first(2), rest(2, ETH), None),
+        ("rewards", FirstIsFinal, rest(2, ETH), rest(2, ETH + 9_000), None),
+        ("a reorg before the check", Nothing, settling(), settling(), None),
+    ] {
+        let finding = compare_status(&PLAN, &[state(answer)], [&before, &after]);
+        assert_eq!(finding.is_ok(), refusal.is_none(), "{name}");
+        if let Some(reason) = refusal {
+            assert_refused(&verdict(due(&[answer], &Book::default()), Controller::Account, finding), reason);
+        }
+    }
+}
