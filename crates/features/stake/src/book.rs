@@ -9,7 +9,7 @@ use hearth_text::text;
 use hearth_types::{Gwei, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
-use crate::check::Refusal;
+use crate::check::{Refusal, require};
 use crate::follow::{InFile, Request};
 use crate::lido::ExitRequests;
 
@@ -53,6 +53,17 @@ impl Book {
             }
             None => Ok(()),
         }
+    }
+
+    /// Checks that a verdict about the `judged` book still holds. A new payment may be final already, and yet be missing
+    /// from the answers of that verdict.
+    pub(crate) fn check_no_payment_since(&self, judged: &Self) -> Result<(), Refusal> {
+        let has_counted = |request: &Request| {
+            let known = judged.requests.iter().find(|it| it.id == request.id);
+            known.is_some_and(|known| known.stage.blocks_another() || !request.stage.blocks_another())
+        };
+        let mut payments = self.requests.iter().filter(|it| it.action.kind().pays());
+        require(payments.all(has_counted), || text!("payment.overtaken"))
     }
 
     /// Transaction that can still have the same effect.

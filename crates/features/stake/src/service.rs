@@ -6,6 +6,8 @@ mod prepare;
 mod show;
 mod split;
 mod task;
+#[cfg(test)]
+mod tests;
 mod verdict;
 
 use std::path::Path;
@@ -86,7 +88,7 @@ pub trait Host: Send + Sync + 'static {
 pub struct StakeService<H> {
     host: H,
     file: StateFile<Book>,
-    /// Held from the check of a transaction until it is stored.
+    /// Never held during a read of the chain, which can take minutes.
     memory: Mutex<Memory>,
     changed: Notify,
 }

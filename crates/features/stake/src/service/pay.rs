@@ -41,13 +41,13 @@ impl<H: Host> StakeService<H> {
             self.source(request).await.map_err(|objection| refused(objection.reason()))?
         };
 
-        let mut memory = self.memory.lock().await;
-        let mut book = self.book(&mut memory).await?;
-        let Judgment { verdict, states, views } = self.judge(&source, key, &clusters, &book).await;
+        let judged = self.book(&mut *self.memory.lock().await).await?;
+        let Judgment { verdict, states, views } = self.judge(&source, key, &clusters, &judged).await;
         let payment = Payment::new(verdict, file_for, proof.as_ref()).map_err(refused)?;
         let state = states.first().ok_or_else(|| refused(text!("stake.refusal.noBeaconNode")))?;
         // An announcement ends once the status has its deposit, which can be during the check.
-        let announced = BTreeSet::from_iter(views.iter().flat_map(|view| announcements(view, &source, &book)));
+        let announced =
+            BTreeSet::from_iter(views.iter().flat_map(|view| announcements(view, &source, &judged)));
         if !announced.is_empty() && !anyway {
             return Err(refused(Vec::from_iter(announced).join(" ")));
         }
@@ -69,6 +69,10 @@ impl<H: Host> StakeService<H> {
         if let Way::Transaction(checked, form) = payment.way() {
             reply.transaction = Some(form.transaction(checked, reply.title.clone(), None));
         }
+
+        let mut memory = self.memory.lock().await;
+        let mut book = self.book(&mut memory).await?;
+        book.check_no_payment_since(&judged).map_err(refused)?;
         reply.request = payment.record(&mut book, &states, clock::now().get());
         self.store(&mut memory, book).await?;
 

@@ -8,7 +8,8 @@ use hearth_home::clock;
 use hearth_text::text;
 
 use super::address::sender;
-use super::{Host, StakeService, parse, refused};
+use super::{Host, Memory, StakeService, parse, refused};
+use crate::book::Book;
 use crate::check::{Order, all_refuse, blind_exit, by_all, check};
 use crate::contracts::Contracts;
 use crate::controller::Form;
@@ -62,12 +63,7 @@ impl<H: Host> StakeService<H> {
         let target = target.map(|name| clusters.key(name).map_or(name, ValidatorName::Key));
         let order = Order { kind, validator, amount, target };
 
-        let mut memory = self.memory.lock().await;
-        // No fault of the disk prevents an exit.
-        let book = match self.book(&mut memory).await {
-            Err(_) if is_exit => None,
-            book => Some(book?),
-        };
+        let judged = self.book_for(kind, &mut *self.memory.lock().await).await?;
         let wanted =
             Wanted { names: target.into_iter().chain([validator]).collect(), deposits: None, checks: true };
         let states = match self.host.beacons() {
@@ -94,7 +90,7 @@ impl<H: Host> StakeService<H> {
             }
             Err(refusal) => return Err(refused(refusal)),
         };
-        book.as_ref().map_or(Ok(()), |book| book.allows(checked.validator, kind)).map_err(refused)?;
+        judged.as_ref().map_or(Ok(()), |book| book.allows(checked.validator, kind)).map_err(refused)?;
         let contracts = Contracts::connect(self.host.execution_client(), checked.chain_id).await;
         let requests = contracts.as_ref();
         let (sender, fee) = tokio::join!(sender(checked.sender, checked.chain_id, contracts.as_ref()), async {
@@ -132,7 +128,10 @@ impl<H: Host> StakeService<H> {
         if seen != reply.hash {
             return Err(refused(text!("stake.refusal.changed")));
         }
-        if let Some(mut book) = book {
+
+        let mut memory = self.memory.lock().await;
+        if let Some(mut book) = self.book_for(kind, &mut memory).await? {
+            book.allows(checked.validator, kind).map_err(refused)?;
             let new = |id| Request::new(id, reply.title.clone(), checked.subject(), state, clock::now().get());
             let id = book.add(|id| {
                 let mut request = new(id);
@@ -150,5 +149,13 @@ impl<H: Host> StakeService<H> {
             transaction: Some(form.transaction(&checked, reply.title.clone(), request_wei)),
             ..reply
         })
+    }
+
+    /// No fault of the disk prevents an exit, which then has no book.
+    async fn book_for(&self, kind: StakeKind, memory: &mut Memory) -> Result<Option<Book>, UiError> {
+        match self.book(memory).await {
+            Err(_) if kind == StakeKind::ForceExit => Ok(None),
+            book => book.map(Some),
+        }
     }
 }

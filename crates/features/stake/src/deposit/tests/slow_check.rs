@@ -32,3 +32,17 @@ fn status_stops_all_ways_to_pay_if_it_has_learned_more_than_the_check() {
         }
     }
 }
+
+#[test]
+fn payment_from_another_window_voids_a_verdict_but_the_progress_of_a_known_one_does_not() {
+    for receiver in [None, LAUNCHPAD] {
+        let mut prepared = Book::default();
+        hand_out(&mut prepared, receiver).unwrap();
+        for stage in [RequestStage::Prepared, RequestStage::Sent, RequestStage::Queued] {
+            let mut book = prepared.clone();
+            book.requests[0].stage = stage;
+            assert!(book.check_no_payment_since(&Book::default()).unwrap_err().contains("pay twice"));
+            assert_eq!(book.check_no_payment_since(&prepared), Ok(()));
+        }
+    }
+}

@@ -1,0 +1,93 @@
+use hearth_api::stake::{PrepareStakeRequest, RequestStage};
+use hearth_api::wallet::WalletResult;
+use hearth_types::Gwei;
+
+use super::*;
+use crate::limits::ETH;
+use crate::testing::key;
+
+#[tokio::test]
+async fn exit_is_prepared_once_and_reported_while_the_check_of_a_payment_waits() {
+    let folder = tempfile::tempdir().unwrap();
+    let service = StakeService::new(folder.path(), SlowHost::default());
+    let prepare = |request| Box::pin(service.prepare(request));
+    let exit = async {
+        service.host.is_checking.notified().await;
+        let mut exit = PrepareStakeRequest::new(StakeKind::ForceExit, &key(1).to_string(), None);
+        exit.seen = Some(prepare(exit.clone()).await.unwrap().hash);
+        let (first, second) = tokio::join!(prepare(exit.clone()), prepare(exit));
+        let request = first.ok().xor(second.ok()).unwrap().request.unwrap();
+        service.report(ReportStakeRequest { request, result: WalletResult::Sent { hash: None } }).await.unwrap()
+    };
+
+    let top_up = PrepareStakeRequest::new(StakeKind::Add, "2", Some(Gwei::new(ETH)));
+    tokio::select! {
+        ended = prepare(top_up) => panic!("the exit has waited for {ended:?}"),
+        view = exit => assert_eq!(view.requests[0].stage, RequestStage::Sent),
+    }
+}
+
+/// Node without a beacon node, whose search for copied key shares never ends.
+#[derive(Default)]
+struct SlowHost {
+    is_checking: Notify,
+}
+
+impl Host for SlowHost {
+    fn view(&self) -> Arc<NodeView> {
+        Arc::default()
+    }
+
+    fn show(&self, _stake: StakeView) {}
+
+    fn beacons(&self) -> Option<Arc<BeaconNodes>> {
+        None
+    }
+
+    fn execution_client(&self) -> Option<String> {
+        None
+    }
+
+    fn uses_builders(&self) -> bool {
+        false
+    }
+
+    fn test_network(&self) -> Option<Network> {
+        Network::public().find(|network| network.name == "hoodi")
+    }
+
+    async fn clusters(&self) -> Vec<ClusterReply> {
+        Vec::new()
+    }
+
+    fn plan(&self, _cluster: ClusterId) -> Option<StakePlan> {
+        None
+    }
+
+    async fn deposit_files(&self, _cluster: ClusterId) -> Result<DepositReply, UiError> {
+        Ok(DepositReply::default())
+    }
+
+    async fn check_registration(&self, _file: &Path, _keys: &[ValidatorPubkey]) -> Result<(), Objection> {
+        Ok(())
+    }
+
+    async fn check_copies(
+        &self,
+        _keys: &[ValidatorPubkey],
+        _are_own: bool,
+    ) -> Result<Option<String>, Objection> {
+        self.is_checking.notify_one();
+        std::future::pending().await
+    }
+
+    async fn announce_deposit(&self, _cluster: ClusterId, _progress: DepositProgress) {}
+
+    async fn announce(
+        &self,
+        _cluster: ClusterId,
+        _requests: &[StakeAnnouncement],
+    ) -> Option<Vec<(String, StakeAnnouncement)>> {
+        None
+    }
+}
