@@ -35,13 +35,14 @@ use std::time::Duration;
 
 use driver::Driver;
 use hearth_api::committee::{Committee, CommitteeReply, CommitteeRequest};
-use hearth_api::error::UiError;
+use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{InviteReply, ReadInviteRequest};
 use hearth_api::reach::SetReachRequest;
 use hearth_api::ssv::{SsvStartRequest, SsvTask};
 use hearth_api::view::NodeView;
 use hearth_home::Installation;
 use hearth_ssv_node::HomeSeat;
+use hearth_text::text;
 use reading::{ChainReader, LoadQueue, Question};
 pub use seats::plan_seats;
 use tokio::sync::{Mutex, watch};
@@ -54,6 +55,8 @@ use crate::tasks::named_network;
 const TICK: Duration = Duration::from_secs(1);
 /// Time for which a request waits for one read of the chain.
 const MAX_WAIT: Duration = Duration::from_secs(12);
+/// The same before keys are given up. No earlier read stands in, and the deposit queue can take three minutes.
+const MAX_QUEUE_WAIT: Duration = Duration::from_secs(240);
 
 /// Parts of the node that a plan uses.
 pub struct CommitteeHost {
@@ -130,18 +133,22 @@ impl CommitteeService {
             return Ok(CommitteeReply { committee: self.show().await?, prepared: None });
         }
         self.update().await?;
-        let gives_up_keys = matches!(request, Begin { .. } | Cancel { .. } | Choose { .. } | Reopen { .. })
-            && self.question.borrow().as_ref().is_some_and(|it| it.query.validators.is_some());
-        if gives_up_keys && timeout(MAX_WAIT, self.read_chain(LoadQueue::Always)).await.is_err() {
-            self.reader.forget_old();
+        let gives_up_keys =
+            matches!(request, Begin { .. } | Cancel { confirmed: false } | Choose { .. } | Reopen { .. })
+                && self.question.borrow().as_ref().is_some_and(|it| it.query.validators.is_some());
+        if gives_up_keys && timeout(MAX_QUEUE_WAIT, self.read_chain(LoadQueue::Always)).await.is_err() {
+            return Err(UiError { remedy: text!("payment.late"), ..UiError::new(ErrorCode::NotReady, None) });
         }
 
         let needs_read = matches!(request, Refresh | Choose { .. } | SetAccount { .. });
         let prepared = Box::pin(self.driver.lock().await.perform(request)).await;
         let mut committee = self.update().await?;
         let prepared = prepared?;
-        if needs_read && timeout(MAX_WAIT, self.read_chain(LoadQueue::Always)).await.is_ok() {
-            committee = self.update().await?;
+        if needs_read {
+            self.reader.want_queue();
+            if timeout(MAX_WAIT, self.read_chain(LoadQueue::IfDue)).await.is_ok() {
+                committee = self.update().await?;
+            }
         }
         Ok(CommitteeReply { committee, prepared })
     }

@@ -22,9 +22,9 @@ const HELLO_BUDGET: Duration = Duration::from_secs(5);
 const ANSWER_BUDGET: Duration = Duration::from_secs(30);
 /// The same for [`QUEUE_COMMANDS`].
 const QUEUE_BUDGET: Duration = Duration::from_secs(300);
-/// Commands that read the deposit queue, or wait for a command that does. On a slow link that takes minutes.
+/// Commands that read the deposit queue. On a slow link that takes minutes.
 const QUEUE_COMMANDS: [&str; 6] =
-    ["deposit", "check_deposit", "announce_deposit", "stake", "prepare_stake", "report_stake"];
+    ["deposit", "check_deposit", "announce_deposit", "stake", "prepare_stake", "committee"];
 /// Bytes per read.
 const CHUNK: usize = 16 << 10;
 

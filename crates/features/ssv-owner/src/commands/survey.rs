@@ -67,7 +67,8 @@ pub(crate) struct QueueRead {
     beacon_nodes: Vec<String>,
     created: Created,
     state: StakeState,
-    pub(crate) ended: Instant,
+    /// The queue is as old as its request, however long it takes to arrive.
+    pub(crate) began: Instant,
     /// Length of an epoch.
     epoch: Duration,
     /// Epochs until the next read, unless a payment is expected.
@@ -232,6 +233,7 @@ async fn stake_state(
         return Ok(queue_read.insert(known).state);
     }
 
+    let began = Instant::now();
     // The queue is read first, so a deposit that leaves it meanwhile is not missed.
     let (queue, pause) = nodes.deposits_with_pause(validators).await?.unzip();
     let pending = queue.map(|queue| queue.requested);
@@ -243,7 +245,7 @@ async fn stake_state(
             beacon_nodes: beacon_nodes.to_vec(),
             created: created(&stakes),
             state,
-            ended: Instant::now(),
+            began,
             epoch: Duration::from_millis(spec.slot_ms().saturating_mul(spec.slots_per_epoch())),
             pause_epochs: pause.and_then(|epochs| u32::try_from(epochs).ok()).unwrap_or(0),
         });
@@ -302,7 +304,7 @@ mod tests {
             beacon_nodes: Vec::new(),
             created: Created::new(),
             state: StakeState::Partial,
-            ended: Instant::now(),
+            began: Instant::now(),
             epoch: Duration::from_secs(384),
             pause_epochs: 113,
         };

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use hearth_api::ssv_directory::SsvKnownPart;
 use hearth_runtime::sentence;
@@ -24,8 +24,6 @@ const PAUSE: Duration = Duration::from_secs(30);
 const QUEUE_PAUSE: Duration = Duration::from_secs(600);
 /// The same for a private network, whose state is small.
 const PRIVATE_PAUSE: Duration = Duration::from_secs(2);
-/// Age up to which an answer stands in for a read that takes too long.
-const MAX_AGE: Duration = Duration::from_secs(120);
 
 /// Inputs of a read.
 #[derive(Clone, PartialEq)]
@@ -46,7 +44,6 @@ pub(super) fn pause(network: SsvNetwork, milestone: Milestone) -> Duration {
 }
 
 struct Answer {
-    ended: Instant,
     question: Question,
     chain: ChainRead,
     own_seat: Option<SeatStanding>,
@@ -56,19 +53,14 @@ impl Answer {
     fn queue_read(&self) -> Option<&QueueRead> {
         if let ChainRead::Current(survey) = &self.chain { survey.queue_read.as_ref() } else { None }
     }
-
-    /// Age of its oldest part.
-    fn age(&self) -> Duration {
-        self.queue_read().map_or(self.ended, |read| read.ended).elapsed()
-    }
 }
 
 /// Whether a read loads the deposit queue.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub(super) enum LoadQueue {
-    /// For a request, which may give up keys.
+    /// For a request that may give up keys.
     Always,
-    /// In the background.
+    /// After its pause, or after [`ChainReader::want_queue`].
     IfDue,
 }
 
@@ -98,9 +90,6 @@ impl ChainReader {
 
     /// Answers the newest question with a read that begins after this call. Safe to drop.
     pub(super) async fn read(&self, mut questions: watch::Receiver<Option<Question>>, load: LoadQueue) {
-        if load == LoadQueue::Always {
-            self.want_queue();
-        }
         let _turn = self.turn.lock().await;
         let load = if self.is_queue_wanted.load(Ordering::Relaxed) { LoadQueue::Always } else { load };
         let question = questions.borrow().clone();
@@ -122,17 +111,12 @@ impl ChainReader {
         if load == LoadQueue::Always {
             self.is_queue_wanted.store(false, Ordering::Relaxed);
         }
-        self.latest.send_replace(Some(Answer { ended: Instant::now(), question, chain, own_seat }));
+        self.latest.send_replace(Some(Answer { question, chain, own_seat }));
     }
 
     /// Makes the next read load the deposit queue.
     pub(super) fn want_queue(&self) {
         self.is_queue_wanted.store(true, Ordering::Relaxed);
-    }
-
-    /// Makes the chain unknown until the next answer, unless the latest one is recent.
-    pub(super) fn forget_old(&self) {
-        self.latest.send_if_modified(|latest| latest.take_if(|it| it.age() > MAX_AGE).is_some());
     }
 
     /// Read of the deposit queue on which the latest answer rests.
@@ -175,7 +159,7 @@ impl ChainReader {
         let known = self.home_parts.borrow().clone();
         let percent = Arc::clone(&self.percent);
         let is_current =
-            |read: &QueueRead| read.is_current(read.ended.elapsed(), &(self.host.view)().node.stake.requests);
+            |read: &QueueRead| read.is_current(read.began.elapsed(), &(self.host.view)().node.stake.requests);
         let queue_read = self.queue_read().filter(|read| load == LoadQueue::IfDue && is_current(read));
         let read = read_chain(move |continues: Progress<'_>| {
             let source = ChainSource {

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::Path;
+use std::time::Instant;
 
 use hearth_api::beacons::{BeaconState, BeaconView};
 use hearth_api::committee::CommitteeRequest::{Backup, Begin, Cancel, Choose, Plan, Prepare, Refresh};
@@ -75,11 +76,8 @@ async fn plan_resumes_after_each_interruption_and_keeps_keys_that_a_wallet_can_r
 #[tokio::test(flavor = "multi_thread")]
 async fn unpaid_plan_loads_the_deposit_queue_again_only_for_a_request() {
     let world = World::new();
-    world.request(plan()).await.unwrap();
-    world.request(Choose { professionals: professionals().await }).await.unwrap();
-    world.ceremony().await.unwrap();
-    let node = world.restart().await.unwrap();
-    let loaded = || node.reader.queue_read().unwrap().ended;
+    let node = world.with_keys().await;
+    let loaded = || node.reader.queue_read().unwrap().began;
     let first = loaded();
 
     node.read_chain(LoadQueue::IfDue).await;
@@ -93,6 +91,20 @@ async fn unpaid_plan_loads_the_deposit_queue_again_only_for_a_request() {
     node.refresh_stake();
     node.read_chain(LoadQueue::IfDue).await;
     assert_ne!(loaded(), second);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn queue_is_as_old_as_its_request_and_keys_are_given_up_only_after_a_new_one() {
+    let (sender, served) = watch::channel(Instant::now());
+    let on_queue = move || sender.send_modify(|time| *time = Instant::now());
+    let mut world = World::new();
+    world.settings.beacon_nodes = vec![ssv_world::beacon::serve_observed(&[], &[], on_queue)];
+    let node = world.with_keys().await;
+    let first = *served.borrow();
+    assert!(node.reader.queue_read().unwrap().began <= first);
+
+    assert_eq!(node.respond(Cancel { confirmed: false }).await.unwrap().committee, None);
+    assert_ne!(*served.borrow(), first);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -253,6 +265,14 @@ impl World {
         node.update().await?;
         node.read_chain(LoadQueue::IfDue).await;
         Ok(node)
+    }
+
+    /// The same after a key ceremony.
+    async fn with_keys(&self) -> CommitteeService {
+        self.request(plan()).await.unwrap();
+        self.request(Choose { professionals: professionals().await }).await.unwrap();
+        self.ceremony().await.unwrap();
+        self.restart().await.unwrap()
     }
 
     async fn request(&self, request: CommitteeRequest) -> Result<CommitteeReply, UiError> {

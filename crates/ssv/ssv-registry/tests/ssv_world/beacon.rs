@@ -10,6 +10,15 @@ const GENESIS: &str = "0x10000910";
 
 /// Starts a beacon node with active validators and pending deposits, both in ETH. Returns its URL.
 pub(crate) fn serve(active: &[(ValidatorPubkey, u64)], pending: &[(ValidatorPubkey, u64)]) -> String {
+    serve_observed(active, pending, || {})
+}
+
+/// The same. It calls `on_queue` before it sends the deposit queue.
+pub(crate) fn serve_observed(
+    active: &[(ValidatorPubkey, u64)],
+    pending: &[(ValidatorPubkey, u64)],
+    on_queue: impl Fn() + Clone + Send + Sync + 'static,
+) -> String {
     let credentials = format!("0x02{}", "00".repeat(31));
     let gwei = |eth: &u64| format!("{eth}000000000");
     let validator = |(pubkey, eth): &(ValidatorPubkey, u64)| {
@@ -45,7 +54,10 @@ pub(crate) fn serve(active: &[(ValidatorPubkey, u64)], pending: &[(ValidatorPubk
                 "el_offline": false,
             })),
             "validators" => Some(asked.map(|(_, entry)| entry.clone()).collect()),
-            "pending_deposits" => Some(pending.clone()),
+            "pending_deposits" => {
+                on_queue();
+                Some(pending.clone())
+            }
             _ => None,
         };
         let response = data.map(|data| json!({ "execution_optimistic": false, "data": data }).to_string());
