@@ -1,7 +1,7 @@
 //! Reads the chain for a plan. An answer counts only for the question that it belongs to.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use hearth_api::ssv_directory::SsvKnownPart;
@@ -69,9 +69,10 @@ pub(super) struct ChainReader {
     host: Arc<CommitteeHost>,
     /// Reported and entered parts, for the review of the operators.
     pub(super) home_parts: watch::Sender<Vec<SsvKnownPart>>,
-    turn: Mutex<()>,
-    /// A request has asked for the deposit queue. If it cannot wait that long, the next read loads the queue.
-    is_queue_wanted: AtomicBool,
+    /// Held during a read. It has the number of the `queue_requests` that are answered.
+    turn: Mutex<u64>,
+    /// Counts the requests for the deposit queue. Only a read that begins after one answers it.
+    queue_requests: AtomicU64,
     percent: Arc<AtomicU64>,
     latest: watch::Sender<Option<Answer>>,
 }
@@ -82,7 +83,7 @@ impl ChainReader {
             host,
             home_parts: watch::Sender::new(Vec::new()),
             turn: Mutex::default(),
-            is_queue_wanted: AtomicBool::new(false),
+            queue_requests: AtomicU64::new(0),
             percent: Arc::default(),
             latest: watch::Sender::new(None),
         }
@@ -90,8 +91,9 @@ impl ChainReader {
 
     /// Answers the newest question with a read that begins after this call. Safe to drop.
     pub(super) async fn read(&self, mut questions: watch::Receiver<Option<Question>>, load: LoadQueue) {
-        let _turn = self.turn.lock().await;
-        let load = if self.is_queue_wanted.load(Ordering::Relaxed) { LoadQueue::Always } else { load };
+        let mut answered = self.turn.lock().await;
+        let requested = self.queue_requests.load(Ordering::Relaxed);
+        let load = if requested > *answered { LoadQueue::Always } else { load };
         let question = questions.borrow().clone();
         let Some((question, client)) = question.and_then(|it| it.client.clone().map(|client| (it, client)))
         else {
@@ -108,15 +110,13 @@ impl ChainReader {
             Some(account) => Some(self.host.seat.standing(account, *question.query.owner.account()).await),
             None => None,
         };
-        if load == LoadQueue::Always {
-            self.is_queue_wanted.store(false, Ordering::Relaxed);
-        }
+        *answered = requested;
         self.latest.send_replace(Some(Answer { question, chain, own_seat }));
     }
 
     /// Makes the next read load the deposit queue.
     pub(super) fn want_queue(&self) {
-        self.is_queue_wanted.store(true, Ordering::Relaxed);
+        self.queue_requests.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Read of the deposit queue on which the latest answer rests.

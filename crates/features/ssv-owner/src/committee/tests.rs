@@ -108,6 +108,17 @@ async fn queue_is_as_old_as_its_request_and_keys_are_given_up_only_after_a_new_o
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn refresh_during_a_read_gets_a_later_one() {
+    let world = World::new();
+    let node = world.with_keys().await;
+    tokio::join!(node.read_chain(LoadQueue::Always), async { node.refresh_stake() });
+    let older = node.reader.queue_read().unwrap().began;
+
+    node.read_chain(LoadQueue::IfDue).await;
+    assert_ne!(node.reader.queue_read().unwrap().began, older);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn client_without_old_events_opens_the_step_of_the_clients() {
     let world = World::new();
     world.contract.lock().unwrap().pruned_before = u64::MAX;
