@@ -12,6 +12,16 @@ type PendingCall = { resolve(reply: unknown): void; reject(failure: Failure): vo
 
 /** As in the app: `ANSWER_BUDGET` of hearth-api. */
 const CALL_MS = 30_000;
+/** Its `QUEUE_BUDGET` and `QUEUE_COMMANDS`. */
+const QUEUE_CALL_MS = 300_000;
+const QUEUE_COMMANDS: readonly CommandName[] = [
+  "deposit",
+  "check_deposit",
+  "announce_deposit",
+  "stake",
+  "prepare_stake",
+  "committee",
+];
 const FIRST_RETRY_MS = 250;
 const LONGEST_RETRY_MS = 2_000;
 
@@ -41,7 +51,7 @@ export class WebSocketBackend implements Backend {
     if (!this.#ready) return Promise.reject(new Failure(ownError("not_running", null)));
     const id = this.#nextId++;
     return new Promise((resolve, reject) => {
-      const cancel = this.clock.after(CALL_MS, () => {
+      const cancel = this.clock.after(QUEUE_COMMANDS.includes(command) ? QUEUE_CALL_MS : CALL_MS, () => {
         this.#pending.delete(id);
         reject(new Failure(ownError("connection_lost", `no response to ${command}`)));
       });

@@ -82,6 +82,16 @@ describe("a connection", () => {
     }
   });
 
+  test("waits minutes only for a command that reads the deposit queue", async () => {
+    const { clock, sockets, backend } = connected();
+    const slow = backend.call("deposit", { cluster: null });
+    const other = backend.call("alerts", { past: 0 });
+    clock.advance(200_000);
+    sockets[0]?.receive({ reply: { id: 2, reply: "of deposit" } });
+    await expect(other).rejects.toMatchObject({ error: { code: "connection_lost" } });
+    await expect(slow).resolves.toBe("of deposit");
+  });
+
   test("closes after an invalid message", () => {
     const { sockets, events } = connected();
     (sockets[0]?.socket.onmessage as unknown as (event: { data: string }) => void)({ data: "{" });
