@@ -11,7 +11,7 @@
 use std::time::Instant;
 
 use hearth_api::commands::DutiesRequest;
-use hearth_api::deposit::DepositRequest;
+use hearth_api::deposit::{DepositRequest, DepositStep};
 use hearth_api::duty::{DutyRecord, Mark};
 use hearth_api::forming::{Forming, FormingStage, LeaveFormingRequest, PlanChangeRequest};
 use hearth_api::keys::{DestroyOldSharesRequest, KeysReply, KeysRequest, OldKeyShare};
@@ -167,7 +167,10 @@ async fn start() -> RunningCluster {
     friends.follow(&beacon).await;
     let mut files = Vec::new();
     for owner in &mut friends.all {
-        wait_for_view(&mut owner.window, "the cluster", |view| !view.clusters.is_empty()).await;
+        wait_for_view(&mut owner.window, "the funded cluster", |view| {
+            view.clusters.iter().any(|cluster| cluster.deposit.step == DepositStep::Complete)
+        })
+        .await;
         // Each node reads its own deposit file.
         let request = DepositRequest { cluster: Some(formed.cluster) };
         files.push(owner.window.deposit(request).await.expect("the deposits are valid").files);

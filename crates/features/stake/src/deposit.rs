@@ -14,7 +14,7 @@ mod payment;
 mod status;
 mod verdict;
 
-pub(crate) use due::{Due, by_all, next_of_plan, room_of, top_up};
+pub(crate) use due::{Due, by_all, next_of_plan, room_of, top_up, unpaid};
 pub(crate) use payment::{Payment, Way};
 pub(crate) use status::compare_status;
 pub(crate) use verdict::{Finding, Verdict};

@@ -1,6 +1,7 @@
 //! Commands about the stake, and the task that follows their transactions.
 
 mod address;
+mod files;
 mod pay;
 mod prepare;
 mod show;

@@ -119,9 +119,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             None => None,
         };
 
-        let known = ask(&mut node, &arguments.which).await?;
         warn_of_upgrade(&mut node).await?;
-        let (answer, text) = perform(command, &known, &mut node).await?;
+        let (answer, text) = perform(command, &arguments.which, &mut node).await?;
         if arguments.node.json {
             print_json(&answer);
         } else {
@@ -143,19 +142,25 @@ async fn warn_of_upgrade(node: &mut Client) -> anyhow::Result<()> {
 /// Performs a subcommand. Returns the result as JSON and as text.
 async fn perform(
     command: Option<&ClusterCommand>,
-    known: &Known,
+    which: &ClusterArguments,
     node: &mut Client,
 ) -> anyhow::Result<(Value, String)> {
-    let id = Some(known.cluster.id);
+    let id = which.of(node).await?;
+    let view = node.status(StatusRequest {}).await?;
+    // If no cluster fits, the node's refusal names the reason.
+    let shown = view.cluster(id).ok().flatten();
     let announce = |progress| AnnounceDepositRequest { cluster: id, progress };
     Ok(match command {
         None => {
-            let verdict = verdict(known, node).await;
-            (state_json(known, verdict.as_ref()), text(known, verdict.as_ref(), now_ms()))
+            let verdict = verdict(shown, node).await;
+            // The files come last, so they lack each validator that the verdict has seen as paid.
+            let known = ask(node, which).await?;
+            let verdict = verdict.filter(|_| is_due(&known.cluster) && known.reply.lido.is_none());
+            (state_json(&known, verdict.as_ref()), text(&known, verdict.as_ref(), now_ms()))
         }
         Some(ClusterCommand::Done) => {
             let reply = node.announce_deposit(announce(DepositProgress::Made)).await?;
-            let text = if own(&known.cluster).is_some() {
+            let text = if shown.and_then(own).is_some() {
                 "The other operators are notified. `hearth deposit` shows when the deposit is on the chain."
             } else {
                 "Noted. This counts for your last file from `hearth deposit start`, if you have not reported it before.\n\
@@ -201,13 +206,13 @@ async fn perform(
     })
 }
 
-/// `None`: no deposit by an operator is due.
-async fn verdict(Known { cluster, reply, .. }: &Known, node: &mut Client) -> Option<DepositVerdict> {
-    let is_due = matches!(cluster.deposit.step, DepositStep::First { .. } | DepositStep::Rest { .. });
-    if !is_due || reply.lido.is_some() {
-        return None;
-    }
+const fn is_due(cluster: &ClusterView) -> bool {
+    matches!(cluster.deposit.step, DepositStep::First { .. } | DepositStep::Rest { .. })
+}
 
+/// `None`: no deposit is due.
+async fn verdict(cluster: Option<&ClusterView>, node: &mut Client) -> Option<DepositVerdict> {
+    let cluster = cluster.filter(|cluster| is_due(cluster))?;
     let verdict = node.check_deposit(CheckDepositRequest { cluster: Some(cluster.id), keyshares: None }).await;
     Some(verdict.unwrap_or_else(|error| DepositVerdict::Unknown {
         reason: format!("{} {}", error.message, error.remedy),
@@ -233,7 +238,7 @@ fn withheld(known: &Known, verdict: Option<&DepositVerdict>) -> Option<String> {
 
 fn state_json(known: &Known, verdict: Option<&DepositVerdict>) -> Value {
     let Known { cluster, reply, backup_tested, .. } = known;
-    let withheld = reply.withheld.clone().or_else(|| withheld(known, verdict));
+    let withheld = withheld(known, verdict).or_else(|| reply.withheld.clone());
     let files = if withheld.is_some() { &[][..] } else { &reply.files };
 
     json!({

@@ -8,8 +8,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hearth_api::deposit::{
-    AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest,
-    DepositProgress, DepositReply,
+    AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest, DepositProgress,
 };
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_files::state::{CONFIRMED_OPERATORS, StateFile};
@@ -71,14 +70,6 @@ impl DepositHandle {
     /// Requests fresh data from the chain because a user opened the deposit page.
     pub fn refresh(&self) {
         self.link.wanted.notify_one();
-    }
-
-    /// Removes the validators that need no deposit from the file for the next one.
-    pub async fn only_needed(&self, mut reply: DepositReply) -> Result<DepositReply, UiError> {
-        let needed = self.link.needed.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let Some((amount, needed)) = needed else { return Ok(reply) };
-        run_blocking(move || hearth_cluster::leave_out_funded(&mut reply, amount, &needed).map(|()| reply))
-            .await
     }
 
     /// Sends the progress to the other operators. `stake` is the current stake of the validators.

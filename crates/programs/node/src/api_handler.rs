@@ -390,7 +390,8 @@ impl Handler for ApiHandler {
         }
         let Ok(handles) = self.clusters.running(request.cluster, Feature::Deposits) else { return Ok(reply) };
         handles.deposits.refresh();
-        handles.deposits.only_needed(reply).await
+        let Some(cluster) = self.clusters.id(request.cluster)? else { return Ok(reply) };
+        Box::pin(self.stake.only_unpaid(cluster, &handles.stake_plan, reply)).await
     }
 
     async fn check_deposit(&self, mut request: CheckDepositRequest) -> Result<DepositVerdict, UiError> {

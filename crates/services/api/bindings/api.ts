@@ -1319,7 +1319,7 @@ export type DepositReply = {
   top_up: string | null,
   /** Web page of Lido, if it brings the stake. No operator may deposit then, and the files are those for that page. */
   lido: string | null,
-  /** Reason why the files for Lido are left out, in whole sentences. */
+  /** Reason why the files are left out, in whole sentences. */
   withheld?: string,
   /** The files. There are none if they were not kept, for example on a restored node. */
   files: Array<DepositFile>, };

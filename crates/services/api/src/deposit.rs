@@ -35,7 +35,7 @@ pub struct DepositReply {
     /// Web page of Lido, if it brings the stake. No operator may deposit then, and the files are those for that page.
     #[serde(default)]
     pub lido: Option<String>,
-    /// Reason why the files for Lido are left out, in whole sentences.
+    /// Reason why the files are left out, in whole sentences.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub withheld: Option<String>,

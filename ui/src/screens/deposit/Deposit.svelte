@@ -20,6 +20,7 @@
   import RealMoney from "../RealMoney.svelte";
   import Words from "../forming/Words.svelte";
   import type { DepositOrder } from "../stake/order.svelte";
+  import Requests from "../stake/Requests.svelte";
   import StakeDialog from "../stake/StakeDialog.svelte";
   import { fileFor, hasBackup, isSame, needsConfirmation, neededDeposits, pendingDeposits, totalOf } from "./deposit";
   import ValidatorName from "../validators/ValidatorName.svelte";
@@ -70,7 +71,8 @@
   const upgrade = $derived(node.view?.alerts.find(({ kind }) => kind.code === "new_rules") ?? null);
   const same = $derived(cluster.seats.every(isSame));
   const able = $derived(!cluster.seats.some(preventsDeposit));
-  const isPending = $derived(pendingDeposits(node.view, app.validators.all, id).length > 0);
+  const pending = $derived(pendingDeposits(node.view, app.validators.all, id));
+  const isPending = $derived(pending.length > 0);
   const ready = $derived(backups && same && able);
 </script>
 
@@ -90,9 +92,7 @@
     <Card title={upgrade.title}><p role="alert">{upgrade.text} {upgrade.action}</p></Card>
   {/if}
   {#if cluster.deposit.queue !== null}<Card quiet><QueueProgress queue={cluster.deposit.queue} /></Card>{/if}
-  {#if reply === null}
-    {#if deposit.error === null}<Skeleton rows={4} />{/if}
-  {:else if step.kind === "elsewhere"}
+  {#if step.kind === "elsewhere"}
     <Card title={t("deposit.elsewhere")}>
       <div class="stack gap-4" role="alert">
         <p><strong>{count("deposit.elsewhereText", step.validators)}</strong></p>
@@ -116,9 +116,12 @@
     </Card>
   {:else if step.kind === "unknown"}
     <Card title={t("deposit.unknown")}><p role="status">{t("deposit.unknownText")}</p></Card>
+  {:else if reply === null}
+    {#if deposit.error === null}<Skeleton rows={4} />{/if}
   {:else if reply.withheld !== undefined}
     <Card>
       <div class="stack">
+        {#if isPending}<Requests requests={pending} />{/if}
         <p role="alert">{reply.withheld}</p>
         <div><Button onclick={ask}>{t("error.retry")}</Button></div>
       </div>

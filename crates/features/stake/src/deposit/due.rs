@@ -46,12 +46,11 @@ pub(crate) struct Batch {
 
 /// The deposit that the answers of all beacon nodes allow. One that is late or lies can prevent it, but cannot cause
 /// or change it, as long as another one is honest.
-pub(crate) fn by_all(
+pub(crate) fn by_all<T: Clone + PartialEq>(
     states: &[Result<ChainState, Refusal>],
-    due: impl Fn(&ChainState) -> Result<Due, Refusal>,
-) -> Result<Due, Objection> {
-    let each: Vec<Due> =
-        states.iter().flatten().map(due).collect::<Result<_, _>>().map_err(Objection::Refuse)?;
+    due: impl Fn(&ChainState) -> Result<T, Refusal>,
+) -> Result<T, Objection> {
+    let each: Vec<T> = states.iter().flatten().map(due).collect::<Result<_, _>>().map_err(Objection::Refuse)?;
     if let Some(unread) = states.iter().find_map(|state| state.as_ref().err()) {
         return Err(Objection::Unknown(unread.clone()));
     }
@@ -96,6 +95,12 @@ pub(crate) fn next_of_plan(
         call: contract_of(state).and_then(|contract| Ok((contract, deposit?))),
         batch: Some(Batch { validators, signed, rest: rest.map(|_| amount) }),
     })
+}
+
+/// All validators of a plan whose next deposit the chain lacks.
+pub(crate) fn unpaid(plan: &StakePlan, state: &ChainState) -> Result<Vec<ValidatorPubkey>, Refusal> {
+    let StakeState { step, validators, .. } = plan.judge(&chain_stake(plan, state)?);
+    amounts_of(step, state).map(|_| validators)
 }
 
 /// Answer of a beacon node in the form that a plan judges.

@@ -397,12 +397,12 @@ fn top_up_of_a_mistyped_index_needs_its_withdrawal_address_even_in_a_script() {
     assert!(explained(add(SOURCE)).contains("none of your clusters"));
 }
 
-fn network(name: &str) -> Network {
+pub(crate) fn network(name: &str) -> Network {
     Network::public().find(|network| network.name == name).unwrap()
 }
 
 /// Creates a cluster on Hoodi. Returns the folder of an operator.
-fn create(folder: &std::path::Path, validators: u32, amounts_eth: Vec<u64>) -> std::path::PathBuf {
+pub(crate) fn create(folder: &std::path::Path, validators: u32, amounts_eth: Vec<u64>) -> std::path::PathBuf {
     let mut creation = Creation::for_tests(folder, 3, network("hoodi").fork_version);
     if let Blueprint::Options { options, .. } = &mut creation.blueprint {
         options.deposit_amounts_eth = amounts_eth;

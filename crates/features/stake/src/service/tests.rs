@@ -1,8 +1,10 @@
 use hearth_api::stake::{PrepareStakeRequest, RequestStage};
 use hearth_api::wallet::WalletResult;
+use hearth_cluster::single_deposit_file;
 use hearth_types::Gwei;
 
 use super::*;
+use crate::deposit::tests::{create, network};
 use crate::limits::ETH;
 use crate::testing::key;
 
@@ -25,6 +27,23 @@ async fn exit_is_prepared_once_and_reported_while_the_check_of_a_payment_waits()
         ended = prepare(top_up) => panic!("the exit has waited for {ended:?}"),
         view = exit => assert_eq!(view.requests[0].stage, RequestStage::Sent),
     }
+}
+
+#[tokio::test]
+async fn no_file_has_a_paid_validator_and_all_are_withheld_without_a_new_read() {
+    let folder = tempfile::tempdir().unwrap();
+    let home = create(folder.path(), 2, Vec::new());
+    let read = |name: &str| single_deposit_file(&home.join(name), &network("hoodi")).unwrap();
+    let (plan, mut all) = read("deposit-data.json");
+    all.files.extend(read("deposit-data-1eth.json").1.files);
+
+    let unpaid = plan.validators()[1];
+    let reduced = files::keep_only(all.clone(), &[unpaid].into()).unwrap().files;
+    assert_eq!(Vec::from_iter(reduced.iter().map(|file| read(&file.path).0.validators())), [[unpaid]; 2]);
+
+    let service = StakeService::new(folder.path(), SlowHost::default());
+    let reply = Box::pin(service.only_unpaid(ClusterId::new([1; 32]), &plan, all)).await.unwrap();
+    assert_eq!((reply.files.len(), reply.withheld), (0, Some(text!("stake.refusal.noBeaconNode"))));
 }
 
 /// Node without a beacon node, whose search for copied key shares never ends.
@@ -53,7 +72,7 @@ impl Host for SlowHost {
     }
 
     fn test_network(&self) -> Option<Network> {
-        Network::public().find(|network| network.name == "hoodi")
+        Some(network("hoodi"))
     }
 
     async fn clusters(&self) -> Vec<ClusterReply> {

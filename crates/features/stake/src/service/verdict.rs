@@ -134,7 +134,7 @@ impl<H: Host> StakeService<H> {
         Judgment { verdict, states: states.into_iter().flatten().collect(), views }
     }
 
-    async fn states(&self, source: &Source) -> Vec<Result<ChainState, Refusal>> {
+    pub(super) async fn states(&self, source: &Source) -> Vec<Result<ChainState, Refusal>> {
         let Some(beacons) = self.host.beacons() else { return Vec::new() };
         let names = match source {
             Source::Cluster(_, plan) | Source::Ssv { plan, .. } => {

@@ -1,8 +1,7 @@
 //! Watches a cluster's stake on the chain, for the next deposit step and for wrong withdrawal addresses.
 
-use std::collections::BTreeSet;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_api::deposit::{DepositQueue, DepositStep};
@@ -31,8 +30,6 @@ const MAX_NAMED: usize = 10;
 pub(crate) struct StakeLink {
     /// Signals that a user opened the deposit page, so data older than a slot must be refreshed.
     pub(super) wanted: Notify,
-    /// Amount of the next deposit, and all validators that need it.
-    pub(super) needed: Mutex<Option<(Gwei, BTreeSet<ValidatorPubkey>)>>,
 }
 
 /// Checks the stake repeatedly. Failed requests do not lower the rating of a beacon node.
@@ -46,7 +43,7 @@ pub(crate) struct StakeWatch {
     pub(crate) link: Arc<StakeLink>,
 }
 
-/// Result of the last read of the deposit queue. No payment relies on it, because its check has its own read.
+/// Result of the last read of the deposit queue. Payments and deposit files have their own reads.
 struct QueuedStake {
     state: StakeState,
     /// Epochs in which only a new deposit can change its step.
@@ -74,12 +71,6 @@ impl StakeWatch {
             let polled = Instant::now();
             let pause = match self.poll(&mut queued).await {
                 Ok(StakeState { step, least, mut validators, start }) => {
-                    *self.link.needed.lock().unwrap_or_else(PoisonError::into_inner) = match step {
-                        DepositStep::First { amount, .. } | DepositStep::Rest { amount, .. } => {
-                            Some((amount, validators.iter().copied().collect()))
-                        }
-                        _ => None,
-                    };
                     validators.truncate(MAX_NAMED);
                     let pause = match step {
                         DepositStep::Complete => epoch.saturating_mul(EPOCHS_WHEN_COMPLETE),

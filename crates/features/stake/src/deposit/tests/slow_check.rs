@@ -46,3 +46,15 @@ fn payment_from_another_window_voids_a_verdict_but_the_progress_of_a_known_one_d
         }
     }
 }
+
+#[test]
+fn validator_is_unpaid_only_if_no_beacon_node_has_its_deposit() {
+    let by = |states: &[Result<ChainState, Refusal>]| by_all(states, |state| unpaid(&PLAN, state));
+    let mut paid_from_outside = state(Answer::RestIsQueued).unwrap();
+    paid_from_outside.deposits.requested.truncate(1);
+
+    assert_eq!(by(&[Ok(paid_from_outside.clone())]), Ok(vec![PLAN.validators()[1]]));
+    for other in [Answer::FirstIsFinal, Answer::RestIsQueued, Answer::OtherAddress, Answer::Late] {
+        assert!(by(&[Ok(paid_from_outside.clone()), state(other)]).is_err(), "{other:?}");
+    }
+}

@@ -1,0 +1,64 @@
+//! Lists the deposit files of a cluster without the validators that are paid.
+
+use std::collections::BTreeSet;
+
+use hearth_api::deposit::{DepositReply, DepositStep};
+use hearth_api::error::UiError;
+use hearth_api::payment::Objection;
+use hearth_cluster::{StakePlan, leave_out_funded};
+use hearth_runtime::run_blocking;
+use hearth_types::{ClusterId, ValidatorPubkey};
+
+use super::verdict::{Source, deposit_of};
+use super::{Host, StakeService};
+use crate::deposit::{by_all, unpaid};
+
+impl<H: Host> StakeService<H> {
+    /// Reduces the files to the validators that need a deposit, by a new read from all beacon nodes. Withholds them if
+    /// that read fails, or allows no deposit.
+    pub async fn only_unpaid(
+        &self,
+        cluster: ClusterId,
+        plan: &StakePlan,
+        reply: DepositReply,
+    ) -> Result<DepositReply, UiError> {
+        // Scripts read the keys and paths of a funded cluster here.
+        let is_funded = deposit_of(cluster, &self.host.view()).step == DepositStep::Complete;
+        // With one validator there is none to leave out, and the verdict alone decides.
+        if is_funded || plan.validators().len() == 1 || reply.files.is_empty() {
+            return Ok(reply);
+        }
+
+        match self.read_unpaid(cluster, plan).await {
+            Ok(keys) => run_blocking(move || keep_only(reply, &BTreeSet::from_iter(keys))).await,
+            Err(objection) => {
+                Ok(DepositReply { files: Vec::new(), withheld: Some(objection.reason()), ..reply })
+            }
+        }
+    }
+
+    async fn read_unpaid(
+        &self,
+        cluster: ClusterId,
+        plan: &StakePlan,
+    ) -> Result<Vec<ValidatorPubkey>, Objection> {
+        let source = Source::Cluster(cluster, plan.clone());
+        let before = self.host.view();
+        let states = Box::pin(self.states(&source)).await;
+        source.status(&states, &[before, self.host.view()])?;
+        by_all(&states, |state| unpaid(plan, state))
+    }
+}
+
+/// It covers the files of all amounts, because a script may choose one by a step that is out of date.
+pub(super) fn keep_only(
+    mut reply: DepositReply,
+    keys: &BTreeSet<ValidatorPubkey>,
+) -> Result<DepositReply, UiError> {
+    reply.files.retain(|file| file.deposits.iter().any(|it| keys.contains(&it.pubkey)));
+    let amounts = BTreeSet::from_iter(reply.files.iter().flat_map(|file| &file.deposits).map(|it| it.amount));
+    for amount in amounts {
+        leave_out_funded(&mut reply, amount, keys)?;
+    }
+    Ok(reply)
+}
