@@ -25,6 +25,9 @@ const HANDSHAKE: Duration = Duration::from_secs(10);
 const GRAYLIST: f64 = -16_000.0;
 const TOPIC_WEIGHT: f64 = 4.0 / 128.0;
 const SCORE_CAP: f64 = 32.72;
+/// Requested messages that count as one broken promise if they are late. The specification of gossipsub tracks one
+/// message of each request. The library counts all, so one stall of either computer would reach the graylist.
+const PROMISE_MESSAGES: f64 = 500.0;
 const PREFIX: &str = "ssv.v2.";
 
 #[derive(NetworkBehaviour)]
@@ -137,8 +140,11 @@ fn gossip(peer: libp2p::PeerId, config: &Config) -> Result<Gossipsub, StartError
         topic_score_cap: SCORE_CAP,
         ip_colocation_factor_weight: -SCORE_CAP,
         ip_colocation_factor_threshold: 10.0,
-        behaviour_penalty_threshold: 6.0,
+        behaviour_penalty_weight: -10.0 / (PROMISE_MESSAGES * PROMISE_MESSAGES),
+        behaviour_penalty_threshold: 6.0 * PROMISE_MESSAGES,
         behaviour_penalty_decay: decay(10),
+        // Messages also expire in the queue of a peer when this computer stalls. The queue has its own limit.
+        slow_peer_weight: 0.0,
         decay_interval: config.epoch.max(Duration::from_secs(1)),
         ..gossipsub::PeerScoreParams::default()
     };

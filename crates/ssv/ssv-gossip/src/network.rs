@@ -26,7 +26,7 @@ use crate::discovery::{Found, Search, multiaddr};
 use crate::filter;
 use crate::handshake::{self, NodeInfo};
 use crate::waste::Waste;
-use peers::Peers;
+use peers::{BAN, Peers};
 
 /// Time between two reviews of the peers.
 const REVIEW: Duration = Duration::from_secs(2);
@@ -269,7 +269,7 @@ impl Network {
         self.count_waste(peer, 256 << 10);
         match NodeInfo::read(&record).filter(|info| info.peer == peer && info.domain == self.domain) {
             Some(_) => self.peers.greet(&peer),
-            None => self.ban(peer, "wrong handshake"),
+            None => self.ban(peer, BAN, "wrong handshake"),
         }
     }
 
@@ -300,13 +300,20 @@ impl Network {
 
     fn count_waste(&mut self, peer: PeerId, bytes: usize) {
         if let Some(worst) = self.waste.add(peer, bytes) {
-            self.ban(worst, "too many useless messages");
+            // An honest peer also passes the limit if this node lags. One from the settings may be the only way to
+            // the committee, so it waits only for the next period.
+            let length = if self.is_named(worst) { REVIEW } else { BAN };
+            self.ban(worst, length, "too many useless messages");
         }
     }
 
-    fn ban(&mut self, peer: PeerId, reason: &'static str) {
+    fn is_named(&self, peer: PeerId) -> bool {
+        self.named.iter().any(|(named, _)| *named == peer)
+    }
+
+    fn ban(&mut self, peer: PeerId, length: Duration, reason: &'static str) {
         tracing::debug!(%peer, reason, "removing peer");
-        self.peers.ban(peer, Instant::now());
+        self.peers.ban(peer, Instant::now() + length);
         let _was_connected = self.swarm.disconnect_peer_id(peer);
     }
 
@@ -346,7 +353,7 @@ impl Network {
         self.waste = Waste::new();
         for (peer, _) in &shared {
             if self.swarm.behaviour().gossip.inner.peer_score(peer).is_some_and(is_graylisted) {
-                self.ban(*peer, "invalid messages");
+                self.ban(*peer, BAN, "invalid messages");
             }
         }
         let has_topic =
@@ -381,7 +388,7 @@ impl Network {
 
     /// Dials a peer unless it is connected, or was dialed lately. Returns whether it does.
     fn dial(&mut self, peer: PeerId, address: Multiaddr, now: Instant) -> bool {
-        let is_named = self.named.iter().any(|(named, _)| *named == peer);
+        let is_named = self.is_named(peer);
         let options = DialOpts::peer_id(peer).addresses(vec![address]).allocate_new_port().build();
         self.peers.may_dial(peer, is_named, now) && self.swarm.dial(options).is_ok()
     }

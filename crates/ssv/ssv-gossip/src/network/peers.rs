@@ -10,7 +10,7 @@ use libp2p::multiaddr::Protocol;
 
 /// Time for a new peer to shake hands and to name a common topic.
 const GRACE: Duration = Duration::from_secs(30);
-const BAN: Duration = Duration::from_mins(10);
+pub(super) const BAN: Duration = Duration::from_mins(10);
 /// Pause between two dials of a peer from the settings, and of one that was found.
 const REDIAL: [Duration; 2] = [Duration::from_secs(3), Duration::from_mins(5)];
 /// Most peers that connect from one address. Else one computer could take all places.
@@ -77,11 +77,11 @@ impl Peers {
     }
 
     /// Refuses a peer and its address for a while. A new id costs nothing.
-    pub(super) fn ban(&mut self, peer: PeerId, now: Instant) {
+    pub(super) fn ban(&mut self, peer: PeerId, until: Instant) {
         let address = self.connected.get(&peer).and_then(|known| known.inbound).map(Name::Address);
         let names =
             address.into_iter().chain([Name::Peer(peer)]).take(MAX_BANS.saturating_sub(self.banned.len()));
-        self.banned.extend(names.map(|name| (name, now + BAN)));
+        self.banned.extend(names.map(|name| (name, until)));
     }
 
     /// Whether to dial a peer now. Counts as the attempt.
@@ -142,7 +142,7 @@ mod tests {
         let liar = PeerId::random();
         let home = from("/ip4/192.0.2.1");
         assert!(peers.connect(liar, &home, now));
-        peers.ban(liar, now);
+        peers.ban(liar, now + BAN);
         peers.disconnect(&liar);
         assert!(
             !peers.connect(PeerId::random(), &home, now) && !peers.connect(liar, &from("/ip4/192.0.2.2"), now)

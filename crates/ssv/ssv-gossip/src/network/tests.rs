@@ -85,6 +85,8 @@ impl Pair {
                 tokio::select! {
                     event = self.node.swarm.select_next_some() => self.node.handle(event),
                     _ = self.peer.select_next_some() => {}
+                    // A score changes without an event.
+                    () = tokio::time::sleep(Duration::from_millis(100)) => {}
                 }
             }
         };
@@ -175,6 +177,35 @@ async fn copy_of_a_rejected_message_counts_against_its_peer() {
         pair.node.swarm.behaviour().gossip.inner.peer_score(&peer).is_some_and(is_graylisted)
     })
     .await;
+}
+
+#[tokio::test]
+async fn burst_of_announced_messages_that_never_arrive_costs_a_peer_little_score() {
+    let name = field(1, topic(SUBNET).to_string().as_bytes());
+    let ids: Vec<_> = (0..4_500).map(|number| field(2, format!("{number:012}").as_bytes())).collect();
+    let lists: Vec<u8> =
+        ids.chunks(1_500).flat_map(|ids| field(1, &[name.clone(), ids.concat()].concat())).collect();
+    let mut pair = Pair::sending(sized(&field(3, &lists))).await;
+
+    let peer = *pair.peer.local_peer_id();
+    let score = |pair: &Pair| pair.node.swarm.behaviour().gossip.inner.peer_score(&peer).unwrap_or_default();
+    pair.run_until(|pair| score(pair) < 0.0).await;
+    assert!(score(&pair) > -100.0, "{}", score(&pair));
+}
+
+#[tokio::test]
+async fn only_a_peer_from_the_settings_returns_soon_after_too_much_waste() {
+    let mut node = Pair::sending(Vec::new()).await.node;
+    let [named, unknown] = [(); 2].map(|()| PeerId::random());
+    node.named.push((named, Multiaddr::empty()));
+    for peer in [named, unknown] {
+        node.count_waste(peer, 100 << 20);
+        assert!(!node.peers.may_dial(peer, true, Instant::now()));
+    }
+
+    let later = Instant::now() + REVIEW;
+    node.peers.useless(later, |_| true);
+    assert_eq!([named, unknown].map(|peer| node.peers.may_dial(peer, true, later)), [true, false]);
 }
 
 #[tokio::test]
