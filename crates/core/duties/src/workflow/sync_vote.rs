@@ -1,11 +1,13 @@
-//! Votes of sync committee members. They wait for the attestation of their slot, which is more urgent.
+//! Votes of sync committee members. Many of them wait for the attestation of their slot, which is more urgent.
 
 use hearth_types::{Duty, Root, Slot, UnixMillis};
 
 use super::{Alarm, Output, Workflow};
 use crate::{BeaconFailure, DutyMessage, DutyProtocol};
 
-/// Part of a slot for which the votes wait at most. Their aggregators need them after a quarter of a slot.
+/// Most members whose votes delay no attestation. Each costs about a millisecond.
+const FEW_MEMBERS: usize = 4;
+/// Part of a slot for which more of them wait at most. Their aggregators need them after a quarter of a slot.
 const WAITING_PART: u64 = 12;
 
 impl<D: DutyProtocol> Workflow<D> {
@@ -37,7 +39,7 @@ impl<D: DutyProtocol> Workflow<D> {
         };
         let Some(beacon_block_root) = active.own_head else { return };
         let at = active.due.saturating_add(self.spec.slot_ms() / WAITING_PART);
-        if attests && now < at {
+        if attests && active.members.len() > FEW_MEMBERS && now < at {
             return out.push(Output::SetAlarm { at, alarm: Alarm::Recheck(duty) });
         }
         active.progress.decided = true;

@@ -148,9 +148,9 @@ fn members_sign_the_head_and_submit_group_signatures() {
 }
 
 #[test]
-fn members_sign_once_after_the_attestation_or_a_twelfth_of_a_slot() {
+fn many_members_sign_once_after_the_attestation_or_a_twelfth_of_a_slot_and_few_at_once() {
     let wait = Alarm::Recheck(Duty::sync_message(slot(SLOT)));
-    for (validators, is_submitted) in [(1, true), (5, true), (5, false)] {
+    for (validators, is_submitted) in [(4, true), (5, true), (5, false)] {
         let (mut operator, _) = on_duty(SLOT, validators);
         let due = operator.now;
         let duties = Ok(vec![support::attester(0, SLOT)]);
@@ -161,9 +161,9 @@ fn members_sign_once_after_the_attestation_or_a_twelfth_of_a_slot() {
         let submitted = BeaconResponse::Submitted { duty: support::duty(SLOT), validators: 1, outcome: Ok(()) };
         let second = if is_submitted { operator.receive(submitted) } else { Vec::new() };
         operator.now = due.saturating_add(spec().slot_ms() / 12);
-        assert_eq!(alarms(&first).get(&wait), Some(&operator.now));
+        assert_eq!(alarms(&first).get(&wait), (validators > 4).then_some(&operator.now));
         let signed = [first, second, operator.fire(wait)].map(|outputs| requests(&outputs).len());
-        let expected = [false, is_submitted, !is_submitted];
+        let expected = [validators == 4, validators > 4 && is_submitted, !is_submitted];
         assert_eq!(signed, expected.map(usize::from));
     }
 }
