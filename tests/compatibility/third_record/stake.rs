@@ -13,7 +13,7 @@ use hearth_api::wallet::WalletResult;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::StakePlan;
 use hearth_stake::{Host, StakeService};
-use hearth_types::{LockHash, Network, Root, ValidatorPubkey};
+use hearth_types::{Gwei, LockHash, Network, Root, ValidatorPubkey};
 use serde_json::Value;
 
 use super::{lost, text_of};
@@ -72,7 +72,7 @@ impl Host for Alone {
         Ok(None)
     }
 
-    async fn announce_deposit(&self, _cluster: LockHash, _progress: DepositProgress) {}
+    async fn announce_deposit(&self, _cluster: LockHash, _progress: DepositProgress, _stake_before: Gwei) {}
 
     async fn announce(
         &self,

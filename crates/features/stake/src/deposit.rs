@@ -16,7 +16,7 @@ mod verdict;
 
 pub(crate) use due::{Due, by_all, next_of_plan, room_of, top_up, unpaid};
 pub(crate) use payment::{Payment, Way};
-pub(crate) use status::compare_status;
+pub(crate) use status::{CheckedStakes, compare_status};
 pub(crate) use verdict::{Finding, Verdict};
 
 #[cfg(test)]

@@ -27,11 +27,12 @@ use hearth_home::clock;
 use hearth_runtime::{not_stored, run_blocking};
 use hearth_text::text;
 use hearth_types::typed::bare;
-use hearth_types::{ClusterId, Network, ValidatorPubkey};
+use hearth_types::{ClusterId, Gwei, Network, ValidatorPubkey};
 use tokio::sync::{Mutex, Notify};
 
 use crate::book::Book;
 use crate::check::{OwnValidator, Refusal};
+use crate::deposit::CheckedStakes;
 use crate::follow::Request;
 pub use prepare::exit_without_node;
 
@@ -76,6 +77,7 @@ pub trait Host: Send + Sync + 'static {
         &self,
         cluster: ClusterId,
         progress: DepositProgress,
+        stake_before: Gwei,
     ) -> impl Future<Output = ()> + Send;
     /// Tells them about all current requests. Returns theirs, with their names. `None`: the cluster does not run.
     fn announce(
@@ -91,6 +93,7 @@ pub struct StakeService<H> {
     file: StateFile<Book>,
     /// Never held during a read of the chain, which can take minutes.
     memory: Mutex<Memory>,
+    checked: CheckedStakes,
     changed: Notify,
 }
 
@@ -146,7 +149,13 @@ fn refused(remedy: Refusal) -> UiError {
 impl<H: Host> StakeService<H> {
     /// Reads nothing yet.
     pub fn new(folder: &Path, host: H) -> Self {
-        Self { host, file: StateFile::new(folder, STAKE), memory: Mutex::default(), changed: Notify::new() }
+        Self {
+            host,
+            file: StateFile::new(folder, STAKE),
+            memory: Mutex::default(),
+            checked: CheckedStakes::default(),
+            changed: Notify::new(),
+        }
     }
 
     /// Takes the word of the owner or the wallet about a transaction.

@@ -416,7 +416,7 @@ impl Handler for ApiHandler {
         }
         let view = self.publisher.current();
         let cluster = view.cluster(request.cluster).ok().flatten();
-        let stake = cluster.map_or(Gwei::default(), |cluster| cluster.deposit.stake);
+        let stake = cluster.map_or(Gwei::default(), |cluster| self.stake.stake_before_deposit(cluster.id));
         handles.deposits.announce(request, stake).await
     }
 

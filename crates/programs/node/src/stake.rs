@@ -18,7 +18,7 @@ use hearth_settings::SettingsHandle;
 use hearth_ssv_owner::{CopyWatch, RegistrationCheck};
 use hearth_stake::Host;
 use hearth_status::Publisher;
-use hearth_types::{ClusterId, Network, ValidatorPubkey};
+use hearth_types::{ClusterId, Gwei, Network, ValidatorPubkey};
 use tokio::sync::watch;
 
 use crate::cluster_handles::ClusterHandles;
@@ -96,11 +96,12 @@ impl Host for StakeHost {
         self.registration.check(keyshares, keys).await
     }
 
-    async fn announce_deposit(&self, cluster: ClusterId, progress: DepositProgress) {
-        let stake = self.of_cluster(cluster, |cluster| cluster.deposit.stake).unwrap_or_default();
+    async fn announce_deposit(&self, cluster: ClusterId, progress: DepositProgress, stake_before: Gwei) {
         if let Ok(handles) = self.clusters.running(Some(cluster), Feature::Deposits) {
-            let _stopping =
-                handles.deposits.announce(AnnounceDepositRequest { cluster: None, progress }, stake).await;
+            let _stopping = handles
+                .deposits
+                .announce(AnnounceDepositRequest { cluster: None, progress }, stake_before)
+                .await;
         }
     }
 

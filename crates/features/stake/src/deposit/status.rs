@@ -1,15 +1,40 @@
-//! Compares a check with the node's status. A check can take minutes, so the status may have newer facts.
+//! Compares a check with the node's status. Either may have the newer facts: a check can take minutes, and the status
+//! reads a long queue rarely.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
 
 use hearth_api::deposit::{DepositStep, DepositView};
 use hearth_api::payment::Objection;
 use hearth_cluster::{StakePlan, StakeState};
 use hearth_text::text;
+use hearth_types::{ClusterId, Gwei};
 
 use super::Finding;
 use super::due::chain_stake;
 use crate::check::Refusal;
 use crate::limits::ETH;
 use crate::state::ChainState;
+
+/// Lowest stake of each cluster at the last check that allowed a payment.
+///
+/// An announcement ends when the stake has grown. With the stake of an outdated status, it would end at once.
+#[derive(Default)]
+pub(crate) struct CheckedStakes(Mutex<BTreeMap<ClusterId, Gwei>>);
+
+impl CheckedStakes {
+    pub(crate) fn record(&self, cluster: ClusterId, plan: &StakePlan, states: &[Result<ChainState, Refusal>]) {
+        let answers = states.iter().flatten().filter_map(|state| chain_stake(plan, state).ok());
+        let least = answers.map(|chain| plan.judge(&chain).least).min().unwrap_or_default();
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(cluster, least);
+    }
+
+    /// Stake to which the next deposit adds. `shown`: that of the status.
+    pub(crate) fn before_deposit(&self, cluster: ClusterId, shown: Gwei) -> Gwei {
+        let checked = self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&cluster).copied();
+        shown.max(checked.unwrap_or_default())
+    }
+}
 
 /// Objects if the status shows another withdrawal address, or has gained a deposit that an answer lacks.
 pub(crate) fn compare_status(

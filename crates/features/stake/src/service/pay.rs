@@ -13,9 +13,9 @@ use hearth_cluster::leave_out_funded;
 use hearth_home::clock;
 use hearth_runtime::run_blocking;
 use hearth_text::text;
-use hearth_types::{ClusterId, ValidatorPubkey};
+use hearth_types::{ClusterId, Gwei, ValidatorPubkey};
 
-use super::verdict::{Judgment, Source};
+use super::verdict::{Judgment, Source, deposit_of};
 use super::{Host, StakeService, parse, refused};
 use crate::book::Book;
 use crate::deposit::{Payment, Way};
@@ -78,7 +78,9 @@ impl<H: Host> StakeService<H> {
 
         tracing::info!(?kind, validator = %payment.due().subject.validator, "prepared a transaction");
         if let Source::Cluster(cluster, _) = source {
-            self.host.announce_deposit(cluster, DepositProgress::Making).await;
+            self.host
+                .announce_deposit(cluster, DepositProgress::Making, self.stake_before_deposit(cluster))
+                .await;
         }
         self.changed.notify_one();
         Ok(reply)
@@ -121,17 +123,23 @@ impl<H: Host> StakeService<H> {
         }
     }
 
+    /// Stake that the announcement of a deposit names.
+    pub fn stake_before_deposit(&self, cluster: ClusterId) -> Gwei {
+        self.checked.before_deposit(cluster, deposit_of(cluster, &self.host.view()).stake)
+    }
+
     /// Tells the other operators how far the deposits of this node are.
     pub(super) async fn announce_progress(&self, cluster: ClusterId, book: &Book) {
         let view = self.host.view();
         let shown = view.clusters.iter().find(|it| it.id == cluster);
         if let Some((shown, plan)) = shown.zip(self.host.plan(cluster)) {
             let are_all = book.covers(&plan.validators(), &shown.deposit);
-            let progress = match book.deposit_progress(&plan.validators(), shown.deposit.stake) {
+            let stake = self.checked.before_deposit(cluster, shown.deposit.stake);
+            let progress = match book.deposit_progress(&plan.validators(), stake) {
                 Some(DepositProgress::Made) if !are_all => DepositProgress::Making,
                 progress => progress.unwrap_or_default(),
             };
-            self.host.announce_deposit(cluster, progress).await;
+            self.host.announce_deposit(cluster, progress, stake).await;
         }
     }
 

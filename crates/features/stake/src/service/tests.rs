@@ -1,7 +1,6 @@
 use hearth_api::stake::{PrepareStakeRequest, RequestStage};
 use hearth_api::wallet::WalletResult;
 use hearth_cluster::single_deposit_file;
-use hearth_types::Gwei;
 
 use super::*;
 use crate::deposit::tests::{create, network};
@@ -100,7 +99,7 @@ impl Host for SlowHost {
         std::future::pending().await
     }
 
-    async fn announce_deposit(&self, _cluster: ClusterId, _progress: DepositProgress) {}
+    async fn announce_deposit(&self, _cluster: ClusterId, _progress: DepositProgress, _stake_before: Gwei) {}
 
     async fn announce(
         &self,

@@ -131,6 +131,11 @@ impl<H: Host> StakeService<H> {
             }
             Err(_) => Verdict::Objection(Objection::Unknown(text!("payment.late"))),
         };
+        if let Source::Cluster(cluster, plan) = source
+            && !matches!(verdict, Verdict::Objection(_))
+        {
+            self.checked.record(*cluster, plan, &states);
+        }
         Judgment { verdict, states: states.into_iter().flatten().collect(), views }
     }
 

@@ -58,3 +58,18 @@ fn validator_is_unpaid_only_if_no_beacon_node_has_its_deposit() {
         assert!(by(&[Ok(paid_from_outside.clone()), state(other)]).is_err(), "{other:?}");
     }
 }
+
+#[test]
+fn announcement_names_a_deposit_that_all_answers_have_and_the_status_lacks() {
+    use Answer::{FirstIsFinal, Nothing};
+    let cluster = hearth_types::ClusterId::new([1; 32]);
+    let checked = CheckedStakes::default();
+    for (answers, shown, expected) in [
+        ([FirstIsFinal, FirstIsFinal], 0, ETH),
+        ([FirstIsFinal, FirstIsFinal], 2 * ETH, 2 * ETH),
+        ([FirstIsFinal, Nothing], 0, 0),
+    ] {
+        checked.record(cluster, &PLAN, &answers.map(state));
+        assert_eq!(checked.before_deposit(cluster, Gwei::new(shown)), Gwei::new(expected));
+    }
+}
