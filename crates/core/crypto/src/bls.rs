@@ -240,6 +240,13 @@ impl Signature {
         Self::from_sum(&curve::g2_sum(&points))
     }
 
+    /// Sum of encoded signatures, with one subgroup check for all. `None` if one cannot be decoded, or if the sum is no
+    /// signature. Parts outside the subgroup can cancel out, so the result says nothing about a single part.
+    pub fn aggregate_encoded<'a>(parts: impl IntoIterator<Item = &'a SignatureBytes>) -> Option<Signature> {
+        let parts = parts.into_iter().map(|bytes| Self::from_bytes_unchecked(bytes.as_bytes()).ok());
+        Self::aggregate(&parts.collect::<Option<Vec<_>>>()?)?.in_subgroup()
+    }
+
     /// Whether this is the sum of one signature over `root` by each of `keys`, in any order. False without
     /// keys.
     ///

@@ -108,6 +108,17 @@ fn points_outside_the_subgroup_are_rejected() {
 }
 
 #[test]
+fn sum_with_a_point_outside_the_subgroup_is_rejected() {
+    let valid = Signature::from_bytes(&a_signature()).unwrap();
+    let twice = Signature::aggregate(&[valid, valid]).unwrap();
+    assert_eq!(Signature::aggregate_encoded(&[valid.to_bytes(); 2]), Some(twice));
+    for (name, point) in own("bls.json")["signatures_outside_the_subgroup"].as_object().unwrap() {
+        let parts = [valid.to_bytes(), hearth_types::SignatureBytes::new(bytes(point))];
+        assert_eq!(Signature::aggregate_encoded(&parts), None, "{name}");
+    }
+}
+
+#[test]
 fn small_coordinates_are_rejected() {
     let mut seen = HashSet::new();
     for x in 0..64 {

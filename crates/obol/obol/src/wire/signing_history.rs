@@ -124,10 +124,11 @@ pub fn encode_peer_signatures(cluster: &Cluster, seen: &[&PeerSignature]) -> Opt
             DutyMessage::Block(proposal) => proposal.header.as_ssz_bytes(),
             _ => return None,
         };
-        let readable = signatures.iter().filter_map(|(validator, signature)| {
-            Some((*validator, Signature::from_bytes(signature.as_bytes()).ok()?))
-        });
-        let signatures: BTreeMap<ValidatorPubkey, Signature> = readable.collect();
+        let mut signatures: BTreeMap<_, _> = signatures.iter().copied().collect();
+        let sum = Signature::aggregate_encoded(signatures.values()).or_else(|| {
+            signatures.retain(|_, signature| Signature::from_bytes(signature.as_bytes()).is_ok());
+            Signature::aggregate_encoded(signatures.values())
+        })?;
         let mut validators = vec![0_u8; cluster.validators.len().div_ceil(8)];
         for (position, _) in
             cluster.validators.keys().enumerate().filter(|(_, key)| signatures.contains_key(key))
@@ -136,7 +137,6 @@ pub fn encode_peer_signatures(cluster: &Cluster, seen: &[&PeerSignature]) -> Opt
                 *byte |= 1 << (position % 8);
             }
         }
-        let sum = Signature::aggregate(&signatures.into_values().collect::<Vec<_>>())?;
         Some(SignedMessageProto { message, validators, signature: sum.to_bytes().as_bytes().to_vec() })
     });
     let messages: Vec<_> = messages.take(MAX_MESSAGES).collect();
@@ -344,6 +344,15 @@ mod tests {
         let mut garbage = seen(&secrets, 1);
         garbage.signatures[0].1 = hearth_types::SignatureBytes::new([7; 96]);
         assert_eq!(encode_peer_signatures(&cluster, &[&garbage]), None);
+    }
+
+    #[test]
+    fn proof_leaves_out_only_the_unreadable_signature() {
+        let (cluster, secrets) = cluster();
+        let mut damaged = seen(&secrets, 2);
+        damaged.signatures[1].1 = hearth_types::SignatureBytes::new([7; 96]);
+        let first_alone = encode_peer_signatures(&cluster, &[&seen(&secrets, 1)]).unwrap();
+        assert_eq!(encode_peer_signatures(&cluster, &[&damaged]), Some(first_alone));
     }
 
     #[test]
