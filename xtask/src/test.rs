@@ -6,10 +6,11 @@
 //! build       builds test programs, and makes jobs of their tests
 //! schedule    runs jobs next to each other, while later ones are still built
 //! job         one process; home: its own user folders; speed: how many fit
-//! report      reads its output; summary: adds up all of them
+//! report      reads its output; excerpt: quotes its failures; summary: adds up all of them
 //! ```
 
 pub(crate) mod build;
+mod excerpt;
 mod home;
 mod job;
 #[path = "../../tests/support/kit/marks.rs"]

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use xtask::steps::{print_line, shown, sibling, with_arguments, with_niceness};
 
+use super::excerpt::{excerpt, without_colors};
 use super::home;
 use super::report::{Counts, explanation, failed_test_in};
 
@@ -119,7 +120,8 @@ impl Job {
         let mut line = Vec::new();
         end_of(command.spawn()?, LONGEST, || {
             while written.read_until(b'\n', &mut line).is_ok() && line.ends_with(b"\n") {
-                failed_test_in(&String::from_utf8_lossy(&line)).into_iter().for_each(&mut failed);
+                let text = without_colors(&String::from_utf8_lossy(&line));
+                failed_test_in(&text).into_iter().for_each(&mut failed);
                 line.clear();
             }
         })
@@ -172,19 +174,25 @@ impl Finished {
     pub(crate) fn show(&self) {
         let seconds = self.took.as_secs_f64();
         let name = &self.job.name;
-        let reason = match &self.status {
-            Ok(status) if status.success() => {
-                let Counts { passed, skipped, .. } = self.counts();
-                let part = |count, word| if count > 0 { format!(", {count} {word}") } else { String::new() };
-                let tests = if passed > 1 { part(passed, "tests") } else { String::new() };
-                let skipped = part(skipped, "skipped");
-                return print_line(&format!("{seconds:>7.1} s  {name}{tests}{skipped}"));
-            }
-            Ok(status) => status.to_string(),
-            Err(error) => error.to_string(),
-        };
-        print_line(&format!("\n{seconds:>7.1} s  {name} FAILED, {reason}\n"));
+        if self.has_passed() {
+            let Counts { passed, skipped, .. } = self.counts();
+            let part = |count, word| if count > 0 { format!(", {count} {word}") } else { String::new() };
+            let tests = if passed > 1 { part(passed, "tests") } else { String::new() };
+            let skipped = part(skipped, "skipped");
+            return print_line(&format!("{seconds:>7.1} s  {name}{tests}{skipped}"));
+        }
+        print_line(&format!("\n{seconds:>7.1} s  {name} FAILED, {}\n", self.ending()));
         print_line(explanation(&self.output));
+    }
+
+    /// Its failure in a few lines.
+    pub(crate) fn failure(&self) -> String {
+        let title = format!("FAILED  {}, {}", self.job.name, self.ending());
+        [vec![title], excerpt(&self.output)].concat().join("\n    ")
+    }
+
+    fn ending(&self) -> String {
+        self.status.as_ref().map_or_else(Error::to_string, ExitStatus::to_string)
     }
 }
 

@@ -33,7 +33,7 @@ impl Queue {
 
 /// Runs the jobs that `build` adds, also after a failure. Prints their counts at the end.
 ///
-/// Errors: that of `build`, or the commands that repeat what failed.
+/// Errors: that of `build`, or the failures with the commands that repeat them.
 pub(crate) fn run(build: impl FnOnce(&Queue) -> Result<()> + Send) -> Result<()> {
     let logs = target_folder().join("tests");
     std::fs::create_dir_all(&logs).with_context(|| format!("cannot create {}", logs.display()))?;
@@ -51,13 +51,14 @@ pub(crate) fn run(build: impl FnOnce(&Queue) -> Result<()> + Send) -> Result<()>
         finished.show();
         summary.add_last(finished);
     }
+    let failures = summary.failures(&logs);
     // A count without failures would hide that tests are missing.
-    if built.is_ok() || !summary.failed.is_empty() {
+    if built.is_ok() || failures.is_some() {
         print_line(&summary.text());
     }
-    if !summary.failed.is_empty() {
+    if let Some(failures) = failures {
         built.err().inspect(|error| print_line(&format!("\n{error:#}")));
-        bail!("Tests failed. Logs: {}. To repeat them:\n    {}", logs.display(), summary.failed.join("\n    "));
+        bail!(failures);
     }
     built
 }

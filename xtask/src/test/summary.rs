@@ -1,6 +1,7 @@
 //! Results of all test programs: counts, skipped tests, repetitions and failures.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use xtask::steps::{SKIPPED, list};
 
@@ -17,8 +18,7 @@ pub(crate) struct Summary {
     /// Skipped tests by their reason.
     skipped: BTreeMap<String, BTreeSet<String>>,
     repeated: Vec<String>,
-    /// Commands that run the failed programs.
-    pub(crate) failed: Vec<String>,
+    failed: Vec<Finished>,
 }
 
 impl Summary {
@@ -35,13 +35,13 @@ impl Summary {
 
     /// Adds a run whose failures count.
     pub(crate) fn add_last(&mut self, finished: Finished) {
-        let mut counts = finished.counts();
-        if !finished.has_passed() {
-            // A program can fail without naming a test.
-            counts.failed = counts.failed.max(1);
-            self.failed.push(finished.job.repetition.clone());
+        let counts = finished.counts();
+        if finished.has_passed() {
+            return self.count(&finished, counts);
         }
-        self.count(&finished, counts);
+        // A program can fail without naming a test.
+        self.count(&finished, Counts { failed: counts.failed.max(1), ..counts });
+        self.failed.push(finished);
     }
 
     fn count(&mut self, finished: &Finished, counts: Counts) {
@@ -60,6 +60,15 @@ impl Summary {
         let skipped = list(SKIPPED, self.skipped.iter().flat_map(lines));
         let repeated = list("Late in the first run, and repeated without other programs", &self.repeated);
         format!("{skipped}{repeated}\n{}", self.counts)
+    }
+
+    /// Commands that repeat the failed programs, and then their failures. `None`: all have passed.
+    pub(crate) fn failures(&self, logs: &Path) -> Option<String> {
+        let commands = Vec::from_iter(self.failed.iter().map(|it| it.job.repetition.as_str())).join("\n    ");
+        let failures = Vec::from_iter(self.failed.iter().map(Finished::failure)).join("\n");
+        let text =
+            format!("Tests failed. Logs: {}. To repeat them:\n    {commands}\n\n{failures}", logs.display());
+        (!self.failed.is_empty()).then_some(text)
     }
 }
 
@@ -109,6 +118,19 @@ mod tests {
         let mut summary = Summary::default();
         summary.add_last(run(&format!("{}; exit 101", failure(LATE))));
         assert_eq!(summary.failed.len(), 1);
+    }
+
+    #[test]
+    fn output_ends_with_each_failure() {
+        let mut summary = Summary::default();
+        summary.add_last(run("true"));
+        assert_eq!(summary.failures(Path::new("logs")), None);
+        summary.add_last(run("exit 1"));
+        summary.add_last(run(&format!("{}; exit 101", failure("a pair"))));
+        let text = summary.failures(Path::new("logs")).unwrap();
+        let end = "\nFAILED  nodes, exit status: 1\n\
+            FAILED  nodes, exit status: 101\n    thread a panicked at a.rs:1:9:\n    a pair";
+        assert!(text.ends_with(end), "{text}");
     }
 
     /// Script that prints the failure of the test `a::b`, next to three passed tests.
