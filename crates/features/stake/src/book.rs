@@ -88,6 +88,12 @@ impl Book {
         })
     }
 
+    /// Lowest stake to which a deposit for these validators adds that the chain does not have.
+    pub(crate) fn stake_before_unseen(&self, validators: &[ValidatorPubkey]) -> Option<Gwei> {
+        let unseen = self.requests.iter().filter(|it| is_deposit_for(it, validators) && it.stage.is_unseen());
+        unseen.map(Request::stake_before).min()
+    }
+
     pub(crate) fn open(&self) -> impl Iterator<Item = &Request> {
         self.requests.iter().filter(|request| request.stage.is_open())
     }

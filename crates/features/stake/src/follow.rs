@@ -172,6 +172,11 @@ impl Request {
         self.action.deposited() == Some(amount) || self.file.is_some_and(|file| file.amount == amount)
     }
 
+    /// Stake of its validator without it.
+    pub(crate) const fn stake_before(&self) -> Gwei {
+        Gwei::new(self.before.stake)
+    }
+
     /// Whether it is a deposit of the plan for a validator that had at least this stake.
     pub(crate) fn deposits_onto(&self, stake: Gwei) -> bool {
         matches!(self.action, Action::Deposit(_)) && self.before.stake.saturating_add(ETH / 2) > stake.get()

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use hearth_api::commands::*;
+use hearth_api::deposit::DepositProgress;
 use hearth_api::duty::Mark;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::feature::Feature;
@@ -409,15 +410,20 @@ impl Handler for ApiHandler {
 
     async fn announce_deposit(&self, request: AnnounceDepositRequest) -> Result<AnnounceDepositReply, UiError> {
         let handles = self.clusters.running(request.cluster, Feature::Deposits)?;
-        if let Some(cluster) = self.clusters.id(request.cluster)?
-            && Box::pin(self.stake.report_files(cluster, request.progress)).await?
-        {
+        let Some(cluster) = self.clusters.id(request.cluster)? else {
+            return handles.deposits.announce(request, Gwei::default()).await;
+        };
+        let progress = request.progress;
+        if Box::pin(self.stake.report_files(cluster, progress)).await? {
             return Ok(AnnounceDepositReply {});
         }
-        let view = self.publisher.current();
-        let cluster = view.cluster(request.cluster).ok().flatten();
-        let stake = cluster.map_or(Gwei::default(), |cluster| self.stake.stake_before_deposit(cluster.id));
-        handles.deposits.announce(request, stake).await
+
+        let stake = self.stake.stake_before_deposit(cluster).await?;
+        let reply = handles.deposits.announce(request, stake).await?;
+        if progress == DepositProgress::Made {
+            Box::pin(self.stake.correct_announcement(cluster, stake)).await;
+        }
+        Ok(reply)
     }
 
     async fn confirm_operator(&self, request: ConfirmOperatorRequest) -> Result<ConfirmOperatorReply, UiError> {

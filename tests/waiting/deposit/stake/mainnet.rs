@@ -55,6 +55,34 @@ async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn reported_deposit_stays_announced_although_the_status_lacked_the_one_before() {
+    let Some(world) = world(1, 500, 2) else { return };
+    world.chain.deposits().expect([world.key(0)]);
+    let beacon = world.beacon_node().await;
+    let link = Link::start(&beacon.url(), FAST).await;
+    let (_node, mut window) = world.start(0, &commands(&world, &link, &beacon)[0]).await;
+    let is_rest_due = |view: &NodeView| matches!(view.clusters[0].deposit.step, DepositStep::Rest { .. });
+
+    let deposit = order(StakeKind::Deposit, world.key(0), 0);
+    let prepared = prepare_after(&mut window, &deposit, &["running cluster", "final"]).await;
+    let (request, transaction) = prepared.expect("it is due");
+    window
+        .report_stake(ReportStakeRequest { request, result: WalletResult::NotSent })
+        .await
+        .expect("it is open");
+    pass_epochs(&world, 16).await;
+    link.deposit(&transaction, world.chain.lock().head());
+    pass_epochs(&world, 8).await;
+    assert!(!is_rest_due(&wait_for_view(&mut window, "any view", |_| true).await), "the status is outdated");
+
+    let done = AnnounceDepositRequest { cluster: None, progress: DepositProgress::Made };
+    window.announce_deposit(done).await.expect("the cluster runs");
+    let is_announced =
+        |view: &NodeView| is_rest_due(view) && view.clusters[0].deposit.said.iter().any(|it| it.made);
+    wait_for_view(&mut window, "the rest is announced", is_announced).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn day_of_attestations_takes_less_than_500_megabytes() {
     let Some(world) = world(1, 1_000, 4) else { return };
     let beacon = world.beacon_node().await;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use hearth_api::deposit::{DepositFile, DepositProgress};
+use hearth_api::deposit::{DepositFile, DepositProgress, DepositStep};
 use hearth_api::error::UiError;
 use hearth_api::payment::{CheckDepositRequest, DepositVerdict, PreparedFile};
 use hearth_api::stake::{PrepareStakeReply, PrepareStakeRequest, StakeKind};
@@ -74,12 +74,12 @@ impl<H: Host> StakeService<H> {
         let mut book = self.book(&mut memory).await?;
         book.check_no_payment_since(&judged).map_err(refused)?;
         reply.request = payment.record(&mut book, &states, clock::now().get());
-        self.store(&mut memory, book).await?;
+        self.store(&mut memory, book.clone()).await?;
 
         tracing::info!(?kind, validator = %payment.due().subject.validator, "prepared a transaction");
         if let Source::Cluster(cluster, _) = source {
             self.host
-                .announce_deposit(cluster, DepositProgress::Making, self.stake_before_deposit(cluster))
+                .announce_deposit(cluster, DepositProgress::Making, self.stake_before(cluster, &book))
                 .await;
         }
         self.changed.notify_one();
@@ -124,8 +124,28 @@ impl<H: Host> StakeService<H> {
     }
 
     /// Stake that the announcement of a deposit names.
-    pub fn stake_before_deposit(&self, cluster: ClusterId) -> Gwei {
-        self.checked.before_deposit(cluster, deposit_of(cluster, &self.host.view()).stake)
+    pub async fn stake_before_deposit(&self, cluster: ClusterId) -> Result<Gwei, UiError> {
+        let book = self.book(&mut *self.memory.lock().await).await?;
+        Ok(self.stake_before(cluster, &book))
+    }
+
+    fn stake_before(&self, cluster: ClusterId, book: &Book) -> Gwei {
+        let shown = deposit_of(cluster, &self.host.view());
+        // After a start, the status has no stake until it has read the queue.
+        let plan = self.host.plan(cluster).filter(|_| shown.step == DepositStep::Unknown);
+        let stored = plan.and_then(|plan| book.stake_before_unseen(&plan.validators()));
+        self.checked.before_deposit(cluster, stored.unwrap_or(shown.stake))
+    }
+
+    /// Checks the chain after the owner has reported a deposit from outside, and announces that again if it adds to
+    /// more than the `announced` stake. The other operators would take it as ended.
+    pub async fn correct_announcement(&self, cluster: ClusterId, announced: Gwei) {
+        if self.require_payable(cluster).await.is_ok() {
+            let stake = self.checked.before_deposit(cluster, announced);
+            if stake > announced {
+                self.host.announce_deposit(cluster, DepositProgress::Made, stake).await;
+            }
+        }
     }
 
     /// Tells the other operators how far the deposits of this node are.
@@ -139,7 +159,7 @@ impl<H: Host> StakeService<H> {
                 Some(DepositProgress::Made) if !are_all => DepositProgress::Making,
                 progress => progress.unwrap_or_default(),
             };
-            self.host.announce_deposit(cluster, progress, stake).await;
+            self.host.announce_deposit(cluster, progress, self.stake_before(cluster, book)).await;
         }
     }
 

@@ -73,3 +73,13 @@ fn announcement_names_a_deposit_that_all_answers_have_and_the_status_lacks() {
         assert_eq!(checked.before_deposit(cluster, Gwei::new(shown)), Gwei::new(expected));
     }
 }
+
+#[test]
+fn stake_of_an_announcement_is_stored_with_its_payment() {
+    let mut book = Book::default();
+    let id = hand_out(&mut book, None).unwrap();
+    for (result, stake) in [(WalletResult::Sent { hash: None }, Some(ETH)), (WalletResult::NotSent, None)] {
+        book.report(id, result, 0).unwrap();
+        assert_eq!(book.stake_before_unseen(&PLAN.validators()), stake.map(Gwei::new));
+    }
+}
