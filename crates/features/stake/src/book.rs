@@ -94,6 +94,16 @@ impl Book {
         unseen.map(Request::stake_before).min()
     }
 
+    /// The `unpaid` validators without an open payment. If all have one, the verdict refuses another, and all stay:
+    /// the deposit page needs a file.
+    pub(crate) fn listed_among(&self, mut unpaid: Vec<ValidatorPubkey>) -> Vec<ValidatorPubkey> {
+        let is_free = |key: &ValidatorPubkey| self.earlier(*key, StakeKind::Deposit).is_none();
+        if unpaid.iter().any(is_free) {
+            unpaid.retain(is_free);
+        }
+        unpaid
+    }
+
     pub(crate) fn open(&self) -> impl Iterator<Item = &Request> {
         self.requests.iter().filter(|request| request.stage.is_open())
     }

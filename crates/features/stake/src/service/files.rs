@@ -30,7 +30,10 @@ impl<H: Host> StakeService<H> {
         }
 
         match self.read_unpaid(cluster, plan).await {
-            Ok(keys) => run_blocking(move || keep_only(reply, &BTreeSet::from_iter(keys))).await,
+            Ok(keys) => {
+                let keys = self.book(&mut *self.memory.lock().await).await?.listed_among(keys);
+                run_blocking(move || keep_only(reply, &BTreeSet::from_iter(keys))).await
+            }
             Err(objection) => {
                 Ok(DepositReply { files: Vec::new(), withheld: Some(objection.reason()), ..reply })
             }

@@ -83,3 +83,11 @@ fn stake_of_an_announcement_is_stored_with_its_payment() {
         assert_eq!(book.stake_before_unseen(&PLAN.validators()), stake.map(Gwei::new));
     }
 }
+
+#[test]
+fn listed_files_lack_a_validator_whose_transaction_is_handed_out() {
+    let mut book = Book::default();
+    hand_out(&mut book, None).unwrap();
+    let others = Vec::from_iter(PLAN.validators().into_iter().filter(|key| *key != book.requests[0].validator));
+    assert_eq!((others.len(), book.listed_among(PLAN.validators())), (1, others));
+}
