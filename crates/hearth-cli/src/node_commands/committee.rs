@@ -273,7 +273,9 @@ pub(super) async fn cancel(
     committee.cancel_warning.iter().for_each(|warning| output::stderr_line(output::plain(warning)));
     ensure!(yes || agreed("Remove the plan from this node? Type yes to continue:", "yes"), "the plan stays");
 
-    let reply = client.committee(CommitteeRequest::Cancel { confirmed: true }).await?;
+    // Otherwise the node reads the chain again, and refuses if there is a warning that the owner has not seen.
+    let confirmed = yes || committee.cancel_warning.is_some();
+    let reply = client.committee(CommitteeRequest::Cancel { confirmed }).await?;
     if json {
         print_json(&reply.committee);
     } else {
