@@ -126,9 +126,10 @@ async fn prepare_over(conditions: Conditions) {
 
     pass_epochs(&world, 2).await;
     let chain = world.chain.lock();
-    let epochs = (chain.head().get() - first) / 2;
-    let votes = (first..first + 2 * epochs).flat_map(|slot| chain.included_in(Slot::new(slot)));
-    assert_eq!(votes.count() as u64, epochs, "one in each epoch");
+    for epoch in first / 2..chain.head().get() / 2 {
+        let blocks = [2 * epoch + 1, 2 * epoch + 2].map(|slot| chain.included_in(Slot::new(slot)));
+        assert_eq!(blocks.concat().len(), 1, "attestations of epoch {epoch}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
