@@ -44,13 +44,14 @@ export class Custody {
   }
 }
 
-/** Loads the facts again each minute, on each screen, and when a cluster comes or changes its stage. */
+/** Loads the facts again each minute, on each screen, when a cluster comes or changes its stage, and with other tasks. */
 export function followCustody({ node, custody, router }: App): void {
   const clusters = $derived((node.view?.clusters ?? []).map(({ id, stage }) => `${id} ${stage}`).join());
   const withKeys = $derived((node.view?.clusters ?? []).filter((cluster) => has(cluster, "key_shares")));
   const hasOperator = $derived(node.view?.node.ssv_operator !== undefined);
+  const tasks = $derived(node.view?.node.tasks?.map(({ subject }) => subject.kind).join());
   $effect(() => {
-    void [clusters, hasOperator, node.minuteMs, router.route];
+    void [clusters, tasks, hasOperator, node.minuteMs, router.route];
     if (!node.stale)
       void untrack(() =>
         custody.load(

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 
-import { eventually, within } from "./window";
+import { eventually, within, type Window } from "./window";
 
 describe("the holder of key shares", () => {
   test("imports a signing history only after preview and phrase", () =>
@@ -167,5 +167,45 @@ describe("the holder of key shares", () => {
       await window.page.click("text=Open the cluster");
       await window.advance(1_000);
       await window.page.waitForSelector("h1:has-text('Sunday Supper')");
+    }));
+});
+
+describe("a backup that takes longer than its call", () => {
+  const PATH = "/media/stick/hearth.hearthbackup";
+  const LATE = "The node has not replied yet.";
+
+  async function save(window: Window, button: string): Promise<void> {
+    const { page } = window;
+    await window.act("slow-backups");
+    await page.getByLabel("Save as", { exact: true }).fill(PATH);
+    await page.getByLabel("Passphrase", { exact: true }).first().fill("amber bridge");
+    await page.getByLabel("Repeat the passphrase").fill("amber bridge");
+    await page.getByRole("button", { name: button }).click();
+    await page.getByText(LATE).waitFor();
+  }
+
+  test("is tested in the setup without another click", () =>
+    within({ scenario: "queued", at: "/setup/backup" }, async (window) => {
+      await save(window, "Save and test");
+      expect(await window.asked("practise_restore")).toBe(0);
+      await window.advance(70_000);
+      await eventually(async () => {
+        expect(await window.asked("practise_restore")).toBe(1);
+      });
+      await window.advance(70_000);
+      await window.page.getByText("Backed up, and the backup was tested.").waitFor();
+      expect(await window.page.innerText("main")).toContain(`Backup saved to ${PATH}.`);
+      expect(await window.asked("back_up")).toBe(1);
+    }));
+
+  test("is not mistaken for an earlier one at the same place", () =>
+    within({ at: "/keys" }, async (window) => {
+      const { page } = window;
+      await save(window, "Save backup");
+      expect(await page.innerText("main")).not.toContain("Backup saved");
+      await window.advance(130_000);
+      await page.getByText(`Backup saved to ${PATH}.`).waitFor();
+      expect(await page.innerText("main")).not.toContain(LATE);
+      expect(await page.getByLabel("Backup file", { exact: true }).inputValue()).toBe(PATH);
     }));
 });

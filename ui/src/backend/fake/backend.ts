@@ -358,6 +358,10 @@ export class FakeBackend implements Backend {
     this.#asked.set(command, this.asked(command) + 1);
     if (!this.world.connected) throw new Failure(ownError("not_running", null));
     if (this.world.failing) throw new Failure(failure);
+    if (this.world.late.includes(command)) {
+      this.clock.after(60_000, () => this.#handlers[command](request));
+      throw new Failure({ ...failure, code: "timed_out", details: "no response within 30 s" });
+    }
     const reply = this.#handlers[command](request);
     if (this.#sent !== null && guideIn(this.#sent) !== guideIn(this.#view(this.#sent))) this.#publish();
     return reply;

@@ -583,6 +583,9 @@ export type Scenario = keyof typeof SCENARIOS;
 
 /** Changes while the window is open. */
 export const ACTS = {
+  "slow-backups": (world: World) => {
+    world.late = ["back_up", "practise_restore"];
+  },
   "maya-dark": (world: World, nowMs: number) => {
     leave(world, 1, "Maya", nowMs);
   },

@@ -32,7 +32,7 @@ import type {
 
 import { NO_ABSENCES } from "../../model/absences";
 import { markOf, worstDelay } from "../../model/chain";
-import type { PracticeKind, StopReason } from "../backend";
+import type { CommandName, PracticeKind, StopReason } from "../backend";
 import { FIRST_ABSENCES } from "./absences";
 import { checks, FINE } from "./checks";
 import { START_MS } from "./clocks";
@@ -149,6 +149,8 @@ export class World {
   commandLine: string[] = [];
   /** Whether the clusters have a tested backup when the window opens. */
   backedUp = true;
+  /** Commands whose calls time out, and which the node performs a minute later. */
+  late: readonly CommandName[] = [];
   /** The cluster that is being formed when the window opens. */
   forming: FormingStart | null = null;
   /** State of earlier key shares when the window opens. */

@@ -10,6 +10,7 @@
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
+  import { NewBackup } from "./new-backup.svelte";
   import { passphraseProblem } from "./passphrase";
 
   let {
@@ -30,27 +31,31 @@
     ontest: (() => void) | null;
   } = $props();
   const app = useApp();
-  const made = new Query(app.backend, "back_up");
+  const made = new NewBackup(app, finish);
   const madeKey = new Query(app.backend, "ssv_operator");
-  const query = $derived(ofOperator ? madeKey : made);
+  const query = $derived(ofOperator ? madeKey : made.query);
+  const isSaved = $derived(ofOperator ? madeKey.answer.kind === "done" : made.path !== null);
   let path = $state("");
   let passphrase = $state("");
   let again = $state("");
   const missing = $derived.by(() => {
     // After a backup nothing is missing. The next one needs a new passphrase.
-    if (query.answer.kind === "done" && passphrase === "" && again === "") return "";
+    if (isSaved && passphrase === "" && again === "") return "";
     if (path.trim() === "") return t("backup.needsPath");
     return passphraseProblem(passphrase, again);
   });
 
   async function write(): Promise<void> {
     const file = path.trim();
-    if (ofOperator) await madeKey.ask({ action: "backup_with_settings", file, password: passphrase });
-    else await made.ask({ cluster, path: file, passphrase });
-    if (query.answer.kind === "done") {
-      [passphrase, again] = ["", ""];
-      onmade(made.latest?.path ?? file);
-    }
+    if (ofOperator) {
+      await madeKey.ask({ action: "backup_with_settings", file, password: passphrase });
+      if (isSaved) finish(file);
+    } else made.save(cluster, file, passphrase);
+  }
+
+  function finish(file: string): void {
+    [passphrase, again] = ["", ""];
+    onmade(file);
   }
 </script>
 
@@ -73,22 +78,25 @@
       bind:value={passphrase}
     />
     <TextField required kind="password" autocomplete="new-password" label={t("backup.again")} bind:value={again} />
-    <ErrorCard error={query.error} />
+    <ErrorCard error={ofOperator ? madeKey.error : made.error} />
     <div role="status">
       {#if query.busy}
         <p>{t("backup.writing")}</p>
-      {:else if made.answer.kind === "done"}
-        {@const { path: at, bytes: size, validators, sheet } = made.answer.reply}
+      {:else if made.query.answer.kind === "done"}
+        {@const { path: at, bytes: size, validators, sheet } = made.query.answer.reply}
         <p>
           <strong>{count("backup.done", validators, { path: at, size: bytes(size) })}</strong>
           <ShowFile path={at} />
         </p>
         <p>{t("backup.keep")}</p>
         {#if typeof sheet === "string"}<p>{t("backup.sheet", { path: sheet })}</p>{/if}
+      {:else if made.path !== null}
+        <p><strong>{t("backup.saved", { path: made.path })}</strong> <ShowFile path={made.path} /></p>
+        <p>{t("backup.keep")}</p>
       {:else if madeKey.answer.kind === "done"}
         <p>{t("backup.operator.keep")}</p>
       {/if}
-      {#if query.answer.kind === "done" && ontest !== null}<p>
+      {#if isSaved && ontest !== null}<p>
           <strong>{t("backup.testNow")}</strong>
           <Button small onclick={ontest}>{t("backup.test")}</Button>
         </p>{/if}

@@ -9,6 +9,7 @@
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
+  import { NewBackup, explainLateness } from "../keys/new-backup.svelte";
   import { passphraseProblem } from "../keys/passphrase";
   import Continue from "./Continue.svelte";
   import Later from "./Later.svelte";
@@ -16,8 +17,9 @@
 
   /** First backup of a cluster. One button saves the file and opens it again. */
   let { cluster }: { cluster: string } = $props();
-  const { backend, custody } = useApp();
-  const made = new Query(backend, "back_up");
+  const app = useApp();
+  const { backend, custody } = app;
+  const made = new NewBackup(app, test);
   const tested = new Query(backend, "practise_restore");
   const NEW_FILE = { what: "new_file", name: t("backup.fileName") } as const;
   const id = $props.id();
@@ -25,7 +27,7 @@
   let passphrase = $state("");
   let again = $state("");
 
-  const busy = $derived(made.busy || tested.busy);
+  const busy = $derived(made.query.busy || tested.busy);
   const isTested = $derived(tested.latest !== null || (custody.keys[cluster]?.practised_ms ?? null) !== null);
   const missing = $derived(
     path.trim() === "" && backend.app === null ? t("backup.needsPath") : passphraseProblem(passphrase, again),
@@ -35,17 +37,20 @@
     if (path.trim() === "") path = (await backend.app?.choose(NEW_FILE)) ?? "";
     if (path === "") return;
     // After a failed test, the file exists already.
-    if (made.latest?.path !== path.trim()) {
-      await made.ask({ cluster, path: path.trim(), passphrase });
-      if (made.answer.kind !== "done") return;
-      path = made.answer.reply.path;
-    }
+    if (made.path === path.trim()) test(made.path);
+    else made.save(cluster, path.trim(), passphrase);
+  }
 
-    await tested.ask({ cluster, path: path.trim(), passphrase: again });
-    if (tested.error !== null) return;
+  function test(saved: string): void {
+    path = saved;
+    void tested.ask({ cluster, path, passphrase: again });
+  }
+
+  $effect(() => {
+    if (!isTested || made.path === null) return;
     passphrase = again = "";
     document.querySelector("h1")?.focus();
-  }
+  });
 </script>
 
 <Question title={t("setup.backup")} sentence={t("setup.backupText")}>
@@ -53,11 +58,14 @@
     <Card>
       <div class="stack" role="status">
         <p class="lead">{t("keys.fine")}</p>
-        {#if made.latest !== null}
-          {@const { path: at, bytes: size, validators, sheet } = made.latest}
+        {#if made.query.answer.kind === "done"}
+          {@const { path: at, bytes: size, validators, sheet } = made.query.answer.reply}
           <p>{count("backup.done", validators, { path: at, size: bytes(size) })} <ShowFile path={at} /></p>
           <p>{t("backup.keep")}</p>
           {#if typeof sheet === "string"}<p class="small muted">{t("backup.sheet", { path: sheet })}</p>{/if}
+        {:else if made.path !== null}
+          <p>{t("backup.saved", { path: made.path })} <ShowFile path={made.path} /></p>
+          <p>{t("backup.keep")}</p>
         {/if}
       </div>
     </Card>
@@ -74,7 +82,7 @@
       />
       <TextField kind="password" autocomplete="new-password" required label={t("backup.again")} bind:value={again} />
       <TextField mono choose={NEW_FILE} label={t("backup.path")} hint={t("backup.pathHint")} bind:value={path} />
-      <ErrorCard error={made.error ?? tested.error} />
+      <ErrorCard error={made.error ?? explainLateness(tested.error)} />
       <div class="row sticks">
         <Button
           submits
@@ -87,7 +95,7 @@
         </Button>
         <Later step="backup" />
         <p {id} class="small muted" role="status">
-          {made.busy ? t("backup.writing") : tested.busy ? t("testBackup.opening") : missing}
+          {made.query.busy ? t("backup.writing") : tested.busy ? t("testBackup.opening") : missing}
         </p>
       </div>
     </Form>
