@@ -50,6 +50,8 @@ export class FormingModel {
   /** Network that the clients need. A plan from elsewhere has none at first. */
   readonly network = $derived(textIn(this.forming?.plan.network ?? "") ?? this.previewedNetwork);
   #refreshes = 0;
+  /** Last refresh whose reply is outdated, by a later reply or by a command. */
+  #outdated = 0;
 
   constructor(
     readonly backend: Backend,
@@ -59,8 +61,7 @@ export class FormingModel {
   /** For a screen that opens. It shows no error and no QR code of another one. */
   open(): this {
     this.error = null;
-    this.codeOf = null;
-    void this.refresh();
+    void this.show(null);
     return this;
   }
 
@@ -75,12 +76,12 @@ export class FormingModel {
     const refresh = ++this.#refreshes;
     try {
       const { forming } = await this.backend.call("forming", { code_of: this.codeOf });
-      // A command that ran in the meantime has a newer state.
-      if (refresh !== this.#refreshes) return;
+      if (refresh <= this.#outdated) return;
+      this.#outdated = refresh;
       this.forming = forming;
       this.refreshError = null;
     } catch (thrown) {
-      if (refresh === this.#refreshes) this.refreshError = asUiError(thrown);
+      if (refresh > this.#outdated) this.refreshError = asUiError(thrown);
     }
   }
 
@@ -88,10 +89,10 @@ export class FormingModel {
   async act<C extends FormingCommand>(command: C, request: RequestOf<C>): Promise<boolean> {
     this.busy = true;
     this.error = null;
-    this.#refreshes += 1;
+    this.#outdated = this.#refreshes;
     try {
       const { forming } = await this.backend.call(command, request);
-      this.#refreshes += 1;
+      this.#outdated = this.#refreshes;
       this.forming = forming;
       return true;
     } catch (thrown) {
@@ -104,6 +105,7 @@ export class FormingModel {
 
   async show(seat: number | null): Promise<void> {
     this.codeOf = seat;
+    this.#outdated = this.#refreshes;
     await this.refresh();
   }
 }

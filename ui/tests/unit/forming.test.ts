@@ -1,5 +1,5 @@
 import { render, screen } from "@testing-library/svelte";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 
 import { FakeBackend } from "../../src/backend/fake/backend";
 import { HeldClock } from "../../src/backend/fake/clocks";
@@ -73,6 +73,19 @@ test("a failed key ceremony is not shown after a seat changes", async () => {
       "all compare the words again",
     ).toBe(false);
   }
+});
+
+test("the lobby shows a reply that takes longer than the time between two refreshes", async () => {
+  const clock = new HeldClock();
+  const backend = new FakeBackend(new World(), clock);
+  vi.spyOn(backend, "call")
+    .mockResolvedValueOnce({ forming: null })
+    .mockReturnValue(new Promise(() => undefined));
+  const model = new FormingModel(backend, clock);
+  const first = model.refresh();
+  void model.refresh();
+  await first;
+  expect(model.forming).toBeNull();
 });
 
 test("the author of a plan from elsewhere has no invitations, and cannot free the seats of the others", async () => {
