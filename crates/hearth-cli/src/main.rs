@@ -322,6 +322,8 @@ fn main() -> ExitCode {
         }
     };
     let cli = Cli::from_arg_matches(&program.get_matches_from(arguments)).unwrap_or_else(|error| error.exit());
+    // Each signer would keep the memory that described the commands. Once it is locked, it cannot be returned.
+    hearth_node::trim_heap();
     process::harden();
     let outcome = match cli.command {
         Command::Run(arguments) => run::run(&arguments),

@@ -27,16 +27,18 @@ pub(crate) const fn limit() {}
 pub(crate) async fn keep_small() -> Infallible {
     loop {
         tokio::time::sleep(PAUSE).await;
-        let _ended = tokio::task::spawn_blocking(trim).await;
+        let _ended = tokio::task::spawn_blocking(trim_heap).await;
     }
 }
 
+/// Returns unused memory to the system.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 #[allow(unsafe_code)] // No other function of glibc does this.
-fn trim() {
+pub fn trim_heap() {
     // SAFETY: it takes a number, and every thread may call it at any time.
     let _returned_any = unsafe { libc::malloc_trim(0) };
 }
 
+/// Does nothing, because only glibc needs it.
 #[cfg(not(all(target_os = "linux", target_env = "gnu")))]
-const fn trim() {}
+pub const fn trim_heap() {}

@@ -35,6 +35,7 @@ pub use hearth_ssv_node::folder::operator_folder;
 pub use hearth_ssv_node::stopped_operator;
 
 pub use control::{Control, Updates};
+pub use heap::trim_heap;
 pub use node::{RunError, run};
 pub use relay::{Relay, RelayError, RelayEvent, run_relay};
 pub use runner::{Clusters, Duties, Opening, Runner, RunnerKind};
