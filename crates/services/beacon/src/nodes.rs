@@ -237,11 +237,13 @@ impl BeaconNodes {
         let without_head =
             |syncing: &Syncing| syncing.sync_distance.max(self.slots_at(index, syncing.head_slot));
         let slots = syncing.as_ref().map_or(0, without_head);
+        // Another program may answer after an outage. A late answer comes from the same one, which is busy.
+        let is_down = syncing.as_ref().is_err_and(|error| matches!(error.problem, Problem::Connection(_)));
         let seen = NodeStatus::seen(node.name().clone(), &self.spec, identity, syncing, latency_ms);
         let seen = seen.with_conduct(slots, node.failing_route());
         let fork = seen.head_slot.and_then(|head| self.spec.forks.at(self.spec.epoch_of(head)).ok());
         node.absent.checked(seen.version.as_deref(), fork.map(|fork| fork.name));
-        if !seen.reachable {
+        if is_down {
             node.absent.clear();
             node.old_states.clear_refusals();
         }

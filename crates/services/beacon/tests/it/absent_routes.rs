@@ -78,6 +78,16 @@ async fn absent_route_is_requested_again_after_a_new_version_a_fork_or_an_outage
 }
 
 #[tokio::test]
+async fn absent_route_is_remembered_while_its_node_is_late() {
+    let (node, nodes) = node_with(refusal(400, UNSUPPORTED), no_proposers()).await;
+    assert_eq!(newer_requests(&node, &nodes).await, 1);
+    node.script_first("/eth/v1/node/syncing", Act::Hang);
+    nodes.check().await;
+    assert!(!nodes.status().borrow()[0].reachable);
+    assert_eq!(newer_requests(&node, &nodes).await, 1);
+}
+
+#[tokio::test]
 async fn absent_route_is_used_when_its_replacement_disappears() {
     let (node, nodes) = node_with(refusal(400, UNSUPPORTED), no_proposers()).await;
     assert_eq!(newer_requests(&node, &nodes).await, 1);
