@@ -12,6 +12,7 @@ use toml_edit::DocumentMut;
 
 use crate::file::rewrite;
 use crate::settings::{Settings, check_size, read_text};
+use crate::testnet::Testnet;
 
 /// Settings for all clusters of a node.
 const OF_NODE: &[&str] = &[
@@ -65,6 +66,12 @@ pub fn of_operator(text: &str) -> Table {
     values
 }
 
+/// Whether that text names the network of rehearsals.
+pub fn is_of_rehearsal(text: &str) -> bool {
+    let network = parse(text).remove("testnet").and_then(|value| value.try_into::<Testnet>().ok());
+    network.is_some_and(|network| network.is_practice())
+}
+
 /// Removes the clients from a file that was a node's and becomes a cluster's. They would hide those of its new node.
 pub fn remove_clients(folder: &Path) -> Result<(), UiError> {
     let without = |text: &str, _: &Settings| {
@@ -77,12 +84,20 @@ pub fn remove_clients(folder: &Path) -> Result<(), UiError> {
 }
 
 /// Values with these names. Skips invalid ones, such as those of a later version, which would stop the node.
+///
+/// A rehearsal has none to give: its network would cut a real node off, and its clients are simulated.
 fn select(text: &str, names: &[&str]) -> Table {
-    let all = check_size(text).ok().and_then(|_| text.parse::<Table>().ok()).unwrap_or_default();
+    if is_of_rehearsal(text) {
+        return Table::new();
+    }
     let is_valid = |entry: &(String, Value)| {
         toml::from_str::<Settings>(&Table::from_iter([entry.clone()]).to_string()).is_ok()
     };
-    all.into_iter().filter(|(name, _)| names.contains(&name.as_str())).filter(is_valid).collect()
+    parse(text).into_iter().filter(|(name, _)| names.contains(&name.as_str())).filter(is_valid).collect()
+}
+
+fn parse(text: &str) -> Table {
+    check_size(text).ok().and_then(|_| text.parse().ok()).unwrap_or_default()
 }
 
 /// Applies a setting that was added to the file. A value from the command line stays.

@@ -54,8 +54,10 @@ impl OperatorBackup {
 
         // Damaged settings must not cost the key. A restore names the clients that are missing.
         let member = |name: &str| SealedText::parse(file.member(name)?.as_bytes()).ok()?.open(&password).ok();
-        let settings = member(SETTINGS).map(|text| portable::of_operator(&String::from_utf8_lossy(&text)));
-        Ok(Self { key, settings: settings.unwrap_or_default(), channels: member(CHANNELS) })
+        let settings = member(SETTINGS).unwrap_or_default();
+        let text = String::from_utf8_lossy(&settings);
+        let channels = if portable::is_of_rehearsal(&text) { None } else { member(CHANNELS) };
+        Ok(Self { key, settings: portable::of_operator(&text), channels })
     }
 
     /// Notes the test in a data folder. Errors: its operator has another key.
@@ -109,11 +111,12 @@ pub fn back_up(
 ) -> Result<(), OperatorError> {
     let password = words(passphrase.reveal()).map_err(refused)?;
     let text = portable::text_in(home).map_err(of_file(home.join(hearth_settings::FILE_NAME)))?;
-    let settings = portable::of_operator(&text.unwrap_or_default());
-    let settings = Zeroizing::new(settings.to_string());
+    let text = text.unwrap_or_default();
+    let settings = Zeroizing::new(portable::of_operator(&text).to_string());
     let channels = channels_file::for_backup(home, installation).unwrap_or_default();
     let members = [(SETTINGS, settings.as_bytes()), (CHANNELS, channels.as_slice())];
-    write(&private_key(home, installation)?, &members, &password, to)?;
+    let members = if portable::is_of_rehearsal(&text) { &[][..] } else { &members };
+    write(&private_key(home, installation)?, members, &password, to)?;
     note_backup(home);
     Ok(())
 }
@@ -193,5 +196,32 @@ mod tests {
         assert_eq!(*private_key(&new, &elsewhere).unwrap().public_key(), public_key(&old).unwrap());
         assert_eq!(*channels_file::read(&new, &elsewhere).unwrap().unwrap(), b"old.example/token");
         assert_eq!(noted(&new), (true, true));
+    }
+
+    // Shows: practice-backup
+    #[test]
+    fn backup_of_a_rehearsal_gives_a_real_node_no_settings_whichever_version_wrote_it() {
+        const PASSWORD: &str = "amber bridge candle meadow";
+        let place = tempfile::tempdir().unwrap();
+        let [practice, real, new, old] = ["practice", "real", "new", "old"].map(|name| place.path().join(name));
+        let installation = Installation::at(place.path().join("state"));
+        let key = OperatorPrivateKey::generate(&mut rand::rng()).unwrap();
+        let settings = format!(
+            "nickname = 'Sam'\n[testnet]\nname = 'practice'\nchain-id = 7\nfork-version = '{}'\ngenesis-timestamp = 1\n",
+            hearth_types::Network::practice().fork_version
+        );
+
+        add_operator(&practice, &installation, &key).unwrap();
+        std::fs::write(practice.join(hearth_settings::FILE_NAME), &settings).unwrap();
+        channels_file::write(&practice, &installation, b"channel").unwrap();
+        back_up(&practice, &installation, &new, &PASSWORD.into()).unwrap();
+        let written = std::fs::read_to_string(&new).unwrap();
+        assert!(!written.contains(SETTINGS) && !written.contains(CHANNELS));
+
+        // As `e66b7b3d3` writes it.
+        write(&key, &[(SETTINGS, settings.as_bytes()), (CHANNELS, b"channel")], PASSWORD, &old).unwrap();
+        let backup = OperatorBackup::open(&old, &PASSWORD.into()).unwrap();
+        assert_eq!(backup.restore(&real, &installation).unwrap(), Table::new());
+        assert!(channels_file::read(&real, &installation).unwrap().is_none());
     }
 }
