@@ -47,7 +47,7 @@ enum Way {
     Program(&'static str, Vec<String>),
 }
 
-/// Opens a web page in the system's browser.
+/// Opens a web page, or the file of one, in the system's browser.
 pub(crate) async fn open_address(url: &str) -> Result<(), UiError> {
     start(vec![Way::Default(url.to_owned())]).await
 }

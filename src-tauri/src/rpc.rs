@@ -1,5 +1,7 @@
 //! Commands of the page. Those of the node are forwarded, and a few belong to the app.
 
+use std::path::PathBuf;
+
 use hearth_api::error::{ErrorCode, UiError};
 use serde_json::{Value, json};
 use tauri::{AppHandle, Manager};
@@ -82,7 +84,7 @@ async fn answer(app: &AppHandle, command: &str, request: Value) -> Result<Value,
         "app_open_settings" => open_settings(request).await?,
         "app_show_file" => show_file(&request, &app.state::<NamedFiles>()).await?,
         "app_sign_in_browser" => {
-            let open = |url: String| async move { open_address(&url).await };
+            let open = |file: PathBuf| async move { open_address(&file.to_string_lossy()).await };
             return app.state::<WalletHandle>().sign(request, open).await.map(|result| json!(result));
         }
         "app_cancel_signing" => app.state::<WalletHandle>().cancel(),

@@ -4,7 +4,7 @@
 //! page, and chooses no path.
 
 use std::collections::VecDeque;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hearth_api::error::{ErrorCode, UiError};
@@ -64,22 +64,21 @@ impl WalletHandle {
         }
     }
 
-    /// Serves a one-time page, opens it with `open`, and waits for its end.
+    /// Serves a one-time page, opens its file with `open`, and waits for its end.
     ///
     /// Errors: no wallet has received the transaction.
     pub(crate) async fn sign<Opened: Future<Output = Result<(), UiError>>>(
         &self,
         request: Value,
-        open: impl FnOnce(String) -> Opened,
+        open: impl FnOnce(PathBuf) -> Opened,
     ) -> Result<WalletResult, UiError> {
         let transaction = parse(request)?;
         self.check(&transaction)?;
         let cancelled = self.begin()?;
-        let page = WalletPage::open(&transaction).await;
-        let page = page.map_err(|error| UiError::because(ErrorCode::NotReady, error))?;
-        let url = page.url();
+        let page = WalletPage::for_own_browser(&transaction).await;
+        let (page, file) = page.map_err(|error| UiError::because(ErrorCode::NotReady, error))?;
         let mut failure = None;
-        let opened = open(url);
+        let opened = open(file);
         let stop = async {
             tokio::select! {
                 Err(error) = opened => failure = Some(error),
@@ -178,7 +177,7 @@ mod tests {
         handle
     }
 
-    fn no_browser(_url: String) -> Ready<Result<(), UiError>> {
+    fn no_browser(_file: PathBuf) -> Ready<Result<(), UiError>> {
         ready(Err(UiError::new(ErrorCode::Unreadable, None)))
     }
 
@@ -200,9 +199,9 @@ mod tests {
         // An earlier cancellation does not end a later page.
         handle.cancel();
         let (opened, is_open) = oneshot::channel();
-        let first = handle.sign(transaction("1"), |url| ready(opened.send(url).map_err(|_| unreachable!())));
+        let first = handle.sign(transaction("1"), |file| ready(opened.send(file).map_err(|_| unreachable!())));
         let second = async {
-            assert!(is_open.await.unwrap().starts_with("http://127.0.0.1:"));
+            assert!(std::fs::read_to_string(is_open.await.unwrap()).unwrap().contains("http://127.0.0.1:"));
             let refused = handle.sign(transaction("1"), no_browser).await;
             handle.cancel();
             refused

@@ -14,7 +14,15 @@ import { chromium } from "playwright-core";
 
 /** @typedef {{ method: string, params?: unknown[] }} WalletRequest */
 /** @typedef {{ result?: unknown, error?: { code: number, message?: string } }} Answer */
-/** @typedef {{ chain: bigint, account: string, switches?: boolean, lacksChain?: boolean, answer(request: WalletRequest): Promise<Answer> }} Wallet */
+/**
+ * @typedef {object} Wallet
+ * @property {bigint} chain
+ * @property {string} account
+ * @property {boolean} [switches]
+ * @property {Answer} [lacksChain] Its answer to a request to switch the chain.
+ * @property {(Answer | Promise<Answer>)[]} [counts] Its counts of the account's transactions, in order. Then 0.
+ * @property {(request: WalletRequest) => Promise<Answer>} answer
+ */
 
 /**
  * Announces a wallet to all later documents of a page (EIP-6963).
@@ -31,10 +39,12 @@ export async function install(page, wallet) {
       case "eth_requestAccounts":
         return { result: [wallet.account] };
       case "wallet_switchEthereumChain":
-        if (wallet.lacksChain === true) return { error: { code: 4902, message: "Unrecognized chain ID" } };
+        if (wallet.lacksChain !== undefined) return wallet.lacksChain;
         // Some wallets report success and stay on their chain.
         if (wallet.switches === true) chain = BigInt(/** @type {{ chainId: string }} */ (params[0]).chainId);
         return { result: null };
+      case "eth_getTransactionCount":
+        return wallet.counts?.shift() ?? { result: "0x0" };
       case "eth_call":
       case "eth_sendTransaction":
         return wallet.answer({ method, params });
@@ -46,7 +56,8 @@ export async function install(page, wallet) {
     const request = async (/** @type {WalletRequest} */ asked) => {
       /** @type {Answer} */
       const { result, error } = await Reflect.get(window, "askTestWallet")(asked);
-      if (error !== undefined) throw Object.assign(new Error(error.message), error);
+      // Like Enkrypt, it rejects with a plain object.
+      if (error !== undefined) throw /** @type {unknown} */ (error);
       return result;
     };
     const info = {

@@ -3,10 +3,10 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
 use clap::Args;
 use hearth_api::wallet::{Transaction, WalletResult};
-use hearth_wallet::{Call, FileForm, WalletError, WalletPage, write_new};
+use hearth_wallet::{Call, FileForm, WalletPage, write_new};
 use serde_json::json;
 
 use crate::given::path;
@@ -84,28 +84,42 @@ impl WalletArguments {
 }
 
 async fn in_browser(transaction: &Transaction) -> anyhow::Result<WalletResult> {
-    let page = match WalletPage::open(transaction).await {
-        Err(WalletError::NeedsSafe) => {
-            bail!("a Safe must send this transaction. Use --safe FILE instead of --browser")
-        }
-        page => page?,
-    };
-    let opens = may_open_browser(std::env::consts::OS, |name| std::env::var_os(name));
-    let page = if opens { page } else { page.for_any_user() };
-    let url = page.url();
+    ensure!(!transaction.from_safe, "a Safe must send this transaction. Use --safe FILE instead of --browser");
+    if may_open_browser(std::env::consts::OS, |name| std::env::var_os(name)) {
+        let (page, file) = WalletPage::for_own_browser(transaction).await?;
+        return Ok(serve(page, || start_browser(&file)).await);
+    }
+    let (page, url) = WalletPage::for_any_browser(transaction).await?;
     let port = page.port();
-    let announce = async {
-        output::stderr_line(format!("\nOpen this page in the browser that has your wallet:\n\n  {url}\n"));
-        let is_opened = opens && open::that_detached(&url).is_ok();
-        if !is_opened {
-            output::stderr_line(format!(
-                "From another computer, forward its port first: ssh -L {port}:127.0.0.1:{port} THIS_COMPUTER"
-            ));
-        }
+    let print_address = || {
+        output::stderr_line(format!(
+            "\nOpen this page in the browser that has your wallet:\n\n  {url}\n\n\
+             From another computer, forward its port first:\n\n  \
+             ssh -o ExitOnForwardFailure=yes -L 127.0.0.1:{port}:127.0.0.1:{port} THIS_COMPUTER\n\n\
+             Paste the address into the browser, because other programs can read it in a command."
+        ));
+    };
+    Ok(serve(page, print_address).await)
+}
+
+async fn serve(page: WalletPage, announce: impl FnOnce()) -> WalletResult {
+    let announced = async {
+        announce();
         output::stderr_line("It works once, for ten minutes. Ctrl-C ends it earlier.");
     };
-    // In this order, Ctrl-C is caught before the address is known.
-    Ok(futures::future::join(page.result(stop_requested()), announce).await.0)
+    // In this order, Ctrl-C is caught before the page is known.
+    futures::future::join(page.result(stop_requested()), announced).await.0
+}
+
+fn start_browser(file: &Path) {
+    let lead = match open::that_detached(file) {
+        Ok(()) => "Your browser opens a page for your wallet. If it does not, open",
+        Err(_) => "No browser has started. Open",
+    };
+    output::stderr_line(format!(
+        "\n{lead} this file in the browser that has your wallet:\n\n  {}\n",
+        file.display()
+    ));
 }
 
 /// Without a screen, the system would start a text browser, which has no wallet. `system` is a value of

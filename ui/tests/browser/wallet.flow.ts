@@ -15,6 +15,28 @@ const CONTRACT = "0x00000961ef480eb55e80d19ad83579a64c007002";
 const ACCOUNT = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 const KEY = "97f1d3a73197d7942695638c4fa9ac0fc3688c4f9774b905a14e3a3f171bac586c55e83ff97a1aeffb3af00adb22c6bb";
 const HASH = `0x${"12".repeat(32)}`;
+/** Errors of Enkrypt 2.17.0, which all have the code 4001. */
+const ENKRYPT = {
+  /** After Decline, and for a window that is closed before or after Send. */
+  closed: "User Rejected Request: The user rejected the request.",
+  unknownChain: "8546: wallet_switchEthereumChain: provided network 0x67932 not supported",
+  noFunds: "8546: Returned error: insufficient funds for gas * price + value: balance 1, tx cost 3, overshot 2",
+  noAnswer: "8546: CONNECTION ERROR: Couldn't connect to node on WS.",
+};
+/** Errors of Ledger's library with its Ethereum app 1.22.0, as Enkrypt passes them on. */
+const LEDGER = {
+  settings: "8546: Please enable Blind signing or Contract data in the Ethereum app Settings",
+  rejected: "8546: Ledger device: Condition of use not satisfied (denied by the user?) (0x6985)",
+  locked: "8546: Ledger device: Locked device (0x5515)",
+};
+/** Rejections from the sources and issues of other wallets. None of these wallets was run. */
+const REJECTED = {
+  metaMask: "MetaMask Tx Signature: User denied transaction signature.",
+  rabby: "User rejected the request.",
+  frame: "User declined transaction",
+  frameWithLedger: "Sign request rejected by user",
+  trezor: "Cancelled",
+};
 
 const fee = (wei: bigint): Answer => ({ result: `0x${wei.toString(16).padStart(64, "0")}` });
 
@@ -140,7 +162,9 @@ walletTest("the wallet page refuses another chain, another account and a bad fee
 
 walletTest("the wallet page folds the digits of a deposit, and tells a wallet without the network to add it", () =>
   visiting(async (visit) => {
-    const page = await visit.tab([], { chain: 1n, lacksChain: true }, (data) => {
+    const inWords = { error: { code: 4001, message: ENKRYPT.unknownChain } };
+    expect(await clickThrough(await visit.tab([], { chain: 1n, lacksChain: inWords }))).toContain("does not have");
+    const page = await visit.tab([], { chain: 1n, lacksChain: { error: { code: 4902 } } }, (data) => {
       data.fields.withdrawal = ACCOUNT;
     });
     expect(await page.innerText("main")).toMatch(new RegExp(`Withdrawal address\\s+${ACCOUNT}`));
@@ -158,18 +182,33 @@ walletTest("the wallet page folds the digits of a deposit, and tells a wallet wi
   }),
 );
 
-walletTest("the wallet page takes only a rejection as proof that nothing was sent", async () => {
-  for (const [code, status, exit, output] of [
-    [4001, "You rejected", 1, "Nothing was sent"],
-    [-32603, "did not confirm", 0, "may have sent it"],
-  ] as const) {
-    await visiting(async (visit) => {
-      const from = (data: Description): void => {
-        data.call.from = ACCOUNT.toLowerCase();
-      };
-      expect(await clickThrough(await visit.tab([fee(1n), { error: { code } }], {}, from))).toContain(status);
-      expect(visit.asked[1]?.params).toMatchObject([{ value: "0x3b9aca00" }]);
-      expect(await visit.ended).toEqual([exit, expect.stringContaining(output)]);
-    });
-  }
-});
+const NONE: Answer = { result: "0x0" };
+const SILENCE = new Promise<Answer>(() => undefined);
+
+walletTest.each<[string, string, NonNullable<Wallet["counts"]>, string, boolean]>([
+  ["a rejection in MetaMask", REJECTED.metaMask, [], "You rejected", true],
+  ["a rejection in Frame", REJECTED.frame, [], "You rejected", true],
+  ["a rejection on a Ledger with Frame", REJECTED.frameWithLedger, [], "You rejected", true],
+  ["a rejection on a Trezor", REJECTED.trezor, [], "You rejected", true],
+  ["a rejection on a Ledger", LEDGER.rejected, [], "You rejected", true],
+  ["a Ledger without its settings", LEDGER.settings, [], "Change its settings", true],
+  ["a locked Ledger", LEDGER.locked, [], "is locked", true],
+  ["a closed window of Enkrypt", ENKRYPT.closed, [], "did not confirm", false],
+  ["a rejection with a higher count", REJECTED.rabby, [NONE, { result: "0x1" }], "did not confirm", false],
+  ["a rejection whose count never arrives", REJECTED.rabby, [NONE, SILENCE], "did not confirm", false],
+  ["a rejection without a count", REJECTED.rabby, [NONE, { error: { code: 4001 } }], "did not confirm", false],
+  ["a refused broadcast", ENKRYPT.noFunds, [], "too little ETH", false],
+  ["a broadcast without an answer", ENKRYPT.noAnswer, [], "did not confirm", false],
+])("the wallet page tells whether %s proves that nothing was sent", (_, message, counts, status, isProof) =>
+  visiting(async (visit) => {
+    const from = (data: Description): void => {
+      data.call.from = ACCOUNT.toLowerCase();
+    };
+    const page = await visit.tab([fee(1n), { error: { code: 4001, message } }], { counts }, from);
+    expect(await page.innerText("#ledger"), "it is read before the wallet opens").toContain("needs no setting");
+    expect(await clickThrough(page)).toContain(status);
+    expect(visit.asked[1]?.params).toMatchObject([{ value: "0x3b9aca00" }]);
+    const output = isProof ? "Nothing was sent" : "may have sent it";
+    expect(await visit.ended).toEqual([isProof ? 1 : 0, expect.stringContaining(output)]);
+  }),
+);

@@ -1,5 +1,6 @@
 //! Transaction whose fields have the form that wallets need.
 
+use hearth_api::stake::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
 use hearth_api::wallet::Transaction;
 use hearth_text::{capitalized, text};
 use hearth_types::typed::{PayeeAddress, checksum_address};
@@ -58,6 +59,11 @@ impl Call {
         let data = hex::decode(self.transaction.data().strip_prefix("0x")?).ok()?;
         let address = data.get(ADDRESS_AT..)?.first_chunk().filter(|_| data.starts_with(&DEPOSIT))?;
         Some(checksum_address(&ExecutionAddress::new(*address)))
+    }
+
+    /// Whether it is a request to the beacon chain: a withdrawal, an exit or a consolidation.
+    pub(crate) fn is_request(&self) -> bool {
+        [WITHDRAWAL_CONTRACT, CONSOLIDATION_CONTRACT].contains(&self.to)
     }
 
     /// The value in ETH, without rounding.

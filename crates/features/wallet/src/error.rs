@@ -11,7 +11,7 @@ pub enum WalletError {
     Field(&'static str),
     /// The sender is a Safe, which is no account of a browser's wallet.
     NeedsSafe,
-    /// The system gave no port or no random numbers.
+    /// The system gave no port, no random numbers or no file.
     Listen(std::io::Error),
 }
 

@@ -5,7 +5,8 @@
 //!
 //! Invariants:
 //! - A [`WalletPage`] lets a wallet receive its transaction at most once.
-//! - `NotSent` means that no wallet has received the transaction, or that the owner has rejected it there.
+//! - The address of a page is never the argument of a program.
+//! - `NotSent` means that no wallet has received the transaction, or that its owner or their device has refused it.
 //! - After an error, no wallet and no file has the transaction.
 
 mod call;

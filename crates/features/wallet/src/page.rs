@@ -3,13 +3,16 @@
 mod claim;
 mod content;
 mod peer;
+mod redirect;
 mod secret;
 mod site;
 #[cfg(test)]
 mod tests;
 
+use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::net::Ipv4Addr;
+use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,18 +22,19 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::task::JoinSet;
+use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 
 use crate::call::Call;
 use crate::error::WalletError;
+use redirect::Redirect;
 use site::Site;
 
 /// Time after which a page ends without a result.
 const LIFETIME: Duration = Duration::from_secs(600);
 /// Time limit of a connection, which has one request.
 const CONNECTION_TIME: Duration = Duration::from_secs(10);
-/// Most connections. Further ones wait.
+/// Most connections. A further one ends the oldest, so that silent ones cannot keep the browser out.
 const MAX_CONNECTIONS: usize = 32;
 /// Longest head of a request. A browser adds the cookies of all other pages of this computer.
 const LONGEST_HEAD: usize = 64 << 10;
@@ -39,17 +43,36 @@ const REST: Duration = Duration::from_millis(100);
 
 /// Page for one fixed transaction. It responds only during [`WalletPage::result`].
 pub struct WalletPage {
+    /// It is dropped before the listener, so that it never leads to a port that is free.
+    redirect: Option<Redirect>,
     listener: TcpListener,
     port: u16,
     site: Arc<Site>,
-    serves_others: bool,
 }
 
 impl WalletPage {
-    /// Takes a random port on `127.0.0.1`.
+    /// Page for a browser that the caller starts with the returned file. The path is no secret.
     ///
     /// Errors: [`WalletError`].
-    pub async fn open(transaction: &Transaction) -> Result<Self, WalletError> {
+    pub async fn for_own_browser(transaction: &Transaction) -> Result<(Self, PathBuf), WalletError> {
+        let page = Self::listen(transaction).await?;
+        let redirect = Redirect::to(&page.site.url()).map_err(WalletError::Listen)?;
+        let file = redirect.path().to_owned();
+        Ok((Self { redirect: Some(redirect), ..page }, file))
+    }
+
+    /// Page for whoever has the returned address, also through a tunnel of another user. The address contains the
+    /// token, so it must never be logged or be the argument of a program.
+    ///
+    /// Errors: [`WalletError`].
+    pub async fn for_any_browser(transaction: &Transaction) -> Result<(Self, String), WalletError> {
+        let page = Self::listen(transaction).await?;
+        let url = page.site.url();
+        Ok((page, url))
+    }
+
+    /// Takes a random port on `127.0.0.1`.
+    async fn listen(transaction: &Transaction) -> Result<Self, WalletError> {
         if transaction.from_safe {
             return Err(WalletError::NeedsSafe);
         }
@@ -57,19 +80,7 @@ impl WalletPage {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(WalletError::Listen)?;
         let address = listener.local_addr().map_err(WalletError::Listen)?;
         let site = Site::new(address, call).map_err(WalletError::Listen)?;
-        Ok(Self { listener, port: address.port(), site: Arc::new(site), serves_others: false })
-    }
-
-    /// The same page, also for other users of this computer, such as that of a tunnel. Its address must then never
-    /// be the argument of a program.
-    #[must_use]
-    pub fn for_any_user(self) -> Self {
-        Self { serves_others: true, ..self }
-    }
-
-    /// Address of the page. It contains the token, so it must not be logged.
-    pub fn url(&self) -> String {
-        self.site.url()
+        Ok(Self { redirect: None, listener, port: address.port(), site: Arc::new(site) })
     }
 
     /// Port of the page.
@@ -82,6 +93,7 @@ impl WalletPage {
         let mut stop = pin!(stop);
         let mut expired = pin!(sleep(LIFETIME));
         let mut connections = JoinSet::new();
+        let mut by_age = VecDeque::<AbortHandle>::new();
         loop {
             tokio::select! {
                 biased;
@@ -92,9 +104,14 @@ impl WalletPage {
                         break;
                     }
                 }
-                accepted = self.listener.accept(), if connections.len() < MAX_CONNECTIONS => match accepted {
-                    Ok((_, from)) if !self.serves_others && peer::is_other_user(self.port, from) => {}
-                    Ok((stream, _)) => drop(connections.spawn(serve(stream, Arc::clone(&self.site)))),
+                accepted = self.listener.accept() => match accepted {
+                    Ok((_, from)) if self.redirect.is_some() && peer::is_other_user(self.port, from) => {}
+                    Ok((stream, _)) => {
+                        by_age.retain(|connection| !connection.is_finished());
+                        by_age.push_back(connections.spawn(serve(stream, Arc::clone(&self.site))));
+                        let surplus = by_age.len().saturating_sub(MAX_CONNECTIONS);
+                        by_age.drain(..surplus).for_each(|oldest| oldest.abort());
+                    }
                     Err(_) => sleep(REST).await,
                 },
             }

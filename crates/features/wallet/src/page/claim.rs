@@ -16,8 +16,7 @@ enum Stage {
 /// State of that right.
 pub(super) struct Claim {
     stage: Mutex<Stage>,
-    /// Proves that a result is from the tab that has the claim. Other users of the computer may know the page's
-    /// address, because it is an argument of the browser.
+    /// Proves that a result is from the tab that has the claim. Other tabs know the page's address too.
     ticket: Secret,
 }
 

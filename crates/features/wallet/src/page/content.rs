@@ -22,6 +22,7 @@ pub(super) fn description(call: &Call, is_open: bool) -> Value {
     let network = call.network();
     let value = call.value();
     let limits = json!({ "least": MIN_REQUEST_WEI.to_string(), "most": MAX_REQUEST_WEI.to_string() });
+    let (ledger_needs, ledger_shows) = about_ledger(call);
     let fields = json!({
         "title": transaction.title,
         "intro": text!("wallet.page.intro"),
@@ -37,6 +38,9 @@ pub(super) fn description(call: &Call, is_open: bool) -> Value {
         "withdrawal": call.withdrawal_address(),
         "data-label": text!("wallet.page.data"),
         "compare": text!("wallet.page.compare"),
+        "ledger-label": text!("wallet.page.ledger"),
+        "ledger-needs": ledger_needs,
+        "ledger-shows": ledger_shows,
     });
     let wrong_account = match call.withdrawal_address() {
         Some(_) => text!("wallet.page.notWithdrawalAddress"),
@@ -57,6 +61,9 @@ pub(super) fn description(call: &Call, is_open: bool) -> Value {
         "confirm": text!("wallet.page.confirm"),
         "sent": text!("wallet.page.sent"),
         "rejected": text!("wallet.page.rejected"),
+        "deviceSettings": text!("wallet.page.deviceSettings"),
+        "deviceLocked": text!("wallet.page.deviceLocked"),
+        "noFunds": text!("wallet.page.noFunds"),
         "unknown": text!("wallet.page.unknown"),
         "used": text!("wallet.page.used"),
     });
@@ -70,6 +77,19 @@ pub(super) fn description(call: &Call, is_open: bool) -> Value {
     })
 }
 
+/// Settings that Ledger's Ethereum app needs for this call, and what its screen shows.
+fn about_ledger(call: &Call) -> (String, String) {
+    match call.withdrawal_address() {
+        Some(address) => {
+            (text!("wallet.page.ledger.depositNeeds"), text!("wallet.page.ledger.depositShows", address))
+        }
+        None if call.is_request() => {
+            (text!("wallet.page.ledger.requestNeeds"), text!("wallet.page.ledger.requestShows"))
+        }
+        None => (text!("wallet.page.ledger.callNeeds"), text!("wallet.page.ledger.callShows")),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use hearth_api::wallet::{DataPart, Transaction};
@@ -78,12 +98,18 @@ mod tests {
     use crate::call::tests::withdrawal;
 
     #[test]
-    fn summary_of_a_deposit_has_the_withdrawal_address_of_its_data() {
+    fn summary_of_a_deposit_has_the_withdrawal_address_of_its_data_and_the_settings_of_a_ledger() {
         let address = "5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
         let head = format!("22895118{:064x}{:064x}{:064x}{}", 128, 224, 288, "cc".repeat(32));
         let key = format!("{:064x}{:0<128}", 48, "ab".repeat(48));
         let digits = format!("{head}{key}{:064x}01{address:0>62}{:064x}{}", 32, 96, "dd".repeat(96));
         let deposit = Transaction { parts: vec![DataPart { digits, meaning: String::new() }], ..withdrawal() };
+
+        let needs = |it: &Transaction| about_ledger(&Call::new(it).unwrap()).0;
+        assert!(needs(&deposit).contains("Blind signing") && needs(&deposit).contains("Debug contracts"));
+        assert!(needs(&withdrawal()).contains("needs no setting"));
+        let other = needs(&Transaction { to: format!("0x{address}"), ..withdrawal() });
+        assert!(other.contains("Blind signing") && !other.contains("Debug"));
 
         let shown =
             |it: Transaction| description(&Call::new(&it).unwrap(), true)["fields"]["withdrawal"].take();

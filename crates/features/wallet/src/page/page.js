@@ -2,10 +2,26 @@
 //
 // Sources: EIP-6963 finds the wallets, and EIP-1193 has their requests.
 
-/** Error code of a wallet whose owner has rejected a request. */
-const REJECTED = 4001;
-/** Error code of a wallet that lacks the network. */
+/** Error code of a wallet that lacks the network. Enkrypt says so only in words. */
 const UNKNOWN_CHAIN = 4902;
+const UNKNOWN_CHAIN_TEXT = /network \S+ not supported|unrecognized chain/i;
+/**
+ * Errors of eth_sendTransaction by their text, with the status that explains each. `unsigned`: it precedes a signature.
+ *
+ * The code says nothing: Enkrypt gives every error that of a rejection, also a failed broadcast. The numbers are
+ * status words of Ledger's Ethereum app.
+ */
+const FAILURES = [
+  // Enkrypt also says this when its window is closed after Send, while the transaction is still on its way.
+  { state: "unknown", unsigned: false, text: /^User Rejected Request: / },
+  { state: "deviceSettings", unsigned: true, text: /\b0x6a80\b|blind signing|enable contract data/i },
+  { state: "deviceLocked", unsigned: true, text: /\b0x(5515|6b0c|6982|650f|6511|6e00)\b|device is locked|app closed/i },
+  { state: "rejected", unsigned: true, text: /\b0x6985\b|user (rejected|denied|declined|cancel)/i },
+  { state: "rejected", unsigned: true, text: /(rejected|cancell?ed) by (the )?user|^(\d+: )?cancelled$/i },
+  { state: "noFunds", unsigned: false, text: /insufficient funds/i },
+];
+/** Time for a wallet to count transactions. Enkrypt does not answer while its server is unreachable. */
+const COUNT_TIMEOUT_MS = 10_000;
 /** Text of 32 bytes. */
 const WORD = /^0x[0-9a-f]{64}$/i;
 const WEI_PER_ETH = 10n ** 18n;
@@ -37,7 +53,7 @@ function create(tag, text, className = "") {
 }
 
 function messageOf(error) {
-  return String(error?.message ?? "").slice(0, 300);
+  return String(error?.message ?? (typeof error === "string" ? error : "")).slice(0, 300);
 }
 
 /** Returns the server's answer, or `null` if it has refused or ended. */
@@ -81,33 +97,53 @@ async function readValue(provider) {
   return `0x${wei.toString(16)}`;
 }
 
-/** Checks the wallet, and returns the transaction for it. */
+/** Checks the wallet, and returns the transaction for it, with the number of earlier ones. */
 async function prepare(provider) {
   await provider.request({ method: "eth_requestAccounts" });
   if (!(await isOnChain(provider))) {
     try {
       await provider.request({ method: "wallet_switchEthereumChain", params: [{ chainId: call.chainId }] });
     } catch (error) {
-      throw new Refusal(error?.code === UNKNOWN_CHAIN ? "unknownChain" : "wrongChain", messageOf(error));
+      const isUnknown = error?.code === UNKNOWN_CHAIN || UNKNOWN_CHAIN_TEXT.test(messageOf(error));
+      throw new Refusal(isUnknown ? "unknownChain" : "wrongChain", messageOf(error));
     }
     if (!(await isOnChain(provider))) throw new Refusal("wrongChain");
   }
   const from = await chooseAccount(provider);
   const value = feeLimits === null ? call.value : await readValue(provider);
+  const sentBefore = await countSent(provider, from);
   // The owner may have switched while the wallet read the fee.
   if (!(await isOnChain(provider))) throw new Refusal("wrongChain");
-  return { ...call, from, value };
+  return { transaction: { ...call, from, value }, sentBefore };
 }
 
-/** Only a rejection proves that the wallet has not sent the transaction. */
-async function send(provider, transaction) {
+/** Returns the number of an account's transactions, with those that wait for a block. `null`: it is unknown. */
+async function countSent(provider, account) {
+  try {
+    const count = provider.request({ method: "eth_getTransactionCount", params: [account, "pending"] });
+    const timeout = new Promise((_, reject) => setTimeout(reject, COUNT_TIMEOUT_MS));
+    return BigInt(await Promise.race([count, timeout]));
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Nothing was sent only if the wallet has refused to sign, and the account has no further transaction. A wallet whose
+ * window is closed can report a rejection, also after it has sent the transaction.
+ */
+async function send(provider, transaction, sentBefore) {
   try {
     const hash = await provider.request({ method: "eth_sendTransaction", params: [transaction] });
     if (typeof hash !== "string" || !WORD.test(hash)) return { state: "unknown", result: { kind: "unknown" } };
     return { state: "sent", details: hash, result: { kind: "sent", hash: hash.toLowerCase() } };
   } catch (error) {
-    if (error?.code === REJECTED) return { state: "rejected", result: { kind: "not_sent" } };
-    return { state: "unknown", details: messageOf(error), result: { kind: "unknown" } };
+    const details = messageOf(error);
+    const { state = "unknown", unsigned = false } = FAILURES.find(({ text }) => text.test(details)) ?? {};
+    if (!unsigned) return { state, details, result: { kind: "unknown" } };
+    const isUnsent = sentBefore !== null && sentBefore === (await countSent(provider, transaction.from));
+    if (!isUnsent) return { state: "unknown", details, result: { kind: "unknown" } };
+    return { state, details, result: { kind: "not_sent" } };
   }
 }
 
@@ -116,9 +152,9 @@ async function use(provider) {
   showButtons();
   show("connecting");
   element("status").focus();
-  let transaction;
+  let prepared;
   try {
-    transaction = await prepare(provider);
+    prepared = await prepare(provider);
   } catch (error) {
     idle = true;
     showButtons();
@@ -132,7 +168,7 @@ async function use(provider) {
     return;
   }
   show("confirm");
-  const { state, details, result } = await send(provider, transaction);
+  const { state, details, result } = await send(provider, prepared.transaction, prepared.sentBefore);
   await post("result", { ticket: claim.ticket, result });
   show(state, details);
 }

@@ -1,5 +1,5 @@
-//! Finds out whether a connection is from another user of this computer. On Linux, all users can read the page's
-//! address, because it is an argument of the browser.
+//! Finds out whether a connection is from another user of this computer. They should not know the page's
+//! address, but a second start of the browser, or its history, can show it.
 
 use std::net::SocketAddr;
 

@@ -25,9 +25,13 @@ struct Reply {
 
 impl Visit {
     async fn start() -> Self {
-        let page = WalletPage::open(&withdrawal()).await.unwrap();
+        let (page, url) = WalletPage::for_any_browser(&withdrawal()).await.unwrap();
+        Self::of(page, &url)
+    }
+
+    fn of(page: WalletPage, url: &str) -> Self {
         let host = format!("127.0.0.1:{}", page.port());
-        let path = page.url().strip_prefix(&format!("http://{host}")).unwrap().to_owned();
+        let path = url.strip_prefix(&format!("http://{host}")).unwrap().to_owned();
         let (stop, stopped) = oneshot::channel();
         let result = tokio::spawn(page.result(async { stopped.await.unwrap_or_default() }));
         Self { host, path, stop, result }
@@ -195,8 +199,43 @@ async fn silent_connection_is_closed() {
     assert_eq!(visit.get("").await.status, 200);
 }
 
+// Shows: wallet-page-private
+#[tokio::test]
+async fn client_that_reads_the_arguments_of_the_browser_can_neither_use_nor_replace_the_page() {
+    let (page, file) = WalletPage::for_own_browser(&withdrawal()).await.unwrap();
+    let content = std::fs::read_to_string(&file).unwrap();
+    let (url, _) = content.split_once("url=").unwrap().1.split_once('"').unwrap();
+    let browser = Visit::of(page, url);
+
+    let argument = file.to_str().unwrap();
+    assert!(!argument.contains(browser.path.trim_matches('/')));
+    for guess in argument.split(['/', '-', '.']) {
+        let claim = browser.send(&format!("POST /{guess}/claim"), &browser.own_headers(), "").await;
+        assert_eq!(claim.status, 404, "{guess}");
+    }
+    assert!(TcpListener::bind(&browser.host).await.is_err(), "the port stays taken");
+
+    let sent = WalletResult::Sent { hash: None };
+    assert_eq!(browser.report(&browser.claim().await, sent).await, 200);
+    assert_eq!(browser.result.await.unwrap(), sent);
+    assert!(!file.exists(), "no file leads to the free port");
+}
+
+#[tokio::test]
+async fn silent_connections_do_not_keep_the_browser_out() {
+    let visit = Visit::start().await;
+    let mut silent = Vec::new();
+    for _ in 0..MAX_CONNECTIONS {
+        silent.push(TcpStream::connect(&visit.host).await.unwrap());
+    }
+    assert_eq!(visit.get("").await.status, 200);
+    // The second oldest is still served, so the browser has not waited for the time limit.
+    silent[1].write_all(b"GET / HTTP/1.1\r\n\r\n").await.unwrap();
+    assert_eq!((silent[0].read(&mut [0]).await.unwrap(), silent[1].read(&mut [0]).await.unwrap()), (0, 1));
+}
+
 #[tokio::test]
 async fn transaction_of_a_safe_gets_no_page() {
-    let opened = WalletPage::open(&Transaction { from_safe: true, ..withdrawal() }).await;
+    let opened = WalletPage::for_own_browser(&Transaction { from_safe: true, ..withdrawal() }).await;
     assert!(matches!(opened, Err(WalletError::NeedsSafe)));
 }
