@@ -43,7 +43,7 @@ name_client_data() {
         record="$home/.local/share/hearth/clients.json"
         [ -f "$record" ] || continue
         folder=$(head -c 1048576 "$record" | grep -ao '"folder":"[^"]*"' | head -n 1 | cut -d '"' -f 4 | tr -d '[:cntrl:]')
-        [ -f "$folder/jwt.hex" ] || continue
+        [ -n "$folder" ] && [ -d "$folder/data" ] || continue
         printf '%s\n' "The Ethereum clients of $user keep their data, which can be a terabyte, in: $folder" \
             "To free the space, delete that folder. Or install Hearth again, and run as $user: hearth clients remove"
     done

@@ -281,7 +281,7 @@ mod linux {
         let homes = tempfile::tempdir().unwrap();
         let data = homes.path().join("big disk; $(x)");
         fs::create_dir(&data).unwrap();
-        fs::write(data.join("jwt.hex"), "").unwrap();
+        fs::create_dir(data.join("data")).unwrap();
         for (user, folder) in [("maya", data.as_path()), ("removed", homes.path())] {
             let node = homes.path().join(user).join(".local/share/hearth");
             fs::create_dir_all(&node).unwrap();
@@ -294,7 +294,7 @@ mod linux {
             printed.ends_with("as maya: hearth clients remove\n") && printed.lines().count() == 2,
             "{printed}"
         );
-        assert!(data.join("jwt.hex").exists());
+        assert!(data.join("data").exists());
     }
 
     #[test]

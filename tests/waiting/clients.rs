@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "helpers of a test fail as tests do")]
 
+mod folders;
 mod makers;
 mod world;
 
@@ -86,6 +87,7 @@ fn one_command_leads_to_an_attestation_and_a_removal_leaves_only_the_files_of_th
             [names_in(&world.clients(0)), names_in(&world.clients(0).join("data"))],
             [["data"], ["notes.txt"]]
         );
+        assert!(!world.own_folder(0).exists());
         assert!(!std::fs::read_to_string(world.home(0).join("settings.toml")).unwrap().contains("5052"));
     });
 }
@@ -127,8 +129,8 @@ fn node_that_is_killed_at_each_step_of_an_installation_and_an_update_names_only_
         let mut world = World::new(3).await;
         world.start(&[]).await;
         let record = world.home(0).join("clients.json");
-        let programs = world.clients(0).join("programs");
-        let downloads = world.clients(0).join("downloads");
+        let programs = world.own_folder(0).join("programs");
+        let downloads = world.own_folder(0).join("downloads");
         let state = || (std::fs::read(&record).unwrap(), names_in(&programs), names_in(&downloads));
         world.install(0);
         for version in ["1.0.0", "1.1.0"] {
@@ -171,7 +173,7 @@ fn changed_byte_archive_that_leaves_its_folder_and_older_catalogue_install_nothi
         let mut window = world.start(&[]).await;
         world.install(0);
         assert!(alert(&mut window, "client_fails").await.contains("differs from the published one"));
-        assert_eq!(names_in(&world.clients(0).join("programs")), [""; 0]);
+        assert_eq!(names_in(&world.own_folder(0).join("programs")), [""; 0]);
 
         let leaves = world.publisher.file("other.tar.gz", archive("../../../geth", &stand_in()));
         world.catalogue.clients[0].files.insert(this_system(), leaves);
@@ -179,7 +181,8 @@ fn changed_byte_archive_that_leaves_its_folder_and_older_catalogue_install_nothi
         world.install(1);
         assert!(alert(&mut window, "client_fails").await.contains("leaves the folder"));
         assert!(
-            names_in(&world.clients(1).join("programs")).is_empty() && !world.clients(1).join("geth").exists()
+            names_in(&world.own_folder(1).join("programs")).is_empty()
+                && !world.own_folder(1).join("geth").exists()
         );
 
         world.catalogue.counter -= 1;
@@ -271,6 +274,10 @@ fn clients_stop_at_nine_gib_and_return_with_more_space_and_an_update_waits_for_i
     isolated(async {
         let mut world = World::new(3).await;
         let mut window = world.start(&[]).await;
+        // A computer with one disk.
+        let [shared, own] = [world.disk().join("own"), world.own_folder(0)];
+        [&shared, &own].into_iter().for_each(|folder| std::fs::create_dir(folder).unwrap());
+        works(&format!("mount --bind {} {}", shared.display(), own.display())).unwrap();
         world.resize_disk(9);
         let refused = world.ask(0, "clients install --yes --anyway --folder", Some(&world.clients(0)));
         assert!(refused.contains("need 10 GiB, and 9 GiB are free") && !world.clients(0).exists(), "{refused}");
@@ -287,10 +294,15 @@ fn clients_stop_at_nine_gib_and_return_with_more_space_and_an_update_waits_for_i
         clients_are(&mut window, "a full disk", |view| view.free_gib == Some(0)).await;
         release(&mut world, false);
         world.succeeds(0, "clients update --now --yes");
-        assert_eq!(names_in(&world.clients(0).join("programs")).len(), 2, "nothing is unpacked on a full disk");
+        assert_eq!(
+            names_in(&world.own_folder(0).join("programs")).len(),
+            2,
+            "nothing is unpacked on a full disk"
+        );
         world.resize_disk(16);
         clients_are(&mut window, "the new version", geth_is("1.1.0")).await;
         assert!(!world.log("execution").contains("Unclean"));
+        works(&format!("umount --lazy {}", own.display())).unwrap();
     });
 }
 
@@ -352,7 +364,7 @@ fn failed_starts_lead_to_a_way_out_and_an_update_waits_for_an_owner_who_has_turn
         world.succeeds(0, "clients options execution --add --typo=1 --yes");
         clients_are(&mut window, "a question", says("does not list --typo")).await;
         assert_eq!(world.starts("execution").len(), 1);
-        assert!(!names_in(&world.clients(0).join("programs")).concat().contains("1.1.0"));
+        assert!(!names_in(&world.own_folder(0).join("programs")).concat().contains("1.1.0"));
 
         world.succeeds(0, "clients update --now --yes");
         clients_are(&mut window, "the approved version", geth_is("1.1.0")).await;

@@ -34,10 +34,6 @@ impl Disk {
     fn install(&self, life: &Life) -> String {
         life.ask(0, &format!("clients install --yes --anyway --no-wait --folder {}/clients", self.0.display()))
     }
-
-    fn programs(&self) -> String {
-        format!("{}/clients/programs", self.0.display())
-    }
 }
 
 impl Drop for Disk {
@@ -80,7 +76,12 @@ async fn bad_downloads(life: &mut Life, Servers { publisher, catalogue, .. }: &m
         disk.install(life);
         one_is(life, 0, &format!("a download that {words} is refused"), 1, has_problem(words)).await;
         let found = output_text(
-            &Command::new("find").arg(&disk.0).args(["-name", "geth"]).output().expect("find starts"),
+            &Command::new("find")
+                .arg(&disk.0)
+                .arg(format!("{}-clients", life.home(0).display()))
+                .args(["-name", "geth"])
+                .output()
+                .expect("find starts"),
         );
         life.row("it installs nothing", !found.contains("/geth"), &found);
         bad.counter -= 1;
@@ -165,9 +166,10 @@ async fn bad_version(life: &mut Life, Servers { publisher, catalogue, .. }: &mut
 }
 
 async fn stops(life: &mut Life, disk: &Disk) {
-    let before = processes(&disk.programs());
+    let programs = format!("{}-clients/programs", life.home(0).display());
+    let before = processes(&programs);
     let told = life.ask(0, "restart --yes");
-    let is_same = before.lines().count() == 3 && processes(&disk.programs()) == before;
+    let is_same = before.lines().count() == 3 && processes(&programs) == before;
     life.row("hearth restart leaves the clients running", is_same, &told);
 
     disk.resize(9);
@@ -187,7 +189,7 @@ async fn stops(life: &mut Life, disk: &Disk) {
         &told,
     );
 
-    let geth = format!("{}/geth", disk.programs());
+    let geth = format!("{programs}/geth");
     let _killed = Command::new("pkill").args(["-KILL", "-f", "--", &geth]).status();
     life.expect("a killed Geth returns, and reports that", life.chain.slot() + SLOTS, async |life| {
         (is_after_crash(&life.ask(0, "clients logs execution -n 2000")), processes(&geth))

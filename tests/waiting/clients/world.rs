@@ -84,7 +84,7 @@ impl World {
         world
     }
 
-    fn disk(&self) -> PathBuf {
+    pub(crate) fn disk(&self) -> PathBuf {
         self.folder.path().join("disk")
     }
 
@@ -96,7 +96,12 @@ impl World {
         self.folder.path().join(format!("node{operator}"))
     }
 
-    /// Folder of an operator's clients. Its name would not survive a shell.
+    /// Hearth's own folder for an operator's clients.
+    pub(crate) fn own_folder(&self, operator: usize) -> PathBuf {
+        self.folder.path().join(format!("node{operator}-clients"))
+    }
+
+    /// Folder for the databases of an operator's clients. Its name would not survive a shell.
     pub(crate) fn clients(&self, operator: usize) -> PathBuf {
         self.disk().join(format!("clients {operator}; $(x) {{data}}"))
     }

@@ -134,6 +134,7 @@ export function fixOf(kind: AlertKind): Fix {
       return "beacons";
     case "client_fails":
     case "clients_disk":
+    case "clients_exposed":
     case "checkpoint_unconfirmed":
     case "client_version":
       return "clients";

@@ -13,14 +13,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use hearth_files::write::{create, create_folder};
+use hearth_text::text;
 
 use crate::interrupt::{begin_process, interrupt};
 use crate::orders::Launch;
+use crate::rights::{foreign_part, link_in};
+use crate::setup::DATA;
+use crate::volume::remove;
 
-/// Folders in the home of a client: for its database, and for temporary files.
+/// Folders of a client: for its database, and for temporary files in its home.
 pub(crate) const CHAIN: &str = "chain";
 pub(crate) const TMP: &str = "tmp";
-/// Home of a test start, in the folder of the clients.
+/// Home of a test start, in Hearth's own folder for the clients.
 pub(crate) const TRIAL: &str = "trial";
 /// File that shows that the first command has succeeded.
 const PREPARED: &str = "prepared";
@@ -64,15 +68,14 @@ pub fn keep() -> io::Result<()> {
     let mut line = String::new();
     io::stdin().lock().read_line(&mut line)?;
     let launch: Launch = serde_json::from_str(&line)?;
-    // A killed client leaves temporary files.
-    crate::volume::remove(&launch.home.join(TMP))?;
-    for folder in [launch.home.clone(), launch.home.join(CHAIN), launch.home.join(TMP)] {
-        if !folder.is_dir() {
-            create_folder(&folder)?;
-        }
-    }
+    check_folder(&launch)?;
+    let home = launch.user_home();
+    create_missing([&launch.home, home])?;
     #[cfg(target_os = "linux")]
     confine::confine(&launch)?;
+    // A killed client leaves temporary files, and an earlier version has kept them next to the database.
+    [&launch.home, home].into_iter().try_for_each(|folder| remove(&folder.join(TMP)))?;
+    create_missing([&launch.home.join(CHAIN), &home.join(TMP)])?;
     let main = std::thread::current();
     std::thread::spawn(move || {
         let _ended = io::copy(&mut io::stdin().lock(), &mut io::sink());
@@ -94,14 +97,35 @@ pub fn keep() -> io::Result<()> {
     run(&launch, &launch.arguments, stop)?.map_or(Ok(()), failed)
 }
 
+/// Refuses what another user can have put in the place of the database, or of a program next to it.
+fn check_folder(launch: &Launch) -> io::Result<()> {
+    let Some(folder) = launch.home.parent().filter(|parent| parent.ends_with(DATA)).and_then(Path::parent)
+    else {
+        return Ok(());
+    };
+    if let Some(link) = link_in(folder).or_else(|| launch.home.is_symlink().then(|| launch.home.clone())) {
+        return Err(io::Error::other(text!("clients.problem.link", path = link.display())));
+    }
+    if let Some(path) = launch.readable.iter().chain([&launch.program]).find_map(|it| foreign_part(folder, it))
+    {
+        return Err(io::Error::other(text!("clients.problem.replaced", path = path.display())));
+    }
+    Ok(())
+}
+
+fn create_missing(folders: [&Path; 2]) -> io::Result<()> {
+    folders.into_iter().try_for_each(|folder| if folder.is_dir() { Ok(()) } else { create_folder(folder) })
+}
+
 /// Runs the program until it ends. `None`: it was stopped.
 fn run(launch: &Launch, arguments: &[String], stop: &AtomicBool) -> io::Result<Option<ExitStatus>> {
     let mut command = Command::new(&launch.program);
     if cfg!(unix) {
         command.env_clear().envs(INHERITED.iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
     }
-    command.env("HOME", &launch.home).env("TMPDIR", launch.home.join(TMP)).envs(&launch.environment);
-    let client = command.args(arguments).current_dir(&launch.home).stdin(Stdio::null()).spawn();
+    let home = launch.user_home();
+    command.env("HOME", home).env("TMPDIR", home.join(TMP)).envs(&launch.environment);
+    let client = command.args(arguments).current_dir(home).stdin(Stdio::null()).spawn();
     let named =
         |error: io::Error| io::Error::other(format!("{} does not start: {error}", launch.program.display()));
     let mut client = client.map_err(named)?;

@@ -10,7 +10,9 @@
 //! makers      releases from the makers' servers
 //! catalogue   recipes with releases, signed by a publisher
 //! choice      pair for a computer and a cluster. Pure
-//! volume      the disk and the folder for the data
+//! volume      the disk and the folder for the databases
+//! own_folder  the folder for all else
+//! rights      keeps other users out of both
 //! supply      files for a client: from the owner, a catalogue or its maker
 //! offer       everything that the owner sees before an installation
 //! package     files and command line of a client
@@ -33,6 +35,7 @@
 //! - **Only paths in the list of created ones are deleted.**
 //! - **A beacon node whose checkpoint is not confirmed has a port that no setting names.**
 //! - **A maker's file runs only after the owner has approved it,** and replaces nothing before its test start.
+//! - **The owner's disk has only databases.** Nothing there is run, and no link there is followed.
 //! - **No shell sees an argument.**
 
 mod catalogue;
@@ -49,6 +52,7 @@ mod manager;
 mod offer;
 mod options;
 mod orders;
+mod own_folder;
 mod package;
 mod piece;
 mod ports;
@@ -57,6 +61,7 @@ mod recipe;
 mod release;
 mod removal;
 mod restarts;
+mod rights;
 mod setup;
 mod signature;
 mod supervisor;

@@ -11,7 +11,6 @@ use hearth_api::text::plain;
 use hearth_files::state::{CLIENTS, StateFile};
 
 use crate::orders::Orders;
-use crate::setup::LOGS;
 
 /// Size from which on the lines move to the older file.
 const MAX_BYTES: u64 = 10 << 20;
@@ -25,21 +24,21 @@ pub(crate) struct Log(PathBuf);
 /// Latest lines of a client of the node with this data folder.
 pub fn client_log(data_folder: &Path, layer: ClientLayer, lines: usize) -> Option<Vec<String>> {
     let orders: Orders = StateFile::new(data_folder, CLIENTS).read().ok()??;
-    Some(Log::of(&orders.folder, layer).last(lines))
+    Some(orders.log(layer).last(lines))
 }
 
 impl Log {
-    /// `folder`: that of the clients.
+    /// `folder`: that of the logs.
     pub(crate) fn of(folder: &Path, layer: ClientLayer) -> Self {
         let name = match layer {
             ClientLayer::Execution => "execution.log",
             ClientLayer::Consensus => "consensus.log",
         };
-        Self(folder.join(LOGS).join(name))
+        Self(folder.join(name))
     }
 
     pub(crate) fn open(&self) -> io::Result<File> {
-        File::options().create(true).append(true).open(&self.0)
+        without_link().create(true).append(true).open(&self.0)
     }
 
     fn older(&self) -> PathBuf {
@@ -51,9 +50,9 @@ impl Log {
         if self.0.metadata()?.len() < MAX_BYTES {
             return Ok(());
         }
-        let kept =
-            end_of(&self.0, MAX_BYTES).and_then(|mut end| io::copy(&mut end, &mut File::create(self.older())?));
-        fs::OpenOptions::new().write(true).open(&self.0)?.set_len(0)?;
+        let older = without_link().create(true).write(true).truncate(true).open(self.older());
+        let kept = end_of(&self.0, MAX_BYTES).and_then(|mut end| io::copy(&mut end, &mut older?));
+        without_link().write(true).open(&self.0)?.set_len(0)?;
         kept.map(drop)
     }
 
@@ -71,8 +70,21 @@ impl Log {
     }
 }
 
+/// Logs of an earlier installation lie next to the databases, where another user can put a link in their place.
+fn without_link() -> fs::OpenOptions {
+    let mut options = File::options();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::custom_flags(&mut options, libc::O_NOFOLLOW | libc::O_NONBLOCK);
+    #[cfg(windows)]
+    std::os::windows::fs::OpenOptionsExt::custom_flags(
+        &mut options,
+        windows_sys::Win32::Storage::FileSystem::FILE_FLAG_OPEN_REPARSE_POINT,
+    );
+    options
+}
+
 fn end_of(path: &Path, most: u64) -> io::Result<impl Read + use<>> {
-    let mut file = File::open(path)?;
+    let mut file = without_link().read(true).open(path)?;
     file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(most)))?;
     Ok(file.take(most))
 }
@@ -84,9 +96,22 @@ mod tests {
     use super::*;
 
     #[test]
+    #[cfg(unix)]
+    fn link_in_place_of_a_log_is_neither_read_nor_written() {
+        for name in ["execution.log", "execution.1.log"] {
+            let folder = tempfile::tempdir().unwrap();
+            let history = folder.path().join("history");
+            fs::write(&history, "votes").unwrap();
+            std::os::unix::fs::symlink(&history, folder.path().join(name)).unwrap();
+            let log = Log::of(folder.path(), ClientLayer::Execution);
+            let _refused = log.open().and_then(|file| file.set_len(MAX_BYTES)).and_then(|()| log.bound());
+            assert_eq!((fs::read(&history).unwrap(), log.last(1)), (b"votes".to_vec(), Vec::new()), "{name}");
+        }
+    }
+
+    #[test]
     fn log_of_a_running_client_stays_small_and_keeps_its_last_lines() {
         let folder = tempfile::tempdir().unwrap();
-        fs::create_dir(folder.path().join(LOGS)).unwrap();
         let log = Log::of(folder.path(), ClientLayer::Execution);
         let mut client = log.open().unwrap();
         write!(client, "{}\nbefore\n", "x".repeat(12 << 20)).unwrap();

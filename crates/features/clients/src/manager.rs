@@ -31,7 +31,6 @@ use hearth_update::Publisher;
 use tokio::sync::mpsc;
 
 use crate::keeper::apart;
-use crate::log::Log;
 use crate::now_ms;
 use crate::orders::Report;
 use crate::probe::Web;
@@ -211,13 +210,12 @@ impl<H: Host> Manager<H> {
 
     async fn advance(&mut self, Record { orders, mut setup }: Record) -> io::Result<()> {
         let folder = self.places.data_folder.clone();
-        let of_clients = setup.folder.clone();
+        let of_clients = orders.clone();
         (self.run.report, self.run.exiting) = blocking(move || {
             let report = Report::read(&folder);
             let processes = report.iter().flat_map(|report| &report.clients);
             let exiting = processes.filter(|(_, process)| process.keeps_exiting(now_ms()) && process.exits > 0);
-            let lines =
-                exiting.map(|(layer, _)| (*layer, Log::of(&of_clients, *layer).last(ALERT_LINES))).collect();
+            let lines = exiting.map(|(layer, _)| (*layer, of_clients.log(*layer).last(ALERT_LINES))).collect();
             (report, lines)
         })
         .await?;
@@ -226,6 +224,9 @@ impl<H: Host> Manager<H> {
         setup.expire(now_ms);
         setup.checkpoint.expire(now_ms);
 
+        if setup.own.is_none() && setup.wanted != Wanted::Removed && self.is_supervisor_current() {
+            self.run.files.find_own_folder(&mut setup, &self.places.data_folder).await?;
+        }
         let is_there = self.run.files.look(&setup).await?;
         if setup.wanted == Wanted::Running && is_there {
             self.follow(&mut setup, &orders, &web, now_ms).await;
@@ -242,9 +243,17 @@ impl<H: Host> Manager<H> {
             self.end_absence().await;
         }
         let orders = self.store(setup.clone()).await?;
+        if is_there {
+            files::complete_own_folder(&setup).await?;
+        }
         self.keep_supervisor(orders.need_supervisor(), now_ms);
         let is_settled = self.run.report.as_ref().is_none_or(|report| report.has_only(&orders));
         self.tidy(is_settled, &web, now_ms).await
+    }
+
+    /// Whether the supervisor that follows the next orders knows all of them. One that starts later has this version.
+    fn is_supervisor_current(&self) -> bool {
+        self.run.report.as_ref().is_none_or(|report| report.knows_own_folder)
     }
 
     /// Starts a supervisor if one is needed and none runs.

@@ -15,7 +15,8 @@ use crate::makers::{Lack, NoRelease};
 use crate::package::{Package, Program, own_programs};
 use crate::recipe::{Layer, Recipe};
 use crate::supply::{Request, Supply, explain};
-use crate::volume::{Volume, is_unused, measure, own_folder};
+use crate::volume::{Volume, folder_for, is_unused, measure};
+use crate::{own_folder, rights};
 
 /// Clients of a layer below which four operators must share one.
 const DIVERSE: usize = 4;
@@ -29,7 +30,7 @@ pub(crate) struct Circumstances {
     pub(crate) seat: Option<u8>,
     /// Numbers of other operators with the names of their clients.
     pub(crate) others: Vec<(u8, String)>,
-    pub(crate) default_folder: PathBuf,
+    pub(crate) data_folder: PathBuf,
     pub(crate) uses_ssv: bool,
     /// Clients that Hearth does not suggest.
     pub(crate) unfit: Vec<String>,
@@ -40,6 +41,8 @@ pub(crate) struct Circumstances {
 pub(crate) struct Plan {
     pub(crate) offer: ClientsOffer,
     pub(crate) folder: PathBuf,
+    /// `None`: the offer has the reason among its obstacles.
+    pub(crate) own_folder: Option<PathBuf>,
     pub(crate) network: Network,
     pub(crate) short_history: bool,
     /// `None`: a program is missing.
@@ -188,7 +191,8 @@ fn draft(
     let network = catalogue.network(&name).ok_or_else(unknown)?;
     let selection = Selection::read(catalogue, &network.name, &options.clients, &options.programs)?;
     let wanted = &selection.recipes;
-    let folder = own_folder(options.folder.as_ref().map_or_else(|| node.default_folder.clone(), PathBuf::from));
+    let usual = || own_folder::usual_place(&node.data_folder);
+    let folder = folder_for(options.folder.as_ref().map_or_else(usual, PathBuf::from));
     if !folder.is_absolute() {
         return Err(text!("path.absolute"));
     }
@@ -209,6 +213,9 @@ fn draft(
     if let Some(of_cluster) = node.network.as_ref().filter(|name| !name.eq_ignore_ascii_case(&network.name)) {
         doubts.push(text!("clients.otherNetwork", name = of_cluster));
     }
+    let own = own_folder::choose(&node.data_folder, &folder);
+    let mut obstacles = Vec::from_iter(of_place(&folder, &volume, situation.needed_gib(pair)));
+    obstacles.extend(own.clone().err().filter(|reason| !obstacles.contains(reason)));
     let mut remarks = Vec::from_iter(never_run(&pair.0));
     let about_logs = if situation.logs(pair) < needed_logs { &mut doubts } else { &mut remarks };
     about_logs.extend(missing_logs(pair.0[0], short_history));
@@ -242,9 +249,11 @@ fn draft(
         hours: hours.max(1).try_into().unwrap_or(u32::MAX),
         notes: remarks,
         doubts,
-        obstacles: of_place(&folder, &volume, situation.needed_gib(pair)).collect(),
+        warning: rights::warning(&folder),
+        obstacles,
     };
-    let plan = Plan { offer, folder, network: network.clone(), short_history, packages: None };
+    let plan =
+        Plan { offer, folder, own_folder: own.ok(), network: network.clone(), short_history, packages: None };
     Ok((plan, pair.0.map(|recipe| selection.request(recipe))))
 }
 
@@ -325,7 +334,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         catalogue.clients.iter_mut().find(|it| it.name == "Geth").unwrap().runtime = Some("Java".into());
         let options = ClientsOptions { clients: vec!["geth".into(), "prysm".into()], ..Default::default() };
-        let node = Circumstances { default_folder: folder.path().into(), ..Circumstances::default() };
+        let node = Circumstances { data_folder: folder.path().join("hearth"), ..Circumstances::default() };
         let offered = draft(&catalogue, &options, &node).unwrap().0.offer.clients;
         assert_eq!(
             Vec::from_iter(offered.iter().map(|client| client.runtime.as_deref())),

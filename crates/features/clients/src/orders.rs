@@ -10,8 +10,10 @@ use hearth_api::clients::ClientLayer;
 use hearth_files::state::{CLIENTS_STATE, StateFile};
 use serde::{Deserialize, Serialize};
 
+use crate::log::Log;
 use crate::options::OwnOptions;
 use crate::package::Package;
+use crate::setup::LOGS;
 
 /// File in the data folder that the supervisor keeps locked.
 const LOCK: &str = "clients.lock";
@@ -22,14 +24,22 @@ const LOCK: &str = "clients.lock";
 pub(crate) struct Orders {
     /// Changes with each file.
     pub(crate) revision: u64,
-    /// Folder of the clients.
+    /// Folder of the databases. Without the next two, it has the logs and the programs too.
     pub(crate) folder: PathBuf,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) logs: Option<PathBuf>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) own_folder: Option<PathBuf>,
     pub(crate) launches: BTreeMap<ClientLayer, Launch>,
     /// Test start that is due, with a number that no earlier one has had.
     pub(crate) test: Option<(u64, TestOrder)>,
 }
 
 impl Orders {
+    pub(crate) fn log(&self, layer: ClientLayer) -> Log {
+        Log::of(&self.logs.clone().unwrap_or_else(|| self.folder.join(LOGS)), layer)
+    }
+
     pub(crate) fn need_supervisor(&self) -> bool {
         !self.launches.is_empty() || self.test.is_some()
     }
@@ -70,12 +80,22 @@ pub(crate) struct Launch {
     /// Empty: the keeper ends after the first command, as in a test start.
     pub(crate) arguments: Vec<String>,
     pub(crate) environment: BTreeMap<String, String>,
-    /// The only folder in which it may write.
+    /// Folder of its database. Without the next one, it is also its home.
     pub(crate) home: PathBuf,
+    /// Its home, with its temporary files. It may write only there and to its database.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) own_home: Option<PathBuf>,
     /// Files that it may read, next to those of the system.
     pub(crate) readable: Vec<PathBuf>,
     /// Folders that it must not read, wherever they are.
     pub(crate) hidden: Vec<PathBuf>,
+}
+
+impl Launch {
+    /// Value of its `HOME`.
+    pub(crate) fn user_home(&self) -> &Path {
+        self.own_home.as_ref().unwrap_or(&self.home)
+    }
 }
 
 /// Content of `clients-state.json`.
@@ -89,6 +109,8 @@ pub(crate) struct Report {
     pub(crate) disk_is_full: bool,
     /// Number of the ordered test start, with its verdict once it has ended. Earlier supervisors make no test starts.
     pub(crate) test: Option<(u64, Option<Verdict>)>,
+    /// Whether it knows [`Orders::own_folder`]. An earlier supervisor looks for everything next to the databases.
+    pub(crate) knows_own_folder: bool,
 }
 
 /// Process of a client.
@@ -126,9 +148,9 @@ impl Report {
         Some((order, verdict.as_ref()?))
     }
 
-    /// Whether the supervisor has read these orders, and does not know test starts.
-    pub(crate) const fn ignores_test(&self, orders: &Orders) -> bool {
-        self.revision == orders.revision && orders.test.is_some() && self.test.is_none()
+    /// Whether the supervisor has read these orders, and has an earlier version.
+    pub(crate) const fn is_outdated(&self, orders: &Orders) -> bool {
+        self.revision == orders.revision && !self.knows_own_folder
     }
 
     /// Process of a client, if it was started by these orders.

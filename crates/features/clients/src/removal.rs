@@ -10,12 +10,10 @@ use hearth_text::text;
 use serde::{Deserialize, Serialize};
 
 use crate::orders::{Orders, Report};
-use crate::package::PROGRAMS;
-use crate::setup::{DATA, DOWNLOADS, LOGS, NETWORK, Setup, Wanted};
+use crate::own_folder::FOLDERS;
+use crate::rights::{foreign_part, link_in};
+use crate::setup::{DATA, Setup, Wanted};
 use crate::volume::remove;
-
-/// Folders that Hearth makes at the start.
-pub(crate) const FOLDERS: [&str; 5] = [PROGRAMS, DOWNLOADS, DATA, NETWORK, LOGS];
 
 /// The part of `clients.json` that a removal changes, and the rest.
 #[derive(Deserialize, Serialize)]
@@ -25,7 +23,7 @@ struct Stored {
     rest: serde_json::Map<String, serde_json::Value>,
 }
 
-/// Folder of the clients of a node. `None`: it has no clients.
+/// Folder of the databases of a node's clients. `None`: it has no clients.
 ///
 /// Errors: the record cannot be read.
 pub fn clients_folder(data_folder: &Path) -> io::Result<Option<PathBuf>> {
@@ -45,26 +43,44 @@ pub fn remove_without_node(data_folder: &Path) -> io::Result<()> {
     }
     let file = StateFile::new(data_folder, CLIENTS);
     let folder = stored.setup.folder.clone();
-    if !stored.setup.created.is_empty() && !folder.join(DATA).is_dir() {
+    if !stored.setup.created.is_empty() && !has_databases(&folder) {
         return Err(io::Error::other(text!("clients.nothingToDelete", path = folder.display())));
     }
     // First, so that no client starts with a part of its data.
     stored.setup.wanted = Wanted::Removed;
     file.write(&stored)?;
-    for path in stored.setup.unused().into_iter().map(|path| folder.join(path)) {
-        remove(&path).map_err(|error| io::Error::other(format!("{}: {error}", path.display())))?;
-    }
+    delete_unused(&stored.setup)?;
     // Later files with these names are not Hearth's.
-    stored.setup.created.clear();
+    stored.setup.forget_unused();
     file.write(&stored)?;
-    remove_empty(&folder);
+    remove_empty(&stored.setup);
     Ok(())
 }
 
-/// Removes the folder, unless it has files that Hearth did not create.
-pub(crate) fn remove_empty(folder: &Path) {
-    for path in FOLDERS.map(|name| folder.join(name)).iter().map(PathBuf::as_path).chain([folder]) {
-        let _has_files = fs::remove_dir(path);
+/// Deletes what no client needs. It leaves out what lies behind a link or in a folder of another user, because that may
+/// lead to any file of the owner.
+pub(crate) fn delete_unused(setup: &Setup) -> io::Result<()> {
+    let folder = &setup.folder;
+    for path in setup.deletable() {
+        let is_doubtful =
+            path.starts_with(folder) && (!has_databases(folder) || foreign_part(folder, &path).is_some());
+        if !is_doubtful {
+            remove(&path).map_err(|error| io::Error::other(format!("{}: {error}", path.display())))?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether the folder of the databases is there. Through a link, a deletion could reach other files.
+pub(crate) fn has_databases(folder: &Path) -> bool {
+    folder.join(DATA).is_dir() && link_in(folder).is_none()
+}
+
+/// Removes both folders, unless they have files that Hearth did not create.
+pub(crate) fn remove_empty(setup: &Setup) {
+    for folder in [&setup.folder, setup.own_folder()].into_iter().filter(|folder| link_in(folder).is_none()) {
+        let _have_files = FOLDERS.map(|name| fs::remove_dir(folder.join(name)));
+        let _have_files = [fs::remove_dir(folder.join(DATA)), fs::remove_dir(folder)];
     }
 }
 

@@ -3,6 +3,7 @@
 //! Nothing is deleted here. A change makes a path unused, and the manager deletes it once no client runs with it.
 
 mod fallback;
+mod folders;
 mod launch;
 mod news;
 mod test_start;
@@ -27,11 +28,14 @@ pub(crate) use crate::piece::{DOWNLOADS, Piece};
 use crate::ports::Ports;
 use crate::turn::FirstSeen;
 use fallback::Fallback;
+pub(crate) use folders::OwnFolder;
 pub(crate) use news::{ASKING_MS, News};
 pub(crate) use test_start::TestStart;
 
-/// Folders and files in the folder of the clients.
+/// Folder of the databases, in the folder that the owner has chosen.
 pub(crate) const DATA: &str = "data";
+/// Folders and files in Hearth's own folder for the clients.
+pub(crate) const HOMES: &str = "homes";
 pub(crate) const NETWORK: &str = "network";
 pub(crate) const LOGS: &str = "logs";
 pub(crate) const JWT: &str = "jwt.hex";
@@ -41,7 +45,11 @@ const KEPT_MS: u64 = DAY_MS;
 /// The clients of a node.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(crate) struct Setup {
+    /// Folder for the databases.
     pub(crate) folder: PathBuf,
+    /// Folder for all else. `None`: an earlier version has put that next to the databases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) own: Option<OwnFolder>,
     pub(crate) network: Network,
     pub(crate) short_history: bool,
     pub(crate) ports: Ports,
@@ -53,7 +61,7 @@ pub(crate) struct Setup {
     pub(crate) fee_recipient: Option<String>,
     /// Clients whose addresses the settings of the node have received.
     pub(crate) announced: BTreeSet<ClientLayer>,
-    /// Paths in the folder that Hearth has created, or is about to.
+    /// Paths that Hearth has created, or is about to. [`Self::path_of`] tells their folder.
     pub(crate) created: BTreeSet<PathBuf>,
     /// Clients that have failed their first start on this computer, each with the next best one.
     #[serde(default)]
@@ -199,6 +207,7 @@ impl Setup {
         });
         let mut setup = Self {
             folder,
+            own: None,
             network,
             short_history,
             ports,
@@ -359,6 +368,9 @@ impl Setup {
             used.extend(former.iter().flat_map(|former| pieces_of(&former.package)).map(|piece| piece.target));
         }
         used.extend(self.kept.iter().map(|kept| kept.data.clone()));
+        if self.own.is_some() {
+            used.extend(Vec::from_iter(used.iter().filter_map(|path| folders::home_for(path))));
+        }
         used
     }
 

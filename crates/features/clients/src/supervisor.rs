@@ -52,8 +52,8 @@ pub fn supervise(data_folder: &Path, hearth: &Path, lifetime: Lifetime) -> io::R
             Err(_) => std::thread::sleep(POLL_INTERVAL),
         }
     }
-    let mut supervisor =
-        Supervisor { hearth, orders: Orders::default(), keepers: BTreeMap::new(), report: Report::default() };
+    let report = Report { knows_own_folder: true, ..Report::default() };
+    let mut supervisor = Supervisor { hearth, orders: Orders::default(), keepers: BTreeMap::new(), report };
     let mut tester = Tester::default();
     let mut read = None;
     let mut written = None;
@@ -139,7 +139,7 @@ impl Supervisor<'_> {
                     process.id = launch.id.clone();
                     process.exits = 0;
                 }
-                match Keeper::start(hearth, launch, Log::of(&orders.folder, layer)) {
+                match Keeper::start(hearth, launch, orders.log(layer)) {
                     Ok(keeper) => drop(keepers.insert(layer, keeper)),
                     Err(_) => process.exited(now_ms()),
                 }

@@ -33,7 +33,7 @@ const LINE_BYTES: usize = 300;
 pub struct Trial {
     /// The program `hearth`, which becomes the keeper.
     pub hearth: PathBuf,
-    /// Folder of the clients.
+    /// Folder with the programs.
     pub folder: PathBuf,
     /// The client.
     pub package: Package,

@@ -1,4 +1,4 @@
-//! The folder for the clients, its disk, and the memory of this computer. Blocks.
+//! The folder for the databases of the clients, its disk, and the memory of this computer. Blocks.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -28,7 +28,7 @@ pub(crate) struct Volume {
 }
 
 /// Folder that Hearth would create or fill. `wanted`: the owner's choice.
-pub(crate) fn own_folder(wanted: PathBuf) -> PathBuf {
+pub(crate) fn folder_for(wanted: PathBuf) -> PathBuf {
     if is_unused(&wanted) { wanted } else { wanted.join(OWN_FOLDER) }
 }
 
@@ -75,7 +75,7 @@ fn unwritable(existing: &Path, folder: &Path) -> Option<String> {
         return Some(text!("clients.noFolder", path, error));
     }
     // The existing part may be a folder of the system, which must keep its owner.
-    let quoted = format!("'{}'", folder.display().to_string().replace('\'', r"'\''"));
+    let quoted = quoted(folder);
     let user = rustix::process::getuid().as_raw();
     Some(text!("clients.unwritable", path, command = format!("sudo install -d -m 700 -o {user} {quoted}")))
 }
@@ -86,8 +86,31 @@ const fn unwritable(_: &Path, _: &Path) -> Option<String> {
     None
 }
 
+/// Whether this user can create or fill a folder.
+pub(crate) fn is_writable(folder: &Path) -> bool {
+    folder.ancestors().find(|it| it.exists()).is_some_and(|existing| unwritable(existing, folder).is_none())
+}
+
+/// Whether the disk of a folder, which need not exist, lets programs start.
+#[cfg(target_os = "linux")]
+pub(crate) fn runs_programs(folder: &Path) -> bool {
+    let disk = folder.ancestors().find_map(|folder| rustix::fs::statvfs(folder).ok());
+    disk.is_none_or(|disk| !disk.f_flag.contains(rustix::fs::StatVfsMountFlags::NOEXEC))
+}
+
+#[cfg(not(target_os = "linux"))]
+pub(crate) const fn runs_programs(_: &Path) -> bool {
+    true
+}
+
+/// A path as an argument for a shell.
+#[cfg(unix)]
+pub(crate) fn quoted(path: &Path) -> String {
+    format!("'{}'", path.display().to_string().replace('\'', r"'\''"))
+}
+
 /// File system of a folder on Linux, where the list of disks lacks network drives.
-fn file_system(folder: &Path) -> Option<String> {
+pub(crate) fn file_system(folder: &Path) -> Option<String> {
     let mounts = fs::read_to_string("/proc/self/mounts").ok()?;
     let mounts = mounts.lines().filter_map(|line| {
         let mut fields = line.split(' ').skip(1);
@@ -159,8 +182,8 @@ mod tests {
     #[test]
     fn folder_with_other_files_gets_one_of_hearth_inside() {
         let folder = tempfile::tempdir().unwrap();
-        assert_eq!(own_folder(folder.path().into()), folder.path());
+        assert_eq!(folder_for(folder.path().into()), folder.path());
         std::fs::write(folder.path().join("photo.jpg"), "").unwrap();
-        assert_eq!(own_folder(folder.path().into()), folder.path().join(OWN_FOLDER));
+        assert_eq!(folder_for(folder.path().into()), folder.path().join(OWN_FOLDER));
     }
 }

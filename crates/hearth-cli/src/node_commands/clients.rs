@@ -12,7 +12,8 @@ use clap::{Args, Subcommand, ValueEnum};
 use hearth_api::alerts::Severity;
 use hearth_api::client::Client;
 use hearth_api::clients::{
-    ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOptions, ClientsOrder, ClientsStage, ClientsView,
+    ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOptions, ClientsOrder, ClientsStage, ClientsTopic,
+    ClientsView,
 };
 use hearth_api::commands::StatusRequest;
 use hearth_api::error::ErrorCode;
@@ -161,7 +162,7 @@ struct Options {
     /// Network, such as hoodi or mainnet. Default: that of your cluster, or hoodi
     #[arg(long, value_name = "NAME")]
     network: Option<String>,
-    /// Folder for programs and data, on a fast SSD. Default: the data folder's name with -clients
+    /// Folder for the databases, on a fast SSD. Default: the data folder's name with -clients
     #[arg(long, value_name = "DIR", value_parser = path())]
     folder: Option<PathBuf>,
     /// Clients that you want, such as geth,nimbus, or geth@1.17.5 for that version. Hearth chooses the rest.
@@ -384,7 +385,9 @@ async fn install(
                 output::stderr_line(&line);
                 printed = line;
             }
-            view.stage == ClientsStage::Ready || view.problems.iter().any(|it| it.severity > Severity::Info)
+            // An open folder delays nothing, and the offer has named it.
+            let mut problems = view.problems.iter().filter(|it| it.topic != ClientsTopic::Folder);
+            view.stage == ClientsStage::Ready || problems.any(|it| it.severity > Severity::Info)
         };
         let last = wait(&mut client, is_over).await?;
         show(last.as_ref(), node);

@@ -1,7 +1,7 @@
 // Made from crates/services/api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 18;
+export const LEVEL = 19;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
@@ -444,6 +444,8 @@ export type AlertKind = { "code": "not_signing",
   /** The problem in whole sentences. */
   reason: string, } | { "code": "clients_disk",
   /** The problem in whole sentences. */
+  reason: string, } | { "code": "clients_exposed",
+  /** The folder and the remedy, in whole sentences. */
   reason: string, } | { "code": "checkpoint_unconfirmed",
   /** The problem in whole sentences. */
   reason: string, } | { "code": "client_version",
@@ -873,7 +875,7 @@ export type ClientsOffer = {
   clients: Array<OfferedClient>,
   /** Reason for this pair. */
   reason: string,
-  /** Folder for programs and data. */
+  /** Folder for their databases. */
   folder: string,
   /** Space that they need, with room to grow. */
   needed_gib: number,
@@ -887,6 +889,8 @@ export type ClientsOffer = {
   hours: number,
   /** Facts that the owner should know before. */
   notes: Array<string>,
+  /** Warning that another user can replace the folder, with the command that prevents it. */
+  warning?: string,
   /** Reasons against it, which the owner can overrule. */
   doubts: Array<string>,
   /** Reasons that prevent it. */
@@ -944,7 +948,7 @@ export type ClientsProblem = {
 
 export type ClientsStage = "download" | "checkpoint" | "catching_up" | "ready" | "stopped" | "removing";
 
-export type ClientsTopic = "program" | "disk" | "checkpoint" | "version";
+export type ClientsTopic = "program" | "disk" | "checkpoint" | "version" | "folder";
 
 export type ClientsView = {
   /** Current step. */
@@ -961,7 +965,7 @@ export type ClientsView = {
   clients: Array<ClientView>,
   /** Name of their network. */
   network: string,
-  /** Folder with their programs and data. */
+  /** Folder with their databases. */
   folder: string,
   /** Address of the beacon API. */
   beacon_node: string,

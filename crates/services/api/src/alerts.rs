@@ -545,6 +545,11 @@ pub enum AlertKind {
         /// The problem in whole sentences.
         reason: String,
     },
+    /// Another user can replace the folder of the clients that Hearth runs.
+    ClientsExposed {
+        /// The folder and the remedy, in whole sentences.
+        reason: String,
+    },
     /// Other providers do not confirm the state from which the beacon node has started.
     CheckpointUnconfirmed {
         /// The problem in whole sentences.

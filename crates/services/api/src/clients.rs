@@ -42,7 +42,7 @@ pub struct ClientsView {
     pub clients: Vec<ClientView>,
     /// Name of their network.
     pub network: String,
-    /// Folder with their programs and data.
+    /// Folder with their databases.
     pub folder: String,
     /// Address of the beacon API.
     pub beacon_node: String,
@@ -184,6 +184,8 @@ pub enum ClientsTopic {
     Checkpoint,
     /// A client needs another version.
     Version,
+    /// Another user can replace their folder.
+    Folder,
 }
 
 /// Choices of the owner. Hearth decides all others.
@@ -219,7 +221,7 @@ pub struct ClientsOffer {
     pub clients: Vec<OfferedClient>,
     /// Reason for this pair.
     pub reason: String,
-    /// Folder for programs and data.
+    /// Folder for their databases.
     pub folder: String,
     /// Space that they need, with room to grow.
     pub needed_gib: u64,
@@ -235,6 +237,10 @@ pub struct ClientsOffer {
     pub hours: u32,
     /// Facts that the owner should know before.
     pub notes: Vec<String>,
+    /// Warning that another user can replace the folder, with the command that prevents it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub warning: Option<String>,
     /// Reasons against it, which the owner can overrule.
     pub doubts: Vec<String>,
     /// Reasons that prevent it.

@@ -52,6 +52,8 @@ pub(crate) fn trusted_account(other: &str, owner: &str) -> bool {
 #[cfg(unix)]
 pub(crate) use unix::{Listener, connect};
 #[cfg(windows)]
+pub use windows::own_account;
+#[cfg(windows)]
 pub(crate) use windows::{Listener, connect};
 
 #[cfg(unix)]

@@ -10,7 +10,7 @@ use crate::alerts::AlertKind;
 
 /// API level of this version. It increases with new variants that the node sends. A program sends its level in its
 /// hello.
-pub(crate) const LEVEL: u32 = 18;
+pub(crate) const LEVEL: u32 = 19;
 
 /// Variant that came after level 0.
 struct Variant {
@@ -32,6 +32,7 @@ const VARIANTS: &[Variant] = &[
     Variant { level: 16, field: "step", name: "candidates", closest: "chain" },
     Variant { level: 18, field: "reason", name: "execution_client", closest: "beacon_node" },
     Variant { level: 18, field: "kind", name: "selections", closest: "unknown" },
+    Variant { level: 19, field: "topic", name: "folder", closest: "disk" },
 ];
 
 /// Checks that came after level 0, with their levels. Programs below that level do not receive the check.

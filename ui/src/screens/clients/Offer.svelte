@@ -209,6 +209,7 @@
         />
       </Disclosure>
       <div class="stack gap-2 sticks">
+        {#if offer.warning !== undefined}<Notice tone="warning"><p>{offer.warning}</p></Notice>{/if}
         {#if doubts !== ""}
           <Notice tone="warning">
             {#each offer.doubts as doubt, index (index)}<p>{doubt}</p>{/each}

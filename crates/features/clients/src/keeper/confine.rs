@@ -2,18 +2,22 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
 
+use hearth_files::write::parent;
 use landlock::{
-    ABI, Access, AccessFs, BitFlags, CompatLevel, Compatible, Ruleset, RulesetAttr, RulesetCreatedAttr,
-    RulesetError, Scope, path_beneath_rules,
+    ABI, Access, AccessFs, BitFlags, CompatLevel, Compatible, PathBeneath, Ruleset, RulesetAttr,
+    RulesetCreatedAttr, RulesetError, Scope, path_beneath_rules,
 };
+use rustix::fs::{Mode, OFlags, open, openat};
 use seccompiler::{
     BackendError, BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter,
     SeccompRule,
 };
 
 use crate::orders::Launch;
+use crate::setup::DATA;
 
 /// Features of Landlock that this code knows. Kernels without the latest ones enforce the others.
 const LANDLOCK: ABI = ABI::V6;
@@ -60,23 +64,40 @@ fn controls(access: BitFlags<AccessFs>) -> bool {
 
 /// Confines this thread, and the threads and processes that it starts.
 pub(super) fn confine(launch: &Launch) -> io::Result<()> {
-    confine_files(launch).map_err(io::Error::other)?;
+    confine_files(launch, open_database(&launch.home)?).map_err(io::Error::other)?;
     seccompiler::apply_filter(&filter().map_err(io::Error::other)?).map_err(io::Error::other)
 }
 
-fn confine_files(launch: &Launch) -> Result<(), RulesetError> {
+/// Opens the folder of a database. A link that appears after the keeper's check is refused too.
+fn open_database(home: &Path) -> io::Result<OwnedFd> {
+    let flags = OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC;
+    let above = parent(home);
+    let no_link = if above.ends_with(DATA) { OFlags::NOFOLLOW } else { OFlags::empty() };
+    let above = open(above, flags | no_link, Mode::empty())?;
+    Ok(openat(above, home.file_name().unwrap_or_default(), flags | OFlags::NOFOLLOW, Mode::empty())?)
+}
+
+fn confine_files(launch: &Launch, database: OwnedFd) -> Result<(), RulesetError> {
     let hidden = Vec::from_iter(launch.hidden.iter().filter_map(|folder| folder.canonicalize().ok()));
     let system = SYSTEM.into_iter().map(Path::new).flat_map(|path| without(path, &hidden));
-    // The folder of the clients may be inside of a hidden one.
-    let own = launch.readable.iter().flat_map(|path| without(path, &hidden));
+    let own = launch.readable.iter().flat_map(|path| {
+        // The folder of the clients may be inside of a hidden one, but no link leads there.
+        let is_inside = launch.hidden.iter().chain(&hidden).any(|folder| path.starts_with(folder));
+        let mut parts = without(path, &hidden);
+        parts.retain(|part| is_inside || !hidden.iter().any(|folder| part.starts_with(folder)));
+        parts
+    });
     let all = AccessFs::from_all(LANDLOCK);
+    let at_home = all & !(AccessFs::MakeChar | AccessFs::MakeBlock);
+    let at_database = if launch.own_home.is_some() { at_home & !AccessFs::Execute } else { at_home };
     Ruleset::default()
         .handle_access(all)?
         .scope(Scope::from_all(LANDLOCK))?
         .create()?
         .add_rules(path_beneath_rules(system.chain(own), AccessFs::from_read(LANDLOCK)))?
         .add_rules(path_beneath_rules(DEVICES, AccessFs::ReadFile | AccessFs::WriteFile | AccessFs::Truncate))?
-        .add_rules(path_beneath_rules([&launch.home], all & !(AccessFs::MakeChar | AccessFs::MakeBlock)))?
+        .add_rules(path_beneath_rules(&launch.own_home, at_home))?
+        .add_rule(PathBeneath::new(database, at_database))?
         .restrict_self()
         .map(drop)
 }
@@ -101,9 +122,12 @@ fn filter() -> Result<BpfProgram, BackendError> {
         libc::AF_UNIX.unsigned_abs().into(),
     )?;
     let socket = (libc::SYS_socket, vec![SeccompRule::new(vec![unix])?]);
+    // A limit on its processor time would end another process, such as the one that holds the port of the wallet's page.
+    let of_another = SeccompCondition::new(0, SeccompCmpArgLen::Dword, SeccompCmpOp::Ne, 0)?;
+    let limits = (libc::SYS_prlimit64, vec![SeccompRule::new(vec![of_another])?]);
     // Before Linux 6.2, Landlock lets a process empty any file of its user by its path.
     let truncate = (!controls(AccessFs::Truncate.into())).then_some(libc::SYS_truncate);
-    let calls = FORBIDDEN.into_iter().chain(truncate).map(|call| (call, Vec::new())).chain([socket]);
+    let calls = FORBIDDEN.into_iter().chain(truncate).map(|call| (call, Vec::new())).chain([socket, limits]);
     let mut rules: BTreeMap<_, _> =
         calls.flat_map(|(call, rules)| [(call | SHORT_POINTERS, rules.clone()), (call, rules)]).collect();
     rules.extend(RENUMBERED.map(|call| (call | SHORT_POINTERS, Vec::new())));
@@ -114,6 +138,38 @@ fn filter() -> Result<BpfProgram, BackendError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn database_is_opened_through_no_link() {
+        let top = tempfile::tempdir().unwrap();
+        let path = |name: &str| top.path().join(name);
+        for name in ["home/geth-1", "real/data/geth-1", "last/data", "middle"] {
+            std::fs::create_dir_all(path(name)).unwrap();
+        }
+        for link in ["last/data/geth-1", "middle/data"] {
+            std::os::unix::fs::symlink(path("home"), path(link)).unwrap();
+        }
+        let opens =
+            ["real", "last", "middle"].map(|disk| open_database(&path(disk).join("data/geth-1")).is_ok());
+        assert_eq!(opens, [true, false, false]);
+    }
+
+    #[test]
+    fn client_sets_no_limit_of_another_process_and_reads_no_keystore_through_a_link() {
+        use rustix::process::{Resource, getpid, getrlimit, prlimit};
+        let top = tempfile::tempdir().unwrap();
+        let [home, node, link] = ["disk/data/geth-1", "node", "disk/network"].map(|name| top.path().join(name));
+        [&home, &node.join("keys")].into_iter().for_each(|folder| std::fs::create_dir_all(folder).unwrap());
+        std::os::unix::fs::symlink(node.join("keys"), &link).unwrap();
+        let launch = Launch { home, readable: vec![link.clone()], hidden: vec![node], ..Launch::default() };
+
+        let client = move || {
+            confine(&launch).unwrap();
+            let sets = |process| prlimit(process, Resource::Cpu, getrlimit(Resource::Cpu)).is_ok();
+            (sets(None), sets(Some(getpid())), link.read_dir().is_ok())
+        };
+        assert_eq!(std::thread::spawn(client).join().unwrap(), (true, false, !is_possible()));
+    }
 
     #[test]
     fn hidden_folder_stays_hidden_inside_of_a_readable_one_and_behind_a_link() {

@@ -1,6 +1,6 @@
 //! Questions and decisions of the owner.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use hearth_api::clients::{
     ChangeClientsReply, ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOptions, ClientsOrder,
@@ -76,14 +76,8 @@ fn clients_of_others(view: &NodeView) -> Vec<(u8, String)> {
 /// Clients that Hearth would install for a node that does not run, or that has no data folder. Writes no file.
 pub async fn offer_without_node(data_folder: &Path, options: ClientsOptions) -> Result<ClientsOffer, UiError> {
     let mut catalogue_cache = CatalogueCache::read_only(data_folder);
-    let node = Circumstances { default_folder: default_folder(data_folder), ..Circumstances::default() };
+    let node = Circumstances { data_folder: data_folder.to_owned(), ..Circumstances::default() };
     Ok(plan_for(&mut catalogue_cache, &Answers::default(), &options, node).await?.offer)
-}
-
-fn default_folder(data_folder: &Path) -> PathBuf {
-    let mut name = data_folder.as_os_str().to_owned();
-    name.push("-clients");
-    name.into()
 }
 
 async fn plan_for(
@@ -127,7 +121,7 @@ impl<H: Host> Manager<H> {
             network: place.network,
             seat: place.seat,
             others: clients_of_others(&self.host.view()),
-            default_folder: default_folder(&self.places.data_folder),
+            data_folder: self.places.data_folder.clone(),
             uses_ssv: self.host.uses_ssv(),
             unfit,
         };
@@ -190,10 +184,11 @@ impl<H: Host> Manager<H> {
         anyway: bool,
         request: &ChangeClientsRequest,
     ) -> Result<(), UiError> {
-        let Plan { offer, folder, network, short_history, packages } = self.plan(options, Vec::new()).await?;
+        let Plan { offer, folder, own_folder, network, short_history, packages } =
+            self.plan(options, Vec::new()).await?;
         check_seen(&offer.files.unwrap_or_default(), request.files.as_deref())?;
         let against = [offer.obstacles, if anyway { Vec::new() } else { offer.doubts }].concat();
-        let Some(packages) = packages.filter(|_| against.is_empty()) else {
+        let (Some(packages), Some(own_folder), []) = (packages, own_folder, against.as_slice()) else {
             return Err(refused(against.join(" ")));
         };
         let ports = Ports::free().ok_or_else(|| refused(text!("clients.noPorts")))?;
@@ -203,14 +198,15 @@ impl<H: Host> Manager<H> {
         let mut setup = Setup::new(folder.clone(), network, packages, short_history, ports, rand::random());
         setup.fee_recipient = self.host.place().await.fee_recipient;
         setup.for_ssv = options.for_ssv;
-        let new = folder.clone();
+        setup.begin_move(own_folder, |_| false);
+        let new = setup.clone();
         let created = blocking(move || create_all(&new)).await.flatten();
         let stored = match created {
-            Ok(()) => self.store(setup).await.map(drop).map_err(unwritable),
+            Ok(()) => self.store(setup.clone()).await.map(drop).map_err(unwritable),
             Err(error) => Err(refused(text!("clients.noFolder", path = folder.display(), error))),
         };
         if stored.is_err() {
-            let _stays = blocking(move || remove_new(&folder)).await;
+            let _stays = blocking(move || remove_new(&setup)).await;
         }
         stored
     }

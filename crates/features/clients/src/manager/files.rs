@@ -1,20 +1,22 @@
-//! The folder of the clients: its downloads, its unused files and its disk.
+//! The folders of the clients: their downloads, their unused files and their disks.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
-use hearth_files::write::{create, create_folder, parent, sync_folder};
+use hearth_api::clients::ClientLayer;
+use hearth_files::write::{parent, sync_folder};
 use hearth_text::text;
 
 use super::blocking;
 use crate::download::Downloading;
 use crate::package::Package;
 use crate::probe::Web;
-use crate::removal::FOLDERS;
-pub(super) use crate::removal::remove_empty;
+use crate::removal::{delete_unused, has_databases, remove_empty};
+use crate::rights::{link_in, make_private};
 use crate::setup::{DATA, JWT, Piece, Setup, Wanted, pieces_of};
 use crate::volume::{free_gib, remove};
+use crate::{own_folder, rights};
 
 /// Free space for a download. It is less than the reserve, so that a smaller client can replace one that fills the disk.
 const MIN_GIB: u64 = 3;
@@ -27,9 +29,17 @@ const SAME_FILE_TRIES: u32 = 3;
 /// State of the folder.
 #[derive(Default)]
 pub(super) struct Files {
-    /// Whether the folder is missing, as on a disk that is unplugged.
+    /// Whether the folder of the databases is missing, as on a disk that is unplugged.
     pub(super) is_missing: bool,
+    /// Link in its place, or in that of a database.
+    pub(super) link: Option<PathBuf>,
+    /// Warning that another user can replace it.
+    pub(super) exposure: Option<String>,
     pub(super) free_gib: Option<u64>,
+    /// Whether the disk of Hearth's own folder has too little space for a download.
+    pub(super) lacks_room: bool,
+    /// Reason why an installation of an earlier version gets no such folder, as a sentence.
+    pub(super) unmoved: Option<String>,
     /// Targets of the complete pieces.
     present: BTreeSet<PathBuf>,
     downloading: Option<Downloading>,
@@ -43,34 +53,74 @@ pub(super) struct Failure {
     again_ms: u64,
 }
 
-/// Makes the folder with the secret of the Engine API. Blocks.
-pub(super) fn create_all(folder: &Path) -> io::Result<()> {
-    if !folder.is_dir() {
-        fs::create_dir_all(parent(folder))?;
-        create_folder(folder)?;
-    }
-    FOLDERS.into_iter().try_for_each(|name| create_folder(&folder.join(name)))?;
-    create(&folder.join(JWT), hex::encode(rand::random::<[u8; 32]>()).as_bytes(), 0o600)?;
-    [folder, parent(folder)].into_iter().try_for_each(sync_folder)
+/// Makes both folders. Blocks.
+pub(super) fn create_all(setup: &Setup) -> io::Result<()> {
+    let folder = &setup.folder;
+    [folder, &folder.join(DATA)].into_iter().try_for_each(|folder| make_private(folder))?;
+    [folder, parent(folder)].into_iter().try_for_each(sync_folder)?;
+    own_folder::complete(setup.own_folder())
 }
 
 /// Undoes [`create_all`]. Blocks.
-pub(super) fn remove_new(folder: &Path) {
-    let _stays = remove(&folder.join(JWT));
-    remove_empty(folder);
+pub(super) fn remove_new(setup: &Setup) {
+    let _stays = remove(&setup.path_of(Path::new(JWT)));
+    remove_empty(setup);
+}
+
+/// Creates the parts of Hearth's own folder that are missing. The stored setup must name it before.
+pub(super) async fn complete_own_folder(setup: &Setup) -> io::Result<()> {
+    if setup.own.is_none() || setup.wanted == Wanted::Removed {
+        return Ok(());
+    }
+    let folder = setup.own_folder().to_owned();
+    blocking(move || own_folder::complete(&folder)).await?
 }
 
 impl Files {
-    /// Looks at the disk. Returns whether the folder is there.
+    /// Gives an installation of an earlier version its own folder, unless its disk is missing.
+    pub(super) async fn find_own_folder(&mut self, setup: &mut Setup, data_folder: &Path) -> io::Result<()> {
+        let mut moved = setup.clone();
+        let data_folder = data_folder.to_owned();
+        let begin = move || {
+            let folder = moved.folder.clone();
+            if has_databases(&folder) {
+                make_private(&folder)
+                    .map_err(|error| text!("clients.noFolder", path = folder.display(), error))?;
+                let own = own_folder::choose(&data_folder, &folder)?;
+                moved.begin_move(own, |path| folder.join(path).exists());
+            }
+            Ok(moved)
+        };
+        self.unmoved = blocking(begin).await?.map(|moved| *setup = moved).err();
+        Ok(())
+    }
+
+    /// Looks at the disks. Returns whether the folder of the databases is there.
     pub(super) async fn look(&mut self, setup: &Setup) -> io::Result<bool> {
-        let folder = setup.folder.clone();
-        let targets = setup.used();
-        (self.is_missing, self.free_gib, self.present) = blocking(move || {
-            let present = targets.into_iter().filter(|target| folder.join(target).exists()).collect();
-            (!folder.join(DATA).is_dir(), free_gib(&folder), present)
-        })
-        .await?;
+        let setup = setup.clone();
+        let look = move || {
+            let folder = &setup.folder;
+            let own = setup.own_folder();
+            let present = setup.used().into_iter().filter(|target| setup.path_of(target).exists()).collect();
+            let lacks_room = free_gib(own).is_some_and(|free| free < MIN_GIB);
+            let exposure = rights::warning(folder).or_else(|| rights::warning(own));
+            let databases = ClientLayer::ALL.map(|layer| folder.join(&setup.client(layer).data));
+            let link = link_in(folder).or_else(|| databases.into_iter().find(|it| it.is_symlink()));
+            (!has_databases(folder), link, exposure, free_gib(folder), lacks_room, present)
+        };
+        (self.is_missing, self.link, self.exposure, self.free_gib, self.lacks_room, self.present) =
+            blocking(look).await?;
         Ok(!self.is_missing)
+    }
+
+    /// Whether the clients have all their files, in Hearth's own folder or from before a move.
+    pub(super) fn can_start(&self, setup: &Setup) -> bool {
+        setup.needed().iter().all(|piece| self.present.contains(&piece.target) || setup.runs_old_copy(piece))
+    }
+
+    /// Whether the clients can restart with the files in Hearth's own folder, and need no other ones.
+    pub(super) fn can_end_move(&self, setup: &Setup) -> bool {
+        setup.is_moving() && self.has(&setup.needed()) && self.link.is_none() && !setup.keeps_earlier_program()
     }
 
     pub(super) fn has(&self, pieces: &[Piece]) -> bool {
@@ -100,9 +150,7 @@ impl Files {
     /// Ends a download that is finished or not needed, and begins the next one. Returns a program for which
     /// another try is useless, with a sentence.
     pub(super) async fn download(&mut self, setup: &Setup, web: &Web, now_ms: u64) -> Option<(Piece, String)> {
-        let may = setup.wanted == Wanted::Running
-            && !self.is_missing
-            && self.free_gib.is_none_or(|free| free >= MIN_GIB);
+        let may = setup.wanted == Wanted::Running && !self.is_missing && !self.lacks_room;
         let mut missing = Vec::from_iter(setup.wanted_pieces().into_iter().filter(|_| may));
         missing.retain(|piece| !self.present.contains(&piece.target));
         if let Some(downloading) = self.downloading.take_if(|downloading| downloading.is_finished()) {
@@ -113,7 +161,8 @@ impl Files {
                     missing.retain(|other| other.target != piece.target);
                     self.present.insert(piece.target);
                 }
-                Err(error) if error.is_refused && piece.recipe.is_some() => {
+                // A client that runs does not stop for a failure of its second download.
+                Err(error) if error.is_refused && piece.recipe.is_some() && !setup.runs_old_copy(&piece) => {
                     let page = piece.recipe.as_ref().and_then(|it| it.releases_page()).unwrap_or_default();
                     let sentence = text!("clients.problem.refused", name = piece.download.name, error, page);
                     return Some((piece, sentence));
@@ -130,7 +179,7 @@ impl Files {
         match (&self.downloading, missing.iter().cycle().nth(skipped as usize)) {
             (Some(downloading), _) if !missing.contains(&downloading.piece) => downloading.cancel(),
             (None, Some(piece)) if self.failure.as_ref().is_none_or(|failure| now_ms >= failure.again_ms) => {
-                self.downloading = Some(Downloading::start(web, setup.folder.clone(), piece.clone()));
+                self.downloading = Some(Downloading::start(web, setup.own_folder().to_owned(), piece.clone()));
             }
             (None, None) => self.failure = None,
             _ => {}
@@ -140,13 +189,12 @@ impl Files {
 
     /// Deletes the unused paths, and takes them off the list. Those on a missing disk stay on it until a removal.
     pub(super) async fn delete_unused(&self, setup: &mut Setup) -> io::Result<()> {
-        if self.is_missing {
-            return Ok(());
-        }
-        for path in setup.unused() {
-            let whole = setup.folder.join(&path);
-            blocking(move || remove(&whole)).await??;
-            setup.created.remove(&path);
+        // A removal does not wait for a disk that may be dead.
+        let waits_for_disk = self.is_missing && setup.wanted != Wanted::Removed;
+        if !waits_for_disk && !setup.deletable().is_empty() {
+            let unused = setup.clone();
+            blocking(move || delete_unused(&unused)).await??;
+            setup.forget_unused();
         }
         Ok(())
     }

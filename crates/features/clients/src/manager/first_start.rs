@@ -6,7 +6,6 @@ use hearth_text::text;
 use super::updates::TRIAL_EXITS;
 use super::{ALERT_LINES, Host, Manager, blocking};
 use crate::MINUTE_MS;
-use crate::log::Log;
 use crate::orders::{Orders, Process};
 use crate::setup::Setup;
 
@@ -46,7 +45,7 @@ impl<H: Host> Manager<H> {
         let providers = setup.checkpoint.providers(&setup.network).count();
         let finds_no_state = layer == ClientLayer::Consensus && following.failed_loads >= providers.max(1);
         if finds_no_state || process.is_some_and(|process| process.exits >= TRIAL_EXITS) {
-            let log = Log::of(&setup.folder, layer);
+            let log = orders.log(layer);
             let lines = blocking(move || log.last(ALERT_LINES)).await.unwrap_or_default().join(" | ");
             let name = client.package.title();
             tracing::info!(client = client.package.name(), "replacement does not start, undoing it");

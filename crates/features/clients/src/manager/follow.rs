@@ -6,7 +6,6 @@ use hearth_status::FillTrend;
 use super::confirm::begin_check;
 use super::{ALERT_LINES, Host, Manager, blocking};
 use crate::checkpoint::CheckpointStage;
-use crate::log::Log;
 use crate::orders::Orders;
 use crate::probe::{Seen, Web};
 use crate::setup::Setup;
@@ -101,7 +100,7 @@ impl<H: Host> Manager<H> {
                     provider = setup.checkpoint.source(&setup.network),
                     "trying next checkpoint provider"
                 );
-                let log = Log::of(&setup.folder, ClientLayer::Consensus);
+                let log = orders.log(ClientLayer::Consensus);
                 following.loading_lines = blocking(move || log.last(ALERT_LINES)).await.unwrap_or_default();
                 following.failed_loads += 1;
                 setup.resync(ClientLayer::Consensus);

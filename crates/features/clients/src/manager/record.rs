@@ -9,9 +9,10 @@ use hearth_files::state::{CLIENTS, CLIENTS_STATE, StateFile};
 use hearth_text::text;
 use serde::{Deserialize, Serialize};
 
-use super::{Host, Manager, Run, blocking, files};
+use super::{Host, Manager, Run, blocking};
 use crate::orders::{Orders, Report};
-use crate::setup::{DATA, Setup, Wanted};
+use crate::removal::remove_empty;
+use crate::setup::{DATA, LOGS, Setup, Wanted};
 use crate::volume::remove;
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -52,7 +53,10 @@ impl<H: Host> Manager<H> {
         let before = self.record.as_ref().ok().and_then(Option::as_ref);
         let revision = before.map_or(0, |record| record.orders.revision);
         let hidden = [self.places.data_folder.clone(), self.places.state_folder.clone()];
-        let runs = setup.wanted == Wanted::Running && setup.is_tested() && self.run.files.has(&setup.needed());
+        // A supervisor of an earlier version would look for the programs next to the databases.
+        let is_understood = setup.own.is_none() || self.is_supervisor_current();
+        let is_wanted = setup.wanted == Wanted::Running;
+        let runs = is_wanted && setup.is_tested() && self.run.files.can_start(&setup);
         // New data waits for the space of the old data. A running client does not.
         let has_space = !setup.unused().iter().any(|path| path.starts_with(DATA));
         let launches = ClientLayer::ALL.into_iter().map(|layer| (layer, setup.launch(layer, &hidden)));
@@ -61,18 +65,25 @@ impl<H: Host> Manager<H> {
                 .and_then(|record| record.orders.launches.get(layer))
                 .is_some_and(|launch| launch.home == home)
         };
-        let launches =
-            launches.filter(|(layer, launch)| runs && (has_space || was_started(layer, &launch.home)));
+        let launches = launches.filter(|(layer, launch)| {
+            runs && ((has_space && is_understood) || was_started(layer, &launch.home))
+        });
         // The time keeps it apart from that of an earlier installation.
         let next_revision = (revision + 1).max(crate::now_ms());
         let due = |layer| setup.due_test(layer, &hidden, |package| self.run.files.has_package(package));
-        let test = ClientLayer::ALL.into_iter().find_map(due).filter(|_| setup.wanted == Wanted::Running);
+        let test = if is_wanted && is_understood { ClientLayer::ALL.into_iter().find_map(due) } else { None };
         let test = test.map(|order| {
             let same = before.and_then(|record| record.orders.test.as_ref()).filter(|(_, old)| *old == order);
             (same.map_or(next_revision, |(number, _)| *number), order)
         });
-        let orders =
-            Orders { revision, folder: setup.folder.clone(), launches: BTreeMap::from_iter(launches), test };
+        let orders = Orders {
+            revision,
+            folder: setup.folder.clone(),
+            logs: setup.own.as_ref().map(|_| setup.path_in_use(Path::new(LOGS))),
+            own_folder: setup.own.as_ref().map(|_| setup.own_folder().to_owned()),
+            launches: BTreeMap::from_iter(launches),
+            test,
+        };
         let mut record = Record { orders, setup };
         if before != Some(&record) {
             record.orders.revision = next_revision;
@@ -92,10 +103,10 @@ impl<H: Host> Manager<H> {
                 return Err(io::Error::other(text!("clients.settingsStay")));
             }
         }
-        let folder = setup.folder.clone();
+        let removed = setup.clone();
         let data_folder = self.places.data_folder.clone();
         blocking(move || {
-            files::remove_empty(&folder);
+            remove_empty(&removed);
             [CLIENTS_STATE, CLIENTS].into_iter().try_for_each(|file| remove(&data_folder.join(file)))
         })
         .await??;

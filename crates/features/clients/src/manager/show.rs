@@ -80,6 +80,8 @@ impl<H: Host> Manager<H> {
         let updates = ClientLayer::ALL.into_iter().filter_map(|layer| self.update_of(setup, layer, now_ms));
         let silent =
             ClientLayer::ALL.into_iter().find_map(|layer| show_versions::silence(setup.client(layer), now_ms));
+        let moving =
+            setup.is_moving().then(|| text!("clients.update.moving", path = setup.own_folder().display()));
         ClientsView {
             stage,
             sentence,
@@ -96,7 +98,7 @@ impl<H: Host> Manager<H> {
             free_gib: run.files.free_gib,
             full_in_days: run.following.full_in_days,
             confined: can_confine(),
-            updates: updates.chain(silent).chain(self.catalogue_cache.error.clone()).collect(),
+            updates: updates.chain(moving).chain(silent).chain(self.catalogue_cache.error.clone()).collect(),
             problems,
         }
     }
@@ -134,7 +136,7 @@ impl<H: Host> Manager<H> {
             _ if !untested.is_empty() => {
                 (ClientsStage::Download, text!("clients.stage.testing", names = coming))
             }
-            _ if !self.run.files.has(&setup.needed()) => {
+            _ if !self.run.files.can_start(setup) => {
                 (ClientsStage::Download, text!("clients.stage.download", names))
             }
             (_, CheckpointStage::Loading) => {
@@ -191,12 +193,20 @@ impl<H: Host> Manager<H> {
             return problems;
         }
         let path = setup.folder.display();
-        let is_lost = run.files.is_missing;
-        add(ClientsTopic::Program, false, is_lost.then(|| text!("clients.problem.missing", path)));
+        let lost = match &run.files.link {
+            Some(link) => Some(text!("clients.problem.link", path = link.display())),
+            None => run.files.is_missing.then(|| text!("clients.problem.missing", path)),
+        };
+        add(ClientsTopic::Program, false, lost);
+        add(ClientsTopic::Folder, false, run.files.exposure.clone());
+        add(ClientsTopic::Program, false, run.files.unmoved.clone());
+        let waits_for_room = run.files.lacks_room && !run.files.has(&setup.wanted_pieces());
+        let no_room = || text!("clients.problem.noRoom", path = setup.own_folder().display());
+        add(ClientsTopic::Program, false, waits_for_room.then(no_room));
         let is_unsupervised =
             run.unsupervised_ms.is_some_and(|since_ms| now_ms.abs_diff(since_ms) >= UNSUPERVISED_MS);
         add(ClientsTopic::Program, false, is_unsupervised.then(|| text!("clients.problem.unsupervised")));
-        let is_old = run.report.as_ref().is_some_and(|report| report.ignores_test(orders));
+        let is_old = run.report.as_ref().is_some_and(|report| report.is_outdated(orders));
         add(ClientsTopic::Program, false, is_old.then(|| text!("clients.problem.oldSupervisor")));
         let has_tried_all = setup.checkpoint.stage == CheckpointStage::Loading
             && run.following.failed_loads >= setup.checkpoint.providers(&setup.network).count().max(1);

@@ -170,11 +170,17 @@ impl<H: Host> Manager<H> {
                 }
             }
         }
-        self.take_turn(setup, &due, now_ms).await;
+        let can_move = self.run.files.can_end_move(setup);
+        if can_move && is_idle {
+            setup.end_move();
+            self.run.following.is_ready = false;
+        }
+        self.take_turn(setup, &due, can_move && !is_idle, now_ms).await;
     }
 
-    /// Updates these clients during an agreed absence, which lasts until they are ready and the others know it.
-    async fn take_turn(&mut self, setup: &mut Setup, due: &[ClientLayer], now_ms: u64) {
+    /// Updates these clients during an agreed absence, which lasts until they are ready and the others know it. `moves`:
+    /// both restart with the files in Hearth's own folder.
+    async fn take_turn(&mut self, setup: &mut Setup, due: &[ClientLayer], moves: bool, now_ms: u64) {
         if let Some(changed_ms) = self.run.updating.changed_ms {
             let needed_ms = if self.run.following.is_ready { REPORTING_MS } else { ABSENCE_MS };
             if now_ms.abs_diff(changed_ms) >= needed_ms {
@@ -191,11 +197,14 @@ impl<H: Host> Manager<H> {
             .into_iter()
             .any(|layer| setup.due_test(layer, &[], |it| self.run.files.has_package(it)).is_some());
         let may = self.run.files.is_idle() && !is_testing && missing_operators(&self.host.view()).is_empty();
-        if due.is_empty() || !(must || may) {
+        if (due.is_empty() && !moves) || !(must || may) {
             return self.end_absence().await;
         }
         self.run.updating.is_asking = true;
         if must || self.host.may_restart().await {
+            if moves {
+                setup.end_move();
+            }
             for layer in due {
                 setup.replace(*layer, now_ms);
                 tracing::info!(client = setup.client(*layer).package.name(), "updating client");

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use hearth_api::clients::ClientLayer;
 
+use super::folders::home_for;
 use super::{Installed, JWT, NETWORK, OwnOptions, Setup};
 use crate::checkpoint::CheckpointStage;
 use crate::keeper::{CHAIN, TMP};
@@ -27,14 +28,15 @@ impl Setup {
         let Installed { package, data, options, .. } = self.client(layer);
         let recipe = &package.client.recipe;
         let ports = self.ports.of(layer);
-        let home = self.folder.join(data);
+        let home = self.path_of(data);
+        let own_home = self.own.as_ref().and(home_for(data)).map(|home| self.path_of(&home));
         let source =
             self.checkpoint.source(&self.network).filter(|_| self.checkpoint.stage == CheckpointStage::Loading);
         let hidden_port = self.hidden_port(layer);
-        let path = |path: &Path| self.folder.join(path).display().to_string();
+        let path = |path: &Path| self.path_in_use(path).display().to_string();
         let value = |name: &str| match name {
             "data" => Some(path(&home.join(CHAIN))),
-            "tmp" => Some(path(&home.join(TMP))),
+            "tmp" => Some(path(&own_home.as_ref().unwrap_or(&home).join(TMP))),
             "home" => Some(path(&package.client.home())),
             "jwt" => Some(path(Path::new(JWT))),
             "network" => Some(path(Path::new(NETWORK))),
@@ -66,15 +68,17 @@ impl Setup {
         let programs = Vec::from_iter(package.programs().map(|program| program.file()));
         let readable =
             package.programs().map(|program| program.readable()).chain([JWT, NETWORK].map(PathBuf::from));
+        let moved = if self.own_folder() == self.folder || self.is_moving() { "" } else { " moved" };
         Launch {
-            id: format!("{data:?} {programs:?}{changes}{}", hidden_port.map_or("", |_| " unconfirmed")),
-            program: self.folder.join(package.started().file()),
+            id: format!("{data:?} {programs:?}{changes}{}{moved}", hidden_port.map_or("", |_| " unconfirmed")),
+            program: self.path_in_use(&package.started().file()),
             prepare: line(&recipe.prepare, &|it| !options.drops(it)),
             arguments,
             environment: variables.filter_map(|(name, it)| Some((name.clone(), fill(it, value)?))).collect(),
-            readable: readable.map(|path| self.folder.join(path)).collect(),
+            readable: readable.map(|path| self.path_in_use(&path)).collect(),
             hidden: hidden.to_vec(),
             home,
+            own_home,
         }
     }
 }

@@ -274,6 +274,59 @@ fn recorded_clients_of_an_earlier_version_keep_their_processes_programs_and_data
     }
 }
 
+#[test]
+#[cfg(unix)]
+fn recorded_clients_run_on_until_their_programs_have_moved_and_keep_their_databases() {
+    let record: serde_json::Value =
+        serde_json::from_str(include_str!("../../../../../tests/recorded/e66b7b3d3/clients/clients.json"))
+            .unwrap();
+    let mut setup: Setup = serde_json::from_value(record["setup"].clone()).unwrap();
+    let launches = |setup: &Setup| ClientLayer::ALL.map(|layer| setup.launch(layer, &[]));
+    let before = launches(&setup);
+
+    setup.begin_move("/own".into(), |_| true);
+    setup.created.extend(setup.used());
+    let without_homes = launches(&setup).map(|launch| crate::orders::Launch { own_home: None, ..launch });
+    assert_eq!((without_homes, setup.deletable()), (before.clone(), Vec::new()));
+
+    setup.end_move();
+    for (old, new) in before.iter().zip(launches(&setup)) {
+        assert!(old.id != new.id && old.home == new.home && new.user_home().starts_with("/own"), "{new:?}");
+        let on_disk = format!("{new:?}").replace("/hearth/clients/data/", "");
+        assert!(!on_disk.contains("/hearth/clients/"), "{new:?}");
+    }
+    let deleted = setup.deletable();
+    let for_rollback = [JWT, LOGS].map(|name| setup.folder.join(name));
+    assert!(!deleted.is_empty() && !for_rollback.iter().any(|path| deleted.contains(path)));
+    assert!(
+        deleted
+            .iter()
+            .all(|path| path.starts_with(&setup.folder) && !path.starts_with(setup.folder.join(DATA)))
+    );
+    setup.forget_unused();
+    assert_eq!((setup.deletable(), setup.is_moving()), (Vec::new(), false));
+    setup.wanted = Wanted::Removed;
+    assert!(for_rollback.iter().all(|path| setup.deletable().contains(path)));
+}
+
+#[test]
+fn no_client_gets_a_program_or_a_temporary_folder_next_to_its_database() {
+    for recipe in Catalogue::built_in().clients.iter().filter(|recipe| recipe.layer != Layer::Runtime) {
+        let (layer, mut setup) = match recipe.layer {
+            Layer::Execution => (Execution, setup(package(&recipe.name, 1), package("Prysm", 1))),
+            _ => (Consensus, setup(package("Geth", 1), package(&recipe.name, 1))),
+        };
+        setup.begin_move("/own".into(), |_| false);
+        let launch = setup.launch(layer, &[]);
+        let database = launch.home.join(crate::keeper::CHAIN).display().to_string();
+        let texts = launch.arguments.iter().chain(&launch.prepare).chain(launch.environment.values());
+        let paths = launch.readable.iter().chain([&launch.program]).chain(&launch.own_home);
+        for text in texts.cloned().chain(paths.map(|path| path.display().to_string())) {
+            assert!(!text.replace(&database, "").contains("/disk"), "{}: {text}", recipe.name);
+        }
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 

@@ -38,7 +38,8 @@ impl Tester {
             }
             self.number = number;
             self.verdict = None;
-            self.running = wanted.map(|(_, order)| start(hearth, &orders.folder, order.clone()));
+            let folder = orders.own_folder.as_ref().unwrap_or(&orders.folder);
+            self.running = wanted.map(|(_, order)| start(hearth, folder, order.clone()));
         }
         if let Some((thread, _)) = self.running.take_if(|(thread, _)| thread.is_finished()) {
             let verdict = thread.join().ok().flatten();

@@ -73,7 +73,8 @@ pub(super) async fn without_node(
     let is_removal = *order == ClientsOrder::Remove;
     let data = clients_folder(&folder)?.context(NONE)?;
     let data = output::plain(&data.display().to_string());
-    let effect = format!("This deletes the programs and the data in {data}. A new sync takes hours or days.");
+    let effect =
+        format!("This deletes the programs, and the databases in {data}. A new sync takes hours or days.");
     if is_removal && !consent.is_given(&[effect]) {
         return Ok(ExitCode::FAILURE);
     }

@@ -74,6 +74,7 @@ pub(super) fn offer(offer: &ClientsOffer) -> String {
     lines
         .extend(terms.map(|(name, url)| format!("The installation accepts the terms of use of {name}: {url}")));
     lines.extend(offer.notes.iter().cloned());
+    lines.extend(offer.warning.iter().map(|warning| format!("\nWarning: {warning}")));
     lines.join("\n")
 }
 

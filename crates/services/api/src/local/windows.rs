@@ -162,9 +162,9 @@ fn owner_of(handle: BorrowedHandle<'_>, kind: SE_OBJECT_TYPE) -> io::Result<Stri
     }
 }
 
-/// Account that runs this program.
+/// Account that runs this program, such as `S-1-5-21-…`.
 #[allow(unsafe_code, reason = "the system has no other way to ask")]
-fn own_account() -> io::Result<String> {
+pub fn own_account() -> io::Result<String> {
     let mut token = null_mut();
     // SAFETY: the handle of the own process needs no closing; `token` is a valid place for a handle.
     if unsafe { OpenProcessToken(GetCurrentProcess(), TOKEN_QUERY, &raw mut token) } == 0 {

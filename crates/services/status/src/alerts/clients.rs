@@ -19,6 +19,7 @@ pub(super) fn findings(view: &NodeView) -> impl Iterator<Item = Finding> {
         kind: match topic {
             ClientsTopic::Program => AlertKind::ClientFails { reason },
             ClientsTopic::Disk => AlertKind::ClientsDisk { reason },
+            ClientsTopic::Folder => AlertKind::ClientsExposed { reason },
             ClientsTopic::Checkpoint => AlertKind::CheckpointUnconfirmed { reason },
             ClientsTopic::Version => AlertKind::ClientVersion { reason },
         },

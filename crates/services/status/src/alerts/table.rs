@@ -499,6 +499,15 @@ pub(crate) fn definition(kind: &AlertKind) -> Definition<'_> {
             waiting: Waiting::Spare,
             recall: Recall::Settled,
         },
+        AlertKind::ClientsExposed { reason } => Definition {
+            title: text!("alert.clientsExposed.title"),
+            text: reason.clone(),
+            action: Some(text!("alert.clientsExposed.action")),
+            rule: Rule::when(text!("condition.clientsExposed")),
+            steps: Steps::Clients(ClientsTopic::Folder),
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
         AlertKind::CheckpointUnconfirmed { reason } => Definition {
             title: text!("alert.checkpointUnconfirmed.title"),
             text: reason.clone(),

@@ -21,6 +21,10 @@ pub(super) fn steps(topic: ClientsTopic) -> Vec<RunbookStep> {
             with(text!("runbook.clients.smaller"), "switch --help"),
             with(text!("runbook.clients.otherDisk"), "remove"),
         ],
+        ClientsTopic::Folder => vec![
+            step(text!("runbook.clients.closeFolder"), None, None),
+            with(text!("runbook.clients.distrust"), "resync --help"),
+        ],
         ClientsTopic::Checkpoint => vec![
             step(text!("runbook.clients.askOthers"), None, None),
             with(text!("runbook.clients.otherProvider"), "resync consensus"),

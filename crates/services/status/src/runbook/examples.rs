@@ -66,6 +66,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::LidoExit { reason: reason.clone() },
         AlertKind::UnannouncedRequest { reason: reason.clone(), requests: Vec::new() },
         AlertKind::ClientsDisk { reason: reason.clone() },
+        AlertKind::ClientsExposed { reason: reason.clone() },
         AlertKind::CheckpointUnconfirmed { reason: reason.clone() },
         AlertKind::ClientVersion { reason: reason.clone() },
         AlertKind::OnBattery { minutes_left: None },

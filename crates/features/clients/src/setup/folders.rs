@@ -1,0 +1,97 @@
+//! The folder of each path, and the move of programs that an earlier version has put next to the databases.
+//!
+//! Such programs are not copied, because another user may have changed them. They run until all of them are downloaded
+//! and verified again. Then both clients restart with the new files and a new secret.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use super::{DATA, HOMES, JWT, LOGS, NETWORK, Piece, Setup, Wanted};
+
+/// Hearth's own folder for the clients.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct OwnFolder {
+    path: PathBuf,
+    /// Paths next to the databases that belong here, until they are deleted.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    left: BTreeSet<PathBuf>,
+    /// Whether the clients still run with those.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_moving: bool,
+}
+
+/// Home of the client with this database. `None`: the path is no database.
+pub(super) fn home_for(data: &Path) -> Option<PathBuf> {
+    Some(Path::new(HOMES).join(data.strip_prefix(DATA).ok()?))
+}
+
+impl Setup {
+    /// Sets Hearth's own folder. `exists`: whether the folder of the databases has a path.
+    pub(crate) fn begin_move(&mut self, path: PathBuf, exists: impl Fn(&Path) -> bool) {
+        let is_left = |it: &&PathBuf| path != self.folder && !it.starts_with(DATA) && exists(it);
+        let left = BTreeSet::from_iter(self.created.iter().filter(is_left).cloned());
+        self.own = Some(OwnFolder { is_moving: !left.is_empty(), left, path });
+    }
+
+    pub(crate) fn is_moving(&self) -> bool {
+        self.own.as_ref().is_some_and(|own| own.is_moving)
+    }
+
+    /// Makes the clients restart with the files in Hearth's own folder.
+    pub(crate) fn end_move(&mut self) {
+        self.own.iter_mut().for_each(|own| own.is_moving = false);
+    }
+
+    /// Whether the clients run with the copy of this piece next to the databases.
+    pub(crate) fn runs_old_copy(&self, piece: &Piece) -> bool {
+        self.own.as_ref().is_some_and(|own| own.is_moving && own.left.contains(&piece.target))
+    }
+
+    pub(crate) fn own_folder(&self) -> &Path {
+        self.own.as_ref().map_or(&self.folder, |own| &own.path)
+    }
+
+    /// Place of a path in the list of created ones.
+    pub(crate) fn path_of(&self, path: &Path) -> PathBuf {
+        if path.starts_with(DATA) { &self.folder } else { self.own_folder() }.join(path)
+    }
+
+    /// Place at which the clients use it.
+    pub(crate) fn path_in_use(&self, path: &Path) -> PathBuf {
+        let is_shared = [JWT, LOGS, NETWORK].map(Path::new).contains(&path);
+        let is_old = self.own.as_ref().is_some_and(|own| {
+            own.is_moving && (is_shared || own.left.iter().any(|left| path.starts_with(left)))
+        });
+        if is_old { self.folder.join(path) } else { self.path_of(path) }
+    }
+
+    /// Paths next to the databases that no client needs any more. The old secret and logs stay until a removal, because
+    /// an earlier version cannot start its clients without them.
+    fn leftovers(&self) -> BTreeSet<PathBuf> {
+        let Some(own) = &self.own else { return BTreeSet::new() };
+        let stays = |path: &Path| own.is_moving || [JWT, LOGS].map(Path::new).contains(&path);
+        own.left.iter().filter(|path| self.wanted == Wanted::Removed || !stays(path)).cloned().collect()
+    }
+
+    /// Takes the unused paths and the leftovers off the lists, after their deletion.
+    pub(crate) fn forget_unused(&mut self) {
+        self.created = self.created.intersection(&self.used()).cloned().collect();
+        let deleted = self.leftovers();
+        if let Some(own) = &mut self.own {
+            own.left.retain(|path| !deleted.contains(path));
+        }
+    }
+
+    /// All that can be deleted once no client runs with it.
+    pub(crate) fn deletable(&self) -> Vec<PathBuf> {
+        let leftovers = self.leftovers().into_iter().map(|path| self.folder.join(path));
+        self.unused().iter().map(|path| self.path_of(path)).chain(leftovers).collect()
+    }
+
+    /// Whether a client may return to an earlier program, which the move does not download again.
+    pub(crate) fn keeps_earlier_program(&self) -> bool {
+        [&self.execution, &self.consensus].iter().any(|it| it.former.is_some() || it.fallback.is_some())
+    }
+}
