@@ -1,11 +1,13 @@
 //! `stake.json` with a transaction that is sent, and one that is prepared.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::sync::Arc;
 
 use hearth_api::cluster::ClusterReply;
 use hearth_api::deposit::{DepositProgress, DepositReply};
 use hearth_api::error::UiError;
+use hearth_api::lido::LidoValidator;
 use hearth_api::payment::Objection;
 use hearth_api::stake::{ReportStakeRequest, RequestStage, StakeAnnouncement, StakeKind, StakeView};
 use hearth_api::view::NodeView;
@@ -13,7 +15,7 @@ use hearth_api::wallet::WalletResult;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::StakePlan;
 use hearth_stake::{Host, StakeService};
-use hearth_types::{Gwei, LockHash, Network, Root, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, Gwei, LockHash, Network, Root, ValidatorPubkey};
 use serde_json::Value;
 
 use super::{lost, text_of};
@@ -60,8 +62,12 @@ impl Host for Alone {
         &self,
         _file: &std::path::Path,
         _keys: &[ValidatorPubkey],
-    ) -> Result<(), Objection> {
-        Ok(())
+    ) -> Result<BTreeSet<ExecutionAddress>, Objection> {
+        Ok(BTreeSet::new())
+    }
+
+    fn lido_in_ssv_network(&self) -> Vec<LidoValidator> {
+        Vec::new()
     }
 
     async fn check_copies(
@@ -72,7 +78,14 @@ impl Host for Alone {
         Ok(None)
     }
 
-    async fn announce_deposit(&self, _cluster: LockHash, _progress: DepositProgress, _stake_before: Gwei) {}
+    async fn announce_deposit(
+        &self,
+        _cluster: LockHash,
+        _progress: DepositProgress,
+        _stake_before: Gwei,
+    ) -> Result<(), UiError> {
+        Ok(())
+    }
 
     async fn announce(
         &self,

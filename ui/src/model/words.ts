@@ -123,6 +123,7 @@ export function fixOf(kind: AlertKind): Fix {
     case "fees_wanted":
       return "manage";
     case "lido_exit":
+    case "lido_fees":
     case "unannounced_request":
       return "validators";
     case "no_beacon_node":

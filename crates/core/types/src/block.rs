@@ -123,6 +123,11 @@ impl Shape {
         if fork >= ForkName::Gloas { &gloas::SIGNED_BLOCK } else { &SIGNED_BLOCK }
     }
 
+    /// `SignedBlindedBeaconBlock` of Electra and Fulu.
+    pub fn signed_blinded_block() -> &'static Self {
+        &SIGNED_BLINDED_BLOCK
+    }
+
     /// `SignedExecutionPayloadEnvelope`.
     pub fn signed_envelope() -> &'static Self {
         &gloas::SIGNED_ENVELOPE
@@ -504,6 +509,7 @@ static BLINDED_BODY: Shape = body!("execution_payload_header", &PAYLOAD_HEADER);
 static BLOCK: Shape = block!(&BODY);
 static SIGNED_BLOCK: Shape = Container(&[("message", &BLOCK), ("signature", &B96)]);
 static BLINDED_BLOCK: Shape = block!(&BLINDED_BODY);
+static SIGNED_BLINDED_BLOCK: Shape = Container(&[("message", &BLINDED_BLOCK), ("signature", &B96)]);
 /// The limit of proofs is that of Fulu, which has cell proofs and so many more than Electra.
 static BLOCK_CONTENTS: Shape = Container(&[
     ("block", &BLOCK),

@@ -11,6 +11,7 @@ mod deposit;
 mod duties;
 mod follow;
 mod handover;
+pub(crate) mod lido;
 mod registration;
 mod report;
 mod review;
@@ -32,10 +33,11 @@ pub use clearance::{Clearance, SignerSources, StartRefusal};
 pub use committee::{OpenCommittee, suggest_committee};
 pub use copies::Copies;
 pub use deposit::chain_id;
-pub(crate) use deposit::deposit_obstacle;
+pub(crate) use deposit::{deposit_obstacle, fee_recipients};
 pub use duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, indexed_validators, latest_duties};
 pub use follow::{FollowedAccounts, FollowedCluster, FollowedOperator, follow};
 pub use handover::{EarlierHistory, Handover, HandoverError, check_handover, check_own_clusters};
+use hearth_api::lido::Lido;
 use hearth_crypto::SecretKey;
 use hearth_files::{ReadError, read, read_text};
 use hearth_home::draft::{Unwritable, put_whole};
@@ -62,6 +64,7 @@ pub use registration::{
 pub use report::{
     ClusterReport, OperatorReport, StatusReport, Subject, look_up, missing_funds, operators, status,
 };
+pub(crate) use review::needed_for_slashing;
 pub use review::review_operators;
 pub use stake::{AssumedStake, StakeSources, UnknownStake};
 use thiserror::Error;
@@ -133,6 +136,9 @@ pub enum SsvError {
         /// The cause.
         source: ProofsError,
     },
+    /// Lido takes no validator with these terms.
+    #[error("{}", .0.terms().trim_end_matches('.'))]
+    Lido(Box<Lido>),
     /// The text is no signature of a wallet.
     #[error("this is no signature of a wallet, which has 0x and 130 hex digits. Copy it again")]
     Signature,

@@ -1,21 +1,25 @@
 //! Checks before a deposit that operators of SSV Network will run its validators.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use hearth_api::lido::Lido;
 use hearth_api::payment::Objection;
 use hearth_home::Installation;
 use hearth_runtime::sentence;
 use hearth_settings::SettingsHandle;
 use hearth_ssv_registry::read_chain;
 use hearth_text::text;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{ExecutionAddress, ValidatorPubkey};
 use tokio::sync::Mutex;
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::timeout;
 
-use crate::commands::{ChainError, ChainSource, KeysharesFile, Progress, deposit_obstacle, read_keyshares};
+use crate::commands::{
+    ChainError, ChainSource, KeysharesFile, Progress, deposit_obstacle, fee_recipients, read_keyshares,
+};
 
 /// Time for which a check waits for a read. The read continues for the next check.
 const MAX_WAIT: Duration = Duration::from_secs(10);
@@ -29,12 +33,15 @@ pub struct RegistrationCheck {
     latest: Mutex<Option<Read>>,
 }
 
+/// Addresses that get the fees of the validators.
+type Recipients = BTreeSet<ExecutionAddress>;
+
 struct Read {
     file: KeysharesFile,
     /// Gives the result with the time of its end.
-    running: JoinSet<(Result<(), Objection>, Instant)>,
-    /// End of the last read without an objection.
-    passed: Option<Instant>,
+    running: JoinSet<(Result<Recipients, Objection>, Instant)>,
+    /// Last read without an objection, with the time of its end.
+    passed: Option<(Recipients, Instant)>,
 }
 
 impl RegistrationCheck {
@@ -44,9 +51,14 @@ impl RegistrationCheck {
     }
 
     /// Checks that these validators are registered with the key shares in this file, and that their fees are covered.
+    /// Returns their fee recipients.
     ///
     /// Dropping the future is safe.
-    pub async fn check(&self, keyshares: &Path, validators: &[ValidatorPubkey]) -> Result<(), Objection> {
+    pub async fn check(
+        &self,
+        keyshares: &Path,
+        validators: &[ValidatorPubkey],
+    ) -> Result<Recipients, Objection> {
         let path = keyshares.to_owned();
         let file = spawn_blocking(move || read_keyshares(&path)).await.map_err(|_| reading())?;
         let file = file.map_err(|error| Objection::Refuse(sentence(&error.to_string())))?;
@@ -57,22 +69,25 @@ impl RegistrationCheck {
         timeout(MAX_WAIT, self.recent(file, keyshares)).await.unwrap_or_else(|_| Err(reading()))
     }
 
-    async fn recent(&self, file: KeysharesFile, path: &Path) -> Result<(), Objection> {
+    async fn recent(&self, file: KeysharesFile, path: &Path) -> Result<Recipients, Objection> {
         let mut latest = self.latest.lock().await;
         latest.take_if(|read| read.file != file);
         let read = latest.get_or_insert_with(|| Read { file, running: JoinSet::new(), passed: None });
 
-        while read.passed.is_none_or(|ended| ended.elapsed() >= MAX_AGE) {
+        loop {
+            if let Some((recipients, ended)) = &read.passed
+                && ended.elapsed() < MAX_AGE
+            {
+                return Ok(recipients.clone());
+            }
             match read.running.join_next().await {
                 None => self.start(read, path.to_owned())?,
                 Some(joined) => {
                     let (result, ended) = joined.map_err(|_| reading())?;
-                    result?;
-                    read.passed = Some(ended);
+                    read.passed = Some((result?, ended));
                 }
             }
         }
-        Ok(())
     }
 
     fn start(&self, read: &mut Read, path: PathBuf) -> Result<(), Objection> {
@@ -85,14 +100,20 @@ impl RegistrationCheck {
         let installation = Arc::clone(&self.installation);
         let file = read.file.clone();
 
+        let handle = self.settings.clone();
         let obstacle = read_chain(move |progress: Progress<'_>| {
             let source = ChainSource { execution_client: &url, installation: &installation, private };
-            deposit_obstacle(&file, &path, source, progress)
+            match deposit_obstacle(&file, &path, source, progress)? {
+                Some(reason) => Ok(Err(Objection::Refuse(reason))),
+                None => {
+                    let recipients = fee_recipients(&file, source, progress)?;
+                    Ok::<_, ChainError>(follow_for_lido(&file, &recipients, &handle).map(|()| recipients))
+                }
+            }
         });
         read.running.spawn(async {
             let result = match obstacle.await {
-                Ok(None) => Ok(()),
-                Ok(Some(reason)) => Err(Objection::Refuse(reason)),
+                Ok(found) => found,
                 Err(error @ (ChainError::Problem(_) | ChainError::DepositNetwork(_))) => {
                     Err(Objection::Refuse(sentence(&error.to_string())))
                 }
@@ -102,6 +123,20 @@ impl RegistrationCheck {
         });
         Ok(())
     }
+}
+
+/// Lets the node follow an account that pays Lido, because its alerts prevent a loss of the bond. Blocks.
+fn follow_for_lido(
+    file: &KeysharesFile,
+    recipients: &Recipients,
+    settings: &SettingsHandle,
+) -> Result<(), Objection> {
+    if recipients.iter().copied().find_map(Lido::of_fee_recipient).is_none() {
+        return Ok(());
+    }
+    let owners = BTreeSet::from_iter(file.validators().iter().map(|shares| shares.owner()));
+    let followed = owners.into_iter().try_for_each(|owner| settings.follow_ssv_owner(owner));
+    followed.map_err(|error| Objection::Unknown(text!("ssv.change.notFollowed", reason = error.message)))
 }
 
 fn reading() -> Objection {
@@ -158,7 +193,7 @@ mod tests {
 
         let plan = register().unwrap().unwrap();
         contract.lock().unwrap().send(&plan.transaction).unwrap();
-        assert_eq!(check(Some(url.clone())), Ok(()));
+        assert_eq!(check(Some(url.clone())).map(|recipients| recipients.len()), Ok(1));
         assert!(matches!(check(None), Err(Objection::Unknown(_))));
         let other = hearth_beacon::block_on(node(None).check(&path, &[ValidatorPubkey::new([1; 48])])).unwrap();
         assert!(matches!(other, Err(Objection::Refuse(_))));

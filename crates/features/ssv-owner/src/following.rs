@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use hearth_api::lido::LidoValidator;
 use hearth_home::clock;
 use hearth_home::folder::cluster_folders;
 use hearth_monitor::metrics::SsvRunway;
@@ -13,6 +14,7 @@ use hearth_ssv_registry::{RegisteredValidators, Registry, pause_after_gap, read_
 use hearth_status::{SsvBalance, SsvCluster, SsvOperator, SsvStatus};
 use hearth_text::text;
 use hearth_types::{OwnerAddress, UnixMillis, ValidatorPubkey};
+use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::commands::{
@@ -37,6 +39,8 @@ pub struct SsvFollow {
     pub events: StatusSender,
     /// Metric of their balances.
     pub runway: SsvRunway,
+    /// Receives their validators with Lido's stake.
+    pub lido: watch::Sender<Vec<LidoValidator>>,
 }
 
 impl SsvFollow {
@@ -64,6 +68,7 @@ impl SsvFollow {
         let Ok((owners, execution_client)) = read else { return before };
         self.events.send(StatusEvent::FollowedAccounts(owners.iter().map(|owner| *owner.account()).collect()));
         if owners.is_empty() {
+            self.lido.send_replace(Vec::new());
             return SsvStatus::default();
         }
         let Some(execution_client) = execution_client else {
@@ -73,12 +78,19 @@ impl SsvFollow {
         let Settings { beacon_nodes, ssv, .. } = self.settings.in_effect();
         let private = ssv.network.and_then(|network| ssv.network_on(network.chain_id));
         let read = move |progress: Progress<'_>| {
-            let accounts = follow(&owners, &registry, &execution_client, private, progress);
+            let accounts = follow(&owners, &registry, &execution_client, &beacon_nodes, private, progress);
             accounts.map(|accounts| (read_misses(&accounts, &beacon_nodes), accounts))
         };
         match read_chain(read).await {
-            // An alert about misses ends only when a beacon node shows the attestations.
-            Ok((misses, accounts)) => status_of(accounts, misses.unwrap_or(before.misses), clock::now()),
+            Ok((misses, accounts)) => {
+                self.lido.send_modify(|validators| {
+                    let known =
+                        BTreeSet::from_iter(validators.iter().filter(|it| it.has_vault).map(|it| it.pubkey));
+                    *validators = accounts.lido.iter().flat_map(|account| account.validators(&known)).collect();
+                });
+                // An alert about misses ends only when a beacon node shows the attestations.
+                status_of(accounts, misses.unwrap_or(before.misses), clock::now())
+            }
             Err(error) => {
                 if before.unknown.is_none() {
                     tracing::warn!(%error, "cannot follow accounts in SSV Network");

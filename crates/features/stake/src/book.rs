@@ -6,7 +6,7 @@ use hearth_api::deposit::{DepositProgress, DepositStep, DepositView};
 use hearth_api::stake::{RequestStage, StakeKind};
 use hearth_api::wallet::WalletResult;
 use hearth_text::text;
-use hearth_types::{Gwei, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{ClusterId, Gwei, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::check::{Refusal, require};
@@ -29,6 +29,15 @@ pub(crate) struct Book {
     pub(crate) kinds: Kinds,
     #[serde(default)]
     pub(crate) lido: ExitRequests,
+    /// Validators in SSV Network whose deposit file was offered for Lido. The chain shows that only months later.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) offered_to_lido: BTreeSet<ValidatorPubkey>,
+    /// The owner's word about deposits that have no request here. Only the owner takes it back.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) outside: BTreeMap<ClusterId, OpenDeposits>,
+    /// Stake in the last announcement to each cluster, until the node has ended it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) announced: BTreeMap<ClusterId, Gwei>,
 }
 
 /// The chain does not tell when a validator has switched to compounding.
@@ -38,6 +47,13 @@ pub(crate) struct Kinds {
     pub(crate) paying: BTreeSet<ValidatorIndex>,
     /// Time at which each one was first seen with compounding.
     pub(crate) switched: BTreeMap<ValidatorIndex, u64>,
+}
+
+/// Deposits of a cluster as the other operators learn them.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct OpenDeposits {
+    pub(crate) progress: DepositProgress,
+    pub(crate) stake_before: Gwei,
 }
 
 impl Book {
@@ -73,25 +89,39 @@ impl Book {
         open.find(|it| is_alike(it.action.kind()))
     }
 
-    /// Progress of the deposits for validators whose lowest stake is `stake`. `None`: this step has had none.
-    pub(crate) fn deposit_progress(
-        &self,
-        validators: &[ValidatorPubkey],
-        stake: Gwei,
-    ) -> Option<DepositProgress> {
-        let deposits =
-            self.requests.iter().filter(|it| it.deposits_onto(stake) && validators.contains(&it.validator));
-        Some(match deposits.map(|it| it.stage).min()? {
-            RequestStage::Prepared => DepositProgress::Making,
-            stage if stage.blocks_another() => DepositProgress::Made,
-            _ => DepositProgress::NotMade,
+    /// Progress of the deposits for these validators that are not final. `None`: there is none.
+    pub(crate) fn open_deposits(&self, validators: &[ValidatorPubkey]) -> Option<OpenDeposits> {
+        let open =
+            || self.requests.iter().filter(|it| is_deposit_for(it, validators) && it.stage.blocks_another());
+        let is_sent = open().all(|it| it.stage != RequestStage::Prepared);
+        Some(OpenDeposits {
+            progress: if is_sent { DepositProgress::Made } else { DepositProgress::Making },
+            // With the stake of an earlier step, the announcement would end with that step.
+            stake_before: open().map(Request::stake_before).max()?,
         })
     }
 
-    /// Lowest stake to which a deposit for these validators adds that the chain does not have.
-    pub(crate) fn stake_before_unseen(&self, validators: &[ValidatorPubkey]) -> Option<Gwei> {
-        let unseen = self.requests.iter().filter(|it| is_deposit_for(it, validators) && it.stage.is_unseen());
-        unseen.map(Request::stake_before).min()
+    /// What the other operators have to know: the open deposits or the owner's word, whichever lasts longer.
+    pub(crate) fn announcement(
+        &self,
+        cluster: ClusterId,
+        validators: &[ValidatorPubkey],
+        due: &DepositView,
+    ) -> Option<OpenDeposits> {
+        let mut followed = self.open_deposits(validators);
+        if let Some(followed) = &mut followed
+            && !self.covers(validators, due)
+        {
+            followed.progress = DepositProgress::Making;
+        }
+        followed.into_iter().chain(self.outside.get(&cluster).copied()).max_by_key(|it| it.stake_before)
+    }
+
+    /// Whether a deposit file for these validators still waits for the owner's report, or for a block.
+    pub(crate) fn has_waiting_file(&self, validators: &[ValidatorPubkey]) -> bool {
+        let mut open =
+            self.requests.iter().filter(|it| is_deposit_for(it, validators) && it.stage.blocks_another());
+        open.any(|it| it.file.is_some_and(|file| !file.is_reported || it.stage.is_unseen()))
     }
 
     /// The `unpaid` validators without an open payment. If all have one, the verdict refuses another, and all stay:
@@ -173,11 +203,6 @@ impl Book {
         let unseen = self.requests.iter().filter(|it| is_deposit_for(it, validators) && it.stage.is_unseen());
         let has_named = due.validators.iter().all(|key| self.earlier(*key, StakeKind::Deposit).is_some());
         has_named && needing <= unseen.count().max(due.validators.len())
-    }
-
-    /// Whether the deposits of this step account for the own announcement. `is_made`: it reports all of them as sent.
-    pub(crate) fn explains(&self, validators: &[ValidatorPubkey], stake: Gwei, is_made: bool) -> bool {
-        self.deposit_progress(validators, stake).is_some_and(|it| !is_made || it != DepositProgress::NotMade)
     }
 
     fn report_each(&mut self, is_meant: impl Fn(&Request) -> bool, result: WalletResult, now_ms: u64) {

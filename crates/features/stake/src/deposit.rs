@@ -3,6 +3,7 @@
 //! ```text
 //! due       the deposit on which all beacon nodes agree
 //! status    what the node has learned while those answers arrived
+//! terms     what Lido requires of the validators with its vault
 //! verdict   with the controller and other findings: pay, hand over, refuse or unknown
 //! payment   with the payer's proof of the address: a transaction, or a deposit file
 //! ```
@@ -12,11 +13,13 @@
 mod due;
 mod payment;
 mod status;
+mod terms;
 mod verdict;
 
 pub(crate) use due::{Due, by_all, next_of_plan, room_of, top_up, unpaid};
 pub(crate) use payment::{Payment, Way};
-pub(crate) use status::{CheckedStakes, compare_status};
+pub(crate) use status::{CheckedStakes, compare_status, stake_before_outside};
+pub(crate) use terms::check_terms;
 pub(crate) use verdict::{Finding, Verdict};
 
 #[cfg(test)]

@@ -7,7 +7,6 @@ use hearth_types::typed::checksum_address;
 use hearth_types::{Epoch, ExecutionAddress, Gwei, Root, Slot, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
-use crate::limits::ETH;
 use crate::rules::accepts;
 use crate::state::{ChainState, finality_wait};
 use crate::transaction::{Action, Subject};
@@ -175,11 +174,6 @@ impl Request {
     /// Stake of its validator without it.
     pub(crate) const fn stake_before(&self) -> Gwei {
         Gwei::new(self.before.stake)
-    }
-
-    /// Whether it is a deposit of the plan for a validator that had at least this stake.
-    pub(crate) fn deposits_onto(&self, stake: Gwei) -> bool {
-        matches!(self.action, Action::Deposit(_)) && self.before.stake.saturating_add(ETH / 2) > stake.get()
     }
 
     /// The request after a look at these beacon nodes. `None`: they disagree.

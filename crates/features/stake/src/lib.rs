@@ -17,7 +17,7 @@
 //! IO      read            beacon nodes
 //!         contracts       execution client
 //!         controller      who controls a withdrawal address, and the form of its requests
-//!         lido            Lido's requests to exit validators
+//!         lido            Lido's requests to exit validators, and its rule on their fees
 //!         service         commands, and the task that follows
 //! ```
 //!

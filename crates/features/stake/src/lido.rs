@@ -1,5 +1,5 @@
 //! Follows Lido's requests to exit validators. One that is not met within four days costs a part of the bond.
-//! Also warns of a node that breaks its rule on builders.
+//! Also warns of a breach of its rules on builders and on the fee recipient.
 //!
 //! Source: lidofinance/core, `ValidatorsExitBus.sol`; Lido's manual, "Validator exits" and "Penalties".
 
@@ -10,15 +10,15 @@ use alloy_primitives::{Bloom, BloomInput};
 use alloy_sol_types::SolEvent;
 use hearth_api::alerts::Severity;
 use hearth_api::controller::{ControllerKind, StakeAddressReply};
-use hearth_api::lido::Lido;
+use hearth_api::lido::{Lido, LidoValidator};
 use hearth_api::stake::UnannouncedRequest;
 use hearth_beacon::{ChainValidator, LogFilter};
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
+use hearth_types::typed::checksum_address;
 use serde::{Deserialize, Serialize};
 
 use crate::abi::{self, ValidatorExitRequest};
-use crate::check::OwnValidator;
 use crate::contracts::{BLOCKS, UNSETTLED};
 use crate::controller::Reader;
 use crate::state::ChainState;
@@ -33,17 +33,37 @@ const MIN_BLOCKS: u64 = 32;
 const FAILURES: u32 = 3;
 const MAX_NAMED: usize = 10;
 
-/// Validators whose plan has Lido's vault, unless all beacon nodes show that they do not run.
+/// The candidates that have Lido's vault, or whose deposit file was `offered` for Lido.
+pub(crate) fn watched(
+    candidates: impl Iterator<Item = LidoValidator>,
+    offered: &BTreeSet<ValidatorPubkey>,
+) -> Vec<LidoValidator> {
+    candidates.filter(|it| it.has_vault || offered.contains(&it.pubkey)).collect()
+}
+
+/// Those of Lido's validators that one of the beacon nodes shows without an exit.
 pub(crate) fn running<'a>(
-    own: &[OwnValidator],
+    all: &[LidoValidator],
     states: &[&'a ChainState],
 ) -> Option<(Lido, Vec<&'a ChainValidator>)> {
-    let lido_of = |own: &OwnValidator| Lido::of_vault(own.address?);
-    let runs = |own: &OwnValidator| {
-        states.iter().filter_map(|it| it.validator(own.pubkey)).find(|it| !it.is_leaving())
+    let runs = |one: &LidoValidator| {
+        states.iter().filter_map(|it| it.validator(one.pubkey)).find(|it| !it.is_leaving())
     };
-    let running = Vec::from_iter(own.iter().filter(|own| lido_of(own).is_some()).filter_map(runs));
-    own.iter().find_map(lido_of).filter(|_| !running.is_empty()).map(|lido| (lido, running))
+    let running = Vec::from_iter(all.iter().filter_map(runs));
+    let lido = all.first()?.lido;
+    (!running.is_empty()).then_some((lido, running))
+}
+
+/// Text of the alert about validators with another fee recipient, unless all beacon nodes show that they have exited.
+pub(crate) fn other_fees(all: &[LidoValidator], states: &[&ChainState]) -> Option<String> {
+    let has_exited = |one: &LidoValidator| {
+        states.iter().all(|state| state.validator(one.pubkey).is_some_and(|it| it.exit_epoch <= state.epoch()))
+    };
+    let wrong =
+        Vec::from_iter(all.iter().filter(|it| !it.lido.gets_fees_at(it.fee_recipient) && !has_exited(it)));
+    let first = wrong.first()?;
+    let fees = text!("lido.otherFees", n = wrong.len(), recipient = checksum_address(&first.fee_recipient));
+    Some(format!("{fees} {}", first.lido.fee_rule()))
 }
 
 /// Whether a node can get bids from builders.
@@ -196,7 +216,7 @@ mod tests {
     use crate::book::Book;
     use crate::controller::tests::{HEAD, Script};
     use crate::controller::{Controller, Gap};
-    use crate::testing::{PLAIN, SOURCE, TARGET, chain};
+    use crate::testing::{OWNER, PLAIN, SOURCE, TARGET, chain, key};
 
     fn requests(all: &[(u64, u8)]) -> Script {
         let log = |(number, validator): &(u64, u8)| ContractLog {
@@ -236,11 +256,33 @@ mod tests {
     fn one_beacon_node_cannot_hide_a_validator() {
         let truth = chain();
         let mut lie = chain();
-        let address = LIDO[0].vault.parse().ok();
-        let own = [OwnValidator { pubkey: truth.validators[0].pubkey, index: None, address, is_served: true }];
+        let own = [LidoValidator {
+            pubkey: truth.validators[0].pubkey,
+            lido: LIDO[0],
+            fee_recipient: OWNER,
+            has_vault: true,
+        }];
         lie.validators[0].exit_epoch = lie.epoch();
         let count = |states: &[&ChainState]| running(&own, states).map(|(_, running)| running.len());
         assert_eq!([count(&[&lie, &truth]), count(&[&lie, &lie])], [Some(1), None]);
+        assert!(other_fees(&own, &[&lie, &truth]).is_some() && other_fees(&own, &[&lie, &lie]).is_none());
+    }
+
+    #[test]
+    fn other_fee_recipient_raises_the_alert_also_while_the_keys_wait_at_lido() {
+        let waiting = |fee_recipient| {
+            let unfunded = [8, 9].map(|byte| LidoValidator {
+                pubkey: key(byte),
+                lido: LIDO[0],
+                fee_recipient,
+                has_vault: false,
+            });
+            watched(unfunded.into_iter(), &[key(9)].into())
+        };
+        assert_eq!(waiting(OWNER).len(), 1, "the owner's own validator is not Lido's");
+        assert_eq!(other_fees(&waiting(LIDO[0].fee_recipient.parse().unwrap()), &[&chain()]), None);
+        let alert = other_fees(&waiting(OWNER), &[&chain()]).unwrap();
+        assert!(alert.contains(&checksum_address(&OWNER)) && alert.contains(LIDO[0].fee_recipient), "{alert}");
     }
 
     #[tokio::test]

@@ -1,16 +1,17 @@
 //! Reads the state of the chain from beacon nodes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::future::join_all;
 use hearth_beacon::{
-    BeaconError, BeaconNode, BeaconNodes, BlockId, ChainValidator, PendingDeposits, Problem, QueuePace,
-    ValidatorName,
+    BeaconError, BeaconNode, BeaconNodes, BlockId, ChainValidator, FollowedQueue, PendingDeposits, Problem,
+    QueuePace, ValidatorName,
 };
 use hearth_home::clock;
 use hearth_text::text;
-use hearth_types::{ChainSpec, Slot};
+use hearth_types::{ChainSpec, Slot, ValidatorPubkey};
 
 use crate::check::Refusal;
 use crate::limits::Limits;
@@ -34,12 +35,36 @@ pub(crate) struct Wanted {
 }
 
 /// Kind of a read of the deposit queue.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub(crate) enum QueueRead {
     /// Before a payment: at once, and never the result of another read.
     Check,
     /// It gives way to a check, and shares a later read.
     Watch,
+    /// The same, unless the blocks since the last one have changed nothing.
+    Follow(FollowedQueues),
+}
+
+/// Last queue of each beacon node, by its position. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct FollowedQueues(Arc<Mutex<BTreeMap<usize, FollowedQueue>>>);
+
+impl FollowedQueues {
+    /// Cancel-safe: the next call reads the queue.
+    async fn follow(
+        &self,
+        position: usize,
+        node: &BeaconNode,
+        spec: &ChainSpec,
+        keys: &[ValidatorPubkey],
+    ) -> Result<PendingDeposits, BeaconError> {
+        let all = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = all().remove(&position);
+        let followed = node.follow_deposits(spec, keys, known.as_ref()).await?;
+        let deposits = followed.deposits.clone();
+        all().insert(position, followed);
+        Ok(deposits)
+    }
 }
 
 /// Reason why a node has given no state.
@@ -54,14 +79,15 @@ impl From<BeaconError> for Unread {
 /// Asks all beacon nodes. One that fails gives a refusal.
 pub(crate) async fn of_each(beacons: &BeaconNodes, wanted: &Wanted) -> Vec<Result<ChainState, Refusal>> {
     let nodes = beacons.each();
-    join_all(nodes.iter().map(|(node, status)| of_one(node, status.network_ok, beacons.spec(), wanted))).await
+    let each = nodes.iter().enumerate();
+    join_all(each.map(|(at, (node, status))| of_one(at, node, status.network_ok, beacons.spec(), wanted))).await
 }
 
 /// Asks the usable beacon nodes until one answers.
 pub(crate) async fn of_first(beacons: &BeaconNodes, wanted: &Wanted) -> Result<ChainState, Refusal> {
     let mut state = Err(text!("stake.refusal.noBeaconNode"));
-    for (node, _) in beacons.each().iter().filter(|(_, status)| status.usable()) {
-        state = of_one(node, true, beacons.spec(), wanted).await;
+    for (position, (node, _)) in beacons.each().iter().enumerate().filter(|(_, (_, status))| status.usable()) {
+        state = of_one(position, node, true, beacons.spec(), wanted).await;
         if state.is_ok() {
             break;
         }
@@ -70,6 +96,7 @@ pub(crate) async fn of_first(beacons: &BeaconNodes, wanted: &Wanted) -> Result<C
 }
 
 async fn of_one(
+    position: usize,
     node: &BeaconNode,
     is_on_chain: bool,
     spec: &ChainSpec,
@@ -77,7 +104,7 @@ async fn of_one(
 ) -> Result<ChainState, Refusal> {
     let state = if is_on_chain {
         let time = if wanted.deposits.is_some() { TIME_WITH_QUEUE } else { TIME };
-        let state = tokio::time::timeout(time, Box::pin(read(node, spec, wanted))).await;
+        let state = tokio::time::timeout(time, Box::pin(read(position, node, spec, wanted))).await;
         state.unwrap_or_else(|_| Err(Unread(text!("stake.unread.slow"))))
     } else {
         Err(Unread(text!("stake.unread.offline")))
@@ -85,7 +112,12 @@ async fn of_one(
     state.map_err(|Unread(reason)| text!("stake.refusal.unread", node = node.name(), reason))
 }
 
-async fn read(node: &BeaconNode, spec: &ChainSpec, wanted: &Wanted) -> Result<ChainState, Unread> {
+async fn read(
+    position: usize,
+    node: &BeaconNode,
+    spec: &ChainSpec,
+    wanted: &Wanted,
+) -> Result<ChainState, Unread> {
     let now = || spec.slot_at(clock::now()).unwrap_or_default();
     let (syncing, config, finalized) =
         tokio::try_join!(node.syncing(), node.config(), node.header(BlockId::Finalized))?;
@@ -98,7 +130,7 @@ async fn read(node: &BeaconNode, spec: &ChainSpec, wanted: &Wanted) -> Result<Ch
 
     let mut validators = validators_of(node, &wanted.names).await?;
     let mut deposits = PendingDeposits::default();
-    if let Some(kind) = wanted.deposits {
+    if let Some(kind) = &wanted.deposits {
         let named = wanted
             .names
             .iter()
@@ -107,6 +139,7 @@ async fn read(node: &BeaconNode, spec: &ChainSpec, wanted: &Wanted) -> Result<Ch
         let queue = match kind {
             QueueRead::Check => node.pending_deposits(&keys).await,
             QueueRead::Watch => node.watched_deposits(&keys).await,
+            QueueRead::Follow(queues) => Box::pin(queues.follow(position, node, spec, &keys)).await,
         };
         deposits = queue.map_err(|error| match error.problem {
             Problem::TooLong { .. } => Unread(text!("stake.unread.longQueue")),

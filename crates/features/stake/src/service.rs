@@ -1,6 +1,7 @@
 //! Commands about the stake, and the task that follows their transactions.
 
 mod address;
+mod announce;
 mod files;
 mod pay;
 mod prepare;
@@ -11,12 +12,14 @@ mod task;
 mod tests;
 mod verdict;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
 use hearth_api::cluster::ClusterReply;
 use hearth_api::deposit::{DepositProgress, DepositReply};
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::lido::{Lido, LidoValidator};
 use hearth_api::payment::Objection;
 use hearth_api::stake::{ReportStakeRequest, StakeAnnouncement, StakeKind, StakeView, UnannouncedRequest};
 use hearth_api::view::NodeView;
@@ -27,7 +30,7 @@ use hearth_home::clock;
 use hearth_runtime::{not_stored, run_blocking};
 use hearth_text::text;
 use hearth_types::typed::bare;
-use hearth_types::{ClusterId, Gwei, Network, ValidatorPubkey};
+use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey};
 use tokio::sync::{Mutex, Notify};
 
 use crate::book::Book;
@@ -66,19 +69,22 @@ pub trait Host: Send + Sync + 'static {
         keys: &[ValidatorPubkey],
         are_own: bool,
     ) -> impl Future<Output = Result<Option<String>, Objection>> + Send;
-    /// Checks that operators of SSV Network will run these validators, with the key shares in this file.
+    /// Checks that operators of SSV Network will run these validators, with the key shares in this file. Returns
+    /// their fee recipients.
     fn check_registration(
         &self,
         keyshares: &Path,
         keys: &[ValidatorPubkey],
-    ) -> impl Future<Output = Result<(), Objection>> + Send;
+    ) -> impl Future<Output = Result<BTreeSet<ExecutionAddress>, Objection>> + Send;
+    /// Validators that are or may be Lido's, among the accounts in SSV Network that it follows.
+    fn lido_in_ssv_network(&self) -> Vec<LidoValidator>;
     /// Tells the other operators about a deposit.
     fn announce_deposit(
         &self,
         cluster: ClusterId,
         progress: DepositProgress,
         stake_before: Gwei,
-    ) -> impl Future<Output = ()> + Send;
+    ) -> impl Future<Output = Result<(), UiError>> + Send;
     /// Tells them about all current requests. Returns theirs, with their names. `None`: the cluster does not run.
     fn announce(
         &self,
@@ -104,6 +110,7 @@ struct Memory {
     announced: Vec<String>,
     unannounced: Vec<UnannouncedRequest>,
     lido: Option<UnannouncedRequest>,
+    lido_fees: Option<String>,
 }
 
 /// The node's clusters.
@@ -121,6 +128,23 @@ impl Clusters {
         self.validators.iter().find(|it| {
             name == ValidatorName::Key(it.pubkey) || Some(name) == it.index.map(ValidatorName::Index)
         })
+    }
+
+    fn of_lido(&self) -> impl Iterator<Item = LidoValidator> {
+        self.details.iter().flat_map(|cluster| &cluster.validators).filter_map(|it| {
+            let lido = Lido::of_vault(it.withdrawal_address.parse().ok()?)?;
+            Some(LidoValidator {
+                pubkey: it.pubkey,
+                lido,
+                fee_recipient: it.fee_recipient.parse().ok()?,
+                has_vault: true,
+            })
+        })
+    }
+
+    fn fee_recipients(&self, cluster: ClusterId) -> BTreeSet<ExecutionAddress> {
+        let validators = self.details.iter().filter(|it| it.cluster == cluster).flat_map(|it| &it.validators);
+        validators.filter_map(|it| it.fee_recipient.parse().ok()).collect()
     }
 
     /// Key of a validator, as far as it is known without a beacon node.
@@ -170,11 +194,11 @@ impl<H: Host> StakeService<H> {
         let reported =
             book.requests.iter().find(|it| it.id == request).map(|it| (it.validator, it.action.kind()));
         book.report(request, result, clock::now().get()).map_err(UiError::value_refused)?;
-        self.store(&mut memory, book.clone()).await?;
+        self.store(&mut memory, book).await?;
         if let Some((key, StakeKind::Deposit)) = reported
             && let Some(cluster) = self.clusters().await.of(key)
         {
-            self.announce_progress(cluster.cluster, &book).await;
+            self.announce_requests(&mut memory, cluster.cluster).await;
         }
         self.changed.notify_one();
         Ok(memory.view())
@@ -247,6 +271,7 @@ impl Memory {
             announced: self.announced.clone(),
             unannounced: self.unannounced.clone(),
             lido: self.lido.clone(),
+            lido_fees: self.lido_fees.clone(),
         }
     }
 }

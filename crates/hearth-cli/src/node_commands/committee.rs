@@ -326,7 +326,7 @@ mod tests {
     #[test]
     fn checklist_ends_with_a_command_that_exists_and_shows_names_as_text() {
         let actions = "set_client create_key test_key_backup invite compare_words set_account register_operator \
-                       admit_owner choose begin backup register deposit";
+                       admit_owner choose begin backup register set_fee_recipient deposit";
         for due in actions.split(' ').map(|action| from_value(json!(action)).unwrap()).chain([None]) {
             let committee = Committee { due, ..committee("Maya\u{1b}[2J\nNext: rm") };
             let shown = text::checklist(&committee, |command| format!("{command} --data-dir d"));

@@ -13,8 +13,8 @@ use hearth_api::alerts::AlertKind;
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::deposit::{
-    AnnounceDepositRequest, ConfirmOperatorRequest, DepositProgress, DepositReply, DepositRequest, DepositStep,
-    FetchDepositsRequest, PlanDepositsRequest, SignDepositsRequest,
+    AnnounceDepositRequest, ConfirmOperatorRequest, DepositFile, DepositProgress, DepositReply, DepositRequest,
+    DepositStep, FetchDepositsRequest, PlanDepositsRequest, SignDepositsRequest,
 };
 use hearth_api::keys::KeysRequest;
 use hearth_api::payment::{CheckDepositRequest, DepositVerdict};
@@ -23,7 +23,7 @@ use hearth_types::typed::items;
 use hearth_types::{Gwei, ValidatorPubkey};
 use serde_json::{Value, json};
 use start::StartArguments;
-use state::{fetched, own, signed, step, text};
+use state::{fetched, obstacles, own, signed, step, text};
 
 use super::which::ClusterArguments;
 use super::words::now_ms;
@@ -55,7 +55,7 @@ enum Command {
 enum ClusterCommand {
     /// Tell the other operators that you sent the deposit.
     Done,
-    /// Tell the other operators that you did not send the deposit.
+    /// Take back your announcement of a deposit: you did not send it, or a final block has it.
     Undo,
     /// Note that you compared the lock hash with an operator whose program cannot prove it, such as Charon.
     Confirm {
@@ -170,7 +170,7 @@ async fn perform(
         }
         Some(ClusterCommand::Undo) => {
             let reply = node.announce_deposit(announce(DepositProgress::NotMade)).await?;
-            (json!(reply), "The other operators are notified that you have not made a deposit.".into())
+            (json!(reply), "The other operators are notified that no deposit of yours is on its way.".into())
         }
         Some(ClusterCommand::Confirm { operator, backup, undo }) => {
             let request = ConfirmOperatorRequest {
@@ -219,10 +219,15 @@ async fn verdict(cluster: Option<&ClusterView>, node: &mut Client) -> Option<Dep
     }))
 }
 
-/// Reason why no deposit file may be uploaded.
+/// Reason why no deposit file may be uploaded. It covers each refusal of `hearth deposit start`.
 fn withheld(known: &Known, verdict: Option<&DepositVerdict>) -> Option<String> {
     match verdict {
-        Some(DepositVerdict::Pay { .. } | DepositVerdict::Lido { .. }) => None,
+        Some(DepositVerdict::Lido { .. }) => None,
+        Some(DepositVerdict::Pay { .. }) => {
+            let mut reasons = Vec::from_iter(obstacles(known).into_iter().map(|obstacle| obstacle + "."));
+            reasons.extend(state::announcements(&known.cluster, now_ms()));
+            (!reasons.is_empty()).then(|| reasons.join(" "))
+        }
         Some(
             DepositVerdict::Manager { reason, .. }
             | DepositVerdict::Refuse { reason }
@@ -236,10 +241,25 @@ fn withheld(known: &Known, verdict: Option<&DepositVerdict>) -> Option<String> {
     }
 }
 
+/// Amount of the one file that may be paid. The step can be older than the verdict. `None`: no payment is due.
+fn due_amount(cluster: &ClusterView, verdict: Option<&DepositVerdict>) -> Option<Gwei> {
+    match (verdict?, &cluster.deposit.step) {
+        (
+            DepositVerdict::Pay { next },
+            DepositStep::First { amount, .. } | DepositStep::Rest { amount, .. },
+        ) => next.file_amount.or(Some(*amount)),
+        _ => None,
+    }
+}
+
 fn state_json(known: &Known, verdict: Option<&DepositVerdict>) -> Value {
     let Known { cluster, reply, backup_tested, .. } = known;
     let withheld = withheld(known, verdict).or_else(|| reply.withheld.clone());
-    let files = if withheld.is_some() { &[][..] } else { &reply.files };
+    let amount = due_amount(cluster, verdict);
+    let is_listed = |file: &&DepositFile| {
+        withheld.is_none() && amount.is_none_or(|amount| file.deposits.iter().all(|it| it.amount == amount))
+    };
+    let files = Vec::from_iter(reply.files.iter().filter(is_listed));
 
     json!({
         "deposit": cluster.deposit,

@@ -25,6 +25,7 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     warn_after_sudo(&registration.output_dir);
     let mut servers = Servers::new();
     let operators = registration.operators(&mut servers)?;
+    registration.deposit()?.check_new()?;
     let terms = registration.terms(*num_validators)?;
     registration.check_terms(&operators)?;
     registration.confirm(&operators, &servers)?;

@@ -143,15 +143,19 @@ impl RegistrationArguments {
         self.chain.warn_of_copies(&Vec::from_iter(proofs.iter().filter_map(Proofs::validator)), self.owner()?)
     }
 
-    /// Content that the operators sign for each of `count` validators.
-    pub(super) fn terms(&self, count: u64) -> anyhow::Result<Vec<Terms>> {
+    pub(super) fn deposit(&self) -> anyhow::Result<NewDeposit> {
         let network = self.network()?;
-        let deposit = NewDeposit {
+        Ok(NewDeposit {
             withdrawal_address: self.withdrawal_address.on_chain(network.chain_id)?.owned()?,
             compounding: self.compounding,
             amount_eth: self.deposit_amount,
             network: network.fork_version,
-        };
+        })
+    }
+
+    /// Content that the operators sign for each of `count` validators.
+    pub(super) fn terms(&self, count: u64) -> anyhow::Result<Vec<Terms>> {
+        let deposit = self.deposit()?;
         let first = OwnerNonce::after(self.owner_nonce);
         let owner = self.owner()?;
         let terms = (0..count).map(|number| deposit.terms(owner, first.plus(number)));

@@ -100,11 +100,7 @@ pub fn checked_deposits(folder: &Path, options: &VerifyOptions) -> Result<Deposi
     let lido = addresses.iter().filter_map(|it| it.withdrawal.parse().ok()).find_map(Lido::of_vault);
     if let Some(lido) = lido {
         if !addresses.iter().all(|it| lido.takes(&network.name, &it.fee_recipient, plan.compounding)) {
-            return Err(UiError::value_refused(text!(
-                "plan.lido",
-                network = lido.network,
-                address = lido.fee_recipient
-            )));
+            return Err(UiError::value_refused(lido.terms()));
         }
         files.retain(|file| file.deposits.iter().all(|deposit| deposit.amount.get() == ACTIVATES));
     }

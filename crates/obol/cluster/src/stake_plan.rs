@@ -59,6 +59,8 @@ pub struct StakeState {
     pub step: DepositStep,
     /// Lowest stake of a validator.
     pub least: Gwei,
+    /// Whether finalized blocks have the planned stake of all validators.
+    pub is_final: bool,
     /// Validators that need the next deposit.
     pub validators: Vec<ValidatorPubkey>,
     /// Expected start of the first validator. `None`: there is no deposit, or a validator has had duties.
@@ -68,11 +70,13 @@ pub struct StakeState {
 /// State of one validator's deposit.
 enum Stake {
     Nothing,
-    /// Deposited with the planned withdrawal address. `settled`: this can no longer change.
+    /// Deposited with the planned withdrawal address. `settled`: this can no longer change. `is_final`: it is complete
+    /// without the deposits that the chain can still drop.
     There {
         amount: Gwei,
         settled: bool,
         complete: bool,
+        is_final: bool,
     },
     Elsewhere {
         found: Root,
@@ -137,6 +141,11 @@ impl StakePlan {
     /// Public keys of the validators.
     pub fn validators(&self) -> Vec<ValidatorPubkey> {
         self.credentials.keys().copied().collect()
+    }
+
+    /// Whether the rewards compound.
+    pub const fn compounds(&self) -> bool {
+        self.compounding
     }
 
     /// Fork version at the genesis of the cluster's chain.
@@ -240,7 +249,8 @@ impl StakePlan {
         let next = self.credentials.keys().zip(&stakes).filter(|(_, stake)| is_next(stake));
         let validators = next.map(|(key, _)| *key).collect();
         let start = expected_start(&deposited, chain.queue.as_ref(), chain.finalized);
-        StakeState { step, least, validators, start }
+        let is_final = stakes.iter().all(|stake| matches!(stake, Stake::There { is_final: true, .. }));
+        StakeState { step, least, is_final, validators, start }
     }
 
     /// Next step of one validator.
@@ -293,25 +303,28 @@ impl StakePlan {
 
     fn stake_of(&self, planned: Option<Root>, deposited: &Deposited<'_>, finalized: Option<Slot>) -> Stake {
         let Deposited { known, pending } = deposited;
-        let waiting = pending.iter().fold(0_u64, |sum, deposit| sum.saturating_add(deposit.amount.get()));
-        let (found, amount, settled) = match (known, pending.first()) {
-            (Some(known), _) => (known.withdrawal_credentials, known.balance.saturating_add(waiting), true),
-            (None, Some(deciding)) => {
-                let settled = finalized.is_some_and(|finalized| deciding.slot <= finalized);
-                (deciding.withdrawal_credentials, Gwei::new(waiting), settled)
-            }
+        let is_finalized =
+            |deposit: &PendingDeposit| finalized.is_some_and(|finalized| deposit.slot <= finalized);
+        let (found, settled) = match (known, pending.first()) {
+            (Some(known), _) => (known.withdrawal_credentials, true),
+            (None, Some(deciding)) => (deciding.withdrawal_credentials, is_finalized(deciding)),
             (None, None) => return Stake::Nothing,
         };
         if let Some(planned) = planned.filter(|planned| !is_same_address(planned, &found)) {
             return Stake::Elsewhere { found, planned };
         }
+
+        let balance = known.map(|known| known.balance).unwrap_or_default();
+        let add = |sum: Gwei, deposit: &&PendingDeposit| sum.saturating_add(deposit.amount.get());
+        let amount = pending.iter().fold(balance, add);
+        let finalized_amount = pending.iter().filter(|deposit| is_finalized(deposit)).fold(balance, add);
         // An active validator had enough stake to activate. With compounding more may be planned.
-        let complete = match known {
+        let is_complete = |amount: Gwei| match known {
             Some(known) if known.leaving => true,
             Some(known) if !known.waiting => !self.compounding || amount.saturating_add(WEAR) >= self.planned,
             _ => amount >= self.planned,
         };
-        Stake::There { amount, settled, complete }
+        Stake::There { amount, settled, complete: is_complete(amount), is_final: is_complete(finalized_amount) }
     }
 
     fn is_signed(&self, deposit: &PendingDeposit) -> bool {
@@ -651,6 +664,9 @@ mod tests {
         let blind = ChainStake::default();
         let step = DepositStep::First { validators: 1, amount: eth(1), whole: false, blind: true };
         let state = plan(1, &[1, 32], 32, false).judge(&blind);
-        assert_eq!(state, StakeState { step, least: eth(0), validators: vec![key(1)], start: None });
+        assert_eq!(
+            state,
+            StakeState { step, least: eth(0), is_final: false, validators: vec![key(1)], start: None }
+        );
     }
 }

@@ -7,9 +7,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hearth_api::deposit::{
-    AnnounceDepositReply, AnnounceDepositRequest, ConfirmOperatorReply, ConfirmOperatorRequest, DepositProgress,
-};
+use hearth_api::deposit::{ConfirmOperatorReply, ConfirmOperatorRequest, DepositProgress};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_files::state::{CONFIRMED_OPERATORS, StateFile};
 use hearth_home::clock;
@@ -72,13 +70,9 @@ impl DepositHandle {
         self.link.wanted.notify_one();
     }
 
-    /// Sends the progress to the other operators. `stake` is the current stake of the validators.
-    pub async fn announce(
-        &self,
-        request: AnnounceDepositRequest,
-        stake: Gwei,
-    ) -> Result<AnnounceDepositReply, UiError> {
-        let progress = match request.progress {
+    /// Sends the progress to the other operators. `stake` is that of the validators before the deposit.
+    pub async fn announce(&self, progress: DepositProgress, stake: Gwei) -> Result<(), UiError> {
+        let progress = match progress {
             DepositProgress::NotMade => deposit_note::DepositProgress::NotMade,
             DepositProgress::Making => deposit_note::DepositProgress::Making,
             DepositProgress::Made => deposit_note::DepositProgress::Made,
@@ -86,7 +80,7 @@ impl DepositHandle {
         let note = DepositNote { progress, stake_before: stake }.note(clock::now());
         self.peer_protocols.write_note(note).await?;
         self.refresh();
-        Ok(AnnounceDepositReply {})
+        Ok(())
     }
 
     /// Stores or removes the confirmation that an operator has the same lock, or a tested backup.

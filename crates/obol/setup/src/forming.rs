@@ -345,7 +345,7 @@ fn weak(terms: &ClusterTerms, networks: &Networks) -> Option<String> {
     let lido = Lido::of_vault(ExecutionAddress::new(terms.withdrawal)).filter(|lido| {
         !network.is_some_and(|it| lido.takes(&it.name, &terms.fee_recipient_text(), terms.compounding))
     });
-    let lido = lido.map(|lido| text!("plan.lido", network = lido.network, address = lido.fee_recipient));
+    let lido = lido.map(|lido| lido.terms());
     let weak = lido.or_else(|| show::obstacle(network, terms.operators, terms.threshold.into()))?;
     // Callers add the period.
     Some(weak.trim_end_matches('.').to_owned())

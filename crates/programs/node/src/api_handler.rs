@@ -9,7 +9,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use hearth_api::commands::*;
-use hearth_api::deposit::DepositProgress;
 use hearth_api::duty::Mark;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::feature::Feature;
@@ -410,20 +409,11 @@ impl Handler for ApiHandler {
 
     async fn announce_deposit(&self, request: AnnounceDepositRequest) -> Result<AnnounceDepositReply, UiError> {
         let handles = self.clusters.running(request.cluster, Feature::Deposits)?;
-        let Some(cluster) = self.clusters.id(request.cluster)? else {
-            return handles.deposits.announce(request, Gwei::default()).await;
-        };
-        let progress = request.progress;
-        if Box::pin(self.stake.report_files(cluster, progress)).await? {
-            return Ok(AnnounceDepositReply {});
+        match self.clusters.id(request.cluster)? {
+            Some(cluster) => Box::pin(self.stake.announce_deposit(cluster, request.progress)).await?,
+            None => handles.deposits.announce(request.progress, Gwei::default()).await?,
         }
-
-        let stake = self.stake.stake_before_deposit(cluster).await?;
-        let reply = handles.deposits.announce(request, stake).await?;
-        if progress == DepositProgress::Made {
-            Box::pin(self.stake.correct_announcement(cluster, stake)).await;
-        }
-        Ok(reply)
+        Ok(AnnounceDepositReply {})
     }
 
     async fn confirm_operator(&self, request: ConfirmOperatorRequest) -> Result<ConfirmOperatorReply, UiError> {
@@ -664,11 +654,10 @@ impl Handler for ApiHandler {
         let cluster = self.cluster(ClusterRequest { cluster: request.cluster }).await?;
         let address = typed_fee_recipient(&request.fee_recipient, cluster.network.as_deref())?;
         let mut addresses = cluster.validators.iter().filter_map(|it| it.withdrawal_address.parse().ok());
-        if let Some(lido) = addresses
-            .find_map(Lido::of_vault)
-            .filter(|it| !it.fee_recipient.eq_ignore_ascii_case(&address.to_string()))
+        if let Some(lido) = addresses.find_map(Lido::of_vault)
+            && !lido.gets_fees_at(*address)
         {
-            return Err(UiError::value_refused(text!("lido.feeRecipient", address = lido.fee_recipient)));
+            return Err(UiError::value_refused(lido.fee_rule()));
         }
         let reply = handles.peer_protocols.set_fee_recipient(Some(address)).await?;
         handles.obol_api.propose_fee_recipient(address).await?;

@@ -286,6 +286,7 @@ fn start_tasks(folder: &DataFolder, lifetime: &Lifetime, status: &StatusService)
         settings: status.settings.clone(),
         events: events.clone(),
         runway: status.ssv_runway.clone(),
+        lido: status.lido_in_ssv_network.clone(),
     };
     tasks.start("the watch of accounts in SSV Network", following, |following| Box::pin(following.run()));
     tasks.start("the names of SSV operators", (status.ssv_names.clone(), events.clone()), |(names, events)| {

@@ -1,12 +1,14 @@
 //! The node as the host of the transactions that change the stake.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, Weak};
 
 use hearth_api::cluster::ClusterReply;
-use hearth_api::deposit::{AnnounceDepositRequest, DepositProgress, DepositReply};
+use hearth_api::deposit::{DepositProgress, DepositReply};
 use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
+use hearth_api::lido::LidoValidator;
 use hearth_api::payment::Objection;
 use hearth_api::stake::{StakeAnnouncement, StakeView};
 use hearth_api::view::{ClusterView, NodeView};
@@ -18,7 +20,7 @@ use hearth_settings::SettingsHandle;
 use hearth_ssv_owner::{CopyWatch, RegistrationCheck};
 use hearth_stake::Host;
 use hearth_status::Publisher;
-use hearth_types::{ClusterId, Gwei, Network, ValidatorPubkey};
+use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey};
 use tokio::sync::watch;
 
 use crate::cluster_handles::ClusterHandles;
@@ -32,6 +34,7 @@ pub(crate) struct StakeHost {
     pub(crate) clusters: ClusterHandles,
     pub(crate) copies: Arc<CopyWatch>,
     pub(crate) registration: RegistrationCheck,
+    pub(crate) lido_in_ssv_network: watch::Receiver<Vec<LidoValidator>>,
     pub(crate) test_network: Option<Network>,
     /// They end with the clusters, or with the wait for one.
     pub(crate) beacons: watch::Receiver<Weak<BeaconNodes>>,
@@ -92,17 +95,25 @@ impl Host for StakeHost {
         verdict.for_deposit()
     }
 
-    async fn check_registration(&self, keyshares: &Path, keys: &[ValidatorPubkey]) -> Result<(), Objection> {
+    async fn check_registration(
+        &self,
+        keyshares: &Path,
+        keys: &[ValidatorPubkey],
+    ) -> Result<BTreeSet<ExecutionAddress>, Objection> {
         self.registration.check(keyshares, keys).await
     }
 
-    async fn announce_deposit(&self, cluster: ClusterId, progress: DepositProgress, stake_before: Gwei) {
-        if let Ok(handles) = self.clusters.running(Some(cluster), Feature::Deposits) {
-            let _stopping = handles
-                .deposits
-                .announce(AnnounceDepositRequest { cluster: None, progress }, stake_before)
-                .await;
-        }
+    fn lido_in_ssv_network(&self) -> Vec<LidoValidator> {
+        self.lido_in_ssv_network.borrow().clone()
+    }
+
+    async fn announce_deposit(
+        &self,
+        cluster: ClusterId,
+        progress: DepositProgress,
+        stake_before: Gwei,
+    ) -> Result<(), UiError> {
+        self.clusters.running(Some(cluster), Feature::Deposits)?.deposits.announce(progress, stake_before).await
     }
 
     async fn announce(

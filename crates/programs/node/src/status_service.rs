@@ -5,6 +5,7 @@ mod socket;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, Weak};
 
+use hearth_api::lido::LidoValidator;
 use hearth_api::publish::Watcher;
 use hearth_beacon::BeaconNodes;
 use hearth_clients::ClientsHandle;
@@ -76,6 +77,8 @@ pub(crate) struct StatusService {
     importer: ClusterImporter,
     pub(crate) ssv_names: SsvNames,
     pub(crate) ssv_runway: SsvRunway,
+    /// Validators of Lido among the followed accounts in SSV Network.
+    pub(crate) lido_in_ssv_network: watch::Sender<Vec<LidoValidator>>,
     pub(crate) copies: Arc<CopyWatch>,
     pub(crate) metrics: StatusMetrics,
     pub(crate) watch_list: WatchList,
@@ -144,7 +147,9 @@ impl StatusService {
             Arc::clone(&installation),
             view.publisher.clone(),
         ));
+        let lido_in_ssv_network = watch::Sender::new(Vec::new());
         let host = StakeHost {
+            lido_in_ssv_network: lido_in_ssv_network.subscribe(),
             copies: Arc::clone(&copies),
             registration: RegistrationCheck::new(settings.clone(), Arc::clone(&installation)),
             publisher: view.publisher.clone(),
@@ -227,6 +232,7 @@ impl StatusService {
             importer,
             ssv_names,
             ssv_runway: SsvRunway::default(),
+            lido_in_ssv_network,
             copies,
             metrics: StatusMetrics::default(),
             watch_list,

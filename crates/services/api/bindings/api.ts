@@ -314,6 +314,8 @@ export type AlertKind = { "code": "not_signing",
   /** Names of the operators that have announced one of the exits. */
   announced_by: Array<string>, } | { "code": "lido_exit",
   /** The requests or the obstacle, in whole sentences. */
+  reason: string, } | { "code": "lido_fees",
+  /** The validators and the rule, in whole sentences. */
   reason: string, } | { "code": "unannounced_request",
   /** The requests in whole sentences. */
   reason: string,
@@ -1170,7 +1172,7 @@ export type Committee = {
   /** Whether the first duty is done. A new plan can replace this one. */
   finished: boolean, };
 
-export type CommitteeAction = "set_client" | "create_key" | "test_key_backup" | "invite" | "compare_words" | "set_account" | "register_operator" | "admit_owner" | "choose" | "begin" | "backup" | "register" | "deposit";
+export type CommitteeAction = "set_client" | "create_key" | "test_key_backup" | "invite" | "compare_words" | "set_account" | "register_operator" | "admit_owner" | "choose" | "begin" | "backup" | "register" | "set_fee_recipient" | "deposit";
 
 export type CommitteeReply = {
   /** `None`: the node has no plan. */
@@ -1391,7 +1393,7 @@ export type DepositView = {
   step: DepositStep,
   /** Smallest stake of a validator, in Gwei. */
   stake: string,
-  /** Announcements of operators about the next deposit. */
+  /** Announcements of operators that neither their author nor a final block has ended. */
   said: Array<DepositWord>,
   /** Progress of a deposit that the chain has received. `None`: there is none, or a validator has had duties. */
   queue: DepositQueue | null,
@@ -2413,6 +2415,8 @@ export type NextDeposit = {
   validator: string,
   /** Whether Hearth can make a transaction of it. Otherwise there is only the deposit file. */
   has_transaction: boolean,
+  /** Amount of each deposit in its file, in Gwei. `None`: the node has an earlier version. */
+  file_amount?: string,
   /** Controller of its withdrawal address. */
   controller: StakeAddressReply, };
 
@@ -4036,7 +4040,9 @@ export type StakeView = {
   /** Requests that this node has not prepared, the most severe first. */
   unannounced: Array<UnannouncedRequest>,
   /** Lido's requests to exit validators, or the reason why the node cannot see them. */
-  lido: UnannouncedRequest | null, };
+  lido: UnannouncedRequest | null,
+  /** Validators of Lido that have another fee recipient, in whole sentences. */
+  lido_fees?: string, };
 
 export type StatusRequest = Record<symbol, never>;
 

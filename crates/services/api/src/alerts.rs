@@ -310,6 +310,11 @@ pub enum AlertKind {
         /// The requests or the obstacle, in whole sentences.
         reason: String,
     },
+    /// Validators of Lido have another fee recipient than Lido's.
+    LidoFees {
+        /// The validators and the rule, in whole sentences.
+        reason: String,
+    },
     /// The withdrawal address has sent a request that this node has not prepared.
     UnannouncedRequest {
         /// The requests in whole sentences.

@@ -191,6 +191,8 @@ pub enum CommitteeAction {
     Backup,
     /// `prepare` the registration of the validators.
     Register,
+    /// `prepare` the change of the account's fee recipient to that of Lido.
+    SetFeeRecipient,
     /// Pay the deposit, with `check_deposit`.
     Deposit,
 }

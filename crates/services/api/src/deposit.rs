@@ -79,7 +79,7 @@ pub struct DepositView {
     /// Smallest stake of a validator, in Gwei.
     #[cfg_attr(test, ts(type = "string"))]
     pub stake: Gwei,
-    /// Announcements of operators about the next deposit.
+    /// Announcements of operators that neither their author nor a final block has ended.
     pub said: Vec<DepositWord>,
     /// Progress of a deposit that the chain has received. `None`: there is none, or a validator has had duties.
     pub queue: Option<DepositQueue>,
@@ -146,6 +146,13 @@ pub enum DepositStep {
         /// Address in the plan.
         planned: String,
     },
+}
+
+impl DepositStep {
+    /// Whether an announcement with this stake is about the first deposit, and a final block has a first deposit.
+    pub const fn ends_announcement(&self, stake_before: Gwei) -> bool {
+        stake_before.get() == 0 && matches!(self, Self::Rest { .. } | Self::Complete)
+    }
 }
 
 /// Announcement of an operator about the next deposit.

@@ -1,8 +1,9 @@
-//! Contracts and web page of Lido's Community Staking Module.
+//! Contracts, web page and terms of Lido's Community Staking Module. They hold for clusters and in SSV Network.
 //!
 //! Source: Lido's manual, "Deployed Contracts"; lidofinance/core, `deployed-mainnet.json` and `deployed-hoodi.json`.
 
-use hearth_types::ExecutionAddress;
+use hearth_text::text;
+use hearth_types::{ExecutionAddress, ValidatorPubkey};
 
 /// Lido on one network.
 #[derive(Clone, Copy, Debug)]
@@ -47,10 +48,48 @@ impl Lido {
         LIDO.into_iter().find(|lido| lido.vault.parse().ok() == Some(address))
     }
 
+    /// Lido on the network on which this address is its fee recipient.
+    pub fn of_fee_recipient(address: ExecutionAddress) -> Option<Self> {
+        LIDO.into_iter().find(|lido| lido.gets_fees_at(address))
+    }
+
+    /// Lido on the chain with this id.
+    pub fn on_chain(chain_id: u64) -> Option<Self> {
+        LIDO.into_iter().find(|lido| lido.chain_id == chain_id)
+    }
+
+    /// Whether this is its fee recipient.
+    pub fn gets_fees_at(&self, address: ExecutionAddress) -> bool {
+        self.fee_recipient.parse().ok() == Some(address)
+    }
+
     /// Whether it takes validators with its vault and these terms.
     pub fn takes(&self, network: &str, fee_recipient: &str, compounding: bool) -> bool {
         self.network == network && self.fee_recipient.eq_ignore_ascii_case(fee_recipient) && !compounding
     }
+
+    /// Those terms, in sentences.
+    pub fn terms(&self) -> String {
+        text!("plan.lido", network = self.network, address = self.fee_recipient)
+    }
+
+    /// The cost of another fee recipient, as a sentence.
+    pub fn fee_rule(&self) -> String {
+        text!("lido.feeRecipient", address = self.fee_recipient)
+    }
+}
+
+/// Validator whose stake is Lido's, or may become so.
+#[derive(Clone, Copy, Debug)]
+pub struct LidoValidator {
+    /// Its key.
+    pub pubkey: ValidatorPubkey,
+    /// Lido on its network.
+    pub lido: Lido,
+    /// Address that gets the fees of its blocks.
+    pub fee_recipient: ExecutionAddress,
+    /// Whether its cluster or the chain shows Lido's vault. Otherwise the chain lacks it, and its key may wait at Lido.
+    pub has_vault: bool,
 }
 
 #[cfg(test)]

@@ -32,6 +32,7 @@ const VARIANTS: &[Variant] = &[
     Variant { level: 16, field: "step", name: "candidates", closest: "chain" },
     Variant { level: 18, field: "reason", name: "execution_client", closest: "beacon_node" },
     Variant { level: 18, field: "kind", name: "selections", closest: "unknown" },
+    Variant { level: 19, field: "due", name: "set_fee_recipient", closest: "admit_owner" },
     Variant { level: 19, field: "topic", name: "folder", closest: "disk" },
 ];
 

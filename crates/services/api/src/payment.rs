@@ -1,6 +1,6 @@
 //! The verdict about a deposit, and the proof of its withdrawal address.
 
-use hearth_types::{ClusterId, ValidatorPubkey};
+use hearth_types::{ClusterId, Gwei, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::controller::StakeAddressReply;
@@ -71,6 +71,10 @@ pub struct NextDeposit {
     pub validator: ValidatorPubkey,
     /// Whether Hearth can make a transaction of it. Otherwise there is only the deposit file.
     pub has_transaction: bool,
+    /// Amount of each deposit in its file, in Gwei. `None`: the node has an earlier version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional, type = "string"))]
+    pub file_amount: Option<Gwei>,
     /// Controller of its withdrawal address.
     pub controller: StakeAddressReply,
 }
@@ -105,7 +109,7 @@ pub enum AddressProof {
         /// The pasted text.
         address: String,
     },
-    /// A script has confirmed the address of the plan.
+    /// A script takes the address of the plan without a proof, and gets a warning.
     Waived,
 }
 

@@ -199,6 +199,10 @@ pub struct StakeView {
     pub unannounced: Vec<UnannouncedRequest>,
     /// Lido's requests to exit validators, or the reason why the node cannot see them.
     pub lido: Option<UnannouncedRequest>,
+    /// Validators of Lido that have another fee recipient, in whole sentences.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub lido_fees: Option<String>,
 }
 
 /// Transaction that the node has prepared.

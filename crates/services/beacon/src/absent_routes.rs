@@ -23,6 +23,7 @@ pub(crate) enum OptionalRoute {
     ProposersV2,
     ValidatorsByPost,
     AttestationRewards,
+    BlindedBlocks,
     BlockByPost,
     BuilderPreferences,
     FeeRecipientsFromGloas,
@@ -62,7 +63,7 @@ impl OptionalRoute {
     }
 }
 
-/// Absent routes of one node, until its version or the fork changes, or it is silent.
+/// Absent routes of one node, until its version or the fork changes, or it is down.
 #[derive(Debug, Default)]
 pub(crate) struct AbsentRoutes(Mutex<Known>);
 
@@ -96,7 +97,7 @@ impl AbsentRoutes {
         }
     }
 
-    /// Forgets all, because the node was silent. It may return with other options.
+    /// Forgets all, because the node was down. It may return with other options.
     pub(crate) fn clear(&self) {
         self.known().begin_period();
     }

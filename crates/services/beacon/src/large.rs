@@ -19,6 +19,8 @@ use crate::node::BeaconNode;
 const SSZ_OR_JSON: &str = "application/octet-stream;q=1.0,application/json;q=0.9";
 /// Bytes for which a response gets another millisecond: 2 Mbit/s.
 const BYTES_PER_MS: usize = 250;
+/// Factor by which a block may exceed the time of a query while it keeps arriving, as on a link with a deposit queue.
+const MAX_EXTENSION: u32 = 3;
 
 /// Time for a response.
 #[derive(Clone, Copy)]
@@ -32,6 +34,11 @@ pub(crate) struct TimeLimit {
 impl TimeLimit {
     pub(crate) const fn fixed(time: Duration) -> Self {
         Self { least: time, most: time }
+    }
+
+    /// `query`: the time of a small request.
+    pub(crate) const fn of_block(query: Duration) -> Self {
+        Self { least: query, most: query.saturating_mul(MAX_EXTENSION) }
     }
 
     /// Waits for a read that counts its bytes in `received`. Cancel-safe.

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hearth_types::{ChainSpec, Root, Slot};
 
+use crate::block_requests::BlockRequests;
 use crate::empty_slots::EmptySlots;
 use crate::failed_reads::FailedReads;
 use crate::wire::{Block, Committee};
@@ -15,6 +16,7 @@ pub(crate) struct SharedReads {
     /// Each lock is held during a request, because several readers may ask at once.
     pub(crate) blocks: tokio::sync::Mutex<VecDeque<(Root, Block)>>,
     pub(crate) committees: tokio::sync::Mutex<VecDeque<RecentCommittees>>,
+    pub(crate) requests: tokio::sync::Mutex<VecDeque<(Root, BlockRequests)>>,
     empty_slots: Mutex<EmptySlots>,
     failed: Mutex<FailedReads>,
 }

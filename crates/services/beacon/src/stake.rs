@@ -68,14 +68,17 @@ impl PendingDeposits {
         }
     }
 
+    /// Epochs in which no requested deposit can reach the front.
+    pub(crate) fn waiting_epochs(&self) -> u64 {
+        let ahead = self.requested.iter().map(|deposit| u64::from(deposit.place.saturating_sub(1)));
+        ahead.map(|ahead| ahead / MAX_DEPOSITS_PER_EPOCH).fold(MAX_UNCHANGED_EPOCHS, u64::min)
+    }
+
     /// Epochs in which the requested deposits can only move forward: all are final, and none can reach the front.
     /// Zero without a deposit.
     pub fn unchanged_epochs(&self, finalized: Slot) -> u64 {
-        let epochs = self.requested.iter().map(|deposit| {
-            let ahead = u64::from(deposit.place.saturating_sub(1));
-            if deposit.slot <= finalized { ahead / MAX_DEPOSITS_PER_EPOCH } else { 0 }
-        });
-        epochs.min().unwrap_or(0).min(MAX_UNCHANGED_EPOCHS)
+        let newest = self.requested.iter().map(|deposit| deposit.slot).max();
+        if newest.is_some_and(|newest| newest <= finalized) { self.waiting_epochs() } else { 0 }
     }
 
     /// Epochs until the next read, while no payment is expected. An unexpected deposit still waits in the queue then.
@@ -183,28 +186,13 @@ impl BeaconNodes {
         if_supported(self.query(None, ask).await)
     }
 
-    /// As [`Self::pending_deposits`], with their [`PendingDeposits::pause_epochs`]. The finalized slot is that of
-    /// the same node before the read, because another one may be on another branch.
-    pub async fn deposits_with_pause(
-        &self,
-        pubkeys: &[ValidatorPubkey],
-    ) -> Result<Option<(PendingDeposits, u64)>, BeaconFailure> {
-        let ask = |node: Arc<BeaconNode>| async move {
-            let finalized = node.header(BlockId::Finalized).await.ok().flatten();
-            let pending = node.watched_deposits(pubkeys).await?;
-            let epochs = finalized.map_or(0, |header| pending.pause_epochs(header.slot));
-            Ok((pending, epochs))
-        };
-        if_supported(self.query(None, ask).await)
-    }
-
     /// Returns the slot of the last finalized block, if a node answers.
     pub async fn finalized_slot(&self) -> Option<Slot> {
         self.header(BlockId::Finalized).await.ok().flatten().map(|header| header.slot)
     }
 }
 
-fn if_supported<T>(answer: Result<T, BeaconFailure>) -> Result<Option<T>, BeaconFailure> {
+pub(crate) fn if_supported<T>(answer: Result<T, BeaconFailure>) -> Result<Option<T>, BeaconFailure> {
     match answer {
         Err(BeaconFailure::Refused(_)) => Ok(None),
         answer => answer.map(Some),

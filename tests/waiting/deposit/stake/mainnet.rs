@@ -34,7 +34,7 @@ async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
     for (title, is_whole) in [("the first deposit waits", false), ("the whole stake waits", true)] {
         let prepared = prepare_after(&mut window, &deposit, &["running cluster", "final"]).await;
         let (id, transaction) = prepared.expect("it is due");
-        link.deposit(&transaction, world.chain.lock().head());
+        link.deposit(&transaction, world.chain.lock().head().next());
         reaches(&mut window, id, RequestStage::Queued).await;
         pass_epochs(&world, 16).await;
         let view = wait_for_view(&mut window, "any view", |_| true).await;
@@ -55,6 +55,24 @@ async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn day_on_which_a_payment_waits_takes_a_sixth_of_a_read_in_each_epoch() {
+    let Some(world) = world(1, 500, 2) else { return };
+    world.chain.deposits().expect([world.key(0)]);
+    let beacon = world.beacon_node().await;
+    let link = Link::start(&beacon.url(), FAST).await;
+    let (_node, mut window) = world.start(0, &commands(&world, &link, &beacon)[0]).await;
+    let deposit = order(StakeKind::Deposit, world.key(0), 0);
+    let prepared = prepare_after(&mut window, &deposit, &["running cluster", "final"]).await;
+    let (id, transaction) = prepared.expect("it is due");
+    pass_epochs(&world, 8).await;
+
+    assert!(measure_day("a payment waits", &world, &link, EPOCHS_OF_A_DAY).await < 8_640_000_000 / 6);
+
+    link.deposit(&transaction, world.chain.lock().head().next());
+    reaches(&mut window, id, RequestStage::Queued).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reported_deposit_stays_announced_although_the_status_lacked_the_one_before() {
     let Some(world) = world(1, 500, 2) else { return };
     world.chain.deposits().expect([world.key(0)]);
@@ -71,7 +89,7 @@ async fn reported_deposit_stays_announced_although_the_status_lacked_the_one_bef
         .await
         .expect("it is open");
     pass_epochs(&world, 16).await;
-    link.deposit(&transaction, world.chain.lock().head());
+    link.deposit(&transaction, world.chain.lock().head().next());
     pass_epochs(&world, 8).await;
     assert!(!is_rest_due(&wait_for_view(&mut window, "any view", |_| true).await), "the status is outdated");
 
@@ -209,7 +227,7 @@ async fn pass_epochs(world: &World, epochs: u64) {
     }
 }
 
-/// Prints the traffic of these epochs, scaled to a day. Returns its bytes.
+/// Prints the traffic of these epochs, scaled to a day, and that of followed blocks to 32 in an epoch. Returns its bytes.
 async fn measure_day(title: &str, world: &World, link: &Link, epochs: u64) -> u64 {
     link.take_traffic();
     pass_epochs(world, epochs).await;
@@ -217,7 +235,9 @@ async fn measure_day(title: &str, world: &World, link: &Link, epochs: u64) -> u6
     let mut table = format!("\nA day on which {title}\n requests        bytes  route\n");
     let mut total = 0;
     for (route, traffic) in link.take_traffic() {
-        let [requests, bytes] = [traffic.requests, traffic.bytes].map(|count| count * EPOCHS_OF_A_DAY / epochs);
+        let slots = world.chain.lock().spec().slots_per_epoch();
+        let factor = EPOCHS_OF_A_DAY * if route.contains("blinded_blocks") { 32 / slots } else { 1 };
+        let [requests, bytes] = [traffic.requests, traffic.bytes].map(|count| count * factor / epochs);
         table += &format!("{requests:>9} {bytes:>12}  {route}\n");
         total += bytes;
     }

@@ -67,7 +67,7 @@ export function planSeats({ seats }: PlanSeatsRequest): SeatPlan {
     cost: isSsv
       ? "You pay a yearly fee to each professional and to SSV Network, and each home pays for two transactions."
       : "There are no fees, and each of you keeps a computer online.",
-    trust: `Any ${signers} of the ${seats.length} can sign, so you trust that no ${signers} of them act against you.`,
+    trust: `Any ${signers} of the ${seats.length} can sign, and any ${2 * signers - seats.length} who cheat together can get the validator slashed.`,
     steps: [],
   };
 }

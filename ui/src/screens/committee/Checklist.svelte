@@ -121,7 +121,7 @@
     <WordsStep {committee} />
   {:else if due === "set_account"}
     <AccountStep ondone={endRevision} />
-  {:else if due === "register_operator" || due === "admit_owner" || due === "register"}
+  {:else if due === "register_operator" || due === "admit_owner" || due === "register" || due === "set_fee_recipient"}
     {#key due}
       <TransactionStep
         action={due}

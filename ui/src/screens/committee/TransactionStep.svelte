@@ -6,7 +6,7 @@
   import { useApp } from "../../model/app.svelte";
   import BalanceDays from "../ssv/BalanceDays.svelte";
 
-  type Action = "register_operator" | "admit_owner" | "register";
+  type Action = "register_operator" | "admit_owner" | "register" | "set_fee_recipient";
 
   /** Asks the node for the transaction that is due. `isSent`: a wallet has sent it, and no block has it. */
   let {

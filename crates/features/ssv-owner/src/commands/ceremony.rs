@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use hearth_api::lido::Lido;
 use hearth_files::write::create_folder;
 use hearth_files::{read, read_text};
 use hearth_home::clock;
@@ -10,7 +11,7 @@ use hearth_obol::cluster::{check_amounts, withdrawal_credentials};
 use hearth_ssv::ceremony::{CreatedValidator, Deposit, MAX_PROOFS_BYTES, Proofs, Terms};
 use hearth_ssv::{KeysharesFile, Operator};
 use hearth_types::typed::bare;
-use hearth_types::{ExecutionAddress, ForkVersion, Gwei, OwnerAddress, OwnerNonce, UnixMillis};
+use hearth_types::{ExecutionAddress, ForkVersion, Gwei, Network, OwnerAddress, OwnerNonce, UnixMillis};
 
 use super::{SsvError, parse_operator, unreadable};
 
@@ -32,6 +33,14 @@ pub struct NewDeposit {
 }
 
 impl NewDeposit {
+    /// Refuses a new validator with Lido's vault that Lido would not take. Its account sets the fee recipient later.
+    pub fn check_new(&self) -> Result<(), SsvError> {
+        let Some(lido) = Lido::of_vault(self.withdrawal_address) else { return Ok(()) };
+        let network = Network::public().find(|network| network.fork_version == self.network);
+        let is_taken = network.is_some_and(|it| lido.takes(&it.name, lido.fee_recipient, self.compounding));
+        if is_taken { Ok(()) } else { Err(SsvError::Lido(Box::new(lido))) }
+    }
+
     /// Content that the operators sign for the registration with this nonce.
     pub fn terms(&self, owner: OwnerAddress, nonce: OwnerNonce) -> Result<Terms, SsvError> {
         let amount = Gwei::new(self.amount_eth.saturating_mul(GWEI_PER_ETH));

@@ -107,7 +107,8 @@ impl Chain {
             }
             SsvChange::FeeRecipient { address } => {
                 let current = self.state.fee_recipient(&report.cluster.owner);
-                rules::set_fee_recipient(report, current, address, self.network.chain_id)
+                let account = self.lido_account(report.cluster.owner, &[], beacon_nodes).await;
+                rules::set_fee_recipient(report, current, account.as_ref(), address, self.network.chain_id)
             }
             SsvChange::Exit => {
                 let stages = standing::read(&named, beacon_nodes, self.network, Agreement::Answering).await;

@@ -142,6 +142,7 @@ mod tests {
     use crate::directory::tests::{account, directory_of, listed_operator};
     use crate::ssv_world::{self, Contract, IDS};
 
+    // Shows: directory-checked
     #[test]
     fn only_operators_that_chain_and_server_confirm_are_suggested() {
         let home = tempfile::tempdir().unwrap();

@@ -7,7 +7,7 @@ use hearth_files::read;
 use hearth_ssv::KeysharesFile;
 use hearth_ssv::keyshares::MAX_BYTES;
 use hearth_text::text;
-use hearth_types::Network;
+use hearth_types::{ExecutionAddress, Network};
 use serde::Deserialize;
 
 use super::chain::{Chain, ask};
@@ -41,6 +41,18 @@ pub(crate) fn deposit_obstacle(
 
     let stake = StakeSources { keyshares: Some(path), ..StakeSources::default() };
     Ok(missing_funds(file, stake, source, progress)?.map(|amount| text!("payment.ssv.balance", amount)))
+}
+
+/// Addresses that get the fees of the validators of a file.
+pub(crate) fn fee_recipients(
+    file: &KeysharesFile,
+    source: ChainSource<'_>,
+    progress: Progress<'_>,
+) -> Result<BTreeSet<ExecutionAddress>, ChainError> {
+    ask(async {
+        let state = &Chain::open(source, progress).await?.state;
+        Ok(file.validators().iter().map(|shares| state.fee_recipient(&shares.owner())).collect())
+    })
 }
 
 /// Id of the chain on which the execution client shows SSV Network.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use futures::future::join_all;
 use hearth_home::clock;
 use hearth_ssv::OperatorId;
 use hearth_ssv::contract::{AnnouncedFee, Contracts, IgnoredBecause, OperatorFacts, SsvClusterId};
@@ -9,6 +10,7 @@ use hearth_ssv_registry::{Pace, Part, Progress, Reader, Registry, RegistryError,
 use hearth_types::{OwnerAddress, SsvNetwork, ValidatorPubkey};
 
 use super::chain::{Chain, ChainError, ask};
+use super::lido::LidoAccount;
 use super::report::ClusterReport;
 
 /// Maximum number of clusters in a report. Each takes several requests.
@@ -31,6 +33,8 @@ pub struct FollowedAccounts {
     pub ignored: Vec<(OwnerAddress, IgnoredBecause)>,
     /// First validators of each cluster whose operators can sign, each with its owner.
     pub running: BTreeMap<ValidatorPubkey, OwnerAddress>,
+    /// The accounts as Lido's terms see them.
+    pub(crate) lido: Vec<LidoAccount>,
     /// The network.
     pub network: SsvNetwork,
 }
@@ -60,6 +64,7 @@ pub fn follow(
     owners: &BTreeSet<OwnerAddress>,
     registry: &Registry,
     execution_client: &str,
+    beacon_nodes: &[String],
     private: Option<SsvNetwork>,
     progress: Progress<'_>,
 ) -> Result<FollowedAccounts, ChainError> {
@@ -67,12 +72,16 @@ pub fn follow(
         let source = Source::detect(execution_client, private).await?;
         let mut reader = Reader::new(registry, Part::Accounts(owners.clone()), source, Pace::Node)?;
         reader.read(progress).await?;
-        Chain(reader.into_chain()).follow(owners).await
+        Chain(reader.into_chain()).follow(owners, beacon_nodes).await
     })
 }
 
 impl Chain {
-    async fn follow(&self, owners: &BTreeSet<OwnerAddress>) -> Result<FollowedAccounts, ChainError> {
+    async fn follow(
+        &self,
+        owners: &BTreeSet<OwnerAddress>,
+        beacon_nodes: &[String],
+    ) -> Result<FollowedAccounts, ChainError> {
         let removed = self.recently_removed();
         let all = owners.iter().flat_map(|owner| self.state.clusters_of(*owner));
         let shown = all.filter(|(id, snapshot)| snapshot.validators > 0 || removed.contains_key(*id));
@@ -101,7 +110,17 @@ impl Chain {
             operators.push(FollowedOperator { operator, facts, announced });
         }
         let ignored = self.state.ignored().map(|(_, owner, because)| (*owner, because)).collect();
-        Ok(FollowedAccounts { clusters, more_clusters, operators, ignored, running, network: self.network })
+        let lido = join_all(owners.iter().map(|owner| self.lido_account(*owner, &[], beacon_nodes))).await;
+        let lido = lido.into_iter().flatten().collect();
+        Ok(FollowedAccounts {
+            clusters,
+            more_clusters,
+            operators,
+            ignored,
+            running,
+            lido,
+            network: self.network,
+        })
     }
 
     /// Number of validators that were removed within a day, by their cluster.

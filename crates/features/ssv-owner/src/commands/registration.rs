@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use futures::future::join;
+use futures::future::join3;
 use hearth_api::wallet::Transaction;
 use hearth_beacon::CallOutcome;
 use hearth_home::draft::{Unwritable, put_whole};
@@ -61,6 +61,8 @@ pub struct RegistrationPlan {
     pub stake: AssumedStake,
     /// Result of the search for another signer of its validators.
     clearance: Clearance,
+    /// Warnings by Lido's terms.
+    lido: Vec<String>,
 }
 
 /// Checks the terms of new key shares against the chain, and that these validators are not registered.
@@ -187,12 +189,18 @@ impl Chain {
         let accepted = self.members(&cluster);
         let new = keys(validators);
         // Together, because each waits for a beacon node that does not answer.
-        let (clearance, stakes) = join(
+        let of_file = keys(file.validators());
+        let (clearance, stakes, account) = join3(
             request_clearance(&new, Start::Registration, signers, self.network),
-            Stakes::read(coverage.stake, &keys(file.validators()), &accepted, self.network),
+            Stakes::read(coverage.stake, &of_file, &accepted, self.network),
+            self.lido_account(cluster.owner, &of_file, coverage.stake.beacon_nodes),
         )
         .await;
         let clearance = clearance?;
+        let kinds = BTreeSet::from_iter(new.iter().map(|key| stakes.is_lidos(key)));
+        let mut lido =
+            Vec::from_iter(account.iter().flat_map(|it| kinds.iter().flat_map(|kind| it.warnings(*kind))));
+        lido.extend((kinds.len() > 1).then(|| text!("lido.ssv.mixedFile")));
 
         let reported = self.reported_stake((&cluster, &snapshot)).await?;
         let members = Members { accepted: &accepted, count: snapshot.validators, reported };
@@ -210,6 +218,7 @@ impl Chain {
             lacks_ether,
             stake,
             clearance,
+            lido,
         }))
     }
 
@@ -259,9 +268,13 @@ impl Chain {
 }
 
 impl RegistrationPlan {
-    /// Doubts about other signers and about the stake.
+    /// Doubts about other signers, the stake and Lido's terms.
     pub fn warnings(&self) -> Vec<String> {
-        self.clearance.warning().into_iter().chain(self.stake.warnings.iter().cloned()).collect()
+        self.clearance
+            .warning()
+            .into_iter()
+            .chain(self.stake.warnings.iter().chain(&self.lido).cloned())
+            .collect()
     }
 
     /// Data of the transaction as text.

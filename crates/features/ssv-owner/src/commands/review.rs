@@ -128,16 +128,22 @@ fn review(
     review.warnings.extend(diversity.risks.into_iter().skip(1).map(|risk| risk.sentence));
     review.warnings.extend(country_warnings(&members, needed));
 
+    let slashing = text!("seatPlan.slashing", n = needed_for_slashing(members.len(), needed));
     let fees = reports.iter().fold(network_fee, |sum, report| sum.saturating_add(report.facts.fee));
     let rewards = format!("{:.2}", YEARLY_REWARDS_WEI as f64 / 1e18);
     let price =
         text!("ssv.choice.price", price = short_ether(yearly(fees)), rewards, millions = ASSUMED_MILLIONS);
     SsvOperators {
         needed: u8::try_from(needed).ok(),
-        verdict: Some(diversity.sentence),
+        verdict: Some(format!("{slashing} {}", diversity.sentence)),
         price: Some(price),
         ..review
     }
+}
+
+/// Fewest operators who get a validator slashed by signing twice: those that any two thresholds have in common.
+pub(crate) const fn needed_for_slashing(operators: usize, threshold: usize) -> usize {
+    (2 * threshold).saturating_sub(operators)
 }
 
 /// Operator of a complete committee.
@@ -241,7 +247,9 @@ mod tests {
         let review = reviewed(&[(1, "eth_fee", "0")], &[]);
         let price = review.price.unwrap();
         assert!(price.contains("0.02628 ETH") && price.contains("0.89 ETH"), "{price}");
-        assert_eq!((review.verdict, review.warnings), (Some(text!("diversity.continues")), Vec::new()));
+        let slashing = "Any 2 operators who cheat together can get the validator slashed.";
+        let verdict = format!("{slashing} {}", text!("diversity.continues"));
+        assert_eq!((review.verdict, review.warnings), (Some(verdict), Vec::new()));
     }
 
     #[test]

@@ -14,6 +14,7 @@ use hearth_types::{SsvNetwork, ValidatorPubkey};
 use serde::Deserialize;
 
 use super::duties::{DutiesError, connect};
+use super::lido::has_vault;
 
 /// Least stake that the contract counts for a validator, in ETH.
 const MIN_ETH: u64 = 32;
@@ -51,6 +52,7 @@ struct Funds {
     gwei: u64,
     compounds: bool,
     has_started: bool,
+    is_lidos: bool,
 }
 
 impl Funds {
@@ -163,6 +165,14 @@ impl Stakes {
         answers.into_iter().filter_map(|(eth, source)| Some((eth?, source))).max()
     }
 
+    /// Whether the chain or the deposit file shows Lido's vault for this validator.
+    pub(super) fn is_lidos(&self, validator: &ValidatorPubkey) -> bool {
+        [&self.chain, &self.deposits]
+            .into_iter()
+            .filter_map(|all| all.get(validator))
+            .any(|funds| funds.is_lidos)
+    }
+
     /// Stake of a cluster after the next report of the oracle, in ETH.
     pub(super) fn of_cluster(&self, members: Members<'_>) -> u64 {
         let known = members.accepted.iter().filter_map(|validator| self.of(validator));
@@ -213,7 +223,11 @@ async fn read_chain(
     let mut all = FundsOfAll::new();
     for stake in nodes.stakes(validators).await? {
         let compounds = stake.withdrawal_credentials.as_bytes().first() == Some(&COMPOUNDING);
-        all.insert(stake.pubkey, Funds { gwei: stake.balance.get(), compounds, has_started: !stake.waiting });
+        let is_lidos = has_vault(stake.withdrawal_credentials.as_bytes());
+        all.insert(
+            stake.pubkey,
+            Funds { gwei: stake.balance.get(), compounds, has_started: !stake.waiting, is_lidos },
+        );
     }
     let known: BTreeSet<_> = all.keys().copied().collect();
     for deposit in pending.requested {
@@ -238,7 +252,9 @@ fn read_deposits(keyshares: &Path) -> Option<FundsOfAll> {
     for Entry { pubkey, withdrawal_credentials, amount } in serde_json::from_slice::<Vec<Entry>>(&json).ok()? {
         let validator = format!("0x{}", pubkey.trim_start_matches("0x")).parse().ok()?;
         let credentials = hex::decode(withdrawal_credentials.trim_start_matches("0x")).ok()?;
-        all.entry(validator).or_default().add(amount, *credentials.first()? == COMPOUNDING);
+        let funds = all.entry(validator).or_default();
+        funds.add(amount, *credentials.first()? == COMPOUNDING);
+        funds.is_lidos |= has_vault(&credentials);
     }
     Some(all)
 }
@@ -251,8 +267,9 @@ mod tests {
 
     #[test]
     fn source_with_the_most_stake_counts() {
-        let funds =
-            |eth: u64, compounds, has_started| Some(Funds { gwei: eth * GWEI_PER_ETH, compounds, has_started });
+        let funds = |eth: u64, compounds, has_started| {
+            Some(Funds { gwei: eth * GWEI_PER_ETH, compounds, has_started, is_lidos: false })
+        };
         let large = funds(2048, true, false);
         let first = funds(1, true, false);
         for (name, entered, deposit, chain, expected) in [

@@ -3,16 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use hearth_api::lido::Lido;
 use hearth_api::ssv::SsvOperators;
 use hearth_api::ssv_directory::SsvKnownPart;
 use hearth_api::stake::FollowedRequest;
-use hearth_beacon::ValidatorStake;
+use hearth_beacon::{FollowedQueue, PendingDeposit, ValidatorStake};
+use hearth_obol::cluster::Deposit;
 use hearth_runtime::sentence;
 use hearth_ssv::contract::{Contracts, RegistrationProblem, check_registration};
 use hearth_ssv::{KeyShares, KeysharesFile, OperatorId};
 use hearth_ssv_registry::Progress;
 use hearth_text::text;
-use hearth_types::{ExecutionAddress, OwnerAddress, OwnerNonce, SsvNetwork, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, ForkVersion, OwnerAddress, OwnerNonce, SsvNetwork, ValidatorPubkey};
 
 use super::chain::{Chain, ChainError, ChainSource, ask, check_client};
 use super::duties::{DutiesError, connect, read_duties};
@@ -52,6 +54,9 @@ pub(crate) struct Survey {
     pub(crate) next_nonce: OwnerNonce,
     /// Number of all registered validators of the owner.
     pub(crate) owned: usize,
+    pub(crate) fee_recipient: ExecutionAddress,
+    /// Reason why Lido's terms keep new validators of this plan off the owner's account.
+    pub(crate) mix: Option<String>,
     pub(crate) validators: Vec<ValidatorPubkey>,
     pub(crate) registration: RegistrationState,
     /// The error is in whole sentences.
@@ -73,6 +78,9 @@ pub(crate) struct QueueRead {
     epoch: Duration,
     /// Epochs until the next read, unless a payment is expected.
     pause_epochs: u32,
+    followed: Option<FollowedQueue>,
+    /// Whether the next survey looks at the chain again.
+    pub(crate) is_due: bool,
 }
 
 /// Validators that the chain has created, and whether each waits for its activation.
@@ -114,11 +122,13 @@ pub(crate) enum StakeState {
     Empty,
     /// It may have one, but not the stake of all validators with the planned withdrawal address.
     Partial,
+    /// A first deposit has set this other withdrawal address.
+    Elsewhere(ExecutionAddress),
     Paid,
     Attested,
 }
 
-/// Answers a query at the newest block. `queue_read`: that of the last answer, if it is current.
+/// Answers a query at the newest block. `queue_read`: that of the last answer.
 pub(crate) fn survey(
     query: &Query,
     mut queue_read: Option<QueueRead>,
@@ -143,11 +153,18 @@ pub(crate) fn survey(
 
         let (validators, registration) = chain.planned_validators(query);
         let stake = stake_state(&validators, query, beacon_nodes, &mut queue_read).await;
+        let mut mix = None;
+        if registration != RegistrationState::Complete {
+            let account = chain.lido_account(query.owner, &validators, beacon_nodes).await;
+            mix = account.and_then(|account| account.mix(Lido::of_vault(query.withdrawal).is_some()));
+        }
         Ok(Survey {
             operators,
             review,
             next_nonce: chain.state.next_nonce(&query.owner),
             owned: chain.state.registrations().filter(|(_, known)| known.cluster.owner == query.owner).count(),
+            fee_recipient: chain.state.fee_recipient(&query.owner),
+            mix,
             validators,
             registration,
             stake: stake.map_err(|error| sentence(&error.to_string())),
@@ -224,19 +241,22 @@ async fn stake_state(
         return Ok(StakeState::Empty);
     }
     let (nodes, spec) = connect(beacon_nodes, query.network).await?;
-    if let Some(known) = queue_read.take()
+    let last = queue_read.take();
+    if let Some(known) = &last
+        && !known.is_due
         && known.validators == validators
         && known.withdrawal == query.withdrawal
         && known.beacon_nodes == beacon_nodes
         && created(&nodes.stakes(validators).await?) == known.created
     {
-        return Ok(queue_read.insert(known).state);
+        return Ok(queue_read.insert(known.clone()).state);
     }
 
     let began = Instant::now();
     // The queue is read first, so a deposit that leaves it meanwhile is not missed.
-    let (queue, pause) = nodes.deposits_with_pause(validators).await?.unzip();
-    let pending = queue.map(|queue| queue.requested);
+    let followed = nodes.follow_deposits(validators, last.and_then(|last| last.followed).as_ref()).await?;
+    let pause = followed.as_ref().map(|followed| followed.pause_epochs(&spec));
+    let pending = followed.as_ref().map(|followed| followed.deposits.requested.clone());
     let stakes = nodes.stakes(validators).await?;
     let mut keep = |state| {
         *queue_read = Some(QueueRead {
@@ -248,6 +268,8 @@ async fn stake_state(
             began,
             epoch: Duration::from_millis(spec.slot_ms().saturating_mul(spec.slots_per_epoch())),
             pause_epochs: pause.and_then(|epochs| u32::try_from(epochs).ok()).unwrap_or(0),
+            followed: followed.clone(),
+            is_due: false,
         });
     };
     if stakes.is_empty() && pending.as_ref().is_some_and(Vec::is_empty) {
@@ -255,10 +277,17 @@ async fn stake_state(
         return Ok(StakeState::Empty);
     }
 
+    let genesis = spec.forks.forks().first().map(|fork| fork.version);
+    let address_of = |key| withdrawal_address(key, &stakes, pending.as_deref().unwrap_or_default(), genesis?);
+    if let Some(found) = validators.iter().filter_map(address_of).find(|found| *found != query.withdrawal) {
+        keep(StakeState::Elsewhere(found));
+        return Ok(StakeState::Elsewhere(found));
+    }
+
     let is_planned = |credentials: &[u8]| credentials.ends_with(query.withdrawal.as_bytes());
     let is_paid = |key: &ValidatorPubkey| {
         let deposits = pending.iter().flatten().filter(|deposit| deposit.pubkey == *key);
-        // The first one can set another address. Then only the verdict of the deposit can tell what holds.
+        // After a first one without a valid signature, only the verdict of the deposit can tell what holds.
         let begins_as_planned =
             deposits.clone().next().is_some_and(|first| is_planned(first.withdrawal_credentials.as_bytes()));
         let deposits = deposits.filter(|deposit| is_planned(deposit.withdrawal_credentials.as_bytes()));
@@ -284,6 +313,28 @@ async fn stake_state(
     Ok(if epochs.any(|(_, attested)| *attested) { StakeState::Attested } else { StakeState::Paid })
 }
 
+/// End of the withdrawal credentials that a validator has, or gets from its first deposit with a valid signature.
+fn withdrawal_address(
+    key: &ValidatorPubkey,
+    stakes: &[ValidatorStake],
+    pending: &[PendingDeposit],
+    genesis: ForkVersion,
+) -> Option<ExecutionAddress> {
+    let is_signed = |pending: &&PendingDeposit| {
+        let deposit = Deposit {
+            public_key: pending.pubkey.as_bytes().to_vec(),
+            withdrawal_credentials: pending.withdrawal_credentials.as_bytes().to_vec(),
+            amount: pending.amount,
+            signature: pending.signature.as_bytes().to_vec(),
+        };
+        deposit.is_signed(genesis)
+    };
+    let known = stakes.iter().find(|stake| stake.pubkey == *key).map(|stake| stake.withdrawal_credentials);
+    let first =
+        || pending.iter().filter(|it| it.pubkey == *key).find(is_signed).map(|it| it.withdrawal_credentials);
+    known.or_else(first)?.as_bytes().last_chunk().copied().map(ExecutionAddress::new)
+}
+
 fn created(stakes: &[ValidatorStake]) -> Created {
     stakes.iter().map(|stake| (stake.pubkey, stake.waiting)).collect()
 }
@@ -293,6 +344,30 @@ mod tests {
     use hearth_api::stake::{RequestStage, StakeKind};
 
     use super::*;
+
+    #[test]
+    fn first_deposit_with_a_valid_signature_sets_the_address_while_it_waits() {
+        let key = hearth_crypto::SecretKey::from_bytes(&[9; 32]).unwrap();
+        let pubkey = ValidatorPubkey::new(key.public_key().to_bytes());
+        let genesis = ForkVersion::new([1; 4]);
+        let deposit = |to: u8, signed_for: ForkVersion| {
+            let credentials =
+                hearth_obol::cluster::withdrawal_credentials(&ExecutionAddress::new([to; 20]), false);
+            let amount = hearth_types::Gwei::new(1_000_000_000);
+            let message = hearth_types::DepositMessage { pubkey, withdrawal_credentials: credentials, amount };
+            PendingDeposit {
+                pubkey,
+                withdrawal_credentials: hearth_types::Root::new(credentials),
+                amount,
+                signature: key.sign(&message.signing_root(signed_for)).to_bytes(),
+                slot: hearth_types::Slot::new(1),
+                place: 1,
+            }
+        };
+        let queue = [deposit(1, ForkVersion::new([2; 4])), deposit(2, genesis), deposit(3, genesis)];
+        assert_eq!(withdrawal_address(&pubkey, &[], &queue, genesis), Some(ExecutionAddress::new([2; 20])));
+        assert_eq!(withdrawal_address(&pubkey, &[], &queue[..1], genesis), None);
+    }
 
     #[test]
     fn expected_payment_shortens_the_pause_to_an_epoch() {
@@ -307,6 +382,8 @@ mod tests {
             began: Instant::now(),
             epoch: Duration::from_secs(384),
             pause_epochs: 113,
+            followed: None,
+            is_due: false,
         };
         for (validator, stage, epochs) in
             [(planned, Prepared, 1), (planned, Accepted, 1), (planned, Queued, 113), (other, Prepared, 113)]

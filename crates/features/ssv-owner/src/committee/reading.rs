@@ -160,7 +160,11 @@ impl ChainReader {
         let percent = Arc::clone(&self.percent);
         let is_current =
             |read: &QueueRead| read.is_current(read.began.elapsed(), &(self.host.view)().node.stake.requests);
-        let queue_read = self.queue_read().filter(|read| load == LoadQueue::IfDue && is_current(read));
+        let last = if load == LoadQueue::IfDue { self.queue_read() } else { None };
+        let queue_read = last.map(|mut read| {
+            read.is_due = !is_current(&read);
+            read
+        });
         let read = read_chain(move |continues: Progress<'_>| {
             let source = ChainSource {
                 execution_client: &client,

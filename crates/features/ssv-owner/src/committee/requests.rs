@@ -8,10 +8,11 @@ use hearth_api::committee::{
 };
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{OwnSeat, ReadInviteRequest};
+use hearth_api::lido::Lido;
 use hearth_api::seats::SeatKind;
 use hearth_api::setup::SetupStepState;
 use hearth_api::ssv::{SsvCeremony, SsvCoverage, SsvReply, SsvServer, SsvStartRequest, SsvTask, SsvTerms};
-use hearth_api::ssv_changes::SsvPrepared;
+use hearth_api::ssv_changes::{SsvChange, SsvPrepared};
 use hearth_runtime::{absolute, run_blocking, sentence};
 use hearth_ssv::OperatorId;
 use hearth_ssv_client::{Carriers, ServerUrl};
@@ -223,6 +224,13 @@ impl Driver {
                     transaction.map_err(|error| UiError::value_refused(sentence(&error.to_string())))?;
                 let effects = vec![text!("checklist.effect.seat", account = plan.owner)];
                 Ok(SsvPrepared { effects, warnings: Vec::new(), phrase: None, transaction })
+            }
+            (Some(Action::SetFeeRecipient), ..) => {
+                let lido = Lido::of_vault(plan.withdrawal).ok_or_else(|| not_due(shown))?;
+                let change = SsvChange::FeeRecipient { address: lido.fee_recipient.to_owned() };
+                let task = SsvTask::Prepare { subject: plan.owner.to_string(), operators: Vec::new(), change };
+                let prepared = self.task(&plan, task, Carriers::new()).await?.prepared;
+                prepared.map(|prepared| *prepared).ok_or_else(|| not_due(shown))
             }
             _ => Err(not_due(shown)),
         }

@@ -83,11 +83,20 @@ pub(super) fn count(seats: &[SeatKind], kind: SeatKind) -> usize {
 fn trust(seats: &[SeatKind], needed: u8) -> String {
     let needed = usize::from(needed);
     let stopping = seats.len() - needed + 1;
-    match count(seats, Professional) + count(seats, Charon) {
+    let professionals = count(seats, Professional) + count(seats, Charon);
+    let signing = match professionals {
         0 => text!("seatPlan.trust.friends", needed, stopping),
-        professionals if professionals >= needed => text!("seatPlan.trust.professionals", needed, stopping),
+        _ if professionals >= needed => text!("seatPlan.trust.professionals", needed, stopping),
         _ => text!("seatPlan.trust.both", needed, stopping),
-    }
+    };
+
+    let n = crate::commands::needed_for_slashing(seats.len(), needed);
+    let slashing = if professionals >= n {
+        text!("seatPlan.slashing.professionals", n)
+    } else {
+        text!("seatPlan.slashing", n)
+    };
+    format!("{signing} {slashing}")
 }
 
 fn titles(steps: impl IntoIterator<Item = Kind>) -> Vec<String> {
@@ -110,6 +119,26 @@ mod tests {
             let plan = plan_seats(&seats).unwrap();
             assert_eq!((plan.protocol, plan.needed, plan.steps.len()), (protocol, 3, steps), "{seats:?}");
             assert!(plan.cost.contains(cost) && plan.trust.contains(trust), "{plan:?}");
+        }
+    }
+
+    // Shows: two-can-slash
+    #[test]
+    fn owner_reads_that_two_of_four_can_get_the_validator_slashed_before_hiring_two() {
+        for (seats, sentence) in [
+            (
+                &[Me, Friend, Professional, Professional][..],
+                "2 professionals who cheat together can get the validator slashed",
+            ),
+            (
+                &[Me, Friend, Friend, Professional],
+                "Any 2 operators who cheat together can get the validator slashed",
+            ),
+            (&[Me, Friend, Friend], "One operator who cheats can get the validator slashed"),
+            (&[Me, Friend, Friend, Friend, Friend, Professional, Professional], "Any 3 operators who cheat"),
+        ] {
+            let trust = plan_seats(seats).unwrap().trust;
+            assert!(trust.contains(sentence), "{trust}");
         }
     }
 

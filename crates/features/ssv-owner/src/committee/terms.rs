@@ -3,6 +3,7 @@
 use hearth_api::committee::CommitteeTerms;
 use hearth_api::error::UiError;
 use hearth_api::forming::{AddressShare, ClusterPlan, InviteReply};
+use hearth_api::lido::Lido;
 use hearth_api::seats::{SeatKind, SeatProtocol};
 use hearth_runtime::sentence;
 use hearth_settings::Settings;
@@ -40,6 +41,7 @@ pub(super) fn checked(terms: CommitteeTerms, settings: &Settings) -> Result<Plan
         amount_eth: terms.amount_eth,
         network: chain.fork_version,
     };
+    deposit.check_new().map_err(refused)?;
     deposit.terms(owner, OwnerNonce::after(0)).map_err(refused)?;
 
     let withdrawal_address = checksum_address(&withdrawal);
@@ -97,6 +99,7 @@ pub(super) fn of_invitation(preview: &Preview) -> CommitteeTerms {
 pub(super) fn describe(preview: Preview, settings: &Settings) -> InviteReply {
     let terms = of_invitation(&preview);
     let address = terms.withdrawal_address.clone();
+    let lido = Lido::of_vault(ExecutionAddress::new(preview.terms.withdrawal));
     let plan = ClusterPlan {
         network: terms.network.clone(),
         network_known: preview.network.is_some(),
@@ -106,7 +109,7 @@ pub(super) fn describe(preview: Preview, settings: &Settings) -> InviteReply {
         validators: terms.validators,
         withdrawals: vec![AddressShare { address: address.clone(), validators: terms.validators }],
         withdrawal_address: address,
-        fee_recipient: terms.account.clone(),
+        fee_recipient: lido.map_or_else(|| terms.account.clone(), |lido| lido.fee_recipient.to_owned()),
         compounding: terms.compounding,
         ..ClusterPlan::default()
     };

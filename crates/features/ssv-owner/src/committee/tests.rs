@@ -8,13 +8,15 @@ use hearth_api::beacons::{BeaconState, BeaconView};
 use hearth_api::committee::CommitteeRequest::{Backup, Begin, Cancel, Choose, Plan, Prepare, Refresh};
 use hearth_api::committee::{CommitteeAction as Action, CommitteeTerms};
 use hearth_api::forming::OwnSeat;
+use hearth_api::lido::LIDO;
 use hearth_api::seats::SeatKind;
 use hearth_api::ssv::SsvServer;
 use hearth_api::view::FailedCluster;
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_signer_process::SignerPlace;
-use hearth_ssv::{OperatorId, OperatorPrivateKey};
+use hearth_ssv::{KeyShares, OperatorId, OperatorPrivateKey};
 use hearth_ssv_node::run_ssv_operator;
+use hearth_types::{ContractCall, ExecutionAddress};
 use serde_json::{Value, from_value, json};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
@@ -71,6 +73,67 @@ async fn plan_resumes_after_each_interruption_and_keeps_keys_that_a_wallet_can_r
     assert!(world.refusal(Cancel { confirmed: false }).await.contains(&keys));
     assert_eq!(world.request(Cancel { confirmed: true }).await.unwrap().committee, None);
     assert!(keys != first_keys && Path::new(&keys).exists() && Path::new(&first_keys).exists());
+}
+
+// Shows: lido-terms
+#[tokio::test(flavor = "multi_thread")]
+async fn no_upload_to_lido_is_offered_before_the_account_has_its_fee_recipient() {
+    let world = World::new();
+    let shares = world.with_registered(plan_for_lido(false)).await;
+    let check = || async {
+        let installation = Arc::new(Installation::at(world.home.path().join("state")));
+        let settings = SettingsHandle::new(world.home.path(), world.settings.clone());
+        let file = world.shown().await.keyshares.unwrap();
+        crate::RegistrationCheck::new(settings, installation)
+            .check(Path::new(&file), &[shares.validator()])
+            .await
+    };
+    let lidos: ExecutionAddress = LIDO[1].fee_recipient.parse().unwrap();
+    assert_eq!(world.shown().await.due, Some(Action::SetFeeRecipient));
+    assert_eq!(check().await, Ok([OWNER.parse().unwrap()].into()));
+
+    let transaction = world.request(Prepare { days: None }).await.unwrap().prepared.unwrap().transaction;
+    let data = hex::decode(&transaction.data()[2..]).unwrap();
+    let call =
+        ContractCall { from: OWNER.parse().ok(), to: transaction.to.parse().unwrap(), value_wei: 0, data };
+    world.contract.lock().unwrap().send(&call).unwrap();
+    let shown = world.shown().await;
+    std::fs::write(world.home.path().join("settings.toml"), "nickname = 'Sam'").unwrap();
+    assert_eq!((shown.due, check().await), (Some(Action::Deposit), Ok([lidos].into())));
+    assert_eq!(Settings::load(world.home.path()).unwrap().ssv_owners, [shares.owner()].into());
+    assert!(shown.steps.iter().any(|step| step.text.contains("file to Lido")), "{shown:?}");
+
+    world.request(Cancel { confirmed: true }).await.unwrap();
+    world.request(plan()).await.unwrap();
+    assert!(world.refusal(Begin { operators: Vec::new() }).await.contains("serves Lido"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn plan_for_lido_needs_rewards_that_are_paid_out_and_an_account_of_its_own() {
+    let mut world = World::new();
+    assert!(world.refusal(plan_for_lido(true)).await.contains("paid out"));
+
+    let own = ssv_world::split(world.home.path(), "own.json", (1, 0)).validators()[0].clone();
+    world.contract.lock().unwrap().add_funded(&own);
+    world.settings.beacon_nodes = vec![ssv_world::beacon::serve(&[(own.validator(), 32)], &[])];
+    world.request(plan_for_lido(false)).await.unwrap();
+    world.request(Choose { professionals: professionals().await }).await.unwrap();
+    assert!(world.refusal(Begin { operators: Vec::new() }).await.contains("account of their own"));
+}
+
+// Shows: front-run-noticed
+#[tokio::test(flavor = "multi_thread")]
+async fn front_run_deposit_stops_the_checklist_and_one_without_a_signature_does_not() {
+    let mut world = World::new();
+    let validator = world.with_registered(plan()).await.validator();
+    // These beacon nodes show the zero address, and sign no deposit.
+    world.settings.beacon_nodes = vec![ssv_world::beacon::serve(&[], &[(validator, 1)])];
+    assert_eq!(world.shown().await.due, Some(Action::Deposit));
+
+    world.settings.beacon_nodes = vec![ssv_world::beacon::serve(&[(validator, 1)], &[])];
+    let shown = world.shown().await;
+    assert_eq!((shown.due, shown.can_change), (None, false));
+    assert!(shown.steps.iter().any(|step| step.text.contains("Another deposit came first")), "{shown:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -223,6 +286,12 @@ fn plan() -> CommitteeRequest {
     Plan { terms: terms_with([SeatKind::Professional; 4]), seat: OwnSeat::default() }
 }
 
+fn plan_for_lido(compounding: bool) -> CommitteeRequest {
+    let withdrawal_address = LIDO[1].vault.into();
+    let terms = CommitteeTerms { withdrawal_address, compounding, ..terms_with([SeatKind::Professional; 4]) };
+    Plan { terms, seat: OwnSeat::default() }
+}
+
 /// Starts the servers of the contract's operators.
 async fn professionals() -> Vec<SsvServer> {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../ssv/ssv/tests/vectors/operators.json");
@@ -289,6 +358,20 @@ impl World {
         self.request(Choose { professionals: professionals().await }).await.unwrap();
         self.ceremony().await.unwrap();
         self.restart().await.unwrap()
+    }
+
+    /// Follows a plan until its validator is registered.
+    async fn with_registered(&self, plan: CommitteeRequest) -> KeyShares {
+        self.request(plan).await.unwrap();
+        self.request(Choose { professionals: professionals().await }).await.unwrap();
+        self.ceremony().await.unwrap();
+        let drive = tempfile::tempdir().unwrap();
+        let shown =
+            self.request(Backup { folder: drive.path().display().to_string() }).await.unwrap().committee;
+        let shares =
+            read_keyshares(Path::new(&shown.unwrap().keyshares.unwrap())).unwrap().validators()[0].clone();
+        self.contract.lock().unwrap().add_funded(&shares);
+        shares
     }
 
     async fn request(&self, request: CommitteeRequest) -> Result<CommitteeReply, UiError> {

@@ -117,6 +117,7 @@ fn node_of_a_demo_has_no_directory() {
     assert!(DirectoryServer::of(&settings, 1).unwrap_err().to_string().contains("practice"));
 }
 
+// Shows: directory-checked
 #[test]
 fn only_a_rehearsal_takes_ceremony_addresses_on_this_computer_and_it_takes_no_others() {
     let folder = tempfile::tempdir().unwrap();

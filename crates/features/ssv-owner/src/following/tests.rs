@@ -21,6 +21,7 @@ fn following(folder: &Path, execution_client: Option<String>) -> SsvFollow {
         settings: SettingsHandle::new(folder, settings),
         events: StatusSender::new().0,
         runway: SsvRunway::default(),
+        lido: watch::Sender::new(Vec::new()),
     }
 }
 
@@ -89,6 +90,27 @@ async fn account_is_followed_from_its_registration_to_a_removal() {
     contract.lock().unwrap().send(&call).unwrap();
     let status = poll().await;
     assert_eq!((status.clusters[0].removed, status.clusters[0].validators), (2, 0));
+}
+
+#[tokio::test]
+async fn keys_that_wait_at_lido_stay_followed_after_a_change_of_the_fee_recipient() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("settings.toml"), format!("ssv-owners = ['{}']", owner())).unwrap();
+    let shares = &split(folder.path(), "keyshares.json", (1, 0)).validators()[0].clone();
+    let contract = Arc::new(Mutex::new(Contract::new()));
+    contract.lock().unwrap().add_funded(shares);
+    let follow = following(folder.path(), Some(serve(&contract)));
+
+    let lidos = hearth_api::lido::LIDO[1].fee_recipient.parse().unwrap();
+    let other = hearth_types::ExecutionAddress::new([7; 20]);
+    for recipient in [lidos, other] {
+        let call = transaction(OwnerAction::SetFeeRecipient(recipient), shares, ClusterSnapshot::NEW, 0);
+        contract.lock().unwrap().send(&call).unwrap();
+        follow.poll(SsvStatus::default()).await;
+        let followed =
+            Vec::from_iter(follow.lido.borrow().iter().map(|it| (it.pubkey, it.fee_recipient, it.has_vault)));
+        assert_eq!(followed, [(shares.validator(), recipient, false)]);
+    }
 }
 
 #[tokio::test]

@@ -36,6 +36,7 @@ impl Worker {
             return Err(UiError::value_refused(text!("ssv.validators", most = MAX_CREATED)).into());
         }
         let deposit = self.deposit(ceremony)?;
+        deposit.check_new()?;
         let registration = self.registration(terms)?;
         self.check_terms(&registration, &[])?;
         let Registration { operators, owner, first_nonce } = registration;

@@ -221,7 +221,7 @@ fn followed_account_has_its_runway_its_operators_and_recent_removals() {
     let url = serve(&contract);
     let file = split(folder.path(), "keyshares.json", (2, 0));
     let saved = Registry::in_folder(folder.path());
-    let followed = || follow(&[owner()].into(), &saved, &url, None, &mut |_, _| true).unwrap();
+    let followed = || follow(&[owner()].into(), &saved, &url, &[], None, &mut |_, _| true).unwrap();
     let nothing = followed();
     assert_eq!((nothing.clusters.len(), nothing.operators.len()), (0, 0));
 
@@ -264,7 +264,7 @@ fn saved_state_follows_a_reorg_to_a_shorter_chain() {
     let contract = Arc::new(Mutex::new(Contract::new()));
     let url = serve(&contract);
     let saved = Registry::in_folder(folder.path());
-    let followed = || follow(&[owner()].into(), &saved, &url, None, &mut |_, _| true).map(drop);
+    let followed = || follow(&[owner()].into(), &saved, &url, &[], None, &mut |_, _| true).map(drop);
     for _ in 0..3 {
         contract.lock().unwrap().advance_days(1);
         followed().unwrap();

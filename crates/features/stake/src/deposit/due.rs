@@ -81,9 +81,8 @@ pub(crate) fn next_of_plan(
     require(needing.contains(&key), || text!("payment.othersFirst"))?;
 
     let address = plan.withdrawal_address(&key).ok_or_else(|| text!("payment.notInPlan"))?;
-    let is_alike = |other: &ValidatorPubkey| {
-        *other != key && plan.withdrawal_address(other) == Some(address) && plan.step_of(*other, &chain) == step
-    };
+    let batch = (Some(address), step);
+    let is_alike = |other: &ValidatorPubkey| *other != key && batch_of(*other, plan, &chain) == batch;
     let validators = [key].into_iter().chain(free().filter(is_alike)).take(MAX_IN_FILE).collect();
     let deposit = plan.next_deposit(key, &chain).map_err(|_| text!("stake.refusal.unsigned"));
     let amount = deposit.as_ref().map_or(signed, |deposit| deposit.amount);
@@ -97,10 +96,29 @@ pub(crate) fn next_of_plan(
     })
 }
 
-/// All validators of a plan whose next deposit the chain lacks.
-pub(crate) fn unpaid(plan: &StakePlan, state: &ChainState) -> Result<Vec<ValidatorPubkey>, Refusal> {
-    let StakeState { step, validators, .. } = plan.judge(&chain_stake(plan, state)?);
-    amounts_of(step, state).map(|_| validators)
+/// The validators of a plan that lack the next deposit, as far as the verdict about the first of them holds for all.
+pub(crate) fn unpaid(
+    plan: &StakePlan,
+    book: &Book,
+    state: &ChainState,
+) -> Result<Vec<ValidatorPubkey>, Refusal> {
+    let chain = chain_stake(plan, state)?;
+    let StakeState { step, validators, .. } = plan.judge(&chain);
+    amounts_of(step, state)?;
+
+    let mut validators = book.listed_among(validators);
+    let first = validators.first().map(|key| batch_of(*key, plan, &chain));
+    validators.retain(|key| Some(batch_of(*key, plan, &chain)) == first);
+    Ok(validators)
+}
+
+/// What the validators of one deposit file have in common.
+fn batch_of(
+    key: ValidatorPubkey,
+    plan: &StakePlan,
+    chain: &ChainStake,
+) -> (Option<ExecutionAddress>, DepositStep) {
+    (plan.withdrawal_address(&key), plan.step_of(key, chain))
 }
 
 /// Answer of a beacon node in the form that a plan judges.

@@ -42,7 +42,7 @@ impl Payment {
         receiver: Option<FileReceiver>,
         proof: Option<&AddressProof>,
     ) -> Result<Self, Refusal> {
-        let (due, controller, warnings) = match (verdict, receiver) {
+        let (due, controller, mut warnings) = match (verdict, receiver) {
             (Verdict::Pay(cleared), None | Some(FileReceiver::Launchpad))
             | (Verdict::ToManager(cleared), Some(FileReceiver::Manager)) => cleared.into_parts(),
             (Verdict::Pay(_), Some(FileReceiver::Manager)) => return Err(text!("payment.noManager")),
@@ -51,6 +51,9 @@ impl Payment {
             (Verdict::Objection(objection), _) => return Err(objection.reason()),
         };
         let sender = required_sender(&due, &controller, proof)?;
+        if proof == Some(&AddressProof::Waived) && sender.is_none() {
+            warnings.push(text!("payment.unproven", address = checksum_address(&due.address)));
+        }
 
         let way = if let Some(receiver) = receiver {
             require(sender.is_none(), || text!("payment.paste"))?;

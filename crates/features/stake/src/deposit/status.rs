@@ -18,7 +18,7 @@ use crate::state::ChainState;
 
 /// Lowest stake of each cluster at the last check that allowed a payment.
 ///
-/// An announcement ends when the stake has grown. With the stake of an outdated status, it would end at once.
+/// With the stake of an outdated status, an announcement would pass for that of an earlier deposit, and end at once.
 #[derive(Default)]
 pub(crate) struct CheckedStakes(Mutex<BTreeMap<ClusterId, Gwei>>);
 
@@ -34,6 +34,19 @@ impl CheckedStakes {
         let checked = self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&cluster).copied();
         shown.max(checked.unwrap_or_default())
     }
+}
+
+/// Stake to which a deposit adds that the owner has sent without the node. `announced`: that by the status.
+///
+/// Without any answer it is never zero, because only a known first deposit may end with another one.
+pub(crate) fn stake_before_outside(plan: &StakePlan, states: &[ChainState], announced: Gwei) -> Gwei {
+    let answers =
+        states.iter().filter_map(|state| chain_stake(plan, state).ok()).map(|chain| plan.judge(&chain));
+    let stakes = answers.map(|answer| match answer.step {
+        DepositStep::Rest { .. } => answer.least,
+        _ => Gwei::new(0),
+    });
+    announced.max(stakes.max().unwrap_or(Gwei::new(1)))
 }
 
 /// Objects if the status shows another withdrawal address, or has gained a deposit that an answer lacks.

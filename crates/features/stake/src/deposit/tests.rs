@@ -1,4 +1,5 @@
 mod slow_check;
+mod terms;
 
 use std::sync::LazyLock;
 
@@ -19,6 +20,7 @@ use super::*;
 use crate::book::Book;
 use crate::check::{OwnValidator, Refusal};
 use crate::controller::{Controller, Gap, Manager};
+use crate::follow::Request;
 use crate::limits::ETH;
 use crate::state::ChainState;
 use crate::testing::*;
@@ -28,7 +30,7 @@ const LAUNCHPAD: Option<FileReceiver> = Some(FileReceiver::Launchpad);
 const MANAGER: Option<FileReceiver> = Some(FileReceiver::Manager);
 
 /// Two validators with deposits of 1 and 32 ETH.
-static PLAN: LazyLock<StakePlan> = LazyLock::new(|| plan(2, Vec::new()));
+pub(crate) static PLAN: LazyLock<StakePlan> = LazyLock::new(|| plan(2, Vec::new()));
 
 /// Answer of a beacon node about the validators of [`PLAN`].
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -231,15 +233,12 @@ fn deposit_on_its_way_is_left_out_of_every_way_to_pay() {
 }
 
 #[test]
-fn final_deposit_of_one_validator_does_not_explain_a_report_that_all_are_sent() {
-    let explains =
-        |book: &Book| [false, true].map(|made| book.explains(&PLAN.validators(), Gwei::new(ETH), made));
-    let mut book = Book::default();
-    assert_eq!(explains(&book), [false, false]);
-    hand_out(&mut book, None).unwrap();
-    assert_eq!(explains(&book), [true, true]);
-    book.requests[0].stage = RequestStage::Queued;
-    assert_eq!(explains(&book), [true, false]);
+fn address_that_a_script_has_not_proven_is_named_in_a_warning() {
+    for (proof, is_warned) in [(AddressProof::Waived, true), (pasted(), false), (AddressProof::Sender, false)] {
+        let payment = Payment::new(rest(Controller::Account), None, Some(&proof)).unwrap();
+        let warnings = payment.explain(&hoodi()).warnings.concat();
+        assert_eq!(warnings.contains("--withdrawal-address"), is_warned, "{proof:?}: {warnings}");
+    }
 }
 
 #[test]
@@ -276,17 +275,17 @@ fn step_is_not_covered_while_a_validator_that_the_view_does_not_name_lacks_its_d
 }
 
 #[test]
-fn answer_about_a_file_counts_for_all_its_deposits_and_only_for_their_step() {
-    let progress = |book: &Book, ether: u64| book.deposit_progress(&PLAN.validators(), Gwei::new(ether * ETH));
+fn answer_about_a_file_counts_for_all_its_deposits() {
+    let progress = |book: &Book| book.open_deposits(&PLAN.validators()).map(|open| open.progress);
     let mut book = Book::default();
     let id = hand_out(&mut book, LAUNCHPAD).unwrap();
-    assert_eq!((book.requests.len(), progress(&book, 1)), (2, Some(DepositProgress::Making)));
+    assert_eq!((book.requests.len(), progress(&book)), (2, Some(DepositProgress::Making)));
 
     book.report(id, WalletResult::Sent { hash: None }, 0).unwrap();
-    assert_eq!([progress(&book, 1), progress(&book, 32)], [Some(DepositProgress::Made), None]);
+    assert_eq!(progress(&book), Some(DepositProgress::Made));
 
     book.report(id, WalletResult::NotSent, 0).unwrap();
-    assert_eq!(progress(&book, 1), None);
+    assert_eq!(progress(&book), None);
 }
 
 #[test]
@@ -540,8 +539,15 @@ fn explained(verdict: Verdict) -> String {
 }
 
 /// Prepares the next rest. Returns its number.
-fn hand_out(book: &mut Book, receiver: Option<FileReceiver>) -> Result<u32, Refusal> {
+pub(crate) fn hand_out(book: &mut Book, receiver: Option<FileReceiver>) -> Result<u32, Refusal> {
     let verdict = verdict(due(&[Answer::FirstIsFinal], book), Controller::Account, Ok(None));
     let payment = Payment::new(verdict, receiver, Some(&pasted()))?;
     Ok(payment.record(book, &[state(Answer::FirstIsFinal)?], 0).unwrap())
+}
+
+/// A request of [`hand_out`] after a look at a chain with another deposit of 1 ETH for its validator.
+pub(crate) fn after_stray_deposit(request: &Request) -> Request {
+    let mut state = state(Answer::RestIsQueued).unwrap();
+    state.deposits.requested.iter_mut().for_each(|deposit| deposit.amount = Gwei::new(ETH));
+    request.next_by_all(&[&state], true, None).unwrap()
 }

@@ -79,6 +79,7 @@ impl Verdict {
         let next = |Cleared { due, controller, .. }| NextDeposit {
             validator: due.subject.validator,
             has_transaction: due.call.is_ok(),
+            file_amount: due.batch.map(|batch| batch.signed),
             controller: controller.shown(),
         };
         match self {

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use hearth_api::deposit::{DepositReply, DepositStep};
 use hearth_api::error::UiError;
-use hearth_api::payment::Objection;
 use hearth_cluster::{StakePlan, leave_out_funded};
 use hearth_runtime::run_blocking;
 use hearth_types::{ClusterId, ValidatorPubkey};
@@ -29,27 +28,17 @@ impl<H: Host> StakeService<H> {
             return Ok(reply);
         }
 
-        match self.read_unpaid(cluster, plan).await {
-            Ok(keys) => {
-                let keys = self.book(&mut *self.memory.lock().await).await?.listed_among(keys);
-                run_blocking(move || keep_only(reply, &BTreeSet::from_iter(keys))).await
-            }
+        let source = Source::Cluster(cluster, plan.clone());
+        let before = self.host.view();
+        let states = Box::pin(self.states(&source)).await;
+        let status = source.status(&states, &[before, self.host.view()]);
+        let book = self.book(&mut *self.memory.lock().await).await?;
+        match status.and_then(|_| by_all(&states, |state| unpaid(plan, &book, state))) {
+            Ok(keys) => run_blocking(move || keep_only(reply, &BTreeSet::from_iter(keys))).await,
             Err(objection) => {
                 Ok(DepositReply { files: Vec::new(), withheld: Some(objection.reason()), ..reply })
             }
         }
-    }
-
-    async fn read_unpaid(
-        &self,
-        cluster: ClusterId,
-        plan: &StakePlan,
-    ) -> Result<Vec<ValidatorPubkey>, Objection> {
-        let source = Source::Cluster(cluster, plan.clone());
-        let before = self.host.view();
-        let states = Box::pin(self.states(&source)).await;
-        source.status(&states, &[before, self.host.view()])?;
-        by_all(&states, |state| unpaid(plan, state))
     }
 }
 

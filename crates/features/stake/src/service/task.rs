@@ -4,18 +4,19 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use hearth_api::lido::LidoValidator;
 use hearth_api::stake::{RequestStage, StakeAnnouncement, UnannouncedRequest};
 use hearth_beacon::{BeaconNodes, ChainValidator, ValidatorName};
 use hearth_home::clock;
 use hearth_types::{ChainSpec, Epoch};
 use tokio::time::{sleep, timeout};
 
-use super::{Clusters, Host, StakeService};
+use super::{Clusters, Host, Memory, StakeService};
 use crate::book::Book;
 use crate::contracts::Contracts;
 use crate::follow::Request;
-use crate::lido::{ExitWatch, running};
-use crate::read::{QueueRead, Wanted, of_each};
+use crate::lido::{ExitWatch, other_fees, running, watched};
+use crate::read::{FollowedQueues, QueueRead, Wanted, of_each};
 use crate::state::ChainState;
 use crate::transaction::Action;
 use crate::watch::{Author, described, note_switches, unannounced};
@@ -47,6 +48,8 @@ impl<H: Host> StakeService<H> {
                 Box::pin(self.look(&beacons, &book, &mut exits, &mut queue)).await;
                 pause = pause_after(&book, beacons.spec());
             }
+            let clusters = self.host.view().clusters.iter().map(|cluster| cluster.id).collect();
+            self.update_announcements(&mut *self.memory.lock().await, clusters).await;
             tokio::select! {
                 () = sleep(pause) => {}
                 () = self.changed.notified() => {}
@@ -63,17 +66,22 @@ impl<H: Host> StakeService<H> {
         let epoch = beacons.spec().epoch_of(beacons.spec().slot_at(clock::now()).unwrap_or_default());
         let is_deposit = |request: &Request| request.action.deposited().is_some();
         let reads_queue = book.open().any(|request| is_deposit(request) && queue.is_due(request.stage, epoch));
+        let of_lido = watched(clusters.of_lido().chain(self.host.lido_in_ssv_network()), &book.offered_to_lido);
+        if !reads_queue {
+            queue.followed = FollowedQueues::default();
+        }
         let wanted = Wanted {
             names: own
+                .chain(of_lido.iter().map(|it| it.pubkey))
                 .chain(book.open().map(|it| it.validator))
                 .chain(targets)
                 .map(ValidatorName::Key)
                 .collect(),
-            deposits: reads_queue.then_some(QueueRead::Watch),
+            deposits: reads_queue.then(|| QueueRead::Follow(queue.followed.clone())),
             checks: false,
         };
         if wanted.names.is_empty() {
-            return;
+            return self.show_lido(&mut *self.memory.lock().await, None, None);
         }
         let answers = of_each(beacons, &wanted).await;
         let states = Vec::from_iter(answers.iter().flatten());
@@ -84,7 +92,7 @@ impl<H: Host> StakeService<H> {
             );
         };
         if reads_queue {
-            *queue = QueueSchedule::after(&states, epoch);
+            queue.note_read(&states, epoch);
         }
 
         let url = self.host.execution_client().filter(|_| book.open().any(|it| it.stage.blocks_another()));
@@ -98,7 +106,7 @@ impl<H: Host> StakeService<H> {
             let next = step(request, &states, states.len() == answers.len(), contracts.as_ref()).await;
             steps.extend(next.map(|next| (request, next)));
         }
-        let lido = self.lido_exits(&clusters, &states, exits).await;
+        let lido = self.lido_exits(&of_lido, &states, exits).await;
 
         let mut memory = self.memory.lock().await;
         let now_ms = clock::now().get();
@@ -128,9 +136,7 @@ impl<H: Host> StakeService<H> {
                 self.host.show(memory.view());
             }
         }
-        if std::mem::replace(&mut memory.lido, lido) != memory.lido {
-            self.host.show(memory.view());
-        }
+        self.show_lido(&mut memory, lido, other_fees(&of_lido, &states));
         if memory.book.is_some()
             && let Err(error) = self.store(&mut memory, book).await
         {
@@ -138,14 +144,22 @@ impl<H: Host> StakeService<H> {
         }
     }
 
-    /// Alert about the validators of the clusters that have Lido's stake.
+    fn show_lido(&self, memory: &mut Memory, exits: Option<UnannouncedRequest>, fees: Option<String>) {
+        if (&memory.lido, &memory.lido_fees) != (&exits, &fees) {
+            memory.lido = exits;
+            memory.lido_fees = fees;
+            self.host.show(memory.view());
+        }
+    }
+
+    /// Alert about requests of Lido to exit its validators.
     async fn lido_exits(
         &self,
-        clusters: &Clusters,
+        of_lido: &[LidoValidator],
         states: &[&ChainState],
         exits: &mut ExitWatch,
     ) -> Option<UnannouncedRequest> {
-        let (lido, running) = running(&clusters.validators, states)?;
+        let (lido, running) = running(of_lido, states)?;
         let contracts = Contracts::synced(self.host.execution_client(), lido.chain_id).await;
         let _continues_later = timeout(SEARCH, exits.search(lido, &running, contracts.as_ref())).await;
         exits.alert(&running)
@@ -175,12 +189,13 @@ impl<H: Host> StakeService<H> {
 struct QueueSchedule {
     /// Epochs in which no final deposit can leave it.
     unchanged: Range<Epoch>,
+    followed: FollowedQueues,
 }
 
 impl QueueSchedule {
-    fn after(states: &[&ChainState], now: Epoch) -> Self {
+    fn note_read(&mut self, states: &[&ChainState], now: Epoch) {
         let epochs = states.iter().map(|state| state.deposits.unchanged_epochs(state.finalized)).min();
-        Self { unchanged: now..now.saturating_add(epochs.unwrap_or(0)) }
+        self.unchanged = now..now.saturating_add(epochs.unwrap_or(0));
     }
 
     /// Whether an open deposit needs the queue.
@@ -256,7 +271,8 @@ mod tests {
             ("not final", vec![&far], Accepted, 101, true),
             ("a beacon node lacks it", vec![&far, &without], Queued, 101, true),
         ] {
-            let schedule = QueueSchedule::after(&states, Epoch::new(100));
+            let mut schedule = QueueSchedule::default();
+            schedule.note_read(&states, Epoch::new(100));
             assert_eq!(schedule.is_due(stage, Epoch::new(epoch)), is_due, "{name}");
         }
     }

@@ -1,3 +1,5 @@
+mod announcements;
+
 use hearth_api::stake::{PrepareStakeRequest, RequestStage};
 use hearth_api::wallet::WalletResult;
 use hearth_cluster::single_deposit_file;
@@ -45,10 +47,14 @@ async fn no_file_has_a_paid_validator_and_all_are_withheld_without_a_new_read() 
     assert_eq!((reply.files.len(), reply.withheld), (0, Some(text!("stake.refusal.noBeaconNode"))));
 }
 
-/// Node without a beacon node, whose search for copied key shares never ends.
+/// Node whose search for copied key shares lasts until the test ends it.
 #[derive(Default)]
 struct SlowHost {
+    beacons: Option<Arc<BeaconNodes>>,
+    plan: Option<StakePlan>,
     is_checking: Notify,
+    ends_check: Notify,
+    announced: std::sync::Mutex<Vec<(DepositProgress, Gwei)>>,
 }
 
 impl Host for SlowHost {
@@ -59,7 +65,7 @@ impl Host for SlowHost {
     fn show(&self, _stake: StakeView) {}
 
     fn beacons(&self) -> Option<Arc<BeaconNodes>> {
-        None
+        self.beacons.clone()
     }
 
     fn execution_client(&self) -> Option<String> {
@@ -79,15 +85,23 @@ impl Host for SlowHost {
     }
 
     fn plan(&self, _cluster: ClusterId) -> Option<StakePlan> {
-        None
+        self.plan.clone()
     }
 
     async fn deposit_files(&self, _cluster: ClusterId) -> Result<DepositReply, UiError> {
         Ok(DepositReply::default())
     }
 
-    async fn check_registration(&self, _file: &Path, _keys: &[ValidatorPubkey]) -> Result<(), Objection> {
-        Ok(())
+    async fn check_registration(
+        &self,
+        _file: &Path,
+        _keys: &[ValidatorPubkey],
+    ) -> Result<BTreeSet<ExecutionAddress>, Objection> {
+        Ok(BTreeSet::new())
+    }
+
+    fn lido_in_ssv_network(&self) -> Vec<LidoValidator> {
+        Vec::new()
     }
 
     async fn check_copies(
@@ -96,10 +110,19 @@ impl Host for SlowHost {
         _are_own: bool,
     ) -> Result<Option<String>, Objection> {
         self.is_checking.notify_one();
-        std::future::pending().await
+        self.ends_check.notified().await;
+        Ok(None)
     }
 
-    async fn announce_deposit(&self, _cluster: ClusterId, _progress: DepositProgress, _stake_before: Gwei) {}
+    async fn announce_deposit(
+        &self,
+        _cluster: ClusterId,
+        progress: DepositProgress,
+        stake_before: Gwei,
+    ) -> Result<(), UiError> {
+        self.announced.lock().unwrap().push((progress, stake_before));
+        Ok(())
+    }
 
     async fn announce(
         &self,

@@ -19,7 +19,7 @@ use tokio::time::timeout;
 use super::{Clusters, Host, StakeService, refused};
 use crate::book::Book;
 use crate::check::Refusal;
-use crate::deposit::{Due, Finding, Verdict, by_all, compare_status, next_of_plan, top_up};
+use crate::deposit::{Due, Finding, Verdict, by_all, check_terms, compare_status, next_of_plan, top_up};
 use crate::read::{QueueRead, Wanted, of_each};
 use crate::rules::Rule;
 use crate::state::ChainState;
@@ -57,7 +57,12 @@ impl<H: Host> StakeService<H> {
         let book = self.book(&mut *self.memory.lock().await).await?;
         let verdict = self.judge(&source, None, &clusters, &book).await.verdict.shown();
         Ok(match (verdict, source) {
-            (DepositVerdict::Lido { reason }, Source::Ssv { keyshares, .. }) => {
+            (DepositVerdict::Lido { reason }, Source::Ssv { keyshares, plan, .. }) => {
+                let mut memory = self.memory.lock().await;
+                let mut book = self.book(&mut memory).await?;
+                book.offered_to_lido.extend(plan.validators());
+                self.store(&mut memory, book).await?;
+
                 let file = keyshares.with_file_name(SSV_DEPOSITS);
                 DepositVerdict::Lido { reason: text!("payment.lidoFile", reason, path = file.display()) }
             }
@@ -120,14 +125,14 @@ impl<H: Host> StakeService<H> {
                 Ok((due, controller))
             };
             let are_own = keys.iter().all(|key| clusters.of(*key).is_some());
-            tokio::join!(with_controller, self.host.check_copies(&keys, are_own), self.registration(source))
+            tokio::join!(with_controller, self.host.check_copies(&keys, are_own), self.terms(source, clusters))
         };
         let others = timeout(TIME, Box::pin(others)).await;
 
         let views = [before, self.host.view()];
         let verdict = match others {
-            Ok((due, copies, registration)) => {
-                Verdict::of(due, &[copies, registration, source.status(&states, &views)])
+            Ok((due, copies, terms)) => {
+                Verdict::of(due, &[vec![copies], terms, vec![source.status(&states, &views)]].concat())
             }
             Err(_) => Verdict::Objection(Objection::Unknown(text!("payment.late"))),
         };
@@ -150,10 +155,16 @@ impl<H: Host> StakeService<H> {
         of_each(&beacons, &Wanted { names, deposits: Some(QueueRead::Check), checks: true }).await
     }
 
-    async fn registration(&self, source: &Source) -> Finding {
-        let Source::Ssv { keyshares, plan, .. } = source else { return Ok(None) };
-        self.host.check_registration(keyshares, &plan.validators()).await?;
-        Ok(Some(text!("payment.wholeStake")))
+    /// Findings about the operators and the fee recipient of a plan.
+    async fn terms(&self, source: &Source, clusters: &Clusters) -> Vec<Finding> {
+        match source {
+            Source::Cluster(id, plan) => vec![check_terms(plan, &clusters.fee_recipients(*id))],
+            Source::Ssv { keyshares, plan, .. } => {
+                let recipients = self.host.check_registration(keyshares, &plan.validators()).await;
+                vec![recipients.and_then(|it| check_terms(plan, &it)), Ok(Some(text!("payment.wholeStake")))]
+            }
+            Source::TopUp(..) => Vec::new(),
+        }
     }
 }
 

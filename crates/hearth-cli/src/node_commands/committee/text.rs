@@ -8,6 +8,7 @@ use hearth_api::setup::{SetupStep, SetupStepState};
 
 use crate::node_commands::reach;
 use crate::output::{self, plain};
+use crate::plan_text::lido_of;
 
 /// Plan, steps and next command. `complete` adds the data folder to a command.
 pub(super) fn checklist(committee: &Committee, complete: impl Fn(&str) -> String) -> String {
@@ -128,8 +129,12 @@ fn next(committee: &Committee) -> (&'static str, String) {
         Some(CommitteeAction::Begin) => ("Next, create the keys", "hearth committee begin"),
         Some(CommitteeAction::Backup) => ("Next, back up the proofs", "hearth committee backup FOLDER"),
         Some(CommitteeAction::Register) => ("Next, register the validators", SEND),
+        Some(CommitteeAction::SetFeeRecipient) => ("Next, set Lido's fee recipient", SEND),
         Some(CommitteeAction::Deposit) => {
             let file = output::argument(Path::new(committee.keyshares.as_deref().unwrap_or("FILE")));
+            if lido_of(&committee.terms.withdrawal_address).is_some() {
+                return ("Next, check the file for Lido", format!("hearth stake deposit --keyshares {file}"));
+            }
             return (
                 "Next, make the deposit, unless you have sent it",
                 format!("hearth stake deposit --keyshares {file} --browser"),

@@ -13,7 +13,8 @@ use crate::node_commands::answer;
 pub(in crate::node_commands) struct PayerArguments {
     /// The whole withdrawal address, copied from its wallet. Any account can then pay.
     ///
-    /// Without it, the page in the browser pays only from that address, and the other ways ask for it.
+    /// Without it, the page in the browser pays only from that address, also with --yes. The other ways ask for it,
+    /// and with --yes they only warn.
     #[arg(long, value_name = "ADDRESS")]
     withdrawal_address: Option<String>,
 }
@@ -26,7 +27,7 @@ impl PayerArguments {
         }
         ensure!(
             std::io::stdin().is_terminal(),
-            "this command needs a confirmation. Without a terminal, add --yes"
+            "this command needs a confirmation. Without a terminal, add --yes and --withdrawal-address ADDRESS"
         );
 
         let pasted =
@@ -38,8 +39,8 @@ impl PayerArguments {
     fn given(&self, in_browser: bool, yes: bool) -> Option<AddressProof> {
         match self.withdrawal_address.clone() {
             Some(address) => Some(AddressProof::Pasted { address }),
-            None if yes => Some(AddressProof::Waived),
-            None => in_browser.then_some(AddressProof::Sender),
+            None if in_browser => Some(AddressProof::Sender),
+            None => yes.then_some(AddressProof::Waived),
         }
     }
 }
@@ -50,14 +51,14 @@ mod tests {
 
     // Shows: payer-proves-address
     #[test]
-    fn without_yes_every_way_but_the_browser_asks_for_the_address() {
+    fn yes_does_not_drop_the_proof_of_the_address_in_the_browser() {
         let bare = PayerArguments { withdrawal_address: None };
         let named = PayerArguments { withdrawal_address: Some("0x1".into()) };
         for (in_browser, yes, expected) in [
             (false, false, None),
             (false, true, Some(AddressProof::Waived)),
             (true, false, Some(AddressProof::Sender)),
-            (true, true, Some(AddressProof::Waived)),
+            (true, true, Some(AddressProof::Sender)),
         ] {
             assert_eq!(bare.given(in_browser, yes), expected);
             assert_eq!(named.given(in_browser, yes), Some(AddressProof::Pasted { address: "0x1".into() }));

@@ -34,7 +34,7 @@ pub(in crate::node_commands) struct NextArguments {
 /// Options of `hearth deposit start`.
 #[derive(Args)]
 pub(super) struct StartArguments {
-    /// Do not ask to confirm the withdrawal address.
+    /// Ask no question. Add --withdrawal-address, or that address is not proven.
     #[arg(long)]
     yes: bool,
     /// Get the file for an Obol Validator Manager, which makes the deposit itself.

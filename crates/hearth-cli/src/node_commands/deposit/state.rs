@@ -14,8 +14,8 @@ use crate::node_commands::words::{deposit_queue, moment};
 use crate::output;
 
 /// Advice to an operator who reported this deposit as sent. The chain may not have it yet.
-const SENT: &str =
-    "You sent this deposit. Wait until the chain has it. If you did not send it, run: hearth deposit undo";
+const SENT: &str = "You sent a deposit. Wait until the chain has it. If you did not send it, or a final block has it, run: hearth deposit \
+     undo";
 /// The same before that report.
 const BEGUN: &str = "You announced this deposit. To see it: hearth stake. If you sent its file, run: hearth deposit \
                      done. Otherwise, run: hearth deposit undo";
@@ -101,6 +101,12 @@ pub(super) fn others(cluster: &ClusterView, now_ms: u64) -> Vec<String> {
         }
     })
     .collect()
+}
+
+/// All announcements, with advice about the own one.
+pub(super) fn announcements(cluster: &ClusterView, now_ms: u64) -> Vec<String> {
+    let own = own(cluster).map(|word| if word.made { SENT } else { BEGUN }.to_owned());
+    others(cluster, now_ms).into_iter().chain(own).collect()
 }
 
 /// State of an operator's lock and key share, as the end of "Maya: …".
@@ -225,14 +231,13 @@ pub(super) fn text(known: &Known, verdict: Option<&DepositVerdict>, now_ms: u64)
     lines.extend(seats.clone().map(|seat| format!("  Backups    {}: {}.", seat.called_first(), backup(seat))));
     lines.extend(seats.map(|seat| format!("  Operators  {}: {}.", seat.called_first(), lock(seat, cluster))));
     lines.extend(cluster.seats.iter().map(|seat| format!("  Duties     {}: {}.", subject(seat), chain(seat))));
-    lines.extend(others(cluster, now_ms).into_iter().map(|announced| format!("  Announced  {announced}")));
-    match own(cluster) {
-        Some(word) if word.made => lines.push(format!("  Announced  {SENT}")),
-        Some(_) => lines.push(format!("  Announced  {BEGUN}")),
-        None if obstacles(known).is_empty() && cluster.deposit.said.is_empty() => {
-            lines.extend(verdict.and_then(advice).map(str::to_owned))
-        }
-        None => {}
+    // Until its block is final, an announcement stays. Meanwhile the step says more.
+    if !matches!(cluster.deposit.step, DepositStep::Settling { .. } | DepositStep::Complete) {
+        lines
+            .extend(announcements(cluster, now_ms).iter().map(|announced| format!("  Announced  {announced}")));
+    }
+    if obstacles(known).is_empty() && cluster.deposit.said.is_empty() {
+        lines.extend(verdict.and_then(advice).map(str::to_owned));
     }
     lines.join("\n")
 }
@@ -330,6 +335,10 @@ mod tests {
 
     /// Text with a verdict that allows the deposit.
     fn payable(known: &Known) -> String {
+        text(known, Some(&pay(1)), 0)
+    }
+
+    fn pay(eth: u64) -> DepositVerdict {
         let controller = StakeAddressReply {
             found_client: None,
             kind: ControllerKind::Account,
@@ -337,8 +346,13 @@ mod tests {
             details: Vec::new(),
             warning: false,
         };
-        let next = NextDeposit { validator: ValidatorPubkey::new([1; 48]), has_transaction: true, controller };
-        text(known, Some(&DepositVerdict::Pay { next }), 0)
+        let next = NextDeposit {
+            validator: ValidatorPubkey::new([1; 48]),
+            has_transaction: true,
+            file_amount: Some(eths(eth)),
+            controller,
+        };
+        DepositVerdict::Pay { next }
     }
 
     fn first() -> DepositStep {
@@ -364,6 +378,33 @@ mod tests {
             assert!(!obstacles(&known).is_empty(), "{step:?}");
             let listed = super::super::state_json(&known, None)["files"].as_array().unwrap().len();
             assert_eq!(listed, if matches!(step, DepositStep::Complete) { 2 } else { 0 }, "{step:?}");
+        }
+    }
+
+    #[test]
+    fn json_lists_no_file_that_start_would_refuse() {
+        let listed = |known: &Known, eth| {
+            let json = super::super::state_json(known, Some(&pay(eth)));
+            let paths = Vec::from_iter(json["files"].as_array().unwrap().iter().map(|it| it["path"].clone()));
+            assert_eq!(paths.is_empty(), json["withheld"].is_string(), "{json}");
+            paths
+        };
+        let ready = || known(first(), LockCheck::Proven);
+        assert_eq!(listed(&ready(), 1), ["/data/1"]);
+        assert_eq!(listed(&ready(), 32), ["/data/32"], "the verdict is newer than the step");
+
+        let faults: [fn(&mut Known); 6] = [
+            |it| it.cluster.deposit.said = vec![DepositWord { seat: 2, made: true, at_ms: 0 }],
+            |it| it.cluster.deposit.said = vec![DepositWord { seat: 1, made: false, at_ms: 0 }],
+            |it| it.backup_tested = false,
+            |it| it.cluster.seats[1].backup = BackupCheck::Missing,
+            |it| it.cluster.seats[1].lock = LockCheck::OtherLock,
+            |it| it.cluster.seats[1].chain = ChainCheck::Offline,
+        ];
+        for (number, fault) in faults.into_iter().enumerate() {
+            let mut known = ready();
+            fault(&mut known);
+            assert!(listed(&known, 1).is_empty(), "fault {number}");
         }
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hearth_api::deposit::{DepositQueue, DepositStep};
 use hearth_api::publish::Watcher;
-use hearth_beacon::{BeaconNodes, PendingDeposits, ValidatorStake};
+use hearth_beacon::{BeaconNodes, FollowedQueue, PendingDeposits, ValidatorStake};
 use hearth_cluster::{ChainStake, ExpectedStart, QueueState, StakePlan, StakeState};
 use hearth_duties::BeaconFailure;
 use hearth_home::clock;
@@ -15,7 +15,7 @@ use hearth_types::{ChainSpec, ClusterId, Epoch, Gwei, UnixMillis, ValidatorPubke
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until};
 
-/// Epochs between two checks once the planned stake is deposited.
+/// Epochs between two checks once the planned stake is final.
 const EPOCHS_WHEN_COMPLETE: u32 = 8;
 /// Longest wait for the first duty that is shown: ten years. No queue is that long, and windows cannot show any
 /// time.
@@ -67,22 +67,20 @@ impl StakeWatch {
         let epoch = slot.saturating_mul(u32::try_from(self.spec.slots_per_epoch()).unwrap_or(u32::MAX));
         let mut before = None;
         let mut queued = None;
+        let mut followed = None;
         loop {
             let polled = Instant::now();
-            let pause = match self.poll(&mut queued).await {
-                Ok(StakeState { step, least, mut validators, start }) => {
+            let pause = match self.poll(&mut queued, &mut followed).await {
+                Ok(StakeState { step, least, is_final, mut validators, start }) => {
                     validators.truncate(MAX_NAMED);
-                    let pause = match step {
-                        DepositStep::Complete => epoch.saturating_mul(EPOCHS_WHEN_COMPLETE),
-                        _ => epoch,
-                    };
                     if before.as_ref() != Some(&step) {
                         log(&step);
                         before = Some(step.clone());
                     }
                     let queue = start.map(|start| progress(start, &self.spec, clock::now()));
+                    self.status.show(ViewPart::StakeIsFinal(is_final));
                     self.status.show(ViewPart::Stake(step, least, queue, validators));
-                    pause
+                    if is_final { epoch.saturating_mul(EPOCHS_WHEN_COMPLETE) } else { epoch }
                 }
                 Err(failure) => {
                     tracing::debug!(%failure, "cannot read the stake");
@@ -99,10 +97,15 @@ impl StakeWatch {
         }
     }
 
-    async fn poll(&self, queued: &mut Option<QueuedStake>) -> Result<StakeState, BeaconFailure> {
+    async fn poll(
+        &self,
+        queued: &mut Option<QueuedStake>,
+        followed: &mut Option<FollowedQueue>,
+    ) -> Result<StakeState, BeaconFailure> {
         let validators = self.plan.validators();
         let stakes = self.beacon.stakes(&validators).await?;
         if let Some(state) = self.plan.judge_without_pending(&stakes) {
+            *followed = None;
             return Ok(state);
         }
 
@@ -114,7 +117,9 @@ impl StakeWatch {
             return Ok(queued.state.clone());
         }
 
-        let (pending, pause) = self.beacon.deposits_with_pause(&validators).await?.unzip();
+        *followed = self.beacon.follow_deposits(&validators, followed.as_ref()).await?;
+        let pending = followed.as_ref().map(|followed| followed.deposits.clone());
+        let pause = followed.as_ref().map(|followed| followed.pause_epochs(&self.spec));
         // In this order, a deposit that leaves the queue meanwhile counts twice. It is never missed.
         let stakes = self.beacon.stakes(&validators).await?;
         let finalized = self.beacon.finalized_slot().await;

@@ -59,6 +59,7 @@ impl AlertKind {
             Self::SsvRegistry { .. } => 12,
             Self::SsvLeftOut { .. } => 13,
             Self::SsvCopied { .. } => 14,
+            Self::LidoFees { .. } => 19,
             Self::ClientsExposed { .. } => 19,
             Self::NoFinality => 16,
             Self::ForkMissing { .. } => 16,

@@ -26,8 +26,6 @@ use crate::{check, ssz};
 const KEPT_BLOCKS: usize = 16;
 /// Slots whose committees are kept until the statistics take them.
 const KEPT_COMMITTEES: usize = 3;
-/// Factor by which a block may exceed the time of a query while it keeps arriving, as on a link with a deposit queue.
-const MAX_EXTENSION: u32 = 3;
 
 impl BeaconNodes {
     /// Performs a read with the usable nodes. Their failures do not move duties to other nodes.
@@ -66,8 +64,7 @@ impl BeaconNode {
         let from_json = |body: &[u8]| wire::verified_data::<BlockData>(body).map(Block::from);
 
         let path = format!("/eth/v2/beacon/blocks/{root}");
-        let least = self.timeouts().query;
-        let time = TimeLimit { least, most: least.saturating_mul(MAX_EXTENSION) };
+        let time = TimeLimit::of_block(self.timeouts().query);
         self.get_large(LargeRequest { route: BLOCK, path: &path, time, is_list: false }, from_ssz, from_json)
             .await
     }

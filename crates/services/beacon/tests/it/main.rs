@@ -5,6 +5,7 @@
 mod absent_routes;
 mod conduct;
 mod execution;
+mod followed_queue;
 mod gloas;
 mod large;
 mod misbehavior;

@@ -401,6 +401,7 @@ impl ClusterState {
                 cluster.absences.informed = informed;
             }
             ViewPart::DisclosureDecided(decided) => self.disclosure_decided = decided,
+            ViewPart::StakeIsFinal(is_final) => self.deposit.is_final = is_final,
             ViewPart::DepositNotes(notes) => self.deposit.notes = notes,
             ViewPart::StakeNotes(notes) => {
                 self.announced = notes;

@@ -10,14 +10,13 @@ use hearth_types::Gwei;
 use super::membership::CLIENT;
 use super::view_part::KeyShareCheck;
 
-/// Growth of the stake that shows a deposit, in Gwei. The smallest deposit is twice as large. The rewards of an
-/// active validator also raise its stake, but slowly.
-const DEPOSITED: u64 = 500_000_000;
-
 /// Notes and proofs of the operators, and confirmations of the owner.
 #[derive(Debug, Default)]
 pub(super) struct DepositFacts {
+    /// Announcements, each with the stake that its author saw before it.
     pub(super) notes: Vec<(DepositWord, Gwei)>,
+    /// Whether finalized blocks have the whole planned stake.
+    pub(super) is_final: bool,
     /// Result of the key share challenge since each operator connected.
     pub(super) shown: BTreeMap<u8, KeyShareCheck>,
     /// Operators whose nodes reported another lock hash.
@@ -42,13 +41,13 @@ impl DepositFacts {
             // The stake is read rarely once it is complete.
             cluster.deposit.queue = None;
         }
-        let stake = cluster.deposit.stake;
-        // Notes about a deposit that is on the chain have ended.
-        let is_next = |before: &Gwei| {
-            stake < before.saturating_add(DEPOSITED) && cluster.deposit.step != DepositStep::Complete
-        };
-        cluster.deposit.said =
-            self.notes.iter().filter(|(_, before)| is_next(before)).map(|(word, _)| *word).collect();
+        let open = self.notes.iter().filter(|(_, before)| !self.has_ended(*before, &cluster.deposit.step));
+        cluster.deposit.said = open.map(|(word, _)| *word).collect();
+    }
+
+    /// Whether the chain has ended an announcement. A larger stake does not, because anyone can add to it.
+    fn has_ended(&self, stake_before: Gwei, step: &DepositStep) -> bool {
+        self.is_final || step.ends_announcement(stake_before)
     }
 
     fn backup_of(&self, seat: &OperatorStatus) -> BackupCheck {
@@ -230,21 +229,31 @@ mod tests {
         }
     }
 
+    // Shows: announcement-lasts
     #[test]
-    fn deposit_notes_count_until_the_deposit_is_on_the_chain() {
-        let milli_eth = |amount: u64| Gwei::new(amount * 1_000_000);
-        let made = DepositWord { seat: 1, made: true, at_ms: 7 };
-        let facts = DepositFacts { notes: vec![(made, milli_eth(32_000))], ..DepositFacts::default() };
-        let mut cluster = super::super::membership::tests::cluster();
-        for (name, stake, said) in [
-            ("unchanged", 32_000, 1),
-            ("after a penalty", 31_999, 1),
-            ("after rewards of an active validator", 32_020, 1),
-            ("after the smallest deposit and a penalty", 32_990, 0),
+    fn stray_deposit_ends_no_announcement_of_the_rest() {
+        use DepositStep::{Complete, Settling, Unknown};
+        let eth = |amount: u64| Gwei::new(amount * 1_000_000_000);
+        let first = DepositStep::First { validators: 1, amount: eth(1), whole: false, blind: false };
+        let rest = |missing| DepositStep::Rest { validators: 1, amount: eth(32), missing: eth(missing) };
+        let by = |seat| DepositWord { seat, made: true, at_ms: 7 };
+        // Operator 1 has announced the first deposit, and operator 2 the rest.
+        let notes = vec![(by(1), eth(0)), (by(2), eth(1))];
+        for (name, step, stake, is_final, open) in [
+            ("after a start", Unknown, 0, false, &[1, 2][..]),
+            ("no deposit", first, 0, false, &[1, 2]),
+            ("the first one is in a block", Settling { validators: 1 }, 1, false, &[1, 2]),
+            ("it is final", rest(31), 1, false, &[2]),
+            ("a stray deposit", rest(30), 2, false, &[2]),
+            ("the rest is in a block", Complete, 32, false, &[2]),
+            ("it is final", Complete, 32, true, &[]),
         ] {
-            cluster.deposit.stake = milli_eth(stake);
+            let mut cluster = super::super::membership::tests::cluster();
+            cluster.deposit.step = step;
+            cluster.deposit.stake = eth(stake);
+            let facts = DepositFacts { notes: notes.clone(), is_final, ..DepositFacts::default() };
             facts.show(&mut cluster, ChainCheck::Following);
-            assert_eq!(cluster.deposit.said.len(), said, "{name}");
+            assert_eq!(Vec::from_iter(cluster.deposit.said.iter().map(|word| word.seat)), open, "{name}");
         }
     }
 }

@@ -27,6 +27,8 @@ pub enum ViewPart {
     /// Next step of the deposit by the state of the chain, the smallest stake of a validator, the progress of a
     /// deposit in the queue, and the first validators that need the next one.
     Stake(DepositStep, Gwei, Option<DepositQueue>, Vec<ValidatorPubkey>),
+    /// Whether finalized blocks have the whole planned stake.
+    StakeIsFinal(bool),
     /// Facts that operators report about their nodes.
     About(BTreeMap<u8, OperatorClients>),
     /// Conditions that nodes of operators report, by their numbers.

@@ -122,6 +122,7 @@ pub(super) enum Cause {
     Clients(ClientsTopic),
     UnannouncedRequest,
     LidoExit,
+    LidoFees,
     OnBattery,
     ConnectionFlood,
     Node(NodeCause),

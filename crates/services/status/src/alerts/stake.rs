@@ -11,7 +11,7 @@ use super::engine::{AT_ONCE, Cause, Finding, Verdict};
 const MAX_NAMED: usize = 3;
 
 pub(super) fn findings(view: &NodeView) -> impl Iterator<Item = Finding> {
-    let StakeView { unannounced, lido, .. } = &view.node.stake;
+    let StakeView { unannounced, lido, lido_fees, .. } = &view.node.stake;
     let mut sentences = Vec::from_iter(unannounced.iter().take(MAX_NAMED).map(|it| it.reason.clone()));
     if unannounced.len() > MAX_NAMED {
         sentences.push(text!("alert.furtherRequests", count = unannounced.len() - MAX_NAMED));
@@ -25,6 +25,7 @@ pub(super) fn findings(view: &NodeView) -> impl Iterator<Item = Finding> {
         }),
         lido.as_ref()
             .map(|it| (Cause::LidoExit, AlertKind::LidoExit { reason: it.reason.clone() }, it.severity)),
+        lido_fees.clone().map(|reason| (Cause::LidoFees, AlertKind::LidoFees { reason }, Severity::Critical)),
     ];
     found.into_iter().flatten().map(|(cause, kind, severity)| Finding {
         cause,

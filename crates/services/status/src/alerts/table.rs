@@ -481,6 +481,15 @@ pub(crate) fn definition(kind: &AlertKind) -> Definition<'_> {
             waiting: Waiting::Nothing,
             recall: Recall::Settled,
         },
+        AlertKind::LidoFees { reason } => Definition {
+            title: text!("alert.lidoFees.title"),
+            text: reason.clone(),
+            action: Some(text!("alert.lidoFees.action")),
+            rule: Rule::when(text!("condition.lidoFees")),
+            steps: Steps::Action,
+            waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
         AlertKind::UnannouncedRequest { reason, .. } => Definition {
             title: text!("alert.unannouncedRequest.title"),
             text: reason.clone(),

@@ -64,6 +64,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::DiskLow { free_mib: 900, full_in_days: None },
         AlertKind::ClientFails { reason: reason.clone() },
         AlertKind::LidoExit { reason: reason.clone() },
+        AlertKind::LidoFees { reason: reason.clone() },
         AlertKind::UnannouncedRequest { reason: reason.clone(), requests: Vec::new() },
         AlertKind::ClientsDisk { reason: reason.clone() },
         AlertKind::ClientsExposed { reason: reason.clone() },

@@ -100,6 +100,7 @@ fn disturb(world: &mut World) {
     }
 }
 
+// Shows: committee-liar
 #[test]
 fn dishonest_operator_gets_no_slashable_pair_and_does_not_stop_the_others() {
     for seed in seeds(3) {

@@ -10,13 +10,11 @@ enum Field {
 use Field::{Fixed, Variable};
 
 /// Block of Electra or Fulu with one transaction of this length. Fields that the simulated chain lacks are zero.
-pub(super) fn block_in_ssz(json: &str, transaction_bytes: usize) -> Vec<u8> {
+pub(super) fn block_in_ssz(json: &str, transaction_bytes: usize, queue: &[u8]) -> Vec<u8> {
     let json: Value = serde_json::from_str(json).expect("a block");
     let message = &json["data"]["message"];
-    let body = &message["body"];
-    let empty = || Variable(Vec::new());
 
-    let withdrawals = list(&body["execution_payload"]["withdrawals"]).iter();
+    let withdrawals = list(&message["body"]["execution_payload"]["withdrawals"]).iter();
     let withdrawals = withdrawals
         .flat_map(|it| join([zeros(8), field(it, "/validator_index"), zeros(20), field(it, "/amount")]));
     let transactions = join([Variable(vec![0; transaction_bytes])]);
@@ -28,6 +26,22 @@ pub(super) fn block_in_ssz(json: &str, transaction_bytes: usize) -> Vec<u8> {
         Variable(withdrawals.collect()),
         zeros(16),
     ]);
+    signed_block(message, payload, queue)
+}
+
+/// The same block without transactions and withdrawals.
+pub(super) fn blinded_block_in_ssz(json: &str, queue: &[u8]) -> Vec<u8> {
+    let json: Value = serde_json::from_str(json).expect("a block");
+    signed_block(&json["data"]["message"], join([zeros(436), empty(), zeros(144)]), queue)
+}
+
+/// The deposits of its slot at the end of the queue are its requests, which have the same length.
+fn signed_block(message: &Value, payload: Vec<u8>, queue: &[u8]) -> Vec<u8> {
+    let slot = bytes(&message["slot"]);
+    let newest = queue.rchunks(192).take(8);
+    let requests = Vec::from_iter(newest.filter(|deposit| deposit.ends_with(&slot))).concat();
+
+    let body = &message["body"];
     let body = join([
         zeros(200),
         empty(),
@@ -40,7 +54,7 @@ pub(super) fn block_in_ssz(json: &str, transaction_bytes: usize) -> Vec<u8> {
         Variable(payload),
         empty(),
         empty(),
-        Variable(join([empty(), empty(), empty()])),
+        Variable(join([Variable(requests), empty(), empty()])),
     ]);
     let header = ["/slot", "/proposer_index", "/parent_root"].map(|name| field(message, name));
     join([Variable(join(header.into_iter().chain([zeros(32), Variable(body)]))), zeros(96)])
@@ -98,6 +112,10 @@ fn join(fields: impl IntoIterator<Item = Field>) -> Vec<u8> {
         }
     }
     [head, tail].concat()
+}
+
+const fn empty() -> Field {
+    Variable(Vec::new())
 }
 
 fn zeros(length: usize) -> Field {

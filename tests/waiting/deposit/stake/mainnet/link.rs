@@ -19,7 +19,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep_until};
 
 use super::ETH;
-use super::formats::{block_in_ssz, queue_in_json};
+use super::formats::{blinded_block_in_ssz, block_in_ssz, queue_in_json};
 
 const DEPOSITS: usize = 200_000;
 /// Transactions of a full block. JSON doubles them.
@@ -27,6 +27,8 @@ const BLOCK_BYTES: usize = 200_000;
 const CHUNK_BYTES: usize = 125_000;
 /// Time for which the buffers of a link make up for a late sender.
 const BUFFERED: Duration = Duration::from_millis(100);
+const BLOCKS: &str = "/eth/v2/beacon/blocks/";
+const BLINDED_BLOCKS: &str = "/eth/v1/beacon/blinded_blocks/";
 const JSON: &str = "application/json";
 const SSZ: &str = "application/octet-stream";
 
@@ -86,7 +88,7 @@ impl Link {
         link
     }
 
-    /// Puts a call of the deposit contract at the end of the queue.
+    /// Puts a call of the deposit contract at the end of the queue, and into the block of this slot.
     pub(super) fn deposit(&self, transaction: &Transaction, slot: Slot) {
         let data = hex::decode(transaction.data().trim_start_matches("0x")).expect("hex digits");
         let [key, credentials, signature] = [164..212, 260..292, 324..420].map(|field| &data[field]);
@@ -127,7 +129,8 @@ impl Link {
     }
 
     async fn forward(&self, request: &Parts, body: &[u8]) -> Option<(u16, String)> {
-        let mut head = format!("{} {} HTTP/1.0\r\n", request.method, request.uri);
+        let uri = request.uri.to_string().replace(BLINDED_BLOCKS, BLOCKS);
+        let mut head = format!("{} {uri} HTTP/1.0\r\n", request.method);
         for (name, value) in &request.headers {
             head += &format!("{name}: {}\r\n", value.to_str().ok()?);
         }
@@ -156,9 +159,16 @@ async fn respond(State(link): State<Arc<Link>>, request: Parts, body: Bytes) -> 
     } else if path == "/eth/v1/events" {
         (404, JSON, Bytes::new())
     } else {
-        let is_block = path.starts_with("/eth/v2/beacon/blocks/");
-        match link.forward(&request, &body).await.unwrap_or((502, String::new())) {
-            (200, block) if is_block && is_ssz => (200, SSZ, block_in_ssz(&block, scale * BLOCK_BYTES).into()),
+        let is_block = path.starts_with(BLOCKS);
+        let response = link.forward(&request, &body).await.unwrap_or((502, String::new()));
+        let queue = link.state().queue.clone();
+        match response {
+            (200, block) if path.starts_with(BLINDED_BLOCKS) && is_ssz => {
+                (200, SSZ, blinded_block_in_ssz(&block, &queue).into())
+            }
+            (200, block) if is_block && is_ssz => {
+                (200, SSZ, block_in_ssz(&block, scale * BLOCK_BYTES, &queue).into())
+            }
             (200, block) if is_block => (200, JSON, (block + &"  ".repeat(scale * BLOCK_BYTES)).into()),
             (status, body) => (status, JSON, body.into()),
         }

@@ -16,6 +16,7 @@ use hearth_types::{ExecutionAddress, ValidatorPubkey};
 
 use super::operators_of;
 use super::standing::Standing;
+use crate::commands::lido::LidoAccount;
 use crate::commands::{Clearance, ClusterReport};
 
 /// Longest time that one payment covers. More is probably a typing error.
@@ -166,6 +167,7 @@ pub(super) fn reactivate(report: &ClusterReport, costs: Funding, clearance: Clea
 pub(super) fn set_fee_recipient(
     report: &ClusterReport,
     current: ExecutionAddress,
+    account: Option<&LidoAccount>,
     typed: &str,
     chain_id: u64,
 ) -> Verdict {
@@ -182,7 +184,17 @@ pub(super) fn set_fee_recipient(
     ];
     let mut decision = Decision::new(Call::SetFeeRecipient(recipient), text!("ssv.recipient.title"), effects);
     decision.warnings.extend(payee.checked().is_err().then(|| text!("ssv.recipient.unchecked")));
-    Ok(decision)
+    match account {
+        Some(account) if account.lido.gets_fees_at(recipient) => {
+            decision.warnings.extend((account.others > 0).then(|| text!("lido.ssv.hasOthers")));
+            Ok(decision)
+        }
+        Some(account) if !account.of_lido.is_empty() => refuse(account.lido.fee_rule()),
+        Some(account) if account.pays_lido() && !account.unknown.is_empty() => {
+            Ok(decision.with_risk(text!("lido.ssv.mayWait"), text!("lido.ssv.phrase")))
+        }
+        _ => Ok(decision),
+    }
 }
 
 /// The operators sign an exit once, when they read the request. It is lost if they or the chain are not ready.

@@ -19,11 +19,28 @@ const FUNDING: Funding =
     Funding { balance: 11 * DAY_WEI, burn_rate: 100_000, minimum_collateral: 0, threshold_blocks: 7_200 };
 
 #[test]
+fn account_with_validators_of_lido_keeps_its_fee_recipient() {
+    use crate::commands::lido::tests::{Seen, account};
+    let lidos = hearth_api::lido::LIDO[1].fee_recipient;
+    let change = |pays_lido, validator, to| {
+        let account = account(pays_lido, &[validator]);
+        rules::set_fee_recipient(&running(), account.fee_recipient, Some(&account), to, 560_048)
+    };
+    assert!(change(true, Seen::OfLido, OWNER).unwrap_err().to_string().contains(lidos));
+    assert!(change(true, Seen::Unknown, OWNER).unwrap().phrase.is_some(), "its keys may wait at Lido");
+    assert!(change(false, Seen::Own, lidos).unwrap().warnings.concat().contains("account of their own"));
+    for harmless in [change(true, Seen::Own, OWNER), change(false, Seen::Unknown, lidos)] {
+        assert!(harmless.is_ok_and(|it| it.warnings.is_empty()));
+    }
+}
+
+#[test]
 fn transaction_without_use_or_with_unknown_facts_is_refused() {
     let tokens = ClusterReport { funding: Some((Currency::Ssv, FUNDING)), ..running() };
     let deserted = |report: ClusterReport| ClusterReport { has_quorum: false, ..report };
     let exit = |report: ClusterReport, standing| rules::exit(&report, &[(KEY, standing)]);
-    let recipient = |typed: &str| rules::set_fee_recipient(&running(), *owner().account(), typed, 560_048);
+    let recipient =
+        |typed: &str| rules::set_fee_recipient(&running(), *owner().account(), None, typed, 560_048);
     for (verdict, reason) in [
         (rules::add_balance(&running(), &[], 10), "already lasts"),
         (rules::add_balance(&running(), &[], 0), "between 1 and 3650"),

@@ -1,11 +1,12 @@
 //! Current step of the owner, and the rule for replacing keys.
 
 use hearth_api::committee::{Committee, CommitteeAction as Action, CommitteeSeat};
-use hearth_api::lido::LIDO;
+use hearth_api::lido::Lido;
 use hearth_api::seats::SeatKind;
 use hearth_api::setup::SetupStepKind as Kind;
 use hearth_ssv_node::SeatStanding;
 use hearth_text::{listed, text};
+use hearth_types::typed::checksum_address;
 
 use super::seating::{self, names};
 use super::{Current, home, unread};
@@ -32,8 +33,7 @@ fn can_replace_keys(plan: &Plan, facts: &Facts) -> bool {
 fn has_no_deposit(plan: &Plan, facts: &Facts) -> bool {
     let is_empty = facts.survey().is_some_and(|survey| survey.stake == Ok(StakeState::Empty));
     // Keys can wait at Lido without any trace on the beacon chain.
-    let may_wait_at_lido = plan.milestone >= Milestone::Registered
-        && LIDO.iter().any(|lido| lido.vault.eq_ignore_ascii_case(&plan.terms.withdrawal_address));
+    let may_wait_at_lido = plan.milestone >= Milestone::Registered && Lido::of_vault(plan.withdrawal).is_some();
     is_empty && !may_wait_at_lido && facts.payments.is_empty() && plan.milestone < Milestone::Paid
 }
 
@@ -89,13 +89,19 @@ pub(super) fn current(plan: &Plan, facts: &Facts, seats: &[CommitteeSeat]) -> Cu
     match &facts.ceremony {
         _ if plan.milestone == Milestone::Attested && plan.is_backed_up() => Current::finished(),
         _ if needs_keys(plan, facts) => {
-            homes(plan, facts, seats).unwrap_or_else(|| operators(plan, facts, seats))
+            mix(facts).or_else(|| homes(plan, facts, seats)).unwrap_or_else(|| operators(plan, facts, seats))
         }
         Ceremony::Running => Current::running(Kind::Keys, text!("step.keys.running")),
         Ceremony::Lost(reason) => Current::blocked(Kind::Keys, reason.clone()),
         _ if !plan.is_backed_up() => Current::open(Kind::Backup, Action::Backup, text!("checklist.backup")),
         _ => facts.survey().map_or_else(|| unread(plan), |survey| on_chain(plan, facts, survey, seats)),
     }
+}
+
+/// `None`: Lido's terms allow the account, or the chain is not read.
+fn mix(facts: &Facts) -> Option<Current> {
+    let reason = facts.survey()?.mix.as_ref()?;
+    Some(Current::blocked(Kind::Plan, text!("checklist.mix", reason)))
 }
 
 /// `None`: all home seats are ready.
@@ -153,6 +159,14 @@ fn operators(plan: &Plan, facts: &Facts, seats: &[CommitteeSeat]) -> Current {
 fn on_chain(plan: &Plan, facts: &Facts, survey: &Survey, seats: &[CommitteeSeat]) -> Current {
     let unusable = names(seats, |seat| !seat.ready);
     let blocked = |text| Current::blocked(Kind::Registration, text);
+    if survey.registration == RegistrationState::Complete
+        && let Some(lido) = Lido::of_vault(plan.withdrawal)
+        && !lido.gets_fees_at(survey.fee_recipient)
+    {
+        let text = text!("checklist.lido.fees", rule = lido.fee_rule());
+        return Current::open(Kind::Deposit, Action::SetFeeRecipient, text);
+    }
+
     match (&survey.registration, &survey.stake) {
         (RegistrationState::Missing, _) => registration(plan, facts, &unusable),
         (RegistrationState::Faulty(reason) | RegistrationState::Outdated(reason), _)
@@ -164,6 +178,10 @@ fn on_chain(plan: &Plan, facts: &Facts, survey: &Survey, seats: &[CommitteeSeat]
         (RegistrationState::Outdated(_), Err(reason)) => Current::running(Kind::Registration, reason.clone()),
         (RegistrationState::Outdated(reason), Ok(_)) => blocked(text!("checklist.outdated.kept", reason)),
         (RegistrationState::Complete, Err(reason)) => Current::running(unread(plan).step.kind, reason.clone()),
+        (RegistrationState::Complete, Ok(StakeState::Elsewhere(found))) => Current::blocked(
+            Kind::Deposit,
+            text!("checklist.deposit.elsewhere", found = checksum_address(found)),
+        ),
         (RegistrationState::Complete, Ok(StakeState::Paid | StakeState::Attested)) => {
             Current::running(Kind::FirstDuty, text!("checklist.firstDuty"))
         }
@@ -213,6 +231,9 @@ fn deposit(plan: &Plan, facts: &Facts, left: &[String]) -> Current {
     }
     if plan.milestone >= Milestone::Paid {
         return Current::blocked(Kind::Deposit, text!("checklist.deposit.gone"));
+    }
+    if Lido::of_vault(plan.withdrawal).is_some() {
+        return open(text!("checklist.lido.upload"));
     }
     open(text!("checklist.deposit", eth = plan.terms.amount_eth))
 }

@@ -237,6 +237,7 @@ impl World {
                 assert!(keys.is_registered && !keys.is_paid, "seed {seed}");
                 keys.deposit_in_wallet = true;
             }
+            Some(Action::SetFeeRecipient) => panic!("seed {seed}: the stake is not Lido's"),
             Some(Action::SetClient | Action::Invite | Action::CompareWords | Action::SetAccount) | None => {}
         }
     }
@@ -298,6 +299,8 @@ impl World {
             review: SsvOperators::default(),
             next_nonce: OwnerNonce::after(self.nonce),
             owned: 0,
+            fee_recipient: ACCOUNT,
+            mix: None,
             validators: Vec::from_iter(self.keys.map(|_| VALIDATOR)),
             registration: match self.keys {
                 Some(keys) if keys.is_registered => RegistrationState::Complete,

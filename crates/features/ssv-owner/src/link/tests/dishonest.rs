@@ -199,6 +199,7 @@ fn friend_with_a_new_operator_key_is_told_to_ask_for_a_new_link() {
     assert_eq!(invited_again.key_problem(&new_key), None);
 }
 
+// Shows: agreed-terms
 #[test]
 fn words_cover_terms_and_key_and_the_owner_cannot_choose_them() {
     let mut seat = open(terms(), NOW);
@@ -236,6 +237,7 @@ fn each_side_shares_nothing_before_its_own_confirmation() {
     assert!(!seat.ask(health, NOW.saturating_add(SILENCE_MS + 1)), "the friend is offline");
 }
 
+// Shows: agreed-terms
 #[test]
 fn friend_creates_a_key_only_on_the_agreed_terms() {
     let (mut seat, friend) = confirmed();

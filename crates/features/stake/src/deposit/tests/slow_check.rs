@@ -49,13 +49,29 @@ fn payment_from_another_window_voids_a_verdict_but_the_progress_of_a_known_one_d
 
 #[test]
 fn validator_is_unpaid_only_if_no_beacon_node_has_its_deposit() {
-    let by = |states: &[Result<ChainState, Refusal>]| by_all(states, |state| unpaid(&PLAN, state));
+    let by =
+        |states: &[Result<ChainState, Refusal>]| by_all(states, |state| unpaid(&PLAN, &Book::default(), state));
     let mut paid_from_outside = state(Answer::RestIsQueued).unwrap();
     paid_from_outside.deposits.requested.truncate(1);
 
     assert_eq!(by(&[Ok(paid_from_outside.clone())]), Ok(vec![PLAN.validators()[1]]));
     for other in [Answer::FirstIsFinal, Answer::RestIsQueued, Answer::OtherAddress, Answer::Late] {
         assert!(by(&[Ok(paid_from_outside.clone()), state(other)]).is_err(), "{other:?}");
+    }
+}
+
+#[test]
+fn listed_file_has_the_validators_of_the_verdict_and_no_other() {
+    let mut unequal = state(Answer::RestIsQueued).unwrap();
+    unequal.deposits.requested.truncate(1);
+    unequal.deposits.requested[0].amount = Gwei::new(ETH);
+    let mut one_on_its_way = Book::default();
+    hand_out(&mut one_on_its_way, None).unwrap();
+
+    for (book, listed) in [(Book::default(), 0), (one_on_its_way, 1)] {
+        let judged = next_of_plan(&PLAN, None, &book, &unequal).unwrap().batch.unwrap().validators;
+        assert_eq!(judged, [PLAN.validators()[listed]]);
+        assert_eq!(unpaid(&PLAN, &book, &unequal), Ok(judged));
     }
 }
 
@@ -80,7 +96,7 @@ fn stake_of_an_announcement_is_stored_with_its_payment() {
     let id = hand_out(&mut book, None).unwrap();
     for (result, stake) in [(WalletResult::Sent { hash: None }, Some(ETH)), (WalletResult::NotSent, None)] {
         book.report(id, result, 0).unwrap();
-        assert_eq!(book.stake_before_unseen(&PLAN.validators()), stake.map(Gwei::new));
+        assert_eq!(book.open_deposits(&PLAN.validators()).map(|open| open.stake_before), stake.map(Gwei::new));
     }
 }
 

@@ -1,0 +1,171 @@
+//! An account in SSV Network as Lido's terms see it. The account has one fee recipient for all its validators, so
+//! those of Lido need an account of their own.
+
+use std::collections::BTreeSet;
+
+use hearth_api::lido::{Lido, LidoValidator};
+use hearth_beacon::ValidatorStake;
+use hearth_text::text;
+use hearth_types::{ExecutionAddress, OwnerAddress, ValidatorPubkey};
+
+use super::chain::Chain;
+use super::duties::connect;
+
+/// Registered validators of an account, by whose stake they have.
+#[derive(Clone, Debug)]
+pub(crate) struct LidoAccount {
+    pub(crate) lido: Lido,
+    pub(crate) fee_recipient: ExecutionAddress,
+    /// Those with Lido's vault.
+    pub(crate) of_lido: BTreeSet<ValidatorPubkey>,
+    /// Those with another withdrawal address, until their exit.
+    pub(crate) others: usize,
+    /// Those that no beacon node shows. Keys can wait at Lido for months.
+    pub(crate) unknown: BTreeSet<ValidatorPubkey>,
+}
+
+impl LidoAccount {
+    /// `stakes`: those of the `validators` that a beacon node shows.
+    pub(crate) fn new(
+        lido: Lido,
+        fee_recipient: ExecutionAddress,
+        mut validators: BTreeSet<ValidatorPubkey>,
+        stakes: &[ValidatorStake],
+    ) -> Self {
+        let mut of_lido = BTreeSet::new();
+        let mut others = 0;
+        for stake in stakes {
+            validators.remove(&stake.pubkey);
+            if !has_vault(stake.withdrawal_credentials.as_bytes()) {
+                others += usize::from(!stake.leaving);
+            } else if !stake.leaving || stake.balance.get() > 0 {
+                of_lido.insert(stake.pubkey);
+            }
+        }
+        Self { lido, fee_recipient, of_lido, others, unknown: validators }
+    }
+
+    pub(crate) fn pays_lido(&self) -> bool {
+        self.lido.gets_fees_at(self.fee_recipient)
+    }
+
+    /// Reason why new validators do not belong on this account, in sentences. `are_lidos`: they have Lido's vault.
+    pub(crate) fn mix(&self, are_lidos: bool) -> Option<String> {
+        if are_lidos {
+            let may_have_others = self.others > 0 || (!self.unknown.is_empty() && !self.pays_lido());
+            may_have_others.then(|| text!("lido.ssv.hasOthers"))
+        } else {
+            (self.pays_lido() || !self.of_lido.is_empty()).then(|| text!("lido.ssv.isLidos"))
+        }
+    }
+
+    /// Warnings before the registration of new validators.
+    pub(super) fn warnings(&self, are_lidos: bool) -> Vec<String> {
+        let unset = || format!("{} {}", self.lido.fee_rule(), text!("lido.ssv.setRecipient"));
+        self.mix(are_lidos).into_iter().chain((are_lidos && !self.pays_lido()).then(unset)).collect()
+    }
+
+    /// Its validators that are or may be Lido's. Those that had the vault `before` keep it while no beacon node answers.
+    pub(crate) fn validators(&self, before: &BTreeSet<ValidatorPubkey>) -> impl Iterator<Item = LidoValidator> {
+        self.of_lido.iter().chain(&self.unknown).map(move |pubkey| LidoValidator {
+            pubkey: *pubkey,
+            lido: self.lido,
+            fee_recipient: self.fee_recipient,
+            has_vault: self.of_lido.contains(pubkey) || before.contains(pubkey),
+        })
+    }
+}
+
+/// Whether withdrawal credentials name Lido's vault.
+pub(super) fn has_vault(credentials: &[u8]) -> bool {
+    credentials.last_chunk().copied().map(ExecutionAddress::new).and_then(Lido::of_vault).is_some()
+}
+
+impl Chain {
+    /// The account without the `new` validators. `None`: Lido does not run on this chain.
+    pub(super) async fn lido_account(
+        &self,
+        owner: OwnerAddress,
+        new: &[ValidatorPubkey],
+        beacon_nodes: &[String],
+    ) -> Option<LidoAccount> {
+        let lido = Lido::on_chain(self.network.chain_id)?;
+        let owned =
+            self.state.registrations().filter(|(key, it)| it.cluster.owner == owner && !new.contains(key));
+        let keys = Vec::from_iter(owned.map(|(key, _)| *key));
+        let stakes = async { connect(beacon_nodes, self.network).await.ok()?.0.stakes(&keys).await.ok() };
+        let stakes = if keys.is_empty() { None } else { Box::pin(stakes).await }.unwrap_or_default();
+        Some(LidoAccount::new(lido, self.state.fee_recipient(&owner), keys.iter().copied().collect(), &stakes))
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use hearth_api::lido::LIDO;
+    use hearth_obol::cluster::withdrawal_credentials;
+    use hearth_types::{Gwei, Root};
+
+    use super::*;
+
+    /// Validator of an account, as a beacon node shows it.
+    #[derive(Clone, Copy, Debug)]
+    pub(crate) enum Seen {
+        OfLido,
+        Own,
+        OwnExited,
+        Unknown,
+    }
+
+    pub(crate) fn account(pays_lido: bool, validators: &[Seen]) -> LidoAccount {
+        let lido = LIDO[1];
+        let own = ExecutionAddress::new([7; 20]);
+        let keys = Vec::from_iter((1..).map(|byte| ValidatorPubkey::new([byte; 48])).take(validators.len()));
+        let stake = |(pubkey, seen): (&ValidatorPubkey, &Seen)| {
+            let address = match seen {
+                Seen::OfLido => lido.vault.parse().unwrap(),
+                Seen::Own | Seen::OwnExited => own,
+                Seen::Unknown => return None,
+            };
+            Some(ValidatorStake {
+                pubkey: *pubkey,
+                withdrawal_credentials: Root::new(withdrawal_credentials(&address, false)),
+                balance: Gwei::new(1),
+                waiting: false,
+                leaving: matches!(seen, Seen::OwnExited),
+                eligible_from: None,
+                active_from: None,
+            })
+        };
+        let stakes = Vec::from_iter(keys.iter().zip(validators).filter_map(stake));
+        let recipient = if pays_lido { lido.fee_recipient.parse().unwrap() } else { own };
+        LidoAccount::new(lido, recipient, keys.into_iter().collect(), &stakes)
+    }
+
+    #[test]
+    fn validators_of_lido_share_no_account_with_others() {
+        use Seen::{OfLido, Own, OwnExited, Unknown};
+        for (pays_lido, validators, takes_lidos, takes_others) in [
+            (false, &[][..], true, true),
+            (false, &[OwnExited], true, true),
+            (false, &[Own], false, true),
+            (false, &[Unknown], false, true),
+            (false, &[OfLido], true, false),
+            (true, &[], true, false),
+            (true, &[OfLido, Unknown], true, false),
+            (true, &[OfLido, Own], false, false),
+        ] {
+            let takes = [true, false].map(|are_lidos| account(pays_lido, validators).mix(are_lidos).is_none());
+            assert_eq!(takes, [takes_lidos, takes_others], "{pays_lido} {validators:?}");
+        }
+    }
+
+    #[test]
+    fn registration_names_a_mix_and_a_fee_recipient_that_is_not_set() {
+        let warnings = account(false, &[Seen::Own]).warnings(true).concat();
+        assert!(
+            warnings.contains("account of their own") && warnings.contains(LIDO[1].fee_recipient),
+            "{warnings}"
+        );
+        assert_eq!([account(true, &[]).warnings(true), account(false, &[]).warnings(false)].concat().len(), 0);
+    }
+}

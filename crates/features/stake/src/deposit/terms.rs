@@ -1,0 +1,33 @@
+//! Applies Lido's terms to the validators of a plan, in a cluster and in SSV Network.
+
+use std::collections::BTreeSet;
+
+use hearth_api::lido::Lido;
+use hearth_api::payment::Objection;
+use hearth_cluster::StakePlan;
+use hearth_text::text;
+use hearth_types::ExecutionAddress;
+
+use super::Finding;
+
+/// `recipients`: the addresses that get the fees of these validators at present.
+pub(crate) fn check_terms(plan: &StakePlan, recipients: &BTreeSet<ExecutionAddress>) -> Finding {
+    let Some(lido) =
+        plan.validators().iter().filter_map(|key| plan.withdrawal_address(key)).find_map(Lido::of_vault)
+    else {
+        let pays_lido = recipients.iter().copied().find_map(Lido::of_fee_recipient).is_some();
+        return Ok(pays_lido.then(|| text!("lido.getsFees")));
+    };
+
+    if !lido.takes(lido.network, lido.fee_recipient, plan.compounds()) {
+        return Err(Objection::Refuse(lido.terms()));
+    }
+    if recipients.is_empty() {
+        return Err(Objection::Unknown(text!("payment.late")));
+    }
+    if !recipients.iter().all(|address| lido.gets_fees_at(*address)) {
+        let remedy = text!("alert.lidoFees.action");
+        return Err(Objection::Refuse(text!("lido.noUpload", rule = lido.fee_rule(), remedy)));
+    }
+    Ok(None)
+}
