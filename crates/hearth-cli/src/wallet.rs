@@ -139,7 +139,7 @@ fn describe(result: WalletResult) -> String {
         WalletResult::Sent { hash: None } => "Your wallet has sent the transaction.".to_owned(),
         WalletResult::NotSent => "Nothing was sent.".to_owned(),
         WalletResult::Unknown => {
-            "Your wallet may have the transaction, or may have sent it. Check its activity before you try again."
+            "Your wallet may have the transaction, or may have sent it. Check the account in a block explorer before you try again."
                 .to_owned()
         }
     }

@@ -46,7 +46,7 @@ test("a newcomer gets Ethereum clients with one click, and sees the effects befo
     await page.getByText("Geth and Prysm are stopped.").waitFor();
 
     await press(window, "Remove…");
-    await page.getByText("This deletes the programs and the data in /home/sam").waitFor();
+    await page.getByText("This deletes the programs, and the databases in /home/sam").waitFor();
     await press(window, "Remove the clients");
     await page.getByText("Removing Geth and Prysm.").waitFor();
     await window.act("clients-step");

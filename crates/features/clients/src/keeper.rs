@@ -18,8 +18,7 @@ use hearth_text::text;
 use crate::interrupt::{begin_process, interrupt};
 use crate::orders::Launch;
 use crate::rights::{foreign_part, link_in};
-use crate::setup::DATA;
-use crate::volume::remove;
+use crate::volume::{DATA, remove};
 
 /// Folders of a client: for its database, and for temporary files in its home.
 pub(crate) const CHAIN: &str = "chain";

@@ -8,10 +8,9 @@ use std::path::{Path, PathBuf};
 
 use hearth_api::clients::ClientLayer;
 use hearth_api::text::plain;
-use hearth_files::state::{CLIENTS, StateFile};
 
-use crate::orders::Orders;
-
+/// Folder of the logs, in Hearth's own folder for the clients.
+pub(crate) const LOGS: &str = "logs";
 /// Size from which on the lines move to the older file.
 const MAX_BYTES: u64 = 10 << 20;
 /// Most bytes that are shown, and most characters of a line.
@@ -20,12 +19,6 @@ const LINE_CHARS: usize = 400;
 
 /// Log of one client.
 pub(crate) struct Log(PathBuf);
-
-/// Latest lines of a client of the node with this data folder.
-pub fn client_log(data_folder: &Path, layer: ClientLayer, lines: usize) -> Option<Vec<String>> {
-    let orders: Orders = StateFile::new(data_folder, CLIENTS).read().ok()??;
-    Some(orders.log(layer).last(lines))
-}
 
 impl Log {
     /// `folder`: that of the logs.

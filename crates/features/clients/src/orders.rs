@@ -7,13 +7,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use hearth_api::clients::ClientLayer;
-use hearth_files::state::{CLIENTS_STATE, StateFile};
+use hearth_files::state::{CLIENTS, CLIENTS_STATE, StateFile};
 use serde::{Deserialize, Serialize};
 
-use crate::log::Log;
+use crate::log::{LOGS, Log};
 use crate::options::OwnOptions;
 use crate::package::Package;
-use crate::setup::LOGS;
 
 /// File in the data folder that the supervisor keeps locked.
 const LOCK: &str = "clients.lock";
@@ -33,6 +32,12 @@ pub(crate) struct Orders {
     pub(crate) launches: BTreeMap<ClientLayer, Launch>,
     /// Test start that is due, with a number that no earlier one has had.
     pub(crate) test: Option<(u64, TestOrder)>,
+}
+
+/// Latest lines of a client of the node with this data folder.
+pub fn client_log(data_folder: &Path, layer: ClientLayer, lines: usize) -> Option<Vec<String>> {
+    let orders: Orders = StateFile::new(data_folder, CLIENTS).read().ok()??;
+    Some(orders.log(layer).last(lines))
 }
 
 impl Orders {

@@ -15,7 +15,7 @@ use std::{fs, io};
 use hearth_files::write::{create_folder, parent};
 use hearth_text::text;
 
-use crate::setup::DATA;
+use crate::volume::DATA;
 #[cfg(unix)]
 use unix as system;
 #[cfg(windows)]

@@ -21,23 +21,22 @@ use crate::DAY_MS;
 use crate::catalogue::Network;
 use crate::checkpoint::{Checkpoint, CheckpointStage};
 use crate::keeper::TRIAL;
+pub(crate) use crate::log::LOGS;
 use crate::options::OwnOptions;
 use crate::package::Package;
 use crate::piece::KEYS;
 pub(crate) use crate::piece::{DOWNLOADS, Piece};
 use crate::ports::Ports;
 use crate::turn::FirstSeen;
+pub(crate) use crate::volume::DATA;
 use fallback::Fallback;
 pub(crate) use folders::OwnFolder;
 pub(crate) use news::{ASKING_MS, News};
 pub(crate) use test_start::TestStart;
 
-/// Folder of the databases, in the folder that the owner has chosen.
-pub(crate) const DATA: &str = "data";
 /// Folders and files in Hearth's own folder for the clients.
 pub(crate) const HOMES: &str = "homes";
 pub(crate) const NETWORK: &str = "network";
-pub(crate) const LOGS: &str = "logs";
 pub(crate) const JWT: &str = "jwt.hex";
 /// Time for which a replaced program, and the data of a replaced consensus client, stay on the disk.
 const KEPT_MS: u64 = DAY_MS;

@@ -11,6 +11,8 @@ use crate::choice::Computer;
 
 /// Name of the folder that Hearth makes in one that has other files.
 const OWN_FOLDER: &str = "hearth-clients";
+/// Folder of the databases, in the folder that the owner has chosen.
+pub(crate) const DATA: &str = "data";
 /// Beginnings of the names of file systems that lose or lock a database.
 const UNFIT: [&str; 12] =
     ["vfat", "fat", "exfat", "msdos", "nfs", "cifs", "smb", "afp", "webdav", "9p", "fuse.sshfs", "fuse.rclone"];

@@ -66,6 +66,7 @@ pub use report::{
 };
 pub(crate) use review::needed_for_slashing;
 pub use review::review_operators;
+pub(crate) use stake::is_for_lido;
 pub use stake::{AssumedStake, StakeSources, UnknownStake};
 use thiserror::Error;
 

@@ -18,7 +18,8 @@ use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::timeout;
 
 use crate::commands::{
-    ChainError, ChainSource, KeysharesFile, Progress, deposit_obstacle, fee_recipients, read_keyshares,
+    ChainError, ChainSource, KeysharesFile, Progress, deposit_obstacle, fee_recipients, is_for_lido,
+    read_keyshares,
 };
 
 /// Time for which a check waits for a read. The read continues for the next check.
@@ -60,25 +61,30 @@ impl RegistrationCheck {
         validators: &[ValidatorPubkey],
     ) -> Result<Recipients, Objection> {
         let path = keyshares.to_owned();
-        let file = spawn_blocking(move || read_keyshares(&path)).await.map_err(|_| reading())?;
+        let (file, is_lidos) =
+            spawn_blocking(move || (read_keyshares(&path), is_for_lido(&path))).await.map_err(|_| reading())?;
         let file = file.map_err(|error| Objection::Refuse(sentence(&error.to_string())))?;
         if !validators.iter().all(|key| file.validators().iter().any(|shares| shares.validator() == *key)) {
             return Err(Objection::Refuse(text!("payment.ssv.otherKeys")));
         }
 
-        timeout(MAX_WAIT, self.recent(file, keyshares)).await.unwrap_or_else(|_| Err(reading()))
+        timeout(MAX_WAIT, self.recent(file, keyshares, is_lidos)).await.unwrap_or_else(|_| Err(reading()))
     }
 
-    async fn recent(&self, file: KeysharesFile, path: &Path) -> Result<Recipients, Objection> {
+    /// For Lido, a read serves one check, because the owner changes the fee recipient between two of them.
+    async fn recent(&self, file: KeysharesFile, path: &Path, is_lidos: bool) -> Result<Recipients, Objection> {
         let mut latest = self.latest.lock().await;
         latest.take_if(|read| read.file != file);
         let read = latest.get_or_insert_with(|| Read { file, running: JoinSet::new(), passed: None });
 
         loop {
-            if let Some((recipients, ended)) = &read.passed
+            if let Some((recipients, ended)) = read.passed.take()
                 && ended.elapsed() < MAX_AGE
             {
-                return Ok(recipients.clone());
+                if !is_lidos {
+                    read.passed = Some((recipients.clone(), ended));
+                }
+                return Ok(recipients);
             }
             match read.running.join_next().await {
                 None => self.start(read, path.to_owned())?,
@@ -166,7 +172,7 @@ mod tests {
                 SettingsHandle::new(home.path(), Settings { execution_client, ..Settings::default() });
             RegistrationCheck::new(settings, Arc::clone(&installation))
         };
-        let check = |url| hearth_beacon::block_on(node(url).recent(file.clone(), &path)).unwrap();
+        let check = |url| hearth_beacon::block_on(node(url).recent(file.clone(), &path, false)).unwrap();
         let assert_refused = |reason| {
             let result = check(Some(url.clone()));
             assert!(

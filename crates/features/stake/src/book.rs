@@ -117,6 +117,11 @@ impl Book {
         followed.into_iter().chain(self.outside.get(&cluster).copied()).max_by_key(|it| it.stake_before)
     }
 
+    pub(crate) fn has_unsent_file(&self, validators: &[ValidatorPubkey]) -> bool {
+        let mut prepared = self.requests.iter().filter(|it| it.stage == RequestStage::Prepared);
+        prepared.any(|it| is_deposit_for(it, validators) && it.file.is_some())
+    }
+
     /// Whether a deposit file for these validators still waits for the owner's report, or for a block.
     pub(crate) fn has_waiting_file(&self, validators: &[ValidatorPubkey]) -> bool {
         let mut open =

@@ -170,7 +170,11 @@ async fn perform(
         }
         Some(ClusterCommand::Undo) => {
             let reply = node.announce_deposit(announce(DepositProgress::NotMade)).await?;
-            (json!(reply), "The other operators are notified that no deposit of yours is on its way.".into())
+            (
+                json!(reply),
+                "It is taken back, and the other operators are notified. To see what remains: hearth deposit"
+                    .into(),
+            )
         }
         Some(ClusterCommand::Confirm { operator, backup, undo }) => {
             let request = ConfirmOperatorRequest {

@@ -34,7 +34,7 @@ pub(crate) struct StakeHost {
     pub(crate) clusters: ClusterHandles,
     pub(crate) copies: Arc<CopyWatch>,
     pub(crate) registration: RegistrationCheck,
-    pub(crate) lido_in_ssv_network: watch::Receiver<Vec<LidoValidator>>,
+    pub(crate) lido_in_ssv_network: watch::Sender<Vec<LidoValidator>>,
     pub(crate) test_network: Option<Network>,
     /// They end with the clusters, or with the wait for one.
     pub(crate) beacons: watch::Receiver<Weak<BeaconNodes>>,
@@ -100,7 +100,16 @@ impl Host for StakeHost {
         keyshares: &Path,
         keys: &[ValidatorPubkey],
     ) -> Result<BTreeSet<ExecutionAddress>, Objection> {
-        self.registration.check(keyshares, keys).await
+        let recipients = self.registration.check(keyshares, keys).await?;
+        // The watch of the account can be half an hour behind, and would raise a false alert.
+        if let [recipient] = Vec::from_iter(recipients.iter().copied())[..] {
+            self.lido_in_ssv_network.send_modify(|all| {
+                all.iter_mut()
+                    .filter(|it| keys.contains(&it.pubkey))
+                    .for_each(|it| it.fee_recipient = recipient);
+            });
+        }
+        Ok(recipients)
     }
 
     fn lido_in_ssv_network(&self) -> Vec<LidoValidator> {

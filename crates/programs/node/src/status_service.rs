@@ -149,7 +149,7 @@ impl StatusService {
         ));
         let lido_in_ssv_network = watch::Sender::new(Vec::new());
         let host = StakeHost {
-            lido_in_ssv_network: lido_in_ssv_network.subscribe(),
+            lido_in_ssv_network: lido_in_ssv_network.clone(),
             copies: Arc::clone(&copies),
             registration: RegistrationCheck::new(settings.clone(), Arc::clone(&installation)),
             publisher: view.publisher.clone(),

@@ -14,6 +14,7 @@ use crate::error::{BeaconError, Problem};
 use crate::http::Route;
 use crate::large::{LargeRequest, TimeLimit};
 use crate::node::{BLOCK, BeaconNode};
+use crate::shared_reads::BlockRequests;
 use crate::wire;
 
 const BLINDED_BLOCK: Route = Route { name: "/eth/v1/beacon/blinded_blocks/{block_id}", ..BLOCK };
@@ -21,14 +22,6 @@ const BLINDED_BLOCK: Route = Route { name: "/eth/v1/beacon/blinded_blocks/{block
 const KEPT_BLOCKS: usize = 64;
 /// Most validators of a block that is kept.
 const MAX_KEPT_VALIDATORS: usize = 1_000;
-
-/// Block, reduced to its place and its requests.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) struct BlockRequests {
-    pub(crate) slot: Slot,
-    pub(crate) parent_root: Root,
-    pub(crate) validators: Vec<ValidatorPubkey>,
-}
 
 impl BeaconNode {
     /// Reads the block with this root, without its transactions where the node serves that. `newest`: fork of the head.

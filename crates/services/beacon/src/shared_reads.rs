@@ -3,9 +3,8 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use hearth_types::{ChainSpec, Root, Slot};
+use hearth_types::{ChainSpec, Root, Slot, ValidatorPubkey};
 
-use crate::block_requests::BlockRequests;
 use crate::empty_slots::EmptySlots;
 use crate::failed_reads::FailedReads;
 use crate::wire::{Block, Committee};
@@ -27,6 +26,14 @@ pub(crate) struct RecentCommittees {
     /// Head of the node before the request.
     pub(crate) head: Root,
     pub(crate) committees: Arc<[Committee]>,
+}
+
+/// Block, reduced to its place and the validators of its requests.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) struct BlockRequests {
+    pub(crate) slot: Slot,
+    pub(crate) parent_root: Root,
+    pub(crate) validators: Vec<ValidatorPubkey>,
 }
 
 impl SharedReads {

@@ -265,7 +265,7 @@ function planned(
     }
     case "remove":
       return [
-        `This deletes the programs and the data in ${now.folder}. A new sync takes hours or days.`,
+        `This deletes the programs, and the databases in ${now.folder}. A new sync takes hours or days.`,
         to("removing"),
       ];
   }

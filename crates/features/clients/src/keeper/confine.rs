@@ -17,7 +17,7 @@ use seccompiler::{
 };
 
 use crate::orders::Launch;
-use crate::setup::DATA;
+use crate::volume::DATA;
 
 /// Features of Landlock that this code knows. Kernels without the latest ones enforce the others.
 const LANDLOCK: ABI = ABI::V6;

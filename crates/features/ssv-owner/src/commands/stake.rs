@@ -259,6 +259,11 @@ fn read_deposits(keyshares: &Path) -> Option<FundsOfAll> {
     Some(all)
 }
 
+/// Whether the deposit file next to these key shares has Lido's vault.
+pub(crate) fn is_for_lido(keyshares: &Path) -> bool {
+    read_deposits(keyshares).is_some_and(|all| all.values().any(|funds| funds.is_lidos))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

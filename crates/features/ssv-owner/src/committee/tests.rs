@@ -80,14 +80,13 @@ async fn plan_resumes_after_each_interruption_and_keeps_keys_that_a_wallet_can_r
 async fn no_upload_to_lido_is_offered_before_the_account_has_its_fee_recipient() {
     let world = World::new();
     let shares = world.with_registered(plan_for_lido(false)).await;
-    let check = || async {
-        let installation = Arc::new(Installation::at(world.home.path().join("state")));
-        let settings = SettingsHandle::new(world.home.path(), world.settings.clone());
-        let file = world.shown().await.keyshares.unwrap();
-        crate::RegistrationCheck::new(settings, installation)
-            .check(Path::new(&file), &[shares.validator()])
-            .await
-    };
+    let installation = Arc::new(Installation::at(world.home.path().join("state")));
+    let node = crate::RegistrationCheck::new(
+        SettingsHandle::new(world.home.path(), world.settings.clone()),
+        installation,
+    );
+    let file = world.shown().await.keyshares.unwrap();
+    let check = async || node.check(Path::new(&file), &[shares.validator()]).await;
     let lidos: ExecutionAddress = LIDO[1].fee_recipient.parse().unwrap();
     assert_eq!(world.shown().await.due, Some(Action::SetFeeRecipient));
     assert_eq!(check().await, Ok([OWNER.parse().unwrap()].into()));

@@ -98,7 +98,10 @@ impl<H: Host> StakeService<H> {
 
     /// Stake to which a deposit adds, as far as it is known at once. After a start, the status has none.
     fn known_stake(&self, book: &Book, cluster: ClusterId) -> Gwei {
-        let shown = deposit_of(cluster, &self.host.view()).stake;
+        let deposit = deposit_of(cluster, &self.host.view());
+        // Until the first deposit is final, no other one is offered.
+        let is_first = matches!(deposit.step, DepositStep::Settling { .. });
+        let shown = if is_first { Gwei::new(0) } else { deposit.stake };
         let stored = self.announcement(book, cluster).map(|it| it.stake_before);
         self.checked.before_deposit(cluster, shown.max(stored.unwrap_or_default()))
     }
@@ -121,17 +124,17 @@ impl<H: Host> StakeService<H> {
         self.send_announcement(&mut memory, cluster).await
     }
 
-    /// Cancels the one deposit file that the chain lacks, or else the owner's word.
+    /// Takes back one thing: a deposit file that was never reported, or else the owner's word, or else a reported file
+    /// that the chain lacks.
     fn take_back(&self, book: &mut Book, cluster: ClusterId) -> Result<(), UiError> {
         let keys = self.validators_of(cluster);
-        let requests = book.requests.len();
-        let reported = book.report_files(&keys, WalletResult::NotSent, clock::now().get());
-        if book.requests.len() < requests {
+        let has_word = has_open_word(book, cluster, &deposit_of(cluster, &self.host.view()).step);
+        if has_word && !book.has_unsent_file(&keys) {
+            book.outside.remove(&cluster);
             return Ok(());
         }
-        let had_word = has_open_word(book, cluster, &deposit_of(cluster, &self.host.view()).step);
-        book.outside.remove(&cluster);
-        if had_word { Ok(()) } else { reported.map(drop).map_err(UiError::value_refused) }
+        let reported = book.report_files(&keys, WalletResult::NotSent, clock::now().get());
+        reported.map(drop).map_err(UiError::value_refused)
     }
 
     /// Returns whether the owner has sent a deposit file of the book.

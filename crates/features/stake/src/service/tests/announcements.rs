@@ -74,10 +74,7 @@ async fn deposit_that_can_still_arrive_is_announced_after_any_three_events() {
             let files = || before.requests.iter().filter(|it| it.file.is_some());
             match event {
                 Done => waits_outside |= files().count() == 0,
-                Undo => {
-                    waits_outside &=
-                        before.open().count() == 2 && files().filter(|it| it.stage.is_unseen()).count() == 2
-                }
+                Undo => waits_outside &= files().any(|it| it.stage == RequestStage::Prepared),
                 _ => {}
             }
             let book = Box::pin(apply(&service, before.clone(), event)).await;
@@ -87,6 +84,20 @@ async fn deposit_that_can_still_arrive_is_announced_after_any_three_events() {
             assert_eq!(announced.0 != NotMade && announced.1.get() > 0, can_arrive, "{events:?} at {event:?}");
         }
     }
+}
+
+#[tokio::test]
+async fn undo_takes_back_the_word_of_the_owner_before_a_file_that_is_sent() {
+    let folder = tempfile::tempdir().unwrap();
+    let service =
+        StakeService::new(folder.path(), SlowHost { plan: Some(PLAN.clone()), ..SlowHost::default() });
+    service.host.ends_check.notify_one();
+    let mut book = Book::default();
+    for event in [Event::Done, Event::File, Event::Done, Event::Undo] {
+        book = Box::pin(apply(&service, book, event)).await;
+    }
+    assert_eq!((book.outside.len(), book.requests.len()), (0, 2));
+    assert_eq!(take_announced(&service).pop(), Some((Made, 1)));
 }
 
 async fn apply(service: &StakeService<SlowHost>, mut book: Book, event: Event) -> Book {
