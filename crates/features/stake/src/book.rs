@@ -101,7 +101,7 @@ impl Book {
         })
     }
 
-    /// What the other operators have to know: the open deposits or the owner's word, whichever lasts longer.
+    /// Announcement that is due: the open deposits or the owner's word, whichever lasts longer.
     pub(crate) fn announcement(
         &self,
         cluster: ClusterId,

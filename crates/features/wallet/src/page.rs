@@ -61,7 +61,7 @@ impl WalletPage {
         Ok((Self { redirect: Some(redirect), ..page }, file))
     }
 
-    /// Page for whoever has the returned address, also through a tunnel of another user. The address contains the
+    /// Page for any browser with the returned address, also through a tunnel of another user. The address contains the
     /// token, so it must never be logged or be the argument of a program.
     ///
     /// Errors: [`WalletError`].

@@ -67,7 +67,7 @@ impl Setup {
         if is_old { self.folder.join(path) } else { self.path_of(path) }
     }
 
-    /// Paths next to the databases that no client needs any more. The old secret and logs stay until a removal, because
+    /// Paths next to the databases that the clients no longer need. The old secret and logs stay until a removal, because
     /// an earlier version cannot start its clients without them.
     fn leftovers(&self) -> BTreeSet<PathBuf> {
         let Some(own) = &self.own else { return BTreeSet::new() };

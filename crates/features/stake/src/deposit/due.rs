@@ -112,7 +112,7 @@ pub(crate) fn unpaid(
     Ok(validators)
 }
 
-/// What the validators of one deposit file have in common.
+/// Address and step, which all validators of a deposit file share.
 fn batch_of(
     key: ValidatorPubkey,
     plan: &StakePlan,

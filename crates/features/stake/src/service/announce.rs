@@ -1,4 +1,4 @@
-//! Tells the other operators about the deposits of this node, and warns of theirs.
+//! Tells the other operators about the deposits of this node, and warns of their deposits.
 //!
 //! Another operator's node ends an announcement only when the first deposit or the whole stake is final. So this node
 //! ends its own as soon as the deposits behind it are final or canceled.

@@ -50,6 +50,7 @@ async fn no_file_has_a_paid_validator_and_all_are_withheld_without_a_new_read() 
 /// Node whose search for copied key shares lasts until the test ends it.
 #[derive(Default)]
 struct SlowHost {
+    view: Arc<NodeView>,
     beacons: Option<Arc<BeaconNodes>>,
     plan: Option<StakePlan>,
     is_checking: Notify,
@@ -59,7 +60,7 @@ struct SlowHost {
 
 impl Host for SlowHost {
     fn view(&self) -> Arc<NodeView> {
-        Arc::default()
+        self.view.clone()
     }
 
     fn show(&self, _stake: StakeView) {}

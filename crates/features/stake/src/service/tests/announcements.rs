@@ -1,4 +1,4 @@
-//! What the other operators learn about the deposits of this node.
+//! Announcements of the deposits of this node.
 
 use DepositProgress::{Made, Making, NotMade};
 use hearth_crypto::PublicKey;
@@ -98,6 +98,26 @@ async fn undo_takes_back_the_word_of_the_owner_before_a_file_that_is_sent() {
     }
     assert_eq!((book.outside.len(), book.requests.len()), (0, 2));
     assert_eq!(take_announced(&service).pop(), Some((Made, 1)));
+}
+
+#[tokio::test]
+async fn deposit_that_is_reported_while_the_first_one_settles_is_that_one() {
+    let mut cluster = hearth_api::view::ClusterView { id: CLUSTER, ..hearth_testkit::cluster_view() };
+    cluster.deposit.step = hearth_api::deposit::DepositStep::Settling { validators: 2 };
+    cluster.deposit.stake = Gwei::new(ETH);
+    let view = Arc::new(NodeView { clusters: vec![cluster], ..NodeView::default() });
+    let folder = tempfile::tempdir().unwrap();
+    let service =
+        StakeService::new(folder.path(), SlowHost { view, plan: Some(PLAN.clone()), ..SlowHost::default() });
+
+    service.host.ends_check.notify_one();
+    Box::pin(service.announce_deposit(CLUSTER, Made)).await.unwrap();
+    let announced = service.host.announced.lock().unwrap();
+    assert_eq!(
+        *announced,
+        [0, 1].map(|gwei| (Made, Gwei::new(gwei))),
+        "without a beacon node, it stays unproven"
+    );
 }
 
 async fn apply(service: &StakeService<SlowHost>, mut book: Book, event: Event) -> Book {
