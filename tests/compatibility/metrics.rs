@@ -86,8 +86,12 @@ fn each_recorded_metric_has_its_type_and_labels() {
         sleep(Duration::from_millis(20));
     }
     demo.toggle(2);
-    // The second one needs the result of an attestation.
-    let of_success = ["core_bcast_broadcast_delay_seconds_sum{", "hearth_operator_missing_signatures{"];
+    // The second one needs the result of an attestation, and the third a duty that was in time.
+    let of_success = [
+        "core_bcast_broadcast_delay_seconds_sum{",
+        "hearth_operator_missing_signatures{",
+        "core_tracker_success_duties_total{",
+    ];
     while !of_success.iter().all(|name| scraped(port).contains(name)) {
         assert!(Instant::now() < deadline, "{LATE} no duty is done");
         sleep(Duration::from_millis(500));
