@@ -41,11 +41,17 @@ impl Client {
     /// Whether a line of its log is a warning or an error, apart from those that the private chain causes.
     pub(crate) fn complains(self, line: &str) -> bool {
         let expected: &[&str] = match self {
-            // That is about the weights in its fork choice.
-            Self::Prysm => &["node with invalid balance"],
+            // The first is about the weights in its fork choice, and the others are about its peers.
+            Self::Prysm => &["node with invalid balance", "failed to reconnect to peer", "pending atts"],
             Self::Grandine => &[],
-            // No peer follows light clients. With short slots, a block is delayed after two thirds of a second.
-            Self::Lighthouse => &["kind: light_client_", "Block broadcast was delayed"],
+            // No peer follows light clients. With short slots, a block is delayed after two thirds of a second. With so
+            // few validators, a slot can have no aggregator of sync committee messages. Without Grandine, it has one peer.
+            Self::Lighthouse => &[
+                "kind: light_client_",
+                "Block broadcast was delayed",
+                "with no sync contributions",
+                "Low peer count",
+            ],
         };
         let has = |words: &[&str]| words.iter().any(|word| line.contains(word));
         has(&[" WARN ", " ERRO", " CRIT "]) && !has(expected)

@@ -1,6 +1,7 @@
 //! A cluster whose operators have different consensus clients: whichever of Prysm, Lighthouse and Grandine the folder of
 //! the programs has. Later each client starts again, from a checkpoint.
 
+mod faults;
 mod newcomers;
 mod quiet;
 mod table;
@@ -14,6 +15,7 @@ use crate::realchain::chain::{Chain, SLOTS};
 use crate::realchain::compare::{Blocks, Demand, Vote};
 use crate::realchain::consensus::{Client, Pair, Start};
 use crate::realchain::life::{Life, OPERATORS, create};
+use faults::ValidatorClient;
 use newcomers::Newcomers;
 use quiet::Logs;
 
@@ -31,13 +33,14 @@ const CHECKPOINT: u64 = 5 * SLOTS + 2;
 #[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
 async fn operators_with_different_clients() {
     let folder = create(12);
-    let mut chain = Chain::start(folder.path(), &pubkeys(folder.path()), SLOT_SECONDS, 1);
+    let mut chain = Chain::start(folder.path(), &pubkeys(folder.path()), slot_seconds(), 1);
     let clients = Client::present(&chain.programs);
     let mut pairs = vec![Pair::FIRST];
     for client in &clients[1..] {
         pairs.push(Pair::start(&mut chain, &pairs, *client, Start::Genesis));
     }
-    let own: [Pair; OPERATORS] = std::array::from_fn(|operator| pairs[operator % pairs.len()]);
+    // Only Prysm is shared, because Lighthouse warns if two operators ask it for the same block.
+    let own: [Pair; OPERATORS] = std::array::from_fn(|operator| *pairs.get(operator).unwrap_or(&Pair::FIRST));
     let mut life = Life::begin(folder, chain, own.map(Pair::port));
     let _logs = LogsOfFailure { folder: life.folder.path().to_owned(), name: LOGS.into() };
 
@@ -46,7 +49,7 @@ async fn operators_with_different_clients() {
     life.until_slot(HEALTHY.end + 2).await;
     life.nodes[AWAY].terminate();
     life.until_slot(CHECKPOINT).await;
-    logs.expect_no_complaint(&mut life);
+    logs.expect_no_complaint(&mut life, |_| 1);
     table::expect_each_duty_under_each_leader(&mut life, &own, &HEALTHY).await;
 
     for client in &clients {
@@ -60,20 +63,31 @@ async fn operators_with_different_clients() {
         .await;
     }
     let returned = life.chain.slot();
-    life.restart_with(AWAY, late[1 % late.len()].port());
+    let after_absence = late[1 % late.len()].port();
+    life.restart_with(AWAY, after_absence);
+    let validator_client = ValidatorClient::start(&mut life);
     let mut newcomers =
-        Newcomers::start(std::array::from_fn(|operator| *late.get(operator).unwrap_or(&own[1])));
+        Newcomers::start(std::array::from_fn(|operator| *late.get(operator).unwrap_or(&Pair::FIRST)));
     life.until_slot(returned + SLOTS + 8).await;
     let logs = Logs::from_now(&life, late);
     // After a split, a node waits until the end of the next epoch in any case. Only the chain prolongs that.
     let silent_from = (returned + 2) / SLOTS + 2;
     newcomers.expect_wait(&mut life, silent_from).await;
     newcomers.expect_signatures(&mut life, silent_from).await;
-    logs.expect_no_complaint(&mut life);
+    logs.expect_no_complaint(&mut life, |pair| 1 + usize::from(pair.port() == after_absence));
 
     compare(&mut life, returned).await;
+    if let Some(validator_client) = validator_client {
+        validator_client.expect_task(&mut life).await;
+    }
+    faults::expect_stopped_geth_is_named(&mut life, &own).await;
     way_back::restore_the_full_keys(&mut life);
     life.end("diverse");
+}
+
+/// Clients that are built without optimization need longer slots on a slow machine.
+fn slot_seconds() -> u64 {
+    std::env::var("HEARTH_SLOT_SECONDS").map_or(SLOT_SECONDS, |text| text.parse().expect("a number of seconds"))
 }
 
 /// Compares results and earnings with the chain. `returned`: slot in which the absence ended.

@@ -104,6 +104,12 @@ impl Life {
         self.nodes[operator] = Running::start(copy(&self.commands[operator]), &log);
     }
 
+    /// Starts a stopped node with further arguments.
+    pub(crate) fn restart_adding(&mut self, operator: usize, arguments: &[&str]) {
+        self.commands[operator].args(arguments);
+        self.restart(operator);
+    }
+
     /// Starts a stopped node with the beacon node at another port.
     pub(crate) fn restart_with(&mut self, operator: usize, port: u16) {
         let earlier = &self.commands[operator];

@@ -1,6 +1,6 @@
 //! Complaints in the logs of the beacon nodes about Hearth's requests.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use crate::realchain::compare::Blocks;
 use crate::realchain::consensus::Pair;
@@ -14,14 +14,20 @@ impl Logs {
         Self(pairs.iter().map(|pair| (*pair, pair.log(&life.chain).lines().count())).collect())
     }
 
-    /// Adds a row for each beacon node. It may complain about the first request for each empty slot.
-    pub(super) fn expect_no_complaint(&self, life: &mut Life) {
+    /// Adds a row for each beacon node. It may complain about one request for each empty slot from each of its `guests`,
+    /// the Hearth nodes that use it.
+    pub(super) fn expect_no_complaint(&self, life: &mut Life, guests: impl Fn(Pair) -> usize) {
         let blocks = Blocks::read(life);
         for (pair, start) in &self.0 {
             let log = pair.log(&life.chain);
-            let mut empty = BTreeSet::new();
+            let mut empty = BTreeMap::new();
             let mut is_excused = |line: &str| {
-                slot_of_header(line).is_some_and(|slot| !blocks.0.contains_key(&slot) && empty.insert(slot))
+                let Some(slot) = slot_of_header(line).filter(|slot| !blocks.0.contains_key(slot)) else {
+                    return false;
+                };
+                let requests = empty.entry(slot).or_insert(0);
+                *requests += 1;
+                *requests <= guests(*pair)
             };
             let complaints = log.lines().skip(*start).filter(|line| pair.client.complains(line));
             let complaints = Vec::from_iter(complaints.filter(|line| !is_excused(line)));
