@@ -70,7 +70,7 @@ impl Owner {
 
     /// Number of installed programs.
     pub fn programs(&self) -> usize {
-        self.folder.join("disk/programs").read_dir().unwrap().count()
+        self.folder.join("node-clients/programs").read_dir().unwrap().count()
     }
 }
 

@@ -186,7 +186,11 @@ pub(crate) async fn ready(window: &mut Client) -> NodeView {
 
 /// Text of the alert with this code, once it is raised.
 pub(crate) async fn alert(window: &mut Client, code: &str) -> String {
-    let find = |view: &NodeView| view.alerts.iter().find(|alert| alert.kind.code() == code).cloned();
+    // After a restart, a stored alert counts as recovering until the node has looked at its clients.
+    let find = |view: &NodeView| {
+        let mut raised = view.alerts.iter().filter(|alert| alert.recovering_since_ms.is_none());
+        raised.find(|alert| alert.kind.code() == code).cloned()
+    };
     let alert = find(&wait_for_view(window, code, |view| find(view).is_some()).await).unwrap();
     assert!(alert.steps.len() > 1, "{alert:?}");
     alert.text
