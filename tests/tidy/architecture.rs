@@ -28,7 +28,17 @@ const HOMES: &[(&str, &[&str])] = &[
     ("ring", &["hearth-ssv"]),
     ("ed25519-dalek", &["hearth-update"]),
     // Operators of SSV Network have certificates that no one vouches for. No other client may accept those.
-    ("reqwest", &["hearth-beacon", "hearth-channels", "hearth-clients", "hearth-ssv-client", "hearth-update"]),
+    (
+        "reqwest",
+        &[
+            "hearth-beacon",
+            "hearth-channels",
+            "hearth-clients",
+            "hearth-ssv-client",
+            "hearth-update",
+            "hearth-web",
+        ],
+    ),
     ("self_update", &["hearth-update"]),
     ("tough", &["hearth-update"]),
     ("lettre", &["hearth-channels"]),

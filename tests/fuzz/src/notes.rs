@@ -2,7 +2,6 @@
 
 use std::sync::LazyLock;
 
-use hearth_api::host::is_private_host;
 use hearth_channels::Contact;
 use hearth_cluster::read_any_report;
 use hearth_crypto::k1::{NodeKey, keccak256};
@@ -16,6 +15,7 @@ use hearth_obol::wire::drill_note::{DRILL_NOTE, DrillNote};
 use hearth_obol::wire::notes::{Note, Notes};
 use hearth_obol::wire::seen_note::SEEN_NOTE;
 use hearth_obol::wire::state_note::{STATE_NOTE, StateNote};
+use hearth_types::is_private_host;
 use hearth_types::{LockHash, OperatorIndex, UnixMillis};
 
 use crate::assert_is_a_line;

@@ -21,6 +21,7 @@ mod cluster;
 mod containers;
 mod duty;
 mod execution;
+mod host;
 mod network;
 mod networks;
 mod non_slashable;
@@ -66,6 +67,7 @@ pub use containers::{
 };
 pub use duty::{Duty, DutyKind, UnknownDutyKind};
 pub use execution::{BlockRef, ContractCall, ContractLog, ExecutionBlock, SSV_LOW_DAYS, SSV_URGENT_DAYS};
+pub use host::{is_private_host, is_private_name};
 pub use network::{IncompleteNetwork, Network};
 pub use networks::{ContractSignature, Networks};
 pub use non_slashable::{

@@ -43,7 +43,10 @@ impl std::error::Error for DownloadError {}
 
 impl From<io::Error> for DownloadError {
     fn from(error: io::Error) -> Self {
-        Self { cause: error.to_string(), is_refused: false }
+        // Errors of the network arrive as text, so one of the system concerns a file.
+        let is_local = error.raw_os_error().is_some();
+        let cause = if is_local { text!("clients.download.notStored", error) } else { error.to_string() };
+        Self { cause, is_refused: false }
     }
 }
 

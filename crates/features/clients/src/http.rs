@@ -1,15 +1,17 @@
 //! Answers of servers that may send anything.
 
 use hearth_text::text;
-use reqwest::{RequestBuilder, Response};
+use hearth_update::http_client;
+use hearth_web::{Access, WebFailure};
+use reqwest::{Client, ClientBuilder, RequestBuilder, Response};
 
-/// Innermost cause of an error. The outer ones only say that there was one.
+/// Client for downloads. Blocks. Errors: the cause as a sentence without its full stop.
+pub(crate) fn client(change: impl FnOnce(ClientBuilder) -> ClientBuilder) -> Result<Client, String> {
+    change(http_client().map_err(|error| error.to_string())?).build().map_err(|error| cause(&error))
+}
+
 pub(crate) fn cause(error: &reqwest::Error) -> String {
-    if error.is_redirect() {
-        return text!("clients.download.redirect");
-    }
-    let error: &dyn std::error::Error = error;
-    std::iter::successors(Some(error), |&cause| cause.source()).last().unwrap_or(error).to_string()
+    WebFailure::of(error, Access::OwnersProxy).to_string()
 }
 
 /// Sends a request, and returns the [`content`] of its answer.

@@ -40,12 +40,17 @@ pub(crate) fn interrupt(client: &Child) {
 #[cfg(windows)]
 #[allow(unsafe_code, reason = "the system has no other way to ask")]
 pub(crate) fn begin_process() -> io::Result<&'static AtomicBool> {
+    use windows_sys::Win32::System::Console::SetConsoleCtrlHandler;
+
     extern "system" fn handle(_event: u32) -> i32 {
         STOP.store(true, std::sync::atomic::Ordering::Relaxed);
         1
     }
     // SAFETY: the function lives as long as the process, and any thread may call it.
-    let is_set = unsafe { windows_sys::Win32::System::Console::SetConsoleCtrlHandler(Some(handle), 1) } != 0;
+    let has_handler = unsafe { SetConsoleCtrlHandler(Some(handle), 1) } != 0;
+    // The app starts the node in a new process group, which ignores Ctrl-C. A client would inherit that.
+    // SAFETY: without a function, the call only clears a flag of this process.
+    let is_set = has_handler && unsafe { SetConsoleCtrlHandler(None, 0) } != 0;
     if is_set { Ok(&STOP) } else { Err(io::Error::last_os_error()) }
 }
 

@@ -18,7 +18,7 @@ use hearth_text::text;
 use crate::interrupt::{begin_process, interrupt};
 use crate::orders::Launch;
 use crate::rights::{foreign_part, link_in};
-use crate::volume::{DATA, remove};
+use crate::volume::{DATA, remove, runs_programs};
 
 /// Folders of a client: for its database, and for temporary files in its home.
 pub(crate) const CHAIN: &str = "chain";
@@ -31,7 +31,7 @@ const PREPARED: &str = "prepared";
 pub(crate) const STOP_TIME: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Variables that a client inherits on Unix. Others may have secrets.
-const INHERITED: [&str; 6] = ["PATH", "LANG", "TZ", "HTTPS_PROXY", "https_proxy", "NO_PROXY"];
+const INHERITED: [&str; 7] = ["PATH", "LANG", "TZ", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"];
 
 /// Whether this system can keep a client from Hearth's folders.
 pub(crate) fn can_confine() -> bool {
@@ -69,12 +69,13 @@ pub fn keep() -> io::Result<()> {
     let launch: Launch = serde_json::from_str(&line)?;
     check_folder(&launch)?;
     let home = launch.user_home();
-    create_missing([&launch.home, home])?;
+    create_missing(&launch.home)?;
+    create_missing(home)?;
     #[cfg(target_os = "linux")]
     confine::confine(&launch)?;
     // A killed client leaves temporary files, and an earlier version has kept them next to the database.
     [&launch.home, home].into_iter().try_for_each(|folder| remove(&folder.join(TMP)))?;
-    create_missing([&launch.home.join(CHAIN), &home.join(TMP)])?;
+    create_missing(&home.join(TMP))?;
     let main = std::thread::current();
     std::thread::spawn(move || {
         let _ended = io::copy(&mut io::stdin().lock(), &mut io::sink());
@@ -93,6 +94,8 @@ pub fn keep() -> io::Result<()> {
     if launch.arguments.is_empty() {
         return Ok(());
     }
+    // The first command creates this folder itself. On Windows, Nimbus refuses one with inherited rights.
+    create_missing(&launch.home.join(CHAIN))?;
     run(&launch, &launch.arguments, stop)?.map_or(Ok(()), failed)
 }
 
@@ -112,8 +115,20 @@ fn check_folder(launch: &Launch) -> io::Result<()> {
     Ok(())
 }
 
-fn create_missing(folders: [&Path; 2]) -> io::Result<()> {
-    folders.into_iter().try_for_each(|folder| if folder.is_dir() { Ok(()) } else { create_folder(folder) })
+fn create_missing(folder: &Path) -> io::Result<()> {
+    if folder.is_dir() { Ok(()) } else { create_folder(folder) }
+}
+
+/// Error of a program that the system does not start. Two of the system's messages hide the cause.
+fn not_started(program: &Path, error: &io::Error) -> io::Error {
+    let reason = match error.kind() {
+        io::ErrorKind::PermissionDenied if !runs_programs(program) => {
+            "its disk has the option noexec".to_owned()
+        }
+        io::ErrorKind::NotFound if program.is_file() => "its loader is missing".to_owned(),
+        _ => error.to_string(),
+    };
+    io::Error::other(format!("{} does not start: {reason}", program.display()))
 }
 
 /// Runs the program until it ends. `None`: it was stopped.
@@ -122,12 +137,12 @@ fn run(launch: &Launch, arguments: &[String], stop: &AtomicBool) -> io::Result<O
     if cfg!(unix) {
         command.env_clear().envs(INHERITED.iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
     }
+    // A beacon node would reach its execution client through these.
+    command.env_remove("HTTP_PROXY").env_remove("ALL_PROXY");
     let home = launch.user_home();
     command.env("HOME", home).env("TMPDIR", home.join(TMP)).envs(&launch.environment);
     let client = command.args(arguments).current_dir(home).stdin(Stdio::null()).spawn();
-    let named =
-        |error: io::Error| io::Error::other(format!("{} does not start: {error}", launch.program.display()));
-    let mut client = client.map_err(named)?;
+    let mut client = client.map_err(|error| not_started(&launch.program, &error))?;
     let mut stopping_since = None::<Instant>;
     loop {
         if let Some(status) = client.try_wait()? {

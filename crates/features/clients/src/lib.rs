@@ -64,6 +64,7 @@ mod restarts;
 mod rights;
 mod setup;
 mod signature;
+mod start_failure;
 mod supervisor;
 mod supply;
 mod trial;

@@ -8,14 +8,15 @@ use std::time::Duration;
 
 use hearth_api::text::plain;
 use hearth_text::text;
-use hearth_update::{http_client, this_system};
+use hearth_update::this_system;
+use hearth_web::{Access, WebFailure};
 use reqwest::header::{ACCEPT, CONTENT_LENGTH, HeaderMap};
 use reqwest::{Client, RequestBuilder, Response, StatusCode};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use self::lists::{AdoptiumRelease, GitHubRelease, SignatureFiles, Sought, stable, version_of};
-use crate::http::{cause, content};
+use crate::http::{cause, client, content};
 use crate::recipe::{Hosting, Recipe};
 use crate::release::Release;
 use crate::{HOUR_MS, MINUTE_MS};
@@ -71,6 +72,14 @@ pub enum Lack {
     Unsuitable,
 }
 
+impl NoRelease {
+    /// The lookup of the program `name` has outlasted its time limit.
+    pub(crate) fn late(name: &str) -> Self {
+        let error = WebFailure::silence(GITHUB, Access::OwnersProxy);
+        Self { sentence: text!("clients.maker.unreachable", name, error), kind: Lack::Unreachable }
+    }
+}
+
 const fn unsuitable(sentence: String) -> NoRelease {
     NoRelease { sentence, kind: Lack::Unsuitable }
 }
@@ -78,8 +87,7 @@ const fn unsuitable(sentence: String) -> NoRelease {
 impl Makers {
     /// Blocks. Errors: the certificates of the system cannot be read.
     pub fn new() -> Result<Self, String> {
-        let client = http_client()?.https_only(true).build().map_err(|error| cause(&error))?;
-        Ok(Self { client })
+        Ok(Self { client: client(|client| client.https_only(true))? })
     }
 
     /// Release of a program for this system.
@@ -106,7 +114,7 @@ impl Makers {
         let page = sought.maker.page();
         let lookup = Lookup { client: &self.client, name, sought, now_ms };
         let found = tokio::time::timeout(LOOKUP_TIME, Box::pin(lookup.find(query))).await;
-        let found = found.map_err(|_| lookup.unreachable(text!("clients.download.late")))??;
+        let found = found.map_err(|_| NoRelease::late(name))??;
         match query {
             ReleaseQuery::Named(tag) => found
                 .filter(|release| version_of(tag).as_ref() == Some(&release.version))

@@ -210,6 +210,7 @@ fn draft(
     let short_history = situation.has_short_history(pair);
 
     let mut doubts = doubts(pair, &volume);
+    doubts.extend(pair.0.into_iter().filter_map(missing_library));
     if let Some(of_cluster) = node.network.as_ref().filter(|name| !name.eq_ignore_ascii_case(&network.name)) {
         doubts.push(text!("clients.otherNetwork", name = of_cluster));
     }
@@ -272,6 +273,17 @@ pub(crate) fn missing_logs(recipe: &Recipe, short_history: bool) -> Option<Strin
         Logs::Recent => Some(text!("clients.note.recentLogs", name)),
         Logs::Few => Some(text!("clients.note.fewLogs", name)),
     }
+}
+
+/// Sentence about a library that a client needs and this computer lacks. A test start does not load it.
+pub(crate) fn missing_library(recipe: &Recipe) -> Option<String> {
+    let windows = if cfg!(windows) { std::env::var_os("SystemRoot")? } else { return None };
+    missing_library_in(Path::new(&windows), recipe)
+}
+
+fn missing_library_in(windows: &Path, recipe: &Recipe) -> Option<String> {
+    let is_missing = recipe.needs_vc_runtime && !windows.join("System32").join("vcruntime140.dll").exists();
+    is_missing.then(|| text!("clients.noVcRuntime", name = recipe.name))
 }
 
 /// Reasons against a folder.
@@ -367,5 +379,17 @@ mod tests {
             let error = draft(&Catalogue::built_in(), &options, &Circumstances::default()).unwrap_err();
             assert!(error.contains(words), "{options:?}: {error}");
         }
+    }
+
+    #[test]
+    fn fresh_windows_is_told_that_nethermind_needs_the_runtime_of_visual_cpp() {
+        let catalogue = Catalogue::built_in();
+        let windows = tempfile::tempdir().unwrap();
+        let is_told = |name| missing_library_in(windows.path(), catalogue.named(name).unwrap()).is_some();
+        assert!(is_told("Nethermind") && !is_told("Geth"));
+
+        std::fs::create_dir(windows.path().join("System32")).unwrap();
+        std::fs::write(windows.path().join("System32/vcruntime140.dll"), "").unwrap();
+        assert!(!is_told("Nethermind"));
     }
 }

@@ -5,12 +5,11 @@ use std::time::Duration;
 use futures::future::join_all;
 use hearth_api::clients::ClientLayer;
 use hearth_types::Root;
-use hearth_update::http_client;
 use reqwest::{Client, RequestBuilder};
 use serde_json::{Value, json};
 
 use crate::checkpoint::{Answer, FinalBlock};
-use crate::http::{body, cause};
+use crate::http::{body, client};
 use crate::makers::Makers;
 use crate::setup::Setup;
 
@@ -64,8 +63,8 @@ fn root(data: &Value, name: &str) -> Option<Root> {
 impl Web {
     /// Blocks. Errors: the certificates of the system cannot be read.
     pub(crate) fn new() -> Result<Self, String> {
-        let remote = http_client()?.build().map_err(|error| cause(&error))?;
-        let local = http_client()?.no_proxy().timeout(LOCAL).build().map_err(|error| cause(&error))?;
+        let remote = client(|client| client)?;
+        let local = client(|client| client.no_proxy().timeout(LOCAL))?;
         Ok(Self { remote, makers: Makers::new()?, local })
     }
 

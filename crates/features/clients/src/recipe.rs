@@ -69,6 +69,9 @@ pub struct Recipe {
     /// Whether it needs the other files of its archive.
     #[serde(default)]
     pub needs_folder: bool,
+    /// Whether it needs Microsoft's Visual C++ runtime on Windows.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_vc_runtime: bool,
     /// Name of the program that is started in its place.
     pub runtime: Option<String>,
     /// Percentage of the mainnet's nodes that run it.

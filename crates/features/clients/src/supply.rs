@@ -114,11 +114,7 @@ impl Supply {
         }
         let query = tag.map_or(ReleaseQuery::Newest { network }, ReleaseQuery::Named);
         let answer = tokio::time::timeout(ANSWER_TIME, self.makers.release(recipe, query, now_ms)).await;
-        let late = || NoRelease {
-            sentence: text!("clients.release.late", name = recipe.name),
-            kind: Lack::Unreachable,
-        };
-        let answer = answer.unwrap_or_else(|_| Err(late()));
+        let answer = answer.unwrap_or_else(|_| Err(NoRelease::late(&recipe.name)));
         self.answers.current(now_ms).insert(question, (now_ms, answer.clone()));
         answer
     }

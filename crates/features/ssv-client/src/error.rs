@@ -2,6 +2,7 @@
 
 use hearth_ssv::OperatorId;
 use hearth_ssv::ceremony::{CeremonyError, Version, Violation};
+use hearth_web::{Access, WebFailure, innermost};
 use thiserror::Error;
 
 /// Reason why a ceremony ended. Nothing was created, so start another one.
@@ -92,13 +93,11 @@ pub enum ConnectionError {
 }
 
 impl From<reqwest::Error> for ConnectionError {
-    /// Keeps only the deepest cause. The layers above it repeat the address.
     fn from(error: reqwest::Error) -> Self {
-        let error = error.without_url();
-        let mut cause: &dyn std::error::Error = &error;
-        while let Some(deeper) = cause.source() {
-            cause = deeper;
+        // The resolver's own message names an address that it refuses.
+        if error.is_dns() {
+            return Self::Failed(innermost(&error));
         }
-        Self::Failed(cause.to_string())
+        Self::Failed(WebFailure::of(&error, Access::Direct).to_string())
     }
 }

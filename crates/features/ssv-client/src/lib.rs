@@ -26,8 +26,9 @@ use hearth_ssv::ceremony::{
 };
 use hearth_ssv::{Operator, OperatorId, OperatorPrivateKey, OperatorPublicKey, Operators};
 use hearth_types::UnixMillis;
+use hearth_web::Access;
 use reqwest::header::CONTENT_TYPE;
-use reqwest::{Client, ClientBuilder, Response, redirect};
+use reqwest::{Client, ClientBuilder, Response};
 use tokio::time::timeout;
 
 pub use carrier::{Carrier, CarrierError, Carriers};
@@ -63,11 +64,9 @@ pub type Answered<'a> = &'a mut (dyn FnMut(OperatorId) -> bool + Send);
 impl Connections {
     /// Connections to these servers. None is opened yet.
     pub fn new(servers: BTreeMap<OperatorId, ServerUrl>) -> Result<Self, ClientError> {
-        // A proxy would resolve the names itself.
-        let public = Client::builder().no_proxy().dns_resolver(Arc::new(public_only::PublicResolver));
         Ok(Self {
-            client: build(Client::builder())?,
-            public_client: build(public)?,
+            client: build(|client| client)?,
+            public_client: build(|client| client.dns_resolver(Arc::new(public_only::PublicResolver)))?,
             servers,
             carriers: Carriers::new(),
         })
@@ -287,12 +286,8 @@ async fn ask_carrier(
     Err(ClientError::Unavailable { operator, reason })
 }
 
-fn build(client: ClientBuilder) -> Result<Client, ClientError> {
-    client
-        .tls_backend_preconfigured(tls::any_certificate().map_err(ClientError::tls)?)
-        .user_agent(concat!("hearth/", env!("CARGO_PKG_VERSION")))
-        .redirect(redirect::Policy::none())
-        .referer(false)
+fn build(change: impl FnOnce(ClientBuilder) -> ClientBuilder) -> Result<Client, ClientError> {
+    change(Access::Direct.client(tls::any_certificate().map_err(ClientError::tls)?))
         .connect_timeout(CONNECT)
         .build()
         .map_err(|error| ClientError::tls(error.without_url()))

@@ -9,9 +9,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_text::text;
+use hearth_web::{Access, NoCertificates, WebFailure, system_tls};
 use reqwest::{Client, ClientBuilder, redirect};
-use rustls::ClientConfig;
-use rustls_platform_verifier::BuilderVerifierExt;
 use semver::Version;
 use thiserror::Error;
 use tokio::process::Command;
@@ -71,21 +70,11 @@ pub(crate) struct Fetcher(Client);
 /// Receives the percentage of a download.
 type Progress<'a> = &'a (dyn Fn(u8) + Send + Sync);
 
-/// Begins a client that trusts the certificates of the system, and gives up on a silent server.
-///
-/// Errors: the certificates cannot be read.
-pub fn http_client() -> Result<ClientBuilder, String> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let tls = ClientConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
-        .and_then(|versions| versions.with_platform_verifier())
-        .map_err(|error| error.to_string())?
-        .with_no_client_auth();
-    Ok(Client::builder()
-        .tls_backend_preconfigured(tls)
-        .user_agent(concat!("hearth/", env!("CARGO_PKG_VERSION")))
+/// Begins a client for downloads. It uses the owner's proxy, follows redirects, and gives up on a silent server.
+pub fn http_client() -> Result<ClientBuilder, NoCertificates> {
+    Ok(Access::OwnersProxy
+        .client(system_tls()?)
         .redirect(redirect::Policy::limited(MAX_REDIRECTS))
-        .referer(false)
         .connect_timeout(TIMEOUT)
         .read_timeout(TIMEOUT))
 }
@@ -93,7 +82,7 @@ pub fn http_client() -> Result<ClientBuilder, String> {
 impl Fetcher {
     /// Errors: the system's certificates cannot be read.
     pub(crate) fn new() -> Result<Self, FetchError> {
-        let client = http_client().map_err(FetchError::Unreachable)?.build();
+        let client = http_client().map_err(|error| FetchError::Unreachable(error.to_string()))?.build();
         client.map(Self).map_err(|error| unreachable(&error))
     }
 
@@ -168,13 +157,8 @@ impl Fetcher {
     }
 }
 
-/// Failed request, with its innermost cause. The outer ones only say that there was an error, and have the address.
 fn unreachable(error: &(dyn std::error::Error + 'static)) -> FetchError {
-    if error.downcast_ref::<reqwest::Error>().is_some_and(reqwest::Error::is_timeout) {
-        return FetchError::Unreachable(text!("update.fetch.silent", seconds = TIMEOUT.as_secs()));
-    }
-    let causes = std::iter::successors(Some(error), |&cause| cause.source());
-    FetchError::Unreachable(causes.last().unwrap_or(error).to_string())
+    FetchError::Unreachable(WebFailure::of(error, Access::OwnersProxy).to_string())
 }
 
 /// Version that a program prints. `None`: it does not start.

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use hearth_beacon::{NodeUrl, download_with};
+use hearth_beacon::{NodeUrl, download_directly};
 use hearth_obol::enr::Enr;
 use hearth_p2p::{Host, is_relay_url, peer_id_of};
 use hearth_types::{Backoff, Jitter};
@@ -80,7 +80,8 @@ async fn find_patiently(relay: &str, query: &RelayQuery) -> Vec<String> {
 /// Requests a relay's addresses once. They are multiaddrs with the relay's id.
 pub(crate) async fn find(relay: &str, query: &RelayQuery) -> Result<Vec<String>, String> {
     let url: NodeUrl = relay.trim().parse().map_err(|error| format!("{error}"))?;
-    let body = download_with(&url, &query.headers(), ANSWER_BYTES).await.map_err(|error| error.to_string())?;
+    let body =
+        download_directly(&url, &query.headers(), ANSWER_BYTES).await.map_err(|error| error.to_string())?;
     read(&body)
 }
 

@@ -111,7 +111,6 @@ pub mod forming;
 pub mod frame;
 pub mod health;
 pub mod history;
-pub mod host;
 pub mod incidents;
 pub mod keys;
 pub mod lido;

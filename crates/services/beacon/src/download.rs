@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use hearth_web::Access;
+
 use crate::error::BeaconError;
 use crate::http::{Http, NoTrustRoots, Route};
 use crate::url::NodeUrl;
@@ -24,15 +26,24 @@ pub enum DownloadError {
 ///
 /// Source: obol-cluster.md 11, "fetch definition".
 pub async fn download(url: &NodeUrl, limit_bytes: usize) -> Result<Vec<u8>, DownloadError> {
-    download_with(url, &[], limit_bytes).await
+    fetch(url, Access::OwnersProxy, &[], limit_bytes).await
 }
 
-/// As [`download`], with these request headers.
-pub async fn download_with(
+/// As [`download`], with these request headers and without a proxy. The URL may come from another operator.
+pub async fn download_directly(
     url: &NodeUrl,
     headers: &[(&'static str, String)],
     limit_bytes: usize,
 ) -> Result<Vec<u8>, DownloadError> {
+    fetch(url, Access::Direct, headers, limit_bytes).await
+}
+
+async fn fetch(
+    url: &NodeUrl,
+    access: Access,
+    headers: &[(&'static str, String)],
+    limit_bytes: usize,
+) -> Result<Vec<u8>, DownloadError> {
     let route = Route { name: "download", limit_bytes };
-    Ok(Http::new(url.clone())?.get_with(route, "", headers, TIMEOUT).await?)
+    Ok(Http::to_web(url.clone(), access)?.get_with(route, "", headers, TIMEOUT).await?)
 }

@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use hearth_types::ForkName;
+use hearth_web::{Access, WebFailure, innermost, system_tls};
 use reqwest::header::{ACCEPT, CONTENT_TYPE, HeaderMap, HeaderValue};
 use reqwest::{Client, ClientBuilder, RequestBuilder, Response};
 use rustls::ClientConfig;
-use rustls_platform_verifier::BuilderVerifierExt;
 use thiserror::Error;
 
 use crate::error::{BeaconError, EntryFailure, Problem, kept, short};
@@ -71,6 +71,8 @@ pub(crate) struct Http {
     client: Client,
     base: NodeUrl,
     name: RedactedUrl,
+    /// Way to a web service. `None`: it is a node of the chain, for which the status has its own advice.
+    web: Option<Access>,
     /// Whether requests fail without being sent, for a drill.
     is_unplugged: AtomicBool,
 }
@@ -111,25 +113,30 @@ pub(crate) const CONSENSUS_VERSION: &str = "eth-consensus-version";
 pub(crate) const BUILDER_URL: &str = "eth-builder-url";
 
 impl Http {
+    /// For a beacon node or an execution client.
     pub(crate) fn new(base: NodeUrl) -> Result<Self, NoTrustRoots> {
+        Self::build(base, None)
+    }
+
+    /// For a web service.
+    pub(crate) fn to_web(base: NodeUrl, access: Access) -> Result<Self, NoTrustRoots> {
+        Self::build(base, Some(access))
+    }
+
+    fn build(base: NodeUrl, web: Option<Access>) -> Result<Self, NoTrustRoots> {
         let name = base.redacted();
         let refused = |reason: &dyn std::fmt::Display| NoTrustRoots {
             node: name.clone(),
             reason: short(&reason.to_string()),
         };
-        let client = keep_alive(Client::builder())
-            .tls_backend_preconfigured(tls(base.is_https()).map_err(|e| refused(&e))?)
-            .user_agent(concat!("hearth/", env!("CARGO_PKG_VERSION")))
+        let tls = tls(base.is_https()).map_err(|e| refused(&e))?;
+        let client = keep_alive(web.unwrap_or(Access::Direct).client(tls))
             .default_headers(HeaderMap::from_iter([(ACCEPT, HeaderValue::from_static(JSON))]))
-            .redirect(reqwest::redirect::Policy::none())
-            .referer(false)
-            // A proxy from the environment is meant neither for a local beacon node nor for a provider's.
-            .no_proxy()
             .tcp_nodelay(true)
             .pool_max_idle_per_host(8)
             .build()
             .map_err(|e| refused(&e.without_url()))?;
-        Ok(Self { client, base, name, is_unplugged: AtomicBool::new(false) })
+        Ok(Self { client, base, name, web, is_unplugged: AtomicBool::new(false) })
     }
 
     /// Treats the node as silent, or ends that.
@@ -349,7 +356,7 @@ impl Http {
     ) -> Result<Reply, BeaconError> {
         let exchange = async {
             self.plugged()?;
-            let response = request.send().await.map_err(broken)?;
+            let response = request.send().await.map_err(|error| self.unanswered(error))?;
             let status = response.status().as_u16();
             let headers = response.headers().clone();
             let success = response.status().is_success();
@@ -360,11 +367,26 @@ impl Http {
                 Err(problem) => Err(problem),
             }
         };
-        let budget_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
         tokio::time::timeout(timeout, exchange)
             .await
-            .unwrap_or(Err(Problem::Timeout { budget_ms }))
+            .unwrap_or_else(|_| Err(self.silent(timeout)))
             .map_err(|problem| self.error(route, problem))
+    }
+
+    fn unanswered(&self, error: reqwest::Error) -> Problem {
+        match self.web {
+            Some(access) => Problem::Connection(WebFailure::of(&error, access).to_string()),
+            None => broken(error),
+        }
+    }
+
+    fn silent(&self, timeout: Duration) -> Problem {
+        match self.web {
+            Some(access) => {
+                Problem::Connection(WebFailure::silence(self.base.route("", None).as_str(), access).to_string())
+            }
+            None => Problem::Timeout { budget_ms: u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX) },
+        }
     }
 }
 
@@ -378,12 +400,12 @@ fn keep_alive(client: ClientBuilder) -> ClientBuilder {
 
 /// TLS with `ring` and the trust roots of the operating system. Without `https` no roots are needed, so a
 /// machine without certificates can still reach a local node.
-fn tls(https: bool) -> Result<ClientConfig, rustls::Error> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let versions = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
+fn tls(https: bool) -> Result<ClientConfig, Box<dyn std::error::Error>> {
     let mut config = if https {
-        versions.with_platform_verifier()?.with_no_client_auth()
+        system_tls()?
     } else {
+        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let versions = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
         versions.with_root_certificates(rustls::RootCertStore::empty()).with_no_client_auth()
     };
     config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
@@ -416,14 +438,8 @@ pub(crate) async fn read_counting(
     Ok(body)
 }
 
-/// The deepest cause names the failure ("Connection refused"). The layers above it repeat the URL.
 fn broken(error: reqwest::Error) -> Problem {
-    let error = error.without_url();
-    let mut cause: &dyn std::error::Error = &error;
-    while let Some(deeper) = cause.source() {
-        cause = deeper;
-    }
-    Problem::Connection(short(&cause.to_string()))
+    Problem::Connection(short(&innermost(&error.without_url())))
 }
 
 fn refused(reply: &Reply) -> Problem {
@@ -465,8 +481,8 @@ mod tests {
     async fn http2_connection_without_ping_replies_is_replaced() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
-        let client = keep_alive(Client::builder()).tls_backend_preconfigured(tls(false).unwrap());
-        let client = client.http2_prior_knowledge().no_proxy().build().unwrap();
+        let client = keep_alive(Access::Direct.client(tls(false).unwrap()));
+        let client = client.http2_prior_knowledge().build().unwrap();
         for _ in 0..2 {
             let request = tokio::spawn(client.get(&url).send());
             let (mut connection, _) = listener.accept().await.unwrap();

@@ -77,7 +77,7 @@ pub use block_id::BlockId;
 pub use block_on::block_on;
 pub use connect::{ConnectError, Progress, connect, connect_within, resume};
 pub use deposit_queue::QueuePace;
-pub use download::{DownloadError, download, download_with};
+pub use download::{DownloadError, download, download_directly};
 pub use error::{BeaconError, EntryFailure, Problem, SpecProblem, WrongAnswer};
 pub use execution::{CallOutcome, ExecutionClient, LogFilter};
 pub use finality::{REWARDS_FINAL_AFTER, is_finalizing};

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use hearth_web::Access;
+
 use crate::error::{BeaconError, Problem};
 use crate::http::{Http, NoTrustRoots, Route};
 use crate::url::{NodeUrl, RedactedUrl};
@@ -20,7 +22,7 @@ pub struct WebService {
 impl WebService {
     /// Creates a client for this address. Sends nothing yet.
     pub fn new(url: NodeUrl) -> Result<Self, NoTrustRoots> {
-        Ok(Self { http: Http::new(url)? })
+        Ok(Self { http: Http::to_web(url, Access::OwnersProxy)? })
     }
 
     /// Address without credentials.

@@ -4,8 +4,8 @@
 use std::net::{IpAddr, SocketAddr};
 
 use hearth_api::channels::{ChannelTarget, MailSecurity};
-use hearth_api::host::{is_private_host, is_public_address};
 use hearth_text::text;
+use hearth_types::{is_private_host, is_public_address};
 use lettre::message::Mailbox;
 use reqwest::Url;
 

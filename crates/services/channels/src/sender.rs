@@ -4,17 +4,16 @@ pub mod fuzz;
 mod mail;
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_api::channels::ChannelTarget;
 use hearth_api::secret::Secret;
 use hearth_api::text::plain;
 use hearth_text::text;
+use hearth_web::{Access, WebFailure, system_tls};
 use reqwest::header::RETRY_AFTER;
-use reqwest::{Client, ClientBuilder, RequestBuilder, Url, redirect};
+use reqwest::{Client, ClientBuilder, RequestBuilder, Url};
 use rustls::ClientConfig;
-use rustls_platform_verifier::BuilderVerifierExt;
 use serde_json::Value;
 use thiserror::Error;
 
@@ -22,6 +21,8 @@ use crate::message::AlertMessage;
 
 /// Time limit for a delivery.
 const TIMEOUT: Duration = Duration::from_secs(15);
+/// Part of it for the connection, whose failure can name a proxy.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(14);
 /// Bytes that are read from a response, and characters that an error quotes from it.
 const READ_BYTES: usize = 2_048;
 const QUOTED_CHARS: usize = 160;
@@ -49,31 +50,31 @@ pub enum DeliveryError {
 
 /// Delivers messages. Cheap to clone.
 #[derive(Clone, Debug)]
-pub struct AlertSender(Client);
+pub struct AlertSender {
+    client: Client,
+    access: Access,
+}
 
 impl AlertSender {
     /// Errors: the system's certificates cannot be read.
     pub fn new() -> Result<Self, DeliveryError> {
-        Self::build(|client| client)
+        Self::build(Access::OwnersProxy, |client| client)
     }
 
     /// Sender that connects to a host only at these addresses, whatever its name leads to later.
     ///
     /// Errors: as for [`Self::new`].
     pub(crate) fn only_to(host: &str, addresses: &[SocketAddr]) -> Result<Self, DeliveryError> {
-        // A proxy would look up the name itself.
-        Self::build(|client| client.resolve_to_addrs(host, addresses).no_proxy())
+        Self::build(Access::Direct, |client| client.resolve_to_addrs(host, addresses))
     }
 
-    fn build(change: impl FnOnce(ClientBuilder) -> ClientBuilder) -> Result<Self, DeliveryError> {
-        // A redirect could send secrets to another server.
-        let client = Client::builder()
-            .tls_backend_preconfigured(tls()?)
-            .user_agent(concat!("hearth/", env!("CARGO_PKG_VERSION")))
-            .redirect(redirect::Policy::none())
-            .referer(false);
-        let client = change(client).build();
-        Ok(Self(client.map_err(|error| DeliveryError::Failed(error.without_url().to_string()))?))
+    fn build(
+        access: Access,
+        change: impl FnOnce(ClientBuilder) -> ClientBuilder,
+    ) -> Result<Self, DeliveryError> {
+        // Follows no redirect, which could send secrets to another server.
+        let client = change(access.client(tls()?)).connect_timeout(CONNECT_TIMEOUT).build();
+        Ok(Self { client: client.map_err(|error| unanswered(&error, access))?, access })
     }
 
     /// Delivers a message. If the future is dropped, the message may still have arrived.
@@ -88,7 +89,7 @@ impl AlertSender {
     pub async fn call(&self, url: &Secret) -> Result<(), DeliveryError> {
         let call = async {
             let url = address(url.reveal())?;
-            answered(self.0.get(url)).await
+            answered(self.access, self.client.get(url)).await
         };
         let called = tokio::time::timeout(TIMEOUT, call).await;
         let target = ChannelTarget::Webhook { url: url.clone() };
@@ -116,32 +117,25 @@ impl AlertSender {
     }
 
     async fn post(&self, url: &str, token: Option<&str>, body: &Value) -> Result<(), DeliveryError> {
-        let request = self.0.post(address(url)?).json(body);
-        answered(match token {
+        let request = self.client.post(address(url)?).json(body);
+        let request = match token {
             Some(token) => request.bearer_auth(token),
             None => request,
-        })
-        .await
+        };
+        answered(self.access, request).await
     }
 }
 
-/// TLS with the certificates that the system trusts.
 fn tls() -> Result<ClientConfig, DeliveryError> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let config = ClientConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
-        .and_then(|versions| versions.with_platform_verifier())
-        .map_err(|error| DeliveryError::Failed(error.to_string()))?;
-    Ok(config.with_no_client_auth())
+    system_tls().map_err(|error| DeliveryError::Failed(error.to_string()))
 }
 
 fn address(url: &str) -> Result<Url, DeliveryError> {
     url.parse().map_err(|_| DeliveryError::Failed(text!("delivery.address")))
 }
 
-async fn answered(request: RequestBuilder) -> Result<(), DeliveryError> {
-    let mut answer =
-        request.send().await.map_err(|error| DeliveryError::Failed(deepest(&error.without_url())))?;
+async fn answered(access: Access, request: RequestBuilder) -> Result<(), DeliveryError> {
+    let mut answer = request.send().await.map_err(|error| unanswered(&error, access))?;
     if answer.status().is_success() {
         return Ok(());
     }
@@ -177,14 +171,8 @@ fn new_chat(error: &DeliveryError) -> Option<String> {
     Some(answer.pointer("/parameters/migrate_to_chat_id")?.as_i64()?.to_string())
 }
 
-/// Innermost cause of an error, such as "Connection refused". The outer layers only say that there was an
-/// error.
-fn deepest(error: &dyn std::error::Error) -> String {
-    let mut cause = error;
-    while let Some(deeper) = cause.source() {
-        cause = deeper;
-    }
-    cause.to_string()
+fn unanswered(error: &(dyn std::error::Error + 'static), access: Access) -> DeliveryError {
+    DeliveryError::Failed(WebFailure::of(error, access).to_string())
 }
 
 /// Removes the target's secrets from an error, because servers may repeat the request.

@@ -1,8 +1,8 @@
 //! Checks the targets of channels, and shows them without their secrets.
 
 use hearth_api::channels::{ChannelTarget, MailSecurity};
-use hearth_api::host::is_private_host;
 use hearth_text::text;
+use hearth_types::is_private_host;
 use lettre::message::Mailbox;
 use reqwest::Url;
 

@@ -128,13 +128,11 @@ impl<H: Host> Manager<H> {
         plan_for(&mut self.catalogue_cache, &self.answers, options, node).await
     }
 
-    /// Chooses the next best client for each one that has failed its first start. No client runs meanwhile.
+    /// Chooses the next best client for each one that has failed its first start.
     pub(super) async fn find_substitutes(&mut self, setup: &mut Setup) {
         for (layer, other) in ClientLayer::ALL.into_iter().zip(ClientLayer::ALL.into_iter().rev()) {
-            let client = setup.client(layer);
-            let (package, test) = client.latest();
-            let name = package.name().to_owned();
-            if !client.test.needs_owner() || !test.has_failed() || setup.unfit.contains_key(&name) {
+            let Some(name) = self.run.unfit_client(setup, layer) else { continue };
+            if setup.unfit.contains_key(&name) {
                 continue;
             }
             let options = ClientsOptions {

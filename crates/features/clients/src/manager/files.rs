@@ -31,6 +31,8 @@ const SAME_FILE_TRIES: u32 = 3;
 pub(super) struct Files {
     /// Whether the folder of the databases is missing, as on a disk that is unplugged.
     pub(super) is_missing: bool,
+    /// Whether the system does not let this process open it.
+    pub(super) is_denied: bool,
     /// Link in its place, or in that of a database.
     pub(super) link: Option<PathBuf>,
     /// Warning that another user can replace it.
@@ -101,15 +103,26 @@ impl Files {
         let look = move || {
             let folder = &setup.folder;
             let own = setup.own_folder();
-            let present = setup.used().into_iter().filter(|target| setup.path_of(target).exists()).collect();
-            let lacks_room = free_gib(own).is_some_and(|free| free < MIN_GIB);
-            let exposure = rights::warning(folder).or_else(|| rights::warning(own));
             let databases = ClientLayer::ALL.map(|layer| folder.join(&setup.client(layer).data));
-            let link = link_in(folder).or_else(|| databases.into_iter().find(|it| it.is_symlink()));
-            (!has_databases(folder), link, exposure, free_gib(folder), lacks_room, present)
+            let listed = folder.join(DATA).read_dir();
+            Self {
+                is_missing: !has_databases(folder),
+                is_denied: listed.is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied),
+                link: link_in(folder).or_else(|| databases.into_iter().find(|it| it.is_symlink())),
+                exposure: rights::warning(folder).or_else(|| rights::warning(own)),
+                free_gib: free_gib(folder),
+                lacks_room: free_gib(own).is_some_and(|free| free < MIN_GIB),
+                present: setup.used().into_iter().filter(|target| setup.path_of(target).exists()).collect(),
+                ..Self::default()
+            }
         };
-        (self.is_missing, self.link, self.exposure, self.free_gib, self.lacks_room, self.present) =
-            blocking(look).await?;
+        let found = blocking(look).await?;
+        *self = Self {
+            unmoved: self.unmoved.take(),
+            downloading: self.downloading.take(),
+            failure: self.failure.take(),
+            ..found
+        };
         Ok(!self.is_missing)
     }
 

@@ -1,13 +1,15 @@
-//! Watches the first real start of a replacement, and then deletes its fallback or returns to it.
+//! Watches the first real start of a client. After a failure, its fallback returns, or another client is suggested.
 
 use hearth_api::clients::ClientLayer;
 use hearth_text::text;
 
 use super::updates::TRIAL_EXITS;
-use super::{ALERT_LINES, Host, Manager, blocking};
+use super::{ALERT_LINES, Host, Manager, Run, blocking};
 use crate::MINUTE_MS;
+use crate::checkpoint::CheckpointStage;
 use crate::orders::{Orders, Process};
-use crate::setup::Setup;
+use crate::setup::{Setup, TestStart};
+use crate::start_failure::another_may_start;
 
 /// Time for which a process must answer. A client may open its API before another part of it fails.
 const STARTED_MS: u64 = MINUTE_MS;
@@ -23,6 +25,37 @@ impl Answering {
         let Some(process) = process else { return false };
         let (_, since_ms) = self.0.get_or_insert_with(|| (process.clone(), now_ms));
         now_ms.saturating_sub(*since_ms) >= STARTED_MS
+    }
+}
+
+impl Run {
+    /// Last lines of the consensus client, if it has failed with every checkpoint provider.
+    pub(super) fn lines_without_state(&self, setup: &Setup) -> Option<String> {
+        let has_tried_all = setup.checkpoint.stage == CheckpointStage::Loading
+            && self.following.failed_loads >= setup.checkpoint.providers(&setup.network).count().max(1);
+        has_tried_all.then(|| self.following.loading_lines.join(" | "))
+    }
+
+    /// Name of the client that has failed last, if no client of this layer has worked, and another one may.
+    pub(super) fn unfit_client(&self, setup: &Setup, layer: ClientLayer) -> Option<String> {
+        let client = setup.client(layer);
+        let has_worked = setup.announced.contains(&layer);
+        let real_failure = match layer {
+            _ if has_worked => None,
+            ClientLayer::Consensus if setup.checkpoint.stage == CheckpointStage::Loading => {
+                self.lines_without_state(setup)
+            }
+            _ => self.exiting.get(&layer).map(|lines| lines.join(" | ")),
+        };
+        let (package, test) = client.latest();
+        let lines = match test {
+            TestStart::Failed(sentence) if client.test.needs_owner() || real_failure.is_some() => {
+                sentence.clone()
+            }
+            TestStart::Passed if client.next.is_none() => real_failure?,
+            _ => return None,
+        };
+        another_may_start(&lines).then(|| package.name().to_owned())
     }
 }
 
@@ -73,6 +106,7 @@ impl<H: Host> Manager<H> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::setup::tests::{package, setup};
 
     #[test]
     fn client_has_started_once_one_process_has_answered_for_a_minute() {
@@ -91,6 +125,29 @@ mod tests {
                 has_started |= answering.record(process.as_ref(), step * STARTED_MS / 2);
             }
             assert_eq!(has_started, expected, "{answers:?}");
+        }
+    }
+
+    #[test]
+    fn client_that_fails_its_first_real_start_is_unfit_unless_any_other_would_fail_too() {
+        for (line, has_worked, expected) in [
+            ("DllNotFoundException", false, [Some("Geth"), Some("Prysm")]),
+            ("DllNotFoundException", true, [None, None]),
+            ("read-only file system", false, [None, None]),
+        ] {
+            let mut setup = setup(package("Geth", 1), package("Prysm", 1));
+            for layer in ClientLayer::ALL {
+                setup.client_mut(layer).test = TestStart::Passed;
+                setup.announced.extend(has_worked.then_some(layer));
+            }
+            let unfit = |run: &Run| ClientLayer::ALL.map(|layer| run.unfit_client(&setup, layer));
+            let mut run = Run::default();
+            assert_eq!(unfit(&run), [None, None]);
+
+            run.exiting.insert(ClientLayer::Execution, vec![line.to_owned()]);
+            run.following.loading_lines = vec![line.to_owned()];
+            run.following.failed_loads = setup.checkpoint.providers(&setup.network).count().max(1);
+            assert_eq!(unfit(&run), expected.map(|name| name.map(str::to_owned)), "{line}, {has_worked}");
         }
     }
 }

@@ -9,7 +9,7 @@ use hearth_text::{listed, text};
 
 use super::{Host, Manager, blocking};
 use crate::choice::space_gib;
-use crate::offer::{Selection, missing_logs, never_run};
+use crate::offer::{Selection, missing_library, missing_logs, never_run};
 use crate::options::OwnOptions;
 use crate::package::Package;
 use crate::recipe::Layer;
@@ -209,6 +209,7 @@ impl<H: Host> Manager<H> {
             next.short_history = history_for(setup, layer, &package).await?;
             outcome.effects.extend(next.short_history.and_then(|is_short| missing_logs(recipe, is_short)));
             outcome.effects.extend(never_run(&[recipe]));
+            outcome.effects.extend(missing_library(recipe));
             outcome
                 .effects
                 .extend((old.options != next.options).then(|| text!("clients.effect.optionsLost", from)));

@@ -15,6 +15,7 @@ use crate::offer::alternatives;
 use crate::orders::Orders;
 use crate::probe::Seen;
 use crate::setup::{Installed, Setup, TestStart, Wanted};
+use crate::start_failure::with_cause;
 use crate::turn::Turn;
 use crate::{DAY_MS, HOUR_MS, MINUTE_MS, RESERVE_GIB};
 
@@ -59,7 +60,7 @@ impl<H: Host> Manager<H> {
                 alternatives: alternatives(&catalogue, &setup.network.name, &package.client.recipe),
                 update: installed.update().and_then(|update| update.describe(now_ms)),
                 replacement: next.as_ref().filter(|next| next.is_of_owner()).map(|next| next.package.title()),
-                remedy: show_versions::remedy(setup, layer),
+                remedy: show_versions::remedy(setup, layer, run.unfit_client(setup, layer).as_deref()),
                 added_options: options.added_names(),
                 replaced_options: options.replaced_names(&package.client.recipe),
                 dropped_options: options.dropped_names(),
@@ -195,6 +196,10 @@ impl<H: Host> Manager<H> {
         let path = setup.folder.display();
         let lost = match &run.files.link {
             Some(link) => Some(text!("clients.problem.link", path = link.display())),
+            None if run.files.is_denied && cfg!(target_os = "macos") => {
+                Some(text!("clients.problem.noAccessOnMac", path))
+            }
+            None if run.files.is_denied => Some(text!("clients.problem.noAccess", path)),
             None => run.files.is_missing.then(|| text!("clients.problem.missing", path)),
         };
         add(ClientsTopic::Program, false, lost);
@@ -208,11 +213,10 @@ impl<H: Host> Manager<H> {
         add(ClientsTopic::Program, false, is_unsupervised.then(|| text!("clients.problem.unsupervised")));
         let is_old = run.report.as_ref().is_some_and(|report| report.is_outdated(orders));
         add(ClientsTopic::Program, false, is_old.then(|| text!("clients.problem.oldSupervisor")));
-        let has_tried_all = setup.checkpoint.stage == CheckpointStage::Loading
-            && run.following.failed_loads >= setup.checkpoint.providers(&setup.network).count().max(1);
         let name = setup.client(ClientLayer::Consensus).package.name();
-        let lines = run.following.loading_lines.join(" | ");
-        add(ClientsTopic::Program, false, has_tried_all.then(|| text!("clients.problem.noState", name, lines)));
+        let no_state =
+            run.lines_without_state(setup).map(|lines| text!("clients.problem.noState", name, lines));
+        add(ClientsTopic::Program, false, no_state.map(with_cause));
         // One interruption is no problem.
         let failure = run.files.failure.as_ref().filter(|failure| failure.times > 1);
         add(ClientsTopic::Program, false, failure.map(|failure| failure.sentence.clone()));
@@ -243,7 +247,7 @@ impl<H: Host> Manager<H> {
                 .exiting
                 .get(&layer)
                 .map(|lines| text!("clients.problem.exiting", name, lines = lines.join(" | ")));
-            add(ClientsTopic::Program, false, exiting);
+            add(ClientsTopic::Program, false, exiting.map(with_cause));
             let fork = unknown_fork(setup, package, now_ms)
                 .map(|fork| (&fork.name, fork.from_ms.saturating_sub(now_ms)));
             if let Some((fork, left_ms)) = fork.filter(|(_, left_ms)| *left_ms <= FORK_NOTICE_MS) {

@@ -5,18 +5,20 @@ use hearth_api::clients::{ClientLayer, ClientRemedy, ClientsProblem, ClientsTopi
 use hearth_text::{listed, text};
 
 use crate::setup::{Installed, Setup, TestStart};
+use crate::start_failure::with_cause;
 use crate::{DAY_MS, MINUTE_MS};
 
 /// Days with an old version, or without news of one, that raise a warning.
 const BEHIND_DAYS: u64 = 14;
 
-pub(super) fn remedy(setup: &Setup, layer: ClientLayer) -> Option<ClientRemedy> {
+/// `unfit`: client of this layer that has failed its first start.
+pub(super) fn remedy(setup: &Setup, layer: ClientLayer, unfit: Option<&str>) -> Option<ClientRemedy> {
+    if let Some(unfit) = unfit {
+        return Some(ClientRemedy::Switch { client: setup.unfit.get(unfit)?.clone()? });
+    }
     let client = setup.client(layer);
     match client.latest() {
         (_, TestStart::Lacks(_)) => Some(ClientRemedy::Proceed),
-        (package, TestStart::Failed(_)) if client.test.needs_owner() => {
-            Some(ClientRemedy::Switch { client: setup.unfit.get(package.name())?.clone()? })
-        }
         _ if client.next.as_ref().is_some_and(|next| !next.test.has_failed()) => None,
         _ => Some(ClientRemedy::GoBack { version: client.way_back()?.version()?.to_string() }),
     }
@@ -55,7 +57,8 @@ fn of_start(client: &Installed) -> Option<String> {
         }
     };
     let stays = client.test == TestStart::Passed;
-    Some(if stays { text!("clients.problem.stays", name = client.package.title(), sentence) } else { sentence })
+    let name = client.package.title();
+    Some(with_cause(if stays { text!("clients.problem.stays", name, sentence) } else { sentence }))
 }
 
 fn of_age(client: &Installed, now_ms: u64) -> Option<(Severity, String)> {

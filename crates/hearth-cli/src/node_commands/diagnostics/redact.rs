@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use hearth_api::host::is_private_host;
+use hearth_types::is_private_host;
 use regex::{Captures, Regex};
 use serde_json::Value;
 

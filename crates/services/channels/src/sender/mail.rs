@@ -14,6 +14,7 @@ use std::time::SystemTime;
 
 use hearth_api::channels::{ChannelTarget, MailSecurity};
 use hearth_text::text;
+use hearth_web::{Access, innermost};
 use lettre::Message;
 use lettre::message::Mailbox;
 use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
@@ -24,7 +25,7 @@ use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWrite
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-use super::{DeliveryError, deepest, tls};
+use super::{DeliveryError, tls, unanswered};
 use crate::message::AlertMessage;
 use crate::target::host_and_port;
 
@@ -83,8 +84,8 @@ pub(crate) async fn send_to(answers: Vec<u8>) -> Result<(), DeliveryError> {
     send(Box::new(stream), Some(login), &message).await.map_err(|error| failed(&error))
 }
 
-fn failed(error: &dyn std::error::Error) -> DeliveryError {
-    DeliveryError::Failed(deepest(error))
+fn failed(error: &(dyn std::error::Error + 'static)) -> DeliveryError {
+    DeliveryError::Failed(innermost(error))
 }
 
 /// Connects to a mail server. The limits apply to the decrypted text.
@@ -93,7 +94,8 @@ async fn connect(
     port: u16,
     security: MailSecurity,
 ) -> Result<Box<dyn AsyncTokioStream>, DeliveryError> {
-    let mut stream = TcpStream::connect((host, port)).await.map_err(|error| failed(&error))?;
+    let mut stream =
+        TcpStream::connect((host, port)).await.map_err(|error| unanswered(&error, Access::Direct))?;
     let peer = stream.peer_addr().map_err(|error| failed(&error))?;
     let greeting: &[u8] = match security {
         MailSecurity::None => return Ok(Box::new(Limited::new(stream, peer))),
@@ -106,7 +108,7 @@ async fn connect(
     };
     let name = ServerName::try_from(host.to_owned()).map_err(|error| failed(&error))?;
     let stream = TlsConnector::from(Arc::new(tls()?)).connect(name, stream).await;
-    let (reader, writer) = tokio::io::split(stream.map_err(|error| failed(&error))?);
+    let (reader, writer) = tokio::io::split(stream.map_err(|error| unanswered(&error, Access::Direct))?);
     Ok(Box::new(Limited::new(tokio::io::join(greeting.chain(reader), writer), peer)))
 }
 

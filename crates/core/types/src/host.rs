@@ -2,8 +2,6 @@
 
 use std::net::IpAddr;
 
-pub use hearth_types::is_public_address;
-
 /// Endings of names that no public name server resolves. Others in `.arpa` can lead anywhere, because the owner of
 /// an address also owns its name.
 const PRIVATE_ENDS: [&str; 6] = [".localhost", ".local", ".internal", ".lan", ".home", ".home.arpa"];
