@@ -83,6 +83,8 @@ jobs:
         env:
           HEARTH_AUTHENTICODE: ${{ vars.HEARTH_AUTHENTICODE }}
       - run: powershell -ExecutionPolicy Bypass -File installers/windows/try-out.ps1
+      - run: powershell -ExecutionPolicy Bypass -File installers/windows/try-paths.ps1
+      - run: powershell -ExecutionPolicy Bypass -File installers/windows/try-service.ps1
       - run: mkdir -p release/windows-x86_64 && cp target/packages/*.exe release/windows-x86_64/
         shell: bash
       - uses: actions/upload-artifact@v7
@@ -107,6 +109,9 @@ jobs:
       - run: cargo build --release --locked --package hearth-cli --package hearth-app
         env:
           HEARTH_SIGNED: ${{ vars.APPLE_SIGNING_IDENTITY && '1' }}
+      - run: cargo test --locked --package hearth-app --bins -- --ignored client_stops_in_time
+        env:
+          HEARTH_PROGRAM: ${{ github.workspace }}/target/release/hearth
       # An artifact keeps no file modes.
       - run: tar -cf programs.tar target/release/hearth target/release/hearth-app ui/dist
       - uses: actions/upload-artifact@v7
@@ -140,6 +145,7 @@ jobs:
           APPLE_PASSWORD: ${{ secrets.APPLE_PASSWORD }}
           APPLE_TEAM_ID: ${{ secrets.APPLE_TEAM_ID }}
       - run: installers/macos/try-out.sh target/release/bundle/dmg/*.dmg
+      - run: installers/macos/try-service.sh
       - run: |
           folder="release/macos-$(uname -m | sed s/arm64/aarch64/)"
           mkdir -p "$folder" && cp target/release/bundle/dmg/*.dmg "$folder/"

@@ -104,8 +104,12 @@ case $what in
 <dict>
   <key>Label</key><string>$label</string>
   <key>UserName</key><string>$user</string>
+  <key>AssociatedBundleIdentifiers</key><string>org.hearth.app</string>
+  <!-- macOS grants access to other disks only to a native program, so hearth starts the script. -->
   <key>ProgramArguments</key>
   <array>
+    <string>$app/Contents/MacOS/hearth</string>
+    <string>run-script</string>
     <string>$app/Contents/Resources/always-on.sh</string>
     <string>run</string>
     <string>$app/Contents/MacOS/hearth</string>

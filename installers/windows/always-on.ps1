@@ -1,15 +1,20 @@
 # Starts the node at boot, before anyone signs in, as its user. The app has a switch for this, under Settings, Node. In a PowerShell:
 #   powershell -ExecutionPolicy Bypass -File "$env:LOCALAPPDATA\Hearth\always-on.ps1" install
 #   powershell -ExecutionPolicy Bypass -File "$env:LOCALAPPDATA\Hearth\always-on.ps1" remove
-# The system asks for an administrator. The other words are for the task (run) and for updates by hand (stop).
+# The system asks for an administrator. The other words are for the task (run) and for updates by hand (stop). The word show prints the
+# command that install would run with those rights.
 #
-# Every program of the user can change this folder. With administrator rights, only the two texts below run. They use no file of the user.
+# Every program of the user can change this folder. With administrator rights, only the two texts below run. They run no file of the user.
 param(
-  [Parameter(Mandatory)][ValidateSet("stop", "run", "install", "remove")][string]$What,
-  [string]$DataFolder = "$env:LOCALAPPDATA\hearth-node"
+  [Parameter(Mandatory)][ValidateSet("stop", "run", "install", "remove", "show")][string]$What,
+  [string]$DataFolder,
+  [string]$LocalData = $env:LOCALAPPDATA
 )
 $ErrorActionPreference = "Stop"
 $program = Join-Path $PSScriptRoot "hearth.exe"
+# At boot, a task can have the variables of the default profile. The node finds the key of its sealed files by this one.
+$env:LOCALAPPDATA = $LocalData
+if (-not $DataFolder) { $DataFolder = "$LocalData\hearth-node" }
 
 # Stops the node after the duty in progress. The app and the task may start it again.
 function Stop-Node {
@@ -45,27 +50,57 @@ if ($What -eq "stop") {
 }
 
 # The texts have no double quotes, because they are an argument. The module path of the user could replace the commands.
+# Windows checks the user's password once if the administrator is another account. The user may read and start the task.
+# Source: Microsoft, "Security Contexts for Tasks". 6: create or update. 2: S4U.
 $install = @'
 $ErrorActionPreference = 'Stop'
 $env:PSModulePath = $PSHOME + '\Modules'
-$asUser = '-NoProfile -NonInteractive -WindowStyle Hidden -ExecutionPolicy Bypass -Command & $env:LOCALAPPDATA\Hearth\always-on.ps1 run'
-$action = New-ScheduledTaskAction -Execute powershell.exe -Argument $asUser
-$trigger = New-ScheduledTaskTrigger -AtStartup
-$principal = New-ScheduledTaskPrincipal -UserId USER -LogonType S4U -RunLevel Limited
-$again = @{ RestartCount = 255; RestartInterval = New-TimeSpan -Minutes 1; ExecutionTimeLimit = [TimeSpan]::Zero; MultipleInstances = 'IgnoreNew' }
-$settings = New-ScheduledTaskSettingsSet -AllowStartIfOnBatteries -DontStopIfGoingOnBatteries -StartWhenAvailable -Priority 4 @again
-$null = Register-ScheduledTask -TaskName 'Hearth node' -Action $action -Trigger $trigger -Principal $principal -Settings $settings -Force
-Start-ScheduledTask -TaskName 'Hearth node'
+$node, $local, $user = [Text.Encoding]::UTF8.GetString([Convert]::FromBase64String('<NAMES>')).Split('|')
+$asUser = '-NoProfile -NonInteractive -ExecutionPolicy Bypass -File {0}{1}\always-on.ps1{0} run -LocalData {0}{2}{0}' -f [char]34, ($node -replace '\\[^\\]*$'), $local
+$again = @{ RestartCount = 255; RestartInterval = '0:01'; ExecutionTimeLimit = 0 }
+$set = New-ScheduledTaskSettingsSet -AllowStartIfOnBatteries -DontStopIfGoingOnBatteries -StartWhenAvailable -Priority 4 @again
+$as = New-ScheduledTaskPrincipal -UserId <SID> -LogonType S4U -RunLevel Limited
+$task = New-ScheduledTask -Action (New-ScheduledTaskAction -Execute powershell.exe -Argument $asUser) -Trigger (New-ScheduledTaskTrigger -AtStartup) -Settings $set -Principal $as
+$key = $null
+if ($user.Split('\')[1] -ne $env:USERNAME) { $key = (Get-Credential $user).GetNetworkCredential().Password }
+$all = New-Object -ComObject Schedule.Service
+$all.Connect()
+$all.GetFolder('\').RegisterTask('Hearth node', ($task | Export-ScheduledTask), 6, $user, $key, 2, 'D:(A;;FA;;;BA)(A;;FA;;;SY)(A;;GRGX;;;<SID>)')
+Start-ScheduledTask 'Hearth node'
+$ErrorActionPreference = 'SilentlyContinue'
+Remove-NetFirewallRule -DisplayName 'Hearth node'
+$rule = @{ DisplayName = 'Hearth node'; Program = $node }
+New-NetFirewallRule @rule -Protocol TCP -LocalPort <TCP>
+New-NetFirewallRule @rule -Protocol UDP -LocalPort <UDP>
+exit 0
 '@
 $remove = @'
 $ErrorActionPreference = 'Stop'
 $env:PSModulePath = $PSHOME + '\Modules'
-Unregister-ScheduledTask -TaskName 'Hearth node' -Confirm:$false
+Remove-NetFirewallRule -DisplayName 'Hearth node' -ErrorAction SilentlyContinue
+Get-ScheduledTask | Where-Object TaskName -eq 'Hearth node' | Unregister-ScheduledTask -Confirm:$false
 '@
 
-$text = if ($What -eq "install") { $install.Replace("USER", $self.User.Value) } else { $remove }
+# Fills in the first text. Names enter it as Base64, and ports as digits, so none of them can become a command.
+function Get-InstallText([string]$Node, [string]$Local, [string]$User, [string]$Sid, [string[]]$Ports) {
+  # A backslash at the end would escape the quote after it.
+  $names = $Node, $Local.TrimEnd("\"), $User
+  if ($names -match '["|]') { throw "These are no names of Windows: $names" }
+  if ($Ports.Count -ne 2 -or $Ports -notmatch '\A[0-9]+(,[0-9]+)*\z') { throw "The node has not named its ports." }
+  $encoded = [Convert]::ToBase64String([Text.Encoding]::UTF8.GetBytes($names -join "|"))
+  $install.Replace("<NAMES>", $encoded).Replace("<SID>", $Sid).Replace("<TCP>", $Ports[0]).Replace("<UDP>", $Ports[1])
+}
+
+$text = $remove
+if ($What -ne "remove") {
+  $ports = & $program peer-ports --data-dir $DataFolder
+  $text = Get-InstallText $program $LocalData $self.Name $self.User.Value $ports
+}
+$text = $text -replace "\r?\n", "; "
+if ($What -eq "show") { return $text }
+
 $powershell = Join-Path ([Environment]::GetFolderPath("System")) "WindowsPowerShell\v1.0\powershell.exe"
-$arguments = '-NoProfile -NonInteractive -Command "' + ($text -replace "\r?\n", "; ") + '"'
+$arguments = '-NoProfile -Command "' + $text + '"'
 try {
   $asked = Start-Process $powershell $arguments -Verb RunAs -WindowStyle Hidden -Wait -PassThru
 } catch {
@@ -73,5 +108,14 @@ try {
   exit 126
 }
 if ($asked.ExitCode -ne 0) { exit 1 }
-if ($What -eq "remove") { Stop-Node }
+if ($What -eq "remove") {
+  Stop-Node
+  exit 0
+}
+
+# 0x80070569: the user lacks the right. 0x41303: the task has never run.
+Start-Sleep -Seconds 5
+if ((Get-ScheduledTaskInfo "Hearth node").LastTaskResult -in 2147943785, 267011) {
+  throw "Windows does not start the task. An administrator must give your account the right 'Log on as a batch job'."
+}
 exit 0

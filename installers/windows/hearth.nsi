@@ -26,7 +26,7 @@ Unicode true
 
 Name "Hearth"
 OutFile "${OUTPUT}"
-; The always-on task expects the programs here.
+; The always-on task and its firewall rules name the programs here.
 InstallDir "$LOCALAPPDATA\Hearth"
 RequestExecutionLevel user
 VIProductVersion "${VERSION}.0"
@@ -54,6 +54,14 @@ VIAddVersionKey "LegalCopyright" "MIT OR Apache-2.0"
   Pop $0
 !macroend
 !define Run "!insertmacro Run"
+
+; $0 is 0 if the always-on task or its firewall rules exist.
+!macro FindAlwaysOn
+  ${Run} 'schtasks.exe /Query /TN "Hearth node"'
+  ${If} $0 != 0
+    ${Run} 'netsh.exe advfirewall firewall show rule name="Hearth node"'
+  ${EndIf}
+!macroend
 
 ; A program that is still ending can be renamed, but not replaced. The next update deletes the old file.
 !macro MoveAway NAME
@@ -134,8 +142,19 @@ Section "Uninstall"
       The data can be a terabyte, and a new sync takes hours or days. Your key shares stay in either case." /SD IDNO IDNO +2
     StrCpy $2 "remove"
   ${EndIf}
-  ; Only an administrator can remove the task. Without its program, the task does nothing.
+  ; These two succeed only for an administrator. For other users, the script asks for one.
   ${Run} 'schtasks.exe /Delete /F /TN "Hearth node"'
+  ${Run} 'netsh.exe advfirewall firewall delete rule name="Hearth node"'
+  !insertmacro FindAlwaysOn
+  ${If} $0 == 0
+  ${AndIfNot} ${Silent}
+    ${Run} 'powershell.exe -NoProfile -ExecutionPolicy Bypass -File "$INSTDIR\always-on.ps1" remove'
+    !insertmacro FindAlwaysOn
+  ${EndIf}
+  ${If} $0 == 0
+    MessageBox MB_OK|MB_ICONINFORMATION "The task or the firewall rules named $\"Hearth node$\" stay on this computer.$\n$\n\
+      An administrator can delete them in Task Scheduler and in Windows Defender Firewall." /SD IDOK
+  ${EndIf}
   ${Run} 'taskkill.exe /F /IM hearth-app.exe'
   ; The clients outlive the node, and their supervisor holds hearth.exe.
   ${If} ${FileExists} "${CLIENTS}"

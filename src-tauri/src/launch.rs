@@ -247,4 +247,41 @@ mod windows_tests {
         let log = fs::read_to_string(launcher.log()).unwrap_or_default();
         assert!(connected.is_ok(), "{connected:?}: {log}");
     }
+
+    /// A node stands in for the client: it handles Ctrl-C, and its files show whether it was killed.
+    #[tokio::test]
+    #[ignore = "needs the program of the node, as `cargo xtask windows` builds it"]
+    async fn client_stops_in_time_if_its_supervisor_descends_from_the_app() {
+        let program = std::env::var(PROGRAM_VARIABLE).expect("HEARTH_PROGRAM is the program of the node");
+        let top = tempfile::tempdir().unwrap();
+        let home = top.path().join("client");
+        fs::create_dir(&home).unwrap();
+        fs::write(home.join("settings.toml"), "time-servers = []\ncheck-updates = false\n").unwrap();
+        let order = |launches| {
+            let orders = serde_json::json!({"revision": 1, "logs": top.path(), "launches": launches});
+            fs::write(top.path().join("next.json"), orders.to_string()).unwrap();
+            fs::rename(top.path().join("next.json"), top.path().join("clients.json")).unwrap();
+        };
+        order(serde_json::json!({"execution": {
+            "id": "stand-in", "program": program, "home": home,
+            "arguments": ["run", "--wait-for-cluster", "--data-dir", home],
+        }}));
+        let mut supervisor = crate::program::detached(&program);
+        supervisor.args(["clients", "run", "--while-needed", "--data-dir"]).arg(top.path());
+        let mut supervisor = supervisor.spawn().unwrap();
+
+        let deadline = Instant::now() + Duration::from_secs(180);
+        while Client::connect(&home, Role::Window).await.is_err() && Instant::now() < deadline {
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+        let has_started = Instant::now() < deadline;
+        order(serde_json::json!({}));
+        supervisor.wait().unwrap();
+
+        let mut report = crate::program::helper(&program);
+        report.args(["report-exit", "--result", "unknown", "--data-dir"]).arg(&home);
+        let report = String::from_utf8(report.output().unwrap().stderr).unwrap();
+        let log = fs::read_to_string(top.path().join("execution.log")).unwrap_or_default();
+        assert!(has_started && report.contains("the exit was requested"), "{report}\n{log}");
+    }
 }

@@ -25,6 +25,8 @@ fn entry() -> Result<AutoLaunch, Box<dyn std::error::Error>> {
     let mut entry = AutoLaunchBuilder::new();
     let path = path_in_entry(System::THIS, &program.to_string_lossy());
     entry.set_app_name("Hearth").set_app_path(&path).set_args(&[HIDDEN]);
+    // Otherwise launchd throttles the app, and the node and the clients that it starts.
+    entry.set_agent_extra_config("<key>ProcessType</key><string>Interactive</string>");
     Ok(entry.build()?)
 }
 

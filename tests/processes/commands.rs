@@ -937,6 +937,19 @@ fn hostile_files_are_refused_at_once() {
     work.refuses("cluster verify bytes.json", "line 1, column");
 }
 
+#[cfg(unix)]
+#[test]
+fn daemon_of_macos_passes_a_stop_to_its_script_and_ends_with_its_code() {
+    let work = WorkingFolder::new();
+    let script = work.path("script");
+    hearth_testkit::write_program(
+        &script,
+        "#!/bin/sh\ntrap 'kill $!; exit $1' TERM\nsleep 60 &\nkill $PPID\nwait\n",
+    );
+    let ended = command_in(work.folder.path(), hearth()).arg("run-script").arg(script).arg("75").status();
+    assert_eq!(ended.unwrap().code(), Some(75));
+}
+
 #[test]
 fn services_start_the_node_with_the_options_of_the_app() {
     let folder = workspace().join("installers");

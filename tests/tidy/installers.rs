@@ -34,6 +34,16 @@ fn windows_commands_with_admin_rights_run_no_user_file() {
 }
 
 #[test]
+#[ignore = "needs PowerShell. The release workflow runs the same script"]
+fn paths_with_quotes_and_dollars_reach_the_administrator_as_data() {
+    let script = workspace().join("installers/windows/try-paths.ps1");
+    let mut powershell = std::process::Command::new("pwsh");
+    powershell.args(["-NoProfile", "-File"]).arg(script).env("POWERSHELL_TELEMETRY_OPTOUT", "1");
+    let output = powershell.output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+}
+
+#[test]
 fn windows_script_refuses_admin_rights_before_any_change() {
     let script = text("windows/always-on.ps1");
     let (before, after) =
@@ -75,7 +85,7 @@ fn windows_sends_no_crash_report_of_the_node() {
 
 #[test]
 fn update_on_windows_starts_the_always_on_node() {
-    assert!(text("windows/always-on.ps1").contains("Register-ScheduledTask -TaskName 'Hearth node'"));
+    assert!(text("windows/always-on.ps1").contains("RegisterTask('Hearth node'"));
     let script = text("windows/hearth.nsi");
     let update = script.split("Section \"Uninstall\"").next().unwrap();
     let files = update.find(r#"File "*.*""#);
@@ -478,7 +488,7 @@ mod macos {
             "{calls}"
         );
         let entry = fs::read_to_string(&service).unwrap();
-        let program = format!("<string>{}/Contents/MacOS/hearth</string>", app.display());
+        let program = format!("<array>\n    <string>{}/Contents/MacOS/hearth</string>", app.display());
         for part in
             ["<key>UserName</key><string>maya</string>", &program, "/Users/maya/Library/Application Support/"]
         {

@@ -28,12 +28,13 @@ const BUILT: [&str; 7] = ["--bin", "hearth", "--bin", "hearth-app", "--test", "s
 /// Tests of the node's local connection. They need few libraries, so they show early whether the tools work.
 const PIPE_TESTS: [&str; 3] = ["--lib", "--", "local::"];
 /// Tests of the app that need no web view.
-const APP_TESTS: [(&str, &[&str]); 2] = [
+const APP_TESTS: [(&str, &[&str]); 3] = [
     ("Tests of the app on Windows", &["--bin", "hearth-app"]),
     (
         "Start of the node by the app on Windows",
         &["--bin", "hearth-app", "--", "--ignored", "app_starts_its_node"],
     ),
+    ("Stop of a client on Windows", &["--bin", "hearth-app", "--", "--ignored", "client_stops_in_time"]),
 ];
 
 /// Part of the run. Each one works alone.

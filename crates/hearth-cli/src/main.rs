@@ -22,6 +22,7 @@ mod logging;
 mod monitoring;
 mod node_commands;
 mod output;
+mod peer_ports;
 mod plan_text;
 mod process;
 mod progress;
@@ -30,6 +31,8 @@ mod relay_options;
 mod report_exit;
 mod run;
 mod run_again;
+#[cfg(unix)]
+mod run_script;
 mod secret;
 mod service;
 mod signals;
@@ -250,6 +253,13 @@ enum Command {
     /// Show whether the service starts the node with the computer. For the app.
     #[command(hide = true)]
     ServiceState,
+    /// Show the TCP ports and the UDP ports that other nodes connect to. For the firewall of Windows.
+    #[command(hide = true)]
+    PeerPorts(peer_ports::Arguments),
+    /// Run a script as a child of this program. For the always-on daemon of macOS.
+    #[cfg(unix)]
+    #[command(hide = true)]
+    RunScript(run_script::Arguments),
     /// Hold the key shares of a cluster. For hearth run.
     #[command(hide = true)]
     Signer(signer::Arguments),
@@ -365,6 +375,9 @@ fn main() -> ExitCode {
         Command::ReportExit(arguments) => report_exit::run(&arguments),
         Command::StopReason(arguments) => Ok(stop_reason::run(&arguments)),
         Command::ServiceState => service::print_state(),
+        Command::PeerPorts(arguments) => peer_ports::run(&arguments),
+        #[cfg(unix)]
+        Command::RunScript(arguments) => run_script::run(&arguments),
         Command::PrepareService => installation::prepare_service(),
         Command::Signer(arguments) => signer::run(&arguments),
         Command::KeySplitter(arguments) => signer::split(&arguments),

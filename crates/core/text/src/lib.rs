@@ -123,6 +123,11 @@ pub fn capitalized(text: &str) -> String {
     }
 }
 
+/// The sentences that are there, one after the other. `None`: there is none.
+pub fn joined(sentences: impl IntoIterator<Item = Option<String>>) -> Option<String> {
+    sentences.into_iter().flatten().reduce(|all, next| format!("{all} {next}"))
+}
+
 #[cfg(test)]
 mod tests {
     #[test]

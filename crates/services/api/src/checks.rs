@@ -137,6 +137,10 @@ pub enum Measured {
     Reboot {
         /// Its next start.
         starts: AfterReboot,
+        /// Folder of its clients that the service may be unable to open.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        guarded_folder: Option<String>,
     },
 }
 
@@ -151,6 +155,8 @@ pub enum AfterReboot {
     AtBoot,
     /// With the computer, but only the closed keychain has the key of its sealed files.
     WithoutKey,
+    /// When a password unlocks the disk, which macOS has encrypted.
+    AfterUnlock,
     /// When its user signs in.
     AtSignIn,
     /// Only by hand.

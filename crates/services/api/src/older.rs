@@ -10,7 +10,7 @@ use crate::alerts::AlertKind;
 
 /// API level of this version. It increases with new variants that the node sends. A program sends its level in its
 /// hello.
-pub(crate) const LEVEL: u32 = 19;
+pub(crate) const LEVEL: u32 = 20;
 
 /// Variant that came after level 0.
 struct Variant {
@@ -34,6 +34,7 @@ const VARIANTS: &[Variant] = &[
     Variant { level: 18, field: "kind", name: "selections", closest: "unknown" },
     Variant { level: 19, field: "due", name: "set_fee_recipient", closest: "admit_owner" },
     Variant { level: 19, field: "topic", name: "folder", closest: "disk" },
+    Variant { level: 20, field: "starts", name: "after_unlock", closest: "at_sign_in" },
 ];
 
 /// Checks that came after level 0, with their levels. Programs below that level do not receive the check.

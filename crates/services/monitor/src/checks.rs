@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use hearth_api::checks::PowerSource;
 use hearth_home::clock::now;
-use hearth_runtime::Mailbox;
+use hearth_runtime::{Mailbox, firewall};
 use hearth_status::{FillTrend, Machine};
 use hearth_types::ClockAccuracy;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -131,8 +131,12 @@ impl MachineMonitor {
             self.measured_at = Some(Instant::now());
             let folder = self.folder.clone();
             let measured = tokio::task::spawn_blocking(move || machine::measure(&folder));
-            let (seen, sleep, after_reboot) =
-                tokio::join!(measured, sleep::setting(), self.reboot.measure(&self.folder));
+            let (seen, sleep, after_reboot, lacks_firewall_rule) = tokio::join!(
+                measured,
+                sleep::setting(),
+                self.reboot.measure(&self.folder),
+                firewall::measure()
+            );
             if let Ok(seen) = seen {
                 self.machine.full_in_days = seen.free_mib.and_then(|free| self.trend.take(now().get(), free));
                 self.machine = Machine {
@@ -142,6 +146,8 @@ impl MachineMonitor {
                     minutes_left: seen.power.minutes_left,
                     sleep,
                     after_reboot,
+                    lacks_firewall_rule,
+                    guards_folders: cfg!(target_os = "macos"),
                     ..std::mem::take(&mut self.machine)
                 };
                 self.power.send_replace(seen.power);

@@ -4,6 +4,7 @@
 
 mod blocking;
 mod driver_error;
+pub mod firewall;
 pub mod http_server;
 mod mailbox;
 pub mod quiet_time;

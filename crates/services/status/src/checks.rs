@@ -11,6 +11,7 @@ use hearth_api::checks::{
     AfterReboot, Check, ClockSource, Grade, KeepAwake, Measured, PowerSource, RouterState, SleepSetting,
 };
 use hearth_api::view::{ClusterView, ConnectionPath, NodeView};
+use hearth_text::{joined, text};
 use hearth_types::ClockAccuracy;
 
 /// Measurements of the node's computer. The rest of the list comes from the node's view.
@@ -34,6 +35,10 @@ pub struct Machine {
     pub minutes_left: Option<u32>,
     /// Start of the node after a restart of the computer. `None`: not measured.
     pub after_reboot: Option<AfterReboot>,
+    /// Whether the firewall of Windows has no rule for the node.
+    pub lacks_firewall_rule: bool,
+    /// Whether a service needs the owner's consent for some folders, as on macOS.
+    pub guards_folders: bool,
 }
 
 /// Response time of a beacon node from which on it counts as slow.
@@ -105,10 +110,11 @@ fn grade(measured: &Measured) -> Grade {
             _ => Grade::Amber,
         },
         Measured::Power { .. } => Grade::Good,
-        Measured::Reboot { starts } => match starts {
+        Measured::Reboot { starts, ref guarded_folder } => match starts {
+            AfterReboot::AtBoot if guarded_folder.is_some() => Grade::Amber,
             AfterReboot::AtBoot => Grade::Good,
             AfterReboot::Unknown => Grade::Unknown,
-            AfterReboot::AtSignIn => Grade::Amber,
+            AfterReboot::AfterUnlock | AfterReboot::AtSignIn => Grade::Amber,
             AfterReboot::WithoutKey | AfterReboot::Never => Grade::Red,
         },
     }
@@ -153,9 +159,30 @@ pub fn checks(view: &NodeView, machine: &Machine) -> Vec<Check> {
     list.push(Measured::Power { source: machine.power, minutes_left: machine.minutes_left });
     // A cluster that cannot start, as without the key, does not report its validators.
     if view.clusters.iter().any(|cluster| cluster.validators > 0) || !view.left_out.is_empty() {
-        list.extend(machine.after_reboot.map(|starts| Measured::Reboot { starts }));
+        let guarded_folder = guarded_folder(view, machine);
+        list.extend(machine.after_reboot.map(|starts| Measured::Reboot { starts, guarded_folder }));
     }
-    list.into_iter().map(check).collect()
+    list.into_iter().map(|measured| with_firewall(check(measured), machine)).collect()
+}
+
+/// Folder of the clients, if macOS can keep the service from it.
+fn guarded_folder(view: &NodeView, machine: &Machine) -> Option<String> {
+    let has_service = matches!(machine.after_reboot?, AfterReboot::AtBoot | AfterReboot::AfterUnlock);
+    let folder = &view.node.clients.as_ref()?.folder;
+    let is_guarded = matches!(
+        Vec::from_iter(folder.split('/')).as_slice(),
+        ["", "Volumes", ..] | ["", "Users", _, "Desktop" | "Documents" | "Downloads", ..]
+    );
+    (machine.guards_folders && has_service && is_guarded).then(|| folder.clone())
+}
+
+/// Names the firewall first, as long as it lacks its rule and no peer has got through.
+fn with_firewall(mut check: Check, machine: &Machine) -> Check {
+    let is_about_ports = matches!(check.measured, Measured::Reachability { .. } | Measured::SsvPeers { .. });
+    if machine.lacks_firewall_rule && is_about_ports && check.grade != Grade::Good {
+        check.remedy = joined([Some(text!("reach.firewall")), check.remedy]);
+    }
+    check
 }
 
 fn clock(clusters: &[ClusterView], machine: &Machine) -> Measured {

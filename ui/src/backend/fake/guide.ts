@@ -59,6 +59,7 @@ const ORDER = Object.keys(TITLES);
 const OF_CLUSTER: readonly SetupStepKind[] = ["plan", "invite", "words", "keys", "backup", "deposit", "first_duty"];
 const BOOT: Record<AfterReboot, SetupStep> = {
   at_boot: step("boot", "done", texts["check.reboot.atBoot"]),
+  after_unlock: step("boot", "done", texts["check.reboot.afterUnlock"]),
   at_sign_in: step("boot", "done", texts["check.reboot.atSignIn"]),
   without_key: step("boot", "open", texts["check.reboot.withoutKey"]),
   never: step("boot", "open", texts["check.reboot.never"]),

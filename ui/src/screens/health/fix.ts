@@ -12,7 +12,8 @@ export function fixFor(measured: Measured): { label: string; route: Route } | nu
     case "reachability":
       return { label: t("checks.fixReach"), route: { name: "settings", tab: "node", part: "reach" } };
     case "reboot":
-      return measured.starts === "without_key"
+      // In these cases, the service is on already.
+      return ["at_boot", "after_unlock", "without_key"].includes(measured.starts)
         ? null
         : { label: t("checks.fixReboot"), route: { name: "settings", tab: "node", part: "running" } };
     case "sleep":

@@ -63,7 +63,8 @@ impl RouteSearch {
         if local.automatic && maps_ports && self.mapping.is_none() {
             self.mapping = PortMapping::open(&local.listen);
         }
-        let routes = self.routes(local, known);
+        let routes =
+            self.routes(local, Routes { lacks_firewall_rule: hearth_runtime::firewall::lacks_rule(), ..known });
         if self.update(routes.judge()) && local.automatic {
             local.addresses = routes.addresses();
         }

@@ -10,7 +10,7 @@ use hearth_api::reach::{ReachWay, Reachability};
 use hearth_lobby::MAX_ADDRESSES;
 use hearth_p2p::PortMappingState;
 use hearth_settings::obol_relays::relay_learns;
-use hearth_text::text;
+use hearth_text::{joined, text};
 use hearth_types::is_public_address;
 
 /// Most public addresses. They leave room for relays and the home network.
@@ -37,6 +37,8 @@ pub(super) struct Routes {
     pub(super) relayed: BTreeSet<String>,
     /// Whether an operator without an address may run Charon, and this node uses no relay of Obol.
     pub(super) lacks_obol: bool,
+    /// Whether the firewall of Windows has no rule for the node.
+    pub(super) lacks_firewall_rule: bool,
     /// Whether all operators are in one home network, according to the owner.
     pub(super) one_home: bool,
     /// Whether router, relays and tests have had enough time.
@@ -87,10 +89,10 @@ impl Routes {
                 (text!("reach.none", reason), Some(self.in_context(remedy)))
             }
         };
-        let remedy = match (remedy, charon) {
-            (Some(remedy), Some(charon)) => Some(format!("{remedy} {charon}")),
-            (remedy, charon) => remedy.or(charon),
-        };
+        let is_unproven =
+            matches!(way, ReachWay::Untested | ReachWay::Entered | ReachWay::OneHome | ReachWay::None);
+        let may_be_dropped = self.lacks_firewall_rule && is_unproven && !self.is_rehearsal;
+        let remedy = joined([may_be_dropped.then(|| text!("reach.firewall")), remedy, charon]);
         let has_no_route =
             self.has_network() && !self.has_relay && matches!(way, ReachWay::Untested | ReachWay::None);
         let needs_relay = has_no_route || self.lacks_obol;
@@ -372,5 +374,14 @@ mod tests {
         let addresses = routes.addresses();
         let through_relays = addresses.iter().filter(|address| address.ends_with("/p2p-circuit")).count();
         assert_eq!((through_relays, addresses.len()), (MAX_RELAYED, MAX_DIRECT + MAX_RELAYED + 1));
+    }
+
+    #[test]
+    fn firewall_without_a_rule_is_named_until_a_connection_arrives() {
+        let own = vec![SocketAddr::from(([203, 0, 113, 7], 3610))];
+        let mut routes = Routes { own, lacks_firewall_rule: true, waited: true, ..Routes::default() };
+        assert!(routes.judge().remedy.unwrap().starts_with("The firewall of Windows"));
+        routes.tested.extend(routes.own.clone());
+        assert_eq!(routes.judge().remedy, None);
     }
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use hearth_api::checks::AfterReboot;
 use hearth_api::view::Mode;
 use hearth_home::{DEMO_PREFIX, Installation};
+use hearth_runtime::output_of;
 use hearth_types::system::System;
 
 use super::tool::{Reply, run};
@@ -34,7 +35,13 @@ impl RebootCheck {
             (Service::Off | Service::Missing, None) => self.without_service().await,
         };
         let lacks_key = start == AfterReboot::AtBoot && self.installation.is_in_keychain();
-        Some(if lacks_key { AfterReboot::WithoutKey } else { start })
+        Some(match start {
+            _ if lacks_key => AfterReboot::WithoutKey,
+            AfterReboot::AtBoot if System::THIS == System::MacOs => {
+                with_file_vault(output_of(&["fdesetup", "isactive"]).await.as_deref())
+            }
+            start => start,
+        })
     }
 
     async fn without_service(&self) -> AfterReboot {
@@ -49,6 +56,15 @@ impl RebootCheck {
     }
 }
 
+/// Start of the daemon of macOS, by the output of `fdesetup isactive`.
+fn with_file_vault(output: Option<&str>) -> AfterReboot {
+    match output.map(str::trim) {
+        Some("true") => AfterReboot::AfterUnlock,
+        Some("false") => AfterReboot::AtBoot,
+        _ => AfterReboot::Unknown,
+    }
+}
+
 /// Looks for the entry that `login.rs` of the app writes.
 async fn app_starts_at_sign_in() -> bool {
     let in_home = |file: &str| std::env::home_dir().is_some_and(|home| home.join(file).exists());
@@ -60,5 +76,17 @@ async fn app_starts_at_sign_in() -> bool {
         System::Linux => in_home(".config/autostart/Hearth.desktop"),
         System::MacOs => in_home("Library/LaunchAgents/Hearth.plist"),
         System::Windows => in_registry("HKCU").await || in_registry("HKLM").await,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn mac_starts_the_node_at_boot_only_if_file_vault_is_known_to_be_off() {
+        assert_eq!(with_file_vault(Some("false\n")), AfterReboot::AtBoot);
+        assert_eq!(with_file_vault(Some("true\n")), AfterReboot::AfterUnlock);
+        assert_eq!(with_file_vault(None), AfterReboot::Unknown);
     }
 }

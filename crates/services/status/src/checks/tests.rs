@@ -28,7 +28,7 @@ fn node_with_validators_fails_a_check_if_it_would_not_return_after_a_reboot() {
         let view =
             NodeView { clusters: vec![ClusterView { validators, ..cluster_view() }], ..NodeView::default() };
         let list = checks(&view, &Machine { after_reboot: Some(starts), ..Machine::default() });
-        let row = list.iter().find(|check| check.measured == Measured::Reboot { starts });
+        let row = list.iter().find(|check| check.measured == Measured::Reboot { starts, guarded_folder: None });
         assert_eq!(row.map(|check| check.grade), expected, "{validators} validators, {starts:?}");
     }
 }
@@ -233,4 +233,34 @@ fn list_has_all_checks_and_a_row_for_each_beacon_node() {
     assert_eq!(titles(&NodeView::default()), [&["Clock", "Beacon node"], &rest[..]].concat());
     let two = NodeView { beacons: vec![BeaconView::default(), BeaconView::default()], ..NodeView::default() };
     assert_eq!(titles(&two), [&["Clock", "Beacon node", "Beacon node"], &rest[..]].concat());
+}
+
+#[test]
+fn check_about_reboots_knows_file_vault_and_the_disks_that_a_mac_guards() {
+    for (starts, folder, guards_folders, grade, words) in [
+        (AfterReboot::AtBoot, "/Users/maya/Library/hearth-clients", true, Grade::Good, "with the computer"),
+        (AfterReboot::AtBoot, "/Volumes/SSD/clients", false, Grade::Good, "with the computer"),
+        (AfterReboot::AtBoot, "/Volumes/SSD/clients", true, Grade::Amber, "/Volumes/SSD/clients"),
+        (AfterReboot::AtBoot, "/Users/maya/Documents/eth", true, Grade::Amber, "Documents/eth"),
+        (AfterReboot::AfterUnlock, "/Users/maya/eth", true, Grade::Amber, "FileVault"),
+    ] {
+        let mut view = NodeView { clusters: vec![hearth_testkit::cluster_view()], ..NodeView::default() };
+        view.node.clients.get_or_insert_default().folder = folder.into();
+        let machine = Machine { after_reboot: Some(starts), guards_folders, ..Machine::default() };
+        let check = checks(&view, &machine).pop().unwrap();
+        assert!(check.grade == grade && check.found.contains(words), "{folder}: {check:?}");
+    }
+}
+
+#[test]
+fn firewall_without_a_rule_is_named_until_an_operator_gets_through() {
+    for (lacks_firewall_rule, dialed_in, is_named) in
+        [(true, false, true), (true, true, false), (false, false, false)]
+    {
+        let mut view = NodeView { clusters: vec![hearth_testkit::cluster_view()], ..NodeView::default() };
+        view.clusters[0].seats.iter_mut().for_each(|seat| seat.dialed_in = dialed_in);
+        let list = checks(&view, &Machine { lacks_firewall_rule, ..Machine::default() });
+        let mut remedies = list.into_iter().filter_map(|check| check.remedy);
+        assert_eq!(remedies.any(|remedy| remedy.contains("firewall of Windows")), is_named);
+    }
 }

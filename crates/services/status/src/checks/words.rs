@@ -4,7 +4,7 @@ use hearth_api::beacons::BeaconState;
 use hearth_api::checks::{
     AfterReboot, ClockSource, Grade, KeepAwake, Measured, PowerSource, RouterState, SleepSetting,
 };
-use hearth_text::text;
+use hearth_text::{joined, text};
 
 use super::grade;
 
@@ -97,23 +97,29 @@ pub(super) fn of(measured: &Measured) -> Words {
             why: text!("check.power.why"),
             remedy: Some(text!("check.power.remedy")),
         },
-        Measured::Reboot { starts } => Words {
-            title: text!("check.reboot.title"),
-            found: match starts {
-                AfterReboot::Unknown => text!("check.reboot.unknown"),
-                AfterReboot::AtBoot => text!("check.reboot.atBoot"),
-                AfterReboot::WithoutKey => text!("check.reboot.withoutKey"),
-                AfterReboot::AtSignIn => text!("check.reboot.atSignIn"),
-                AfterReboot::Never => text!("check.reboot.never"),
-            },
-            why: text!("check.reboot.why"),
-            remedy: Some(match starts {
-                AfterReboot::WithoutKey => text!("check.reboot.moveKey"),
-                _ => text!("check.reboot.remedy"),
-            }),
-        },
+        Measured::Reboot { starts, guarded_folder } => reboot(*starts, guarded_folder.as_deref()),
     };
     Words { remedy: words.remedy.filter(|_| needs_remedy), ..words }
+}
+
+fn reboot(starts: AfterReboot, guarded_folder: Option<&str>) -> Words {
+    let turn_on = Some(text!("check.reboot.remedy"));
+    let (found, remedy) = match starts {
+        AfterReboot::AtBoot => (text!("check.reboot.atBoot"), None),
+        AfterReboot::WithoutKey => (text!("check.reboot.withoutKey"), Some(text!("check.reboot.moveKey"))),
+        AfterReboot::AfterUnlock => (text!("check.reboot.afterUnlock"), Some(text!("check.reboot.fileVault"))),
+        AfterReboot::Unknown => (text!("check.reboot.unknown"), turn_on),
+        AfterReboot::AtSignIn => (text!("check.reboot.atSignIn"), turn_on),
+        AfterReboot::Never => (text!("check.reboot.never"), turn_on),
+    };
+    let guarded = guarded_folder.map(|path| text!("check.reboot.guarded", path));
+    let grant = guarded.is_some().then(|| text!("check.reboot.grant"));
+    Words {
+        title: text!("check.reboot.title"),
+        found: joined([Some(found), guarded]).unwrap_or_default(),
+        why: text!("check.reboot.why"),
+        remedy: joined([remedy, grant]),
+    }
 }
 
 fn clock(offset_ms: Option<i64>, source: ClockSource) -> String {

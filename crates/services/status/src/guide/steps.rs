@@ -132,6 +132,7 @@ pub fn clients(view: &NodeView) -> SetupStep {
 fn boot(start: AfterReboot) -> SetupStep {
     let (state, text) = match start {
         AfterReboot::AtBoot => (Done, text!("check.reboot.atBoot")),
+        AfterReboot::AfterUnlock => (Done, text!("check.reboot.afterUnlock")),
         AfterReboot::AtSignIn => (Done, text!("check.reboot.atSignIn")),
         AfterReboot::WithoutKey => (Open, text!("check.reboot.withoutKey")),
         AfterReboot::Never => (Open, text!("check.reboot.never")),

@@ -1,0 +1,73 @@
+//! `hearth peer-ports`: the ports that the firewall of Windows opens for the node.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::Args;
+use hearth_home::folder::{CLUSTERS, folders_in};
+use hearth_settings::Settings;
+
+use crate::given::path;
+use crate::output;
+
+/// Ports that the first lobbies take. The next one is the usual port of metrics.
+const OF_NEW_CLUSTERS: std::ops::Range<u16> = 3610..3620;
+/// Usual port for key ceremonies of SSV Network.
+const OF_CEREMONIES: u16 = 3030;
+
+/// Options of `hearth peer-ports`.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// Data folder of the node.
+    #[arg(long, value_name = "DIR", value_parser = path())]
+    data_dir: PathBuf,
+}
+
+/// Prints a line with the TCP ports, and one with the UDP ports.
+pub(crate) fn run(Arguments { data_dir }: &Arguments) -> anyhow::Result<ExitCode> {
+    let clusters = folders_in(&data_dir.join(CLUSTERS));
+    let of_clusters = Vec::from_iter(clusters.iter().filter_map(|folder| Settings::load(folder).ok()));
+    for ports in ports(&Settings::load(data_dir)?, &of_clusters) {
+        output::line(Vec::from_iter(ports.iter().map(u16::to_string)).join(","));
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// TCP and UDP ports. They include the usual ones, because the setup opens the firewall before there is a cluster.
+fn ports(node: &Settings, clusters: &[Settings]) -> [BTreeSet<u16>; 2] {
+    let all = || clusters.iter().chain([node]);
+    let named = all().flat_map(|settings| &settings.listen).filter_map(|address| port_of(address));
+    let of_clusters = BTreeSet::from_iter(named.chain(OF_NEW_CLUSTERS));
+
+    let mut tcp = of_clusters.clone();
+    tcp.insert(node.ssv.listen.port());
+    tcp.insert(node.ssv.ceremonies.map_or(OF_CEREMONIES, |address| address.port()));
+    for private in all().flat_map(|settings| [settings.metrics, settings.validator_api]).flatten() {
+        tcp.remove(&private.port());
+    }
+    let mut udp = of_clusters;
+    udp.insert(node.ssv.discovery_port);
+    [tcp, udp].map(|ports| ports.into_iter().filter(|port| *port != 0).collect())
+}
+
+/// Port of `ip:port` or of a multiaddr.
+fn port_of(address: &str) -> Option<u16> {
+    let socket = address.parse::<SocketAddr>().ok();
+    socket.map(|socket| socket.port()).or_else(|| address.split('/').nth(4)?.parse().ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn firewall_admits_peers_and_ceremonies_but_no_metrics() {
+        let node = "metrics = '0.0.0.0:3619'\n[ssv]\ndiscovery-port = 0\nceremonies = '0.0.0.0:4040'";
+        let cluster = toml::from_str("listen = ['0.0.0.0:9000']").unwrap();
+        let [tcp, udp] = ports(&toml::from_str(node).unwrap(), &[cluster]);
+        assert_eq!(tcp, (3610..3619).chain([4040, 9000, 13_001]).collect());
+        assert_eq!(udp, (3610..3620).chain([9000]).collect());
+    }
+}
