@@ -44,7 +44,13 @@ const HOMES: &[(&str, &[&str])] = &[
     ("lettre", &["hearth-channels"]),
     (
         "rusqlite",
-        &["hearth-slashing", "hearth-history", "hearth-ssv-registry", "hearth-ssv-node", "hearth-cluster"],
+        &[
+            "hearth-slashing",
+            "hearth-history",
+            "hearth-ssv-registry",
+            "hearth-ssv-node",
+            "hearth-slashing-data",
+        ],
     ),
     ("landlock", &["hearth-clients", "hearth-signer-process"]),
     ("seccompiler", &["hearth-clients", "hearth-signer-process"]),

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use anyhow::bail;
 use clap::{Args, Subcommand};
 use hearth_cluster::{ClientHistory, Exported, Imported, export_charon, import_charon};
+use hearth_home::clock;
 use hearth_node::RunError;
 use hearth_settings::obol_relays::relay_learns;
 
@@ -43,9 +44,15 @@ pub(crate) struct ImportArguments {
     /// New data folder, absent or empty. Or that of an earlier import, if its key shares no longer open.
     #[arg(long, default_value = "hearth", value_name = "DIR", value_parser = path())]
     data_dir: PathBuf,
-    /// Slashing protection file (EIP-3076) of the validator client that ran with Charon.
-    #[arg(long, value_name = "FILE", value_parser = path())]
-    slashing_protection: Option<PathBuf>,
+    /// Signing history of the validator client that ran with Charon.
+    ///
+    /// A slashing protection file (EIP-3076), a folder with such files, or the database of Lighthouse, Nimbus or Teku.
+    /// Repeat the option for several.
+    #[arg(long, value_name = "PATH", value_parser = path())]
+    slashing_protection: Vec<PathBuf>,
+    /// Beacon node with which that history is compared, such as http://127.0.0.1:5052.
+    #[arg(long, value_name = "URL")]
+    beacon_node: Vec<String>,
     /// Cluster lock from before the operators changed, if the slashing protection file is from that time.
     #[arg(long, num_args = 1.., value_name = "FILE", value_parser = path(), requires = "slashing_protection")]
     earlier_lock: Vec<PathBuf>,
@@ -71,24 +78,42 @@ pub(crate) struct ExportArguments {
 
 pub(crate) fn import(command: ImportCommand) -> anyhow::Result<ExitCode> {
     let ImportCommand::Charon(arguments) = command;
-    let ImportArguments { folder, data_dir, slashing_protection, earlier_lock, verify } = *arguments;
+    let ImportArguments { folder, data_dir, slashing_protection, beacon_node, earlier_lock, verify } =
+        *arguments;
     warn_after_sudo(&data_dir);
     let verify = verify.for_foreign(&folder);
     let installation = installation();
-    let history =
-        slashing_protection.as_deref().map(|file| ClientHistory { file, earlier_locks: &earlier_lock });
+    let history = ClientHistory { paths: &slashing_protection, earlier_locks: &earlier_lock };
     let imported = work("Opening the key shares", |progress| {
-        import_charon(&folder, &data_dir, history, &verify, &installation, progress)
+        import_charon(&folder, &data_dir, Some(history), &verify, &installation, progress)
             .map_err(anyhow::Error::from)
     })??;
-    let Imported { name, operator, operators, validators, histories, warnings, lock_hash, is_resealed } =
-        imported;
+    let Imported {
+        name,
+        operator,
+        operators,
+        validators,
+        histories,
+        mut coverage,
+        mut warnings,
+        lock_hash,
+        is_resealed,
+    } = imported;
+    if let Some(coverage) = &mut coverage {
+        tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?
+            .block_on(coverage.ask_at(&beacon_node));
+        warnings.extend(coverage.warning(clock::now()));
+    }
+    let protection = coverage.map(|coverage| coverage.summary(clock::now()));
     if is_resealed {
         output::line(format!(
             "The key shares in {} open on this computer again. Its settings are unchanged, and its signing history {}.",
             data_dir.display(),
             if histories.is_some() { "has the imported one too" } else { "is too" }
         ));
+        protection.into_iter().for_each(output::line);
         output::warnings(&warnings);
         return Ok(ExitCode::SUCCESS);
     }
@@ -104,6 +129,7 @@ pub(crate) fn import(command: ImportCommand) -> anyhow::Result<ExitCode> {
                  sure that\nthe old validator client has been stopped for at least two finalized epochs, about 13 minutes."
             .to_owned(),
     });
+    protection.into_iter().for_each(output::line);
     output::warnings(&warnings);
     output::line(format!(
         "\nThe passwords of the key shares are encrypted for this computer, with a key in {}.\nIn a container, that folder needs a volume too (HEARTH_STATE_DIR). Keep {} as a backup in\na safe place. \

@@ -110,6 +110,15 @@ fn causes(error: &anyhow::Error) -> String {
     causes.join("\n  because: ")
 }
 
+/// The first of these paths, and the number of the others.
+pub(crate) fn paths(paths: &[std::path::PathBuf]) -> String {
+    match paths {
+        [] => String::new(),
+        [only] => only.display().to_string(),
+        [first, others @ ..] => format!("{} with {} more", first.display(), others.len()),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

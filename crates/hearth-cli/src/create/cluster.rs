@@ -6,8 +6,8 @@ use std::process::ExitCode;
 use anyhow::bail;
 use clap::Args;
 use hearth_cluster::{
-    Blueprint, Created, Creation, DkgAlgorithm, KeyOrder, Keys, OldHistory, OldHistoryError, VerifyOptions,
-    create_cluster, history_near, read_chosen_keys, read_definition, read_keys,
+    Blueprint, Created, Creation, DkgAlgorithm, KeyOrder, Keys, OldHistory, VerifyOptions, create_cluster,
+    history_near, read_chosen_keys, read_definition, read_keys,
 };
 use hearth_home::clock;
 use hearth_signer_process::give_up_network;
@@ -64,9 +64,10 @@ pub(crate) struct Arguments {
     split_validators: Vec<String>,
     /// Signing history of the stopped validator client, which each operator gets. Default: the one next to the keystores
     ///
-    /// A slashing protection file (EIP-3076), or the database of Lighthouse, Nimbus or Teku.
-    #[arg(long, value_name = "PATH", requires = "split_existing_keys", value_parser = path())]
-    slashing_protection: Option<PathBuf>,
+    /// A slashing protection file (EIP-3076), a folder with such files, or the database of Lighthouse, Nimbus or Teku.
+    /// You can name several.
+    #[arg(long, num_args = 1.., value_name = "PATH", requires = "split_existing_keys", value_parser = path())]
+    slashing_protection: Vec<PathBuf>,
     /// Write keystores with weak passwords, which is much faster. For test networks only.
     #[arg(long)]
     insecure_keys: bool,
@@ -102,8 +103,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
 
             copies.check(&opened.validators())?;
             choice.removal_step(&folder, &opened.validators())?;
-            creation.history =
-                old_history(history.as_deref(), &folder, &opened.validators(), &creation.network()?)?;
+            creation.history = old_history(&history, &folder, &opened.validators(), &creation.network()?)?;
             Keys::Split(opened.keys)
         }
         None => Keys::Fresh(validators),
@@ -142,31 +142,28 @@ fn creation(arguments: Arguments) -> anyhow::Result<(Creation, u32, KeyOrder)> {
 /// Only warns if it finds none that it can use, so that scripts without the option keep working. Entries in
 /// the future always fail: these keys have signed them.
 fn old_history(
-    named: Option<&Path>,
+    named: &[PathBuf],
     keystores: &Path,
     validators: &[ValidatorPubkey],
     network: &Network,
 ) -> anyhow::Result<Option<OldHistory>> {
     let found = || history_near(keystores, &network.name).map(|found| PathBuf::from(found.path));
-    let Some(path) = named.map(Path::to_owned).or_else(found) else {
+    let paths = if named.is_empty() { Vec::from_iter(found()) } else { named.to_vec() };
+    if paths.is_empty() {
         warn_of_no_history("none is next to the keystores. Export it from the stopped validator client");
         return Ok(None);
-    };
-    let history = match OldHistory::read(&path, validators, network, None) {
-        Err(error)
-            if named.is_none()
-                && !matches!(error, OldHistoryError::Refused(SlashingDataError::Beyond { .. })) =>
-        {
+    }
+    let history = match OldHistory::read(&paths, validators, network, None) {
+        Err(error) if named.is_empty() && !matches!(error, SlashingDataError::Beyond { .. }) => {
             warn_of_no_history(&error.to_string());
             return Ok(None);
         }
         history => history?,
     };
-    output::line(format!("Each operator gets the signing history from {}.", path.display()));
-    for validator in validators.iter().filter(|validator| !history.contains(validator)) {
-        output::warnings(&[format!("that history lacks the validator {validator}")]);
-    }
-    output::warnings(history.staleness(network, clock::now()).as_slice());
+    let coverage = history.coverage(validators);
+    output::line(format!("Each operator gets the signing history from {}.", output::paths(&paths)));
+    output::line(coverage.summary(clock::now()));
+    output::warnings(coverage.warning(clock::now()).as_slice());
     Ok(Some(history))
 }
 
@@ -228,8 +225,8 @@ mod tests {
         std::fs::write(folder.join(format!("{}.yml", "01".repeat(48))), yaml).unwrap();
 
         let network = Network::public().next().unwrap();
-        let read = |named| old_history(named, keystores.path(), &[validator], &network);
-        assert_eq!(read(None).unwrap(), None);
-        assert!(read(Some(folder.as_path())).unwrap_err().to_string().contains("another chain"));
+        let read = |named: &[PathBuf]| old_history(named, keystores.path(), &[validator], &network);
+        assert_eq!(read(&[]).unwrap(), None);
+        assert!(read(&[folder]).unwrap_err().to_string().contains("another chain"));
     }
 }

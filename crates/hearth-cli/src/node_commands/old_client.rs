@@ -82,12 +82,13 @@ pub(super) fn next_steps(history: Option<&OldHistoryView>) -> Vec<String> {
             .to_owned(),
     ];
 
-    if let Some(OldHistoryView { found: _, sent, warning, outdated }) = history {
+    if let Some(OldHistoryView { found: _, sent, summary, warning, outdated }) = history {
         lines.push(
             "Never give these keys to a validator client again. If it signs, the validator can be slashed."
                 .into(),
         );
         lines.push("If the old client has other validators, start it again for them.".to_owned());
+        lines.extend(summary.clone());
         lines.extend(warning.iter().map(|warning| format!("Warning: {}", plain(warning))));
 
         let import = "hearth slashing import FILE";

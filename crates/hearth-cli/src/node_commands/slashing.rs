@@ -16,7 +16,9 @@ use hearth_api::slashing::{
     SlashingImportReply, SlashingImportRequest, SlashingReply, SlashingRequest,
 };
 use hearth_api::slashings::{KnownSlashing, known_slashings};
+use hearth_home::folder::home_of;
 use hearth_node::{operator_folder, stopped_operator};
+use hearth_settings::Settings;
 use hearth_slashing_data::{StoppedNode, StoppedNodeError, read_file};
 use hearth_types::ClusterId;
 
@@ -78,9 +80,9 @@ pub(crate) struct ExportArguments {
 
 #[derive(Args)]
 pub(crate) struct ImportArguments {
-    /// Slashing protection file of the other program.
-    #[arg(value_parser = path())]
-    file: PathBuf,
+    /// Slashing protection files of the other program, their folder, or the database of Lighthouse, Nimbus or Teku.
+    #[arg(required = true, value_name = "PATH", value_parser = path())]
+    files: Vec<PathBuf>,
     /// Do not ask for confirmation.
     #[arg(long, conflicts_with = "dry_run")]
     yes: bool,
@@ -171,14 +173,17 @@ fn warn_of_unknown_shares(file: &Path, history: &SlashingReply) -> anyhow::Resul
 }
 
 async fn import(arguments: &ImportArguments) -> anyhow::Result<ExitCode> {
-    let ImportArguments { file, yes, dry_run, history } = arguments;
+    let ImportArguments { files, yes, dry_run, history } = arguments;
     let (mut source, cluster) = Source::open(history).await?;
+    let mut paths = files.iter().map(|file| absolute(file));
+    let path = paths.next().transpose()?.unwrap_or_default();
     let request =
-        |confirmed| Ok::<_, anyhow::Error>(SlashingImportRequest { cluster, path: absolute(file)?, confirmed });
-    let preview = source.import(request(false)?).await?;
+        SlashingImportRequest { cluster, path, more_paths: paths.collect::<Result<_, _>>()?, confirmed: false };
+    let beacon_nodes = Settings::load(home_of(&history.node.folder())).unwrap_or_default().beacon_nodes;
+    let preview = source.import(request.clone(), &beacon_nodes).await?;
     let changes = preview.raised() > 0;
     if !history.node.json {
-        output::line(import_text(&preview, file));
+        output::line(import_text(&preview, files));
     }
     let imports = !dry_run && changes;
     if imports
@@ -188,7 +193,8 @@ async fn import(arguments: &ImportArguments) -> anyhow::Result<ExitCode> {
         output::stderr_line("Nothing was imported.");
         return Ok(ExitCode::FAILURE);
     }
-    let reply = if imports { source.import(request(true)?).await? } else { preview };
+    let request = SlashingImportRequest { confirmed: true, ..request };
+    let reply = if imports { source.import(request, &beacon_nodes).await? } else { preview };
     if history.node.json {
         print_json(&reply);
     } else if reply.imported {
@@ -273,10 +279,15 @@ impl Source {
         })
     }
 
-    async fn import(&mut self, request: SlashingImportRequest) -> anyhow::Result<SlashingImportReply> {
+    /// `beacon_nodes`: those of a stopped node.
+    async fn import(
+        &mut self,
+        request: SlashingImportRequest,
+        beacon_nodes: &[String],
+    ) -> anyhow::Result<SlashingImportReply> {
         Ok(match self {
             Self::Running(node) => node.slashing_import(request).await?,
-            Self::Stopped(node) => node.slashing_import(&request).map_err(api_error)?,
+            Self::Stopped(node) => node.slashing_import(&request, beacon_nodes).await.map_err(api_error)?,
         })
     }
 }
@@ -330,13 +341,15 @@ fn history_text(reply: &SlashingReply, labels: &Labels) -> String {
     lines.join("\n")
 }
 
-fn import_text(reply: &SlashingImportReply, file: &Path) -> String {
+fn import_text(reply: &SlashingImportReply, files: &[PathBuf]) -> String {
     let mut lines = vec![format!(
         "{} has the signing history of {} of this cluster:",
-        file.display(),
+        output::paths(files),
         output::counted(reply.validators.len(), "validator")
     )];
     lines.extend(reply.validators.iter().map(change));
+    lines.extend(reply.summary.clone());
+    lines.extend(reply.warning.iter().map(|warning| format!("Warning: {warning}")));
     if reply.silent > 0 {
         let silent = output::counted(reply.silent as usize, "validator");
         lines.push(format!(

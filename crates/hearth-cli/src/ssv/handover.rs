@@ -9,7 +9,6 @@ use hearth_ssv_owner::commands::{
     EarlierHistory, Handover, HandoverError, check_client, check_handover, check_own_clusters,
     indexed_validators, ssv_network,
 };
-use hearth_text::text;
 use hearth_types::{Networks, SsvNetwork, ValidatorIndex, ValidatorPubkey};
 
 use crate::data_folder::data_folder;
@@ -37,11 +36,14 @@ pub(super) struct HandoverArguments {
     /// Network of the validators: mainnet or hoodi.
     #[arg(long, value_parser = ["mainnet", "hoodi"])]
     pub(super) network: Option<String>,
-    /// Slashing protection file (EIP-3076) of the program that ran the validators.
+    /// Signing history of the program that ran the validators.
+    ///
+    /// A slashing protection file (EIP-3076), a folder with such files, or the database of Lighthouse, Nimbus or Teku.
+    /// Repeat the option for several.
     ///
     /// Stop the program permanently before you export it. Validators that have no duties yet need no file.
-    #[arg(long, value_name = "FILE", value_parser = path(), requires = "beacon_nodes")]
-    slashing_protection: Option<PathBuf>,
+    #[arg(long, value_name = "PATH", value_parser = path(), requires = "beacon_nodes")]
+    slashing_protection: Vec<PathBuf>,
     /// Operators of SSV Network ran the validators, so there is no such file. Remove the validators there first.
     #[arg(long, requires = "beacon_nodes", conflicts_with = "slashing_protection")]
     ran_in_ssv_network: bool,
@@ -56,8 +58,16 @@ pub(super) struct HandoverArguments {
 impl HandoverArguments {
     /// Says how the operators get the signing history, if there is one.
     pub(super) fn advise(&self) {
-        if let Some(path) = &self.slashing_protection {
-            output::line(format!("\n{}", text!("ssv.sendHistory", path = path.display())));
+        if let Some(advice) = self.history().advice() {
+            output::line(format!("\n{advice}"));
+        }
+    }
+
+    fn history(&self) -> EarlierHistory<'_> {
+        match self.slashing_protection.as_slice() {
+            [] if self.ran_in_ssv_network => EarlierHistory::WithOperators,
+            [] => EarlierHistory::Missing,
+            paths => EarlierHistory::Files(paths),
         }
     }
 
@@ -85,7 +95,7 @@ impl HandoverArguments {
         validators: &[ValidatorPubkey],
         execution_client: Option<&str>,
     ) -> anyhow::Result<()> {
-        let Self { beacon_nodes, slashing_protection, .. } = self;
+        let beacon_nodes = &self.beacon_nodes;
         let home = data_folder(self.data_dir.as_deref());
         if self.never_ran || beacon_nodes.is_empty() {
             check_own_clusters(&home, validators)?;
@@ -98,15 +108,11 @@ impl HandoverArguments {
         if let Some(url) = execution_client {
             check_client(url, network)?;
         }
-        let history = match slashing_protection {
-            Some(file) => EarlierHistory::File(file),
-            None if self.ran_in_ssv_network => EarlierHistory::WithOperators,
-            None => EarlierHistory::Missing,
-        };
-        let handover = Handover { home: &home, history, beacon_nodes, network };
+        let handover = Handover { home: &home, history: self.history(), beacon_nodes, network };
         match work("Checking the latest duties", |_| check_handover(validators, handover))? {
             Err(error @ HandoverError::NoHistory) => bail!("{error}: --slashing-protection FILE"),
-            checked => Ok(checked?),
+            checked => checked?.into_iter().for_each(output::stderr_line),
         }
+        Ok(())
     }
 }

@@ -250,7 +250,8 @@ mod tests {
         fn import(&self, history: Option<&Path>) -> Result<crate::Imported, ImportError> {
             let from = self.path("charon");
             let to = self.path("hearth");
-            let history = history.map(ClientHistory::from);
+            let history = history.map(Path::to_owned);
+            let history = history.as_ref().map(ClientHistory::from);
             import_charon(&from, &to, history, &self.options, &self.installation, &mut |_, _| true)
         }
 
@@ -541,7 +542,7 @@ mod tests {
         let to = home.path().join("hearth");
         let installation = Installation::at(home.path().join("state"));
         let import = |earlier_locks: &[PathBuf]| {
-            let history = Some(ClientHistory { file: &path, earlier_locks });
+            let history = Some(ClientHistory { earlier_locks, ..ClientHistory::from(&path) });
             import_charon(&now, &to, history, &options, &installation, &mut |_, _| true)
         };
         let refused = import(&[]).unwrap_err();

@@ -16,7 +16,7 @@ use hearth_signer::folder::{
 };
 use hearth_slashing::{Form, ImportOptions, Interchange, OpenError, SlashingDb, StorageError};
 use hearth_slashing_data::{
-    ClusterKeys, SlashingDataError, check_chain, check_reach, first_in_the_future_of, read_file,
+    ClusterKeys, Coverage, SlashingDataError, check_reach, first_in_the_future_of, read_sources,
 };
 use hearth_text::text;
 use hearth_types::{LockHash, Network, OperatorIndex};
@@ -46,6 +46,8 @@ pub struct Imported {
     pub validators: usize,
     /// Number of validators with imported signing history. `None` if there was no history.
     pub histories: Option<usize>,
+    /// Protection by that history.
+    pub coverage: Option<Coverage>,
     /// Whether the folder had this cluster already, and only the passwords were sealed again.
     pub is_resealed: bool,
     /// Warnings for the owner.
@@ -55,16 +57,16 @@ pub struct Imported {
 /// Signing history of the previous validator client.
 #[derive(Clone, Copy, Debug)]
 pub struct ClientHistory<'a> {
-    /// Interchange file (EIP-3076).
-    pub file: &'a Path,
+    /// Its files, folders or databases.
+    pub paths: &'a [PathBuf],
     /// Cluster locks from before the operators changed. The client kept its history under the key shares of
     /// that time.
     pub earlier_locks: &'a [PathBuf],
 }
 
-impl<'a> From<&'a Path> for ClientHistory<'a> {
-    fn from(file: &'a Path) -> Self {
-        Self { file, earlier_locks: &[] }
+impl<'a> From<&'a PathBuf> for ClientHistory<'a> {
+    fn from(path: &'a PathBuf) -> Self {
+        Self { paths: std::slice::from_ref(path), earlier_locks: &[] }
     }
 }
 
@@ -101,7 +103,7 @@ pub enum ImportError {
     #[error(transparent)]
     History(#[from] SlashingDataError),
     /// The history file has no validator of this cluster.
-    #[error("{}", text!("importError.strangeHistory", path = .0.display()))]
+    #[error("{}", text!("importError.strangeHistory", path = .0.display(), wait = text!("oldHistory.wait")))]
     StrangeHistory(PathBuf),
     /// The signing history of the node that ran on the folder cannot be read.
     #[error(transparent)]
@@ -206,9 +208,9 @@ pub fn import_charon(
 
     warnings.extend(copies_in(&keys));
     let known = keys_in_history(&cluster, history, options)?;
-    let history = history.map(|history| history.file);
+    let history = history.map(|history| history.paths);
     let into = (earlier.as_ref(), folder.as_path());
-    let histories = import_history(&cluster, &known, history, network.as_ref(), into, &mut warnings)?;
+    let imported = import_history(&cluster, &known, history, network.as_ref(), into, &mut warnings)?;
     if earlier.is_some() {
         let keys = draft.folder("keys")?;
         std::fs::rename(folder.join(FOLDER_NAME), keys.join(FOLDER_NAME)).map_err(Unwritable::at(&keys))?;
@@ -222,7 +224,8 @@ pub fn import_charon(
         operator: cluster.me,
         operators: lock.operators().len(),
         validators: lock.validators().len(),
-        histories,
+        histories: imported.as_ref().map(|history| history.data.len()),
+        coverage: imported.map(|history| Coverage::of(&history, known.groups())),
         is_resealed: earlier.is_some(),
         warnings,
     })
@@ -265,27 +268,30 @@ fn keys_in_history(
     Ok(keys)
 }
 
-/// Imports the signing history under the validators' public keys. Sources are the file `history`, a file that
-/// `export charon` left in the folder, and the database of a Hearth node that ran on it. Returns the number of
-/// validators, or `None` without any history.
+/// Imports the signing history under the validators' public keys. Sources are `history`, a file that
+/// `export charon` left in the folder, and the database of a Hearth node that ran on it. Returns the highest
+/// numbers of each validator, or `None` without any history.
 fn import_history(
     cluster: &ClusterFolder,
     keys: &ClusterKeys,
-    history: Option<&Path>,
+    history: Option<&[PathBuf]>,
     network: Option<&Network>,
     (earlier, folder): (Option<&DataFolder>, &Path),
     warnings: &mut Vec<String>,
-) -> Result<Option<usize>, ImportError> {
-    let ClusterFolder { path: from, lock, .. } = cluster;
+) -> Result<Option<Interchange>, ImportError> {
+    let from = &cluster.path;
     let mut told = Vec::<(Interchange, Form)>::new();
-    let left = from.join(HISTORY);
-    for path in history.into_iter().chain(left.is_file().then_some(left.as_path())) {
-        let mut interchange = read_file(path)?;
-        let chain = interchange.metadata.genesis_validators_root;
+    let left = Vec::from_iter(Some(from.join(HISTORY)).filter(|path| path.is_file()));
+    for paths in history.into_iter().chain([left.as_slice()]) {
+        let Some(path) = paths.first() else { continue };
         let expected = network.and_then(Network::genesis_validators_root);
-        check_chain(path, chain, expected)?;
+        let mut interchange = match read_sources(paths, &keys.all(), expected) {
+            Err(SlashingDataError::Strange(path)) => return Err(ImportError::StrangeHistory(path)),
+            read => read?,
+        };
+        let chain = interchange.metadata.genesis_validators_root;
         interchange.data = keys.ours(interchange.data).0;
-        if interchange.data.is_empty() && Some(path) == history {
+        if interchange.data.is_empty() && Some(paths) == history {
             return Err(ImportError::StrangeHistory(path.to_owned()));
         }
         check_reach(&interchange, network.and_then(|network| first_in_the_future_of(network, chain)))?;
@@ -305,26 +311,21 @@ fn import_history(
     let Some((first, _)) = told.first() else { return Ok(None) };
     let new = DataFolder::open(folder).map_err(OpenClusterError::from)?;
     let mut db = SlashingDb::open(&earlier.unwrap_or(&new).slashing(), first.metadata.genesis_validators_root)?;
-    let mut known = BTreeSet::new();
     let mut slashable = BTreeSet::new();
     for (interchange, form) in &told {
         let summary = db.import(interchange, ImportOptions { form: *form, implausible_from: None })?;
         for (validator, history) in summary.validators {
-            known.insert(validator);
             if history.slashable > 0 {
                 slashable.insert(validator);
             }
         }
     }
-    let silent = lock.validators().len().saturating_sub(known.len());
-    if silent > 0 {
-        warnings.push(text!("import.silentValidators", silent));
-    }
     if !slashable.is_empty() {
         let count = slashable.len();
         warnings.push(text!("import.slashable", validators = count));
     }
-    Ok(Some(known.len()))
+    let entries = told.iter().flat_map(|(interchange, _)| interchange.to_minimal().data);
+    Ok(Some(Interchange::new(first.metadata.genesis_validators_root, entries.collect()).to_minimal()))
 }
 
 impl From<ImportError> for UiError {

@@ -24,7 +24,7 @@ pub use chosen::{ListedKeys, list_keys, read_chosen_keys};
 use distinct::{Opened, by_stated_key, distinct_keys};
 use found::{Found, KeyFile};
 use passwords::Passwords;
-pub(crate) use places::{COMBINED_HISTORY, export_needed_for};
+pub(crate) use places::COMBINED_HISTORY;
 pub use places::{history_near, keystore_places};
 
 /// Size limit of a file. Keystores are much smaller.

@@ -106,7 +106,7 @@ pub use keys::{
     read_keys, read_keys_with, removal_warning,
 };
 pub use old_generation::{OldGeneration, is_being_replaced};
-pub use old_history::{OldHistory, OldHistoryError};
+pub use old_history::OldHistory;
 pub use old_shares::{
     DestroyError, destroy_key_shares, destroy_unused_changes, discard_changes, known_backups,
 };

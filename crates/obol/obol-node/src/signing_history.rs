@@ -140,10 +140,14 @@ mod tests {
         };
         let signed = Interchange::new(spec.genesis_validators_root, vec![history]);
         write(&file, &signed).unwrap();
-        let request =
-            |confirmed| SlashingImportRequest { cluster: None, path: file.display().to_string(), confirmed };
-        assert!(!handle.import(request(false)).await.unwrap().imported);
-        assert!(handle.import(request(true)).await.unwrap().imported);
+        let request = |confirmed| SlashingImportRequest {
+            cluster: None,
+            path: file.display().to_string(),
+            more_paths: Vec::new(),
+            confirmed,
+        };
+        assert!(!handle.import(request(false), &[]).await.unwrap().imported);
+        assert!(handle.import(request(true), &[]).await.unwrap().imported);
         let relative = SlashingExportRequest {
             cluster: None,
             path: "out.json".into(),

@@ -11,12 +11,13 @@ use hearth_cluster::{
     BackupFacts, ClientHistory, ClusterFileError, ImportError, Imported, Restored, VerifyOptions,
     has_usable_keys, hide_lock, import_charon, restore, stated_lock_hash, test_backup,
 };
-use hearth_home::Installation;
 use hearth_home::folder::{CLUSTERS, DataFolder, FolderError, LOCK, cluster_folders};
+use hearth_home::{Installation, clock};
 use hearth_runtime::{absolute, run_blocking};
 use hearth_settings::{SettingsHandle, testnet_described_in};
 use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex};
+use tokio::runtime::Handle;
 use tokio::sync::{Mutex, Notify};
 
 /// Imports clusters while the node performs its duties. Cheap to clone.
@@ -102,13 +103,21 @@ impl ClusterImporter {
                 warnings.push(text!("import.settingsNotAdded"));
                 Vec::new()
             });
-            Ok(ImportedCluster { folder, name, lock_hash, operator, validators, settings, warnings })
+            Ok(NewClusterReply {
+                settings,
+                warnings,
+                ..new_cluster(&folder, name, lock_hash, operator, validators)
+            })
         })
         .await
     }
 
-    /// Imports a folder of Charon.
-    pub async fn move_in(&self, request: ImportCharonRequest) -> Result<NewClusterReply, UiError> {
+    /// Imports a folder of Charon. `beacon_nodes`: URLs for a comparison of its signing history with the chain.
+    pub async fn move_in(
+        &self,
+        request: ImportCharonRequest,
+        beacon_nodes: Vec<String>,
+    ) -> Result<NewClusterReply, UiError> {
         let ImportCharonRequest { path, history, confirmed } = request;
         refuse_unless(confirmed, text!("import.confirmCharon"))?;
         let path = absolute(&path)?;
@@ -120,18 +129,20 @@ impl ClusterImporter {
             let unusable = |error: ClusterFileError| ImportError::Open(error.into());
             let (lock, _told_again_below) = options.usable_lock(&path.join(LOCK)).map_err(unusable)?;
             let Place { folder, replaced } = inner.place_for(lock.lock_hash())?;
-            let (history, progress) = (history.as_deref().map(ClientHistory::from), &mut |_, _| true);
+            let history = history.as_ref().map(ClientHistory::from);
+            let progress = &mut |_, _| true;
             let imported = import_charon(&path, &folder, history, &options, &inner.installation, progress)?;
-            let Imported { lock_hash, name, operator, validators, mut warnings, .. } = imported;
+            let Imported { lock_hash, name, operator, validators, mut warnings, mut coverage, .. } = imported;
             warnings.extend(hide(&replaced));
-            Ok(ImportedCluster {
-                folder,
-                name,
-                lock_hash,
-                operator,
-                validators,
+            if let Some(coverage) = &mut coverage {
+                Handle::current().block_on(coverage.ask_at(&beacon_nodes));
+                warnings.extend(coverage.warning(clock::now()));
+            }
+            let history = coverage.map(|coverage| coverage.summary(clock::now()));
+            Ok(NewClusterReply {
                 warnings,
-                settings: Vec::new(),
+                history,
+                ..new_cluster(&folder, name, lock_hash, operator, validators)
             })
         })
         .await
@@ -140,7 +151,7 @@ impl ClusterImporter {
     /// Runs one import at a time, next to the duties.
     async fn run_import(
         &self,
-        work: impl FnOnce(&Inner) -> Result<ImportedCluster, UiError> + Send + 'static,
+        work: impl FnOnce(&Inner) -> Result<NewClusterReply, UiError> + Send + 'static,
     ) -> Result<NewClusterReply, UiError> {
         let inner = Arc::clone(&self.0);
         let _turn = self.0.turn.lock().await;
@@ -149,18 +160,7 @@ impl ClusterImporter {
             ErrorCode::Unwritable => UiError { remedy: text!("settings.notStored"), ..error },
             _ => error,
         });
-        let ImportedCluster { folder, name, lock_hash, operator, validators, warnings, settings } = imported?;
-        self.report_import();
-        Ok(NewClusterReply {
-            folder: folder.display().to_string(),
-            name,
-            cluster: lock_hash,
-            operator: operator.share().get(),
-            validators: u32::try_from(validators).unwrap_or(u32::MAX),
-            warnings,
-            restart_needed: false,
-            settings,
-        })
+        imported.inspect(|_| self.report_import())
     }
 }
 
@@ -185,16 +185,25 @@ impl Inner {
     }
 }
 
-/// An imported cluster.
-struct ImportedCluster {
-    folder: PathBuf,
+/// Reply without remarks.
+fn new_cluster(
+    folder: &Path,
     name: String,
-    lock_hash: LockHash,
+    cluster: LockHash,
     operator: OperatorIndex,
     validators: usize,
-    warnings: Vec<String>,
-    /// Names of the settings that the node got with it.
-    settings: Vec<String>,
+) -> NewClusterReply {
+    NewClusterReply {
+        folder: folder.display().to_string(),
+        name,
+        cluster,
+        operator: operator.share().get(),
+        validators: u32::try_from(validators).unwrap_or(u32::MAX),
+        warnings: Vec::new(),
+        restart_needed: false,
+        settings: Vec::new(),
+        history: None,
+    }
 }
 
 /// Place for an imported cluster.

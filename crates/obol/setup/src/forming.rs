@@ -38,7 +38,6 @@ use hearth_api::forming::{
 use hearth_api::lido::Lido;
 use hearth_api::reach::SetReachRequest;
 use hearth_api::split::{KeysToRemove, OpenKeystoresReply, OpenKeystoresRequest};
-use hearth_cluster::OldHistory;
 use hearth_home::{Installation, clock};
 use hearth_lobby::{CannotStart, ClusterTerms, INVITATION_BYTES, Invite, InviteError};
 use hearth_runtime::{Mailbox, TaskMonitor, absolute, run_blocking, sentence};
@@ -115,7 +114,7 @@ pub enum Order {
     /// Sets whether the operator is ready for the key ceremony.
     Ready(bool),
     /// Starts the key ceremony, with the signing history of the keys that it splits.
-    Begin(BeginCeremonyRequest, Option<OldHistory>),
+    Begin(BeginCeremonyRequest, Option<Box<old_history::JudgedHistory>>),
     /// Leaves the lobby, or stops its key ceremony.
     Leave(LeaveFormingRequest),
 }
@@ -192,12 +191,14 @@ impl FormingHandle {
         let forming = self.order(Order::Show(None)).await?.forming;
         let networks = self.settings.in_effect().networks();
         // An export of years takes seconds. In the lobby task, that would make all participants look offline.
-        let order = run_blocking(move || {
-            let history =
-                forming.map_or(Ok(None), |forming| old_history::read(&request, &forming, &networks, chain));
-            history.map(|history| Order::Begin(request, history))
-        });
-        self.order(order.await?).await
+        let asked = request.clone();
+        let read =
+            move || forming.map_or(Ok(None), |forming| old_history::read(&asked, &forming, &networks, chain));
+        let mut history = run_blocking(read).await?.map(Box::new);
+        if let Some(history) = &mut history {
+            history.coverage.ask_at(&self.settings.in_effect().beacon_nodes).await;
+        }
+        self.order(Order::Begin(request, history)).await
     }
 
     /// Reads an invitation without contacting the organizer.

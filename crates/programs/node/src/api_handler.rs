@@ -377,7 +377,7 @@ impl Handler for ApiHandler {
     }
 
     async fn move_in(&self, request: ImportCharonRequest) -> Result<NewClusterReply, UiError> {
-        self.importer.move_in(request).await
+        self.importer.move_in(request, self.settings.in_effect().beacon_nodes).await
     }
 
     async fn deposit(&self, request: DepositRequest) -> Result<DepositReply, UiError> {
@@ -624,7 +624,7 @@ impl Handler for ApiHandler {
     }
 
     async fn slashing_import(&self, request: SlashingImportRequest) -> Result<SlashingImportReply, UiError> {
-        self.clusters.history(request.cluster)?.import(request).await
+        self.clusters.history(request.cluster)?.import(request, &self.settings.in_effect().beacon_nodes).await
     }
 
     async fn resume(&self, request: ResumeRequest) -> Result<ResumeReply, UiError> {

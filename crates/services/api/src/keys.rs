@@ -269,6 +269,10 @@ pub struct NewClusterReply {
     /// Names of the settings that a restore has added to those of the node.
     #[serde(default)]
     pub settings: Vec<String>,
+    /// Sentences about the validators that an imported signing history protects.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub history: Option<String>,
 }
 
 /// Content of a backup.

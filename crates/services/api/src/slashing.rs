@@ -103,12 +103,23 @@ pub struct SlashingImportRequest {
     #[cfg_attr(test, ts(type = "string | null"))]
     #[serde(default)]
     pub cluster: Option<ClusterId>,
-    /// Absolute path of the file. It identifies the validators by their group public keys or by those of this
-    /// operator's shares.
+    /// Absolute path of a file, a folder or a database. It identifies the validators by their group public keys or by
+    /// those of this operator's shares.
     pub path: String,
+    /// Further ones.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
+    pub more_paths: Vec<String>,
     /// Whether the owner has read the effect and confirms it.
     #[serde(default)]
     pub confirmed: bool,
+}
+
+impl SlashingImportRequest {
+    /// All its paths.
+    pub fn paths(&self) -> impl Iterator<Item = &str> {
+        std::iter::once(&self.path).chain(&self.more_paths).map(String::as_str)
+    }
 }
 
 /// Effect of an import.
@@ -124,6 +135,14 @@ pub struct SlashingImportReply {
     /// Validators of other clusters, which are ignored.
     #[serde(rename = "strangers")]
     pub unknown_validators: u32,
+    /// Sentences about the validators that the file protects.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub summary: Option<String>,
+    /// Sentences about those for which it is empty or old.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub warning: Option<String>,
 }
 
 impl SlashingImportReply {

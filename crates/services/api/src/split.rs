@@ -51,6 +51,10 @@ pub struct OldHistoryView {
     pub found: Option<FoundHistory>,
     /// File with the history that the latest key ceremony has sent. `None`: it has sent none.
     pub sent: Option<String>,
+    /// Sentences about the validators that the sent history protects.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub summary: Option<String>,
     /// Warning if the sent history lacks recent attestations.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]

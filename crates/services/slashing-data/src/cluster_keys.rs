@@ -31,6 +31,16 @@ impl ClusterKeys {
         self.shares.extend(ours);
     }
 
+    /// Public keys of the validators and of the key shares.
+    pub fn all(&self) -> Vec<ValidatorPubkey> {
+        self.groups().chain(self.shares.keys().copied().map(ValidatorPubkey::new)).collect()
+    }
+
+    /// Public keys of the validators.
+    pub fn groups(&self) -> impl Iterator<Item = ValidatorPubkey> + '_ {
+        self.groups.iter().copied()
+    }
+
     /// Number of validators.
     pub fn validators(&self) -> usize {
         self.groups.len()

@@ -1,141 +1,23 @@
 //! Summary, export and import (EIP-3076) of the signing history.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
-use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
-use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::slashing::{
     ImportedValidator, RecordKeys, RecordReach, RecordedValidator, SlashingExportReply, SlashingImportReply,
     SlashingReply,
 };
 use hearth_home::clock;
 use hearth_home::draft::{Unwritable, put_whole};
-use hearth_slashing::{
-    EpochStart, Extent, Form, ImportSummary, Interchange, InterchangeError, Overview, SlashingDb, StorageError,
-};
-use hearth_text::text;
+use hearth_slashing::{EpochStart, Extent, Form, ImportSummary, Interchange, Overview, SlashingDb};
 use hearth_types::{
-    ChainSpec, Epoch, ForkName, ForkSchedule, Network, Networks, Root, ScheduledFork, UnixMillis,
-    ValidatorPubkey,
+    ChainSpec, Epoch, ForkName, ForkSchedule, Network, Root, ScheduledFork, UnixMillis, ValidatorPubkey,
 };
-use thiserror::Error;
 
 use crate::cluster_keys::ClusterKeys;
-
-/// Error of a summary, export or import. The signing history is unchanged.
-#[derive(Debug, Error)]
-pub enum SlashingDataError {
-    /// The file cannot be read.
-    #[error("{}", text!("file.unreadable", path = path.display(), source))]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// Why.
-        source: io::Error,
-    },
-    /// The file is no interchange file.
-    #[error("{}", text!("file.fault", path = path.display(), source))]
-    Malformed {
-        /// The file.
-        path: PathBuf,
-        /// Cause.
-        source: InterchangeError,
-    },
-    /// The file contains no validator of this cluster.
-    #[error("{}", text!("slashingDataError.strange", path = .0.display()))]
-    Strange(PathBuf),
-    /// An export by key share would have no key share.
-    #[error("{}", text!("slashingDataError.noShares"))]
-    NoShares,
-    /// The file names no chain.
-    #[error("{}", text!("slashingDataError.noChain", path = path.display(), root = root_of(*expected)))]
-    NoChain {
-        /// The file.
-        path: PathBuf,
-        /// Genesis validators root of the cluster's chain, if known.
-        expected: Option<Root>,
-    },
-    /// The file is from another chain.
-    #[error("{}", text!(
-        "slashingDataError.otherChain", path = path.display(), found = chain(*found), expected = chain(*expected)
-    ))]
-    OtherChain {
-        /// The file.
-        path: PathBuf,
-        /// Genesis validators root in the file.
-        found: Root,
-        /// Genesis validators root of the cluster's chain.
-        expected: Root,
-    },
-    /// The file contains signatures from the future. The validators could not sign until then.
-    #[error("{}", text!("slashingDataError.beyond", until, from, count, again))]
-    Beyond {
-        /// Date of the first possible signature, such as `4 January 2027`.
-        again: String,
-        /// Last epoch with a signature in the file.
-        until: Epoch,
-        /// First epoch in the future.
-        from: Epoch,
-        /// Number of affected validators.
-        count: usize,
-    },
-    /// The file was not imported.
-    #[error(transparent)]
-    Refused(#[from] hearth_slashing::ImportError),
-    /// The new file cannot be written.
-    #[error(transparent)]
-    Unwritable(#[from] Unwritable),
-    /// The signing history cannot be used.
-    #[error(transparent)]
-    Storage(#[from] StorageError),
-}
-
-impl From<SlashingDataError> for UiError {
-    fn from(error: SlashingDataError) -> Self {
-        let code = match error {
-            SlashingDataError::Unreadable { .. } => ErrorCode::Unreadable,
-            SlashingDataError::Unwritable(_) => ErrorCode::Unwritable,
-            SlashingDataError::NoShares => ErrorCode::ValueRefused,
-            SlashingDataError::Storage(_)
-            | SlashingDataError::Refused(hearth_slashing::ImportError::Storage(_)) => ErrorCode::Internal,
-            SlashingDataError::Malformed { .. }
-            | SlashingDataError::Strange(_)
-            | SlashingDataError::NoChain { .. }
-            | SlashingDataError::OtherChain { .. }
-            | SlashingDataError::Beyond { .. }
-            | SlashingDataError::Refused(_) => ErrorCode::FileRefused,
-        };
-        Self::because(code, error)
-    }
-}
-
-fn root_of(expected: Option<Root>) -> String {
-    expected.map(|root| text!("slashingDataError.root", network = network_of(root), root)).unwrap_or_default()
-}
-
-fn chain(root: Root) -> String {
-    text!("slashingDataError.chain", network = network_of(root), root)
-}
-
-fn network_of(root: Root) -> String {
-    let networks = Networks::known();
-    let known = networks.all().find(|network| network.genesis_validators_root() == Some(root));
-    known.map_or_else(|| text!("slashingDataError.unknownChain"), |network| network.name.clone())
-}
-
-/// Rejects a history of another chain. `expected`: root of the cluster's chain, if it is known without a beacon
-/// node.
-pub fn check_chain(path: &Path, found: Root, expected: Option<Root>) -> Result<(), SlashingDataError> {
-    let path = || path.to_owned();
-    match expected {
-        Some(expected) if expected == found => Ok(()),
-        _ if found == Root::new([0; 32]) => Err(SlashingDataError::NoChain { path: path(), expected }),
-        Some(expected) => Err(SlashingDataError::OtherChain { path: path(), found, expected }),
-        None => Ok(()),
-    }
-}
+use crate::coverage::Coverage;
+use crate::error::SlashingDataError;
+use crate::sources::read_sources;
 
 /// Rejects a history with signatures at or after `limit`.
 pub fn check_reach(interchange: &Interchange, limit: Option<Horizon>) -> Result<(), SlashingDataError> {
@@ -165,40 +47,27 @@ pub struct Foreign {
     unknown: usize,
 }
 
-/// Reads a file. Blocks.
-pub fn read(path: &Path, keys: &ClusterKeys) -> Result<Foreign, SlashingDataError> {
-    let mut interchange = read_file(path)?;
+/// Reads the history of a cluster, as [`read_sources`] does. Blocks.
+pub fn read(paths: &[PathBuf], keys: &ClusterKeys, chain: Option<Root>) -> Result<Foreign, SlashingDataError> {
+    let mut interchange = read_sources(paths, &keys.all(), chain)?;
     let (ours, unknown) = keys.ours(interchange.data);
     if ours.is_empty() {
-        return Err(SlashingDataError::Strange(path.to_owned()));
+        return Err(SlashingDataError::strange(paths));
     }
     let named: BTreeSet<ValidatorPubkey> = ours.iter().map(|history| history.pubkey).collect();
     interchange.data = ours;
     Ok(Foreign { interchange, silent: keys.validators() - named.len(), unknown })
 }
 
-/// Reads a file, and rejects one of another chain. Blocks.
-pub fn read_for_chain(path: &Path, keys: &ClusterKeys, chain: Root) -> Result<Foreign, SlashingDataError> {
-    let foreign = read(path, keys)?;
-    check_chain(path, foreign.chain(), Some(chain)).map(|()| foreign)
-}
-
-/// Reads a file without a check of its validators. Blocks.
-pub fn read_file(path: &Path) -> Result<Interchange, SlashingDataError> {
-    let unreadable = |source| SlashingDataError::Unreadable { path: path.to_owned(), source };
-    // Opening a pipe would wait for its writer.
-    if !std::fs::metadata(path).map_err(unreadable)?.is_file() {
-        return Err(unreadable(io::Error::new(io::ErrorKind::InvalidInput, "not a file")));
-    }
-    let file = BufReader::new(File::open(path).map_err(unreadable)?);
-    let malformed = |source| SlashingDataError::Malformed { path: path.to_owned(), source };
-    Interchange::read(file).map_err(malformed)
-}
-
 impl Foreign {
     /// Genesis validators root of its chain.
     pub const fn chain(&self) -> hearth_types::Root {
         self.interchange.metadata.genesis_validators_root
+    }
+
+    /// Protection of the validators that it names.
+    pub(crate) fn coverage(&self) -> Coverage {
+        Coverage::of(&self.interchange, self.interchange.data.iter().map(|history| history.pubkey))
     }
 
     /// Signatures for an import. Rejects those at or after `limit`.
@@ -229,6 +98,7 @@ impl Foreign {
             validators: validators.collect(),
             silent: few(self.silent),
             unknown_validators: few(self.unknown),
+            ..SlashingImportReply::default()
         }
     }
 }
@@ -344,7 +214,13 @@ mod tests {
     use hearth_testkit::chain_spec;
     use hearth_types::{Root, Slot};
 
+    use hearth_api::error::{ErrorCode, UiError};
+
     use super::*;
+
+    fn read(path: &Path, keys: &ClusterKeys) -> Result<Foreign, SlashingDataError> {
+        super::read(&[path.to_owned()], keys, None)
+    }
 
     const CHAIN: Root = Root::new([9; 32]);
     const GROUP: ValidatorPubkey = ValidatorPubkey::new([1; 48]);
@@ -442,7 +318,7 @@ mod tests {
         for (path, code) in [
             (garbage.as_path(), ErrorCode::FileRefused),
             (&strange, ErrorCode::FileRefused),
-            (folder.path(), ErrorCode::Unreadable),
+            (tempfile::tempdir().unwrap().path(), ErrorCode::FileRefused),
             (Path::new("/absent/file"), ErrorCode::Unreadable),
         ] {
             let refused = read(path, &keys()).err().map(|error| UiError::from(error).code);

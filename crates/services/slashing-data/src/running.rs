@@ -18,7 +18,7 @@ use hearth_slashing::{ImportSummary, Interchange, Overview};
 use hearth_types::{ChainSpec, ValidatorPubkey};
 
 use crate::cluster_keys::ClusterKeys;
-use crate::interchange::{first_in_the_future, read_for_chain, rename, summarize, write};
+use crate::interchange::{first_in_the_future, read, rename, summarize, write};
 
 /// Reply of a runner. The request is sent when the future is first polled.
 pub type RunnerReply<'a, T> = BoxFuture<'a, Result<T, UiError>>;
@@ -72,16 +72,22 @@ impl RunningHistory {
         run_blocking(move || write(&path, &rename(interchange, &keys, request.keys)?)).await
     }
 
-    /// Imports an interchange file, or returns its effect.
-    pub async fn import(&self, request: SlashingImportRequest) -> Result<SlashingImportReply, UiError> {
-        let path = absolute(&request.path)?;
+    /// Imports a history, or returns its effect. `beacon_nodes`: URLs for a comparison with the chain.
+    pub async fn import(
+        &self,
+        request: SlashingImportRequest,
+        beacon_nodes: &[String],
+    ) -> Result<SlashingImportReply, UiError> {
+        let paths = request.paths().map(absolute).collect::<Result<Vec<_>, _>>()?;
         let keys = self.runner.keys().await?;
         let chain = self.spec.genesis_validators_root;
-        let foreign = run_blocking(move || read_for_chain(&path, &keys, chain)).await?;
+        let foreign = run_blocking(move || read(&paths, &keys, Some(chain))).await?;
         let file = foreign.within(Some(first_in_the_future(&self.spec, clock::now())))?.clone();
 
         let summary = self.between_duties(self.runner.import(file, request.confirmed)).await?;
-        Ok(foreign.effect(summary, request.confirmed))
+        let mut coverage = foreign.coverage();
+        coverage.ask_at(beacon_nodes).await;
+        Ok(coverage.describe(foreign.effect(summary, request.confirmed)))
     }
 
     /// Resumes signing after a slashing or after foreign signatures, by decision of the owner.

@@ -12,7 +12,8 @@ use hearth_types::{Epoch, Network, ValidatorPubkey};
 use thiserror::Error;
 
 use crate::cluster_keys::ClusterKeys;
-use crate::interchange::{self, SlashingDataError, first_in_the_future_of};
+use crate::error::SlashingDataError;
+use crate::interchange::{self, first_in_the_future_of};
 
 /// Signing history of a stopped node.
 #[derive(Debug)]
@@ -95,15 +96,17 @@ impl StoppedNode {
     /// networks a file with signatures from the future is rejected.
     ///
     /// A folder without signing history gets a new one for the chain in the file.
-    pub fn slashing_import(
+    /// `beacon_nodes`: URLs for a comparison with the chain.
+    pub async fn slashing_import(
         &self,
         request: &SlashingImportRequest,
+        beacon_nodes: &[String],
     ) -> Result<SlashingImportReply, StoppedNodeError> {
         let Kind::Cluster { network, .. } = &self.kind else { return Err(StoppedNodeError::OperatorImport) };
-        let foreign = interchange::read(Path::new(&request.path), &self.keys)?;
         // With the history of another chain the node would not start.
         let expected = network.as_ref().and_then(Network::genesis_validators_root);
-        interchange::check_chain(Path::new(&request.path), foreign.chain(), expected)?;
+        let foreign =
+            interchange::read(&Vec::from_iter(request.paths().map(PathBuf::from)), &self.keys, expected)?;
         let existing = SlashingDb::open_existing(&self.database)?;
         let mut db = match existing {
             Some(db) => db,
@@ -111,6 +114,10 @@ impl StoppedNode {
             None => SlashingDb::in_memory(foreign.chain())?,
         };
         let limit = network.as_ref().and_then(|network| first_in_the_future_of(network, foreign.chain()));
-        Ok(foreign.add_to(&mut db, limit, request.confirmed)?)
+        let effect = foreign.add_to(&mut db, limit, request.confirmed)?;
+
+        let mut coverage = foreign.coverage();
+        coverage.ask_at(beacon_nodes).await;
+        Ok(coverage.describe(effect))
     }
 }

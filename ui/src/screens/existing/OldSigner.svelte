@@ -50,7 +50,7 @@
     </strong> <code class="box">{sent}</code>
   </p>
 {:else}
-  <p>{t("split.historySent")}</p>
+  <p>{t("split.historySent")} {forming.old_history?.summary ?? ""}</p>
 {/if}
 
 <style>

@@ -24,6 +24,7 @@
 <Card title={t("imported.title", { name: reply.name === "" ? t("imported.unnamed") : reply.name })}>
   <div class="stack" role="status">
     <Facts {facts} />
+    {#if reply.history !== undefined}<p>{reply.history}</p>{/if}
     {#each reply.warnings as warning (warning)}<p><strong>{warning}</strong></p>{/each}
     <p>{reply.restart_needed ? t("imported.restart") : blind ? t("imported.needsBeacon") : t("imported.starts")}</p>
     <p>{next}</p>

@@ -27,6 +27,8 @@
     </tr>
   {/each}
 </Table>
+{#if reply.summary !== undefined}<p>{reply.summary}</p>{/if}
+{#if reply.warning !== undefined}<p><strong>{reply.warning}</strong></p>{/if}
 {#if reply.silent > 0}<p>{count("import.noData", reply.silent)}</p>{/if}
 {#if reply.strangers > 0}<p class="muted">{count("import.otherClusters", reply.strangers)}</p>{/if}
 {#if slashable > 0}

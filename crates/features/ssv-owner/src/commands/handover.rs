@@ -13,8 +13,8 @@ use hearth_cluster::{ClusterFileError, read_lock};
 use hearth_home::clock;
 use hearth_home::folder::{LOCK, cluster_folders};
 use hearth_slashing::Interchange;
-use hearth_slashing_data::{SlashingDataError, check_chain, check_reach, first_in_the_future, read_file};
-use hearth_text::text;
+use hearth_slashing_data::{Coverage, SlashingDataError, check_reach, first_in_the_future, read_sources};
+use hearth_text::{joined, text};
 use hearth_types::{Epoch, SsvNetwork, UnixMillis, ValidatorPubkey};
 use thiserror::Error;
 
@@ -41,10 +41,23 @@ pub struct Handover<'a> {
 pub enum EarlierHistory<'a> {
     /// The owner has not chosen a file.
     Missing,
-    /// Slashing protection file (EIP-3076).
-    File(&'a Path),
+    /// Its files, folders or databases.
+    Files(&'a [PathBuf]),
     /// Operators of SSV Network ran the validators and keep it, so there is no file.
     WithOperators,
+}
+
+impl EarlierHistory<'_> {
+    /// Advice on how the operators get it. It names no folder, which can have the keystores too.
+    pub fn advice(self) -> Option<String> {
+        match self {
+            Self::Files([path]) if path.is_file() && path.extension().is_some_and(|it| it == "json") => {
+                Some(text!("ssv.sendHistory", path = path.display()))
+            }
+            Self::Files(_) => Some(text!("ssv.sendExport")),
+            Self::Missing | Self::WithOperators => None,
+        }
+    }
 }
 
 /// Reason why operators must not get key shares yet. Nothing was written.
@@ -104,39 +117,52 @@ pub enum HandoverError {
 }
 
 /// Checks that no other program signs for these validators. Those without duties so far need no evidence.
+/// Returns sentences about the protection by the signing history, if one was read.
 ///
 /// Blocks, and must not be called from a task of an async runtime.
-pub fn check_handover(validators: &[ValidatorPubkey], handover: Handover<'_>) -> Result<(), HandoverError> {
+pub fn check_handover(
+    validators: &[ValidatorPubkey],
+    handover: Handover<'_>,
+) -> Result<Option<String>, HandoverError> {
     let Handover { home, history, beacon_nodes, network } = handover;
     check_own_clusters(home, validators)?;
     check_report(&latest_duties(validators, beacon_nodes, network)?, history)
 }
 
 /// Checks that the reported validators can get a new signer.
-fn check_report(report: &DutyReport, history: EarlierHistory<'_>) -> Result<(), HandoverError> {
+fn check_report(report: &DutyReport, history: EarlierHistory<'_>) -> Result<Option<String>, HandoverError> {
     let exited = report.validators.iter().find(|duties| duties.state == ChainState::Exited);
     if let Some(ValidatorDuties { validator, .. }) = exited {
         return Err(HandoverError::Exited(*validator));
     }
     if report.validators.iter().all(|duties| duties.state != ChainState::Active) {
-        return Ok(());
+        return Ok(None);
     }
     if !report.is_finalizing() {
         return Err(HandoverError::NotFinal);
     }
-    let signed = match history {
+    let history = match history {
         EarlierHistory::Missing => return Err(HandoverError::NoHistory),
-        EarlierHistory::File(path) => Some(latest_targets(&read_history(path, report)?)),
+        EarlierHistory::Files(paths) => Some(read_history(paths, report)?),
         EarlierHistory::WithOperators => None,
     };
-    check_silence(report, signed.as_ref())
+    check_silence(report, history.as_ref().map(latest_targets).as_ref())?;
+    Ok(history.and_then(|history| describe(&history, report)))
+}
+
+/// Protection of the active validators, after the chain has shown their silence.
+fn describe(history: &Interchange, report: &DutyReport) -> Option<String> {
+    let active = report.validators.iter().filter(|duties| duties.state == ChainState::Active);
+    let mut coverage = Coverage::of(history, active.map(|duties| duties.validator));
+    coverage.compare(&report.spec, []);
+    joined([Some(coverage.summary(clock::now())), coverage.gaps(clock::now())])
 }
 
 /// Reads the history of the reported validators. Refuses one of another chain, or with entries in the future.
-fn read_history(path: &Path, report: &DutyReport) -> Result<Interchange, SlashingDataError> {
+fn read_history(paths: &[PathBuf], report: &DutyReport) -> Result<Interchange, SlashingDataError> {
     let DutyReport { spec, now, validators, .. } = report;
-    let mut history = read_file(path)?;
-    check_chain(path, history.metadata.genesis_validators_root, Some(spec.genesis_validators_root))?;
+    let wanted = Vec::from_iter(validators.iter().map(|duties| duties.validator));
+    let mut history = read_sources(paths, &wanted, Some(spec.genesis_validators_root))?;
     history.data.retain(|signed| validators.iter().any(|duties| duties.validator == signed.pubkey));
     check_reach(&history, Some(first_in_the_future(spec, spec.slot_start(spec.first_slot(*now)))))?;
     Ok(history)
@@ -260,7 +286,7 @@ mod tests {
             SigningHistory { pubkey: VALIDATOR, signed_blocks: vec![block], signed_attestations: vec![] };
         let file = tempfile::NamedTempFile::new().unwrap();
         Interchange::new(report.spec.genesis_validators_root, vec![signed]).write(&file).unwrap();
-        let refused = check_report(&report, EarlierHistory::File(file.path()));
+        let refused = check_report(&report, EarlierHistory::Files(&[file.path().to_owned()]));
         assert!(
             matches!(refused, Err(HandoverError::History(SlashingDataError::Beyond { .. }))),
             "{refused:?}"
@@ -326,5 +352,11 @@ mod tests {
         let check = |attested: &[bool]| check_silence(&report(ChainState::Active, attested), None);
         assert!(check(&[false, false, true]).is_ok());
         assert!(matches!(check(&[false, true, true]), Err(HandoverError::Signed { .. })));
+    }
+
+    #[test]
+    fn owner_is_never_told_to_send_a_folder_that_may_have_keystores() {
+        let folder = tempfile::tempdir().unwrap();
+        assert_eq!(EarlierHistory::Files(&[folder.path().to_owned()]).advice(), Some(text!("ssv.sendExport")));
     }
 }

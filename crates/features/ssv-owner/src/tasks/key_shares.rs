@@ -1,6 +1,6 @@
 //! Tasks that make key shares: a key ceremony with the operators, or splitting existing keys.
 
-use std::path::Path;
+use std::path::PathBuf;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::ssv::{
@@ -95,14 +95,14 @@ impl Worker {
         let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
         let handover = Handover {
             home: &self.resources.home,
-            history: earlier_history(history.as_deref(), *ran_in_ssv_network),
+            history: earlier_history(history.as_slice(), *ran_in_ssv_network),
             beacon_nodes: &beacon_nodes,
             network: self.network,
         };
-        check_handover(&opened.validators, handover)?;
+        let protection = check_handover(&opened.validators, handover)?;
         let mut progress = self.progress(SsvStep::Encryption);
         let made = splitter.split(&registration, &mut progress)?;
-        let send_history = history.map(|path| text!("ssv.sendHistory", path = path.display()));
+        let send_history = hearth_text::joined([protection, handover.history.advice()]);
         let not_split = |file: String| text!("ssv.notSplit", reason = file);
 
         let mut warnings = vec![removal_warning(&keystores, &opened.validators)];
@@ -157,11 +157,11 @@ impl Worker {
 }
 
 /// Signing history from before the split. A file counts more than the statement that there is none.
-fn earlier_history(file: Option<&Path>, ran_in_ssv_network: Option<bool>) -> EarlierHistory<'_> {
-    match (file, ran_in_ssv_network) {
-        (Some(file), _) => EarlierHistory::File(file),
-        (None, Some(true)) => EarlierHistory::WithOperators,
-        (None, _) => EarlierHistory::Missing,
+fn earlier_history(paths: &[PathBuf], ran_in_ssv_network: Option<bool>) -> EarlierHistory<'_> {
+    match (paths, ran_in_ssv_network) {
+        ([], Some(true)) => EarlierHistory::WithOperators,
+        ([], _) => EarlierHistory::Missing,
+        (paths, _) => EarlierHistory::Files(paths),
     }
 }
 
@@ -186,10 +186,10 @@ mod tests {
 
     #[test]
     fn signing_history_may_be_missing_only_if_the_validators_ran_in_ssv_network() {
-        let file = Some(Path::new("history.json"));
-        assert!(matches!(earlier_history(file, Some(true)), EarlierHistory::File(_)));
-        assert!(matches!(earlier_history(None, Some(true)), EarlierHistory::WithOperators));
-        assert!(matches!(earlier_history(None, Some(false)), EarlierHistory::Missing));
-        assert!(matches!(earlier_history(None, None), EarlierHistory::Missing));
+        let file = &[PathBuf::from("history.json")];
+        assert!(matches!(earlier_history(file, Some(true)), EarlierHistory::Files(_)));
+        assert!(matches!(earlier_history(&[], Some(true)), EarlierHistory::WithOperators));
+        assert!(matches!(earlier_history(&[], Some(false)), EarlierHistory::Missing));
+        assert!(matches!(earlier_history(&[], None), EarlierHistory::Missing));
     }
 }

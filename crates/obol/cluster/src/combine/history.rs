@@ -11,13 +11,12 @@ use hearth_home::clock;
 use hearth_home::draft::Unwritable;
 use hearth_obol::cluster::UsableLock;
 use hearth_slashing::{Interchange, SigningHistory};
-use hearth_slashing_data::{SlashingDataError, check_reach, first_in_the_future_of};
+use hearth_slashing_data::{SlashingDataError, check_reach, first_in_the_future_of, stale_since};
 use hearth_types::{Network, Root, ShareIndex, ValidatorPubkey};
 use thiserror::Error;
 
 use super::coverage;
 use super::sources::{Reader, Source, UnusableHistory, check_order, read_checked};
-use crate::old_history::stale_since;
 
 /// Signing history of the full keys.
 #[derive(Debug)]

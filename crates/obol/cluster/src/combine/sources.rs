@@ -10,7 +10,7 @@ use hearth_obol::cluster::UsableLock;
 use hearth_slashing::{
     Form, ImportError, Interchange, OpenError, SignedAttestation, SigningHistory, SlashingDb, StorageError,
 };
-use hearth_slashing_data::{ClusterKeys, SlashingDataError, check_chain, read_file};
+use hearth_slashing_data::{ClusterKeys, SlashingDataError, check_chain, read_file, read_sources};
 use hearth_types::{Epoch, OperatorIndex, Root, ShareIndex, SigningRoot, ValidatorPubkey};
 use thiserror::Error;
 
@@ -81,7 +81,7 @@ impl Reader {
 
     /// Reads a file that the owner has named. It counts for the operator whose key shares it names.
     pub(super) fn named(&self, path: &Path, warnings: &mut Vec<String>) -> Result<Source, UnusableHistory> {
-        let file = read_checked(path, self.chain)?;
+        let file = read_sources(&[path.to_owned()], &self.keys.all(), self.chain)?;
         let operators = file.data.iter().filter_map(|entry| Some(self.shares.get(&entry.pubkey)?.0));
         let operators = BTreeSet::from_iter(operators);
         let only = operators.first().filter(|_| operators.len() == 1);

@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use hearth_api::split::{FoundHistory, KeystorePlace};
-use hearth_files::write::parent;
+use hearth_slashing_data::{LODESTAR_EXPORT, PRYSM_EXPORT, export_needed_for, exports_in};
 
 /// Defaults of one program. Paths are in the home folder, for all systems. `{network}` is the name of the network, and
 /// `*` any folder.
@@ -58,7 +58,7 @@ const PROGRAMS: [Program; 7] = [
         folders: &[".local/share/lodestar/{network}"],
         keys: "keystores",
         histories: &["validator-db"],
-        export: Some("lodestar validator slashing-protection export --network {network} --file history.json"),
+        export: Some(LODESTAR_EXPORT),
     },
     Program {
         name: "Prysm",
@@ -74,9 +74,7 @@ const PROGRAMS: [Program; 7] = [
             "Library/Eth2/validator.db",
             "AppData/Local/Eth2/validator.db",
         ],
-        export: Some(
-            "validator slashing-protection-history export --datadir=FOLDER --slashing-protection-export-dir=.",
-        ),
+        export: Some(PRYSM_EXPORT),
     },
     // Its history is in a volume of Docker. Deleting the keys there writes it to `validator_keys`.
     Program {
@@ -122,16 +120,23 @@ pub fn keystore_places(home: &Path, network: &str) -> Vec<KeystorePlace> {
 const MAX_LEVELS: usize = 5;
 /// Default name of the history that `hearth combine` writes. That in an operator's folder differs, and names key shares.
 pub(crate) const COMBINED_HISTORY: &str = "combined-slashing-protection.json";
-/// Databases that only their clients read: Prysm's (Bolt) and Lodestar's (`LevelDB`).
-const NEED_EXPORT: [&str; 2] = ["validator.db", "validator-db"];
 
-/// Finds the signing history that is closest to a folder with keystores. Opens no file.
+/// Finds the signing history that is closest to a folder with keystores.
 pub fn history_near(keystores: &Path, network: &str) -> Option<FoundHistory> {
     let keystores = std::path::absolute(keystores).ok()?;
-    keystores.ancestors().take(MAX_LEVELS).enumerate().find_map(|(level, folder)| {
+    let closest = keystores.ancestors().take(MAX_LEVELS).enumerate().find_map(|(level, folder)| {
         // `combine` writes it next to its keystores. A client may have signed since.
         client_history_in(folder, network).or_else(|| combined_history_in(folder).filter(|_| level <= 1))
-    })
+    });
+    // An export may be older than the database of a client.
+    closest.or_else(|| [keystores.join("validator_keys"), keystores].iter().find_map(|it| exports_among(it)))
+}
+
+/// Eth Docker writes one file for each key.
+fn exports_among(keystores: &Path) -> Option<FoundHistory> {
+    let program = hearth_text::text!("oldHistory.exports");
+    let has_exports = exports_in(keystores).is_ok_and(|exports| !exports.is_empty());
+    has_exports.then(|| FoundHistory { program, path: keystores.display().to_string(), export: None })
 }
 
 fn combined_history_in(folder: &Path) -> Option<FoundHistory> {
@@ -148,14 +153,6 @@ fn client_history_in(folder: &Path, network: &str) -> Option<FoundHistory> {
         let export = export_needed_for(&path, network);
         Some(FoundHistory { program: program.name.to_owned(), path: path.display().to_string(), export })
     })
-}
-
-/// Command that exports this database, if Hearth cannot read it.
-pub(crate) fn export_needed_for(database: &Path, network: &str) -> Option<String> {
-    let name = NEED_EXPORT.into_iter().find(|name| database.ends_with(name))?;
-    let program = PROGRAMS.iter().find(|program| program.histories.iter().any(|path| path.ends_with(name)))?;
-    let folder = format!("\"{}\"", parent(database).display());
-    Some(program.export?.replace("{network}", network).replace("FOLDER", &folder))
 }
 
 fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
@@ -252,5 +249,18 @@ mod tests {
                 "staking-deposit-cli: validator_keys ",
             ]
         );
+    }
+
+    #[test]
+    fn exports_among_the_keystores_count_only_without_a_database() {
+        let top = tempfile::tempdir().unwrap();
+        let keys = top.path().join("validator_keys");
+        std::fs::create_dir(&keys).unwrap();
+        std::fs::write(keys.join("slashing_protection-0xa1--b2.json"), "").unwrap();
+        let found = |folder: &Path| PathBuf::from(history_near(folder, "hoodi").unwrap().path);
+        assert_eq!([found(&keys), found(top.path())], [keys.clone(), keys.clone()]);
+
+        std::fs::write(top.path().join("validator.db"), "").unwrap();
+        assert_eq!(found(&keys), top.path().join("validator.db"));
     }
 }

@@ -1,8 +1,9 @@
 use std::collections::BTreeMap;
 use std::fs;
 
+use hearth_slashing::{SignedAttestation, SignedBlock, SigningHistory};
 use hearth_testkit::chain_spec;
-use hearth_types::{ForkName, Networks};
+use hearth_types::{Epoch, ForkName, Networks, Slot};
 use rusqlite::Connection;
 
 use super::*;
@@ -33,12 +34,12 @@ fn history_without_a_recent_attestation_gives_a_warning() {
     let sent = json(root(), &[(SPLIT, 299, 300, 1), (STAYS, 8, 9, 1)]);
     let mut history = OldHistory::from_json(&sent, &[SPLIT, STAYS], &hoodi()).unwrap();
     let at_epoch = |epoch: u64| UnixMillis::new((hoodi().genesis_time_s + epoch * 384) * 1_000);
-    assert_eq!(history.staleness(&hoodi(), at_epoch(9 + 225)), None);
-    let warning = history.staleness(&hoodi(), at_epoch(9 + 226)).unwrap();
+    assert_eq!(history.coverage(&[SPLIT, STAYS]).gaps(at_epoch(9 + 225)), None);
+    let warning = history.coverage(&[SPLIT, STAYS]).gaps(at_epoch(9 + 226)).unwrap();
     assert!(warning.contains("March 2025 (epoch 9)"), "{warning}");
 
     history.0.data[0].signed_attestations.clear();
-    assert!(history.staleness(&hoodi(), at_epoch(9)).unwrap().contains("no attestation"));
+    assert!(history.coverage(&[SPLIT, STAYS]).gaps(at_epoch(9)).unwrap().contains("no attestation"));
 }
 
 #[test]
@@ -46,7 +47,7 @@ fn database_is_read_only_after_its_client_has_released_it() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("slashing_protection.sqlite");
     let running = lighthouse(&path);
-    assert!(matches!(read(&path), Err(OldHistoryError::InUse(_))));
+    assert!(matches!(read(&path), Err(SlashingDataError::InUse(_))));
     drop(running);
     assert!(read(&path).is_ok());
 }
@@ -65,7 +66,7 @@ fn beacon_node_names_the_chain_of_a_private_network_only() {
         (&database, &hoodi(), Some(OTHER_CHAIN), Some(root())),
         (&export, &private, Some(OTHER_CHAIN), None),
     ] {
-        let read = OldHistory::read(path, &[SPLIT], network, reported).ok();
+        let read = OldHistory::read(std::slice::from_ref(path), &[SPLIT], network, reported).ok();
         assert_eq!(read.map(|it| it.0.metadata.genesis_validators_root), expected, "{path:?}, {reported:?}");
     }
 }
@@ -140,8 +141,8 @@ fn root() -> Root {
     hoodi().genesis_validators_root().unwrap()
 }
 
-fn read(path: &Path) -> Result<OldHistory, OldHistoryError> {
-    OldHistory::read(path, &[SPLIT], &hoodi(), None)
+fn read(path: &Path) -> Result<OldHistory, SlashingDataError> {
+    OldHistory::read(&[path.to_owned()], &[SPLIT], &hoodi(), None)
 }
 
 /// Interchange file with source, target and slot in each entry.

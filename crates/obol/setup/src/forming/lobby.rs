@@ -71,8 +71,8 @@ pub(super) struct Lobby {
     pub(super) keys_to_remove: Option<KeysToRemove>,
     /// Signing history next to their keystores.
     found_history: Option<FoundHistory>,
-    /// Warning about the history that the latest key ceremony has sent.
-    history_warning: Option<String>,
+    /// Protection by the old signing history that this node has sent.
+    history_coverage: Option<hearth_slashing_data::Coverage>,
     route_search: RouteSearch,
     /// Network of the cluster, if the plan is known.
     network: Option<Network>,
@@ -206,7 +206,7 @@ impl Lobby {
             keys: Keys::default(),
             keys_to_remove: None,
             found_history: None,
-            history_warning: None,
+            history_coverage: None,
             route_search: RouteSearch::new(),
             network,
             connection: None,

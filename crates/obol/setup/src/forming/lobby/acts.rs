@@ -21,6 +21,7 @@ use tokio::time::Instant;
 use super::super::kept::Side;
 use super::super::lobby_connection::ConnectionEvent;
 use super::super::named::examine;
+use super::super::old_history::JudgedHistory;
 use super::super::{LobbyResources, not_yet};
 use super::{Lobby, unknown_network};
 
@@ -143,7 +144,7 @@ impl Lobby {
     pub(in super::super) async fn begin(
         &mut self,
         resources: &LobbyResources,
-        history: Option<OldHistory>,
+        judged: Option<Box<JudgedHistory>>,
     ) -> Result<(), UiError> {
         if self.is_in_ceremony() || self.called.is_some() {
             return Ok(());
@@ -155,14 +156,14 @@ impl Lobby {
             self.start_ceremony(self.last_ceremony + 1, resources).await;
             return self.keep();
         }
-        if let Some(history) = &history {
+        let history = judged.as_ref().map(|judged| &judged.history);
+        if let Some(history) = history {
             history.store(&self.folder).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
         }
         let organizer = self.organizer()?;
         organizer.begin(clock::now()).map_err(not_yet)?;
-        organizer.history = history.as_ref().map(OldHistory::to_json);
-        self.history_warning =
-            history.and_then(|history| history.staleness(self.network.as_ref()?, clock::now()));
+        organizer.history = history.map(OldHistory::to_json);
+        self.history_coverage = judged.map(|judged| judged.coverage);
         self.called = Some(Instant::now());
         self.keep()
     }

@@ -63,10 +63,15 @@ impl Lobby {
     /// State of the old signing history. `None`: this node does not organize a split.
     pub(in super::super) fn old_history(&self) -> Option<OldHistoryView> {
         let Side::Organizer(organizer) = &self.side else { return None };
+        let coverage = self.history_coverage.as_ref();
+        let now = hearth_home::clock::now();
         organizer.terms().split.is_some().then(|| OldHistoryView {
             found: self.found_history.clone(),
             sent: organizer.history.is_some().then(|| OldHistory::path_in(&self.folder).display().to_string()),
-            warning: self.history_warning.clone(),
+            summary: coverage.map(|coverage| coverage.summary(now)),
+            warning: coverage
+                .and_then(|coverage| coverage.gaps(now))
+                .map(|gaps| text!("oldHistory.allImport", gaps)),
             outdated: organizer.seats_without_import(),
         })
     }

@@ -10,7 +10,8 @@ use std::time::Duration;
 use hearth_types::{Epoch, Root, Slot, ValidatorPubkey};
 use rusqlite::{Connection, ErrorCode, OpenFlags, Row, params};
 
-use super::{OldHistoryError, Watermarks};
+use super::Watermarks;
+use crate::error::SlashingDataError;
 
 const HAS_CHAIN: &str = "SELECT 1 FROM sqlite_master WHERE name = 'metadata'";
 const CHAIN: &str = "SELECT genesis_validators_root FROM metadata";
@@ -21,10 +22,10 @@ const WATERMARKS: &str = "SELECT
     FROM validators WHERE public_key IN (?1, ?2)";
 
 /// Reads the entries of those validators that the database has.
-pub(super) fn read(path: &Path, validators: &[ValidatorPubkey]) -> Result<Vec<Watermarks>, OldHistoryError> {
+pub(super) fn read(path: &Path, validators: &[ValidatorPubkey]) -> Result<Vec<Watermarks>, SlashingDataError> {
     query(path, validators).map_err(|error| match error.sqlite_error_code() {
-        Some(ErrorCode::DatabaseBusy) => OldHistoryError::InUse(path.to_owned()),
-        _ => OldHistoryError::Unreadable { path: path.to_owned(), reason: error.to_string() },
+        Some(ErrorCode::DatabaseBusy) => SlashingDataError::InUse(path.to_owned()),
+        _ => SlashingDataError::Database { path: path.to_owned(), reason: error.to_string() },
     })
 }
 

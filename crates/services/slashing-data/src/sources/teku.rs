@@ -8,13 +8,17 @@ use std::str::FromStr;
 use hearth_text::text;
 use hearth_types::{Epoch, Slot, ValidatorPubkey};
 
-use super::{OldHistoryError, Watermarks};
+use super::Watermarks;
+use crate::error::SlashingDataError;
 
 /// Size limit of a file. It has five lines.
 const MAX_FILE_BYTES: u64 = 4 << 10;
 
 /// Reads the entries of those validators that have a file.
-pub(super) fn read(folder: &Path, validators: &[ValidatorPubkey]) -> Result<Vec<Watermarks>, OldHistoryError> {
+pub(super) fn read(
+    folder: &Path,
+    validators: &[ValidatorPubkey],
+) -> Result<Vec<Watermarks>, SlashingDataError> {
     let mut entries = Vec::new();
     for &validator in validators {
         let path = folder.join(format!("{}.yml", hex::encode(validator.as_bytes())));
@@ -23,7 +27,7 @@ pub(super) fn read(folder: &Path, validators: &[ValidatorPubkey]) -> Result<Vec<
         }
         let yaml = hearth_files::read_text(&path, MAX_FILE_BYTES).map_err(|error| error.to_string());
         let entry = yaml.and_then(|yaml| parse(validator, &yaml));
-        entries.push(entry.map_err(|reason| OldHistoryError::Unreadable { path, reason })?);
+        entries.push(entry.map_err(|reason| SlashingDataError::Database { path, reason })?);
     }
     Ok(entries)
 }

@@ -1,0 +1,225 @@
+//! The validators that an old signing history protects, and up to when.
+//!
+//! Invariant: this only informs the owner. It refuses no import, and shortens no wait.
+
+mod chain;
+
+use std::collections::BTreeMap;
+
+use hearth_api::slashing::SlashingImportReply;
+use hearth_home::clock;
+use hearth_slashing::Interchange;
+use hearth_text::{joined, listed, text};
+use hearth_types::{ChainSpec, Epoch, Network, Root, UnixMillis, ValidatorPubkey};
+
+use crate::error::public_network;
+
+/// Age of the last attestation above which a history may be an old copy.
+const MAX_AGE_MS: u64 = 24 * 60 * 60 * 1_000;
+/// Validators that a sentence names.
+const MAX_NAMED: usize = 4;
+
+/// Last attestations in a history, and later ones on the chain.
+#[derive(Clone, Debug)]
+pub struct Coverage {
+    chain: Root,
+    /// Highest target of each validator that the history should protect.
+    last: BTreeMap<ValidatorPubkey, Option<Epoch>>,
+    /// `None`: the times of this private network are unknown.
+    calendar: Option<Calendar>,
+    /// Validators with a later attestation on the chain. `None`: no beacon node has answered.
+    later: Option<BTreeMap<ValidatorPubkey, Epoch>>,
+}
+
+/// Verdict on one validator.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+enum Protection {
+    Current,
+    Absent,
+    Old,
+    BehindChain,
+}
+
+/// Times of the epochs of a chain.
+#[derive(Clone, Copy, Debug)]
+struct Calendar {
+    genesis: UnixMillis,
+    epoch_ms: u64,
+}
+
+impl Calendar {
+    fn of_network(network: &Network) -> Option<Self> {
+        network.genesis_validators_root()?;
+        let (slot_ms, slots_per_epoch) = network.pace();
+        let genesis = UnixMillis::new(network.genesis_time_s.saturating_mul(1_000));
+        Some(Self { genesis, epoch_ms: slot_ms.saturating_mul(slots_per_epoch) })
+    }
+
+    fn of_spec(spec: &ChainSpec) -> Self {
+        let genesis = spec.slot_start(spec.first_slot(Epoch::new(0)));
+        Self { genesis, epoch_ms: spec.slot_ms().saturating_mul(spec.slots_per_epoch()) }
+    }
+
+    fn start_of(self, epoch: Epoch) -> UnixMillis {
+        self.genesis.saturating_add(epoch.get().saturating_mul(self.epoch_ms))
+    }
+
+    fn is_old(self, epoch: Epoch, now: UnixMillis) -> bool {
+        self.start_of(epoch).saturating_add(MAX_AGE_MS) < now
+    }
+}
+
+/// Start of `epoch`, if a history whose last attestation has that target may be an old copy.
+pub fn stale_since(network: &Network, epoch: Epoch, now: UnixMillis) -> Option<UnixMillis> {
+    let calendar = Calendar::of_network(network)?;
+    calendar.is_old(epoch, now).then(|| calendar.start_of(epoch))
+}
+
+impl Coverage {
+    /// Protection of these validators by a history that names their own keys.
+    pub fn of(history: &Interchange, validators: impl IntoIterator<Item = ValidatorPubkey>) -> Self {
+        let mut last = BTreeMap::from_iter(validators.into_iter().map(|validator| (validator, None)));
+        for entry in &history.data {
+            let target = entry.signed_attestations.iter().map(|vote| vote.target_epoch).max();
+            last.entry(entry.pubkey).and_modify(|last| *last = target.max(*last));
+        }
+        let chain = history.metadata.genesis_validators_root;
+        Self {
+            chain,
+            last,
+            calendar: public_network(chain).as_ref().and_then(Calendar::of_network),
+            later: None,
+        }
+    }
+
+    /// Notes the attestations that a beacon node of this chain reports.
+    pub fn compare(&mut self, spec: &ChainSpec, attested: impl IntoIterator<Item = (ValidatorPubkey, Epoch)>) {
+        let mut later = BTreeMap::new();
+        for (validator, epoch) in attested {
+            if self.last.get(&validator).is_some_and(|last| Some(epoch) > *last) {
+                let latest = later.entry(validator).or_insert(epoch);
+                *latest = epoch.max(*latest);
+            }
+        }
+        self.calendar = Some(Calendar::of_spec(spec));
+        self.later = Some(later);
+    }
+
+    /// Sentences about the protected validators.
+    pub fn summary(&self, now: UnixMillis) -> String {
+        let current = self.with(Protection::Current, now);
+        if current.is_empty() {
+            return text!("oldHistory.protectsNone");
+        }
+        let until = self.until(&current);
+        let chain =
+            if self.later.is_some() { text!("oldHistory.compared") } else { text!("oldHistory.notCompared") };
+        text!("oldHistory.protects", validators = named(&current), until, chain)
+    }
+
+    /// Sentences about the validators for which it counts as none.
+    pub fn gaps(&self, now: UnixMillis) -> Option<String> {
+        let group = |protection| Some(self.with(protection, now)).filter(|group| !group.is_empty());
+        let absent =
+            group(Protection::Absent).map(|group| text!("oldHistory.noVote", validators = named(&group)));
+        let old = group(Protection::Old)
+            .map(|group| text!("oldHistory.stale", validators = named(&group), until = self.until(&group)));
+        let behind = group(Protection::BehindChain).map(|group| {
+            let epoch =
+                group.iter().filter_map(|it| self.later.as_ref()?.get(it).copied()).max().unwrap_or_default();
+            text!("oldHistory.behind", validators = named(&group), until = self.until(&group), epoch)
+        });
+        joined([absent, old, behind])
+    }
+
+    /// The same with the advice to export again, or to wait.
+    pub fn warning(&self, now: UnixMillis) -> Option<String> {
+        self.gaps(now).map(|gaps| text!("oldHistory.exportOrWait", gaps, wait = text!("oldHistory.wait")))
+    }
+
+    /// Adds both to the effect of an import.
+    pub(crate) fn describe(&self, reply: SlashingImportReply) -> SlashingImportReply {
+        let now = clock::now();
+        SlashingImportReply { summary: Some(self.summary(now)), warning: self.warning(now), ..reply }
+    }
+
+    fn with(&self, wanted: Protection, now: UnixMillis) -> Vec<ValidatorPubkey> {
+        let protection = |validator, last: Option<Epoch>| match last {
+            None => Protection::Absent,
+            Some(_) if self.later.as_ref().is_some_and(|later| later.contains_key(validator)) => {
+                Protection::BehindChain
+            }
+            Some(last) if self.calendar.is_some_and(|calendar| calendar.is_old(last, now)) => Protection::Old,
+            Some(_) => Protection::Current,
+        };
+        let found = self.last.iter().filter(|(validator, last)| protection(*validator, **last) == wanted);
+        found.map(|(validator, _)| *validator).collect()
+    }
+
+    /// Earliest of the last attestations of these validators.
+    fn until(&self, validators: &[ValidatorPubkey]) -> String {
+        let epoch =
+            validators.iter().filter_map(|validator| *self.last.get(validator)?).min().unwrap_or_default();
+        match self.calendar.map(|calendar| calendar.start_of(epoch)) {
+            Some(at) => {
+                text!("oldHistory.time", time = clock::time_of_day(at, at), day = clock::day(at), epoch)
+            }
+            None => text!("oldHistory.epoch", epoch),
+        }
+    }
+}
+
+fn named(validators: &[ValidatorPubkey]) -> String {
+    let mut names = Vec::from_iter(validators.iter().take(MAX_NAMED).map(ValidatorPubkey::abbreviated));
+    if validators.len() > MAX_NAMED {
+        names.push(text!("oldHistory.more", more = validators.len() - MAX_NAMED));
+    }
+    text!("oldHistory.validators", n = validators.len(), names = listed(&names))
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_slashing::{SignedAttestation, SigningHistory};
+    use hearth_testkit::chain_spec;
+    use hearth_types::ForkName;
+
+    use super::*;
+
+    #[test]
+    fn history_that_is_empty_old_for_other_keys_or_behind_the_chain_counts_as_none() {
+        let [own, other] = [1, 2].map(|byte| ValidatorPubkey::new([byte; 48]));
+        let spec = chain_spec(ForkName::Electra, 32);
+        let now = spec.slot_start(spec.first_slot(Epoch::new(1_000)));
+        for (pubkey, target, on_chain, gap) in [
+            (own, Some(997), 997, None),
+            (own, Some(997), 998, Some("in epoch 998")),
+            (own, Some(774), 1, Some("(epoch 774)")),
+            (own, None, 1, Some("no attestation")),
+            (other, Some(997), 1, Some("no attestation")),
+        ] {
+            let vote = |target| SignedAttestation {
+                source_epoch: Epoch::new(0),
+                target_epoch: Epoch::new(target),
+                signing_root: None,
+            };
+            let entry = SigningHistory {
+                pubkey,
+                signed_blocks: Vec::new(),
+                signed_attestations: Vec::from_iter(target.map(vote)),
+            };
+            let mut coverage =
+                Coverage::of(&Interchange::new(spec.genesis_validators_root, vec![entry]), [own]);
+            coverage.compare(&spec, [(own, Epoch::new(on_chain))]);
+
+            let summary = coverage.summary(now);
+            assert_eq!(
+                summary.contains(&own.abbreviated()) && summary.contains("epoch 997"),
+                gap.is_none(),
+                "{summary}"
+            );
+            let warning = coverage.warning(now).unwrap_or_default();
+            assert_eq!(warning.contains("two finalized epochs"), gap.is_some(), "{warning}");
+            assert!(warning.contains(gap.unwrap_or_default()), "{warning}");
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! Asks beacon nodes for attestations that an old signing history lacks.
+
+use std::time::Duration;
+
+use hearth_beacon::{BeaconNodes, NodeUrl, REWARDS_FINAL_AFTER, connect_within};
+use hearth_home::clock;
+use hearth_types::{Epoch, ValidatorPubkey};
+
+use super::Coverage;
+
+/// Latest epochs that are compared. Older ones need states that a beacon node must compute again.
+const EPOCHS: u64 = 4;
+/// Time limits for the first answer, and for the comparison. An import does not depend on it.
+const CONNECT: Duration = Duration::from_secs(3);
+const TIMEOUT: Duration = Duration::from_secs(15);
+
+impl Coverage {
+    /// Compares the history with the chain, if one of these beacon nodes answers. Dropping the future is safe.
+    pub async fn ask_at(&mut self, urls: &[String]) {
+        let urls = Vec::from_iter(urls.iter().filter_map(|url| url.parse::<NodeUrl>().ok()));
+        if let Ok(Some((nodes, _))) = Box::pin(connect_within(&urls, CONNECT)).await
+            && nodes.spec().genesis_validators_root == self.chain
+            && let Ok(Some(attested)) = tokio::time::timeout(TIMEOUT, Box::pin(self.attestations(&nodes))).await
+        {
+            self.compare(nodes.spec(), attested);
+        }
+    }
+
+    /// Recent attestations after the end of the history. `None`: the newest epoch is unknown.
+    async fn attestations(&self, nodes: &BeaconNodes) -> Option<Vec<(ValidatorPubkey, Epoch)>> {
+        let spec = nodes.spec();
+        let now = spec.epoch_of(spec.slot_at(clock::now())?);
+        let mut open = nodes.states(&Vec::from_iter(self.last.keys().copied())).await.ok()?;
+        let mut found = Vec::new();
+        for back in 0..EPOCHS {
+            let epoch = now.saturating_sub(REWARDS_FINAL_AFTER + back);
+            let ends_before =
+                |validator| self.last.get(&validator).copied().flatten().is_some_and(|last| last < epoch);
+            open.retain(|record| record.active && ends_before(record.pubkey));
+            if open.is_empty() {
+                break;
+            }
+
+            let indexes = Vec::from_iter(open.iter().map(|record| record.index));
+            let attested = match nodes.attested(epoch, &indexes).await {
+                Ok(attested) => attested,
+                Err(_) if back == 0 => return None,
+                Err(_) => break,
+            };
+            let has_attested = open.extract_if(.., |record| attested.get(&record.index) == Some(&true));
+            found.extend(has_attested.map(|record| (record.pubkey, epoch)));
+        }
+        Some(found)
+    }
+}

@@ -1,0 +1,182 @@
+//! Reads an old signing history as its owner has it: exported files, a folder, or the database of a client.
+//!
+//! Invariant: a part that looks like a history and cannot be read is an error. It never counts as an empty one.
+
+mod format;
+mod sqlite;
+mod teku;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::{self, BufReader};
+use std::path::{Path, PathBuf};
+
+use hearth_files::write::parent;
+use hearth_slashing::{
+    ImportError, Interchange, MAX_JSON_BYTES, SignedAttestation, SignedBlock, SigningHistory,
+};
+use hearth_text::text;
+use hearth_types::{Epoch, Root, Slot, ValidatorPubkey};
+use serde::Deserialize;
+
+use self::format::Format;
+pub use self::format::{LODESTAR_EXPORT, PRYSM_EXPORT, export_needed_for, exports_in};
+use crate::error::{SlashingDataError, check_chain, public_network};
+
+/// Databases in the folder of a client, or in one of [`SUBFOLDERS`].
+const DATABASES: [&str; 6] = [
+    "slashing_protection.sqlite",
+    "slashing_protection.sqlite3",
+    "slashprotection",
+    "validator.db",
+    "validator-db",
+    "validator-client-data",
+];
+/// Those of Lighthouse and Nimbus, Teku, Prysm and Eth Docker.
+const SUBFOLDERS: [&str; 5] = ["", "validators", "validator", "direct", "validator_keys"];
+
+/// Entry of one validator in a client's database.
+struct Watermarks {
+    validator: ValidatorPubkey,
+    /// Genesis validators root, if the client stores it.
+    chain: Option<Root>,
+    /// Source and target.
+    vote: Option<(Epoch, Epoch)>,
+    block: Option<Slot>,
+}
+
+/// Joins the histories in these files and folders. Call it after their client has stopped. Blocks.
+///
+/// `wanted`: the keys to look for. The result can have others too. `chain`: their genesis validators root, if known.
+pub fn read_sources(
+    paths: &[PathBuf],
+    wanted: &[ValidatorPubkey],
+    chain: Option<Root>,
+) -> Result<Interchange, SlashingDataError> {
+    let reader = Reader { wanted, chain };
+    let mut joined = None::<Interchange>;
+    for path in paths {
+        for (path, mut part) in reader.read(path)? {
+            if part.metadata.interchange_format_version != Interchange::VERSION {
+                return Err(
+                    ImportError::UnknownVersion { found: part.metadata.interchange_format_version }.into()
+                );
+            }
+            let found = part.metadata.genesis_validators_root;
+            let joined = joined.get_or_insert_with(|| Interchange::new(found, Vec::new()));
+            check_chain(&path, found, chain)?;
+            check_chain(&path, found, Some(joined.metadata.genesis_validators_root))?;
+            joined.data.append(&mut part.data);
+        }
+    }
+    joined.ok_or_else(|| SlashingDataError::strange(paths))
+}
+
+/// Reads one slashing protection file without a check of its validators. Blocks.
+pub fn read_file(path: &Path) -> Result<Interchange, SlashingDataError> {
+    let unreadable = |source| SlashingDataError::Unreadable { path: path.to_owned(), source };
+    // Opening a pipe would wait for its writer.
+    if !std::fs::metadata(path).map_err(unreadable)?.is_file() {
+        return Err(unreadable(io::Error::new(io::ErrorKind::InvalidInput, "not a file")));
+    }
+    let file = BufReader::new(File::open(path).map_err(unreadable)?);
+    let malformed = |source| SlashingDataError::Malformed { path: path.to_owned(), source };
+    Interchange::read(file).map_err(malformed)
+}
+
+struct Reader<'a> {
+    wanted: &'a [ValidatorPubkey],
+    chain: Option<Root>,
+}
+
+/// Histories with their files.
+type Parts = Vec<(PathBuf, Interchange)>;
+
+impl Reader<'_> {
+    fn read(&self, path: &Path) -> Result<Parts, SlashingDataError> {
+        match Format::of(path) {
+            Format::Json => Ok(vec![(path.to_owned(), read_json(path)?)]),
+            Format::Folder => self.read_folder(path),
+            Format::Sqlite(database) => self.of_database(path, sqlite::read(&database, self.wanted)?),
+            Format::Teku => self.of_database(path, teku::read(parent(path), self.wanted)?),
+            Format::Archive => Err(SlashingDataError::Archive(path.to_owned())),
+            Format::Closed(closed) => {
+                let network = self.chain.and_then(public_network);
+                let command = closed.command(path, network.as_ref().map_or("NETWORK", |network| &network.name));
+                Err(SlashingDataError::NeedsExport { path: path.to_owned(), program: closed.program, command })
+            }
+        }
+    }
+
+    /// Reads all histories in a folder that have one of the wanted keys. A database that needs an export is an
+    /// error also next to an export, which may be older.
+    fn read_folder(&self, folder: &Path) -> Result<Parts, SlashingDataError> {
+        let mut found = Vec::new();
+        for inner in SUBFOLDERS.map(|name| folder.join(name)).into_iter().filter(|inner| inner.is_dir()) {
+            let unreadable = |source| SlashingDataError::Unreadable { path: inner.clone(), source };
+            found.extend(exports_in(&inner).map_err(unreadable)?);
+            found.extend(DATABASES.map(|name| inner.join(name)).into_iter().filter(|path| path.exists()));
+        }
+
+        let mut parts = self.of_database(folder, teku::read(folder, self.wanted)?)?;
+        for path in &found {
+            match Format::of(path) {
+                Format::Folder => parts.extend(self.of_database(path, teku::read(path, self.wanted)?)?),
+                _ => parts.extend(self.read(path)?),
+            }
+        }
+        let wanted = BTreeSet::from_iter(self.wanted);
+        parts.retain(|(_, part)| part.data.iter().any(|history| wanted.contains(&history.pubkey)));
+        Ok(parts)
+    }
+
+    fn of_database(&self, path: &Path, entries: Vec<Watermarks>) -> Result<Parts, SlashingDataError> {
+        if entries.is_empty() {
+            return Ok(Vec::new());
+        }
+        Ok(vec![(path.to_owned(), to_interchange(path, entries, self.chain)?)])
+    }
+}
+
+/// Reads an export, or the response of the keymanager API that contains one.
+fn read_json(path: &Path) -> Result<Interchange, SlashingDataError> {
+    #[derive(Deserialize)]
+    struct OtherJson {
+        slashing_protection: Option<String>,
+        crypto: Option<serde::de::IgnoredAny>,
+    }
+
+    read_file(path).or_else(|error| {
+        let json = hearth_files::read_json(path, MAX_JSON_BYTES).ok();
+        match json.and_then(|json| serde_json::from_slice(&json).ok()) {
+            Some(OtherJson { slashing_protection: Some(export), .. }) => Interchange::read(export.as_bytes())
+                .map_err(|source| SlashingDataError::Malformed { path: path.to_owned(), source }),
+            Some(OtherJson { crypto: Some(_), .. }) => Err(SlashingDataError::Keystore(path.to_owned())),
+            _ => Err(error),
+        }
+    })
+}
+
+/// Joins the entries of a database. One that names no chain counts as a database of the `expected` one.
+fn to_interchange(
+    path: &Path,
+    entries: Vec<Watermarks>,
+    expected: Option<Root>,
+) -> Result<Interchange, SlashingDataError> {
+    let named = || entries.iter().filter_map(|entry| entry.chain);
+    let Some(chain) = expected.or_else(|| named().next()) else {
+        return Err(SlashingDataError::Database { path: path.to_owned(), reason: text!("oldHistory.noChain") });
+    };
+    named().try_for_each(|found| check_chain(path, found, Some(chain)))?;
+
+    let attestation =
+        |(source_epoch, target_epoch)| SignedAttestation { source_epoch, target_epoch, signing_root: None };
+    let history = |entry: Watermarks| SigningHistory {
+        pubkey: entry.validator,
+        signed_blocks: Vec::from_iter(entry.block.map(|slot| SignedBlock { slot, signing_root: None })),
+        signed_attestations: Vec::from_iter(entry.vote.map(attestation)),
+    };
+    Ok(Interchange::new(chain, entries.into_iter().map(history).collect()))
+}

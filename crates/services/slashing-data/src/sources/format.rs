@@ -1,0 +1,129 @@
+//! Tells the kind of a signing history by its first bytes, or else by its name.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use hearth_files::write::parent;
+use hearth_home::folder::SIGNING_HISTORY;
+
+/// Command of Prysm. `FOLDER` has the database.
+pub const PRYSM_EXPORT: &str =
+    "validator slashing-protection-history export --datadir=FOLDER --slashing-protection-export-dir=.";
+/// Command of Lodestar.
+pub const LODESTAR_EXPORT: &str =
+    "lodestar validator slashing-protection export --network {network} --file history.json";
+
+const PRYSM: Closed = Closed { program: "Prysm", export: PRYSM_EXPORT };
+const LODESTAR: Closed = Closed { program: "Lodestar", export: LODESTAR_EXPORT };
+const WEB3SIGNER: Closed = Closed { program: "Web3Signer", export: "web3signer eth2 export --to=history.json" };
+const HEARTH: Closed =
+    Closed { program: "Hearth", export: "hearth slashing export history.json --data-dir FOLDER" };
+
+/// Bytes that are read to tell the kind.
+const HEAD_BYTES: u64 = 512;
+
+/// Kind of a path.
+pub(super) enum Format {
+    /// An export. Also any unknown file, whose error then comes from the parser.
+    Json,
+    Folder,
+    /// Database of Lighthouse or Nimbus, with the path of its main file.
+    Sqlite(PathBuf),
+    /// One file in the folder of Teku.
+    Teku,
+    Archive,
+    Closed(Closed),
+}
+
+/// Database that only its own program reads.
+pub(super) struct Closed {
+    pub(super) program: &'static str,
+    export: &'static str,
+}
+
+impl Closed {
+    pub(super) fn command(&self, database: &Path, network: &str) -> String {
+        self.export
+            .replace("{network}", network)
+            .replace("FOLDER", &format!("\"{}\"", parent(database).display()))
+    }
+}
+
+impl Format {
+    pub(super) fn of(path: &Path) -> Self {
+        let name = name_of(path);
+        let head = head_of(path).unwrap_or_default();
+        let is_level_db = |folder: &Path| folder.join("CURRENT").is_file();
+        let is_bolt = head.get(16..20) == Some(&[0xed, 0xda, 0x0c, 0xed]);
+        let is_archive =
+            head.starts_with(b"PK") || head.starts_with(&[0x1f, 0x8b]) || head.get(257..262) == Some(b"ustar");
+        let is_postgres =
+            head.starts_with(b"PGDMP") || has(&head, "PostgreSQL") || path.join("PG_VERSION").exists();
+        let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension);
+
+        match (name.as_str(), extension) {
+            _ if is_export(&head) => Self::Json,
+            ("validator.db" | "validator-client-data", _) => Self::Closed(PRYSM),
+            _ if is_bolt => Self::Closed(PRYSM),
+            ("validator-db", _) | (_, "ldb") => Self::Closed(LODESTAR),
+            _ if is_level_db(path) || is_level_db(parent(path)) => Self::Closed(LODESTAR),
+            _ if is_postgres => Self::Closed(WEB3SIGNER),
+            (SIGNING_HISTORY, _) if parent(path).join("hearth.lock").exists() => Self::Closed(HEARTH),
+            _ if path.is_dir() => Self::Folder,
+            _ if head.starts_with(b"SQLite format 3") => Self::Sqlite(path.to_owned()),
+            _ if is_archive => Self::Archive,
+            (_, "sqlite" | "sqlite3") if path.is_file() => Self::Sqlite(path.to_owned()),
+            (_, "sqlite-journal" | "sqlite-wal" | "sqlite-shm") => Self::Sqlite(path.with_extension("sqlite")),
+            (_, "sqlite3-wal" | "sqlite3-shm") => Self::Sqlite(path.with_extension("sqlite3")),
+            (_, "yml") => Self::Teku,
+            _ => Self::Json,
+        }
+    }
+}
+
+/// Command that exports this database, if Hearth cannot read it. Blocks.
+pub fn export_needed_for(database: &Path, network: &str) -> Option<String> {
+    let Format::Closed(closed) = Format::of(database) else { return None };
+    Some(closed.command(database, network))
+}
+
+/// Files in a folder whose name or beginning is that of an export. Blocks.
+pub fn exports_in(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut exports = Vec::new();
+    for entry in std::fs::read_dir(folder)? {
+        let path = entry?.path();
+        let name = name_of(&path);
+        // macOS leaves a hidden file with the same ending next to each copy.
+        let is_json = name.rsplit('.').next() == Some("json") && !name.starts_with('.');
+        let is_named = ["slashing_protection", "slashing-protection"].iter().any(|it| name.contains(it));
+        if is_json && (is_named || head_of(&path).is_some_and(|head| is_export(&head))) {
+            exports.push(path);
+        }
+    }
+    exports.sort();
+    Ok(exports)
+}
+
+fn name_of(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().to_lowercase()
+}
+
+fn head_of(path: &Path) -> Option<Vec<u8>> {
+    // Opening a pipe would wait for its writer.
+    let file = if path.is_file() { File::open(path).ok()? } else { return None };
+    let mut head = Vec::new();
+    file.take(HEAD_BYTES).read_to_end(&mut head).ok()?;
+    Some(head)
+}
+
+fn is_export(head: &[u8]) -> bool {
+    let begins_as_json = head.iter().find(|byte| byte.is_ascii_graphic()) == Some(&b'{');
+    let fields = ["interchange_format_version", "signed_attestations", "signed_blocks", "slashing_protection"];
+    begins_as_json && fields.iter().any(|field| has(head, field))
+}
+
+/// Whether these bytes contain a word, in UTF-8 or UTF-16.
+fn has(bytes: &[u8], word: &str) -> bool {
+    String::from_utf8_lossy(bytes).replace('\0', "").contains(word)
+}
