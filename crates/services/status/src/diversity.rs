@@ -5,6 +5,7 @@
 //! nothing if its beacon nodes contradict each other.
 
 mod change;
+mod meaning;
 mod text;
 
 use std::cmp::Reverse;
@@ -17,6 +18,7 @@ use hearth_api::view::{ClusterView, NodeView, OperatorStatus};
 use hearth_types::typed::bare;
 use hearth_types::{MAX_REPORTED_BEACON_NODES, client_name};
 
+pub use meaning::{Meaning, company_in, meanings};
 pub(crate) use text::names;
 
 /// Numbers of operators that decide an effect.
@@ -101,7 +103,12 @@ pub fn with_other_part(cluster: &ClusterView, part: &OtherPart) -> ClusterView {
 /// Names of parts as the owner types them: several clients have commas between them.
 pub fn typed_parts(on: Dependency, text: &str) -> Vec<String> {
     if on.is_client() {
-        return text.split(',').filter_map(client_name).take(MAX_REPORTED_BEACON_NODES).collect();
+        let in_piece = |piece| match meaning::clients_in(on, piece).as_slice() {
+            [] if meanings(on, piece).is_empty() => Vec::new(),
+            [] => Vec::from_iter(client_name(piece)),
+            known => known.iter().map(|name| (*name).to_owned()).collect(),
+        };
+        return text.split(',').flat_map(in_piece).take(MAX_REPORTED_BEACON_NODES).collect();
     }
     let name = bare(text);
     if name.is_empty() { Vec::new() } else { vec![name.to_owned()] }
@@ -109,10 +116,13 @@ pub fn typed_parts(on: Dependency, text: &str) -> Vec<String> {
 
 /// Numbers of the operators that are offline if a part stops. `None`: a client of either kind.
 pub fn offline_without(cluster: &ClusterView, on: Option<Dependency>, value: &str) -> Vec<u8> {
-    let names = typed_parts(on.unwrap_or(Dependency::ConsensusClient), value);
-    let names: Vec<String> = names.iter().map(|name| name.to_lowercase()).collect();
+    let typed = on.unwrap_or(Dependency::ConsensusClient);
+    let keys = Vec::from_iter(
+        typed_parts(typed, value).iter().flat_map(|name| meanings(typed, name)).map(|it| it.key),
+    );
     let is_meant = |part: &&SharedPart| {
-        on.map_or(part.on.is_client(), |on| part.on == on) && names.contains(&part.value.to_lowercase())
+        on.map_or(part.on.is_client(), |on| part.on == on)
+            && meanings(part.on, &part.value).iter().any(|it| keys.contains(&it.key))
     };
     let parts = shared_parts(&cluster.seats);
     let meant = parts.iter().filter(is_meant);
@@ -164,15 +174,16 @@ fn count(dependents: &[Dependent], counts: fn(&Dependent) -> bool) -> usize {
     dependents.iter().filter(|dependent| counts(dependent)).count()
 }
 
-/// All known parts with a verdict, in the order of their dependencies and names. Upper and lower case are the
-/// same.
+/// All known parts with a verdict, in the order of their dependencies and names. A text that names several
+/// parts depends on each of them.
 fn shared_parts(seats: &[OperatorStatus]) -> Vec<SharedPart> {
     let mut parts = BTreeMap::<(Dependency, String), SharedPart>::new();
     for seat in seats {
-        for KnownDependency { on, values, .. } in &seat.dependencies {
-            for value in values.iter().flatten().filter(|_| Dependency::JUDGED.contains(on)) {
-                let new = || SharedPart { on: *on, value: value.clone(), dependents: Vec::new() };
-                let part = parts.entry((*on, value.to_lowercase())).or_insert_with(new);
+        let judged = seat.dependencies.iter().filter(|known| Dependency::JUDGED.contains(&known.on));
+        for KnownDependency { on, values, .. } in judged {
+            for Meaning { key, name } in values.iter().flatten().flat_map(|value| meanings(*on, value)) {
+                let new = || SharedPart { on: *on, value: name, dependents: Vec::new() };
+                let part = parts.entry((*on, key)).or_insert_with(new);
                 match part.dependents.last_mut().filter(|last| last.number == seat.number) {
                     Some(same) => same.with += 1,
                     None => {
@@ -206,7 +217,9 @@ fn possible_effect(
     let unknown = seats.iter().filter_map(|seat| {
         let known = seat.dependencies.iter().find(|known| known.on == on && !known.values.is_empty());
         let (with, of) = known.map_or((1, 1), |KnownDependency { values, .. }| {
-            (values.iter().filter(|value| value.is_none()).count(), values.len())
+            let is_unknown =
+                |value: &&Option<String>| value.as_ref().is_none_or(|it| meanings(on, it).is_empty());
+            (values.iter().filter(is_unknown).count(), values.len())
         });
         (with > 0).then_some(Dependent { number: seat.number, with, of })
     });

@@ -55,7 +55,9 @@ pub use alerts::{
 };
 pub use charter::{describe_charters, describe_report};
 pub use checks::{Machine, check, checks};
-pub use diversity::{diversity, diversity_of_seats, offline_without, typed_parts, with_other_part};
+pub use diversity::{
+    Meaning, company_in, diversity, diversity_of_seats, meanings, offline_without, typed_parts, with_other_part,
+};
 pub use duty::Miss;
 pub use earnings::{Account, InBlocks, Interval, RewardRates, Settlement};
 pub use explain::duty_cause;

@@ -208,10 +208,10 @@ fn company_warnings(members: &[Member<'_>], needed: usize) -> Vec<String> {
 }
 
 fn country_warnings(members: &[Member<'_>], needed: usize) -> Vec<String> {
-    let mut countries = BTreeMap::<String, (&String, Vec<&Member<'_>>)>::new();
+    let mut countries = BTreeMap::<String, (String, Vec<&Member<'_>>)>::new();
     for member in members {
         for country in member.seat.part(Dependency::Country) {
-            countries.entry(country.to_lowercase()).or_insert_with(|| (country, Vec::new())).1.push(member);
+            countries.entry(country.key).or_insert_with(|| (country.name, Vec::new())).1.push(member);
         }
     }
     let stopping =
@@ -266,6 +266,15 @@ mod tests {
             (&[(1, "location", "Peru"), (3, "location", "peru")], "1 and 3 are in Peru".to_owned()),
             (&[(1, "eth1_node_client", "geth"), (2, "eth1_node_client", "Geth")], "If Geth fails".to_owned()),
             (&[(1, "setup_provider", "")], text!("diversity.unknown")),
+            (&[(1, "setup_provider", "n/a"), (2, "setup_provider", "N/A")], text!("diversity.unknown")),
+            (
+                &[(1, "setup_provider", "Amazon Web Services"), (2, "setup_provider", "AWS eu-central-1")],
+                "If AWS fails".to_owned(),
+            ),
+            (
+                &[(1, "location", "DE"), (3, "location", "Frankfurt, Germany")],
+                "1 and 3 are in Germany".to_owned(),
+            ),
         ] {
             let review = reviewed(changes, &[]);
             let said = review.verdict.unwrap() + &review.warnings.concat();
@@ -281,5 +290,16 @@ mod tests {
 
         let own = SsvKnownPart { operator: 1, on: Dependency::Provider, value: "Acme".into() };
         assert!(reviewed(&[(3, "setup_provider", "Acme")], &[own]).verdict.unwrap().contains("If Acme fails"));
+    }
+
+    #[test]
+    fn default_names_and_pages_on_one_platform_make_no_company() {
+        let changes = [
+            (1, "name", "Operator 1"),
+            (2, "name", "Operator 2"),
+            (3, "website_url", "https://x.com/one"),
+            (4, "website_url", "x.com/other"),
+        ];
+        assert_eq!(reviewed(&changes, &[]).warnings, Vec::<String>::new());
     }
 }

@@ -8,7 +8,7 @@ use hearth_api::text::plain;
 use hearth_ssv::OperatorId;
 use hearth_ssv::contract::{short_ether, yearly};
 use hearth_ssv_client::ServerUrl;
-use hearth_status::typed_parts;
+use hearth_status::{meanings, typed_parts};
 use hearth_types::ExecutionAddress;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -17,6 +17,24 @@ use serde_json::Value;
 const MAX_TEXT_BYTES: usize = 48;
 /// Size limit of a ceremony address.
 const MAX_ADDRESS_BYTES: usize = 128;
+
+/// Websites on which anyone can have a page, or that forms suggest.
+const SHARED_SITES: [&str; 14] = [
+    "discord.com",
+    "discord.gg",
+    "github.com",
+    "linkedin.com",
+    "linktr.ee",
+    "medium.com",
+    "t.me",
+    "twitter.com",
+    "x.com",
+    "youtube.com",
+    "dappnode.com",
+    "example.com",
+    "ssv.network",
+    "explorer.ssv.network",
+];
 
 /// Parts that operators state, with their fields.
 pub(super) const PARTS: [(Dependency, &str); 4] = [
@@ -87,6 +105,11 @@ impl Entry {
         parse(&self.server).ok()
     }
 
+    /// Host of its website, if that can identify a company.
+    pub(super) fn own_website(&self) -> Option<&str> {
+        Some(self.website.as_str()).filter(|host| host.contains('.') && !SHARED_SITES.contains(host))
+    }
+
     /// The claims for people.
     pub fn shown(&self) -> SsvListed {
         SsvListed {
@@ -107,6 +130,16 @@ impl Entry {
         words.split_whitespace().all(|word| {
             let mut texts = self.parts.values().flatten().chain([&self.name]);
             self.operator.to_string() == word || texts.any(|text| text.to_lowercase().contains(word))
-        })
+        }) || self.has_part(words)
+    }
+
+    /// Whether it has the part that this text names, in any spelling.
+    fn has_part(&self, text: &str) -> bool {
+        let is_one_word = !text.trim().contains(' ');
+        is_one_word
+            && self.parts.iter().any(|(on, names)| {
+                let sought = meanings(*on, text);
+                names.iter().flat_map(|name| meanings(*on, name)).any(|part| sought.contains(&part))
+            })
     }
 }

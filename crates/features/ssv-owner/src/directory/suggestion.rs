@@ -6,6 +6,7 @@ use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 use hearth_api::diversity::Dependency;
 use hearth_ssv::OperatorId;
+use hearth_status::{Meaning, company_in, meanings};
 use hearth_types::ExecutionAddress;
 
 use super::entry::{Entry, PARTS};
@@ -36,16 +37,19 @@ impl Seat {
     pub fn of(account: ExecutionAddress, entry: Option<&Entry>) -> Self {
         let mut company = vec![account.to_string()];
         if let Some(entry) = entry {
-            // Companies number their operators, as in "Alder #2".
-            let name: String = entry.name.to_lowercase().chars().filter(|c| c.is_alphabetic()).collect();
-            company.extend([name, entry.website.clone()].into_iter().filter(|mark| !mark.is_empty()));
+            company.extend(company_in(&entry.name));
+            company.extend(entry.own_website().map(str::to_owned));
         }
         Self { company, parts: entry.map(|entry| entry.parts.clone()).unwrap_or_default() }
     }
 
-    /// Names of a part. Empty: it is unknown.
-    pub(crate) fn part(&self, on: Dependency) -> &[String] {
-        self.parts.get(&on).map(Vec::as_slice).unwrap_or_default()
+    /// Distinct things that it names for a part. Empty: the part is unknown.
+    pub(crate) fn part(&self, on: Dependency) -> Vec<Meaning> {
+        let mut all =
+            Vec::from_iter(self.parts.get(&on).into_iter().flatten().flat_map(|text| meanings(on, text)));
+        all.sort_by(|one, other| one.key.cmp(&other.key));
+        all.dedup_by(|one, other| one.key == other.key);
+        all
     }
 }
 
@@ -125,14 +129,14 @@ struct Search {
 
 impl Search {
     fn marks(&mut self, seat: &Seat) -> Vec<Mark> {
-        let company = seat.company.iter().map(|name| (None, name, SHARED_COMPANY));
+        let company = seat.company.iter().map(|name| (None, name.to_lowercase(), SHARED_COMPANY));
         let parts = PARTS
             .into_iter()
-            .flat_map(|(on, _)| seat.part(on).iter().map(move |name| (Some(on), name, SHARED_PART)));
+            .flat_map(|(on, _)| seat.part(on).into_iter().map(move |part| (Some(on), part.key, SHARED_PART)));
         let mut marks = Vec::new();
         for (on, name, weight) in company.chain(parts) {
             let next = self.indexes.len();
-            marks.push(Mark { index: *self.indexes.entry((on, name.to_lowercase())).or_insert(next), weight });
+            marks.push(Mark { index: *self.indexes.entry((on, name)).or_insert(next), weight });
         }
         self.holders.resize(self.indexes.len(), 0);
         marks.sort_unstable();

@@ -1,0 +1,187 @@
+//! Meaning of the free text in which operators name their clients, providers and countries.
+//!
+//! Two spellings of one thing would hide a risk. A text that names nothing, such as "n/a", would invent one.
+
+mod names;
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use hearth_api::diversity::Dependency;
+use hearth_types::{CONSENSUS_CLIENTS, EXECUTION_CLIENTS};
+use isocountry::CountryCode;
+use unicode_normalization::UnicodeNormalization;
+use unicode_normalization::char::is_combining_mark;
+
+/// Most words in a known name, and most words of a text that count.
+const MAX_NAME_WORDS: usize = 8;
+const MAX_WORDS: usize = 32;
+
+static CLIENTS: LazyLock<Names> = LazyLock::new(|| {
+    let own = CONSENSUS_CLIENTS.into_iter().chain(EXECUTION_CLIENTS).map(|name| (name, ""));
+    Names::new(own.chain(names::CLIENTS.iter().copied()))
+});
+static PROVIDERS: LazyLock<Names> = LazyLock::new(|| Names::new(names::PROVIDERS.iter().copied()));
+static COUNTRIES: LazyLock<Names> = LazyLock::new(|| {
+    // Official names continue as in "Moldova (Republic of)".
+    let official = CountryCode::iter().filter_map(|it| Some((it.name().split(['(', ',']).next()?.trim(), "")));
+    Names::new(official.chain(names::COUNTRIES.iter().copied()))
+});
+
+/// One thing that a text names.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Meaning {
+    /// The same for all its spellings.
+    pub key: String,
+    /// Its usual name, or the text itself for an unknown thing.
+    pub name: String,
+}
+
+/// Things that a text names. Empty: it names none, so the part is unknown.
+pub fn meanings(on: Dependency, text: &str) -> Vec<Meaning> {
+    let words = words_of(text);
+    let known = match on {
+        Dependency::ConsensusClient | Dependency::ExecutionClient => clients_in(on, text),
+        Dependency::Provider => PROVIDERS.find(&words),
+        Dependency::Country => countries_in(text),
+        _ => return vec![Meaning { key: text.to_lowercase(), name: text.to_owned() }],
+    };
+    if !known.is_empty() {
+        return known
+            .into_iter()
+            .map(|name| Meaning { key: name.to_lowercase(), name: name.to_owned() })
+            .collect();
+    }
+    Vec::from_iter(own_words(&words).map(|key| Meaning { key, name: text.to_owned() }))
+}
+
+/// Part of an operator's name that can identify its company. `None` for a default name, such as "Operator 7".
+pub fn company_in(name: &str) -> Option<String> {
+    // Companies number their operators, as in "Alder #2".
+    let mut words = words_of(name);
+    words.retain(|word| !word.chars().all(char::is_numeric));
+    own_words(&words)
+}
+
+/// Known clients in a text. Of a pair such as "Geth/Lighthouse", only the one of this layer counts.
+pub(super) fn clients_in(on: Dependency, text: &str) -> Vec<&'static str> {
+    let layer = if on == Dependency::ExecutionClient { EXECUTION_CLIENTS } else { CONSENSUS_CLIENTS };
+    let mut found = CLIENTS.find(&words_of(text));
+    if found.iter().any(|name| layer.contains(name)) {
+        found.retain(|name| layer.contains(name));
+    }
+    found
+}
+
+/// A code counts only without a name, because "San Francisco, CA" is not in Canada.
+fn countries_in(text: &str) -> Vec<&'static str> {
+    let named = COUNTRIES.find(&words_of(text));
+    if !named.is_empty() {
+        return named;
+    }
+    // A flag consists of the two letters of the code.
+    let letter = |sign: char| ('\u{1f1e6}'..='\u{1f1ff}').zip('A'..).find(|(flag, _)| *flag == sign);
+    let text = String::from_iter(text.chars().map(|sign| letter(sign).map_or(sign, |(_, letter)| letter)));
+    let codes = text.split(|sign: char| !sign.is_alphabetic()).filter(|word| *word == word.to_uppercase());
+    let by_code =
+        |code| CountryCode::for_alpha2_caseless(code).or_else(|_| CountryCode::for_alpha3_caseless(code)).ok();
+    // People write NA for "not available" and for North America.
+    let country = codes.chain([text.trim()]).filter_map(by_code).find(|country| country.alpha2() != "NA");
+    country.map_or_else(Vec::new, |country| COUNTRIES.find(&words_of(country.name())))
+}
+
+/// Runs of letters and runs of digits, in lower case and without accents.
+fn words_of(text: &str) -> Vec<String> {
+    let signs =
+        Vec::from_iter(text.nfkd().filter(|sign| !is_combining_mark(*sign)).flat_map(char::to_lowercase));
+    let parts = signs.split(|sign| !sign.is_alphanumeric());
+    let runs = parts.flat_map(|part| part.chunk_by(|one, next| one.is_numeric() == next.is_numeric()));
+    runs.take(MAX_WORDS).map(String::from_iter).collect()
+}
+
+/// Joins the words that do not fit every operator. `None`: there are none.
+fn own_words(words: &[String]) -> Option<String> {
+    let is_general = |word: &str| names::GENERAL.split_whitespace().any(|general| general == word);
+    let own = String::from_iter(words.iter().map(String::as_str).filter(|word| !is_general(word)));
+    if own.is_empty() || is_general(&own) { None } else { Some(own) }
+}
+
+/// Usual names by the joined words of each spelling.
+struct Names(BTreeMap<String, &'static str>);
+
+impl Names {
+    /// Each row has a name, and further spellings with commas between them. A later row counts more.
+    fn new(rows: impl Iterator<Item = (&'static str, &'static str)>) -> Self {
+        let spellings = rows.flat_map(|(name, others)| {
+            others.split(',').chain([name]).map(move |it| (words_of(it).concat(), name))
+        });
+        Self(spellings.collect())
+    }
+
+    /// Distinct names in these words. The longest spelling counts, as in "New Jersey".
+    fn find(&self, mut words: &[String]) -> Vec<&'static str> {
+        let mut found = Vec::new();
+        while let [_, after_first @ ..] = words {
+            let longest = (1..=MAX_NAME_WORDS).rev().find_map(|length| {
+                let (spelling, rest) = words.split_at_checked(length)?;
+                Some((*self.0.get(&spelling.concat())?, rest))
+            });
+            words = longest.map_or(after_first, |(_, rest)| rest);
+            if let Some((name, _)) = longest.filter(|(name, _)| !found.contains(name)) {
+                found.push(name);
+            }
+        }
+        found
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use Dependency::{ConsensusClient, Country, ExecutionClient, Provider};
+
+    use super::*;
+
+    #[test]
+    fn spellings_of_one_thing_have_one_meaning() {
+        for (on, spellings, expected) in [
+            (Provider, &["AWS", "Amazon Web Services", "aws eu-central-1", "EC2"][..], "aws"),
+            (Provider, &["Hetzner Online GmbH", "hetzner.com", "Bare metal (Hetzner)"], "hetzner"),
+            (Provider, &["OVHcloud", "OVH SAS", "Kimsufi"], "ovh"),
+            (Provider, &["GCP / Digital Ocean"], "google cloud, digitalocean"),
+            (Provider, &["Alder Net", "ALDER-NET GmbH", "Älder.net"], "alder"),
+            (Provider, &["N/A", "-", "Self-hosted", "Bare Metal", "baremetal", "at home", "Other"], ""),
+            (
+                Country,
+                &["Germany", "de", "DEU", "Deutschland", "Frankfurt, Germany", "Kassel (DE)", "🇩🇪"],
+                "germany",
+            ),
+            (
+                Country,
+                &["USA", "U.S.", "United States of America", "San Francisco, CA", "New Jersey"],
+                "united states",
+            ),
+            (Country, &["UK", "GB", "England", "Northern Ireland"], "united kingdom"),
+            (Country, &["South Korea", "KR", "Korea, Republic of"], "south korea"),
+            (Country, &["Peru", "Perú", "PE"], "peru"),
+            (Country, &["NA", "Global", "unknown"], ""),
+            (ExecutionClient, &["geth1.16", "Go Ethereum", "Geth-v1.16", "Lighthouse/Geth"], "geth"),
+            (ExecutionClient, &["Hyperledger Besu + Nether Mind"], "besu, nethermind"),
+            (ConsensusClient, &["Prism", "Geth and Prysm"], "prysm"),
+        ] {
+            for text in spellings {
+                let keys = Vec::from_iter(meanings(on, text).into_iter().map(|meaning| meaning.key));
+                assert_eq!(keys.join(", "), expected, "{text}");
+            }
+        }
+    }
+
+    #[test]
+    fn default_name_has_no_company() {
+        for name in ["Operator 1", "operator#27", "SSV Node 3", "My DAppNode", "Home Staker", "42", ""] {
+            assert_eq!(company_in(name), None, "{name}");
+        }
+        for name in ["Alder #2", "alder3", "Alder SSV Operator 4"] {
+            assert_eq!(company_in(name).as_deref(), Some("alder"), "{name}");
+        }
+    }
+}
