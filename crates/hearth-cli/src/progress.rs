@@ -29,3 +29,10 @@ pub(crate) fn work<T: Send>(
     bar.finish_and_clear();
     outcome
 }
+
+/// Shows that work without countable steps continues, until the result is dropped.
+pub(crate) fn spinner(what: &'static str) -> ProgressBar {
+    let spinner = ProgressBar::new_spinner().with_message(what);
+    spinner.enable_steady_tick(std::time::Duration::from_millis(200));
+    spinner
+}

@@ -10,18 +10,8 @@ export type Socket = Pick<WebSocket, "send" | "close" | "onopen" | "onmessage" |
 
 type PendingCall = { resolve(reply: unknown): void; reject(failure: Failure): void };
 
-/** As in the app: `ANSWER_BUDGET` of hearth-api. */
-const CALL_MS = 30_000;
-/** Its `QUEUE_BUDGET` and `QUEUE_COMMANDS`. */
-const QUEUE_CALL_MS = 300_000;
-const QUEUE_COMMANDS: readonly CommandName[] = [
-  "deposit",
-  "check_deposit",
-  "announce_deposit",
-  "stake",
-  "prepare_stake",
-  "committee",
-];
+/** As in the app, a call has no time limit. After each of these waits, it asks whether the node still runs. */
+const PROBE_MS = 15_000;
 const FIRST_RETRY_MS = 250;
 const LONGEST_RETRY_MS = 2_000;
 
@@ -36,6 +26,7 @@ export class WebSocketBackend implements Backend {
   #ready = false;
   #onEvent: ((event: BackendEvent) => void) | null = null;
   #nextId = 1;
+  #received = 0;
   #subscription = 0;
   #retryMs = FIRST_RETRY_MS;
   #cancelRetry: (() => void) | null = null;
@@ -51,9 +42,14 @@ export class WebSocketBackend implements Backend {
     if (!this.#ready) return Promise.reject(new Failure(ownError("not_running", null)));
     const id = this.#nextId++;
     return new Promise((resolve, reject) => {
-      const cancel = this.clock.after(QUEUE_COMMANDS.includes(command) ? QUEUE_CALL_MS : CALL_MS, () => {
-        this.#pending.delete(id);
-        reject(new Failure(ownError("connection_lost", `no response to ${command}`)));
+      let probedAt: number | null = null;
+      const cancel = this.clock.every(PROBE_MS, () => {
+        if (probedAt === this.#received) {
+          this.#take(id)?.reject(new Failure(ownError("connection_lost", `no response to ${command}`)));
+          return;
+        }
+        probedAt = this.#received;
+        this.#send({ call: { id: this.#nextId++, command: "progress", request: {} } });
       });
       this.#pending.set(id, {
         resolve: (reply) => {
@@ -127,6 +123,7 @@ export class WebSocketBackend implements Backend {
       this.#socket?.close();
       return;
     }
+    this.#received += 1;
     if ("hello" in message) {
       this.#ready = true;
       this.#retryMs = FIRST_RETRY_MS;

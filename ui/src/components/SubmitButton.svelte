@@ -2,6 +2,7 @@
   import type { Snippet } from "svelte";
 
   import Button from "./Button.svelte";
+  import CallProgress from "./CallProgress.svelte";
 
   /** Button at the end of a form. The line above it shows what is missing, or what the button does. */
   let {
@@ -34,6 +35,7 @@
 <p {id} class="small muted" role={announced ? "status" : undefined}>{line}</p>
 <div>
   <Button submits {kind} disabled={busy || missing !== null} describedby={id} {onclick}>{@render children()}</Button>
+  {#if busy}<CallProgress />{/if}
 </div>
 
 <style>

@@ -204,7 +204,9 @@ async fn import(
 }
 
 async fn change_key(node: &NodeArguments, request: SsvOperatorRequest, done: &str) -> anyhow::Result<ExitCode> {
+    let spinner = crate::progress::spinner("The node works on the operator key");
     let reply = node.connect().await?.ssv_operator(request).await?;
+    drop(spinner);
     if node.json {
         print_json(&reply);
     } else {

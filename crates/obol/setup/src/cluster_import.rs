@@ -13,7 +13,7 @@ use hearth_cluster::{
 };
 use hearth_home::folder::{CLUSTERS, DataFolder, FolderError, LOCK, cluster_folders};
 use hearth_home::{Installation, clock};
-use hearth_runtime::{absolute, run_blocking};
+use hearth_runtime::{Progress, absolute, run_blocking};
 use hearth_settings::{SettingsHandle, testnet_described_in};
 use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex};
@@ -86,6 +86,7 @@ impl ClusterImporter {
         &self,
         request: RestoreBackupRequest,
         settings: SettingsHandle,
+        progress: Progress,
     ) -> Result<NewClusterReply, UiError> {
         let RestoreBackupRequest { path, passphrase, confirmed } = request;
         refuse_unless(confirmed, text!("import.confirmBackup"))?;
@@ -93,10 +94,10 @@ impl ClusterImporter {
         self.run_import(move |inner| {
             let Inner { options, installation, .. } = inner;
             // Opened before anything is written, to learn which cluster it belongs to.
-            let facts = test_backup(&path, &passphrase, options, &mut |_, _| true)?;
+            let facts = test_backup(&path, &passphrase, options, &mut progress.pass(1, 2))?;
             let Place { folder, replaced } = inner.place_for(facts.lock_hash)?;
             let Restored { facts, node_settings } =
-                restore(&path, &folder, &passphrase, options, installation, &mut |_, _| true)?;
+                restore(&path, &folder, &passphrase, options, installation, &mut progress.pass(2, 2))?;
             let BackupFacts { name, lock_hash, operator, validators, .. } = facts;
             let mut warnings = hide(&replaced);
             let settings = settings.add_missing_now(&node_settings).unwrap_or_else(|_| {
@@ -117,6 +118,7 @@ impl ClusterImporter {
         &self,
         request: ImportCharonRequest,
         beacon_nodes: Vec<String>,
+        progress: Progress,
     ) -> Result<NewClusterReply, UiError> {
         let ImportCharonRequest { path, history, confirmed } = request;
         refuse_unless(confirmed, text!("import.confirmCharon"))?;
@@ -130,7 +132,7 @@ impl ClusterImporter {
             let (lock, _told_again_below) = options.usable_lock(&path.join(LOCK)).map_err(unusable)?;
             let Place { folder, replaced } = inner.place_for(lock.lock_hash())?;
             let history = history.as_ref().map(ClientHistory::from);
-            let progress = &mut |_, _| true;
+            let progress = &mut progress.pass(1, 1);
             let imported = import_charon(&path, &folder, history, &options, &inner.installation, progress)?;
             let Imported { lock_hash, name, operator, validators, mut warnings, mut coverage, .. } = imported;
             warnings.extend(hide(&replaced));
@@ -290,6 +292,7 @@ mod tests {
                 .bring_back(
                     RestoreBackupRequest { path, passphrase: PASSPHRASE.into(), confirmed: true },
                     SettingsHandle::new(&home, Settings::default()),
+                    Progress::default(),
                 )
                 .await
         };
@@ -328,7 +331,7 @@ mod tests {
             let importer = ClusterImporter::new(&home, options.clone(), Arc::clone(&installation));
             let path = file.display().to_string();
             let request = RestoreBackupRequest { path, passphrase: PASSPHRASE.into(), confirmed: true };
-            let reply = importer.bring_back(request, settings.clone()).await.unwrap();
+            let reply = importer.bring_back(request, settings.clone(), Progress::default()).await.unwrap();
             assert!(
                 reply.settings.contains(&"beacon-nodes".into()) && !format!("{reply:?}").contains("secret")
             );

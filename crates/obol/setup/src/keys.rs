@@ -12,7 +12,7 @@ use hearth_api::keys::{
 use hearth_api::secret::Secret;
 use hearth_cluster::{BackupFacts, VerifyOptions, back_up, checked_deposits, known_backups, test_backup};
 use hearth_home::{BackupNotes, Installation, clock};
-use hearth_runtime::{absolute, run_blocking};
+use hearth_runtime::{Progress, absolute, run_blocking};
 use hearth_signer::folder::{FOLDER_NAME, is_sealed};
 use hearth_slashing_data::ClusterKeys;
 use hearth_text::text;
@@ -127,7 +127,7 @@ impl KeysHandle {
     }
 
     /// Creates a backup.
-    pub async fn back_up(&self, request: BackUpRequest) -> Result<BackupReply, UiError> {
+    pub async fn back_up(&self, request: BackUpRequest, progress: Progress) -> Result<BackupReply, UiError> {
         let inner = Arc::clone(&self.0);
         let _turn = self.0.turn.lock().await;
         let path = absolute(&request.path)?;
@@ -135,7 +135,8 @@ impl KeysHandle {
         run_blocking(move || {
             let Inner { folder, verify, installation, .. } = &*inner;
             let passphrase: &Secret = &request.passphrase;
-            let made = back_up(folder, &path, passphrase, verify, installation, now_ms, &mut |_, _| true)?;
+            let made =
+                back_up(folder, &path, passphrase, verify, installation, now_ms, &mut progress.pass(1, 1))?;
             BackupNotes { made_ms: Some(now_ms), ..BackupNotes::of(folder) }.keep(folder);
             Ok::<_, UiError>(reply(&path, made))
         })
@@ -143,14 +144,18 @@ impl KeysHandle {
     }
 
     /// Opens a backup without writing anything.
-    pub async fn test_backup(&self, request: TestBackupRequest) -> Result<BackupReply, UiError> {
+    pub async fn test_backup(
+        &self,
+        request: TestBackupRequest,
+        progress: Progress,
+    ) -> Result<BackupReply, UiError> {
         let inner = Arc::clone(&self.0);
         let _turn = self.0.turn.lock().await;
         let path = absolute(&request.path)?;
         let now_ms = clock::now().get();
         run_blocking(move || {
             let Inner { folder, verify, .. } = &*inner;
-            let facts = test_backup(&path, &request.passphrase, verify, &mut |_, _| true)?;
+            let facts = test_backup(&path, &request.passphrase, verify, &mut progress.pass(1, 1))?;
             // A backup of another cluster proves nothing about this one.
             if inner.cluster.as_ref().is_none_or(|(cluster, _)| *cluster == facts.lock_hash) {
                 BackupNotes { tested_ms: Some(now_ms), ..BackupNotes::of(folder) }.keep(folder);

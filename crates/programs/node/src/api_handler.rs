@@ -13,6 +13,7 @@ use hearth_api::duty::Mark;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::feature::Feature;
 use hearth_api::lido::Lido;
+use hearth_api::progress::{ProgressReply, ProgressRequest};
 use hearth_api::selection::unknown_cluster;
 use hearth_clients::{ClientsHandle, client_log};
 use hearth_history::DutyHistory;
@@ -57,6 +58,7 @@ pub(crate) struct ApiHandler {
     pub(crate) display: DisplayHandle,
     pub(crate) channels: ChannelsHandle,
     pub(crate) importer: ClusterImporter,
+    pub(crate) progress: hearth_runtime::ProgressBoard,
     pub(crate) forming: FormingHandle,
     pub(crate) home_seat: hearth_ssv_node::HomeSeat,
     pub(crate) ssv: SsvTasks,
@@ -127,6 +129,10 @@ impl Handler for ApiHandler {
         // end.
         duties.truncate(limit.max(pending));
         Ok(DutiesReply { duties, more: kept.more })
+    }
+
+    async fn progress(&self, _: ProgressRequest) -> Result<ProgressReply, UiError> {
+        Ok(ProgressReply { percent: self.progress.percent() })
     }
 
     async fn explain_duty(&self, request: ExplainDutyRequest) -> Result<ExplainDutyReply, UiError> {
@@ -363,13 +369,16 @@ impl Handler for ApiHandler {
     }
 
     async fn back_up(&self, request: BackUpRequest) -> Result<BackupReply, UiError> {
-        self.clusters.backups(request.cluster)?.back_up(request).await
+        self.clusters.backups(request.cluster)?.back_up(request, self.progress.begin()).await
     }
 
     async fn practise_restore(&self, request: TestBackupRequest) -> Result<BackupReply, UiError> {
         backups::refuse_operator_backup(&request.path).await?;
         let left_out = self.clusters.kept(request.cluster);
-        left_out.map_or_else(|| self.clusters.keys_or_none(request.cluster), Ok)?.test_backup(request).await
+        left_out
+            .map_or_else(|| self.clusters.keys_or_none(request.cluster), Ok)?
+            .test_backup(request, self.progress.begin())
+            .await
     }
 
     async fn bring_back(&self, request: RestoreBackupRequest) -> Result<NewClusterReply, UiError> {
@@ -377,7 +386,7 @@ impl Handler for ApiHandler {
     }
 
     async fn move_in(&self, request: ImportCharonRequest) -> Result<NewClusterReply, UiError> {
-        self.importer.move_in(request, self.settings.in_effect().beacon_nodes).await
+        self.importer.move_in(request, self.settings.in_effect().beacon_nodes, self.progress.begin()).await
     }
 
     async fn deposit(&self, request: DepositRequest) -> Result<DepositReply, UiError> {

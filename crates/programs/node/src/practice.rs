@@ -102,10 +102,10 @@ fn refusal(request: &Request, settings: &Settings) -> Option<String> {
             professionals.iter().any(|server| !server.address.is_empty()).then(no_network)
         }
 
-        Status(_) | Duties(_) | ExplainDuty(_) | History(_) | Trends(_) | Performance(_) | Watch(_)
-        | Charter(_) | ChangeCharter(_) | MonthlyReport(_) | Cluster(_) | Diversity(_) | WhatIf(_)
-        | DescribeOperator(_) | Alerts(_) | Logs(_) | Checks(_) | Settings(_) | ClientLog(_) | Display(_)
-        | ChangeDisplay(_) | Disclosure(_) | Disclose(_) | Channels(_) | RemoveChannel(_)
+        Status(_) | Progress(_) | Duties(_) | ExplainDuty(_) | History(_) | Trends(_) | Performance(_)
+        | Watch(_) | Charter(_) | ChangeCharter(_) | MonthlyReport(_) | Cluster(_) | Diversity(_)
+        | WhatIf(_) | DescribeOperator(_) | Alerts(_) | Logs(_) | Checks(_) | Settings(_) | ClientLog(_)
+        | Display(_) | ChangeDisplay(_) | Disclosure(_) | Disclose(_) | Channels(_) | RemoveChannel(_)
         | SetQuietHours(_) | SetDigest(_) | MuteKind(_) | Snooze(_) | SetCause(_) | Keys(_) | BackUp(_)
         | PractiseRestore(_) | ConfirmClient(_) | ConfirmLostShare(_) | DestroyOldShares(_) | Deposit(_)
         | AnnounceDeposit(_) | ConfirmOperator(_) | PlanDeposits(_) | Stake(_) | ReportStake(_)

@@ -197,6 +197,7 @@ impl StatusService {
             settings: settings.clone(),
             choices: Arc::new(SetupChoices::open(folder)),
             display: DisplayHandle::new(folder),
+            progress: hearth_runtime::ProgressBoard::default(),
             channels,
             importer: importer.clone(),
             forming,

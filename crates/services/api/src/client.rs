@@ -18,13 +18,10 @@ use crate::view::NodeView;
 
 /// Time limit for the node's hello.
 const HELLO_BUDGET: Duration = Duration::from_secs(5);
-/// Time limit for a reply.
-const ANSWER_BUDGET: Duration = Duration::from_secs(30);
-/// The same for [`QUEUE_COMMANDS`].
-const QUEUE_BUDGET: Duration = Duration::from_secs(300);
-/// Commands that read the deposit queue. On a slow link that takes minutes.
-const QUEUE_COMMANDS: [&str; 6] =
-    ["deposit", "check_deposit", "announce_deposit", "stake", "prepare_stake", "committee"];
+/// Wait for a reply after which the client asks whether the node still runs.
+const PROBE_AFTER: Duration = Duration::from_secs(5);
+/// Time limit for the answer to that. The call itself has none, because its work would continue.
+const PROBE_BUDGET: Duration = Duration::from_secs(25);
 /// Bytes per read.
 const CHUNK: usize = 16 << 10;
 
@@ -109,21 +106,27 @@ impl Client {
             serde_json::to_value(request).map_err(|error| UiError::because(ErrorCode::BadRequest, error))?;
         let mine = self.next_id();
         self.send(&ClientMessage::Call { id: mine, command: command.into(), request })?;
-        let answer = async {
-            loop {
-                match self.receive().await? {
-                    ServerMessage::Reply { id, reply } if id == mine => return Ok(reply),
-                    ServerMessage::Failed { id, error } if id.is_none_or(|id| id == mine) => {
-                        return Err(with_current_texts(error));
-                    }
-                    // Reply to a call that has timed out.
-                    _ => {}
+        let reply = loop {
+            match self.receive_while_alive().await? {
+                ServerMessage::Reply { id, reply } if id == mine => break reply,
+                ServerMessage::Failed { id, error } if id.is_none_or(|id| id == mine) => {
+                    return Err(with_current_texts(error));
                 }
+                // Reply to a probe, or to a call that was dropped.
+                _ => {}
             }
         };
-        let budget = if QUEUE_COMMANDS.contains(&command) { QUEUE_BUDGET } else { ANSWER_BUDGET };
-        let reply = within(budget, answer).await?;
         serde_json::from_value(reply).map_err(|error| UiError::because(ErrorCode::ConnectionLost, error))
+    }
+
+    /// Next message. A node of an earlier version refuses the probe, which shows that it runs too.
+    async fn receive_while_alive(&mut self) -> Result<ServerMessage, UiError> {
+        if let Ok(message) = timeout(PROBE_AFTER, self.receive()).await {
+            return message;
+        }
+        let id = self.next_id();
+        self.send(&ClientMessage::Call { id, command: "progress".into(), request: serde_json::json!({}) })?;
+        within(PROBE_BUDGET, self.receive()).await
     }
 
     fn next_id(&mut self) -> u32 {

@@ -63,6 +63,7 @@ pub use crate::keys::{
 pub use crate::logs::{LogsReply, LogsRequest};
 pub use crate::payment::{CheckDepositRequest, DepositVerdict};
 pub use crate::performance::{PerformanceReply, PerformanceRequest, WatchReply, WatchRequest};
+pub use crate::progress::{ProgressReply, ProgressRequest};
 pub use crate::reach::SetReachRequest;
 pub use crate::seats::{PlanSeatsRequest, SeatPlan};
 pub use crate::settings::{ChangeSettingsRequest, SettingsReply, SettingsRequest};
@@ -89,7 +90,7 @@ const ACTS: bool = true;
 
 /// Replies to requests. The node implements [`Handler`] for this, so that it cannot miss a command.
 pub trait Responder: Send + Sync + 'static {
-    /// Replies to one request. The future is dropped if the caller disconnects.
+    /// Replies to one request. If the caller disconnects, only the future of a read is dropped.
     fn respond(self: Arc<Self>, request: Request) -> impl Future<Output = Result<Value, UiError>> + Send;
 }
 
@@ -131,8 +132,8 @@ macro_rules! commands {
 
         /// Answers the requests of each command.
         ///
-        /// Runs next to the duties and never delays them. A slow reply delays only its caller. The future is
-        /// dropped if the caller disconnects.
+        /// Runs next to the duties and never delays them. A slow reply delays only its caller. If the caller
+        /// disconnects, only the future of a read is dropped.
         pub trait Handler: Send + Sync + 'static {
             $($(#[$doc])* fn $name(
                 &self,
@@ -168,6 +169,8 @@ commands! {
     READS status: Status(StatusRequest) -> NodeView;
     /// Results of recent duties, newest first.
     READS duties: Duties(DutiesRequest) -> DutiesReply;
+    /// Progress of a call that takes long.
+    READS progress: Progress(ProgressRequest) -> ProgressReply;
     /// Asks the other operators what they saw of a duty.
     ACTS explain_duty: ExplainDuty(ExplainDutyRequest) -> ExplainDutyReply;
     /// Totals of the duties of the last day, week or month.

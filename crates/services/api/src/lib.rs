@@ -120,6 +120,7 @@ pub mod message;
 mod older;
 pub mod payment;
 pub mod performance;
+pub mod progress;
 pub mod publish;
 pub mod reach;
 pub mod rehearsal;

@@ -4,6 +4,8 @@
 //! it has received an event, the next one is computed from the current view, so a slow observer gets fewer
 //! events. If it delays the node for `SLOW`, it gets the whole view next. If it accepts nothing for
 //! `WRITE_BUDGET`, it is disconnected. No observer can delay the publisher.
+//!
+//! An action runs to its end, also without its caller. Half of a restore would leave a cluster that never starts.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -32,6 +34,8 @@ pub const MAX_CONNECTIONS: usize = 32;
 const MAX_CALLS: usize = 16;
 /// Time limit for a program's hello.
 const HELLO_BUDGET: Duration = Duration::from_secs(5);
+/// Time limit for a call that only reads. On a slow link, the deposit queue takes minutes.
+const READ_BUDGET: Duration = Duration::from_secs(300);
 /// Time limit for sending one message.
 const WRITE_BUDGET: Duration = Duration::from_secs(10);
 /// A program that takes this long to accept a message gets the whole view next.
@@ -121,6 +125,34 @@ impl<H> Clone for ConnectionServer<H> {
     }
 }
 
+/// Calls of one connection that are in progress.
+#[derive(Default)]
+struct Calls {
+    tasks: JoinSet<(u32, Result<Value, UiError>)>,
+    closed: CancellationToken,
+}
+
+impl Calls {
+    fn start(&mut self, id: u32, request: Request, handler: Arc<impl Responder>) {
+        let closed = self.closed.clone();
+        self.tasks.spawn(async move {
+            let acts = request.acts();
+            let reply = Box::pin(handler.respond(request));
+            if acts {
+                return (id, reply.await);
+            }
+            let in_time = timeout(READ_BUDGET, closed.run_until_cancelled(reply)).await.ok().flatten();
+            (id, in_time.unwrap_or_else(|| Err(UiError::new(ErrorCode::TimedOut, None))))
+        });
+    }
+
+    /// Ends the reads, and waits for the actions.
+    async fn finish(mut self) {
+        self.closed.cancel();
+        while self.tasks.join_next().await.is_some() {}
+    }
+}
+
 /// Reason for the end of a connection. Most are not errors.
 enum End {
     /// The other side disconnected or accepts nothing, or the node stops.
@@ -147,7 +179,7 @@ impl<H: Responder> ConnectionServer<H> {
         Self { watcher, handler: Arc::new(handler), stop }
     }
 
-    /// Handles one connection until it ends.
+    /// Handles one connection until it and its actions have ended.
     pub async fn handle(&self, stream: impl AsyncRead + AsyncWrite + Unpin) {
         let mut line = Line {
             stream,
@@ -156,13 +188,20 @@ impl<H: Responder> ConnectionServer<H> {
             level: LEVEL,
             stop: self.stop.clone(),
         };
-        if let Err(End::Failed(error)) = self.handle_messages(&mut line).await {
+        let mut calls = Calls::default();
+        if let Err(End::Failed(error)) = self.handle_messages(&mut line, &mut calls).await {
             tracing::debug!(details = ?error.details, "closing local connection");
             let _ignored = line.send(&ServerMessage::Failed { id: None, error }).await;
         }
+        drop(line);
+        self.stop.run_until_cancelled(calls.finish()).await;
     }
 
-    async fn handle_messages<S: AsyncRead + AsyncWrite + Unpin>(&self, line: &mut Line<S>) -> Result<(), End> {
+    async fn handle_messages<S: AsyncRead + AsyncWrite + Unpin>(
+        &self,
+        line: &mut Line<S>,
+        calls: &mut Calls,
+    ) -> Result<(), End> {
         let node = Hello::of(Role::Node);
         line.send(&ServerMessage::Hello(node.clone())).await?;
         let program = tokio::select! {
@@ -177,14 +216,13 @@ impl<H: Responder> ConnectionServer<H> {
         check_versions(&program, &node).map_err(End::Failed)?;
         line.level = program.level;
 
-        let mut calls: JoinSet<(u32, Result<Value, UiError>)> = JoinSet::new();
         let mut following: Option<Following> = None;
         loop {
             tokio::select! {
                 message = line.receive() => match message? {
                     ClientMessage::Hello(_) => {}
                     ClientMessage::Subscribe { id } => following = Some(Following::new(id, self.watcher.clone())),
-                    ClientMessage::Call { id, .. } if calls.len() >= MAX_CALLS => {
+                    ClientMessage::Call { id, .. } if calls.tasks.len() >= MAX_CALLS => {
                         let error = UiError::because(ErrorCode::Busy, format!("{MAX_CALLS} calls already"));
                         line.send(&ServerMessage::Failed { id: Some(id), error }).await?;
                     }
@@ -192,17 +230,13 @@ impl<H: Responder> ConnectionServer<H> {
                         if line.level < LEVEL {
                             restore_alert_kind(&mut request);
                         }
-                        let request = Request::read(program.role, &command, request);
-                        let handler = Arc::clone(&self.handler);
-                        calls.spawn(async move {
-                            match request {
-                                Ok(request) => (id, handler.respond(request).await),
-                                Err(error) => (id, Err(error)),
-                            }
-                        });
+                        match Request::read(program.role, &command, request) {
+                            Ok(request) => calls.start(id, request, Arc::clone(&self.handler)),
+                            Err(error) => line.answer(Ok((id, Err(error)))).await?,
+                        }
                     }
                 },
-                Some(answer) = calls.join_next() => line.answer(answer).await?,
+                Some(answer) = calls.tasks.join_next() => line.answer(answer).await?,
                 event = next_event(&mut following) => {
                     let Some((id, event)) = event else { return Ok(()) };
                     let took = line.send(&ServerMessage::Event { id, event }).await?;
@@ -215,7 +249,7 @@ impl<H: Responder> ConnectionServer<H> {
         }
         // For example the reply to the call that stopped the node.
         let answers = async {
-            while let Some(answer) = calls.join_next().await {
+            while let Some(answer) = calls.tasks.join_next().await {
                 line.answer(answer).await?;
             }
             Ok(())

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_api::absence::{RestartChoice, RestartRequest};
+use hearth_api::checks::{ChecksReply, ChecksRequest};
 use hearth_api::client::Client;
 use hearth_api::commands::{
     AlertsReply, AlertsRequest, DutiesReply, DutiesRequest, Request, Responder, StatusRequest, StopReply,
@@ -270,6 +271,36 @@ async fn refused_call_does_not_end_the_connection() {
     assert_eq!(tray.alerts(AlertsRequest::default()).await.unwrap(), AlertsReply::default());
 }
 
+/// Time that the action `checks` takes.
+const LONG_ACTION: Duration = Duration::from_secs(3_600);
+
+#[tokio::test(start_paused = true)]
+async fn long_action_returns_its_result_and_an_endless_read_ends() {
+    let sender = ViewSender::new(at(0));
+    let mut cli = client(&sender, &CancellationToken::new(), Role::Cli).await;
+    assert_eq!(cli.checks(ChecksRequest {}).await, Ok(ChecksReply::default()));
+    assert_eq!(cli.settings(Default::default()).await.unwrap_err().code, ErrorCode::TimedOut);
+}
+
+#[tokio::test(start_paused = true)]
+async fn action_is_finished_after_its_caller_has_left() {
+    let sender = ViewSender::new(at(0));
+    let mut watcher = sender.watch();
+    let mut cli = client(&sender, &CancellationToken::new(), Role::Cli).await;
+    tokio::time::timeout(Duration::from_secs(1), cli.checks(ChecksRequest {})).await.unwrap_err();
+    drop(cli);
+    tokio::time::timeout(2 * LONG_ACTION, watcher.changed()).await.unwrap();
+    assert_eq!(sender.current().at_ms, 7);
+}
+
+#[tokio::test(start_paused = true)]
+async fn call_to_a_silent_node_times_out() {
+    let (ours, mut node) = duplex(1 << 16);
+    send(&mut node, &ServerMessage::Hello(Hello::of(Role::Node))).await;
+    let mut cli = Client::over(ours, Role::Cli).await.unwrap();
+    assert_eq!(cli.checks(ChecksRequest {}).await.unwrap_err().code, ErrorCode::TimedOut);
+}
+
 #[tokio::test(start_paused = true)]
 async fn late_reply_is_not_taken_for_another() {
     let sender = ViewSender::new(at(0));
@@ -314,6 +345,12 @@ impl Responder for Fake {
             Request::Duties(request) => Ok(json!(duties(request).await?)),
             Request::Alerts(_) => Ok(json!(AlertsReply::default())),
             Request::Stop(request) => Ok(json!(self.stop(&request))),
+            Request::Checks(_) => {
+                tokio::time::sleep(LONG_ACTION).await;
+                self.sender.send(at(7));
+                Ok(json!(ChecksReply::default()))
+            }
+            Request::Settings(_) => std::future::pending().await,
             _ => Err(UiError::new(ErrorCode::NotReady, None)),
         }
     }

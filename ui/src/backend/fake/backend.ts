@@ -201,6 +201,7 @@ export class FakeBackend implements Backend {
       this.#publish();
       return this.world.updates;
     },
+    progress: () => ({ percent: 40 }),
     skip_step: ({ step, skipped }) => {
       if (skipped) this.#skipped.add(step);
       else this.#skipped.delete(step);

@@ -44,7 +44,7 @@
     <BackupFields bind:path bind:passphrase />
     <ErrorCard {error} />
     <div role="status">
-      {#if opened.busy}
+      {#if query.busy}
         <p>{t("testBackup.opening")}</p>
       {:else if opened.answer.kind === "done"}
         {@const { cluster, operator, validators, made_ms: madeMs } = opened.answer.reply}

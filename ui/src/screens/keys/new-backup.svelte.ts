@@ -18,8 +18,8 @@ export function explainLateness(error: UiError | null): UiError | null {
 }
 
 /**
- * Backup of a cluster. With many key shares or on a busy computer, it takes longer than a call may. Then the node's list
- * of backups tells the result. Another try would only find that the file exists.
+ * Backup of a cluster. If the connection ends before the reply, the node's list of backups tells the result.
+ * Another try would only find that the file exists.
  */
 export class NewBackup {
   readonly query: Query<"back_up">;

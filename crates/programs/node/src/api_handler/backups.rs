@@ -40,7 +40,7 @@ impl ApiHandler {
         })
         .await?;
 
-        let mut reply = self.importer.bring_back(request, self.settings.clone()).await?;
+        let mut reply = self.importer.bring_back(request, self.settings.clone(), self.progress.begin()).await?;
         reply.warnings.extend(reminder);
         reply.settings.extend(self.load_restored_channels().await);
         Ok(reply)
