@@ -9,8 +9,10 @@ use anyhow::bail;
 use clap::{Args, Subcommand};
 use hearth_api::secret::Secret;
 use hearth_cluster::{BackupFacts, Restored, VerifyOptions, back_up, restore, stated_lock_hash, test_backup};
-use hearth_home::BackupNotes;
-use hearth_home::folder::{LOCK, cluster_folders, home_of};
+use hearth_home::folder::{COMMITTEE_KEYS, LOCK, cluster_folders, home_of};
+use hearth_home::{BackupNotes, LeftBehind, NodePart};
+use hearth_settings::Settings;
+use hearth_settings::this_computer::foreign_addresses;
 use hearth_ssv_node::backup::{is_backup, next_to};
 use hearth_ssv_node::folder::operator_folder;
 use hearth_text::text;
@@ -53,6 +55,9 @@ pub(crate) struct CreateArguments {
     /// Data folder of the node. Default: hearth, or that of the app if there is none here
     #[arg(long, value_name = "DIR", value_parser = path())]
     data_dir: Option<PathBuf>,
+    /// One of several clusters, by the beginning of its lock hash.
+    #[arg(long, value_name = "HASH")]
+    cluster: Option<String>,
     #[command(flatten)]
     passphrase: PassphraseArguments,
     #[command(flatten)]
@@ -122,35 +127,62 @@ pub(crate) fn run(command: Command) -> anyhow::Result<ExitCode> {
 }
 
 fn create(arguments: &CreateArguments) -> anyhow::Result<ExitCode> {
-    let CreateArguments { file, data_dir, passphrase, verify } = arguments;
-    let data_dir = &cluster_folder(data_folder(data_dir.as_deref()))?;
+    let CreateArguments { file, data_dir, cluster, passphrase, verify } = arguments;
+    let data_dir = data_folder(data_dir.as_deref());
+    let data_dir = &match cluster {
+        Some(hash) => folder_by_hash(&data_dir, hash)?,
+        None => cluster_folder(data_dir)?,
+    };
     let home = home_of(data_dir);
     let has_cluster = !matches!(data_dir.join(LOCK).try_exists(), Ok(false));
     let has_operator = operator_folder(home).is_some();
     if !has_cluster && !has_operator {
+        if home.join(COMMITTEE_KEYS).exists() {
+            bail!(
+                "this node has no key that signs. To save the key shares and proofs of your validators: hearth committee backup FOLDER"
+            );
+        }
         bail!("{}", no_cluster(data_dir));
     }
     warn_after_sudo(data_dir);
     let verify = verify.for_own(data_dir)?;
     let passphrase = passphrase.get(true)?;
 
-    if has_cluster {
-        back_up_cluster(data_dir, file, &passphrase, &verify)?;
+    let left_behind = if has_cluster {
+        back_up_cluster(data_dir, file, &passphrase, &verify)?
+    } else {
+        operator::create(home, file, &passphrase)?
+    };
+    let has_two_files = has_cluster && has_operator;
+    if has_two_files {
+        operator::create(home, &next_to(file), &passphrase)?;
     }
-    if has_operator {
-        let file = if has_cluster { next_to(file) } else { file.clone() };
-        operator::create(home, &file, &passphrase)?;
-    }
+    print_left_behind(&left_behind.without(&NodePart::OperatorKey));
+    let files = if has_two_files { "both backup files together. Keep them" } else { "the file" };
 
     // The test is noted in the folder of the node.
     let given = arguments.data_dir.as_deref();
     let folder = given.map(|folder| format!(" --data-dir {}", output::argument(folder))).unwrap_or_default();
     output::line(format!(
-        "\nKeep the file and the passphrase in different places, away from this computer. Test the backup:\n\n  \
+        "\nKeep {files} and the passphrase in different places, away from this computer. Test the backup:\n\n  \
          hearth backup test {}{folder}\n\nNever run the same key share on two computers.",
         output::argument(file)
     ));
     Ok(ExitCode::SUCCESS)
+}
+
+fn folder_by_hash(home: &Path, beginning: &str) -> anyhow::Result<PathBuf> {
+    let beginning = format!("0x{}", beginning.trim_start_matches("0x").to_lowercase());
+    let mut folders = cluster_folders(home)?;
+    folders
+        .retain(|folder| stated_lock_hash(folder).is_some_and(|hash| hash.to_string().starts_with(&beginning)));
+    match folders.as_slice() {
+        [only] => Ok(only.clone()),
+        _ => bail!(
+            "{} clusters have a lock hash that begins with {beginning}. hearth status shows the command for each missing backup",
+            folders.len()
+        ),
+    }
 }
 
 fn back_up_cluster(
@@ -158,7 +190,7 @@ fn back_up_cluster(
     file: &Path,
     passphrase: &Secret,
     verify: &VerifyOptions,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<LeftBehind> {
     let installation = installation();
     let now_ms = now_ms();
     let made = work("Opening the key shares", |progress| {
@@ -173,7 +205,11 @@ fn back_up_cluster(
             format!("Wrote {}. With it, the wallet of the withdrawal address can exit alone.", sheet.display())
         },
     ));
-    Ok(())
+    Ok(made.left_behind)
+}
+
+fn print_left_behind(left_behind: &LeftBehind) {
+    output::line(format!("\n{}", left_behind.of_backup().join("\n")));
 }
 
 fn run_test(arguments: &TestArguments) -> anyhow::Result<ExitCode> {
@@ -182,14 +218,14 @@ fn run_test(arguments: &TestArguments) -> anyhow::Result<ExitCode> {
     let verify = verify.for_foreign(Path::new(""));
     let passphrase = passphrase.get(false)?;
     if is_backup(file) {
-        return operator::test(home_of(&data_dir), file, &passphrase);
+        print_left_behind(&operator::test(home_of(&data_dir), file, &passphrase)?);
+        return Ok(ExitCode::SUCCESS);
     }
     let facts = work("Opening the key shares", |progress| {
         test_backup(file, &passphrase, &verify, progress).map_err(anyhow::Error::from)
     })??;
     // A backup proves nothing about other clusters.
-    let clusters = cluster_folders(&data_dir).unwrap_or_default();
-    if let Some(cluster) = clusters.iter().find(|folder| stated_lock_hash(folder) == Some(facts.lock_hash)) {
+    if let Some(cluster) = &facts.folder_in(&data_dir) {
         BackupNotes { tested_ms: Some(now_ms()), ..BackupNotes::of(cluster) }.keep(cluster);
     }
     output::line(format!("This backup can be restored. No key was written.\n{}", describe(&facts)));
@@ -201,9 +237,12 @@ fn run_test(arguments: &TestArguments) -> anyhow::Result<ExitCode> {
         ]);
     }
     let of_operator = next_to(file);
+    let mut left_behind = facts.lacks_of(home_of(&data_dir));
     if of_operator.exists() {
-        return operator::test(home_of(&data_dir), &of_operator, &passphrase);
+        operator::test(home_of(&data_dir), &of_operator, &passphrase)?;
+        left_behind = left_behind.without(&NodePart::OperatorKey);
     }
+    print_left_behind(&left_behind);
     Ok(ExitCode::SUCCESS)
 }
 
@@ -233,7 +272,11 @@ fn run_restore(arguments: &RestoreArguments) -> anyhow::Result<ExitCode> {
         describe(&facts),
         output::argument(home)
     ));
+    print_left_behind(&facts.left_behind);
     add_settings(home, &node_settings);
+    for address in Settings::load(data_dir).iter().flat_map(foreign_addresses) {
+        output::line(format!("\n{}", address.sentence(&data_dir.join(hearth_settings::FILE_NAME))));
+    }
     let of_operator = next_to(file);
     if is_backup(&of_operator) && operator_folder(home).is_none() {
         output::line(format!(

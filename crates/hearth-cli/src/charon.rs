@@ -7,7 +7,8 @@ use std::process::ExitCode;
 use anyhow::bail;
 use clap::{Args, Subcommand};
 use hearth_cluster::{ClientHistory, Exported, Imported, export_charon, import_charon};
-use hearth_home::clock;
+use hearth_home::folder::home_of;
+use hearth_home::{LeftBehind, NodePart, channels_file, clock};
 use hearth_node::RunError;
 use hearth_settings::obol_relays::relay_learns;
 
@@ -130,6 +131,7 @@ pub(crate) fn import(command: ImportCommand) -> anyhow::Result<ExitCode> {
             .to_owned(),
     });
     protection.into_iter().for_each(output::line);
+    output::line(hearth_text::text!("leftBehind.charon"));
     output::warnings(&warnings);
     output::line(format!(
         "\nThe passwords of the key shares are encrypted for this computer, with a key in {}.\nIn a container, that folder needs a volume too (HEARTH_STATE_DIR). Keep {} as a backup in\na safe place. \
@@ -181,6 +183,10 @@ pub(crate) fn export(command: ExportCommand) -> anyhow::Result<ExitCode> {
             "No message was signed with this data folder, so there is no slashing protection file.".to_owned()
         }
     });
+    let home = home_of(&data_dir);
+    let channels = channels_file::exists(home).then_some(NodePart::Channels);
+    let left_behind = LeftBehind::in_node(home, Some(&data_dir)).with([NodePart::Settings]).with(channels);
+    output::line(format!("\n{}", left_behind.sentences().join("\n")));
     output::warnings(&warnings);
     Ok(ExitCode::SUCCESS)
 }

@@ -1,13 +1,13 @@
 //! `hearth peer-ports`: the ports that the firewall of Windows opens for the node.
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
 use hearth_home::folder::{CLUSTERS, folders_in};
 use hearth_settings::Settings;
+use hearth_settings::this_computer::socket_in;
 
 use crate::given::path;
 use crate::output;
@@ -38,7 +38,8 @@ pub(crate) fn run(Arguments { data_dir }: &Arguments) -> anyhow::Result<ExitCode
 /// TCP and UDP ports. They include the usual ones, because the setup opens the firewall before there is a cluster.
 fn ports(node: &Settings, clusters: &[Settings]) -> [BTreeSet<u16>; 2] {
     let all = || clusters.iter().chain([node]);
-    let named = all().flat_map(|settings| &settings.listen).filter_map(|address| port_of(address));
+    let named =
+        all().flat_map(|settings| &settings.listen).filter_map(|address| Some(socket_in(address)?.port()));
     let of_clusters = BTreeSet::from_iter(named.chain(OF_NEW_CLUSTERS));
 
     let mut tcp = of_clusters.clone();
@@ -50,12 +51,6 @@ fn ports(node: &Settings, clusters: &[Settings]) -> [BTreeSet<u16>; 2] {
     let mut udp = of_clusters;
     udp.insert(node.ssv.discovery_port);
     [tcp, udp].map(|ports| ports.into_iter().filter(|port| *port != 0).collect())
-}
-
-/// Port of `ip:port` or of a multiaddr.
-fn port_of(address: &str) -> Option<u16> {
-    let socket = address.parse::<SocketAddr>().ok();
-    socket.map(|socket| socket.port()).or_else(|| address.split('/').nth(4)?.parse().ok())
 }
 
 #[cfg(test)]

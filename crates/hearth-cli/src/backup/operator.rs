@@ -5,24 +5,28 @@ use std::process::ExitCode;
 
 use anyhow::{Context, bail};
 use hearth_api::secret::Secret;
-use hearth_home::Installation;
 use hearth_home::folder::{DataFolder, FolderError};
+use hearth_home::{Installation, LeftBehind};
 use hearth_settings::Settings;
 use hearth_ssv_node::backup::{OperatorBackup, back_up};
 use hearth_ssv_node::folder::operator_folder;
 use hearth_text::text;
 
-use super::add_settings;
+use super::{add_settings, print_left_behind};
 use crate::installation::installation;
 use crate::output;
+use crate::progress::spinner;
 
-pub(super) fn create(home: &Path, file: &Path, passphrase: &Secret) -> anyhow::Result<()> {
-    back_up(home, &installation(), file, passphrase).context("the SSV operator key was not backed up")?;
+pub(super) fn create(home: &Path, file: &Path, passphrase: &Secret) -> anyhow::Result<LeftBehind> {
+    let spinner = spinner("Encrypting the operator key");
+    let left_behind =
+        back_up(home, &installation(), file, passphrase).context("the SSV operator key was not backed up")?;
+    drop(spinner);
     output::line(format!("Wrote {}. It has your SSV operator key, and the settings.", file.display()));
-    Ok(())
+    Ok(left_behind)
 }
 
-pub(super) fn test(home: &Path, file: &Path, passphrase: &Secret) -> anyhow::Result<ExitCode> {
+pub(super) fn test(home: &Path, file: &Path, passphrase: &Secret) -> anyhow::Result<LeftBehind> {
     let backup = OperatorBackup::open(file, passphrase)?;
     let comparison = if operator_folder(home).is_some() {
         backup.note_test(home)?;
@@ -31,7 +35,7 @@ pub(super) fn test(home: &Path, file: &Path, passphrase: &Secret) -> anyhow::Res
         "To compare it with the key of your node, add --data-dir."
     };
     output::line(format!("The SSV operator key in {} can be restored. {comparison}", file.display()));
-    Ok(ExitCode::SUCCESS)
+    Ok(backup.lacks_of(home))
 }
 
 pub(super) fn restore(home: &Path, file: &Path, passphrase: &Secret) -> anyhow::Result<ExitCode> {
@@ -45,12 +49,14 @@ pub(super) fn restore(home: &Path, file: &Path, passphrase: &Secret) -> anyhow::
         ),
         opened => opened?,
     };
+    let left_behind = backup.left_behind.clone();
     let settings = backup.restore(home, &installation())?;
     output::line(format!(
         "Restored the SSV operator key to {folder}.\n\nOnce the node has peers, it listens for about 13 minutes before it signs.\n\
          Start the node in the app, or with: hearth run --data-dir {folder}"
     ));
 
+    print_left_behind(&left_behind);
     add_settings(home, &settings);
     let settings = Settings::load(home)?;
     if settings.beacon_nodes.is_empty() {

@@ -217,7 +217,7 @@ async fn change_key(node: &NodeArguments, request: SsvOperatorRequest, done: &st
                 "Added to the settings: {names}. A node with clusters uses them after hearth restart."
             ));
         }
-        for step in &reply.remaining {
+        for step in reply.remaining.iter().chain(&reply.left_behind) {
             output::line(format!("\n{step}"));
         }
     }

@@ -18,8 +18,8 @@ use hearth_api::secret::Secret;
 use hearth_files::passphrase::{UnclearPassphrase, readings, words};
 use hearth_files::state::{PREVIOUS, SWITCH_STEPS};
 use hearth_home::draft::{Draft, Unwritable, put, put_whole, refuse_occupied};
-use hearth_home::folder::{BACKUP_MARK, LOCK, RESTORED, home_of};
-use hearth_home::{BackupNotes, Installation, channels_file, clock};
+use hearth_home::folder::{BACKUP_MARK, LOCK, RESTORED, cluster_folders, home_of};
+use hearth_home::{BackupNotes, Installation, LeftBehind, NodePart, channels_file, clock};
 use hearth_settings::{add_missing, portable};
 use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, LoadError, Passwords, WriteError};
 use hearth_text::text;
@@ -118,6 +118,22 @@ pub struct BackupFacts {
     pub read_as_before: bool,
     /// Emergency sheet next to a new backup. `None`: it was not written.
     pub sheet: Option<PathBuf>,
+    /// Parts of its node that it lacks. Backups of earlier versions name none.
+    pub left_behind: LeftBehind,
+}
+
+impl BackupFacts {
+    /// Folder of its cluster in a data folder.
+    pub fn folder_in(&self, home: &Path) -> Option<PathBuf> {
+        let clusters = cluster_folders(home).unwrap_or_default();
+        clusters.into_iter().find(|folder| crate::stated_lock_hash(folder) == Some(self.lock_hash))
+    }
+
+    /// Parts that it lacks, as a test in this data folder finds them.
+    pub fn lacks_of(&self, home: &Path) -> LeftBehind {
+        let own = self.folder_in(home);
+        self.left_behind.clone().tested_on(LeftBehind::in_node(home, own.as_deref()), own.is_some())
+    }
 }
 
 /// A restored cluster.
@@ -153,6 +169,9 @@ pub fn back_up(
         document.node_settings = Some(settings_in(home_of(folder))?.unwrap_or_default());
     }
     let channels = channels_file::for_backup(home_of(folder), installation);
+    let lacks_channels = channels.is_none() && channels_file::exists(home_of(folder));
+    document.left_behind =
+        LeftBehind::in_node(home_of(folder), Some(folder)).with(lacks_channels.then_some(NodePart::Channels));
     document.channels = channels.map(|json| String::from_utf8_lossy(&json).into_owned());
     let whole = document.check(folder, options, 0, opened)?;
     let sealed = seal(&whole.document, &passphrase).map_err(|reason| malformed(to, reason))?;

@@ -98,7 +98,7 @@ impl ClusterImporter {
             let Place { folder, replaced } = inner.place_for(facts.lock_hash)?;
             let Restored { facts, node_settings } =
                 restore(&path, &folder, &passphrase, options, installation, &mut progress.pass(2, 2))?;
-            let BackupFacts { name, lock_hash, operator, validators, .. } = facts;
+            let BackupFacts { name, lock_hash, operator, validators, left_behind, .. } = facts;
             let mut warnings = hide(&replaced);
             let settings = settings.add_missing_now(&node_settings).unwrap_or_else(|_| {
                 warnings.push(text!("import.settingsNotAdded"));
@@ -107,6 +107,7 @@ impl ClusterImporter {
             Ok(NewClusterReply {
                 settings,
                 warnings,
+                left_behind: left_behind.of_backup(),
                 ..new_cluster(&folder, name, lock_hash, operator, validators)
             })
         })
@@ -144,6 +145,7 @@ impl ClusterImporter {
             Ok(NewClusterReply {
                 warnings,
                 history,
+                left_behind: vec![text!("leftBehind.charon")],
                 ..new_cluster(&folder, name, lock_hash, operator, validators)
             })
         })
@@ -205,6 +207,7 @@ fn new_cluster(
         restart_needed: false,
         settings: Vec::new(),
         history: None,
+        left_behind: Vec::new(),
     }
 }
 

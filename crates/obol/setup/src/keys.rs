@@ -160,7 +160,8 @@ impl KeysHandle {
             if inner.cluster.as_ref().is_none_or(|(cluster, _)| *cluster == facts.lock_hash) {
                 BackupNotes { tested_ms: Some(now_ms), ..BackupNotes::of(folder) }.keep(folder);
             }
-            Ok::<_, UiError>(reply(&path, facts))
+            let left_behind = facts.lacks_of(hearth_home::folder::home_of(folder));
+            Ok::<_, UiError>(reply(&path, BackupFacts { left_behind, ..facts }))
         })
         .await
     }
@@ -176,5 +177,6 @@ fn reply(path: &Path, facts: BackupFacts) -> BackupReply {
         validators: u32::try_from(facts.validators).unwrap_or(u32::MAX),
         made_ms: facts.made_ms,
         sheet: facts.sheet.map(|path| path.display().to_string()),
+        left_behind: facts.left_behind.of_backup(),
     }
 }

@@ -15,11 +15,12 @@ use hearth_api::view::{ClusterStage, NodeState, NodeView};
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_runtime::run_blocking;
 use hearth_settings::SettingsHandle;
+use hearth_settings::this_computer::{closed_local_port, foreign_addresses};
 use hearth_setup::forming::{FormingHandle, Order};
 use hearth_ssv_node::backup::key_facts;
 use hearth_ssv_owner::committee::CommitteeService;
 use hearth_stake::StakeService;
-use hearth_status::{OwnerFacts, Publisher};
+use hearth_status::{DoubtfulSettings, OwnerFacts, Publisher};
 use hearth_types::{ClusterId, ValidatorIndex, ValidatorPubkey};
 use serde_json::Value;
 use tokio::sync::{Notify, watch};
@@ -161,6 +162,7 @@ impl FactCollector {
         let in_effect = self.settings.in_effect();
         let has_name = !in_effect.nickname.is_empty()
             || self.settings.show().await.is_ok_and(|saved| !saved.settings.nickname.is_empty());
+        let settings = self.doubtful_settings().await;
         OwnerFacts {
             has_name,
             asks_awake: in_effect.keep_awake.is_none(),
@@ -170,7 +172,34 @@ impl FactCollector {
             keys,
             operator_key,
             consolidation: *self.consolidation.borrow(),
+            settings,
         }
+    }
+
+    async fn doubtful_settings(&self) -> DoubtfulSettings {
+        let view = self.publisher.current();
+        let of_clusters = view.own_clusters().filter_map(|it| self.clusters.settings(Some(it.id)).ok()?);
+        let handles = Vec::from_iter(std::iter::once(self.settings.clone()).chain(of_clusters));
+        let of_node = self.settings.clone();
+        let find = move || {
+            let mut found = DoubtfulSettings {
+                foreign_addresses: Vec::new(),
+                closed_execution_port: of_node.execution_client().as_deref().and_then(closed_local_port),
+                public_ip: of_node.in_effect().ssv.public_ip,
+            };
+            // A cluster inherits some addresses from the node's file.
+            let mut seen = Vec::new();
+            for handle in handles {
+                for address in foreign_addresses(&handle.in_effect()) {
+                    found
+                        .foreign_addresses
+                        .extend((!seen.contains(&address)).then(|| address.sentence(&handle.file())));
+                    seen.push(address);
+                }
+            }
+            Ok::<_, UiError>(found)
+        };
+        run_blocking(find).await.unwrap_or_default()
     }
 
     async fn keys_of(&self, cluster: ClusterId) -> Result<KeysReply, UiError> {

@@ -273,6 +273,10 @@ pub struct NewClusterReply {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub history: Option<String>,
+    /// Sentences about the parts of the old node that have not come with it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
+    pub left_behind: Vec<String>,
 }
 
 /// Content of a backup.
@@ -297,4 +301,8 @@ pub struct BackupReply {
     /// Path of the emergency sheet next to a new backup. `None`: it was not written.
     #[serde(default)]
     pub sheet: Option<String>,
+    /// Sentences about the parts of the node that it lacks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
+    pub left_behind: Vec<String>,
 }

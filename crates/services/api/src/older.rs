@@ -35,6 +35,7 @@ const VARIANTS: &[Variant] = &[
     Variant { level: 19, field: "due", name: "set_fee_recipient", closest: "admit_owner" },
     Variant { level: 19, field: "topic", name: "folder", closest: "disk" },
     Variant { level: 20, field: "starts", name: "after_unlock", closest: "at_sign_in" },
+    Variant { level: 20, field: "kind", name: "setting", closest: "unknown" },
 ];
 
 /// Checks that came after level 0, with their levels. Programs below that level do not receive the check.

@@ -265,4 +265,8 @@ pub struct SsvOperatorReply {
     /// Steps that remain before the operator with a new key can work, as sentences.
     #[serde(default)]
     pub remaining: Vec<String>,
+    /// Sentences about the parts of the node that a backup lacks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
+    pub left_behind: Vec<String>,
 }

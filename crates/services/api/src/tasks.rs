@@ -101,6 +101,8 @@ pub enum TaskSubject {
     Awake,
     /// The owner has not decided which facts the other operators see.
     Disclosure,
+    /// A setting does not fit this computer.
+    Setting,
     /// A subject of a later version.
     #[serde(other)]
     Unknown,

@@ -71,6 +71,11 @@ impl SettingsHandle {
         }))
     }
 
+    /// Path of the file.
+    pub fn file(&self) -> PathBuf {
+        self.0.folder.join(crate::settings::FILE_NAME)
+    }
+
     /// Settings that the node uses.
     pub fn in_effect(&self) -> Settings {
         self.state().in_effect.clone()

@@ -8,6 +8,7 @@
 //! display             names of validators and links to an explorer, in the same file
 //! portable            settings that a backup takes to another computer
 //! obol_relays         public relays that the settings offer
+//! this_computer       settings that fit only another computer
 //! ```
 //!
 //! Invariants: A change keeps the comments and the other values of the file. No reply contains a secret.
@@ -22,6 +23,7 @@ pub mod obol_relays;
 pub mod portable;
 mod settings;
 mod testnet;
+pub mod this_computer;
 
 pub use check::check_settings;
 pub use display::DisplayHandle;

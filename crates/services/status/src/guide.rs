@@ -41,6 +41,19 @@ pub struct OwnerFacts {
     pub operator_key: Option<OperatorKeyFacts>,
     /// Source of a planned consolidation, while the chain allows it.
     pub consolidation: Option<(ValidatorIndex, ValidatorPubkey)>,
+    /// Settings that may come from another computer.
+    pub settings: DoubtfulSettings,
+}
+
+/// Settings that may not fit this computer.
+#[derive(Clone, Default, Eq, PartialEq)]
+pub struct DoubtfulSettings {
+    /// Sentences about addresses to listen on that it does not have.
+    pub foreign_addresses: Vec<String>,
+    /// Its port that the execution client should have, if no program listens there.
+    pub closed_execution_port: Option<u16>,
+    /// Address that the operator of SSV Network announces in place of the one that its peers see.
+    pub public_ip: Option<std::net::IpAddr>,
 }
 
 /// Everything but the view that steps and tasks depend on.

@@ -16,6 +16,14 @@ pub const SIGNING_HISTORY: &str = "slashing.sqlite";
 pub const CLUSTERS: &str = "clusters";
 /// Subfolder of a data directory for changed clusters before the switch.
 pub const CHANGES: &str = "changes";
+/// Folder of an operator of SSV Network.
+pub const OPERATOR: &str = "ssv-operator";
+/// Folder with the key shares and proofs of the committees that the owner has planned.
+pub const COMMITTEE_KEYS: &str = "ssv-ceremonies";
+/// Journal of a key ceremony.
+pub const CEREMONY_JOURNAL: &str = "ceremony.sealed";
+/// Database with past duties and earnings.
+pub const DUTY_HISTORY: &str = "history.sqlite";
 /// Cluster lock. It is written last, so a folder with this file has all files of a cluster.
 pub const LOCK: &str = "cluster-lock.json";
 

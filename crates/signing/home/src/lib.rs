@@ -8,6 +8,7 @@
 //! rollback_marker  newest state of a signing history, outside of its folder
 //! damage         damaged files that only the operator can restore
 //! backup_notes   times of the last backup and of its test
+//! left_behind    parts of a node that a backup does not have
 //! channels_file  sealed file with the notification channels
 //! draft          atomic creation of folders
 //! resolve_path   paths that a person types
@@ -25,6 +26,7 @@ pub mod folder;
 mod history_start;
 mod installation;
 pub mod key_shares;
+mod left_behind;
 mod resolve_path;
 mod rollback_marker;
 
@@ -34,5 +36,6 @@ pub use history_start::{after_last_signer, gap_before_first_start};
 pub use installation::{
     DEMO_PREFIX, Installation, InstallationError, Keychain, KeychainError, NodeStart, STATE_VARIABLE,
 };
+pub use left_behind::{LeftBehind, NodePart};
 pub use resolve_path::resolve_path;
 pub use rollback_marker::{CopyRuns, RollbackMarkerFile};

@@ -122,7 +122,9 @@ pub enum StartError {
     #[error("the boot node `{0}` is no record that begins with enr: and has an address")]
     BootNode(String),
     /// A port cannot be opened.
-    #[error("cannot listen at {0}: {1}. Stop the program that uses it, or choose another port")]
+    #[error(
+        "cannot listen at {0}: {1}. Correct the address under [ssv] in settings.toml, or stop the program that uses its port"
+    )]
     Listen(SocketAddr, String),
     /// The system or a library has failed.
     #[error("cannot join SSV Network: {0}")]

@@ -1,7 +1,7 @@
 //! Backup of an operator key: the key file that all programs of the network read. All functions block.
 //!
-//! Two more members can hold the settings and channels of the node, encrypted with the same password. The signing
-//! history is never in a backup. A restored key takes the path of an imported one, so it waits as long.
+//! Further members can hold the settings, the channels and a list of other parts, encrypted with the same password.
+//! The signing history is never in a backup. A restored key takes the path of an imported one, so it waits as long.
 
 use std::path::{Path, PathBuf};
 
@@ -10,7 +10,7 @@ use hearth_api::secret::Secret;
 use hearth_files::passphrase::{readings, words};
 use hearth_files::write::create;
 use hearth_home::folder::LOCK;
-use hearth_home::{BackupNotes, Installation, channels_file, clock};
+use hearth_home::{BackupNotes, Installation, LeftBehind, NodePart, channels_file, clock};
 use hearth_keystore::{Cost, Password, SealedText, seal_text};
 use hearth_settings::portable;
 use hearth_ssv::OperatorPrivateKey;
@@ -29,12 +29,16 @@ const MIN_CHARACTERS: usize = 12;
 const SETTINGS: &str = "hearth_settings";
 /// Member of the file with the notification channels.
 const CHANNELS: &str = "hearth_channels";
+/// Member of the file with the list of the parts that it lacks.
+const LEFT_BEHIND: &str = "hearth_left_behind";
 
 /// Content of a backup.
 pub struct OperatorBackup {
     key: OperatorPrivateKey,
     settings: Table,
     channels: Option<Zeroizing<Vec<u8>>>,
+    /// Parts of its node that it lacks.
+    pub left_behind: LeftBehind,
 }
 
 impl OperatorBackup {
@@ -57,7 +61,15 @@ impl OperatorBackup {
         let settings = member(SETTINGS).unwrap_or_default();
         let text = String::from_utf8_lossy(&settings);
         let channels = if portable::is_of_rehearsal(&text) { None } else { member(CHANNELS) };
-        Ok(Self { key, settings: portable::of_operator(&text), channels })
+        let left_behind =
+            member(LEFT_BEHIND).and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default();
+        Ok(Self { key, settings: portable::of_operator(&text), channels, left_behind })
+    }
+
+    /// Parts that it lacks, as a test in this data folder finds them.
+    pub fn lacks_of(&self, home: &Path) -> LeftBehind {
+        let present = other_parts(home, !self.settings.is_empty(), self.channels.is_some());
+        self.left_behind.clone().tested_on(present, operator_folder(home).is_some())
     }
 
     /// Notes the test in a data folder. Errors: its operator has another key.
@@ -85,6 +97,14 @@ impl OperatorBackup {
     }
 }
 
+/// Parts of a data folder that a file with its operator key lacks.
+pub(crate) fn other_parts(home: &Path, has_settings: bool, has_channels: bool) -> LeftBehind {
+    let of_node = portable::of_operator(&portable::text_in(home).ok().flatten().unwrap_or_default());
+    let settings = (!has_settings && !of_node.is_empty()).then_some(NodePart::Settings);
+    let channels = (!has_channels && channels_file::exists(home)).then_some(NodePart::Channels);
+    LeftBehind::in_node(home, None).without(&NodePart::OperatorKey).with(settings).with(channels)
+}
+
 /// Whether a file has the form of such a backup. That of a cluster does not.
 pub fn is_backup(path: &Path) -> bool {
     OperatorKeyFile::read(path).is_ok_and(|file| file.member("cipher").is_some())
@@ -108,17 +128,24 @@ pub fn back_up(
     installation: &Installation,
     to: &Path,
     passphrase: &Secret,
-) -> Result<(), OperatorError> {
+) -> Result<LeftBehind, OperatorError> {
     let password = words(passphrase.reveal()).map_err(refused)?;
     let text = portable::text_in(home).map_err(of_file(home.join(hearth_settings::FILE_NAME)))?;
     let text = text.unwrap_or_default();
     let settings = Zeroizing::new(portable::of_operator(&text).to_string());
     let channels = channels_file::for_backup(home, installation).unwrap_or_default();
-    let members = [(SETTINGS, settings.as_bytes()), (CHANNELS, channels.as_slice())];
+    let left_behind = other_parts(home, true, !channels.is_empty());
+    let list = if left_behind == LeftBehind::default() {
+        Vec::new()
+    } else {
+        serde_json::to_vec(&left_behind).map_err(refused)?
+    };
+    let members =
+        [(SETTINGS, settings.as_bytes()), (CHANNELS, channels.as_slice()), (LEFT_BEHIND, list.as_slice())];
     let members = if portable::is_of_rehearsal(&text) { &[][..] } else { &members };
     write(&private_key(home, installation)?, members, &password, to)?;
     note_backup(home);
-    Ok(())
+    Ok(left_behind)
 }
 
 /// Writes a new backup. Without further members, the file has nothing that is Hearth's own.

@@ -12,7 +12,7 @@ use hearth_ssv::{OperatorPrivateKey, OperatorPublicKey};
 use crate::error::{OperatorError, of_file, refused};
 
 /// Subfolder of a data folder with all files of the operator.
-pub const FOLDER: &str = "ssv-operator";
+pub const FOLDER: &str = hearth_home::folder::OPERATOR;
 /// Public key of the operator. It is written last.
 const PUBLIC_KEY: &str = "operator-key.pub";
 /// Key of the node among its peers. It protects no stake, and a lost one is made again.

@@ -34,6 +34,7 @@ struct Arrival {
     settings: Table,
     /// Steps that remain for the owner.
     remaining: Vec<String>,
+    left_behind: Vec<String>,
 }
 
 impl Arrival {
@@ -48,7 +49,11 @@ impl Arrival {
         if own.execution_client.is_none() && !settings.contains_key("execution-client") {
             remaining.push(text!("ssvOperator.remaining.executionClient"));
         }
-        Self { settings, remaining }
+        Self { settings, remaining, left_behind: Vec::new() }
+    }
+
+    fn of_backup(left_behind: &hearth_home::LeftBehind) -> Self {
+        Self { left_behind: left_behind.of_backup(), ..Self::default() }
     }
 }
 
@@ -62,7 +67,7 @@ pub async fn answer(
     network: Option<String>,
     request: SsvOperatorRequest,
 ) -> Result<Answer, OperatorError> {
-    let (transaction, Arrival { settings, remaining }) =
+    let (transaction, Arrival { settings, remaining, left_behind }) =
         if let SsvOperatorRequest::Prepare { change } = &request {
             (
                 Some(prepare(&settings, &public_key(home)?, number.and_then(OperatorId::new), change).await?),
@@ -80,6 +85,7 @@ pub async fn answer(
         transaction,
         settings: Vec::new(),
         remaining,
+        left_behind,
     };
     Ok(Answer { reply, settings })
 }
@@ -120,8 +126,9 @@ fn use_key(
             let no_key = |error: KeyFileError| refused(text!("ssvOperator.config.otherFile", error));
             let file = OperatorKeyFile::read(&path).map_err(no_key)?;
             if file.is_sealed() {
-                let settings = OperatorBackup::open(&path, password)?.restore(home, installation)?;
-                return Ok(Arrival::with(settings, own));
+                let backup = OperatorBackup::open(&path, password)?;
+                let left_behind = backup.left_behind.of_backup();
+                return Ok(Arrival { left_behind, ..Arrival::with(backup.restore(home, installation)?, own) });
             }
             let key = file.open(password).map_err(no_key)?;
             add_operator(home, installation, &key)?;
@@ -130,15 +137,15 @@ fn use_key(
         SsvOperatorRequest::Backup { file, password } => {
             back_up(&private_key(home, installation)?, file, password)?;
             backup::note_backup(home);
-            Ok(Arrival::default())
+            Ok(Arrival::of_backup(&backup::other_parts(home, false, false)))
         }
         SsvOperatorRequest::BackupWithSettings { file, password } => {
-            backup::back_up(home, installation, &path(file)?, password)?;
-            Ok(Arrival::default())
+            Ok(Arrival::of_backup(&backup::back_up(home, installation, &path(file)?, password)?))
         }
         SsvOperatorRequest::TestBackup { file, password } => {
-            OperatorBackup::open(&path(file)?, password)?.note_test(home)?;
-            Ok(Arrival::default())
+            let backup = OperatorBackup::open(&path(file)?, password)?;
+            backup.note_test(home)?;
+            Ok(Arrival::of_backup(&backup.lacks_of(home)))
         }
         SsvOperatorRequest::Prepare { .. } => Ok(Arrival::default()),
     }

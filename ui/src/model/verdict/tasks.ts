@@ -101,6 +101,8 @@ function details({ subject, rank, cluster: id }: OwnerTask, known: Known): Detai
       };
     case "step":
       return opens(t("verdict.setUp"), routeOfStep(subject.step, setup));
+    case "setting":
+      return opens(t("verdict.openSettings"), { name: "settings", tab: "node", part: "reach" });
     case "awake":
     case "disclosure":
       return { actions: [{ label: t("verdict.decide"), dialog: subject.kind }] };

@@ -6,6 +6,7 @@
   import Facts from "../../components/Facts.svelte";
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
+  import LeftBehind from "../keys/LeftBehind.svelte";
 
   /** Imported cluster and the next steps. */
   let { reply, next }: { reply: NewClusterReply; next: string } = $props();
@@ -29,6 +30,7 @@
     <p>{reply.restart_needed ? t("imported.restart") : blind ? t("imported.needsBeacon") : t("imported.starts")}</p>
     <p>{next}</p>
     {#if settings.length > 0}<p>{t("imported.settings", { names: settings.join(", ") })}</p>{/if}
+    <LeftBehind {reply} />
     <div>
       {#if blind}
         <Button

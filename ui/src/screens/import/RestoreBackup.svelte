@@ -10,6 +10,7 @@
   import { epochsMs } from "../../model/waits";
   import BackupFields, { missingIn } from "../keys/BackupFields.svelte";
   import KeyChoice from "../keys/KeyChoice.svelte";
+  import LeftBehind from "../keys/LeftBehind.svelte";
   import ImportResult from "./ImportResult.svelte";
 
   /** Replaces a lost computer with this one, from its backup. */
@@ -43,6 +44,7 @@
         {#each remaining as step (step)}<p><strong>{step}</strong></p>{/each}
         <p>{t("restoreBackup.operator.next")}</p>
         {#if settings.length > 0}<p>{t("imported.settings", { names: settings.join(", ") })}</p>{/if}
+        <LeftBehind reply={restoredKey.answer.reply} />
         <p><a href={href({ name: "ssv-operator" })}>{t("ssvSeat.own")}</a></p>
       </div>
     </Card>

@@ -10,6 +10,7 @@
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
+  import LeftBehind from "./LeftBehind.svelte";
   import { NewBackup } from "./new-backup.svelte";
   import { passphraseProblem } from "./passphrase";
 
@@ -96,6 +97,7 @@
       {:else if madeKey.answer.kind === "done"}
         <p>{t("backup.operator.keep")}</p>
       {/if}
+      {#if query.answer.kind === "done"}<LeftBehind reply={query.answer.reply} />{/if}
       {#if isSaved && ontest !== null}<p>
           <strong>{t("backup.testNow")}</strong>
           <Button small onclick={ontest}>{t("backup.test")}</Button>

@@ -8,6 +8,7 @@
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
   import BackupFields, { missingIn } from "./BackupFields.svelte";
+  import LeftBehind from "./LeftBehind.svelte";
 
   let {
     cluster,
@@ -53,6 +54,7 @@
       {:else if openedKey.answer.kind === "done"}
         <p><strong>{t("testBackup.operator.done")}</strong></p>
       {/if}
+      {#if query.answer.kind === "done"}<LeftBehind reply={query.answer.reply} />{/if}
     </div>
     <SubmitButton
       kind={leads ? "first" : "plain"}

@@ -9,6 +9,7 @@
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
+  import LeftBehind from "../keys/LeftBehind.svelte";
   import { NewBackup, explainLateness } from "../keys/new-backup.svelte";
   import { passphraseProblem } from "../keys/passphrase";
   import Continue from "./Continue.svelte";
@@ -63,6 +64,7 @@
           <p>{count("backup.done", validators, { path: at, size: bytes(size) })} <ShowFile path={at} /></p>
           <p>{t("backup.keep")}</p>
           {#if typeof sheet === "string"}<p class="small muted">{t("backup.sheet", { path: sheet })}</p>{/if}
+          <LeftBehind reply={made.query.answer.reply} />
         {:else if made.path !== null}
           <p>{t("backup.saved", { path: made.path })} <ShowFile path={made.path} /></p>
           <p>{t("backup.keep")}</p>

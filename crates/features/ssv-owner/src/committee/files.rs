@@ -27,7 +27,7 @@ pub(super) struct Keys {
 
 /// Folder that gets the files of an attempt.
 pub(super) fn place(home: &Path, attempt: u32) -> PathBuf {
-    home.join("ssv-ceremonies").join(format!("{attempt:08x}"))
+    home.join(hearth_home::folder::COMMITTEE_KEYS).join(format!("{attempt:08x}"))
 }
 
 impl Keys {

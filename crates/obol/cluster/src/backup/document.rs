@@ -5,8 +5,8 @@ use std::path::Path;
 
 use hearth_crypto::k1::NodeKey;
 use hearth_files::state::{PREVIOUS, SWITCH_STEPS};
-use hearth_home::Installation;
 use hearth_home::folder::LOCK;
+use hearth_home::{Installation, LeftBehind};
 use hearth_obol::cluster::UsableLock;
 use hearth_settings::{Settings, Testnet, portable};
 use hearth_signer::Progress;
@@ -46,6 +46,9 @@ pub(super) struct Document {
     pub(super) previous_cluster: Option<String>,
     /// Content of [`SWITCH_STEPS`].
     pub(super) switch_steps: Option<Vec<u8>>,
+    /// Other parts of its node, which a restore cannot see.
+    #[serde(default)]
+    pub(super) left_behind: LeftBehind,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -130,6 +133,7 @@ pub(super) fn gather(
         keystores: keystores.collect(),
         previous_cluster: previous.map(|text| String::from_utf8_lossy(&text).into_owned()),
         switch_steps,
+        left_behind: LeftBehind::default(),
     })
 }
 
@@ -165,6 +169,7 @@ impl Document {
             bytes,
             read_as_before: false,
             sheet: None,
+            left_behind: self.left_behind.clone(),
         };
         let address = |at| Some(lock.lock().definition.addresses_of(at)?.withdrawal.clone());
         let keys_of =

@@ -18,7 +18,7 @@ use minicbor::{Decode, Encode};
 use zeroize::Zeroizing;
 
 /// Name of the file in the node's folder.
-pub const FILE_NAME: &str = "ceremony.sealed";
+pub const FILE_NAME: &str = hearth_home::folder::CEREMONY_JOURNAL;
 /// Largest accepted journal.
 const MAX_BYTES: u64 = 1 << 30;
 const ID_BYTES: usize = 16;

@@ -196,7 +196,10 @@ impl ClusterSet<'_> {
         let _ends = serving.clone().drop_guard();
         // Before the beacon nodes, so that a health check does not end a node that waits for them.
         if let Some(address) = self.settings.metrics {
-            let failed = |source| RunError::System { what: format!("serving metrics on {address}"), source };
+            let failed = |source| RunError::System {
+                what: format!("serving metrics on {address} (setting metrics)"),
+                source,
+            };
             let served = registered.serve(address, status.publisher(), &status.task_monitor, serving).await;
             if let Err(error) = served.map_err(failed) {
                 return Err(self.give_up(&opened, error));

@@ -3,6 +3,7 @@
 use hearth_api::alerts::{Alert, AlertKind, Severity};
 use hearth_api::beacons::BeaconState;
 use hearth_api::checks::KeepAwake;
+use hearth_api::clients::ClientsStage;
 use hearth_api::cluster::{ValidatorDetail, ValidatorStage};
 use hearth_api::exit::ExitStage;
 use hearth_api::feature::Feature;
@@ -20,7 +21,7 @@ use hearth_text::{capitalized, listed, text};
 
 use super::activation::{Activation, activation};
 use super::steps::{current, is_on_the_way};
-use super::{GuideInputs, MINUTE_MS, how_long};
+use super::{DoubtfulSettings, GuideInputs, MINUTE_MS, how_long};
 
 /// All tasks. Within a rank, they keep the order of this function.
 pub(super) fn tasks(view: &NodeView, setup: &SetupView, inputs: &GuideInputs) -> Vec<OwnerTask> {
@@ -34,6 +35,7 @@ pub(super) fn tasks(view: &NodeView, setup: &SetupView, inputs: &GuideInputs) ->
     tasks.extend(lobby(view, setup, inputs));
     tasks.extend(committee(view, inputs));
     tasks.extend(chain_access(view));
+    tasks.extend(settings(view, &inputs.owner.settings));
 
     // Any operator can keep requests open, so they get only one place before the other warnings.
     let mut asked = view.clusters.iter().flat_map(|cluster| requests(view, cluster, inputs));
@@ -216,6 +218,24 @@ fn chain_access(view: &NodeView) -> Option<OwnerTask> {
         }
         _ => lacks_beacon.then(|| of_node(Warning, Subject::BeaconNode, text!("task.noBeaconNode"))),
     }
+}
+
+/// Settings that were right on another computer, or in another network.
+fn settings(view: &NodeView, settings: &DoubtfulSettings) -> Vec<OwnerTask> {
+    let task = |rank, text| of_node(rank, Subject::Setting, text);
+    let mut tasks = Vec::from_iter(settings.foreign_addresses.iter().map(|text| task(Warning, text.clone())));
+    // Clients that Hearth runs have their own alerts.
+    if let Some(port) = settings.closed_execution_port
+        && view.node.clients.as_ref().is_none_or(|clients| clients.stage == ClientsStage::Ready)
+    {
+        tasks.push(task(Question, text!("task.closedExecutionPort", port)));
+    }
+    if let Some(address) = settings.public_ip
+        && view.node.ssv_operator.as_ref().is_some_and(|it| it.validators > 0 && it.inbound_peers == 0)
+    {
+        tasks.push(task(Question, text!("task.publicIp", address)));
+    }
+    tasks
 }
 
 /// Operators whose signatures are missing.

@@ -34,6 +34,11 @@ fn guided(facts: &Value) -> NodeView {
         keys: [(id, from_value(facts["keys"].clone()).unwrap())].into(),
         operator_key: from_value(facts["operator_key"].clone()).unwrap(),
         consolidation: from_value(facts["consolidation"].clone()).unwrap(),
+        settings: DoubtfulSettings {
+            foreign_addresses: from_value(facts["foreign_addresses"].clone()).unwrap_or_default(),
+            closed_execution_port: from_value(facts["closed_execution_port"].clone()).unwrap(),
+            public_ip: None,
+        },
     };
     let validators: Vec<ValidatorDetail> = from_value(facts["validators"].clone()).unwrap();
     let after_reboot = from_value(facts["after_reboot"].clone()).unwrap();
@@ -154,4 +159,14 @@ fn names_from_a_lobby_are_short_and_plain() {
     let view = guided(&facts);
     let text = &view.first_task().unwrap().text;
     assert!(text.contains("xxx") && text.len() < 500 && !text.contains(char::is_control), "{text:?}");
+}
+
+#[test]
+fn settings_of_another_computer_are_tasks() {
+    let mut facts = facts_with(&table(), &json!([]));
+    facts["foreign_addresses"] = json!(["192.0.2.20 is not here."]);
+    facts["closed_execution_port"] = json!(8545);
+    let mut tasks = guided(&facts).node.tasks.unwrap();
+    tasks.retain(|task| task.subject == TaskSubject::Setting);
+    assert!(tasks[0].text.contains("192.0.2.20") && tasks[1].text.contains("port 8545"), "{tasks:?}");
 }

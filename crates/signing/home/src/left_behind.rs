@@ -1,0 +1,204 @@
+//! Parts of a node that one backup or export does not have.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use hearth_files::state::{self, FileKind};
+use hearth_text::{listed, text};
+use serde::{Deserialize, Serialize};
+
+use crate::folder::{
+    CEREMONY_JOURNAL, CHANGES, CLUSTERS, COMMITTEE_KEYS, DUTY_HISTORY, LOCK, OPERATOR, cluster_folders,
+    folders_in,
+};
+
+/// Part of a node that does not return by itself. Keys come first. Backups store these names.
+#[derive(Clone, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum NodePart {
+    /// Key of an operator of SSV Network.
+    OperatorKey,
+    /// Key shares of a cluster.
+    Cluster {
+        /// Its folder.
+        folder: String,
+    },
+    /// Key shares and proofs of planned committees.
+    CommitteeKeys,
+    /// Key shares of a ceremony or a change that has not ended.
+    UnfinishedKeys,
+    /// Notification channels.
+    Channels,
+    /// The file with the settings.
+    Settings,
+    /// A lobby, or the plan of a committee.
+    Plans,
+    /// Requested exits and followed transactions.
+    Requests,
+    /// Ethereum clients that Hearth runs.
+    Clients,
+    /// Past duties, earnings and reports.
+    Records,
+    /// Decisions and notes of the owner that are no settings.
+    Choices,
+    /// A part of a later version.
+    #[serde(other)]
+    Unknown,
+}
+
+/// State files that no backup has, and that neither the chain nor other operators replace.
+const STATE_FILES: [(FileKind, NodePart); 13] = [
+    (state::LOBBY, NodePart::Plans),
+    (state::COMMITTEE_PLAN, NodePart::Plans),
+    (state::COMMITTEE_INVITATIONS, NodePart::Plans),
+    (state::COMMITTEE_SEAT, NodePart::Plans),
+    (state::EXITS, NodePart::Requests),
+    (state::STAKE, NodePart::Requests),
+    (state::CLIENTS, NodePart::Clients),
+    (state::DISCLOSURE, NodePart::Choices),
+    (state::DESCRIPTIONS, NodePart::Choices),
+    (state::CONFIRMED_OPERATORS, NodePart::Choices),
+    (state::CONTACTS, NodePart::Choices),
+    (state::SETUP, NodePart::Choices),
+    (state::SSV_VALIDATORS, NodePart::Records),
+];
+
+/// Parts that a backup lacks.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub struct LeftBehind(BTreeSet<NodePart>);
+
+impl LeftBehind {
+    /// Parts in a data folder, apart from settings, channels and the key shares of `cluster`.
+    pub fn in_node(home: &Path, cluster: Option<&Path>) -> Self {
+        let real = |folder: &Path| folder.canonicalize().ok();
+        let mut parts = BTreeSet::new();
+        for folder in cluster_folders(home).unwrap_or_default() {
+            if cluster.is_none_or(|cluster| real(cluster) != real(&folder)) {
+                let folder = std::path::absolute(&folder).unwrap_or(folder);
+                parts.insert(NodePart::Cluster { folder: folder.display().to_string() });
+            }
+        }
+
+        let has_files = |name| !folders_in(&home.join(name)).is_empty();
+        parts.extend(has_files(OPERATOR).then_some(NodePart::OperatorKey));
+        parts.extend(has_files(COMMITTEE_KEYS).then_some(NodePart::CommitteeKeys));
+        parts.extend(home.join(DUTY_HISTORY).exists().then_some(NodePart::Records));
+        let changes = folders_in(&home.join(CHANGES));
+        let is_other = |folder: &Path| folder.join(LOCK).exists() && cluster.and_then(real) != real(folder);
+        parts.extend(changes.iter().any(|folder| is_other(folder)).then_some(NodePart::UnfinishedKeys));
+
+        for folder in [vec![home.to_owned()], folders_in(&home.join(CLUSTERS)), changes].concat() {
+            parts.extend(folder.join(CEREMONY_JOURNAL).exists().then_some(NodePart::UnfinishedKeys));
+            let present = STATE_FILES.into_iter().filter(|(file, _)| folder.join(file).exists());
+            parts.extend(present.map(|(_, part)| part));
+        }
+        Self(parts)
+    }
+
+    /// The same with further parts.
+    #[must_use]
+    pub fn with(mut self, parts: impl IntoIterator<Item = NodePart>) -> Self {
+        self.0.extend(parts);
+        self
+    }
+
+    /// The same without a part that has its own file.
+    #[must_use]
+    pub fn without(mut self, part: &NodePart) -> Self {
+        self.0.remove(part);
+        self
+    }
+
+    /// Updates the list of a backup for its test on a node, which may have got further keys since.
+    ///
+    /// `present`: the parts of that node. `is_own`: the backup has one of its keys.
+    #[must_use]
+    pub fn tested_on(self, present: Self, is_own: bool) -> Self {
+        let stays_true = |part: &NodePart| !is_own || matches!(part, NodePart::Channels | NodePart::Settings);
+        present.with(self.0.into_iter().filter(stays_true))
+    }
+
+    /// One text with a remedy for each key, and one for all the rest.
+    pub fn sentences(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        let mut rest = Vec::new();
+        for part in &self.0 {
+            match part {
+                NodePart::OperatorKey => sentences.push(text!("leftBehind.operatorKey")),
+                NodePart::Cluster { folder } => {
+                    sentences.push(text!("leftBehind.cluster", folder = folder.replace(char::is_control, "")));
+                }
+                NodePart::CommitteeKeys => {
+                    sentences.push(text!("leftBehind.committeeKeys", folder = COMMITTEE_KEYS))
+                }
+                NodePart::UnfinishedKeys => sentences.push(text!("leftBehind.unfinishedKeys")),
+                NodePart::Channels => rest.push(text!("leftBehind.channels")),
+                NodePart::Settings => rest.push(text!("leftBehind.settings")),
+                NodePart::Plans => rest.push(text!("leftBehind.plans")),
+                NodePart::Requests => rest.push(text!("leftBehind.requests")),
+                NodePart::Clients => rest.push(text!("leftBehind.clients")),
+                NodePart::Records => rest.push(text!("leftBehind.records")),
+                NodePart::Choices => rest.push(text!("leftBehind.choices")),
+                NodePart::Unknown => rest.push(text!("leftBehind.unknown")),
+            }
+        }
+        sentences.extend((!rest.is_empty()).then(|| text!("leftBehind.rest", parts = listed(&rest))));
+        sentences
+    }
+
+    /// The same for a backup, which never has the signing history.
+    pub fn of_backup(&self) -> Vec<String> {
+        self.sentences().into_iter().chain([text!("leftBehind.always")]).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use hearth_files::state::*;
+
+    use super::*;
+
+    #[test]
+    fn each_state_file_is_in_a_backup_returns_by_itself_or_is_named() {
+        let in_backup = [PREVIOUS, SWITCH_STEPS, CHANNELS, BACKUP_NOTES];
+        let returns = [NOTES, LONG_NOTES, AGREED_FEES, EARLIER_FEES, ALERTS, CHAIN, UPDATES, CERTIFICATES];
+        let of_one_computer = [BACKUP_PLACES, REPLACED, LIFETIME, CLIENTS_STATE, CLIENTS_CATALOGUE, KEYCHAIN];
+        let known = [&in_backup[..], &returns, &of_one_computer, &STATE_FILES.map(|(file, _)| file)].concat();
+        for file in [Role::Plain, Role::Carried, Role::Needed].into_iter().flat_map(FileKind::with_role) {
+            assert!(known.contains(&file), "{file}");
+        }
+    }
+
+    #[test]
+    fn test_of_a_backup_names_each_key_that_the_node_has_got_since() {
+        let top = tempfile::tempdir().unwrap();
+        let home = top.path();
+        fs::write(home.join(LOCK), "").unwrap();
+        let stored = LeftBehind::in_node(home, Some(home));
+        assert_eq!(stored.sentences(), Vec::<String>::new());
+
+        for (file, expected) in [
+            ("ssv-operator/operator-key.pub", "SSV operator key"),
+            ("clusters/family/cluster-lock.json", "family"),
+            ("ssv-ceremonies/01/proofs.json", "proofs"),
+            ("changes/a1/cluster-lock.json", "has not ended"),
+            ("clusters/family/exits.json", "requested exits"),
+        ] {
+            let said =
+                || stored.clone().tested_on(LeftBehind::in_node(home, Some(home)), true).sentences().concat();
+            assert!(!said().contains(expected), "{file}");
+            fs::create_dir_all(home.join(file).parent().unwrap()).unwrap();
+            fs::write(home.join(file), "").unwrap();
+            assert!(said().contains(expected), "{file}: {}", said());
+        }
+    }
+
+    #[test]
+    fn list_of_a_later_version_is_read() {
+        let later: LeftBehind =
+            serde_json::from_str(r#"[{"kind": "wallet", "n": 1}, {"kind": "operator_key"}]"#).unwrap();
+        assert_eq!(later.0, BTreeSet::from([NodePart::OperatorKey, NodePart::Unknown]));
+    }
+}
