@@ -212,8 +212,9 @@ mod tests {
     }
 }
 
-#[cfg(all(test, windows))]
-mod windows_tests {
+/// On Linux, the desktop tests and those of the clients cover this.
+#[cfg(all(test, not(target_os = "linux")))]
+mod system_tests {
     use std::time::{Duration, Instant};
 
     use hearth_api::client::Client;

@@ -81,7 +81,7 @@ fn each_recorded_metric_has_its_type_and_labels() {
     let text = fs::read_to_string(&settings).unwrap();
     fs::write(&settings, format!("metrics = \"127.0.0.1:{port}\"\n{text}")).unwrap();
     demo.toggle(2);
-    while !output_text(&status()).contains("No node was found") {
+    while !output_text(&status()).contains("is stopped.") {
         assert!(Instant::now() < deadline, "{LATE} the node does not stop");
         sleep(Duration::from_millis(20));
     }

@@ -482,7 +482,7 @@ async function until(what, look) {
 /** Waits for the end of a node and its signer. */
 async function ended(node) {
   const status = () => spawnSync(program, ["status", "--data-dir", node], { env: environment, encoding: "utf8" });
-  await until("the end of a node", () => status().stderr.includes("No node was found"));
+  await until("the end of a node", () => /No node was found|is stopped\./.test(status().stderr));
   await pause(3000);
 }
 

@@ -12,7 +12,7 @@ const GROUPS: [(&str, &[&str]); 9] = [
     ("Notifications", &["channels", "metrics", "report-exit"]),
     ("Improve a cluster", &["diversity", "drill", "watch", "charter", "report", "tell"]),
     ("Other programs and networks", &["create", "dkg", "import", "export", "ssv"]),
-    ("Servers", &["relay", "completions"]),
+    ("Servers", &["settings", "skip", "relay", "completions"]),
 ];
 
 /// Lists the commands in groups. clap has only one list, so each group is rendered as a program of its own.

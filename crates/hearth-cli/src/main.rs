@@ -65,6 +65,12 @@ enum Command {
     ///
     /// Exit codes: 0 if the node signs, 3 if it does not sign, 1 if it does not answer.
     Status(node_commands::StatusArguments),
+    /// Show or change your name, the beacon nodes and other settings of the running node.
+    ///
+    /// For example: hearth settings --nickname Maya --beacon-node http://127.0.0.1:5052
+    Settings(node_commands::SettingsArguments),
+    /// Leave a step of the setup for later, so that hearth status shows the next one.
+    Skip(node_commands::SkipArguments),
     /// Choose who runs your validator, and see the cost and the trust that this needs.
     ///
     /// For example: hearth plan me friend professional professional
@@ -118,7 +124,7 @@ enum Command {
     /// Start this a month before you move a validator to a cluster. `hearth performance` then shows what has
     /// changed. The node needs neither keys nor a cluster: hearth run --wait-for-cluster --beacon-node URL
     Watch(node_commands::WatchArguments),
-    /// List current and recent alerts, or show what to do about one.
+    /// List current and recent alerts, show what to do about one, or snooze it.
     Alerts(node_commands::AlertsArguments),
     /// Print alerting rules for Prometheus, or a dashboard for Grafana.
     #[command(subcommand)]
@@ -144,8 +150,7 @@ enum Command {
     Reach(node_commands::ReachArguments),
     /// Find beacon nodes on this computer, or test the given addresses.
     ///
-    /// This changes no settings. To use a beacon node, add it to settings.toml or run: hearth run --beacon-node
-    /// URL
+    /// This changes no settings. To use a beacon node: hearth settings --beacon-node URL
     Beacons(node_commands::BeaconsArguments),
     /// Let Hearth choose, install and update an execution client and a beacon node, or show their state.
     ///
@@ -338,6 +343,8 @@ fn main() -> ExitCode {
     let outcome = match cli.command {
         Command::Run(arguments) => run::run(&arguments),
         Command::Status(arguments) => node_commands::status(&arguments),
+        Command::Settings(arguments) => node_commands::settings(&arguments),
+        Command::Skip(arguments) => node_commands::skip(&arguments),
         Command::Plan(arguments) => node_commands::plan(&arguments),
         Command::Committee(arguments) => node_commands::committee(&arguments),
         Command::Invite(arguments) => node_commands::invite(&arguments),

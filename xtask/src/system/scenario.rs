@@ -235,7 +235,7 @@ fn expect_stopped(debian: &Debian, reason: &str) -> Result<()> {
 
 fn expect_no_node(debian: &Debian) -> Result<()> {
     let status = debian.user("! hearth status")?;
-    ensure!(status.contains("No node was found"), "{status}");
+    ensure!(status.contains("is stopped.") && status.contains("Its log: "), "{status}");
     Ok(())
 }
 

@@ -18,7 +18,7 @@ use crate::release::{Evidence, Release};
 use crate::setup::ASKING_MS;
 use crate::{DAY_MS, HOUR_MS, MINUTE_MS, now_ms};
 
-/// Time in which a maker must answer. A request of the owner ends after 30 s.
+/// Time in which a maker must answer. The owner waits for it.
 const ANSWER_TIME: Duration = Duration::from_secs(20);
 
 /// Client that is looked for.

@@ -3,10 +3,11 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use hearth_api::alerts::Alert;
+use hearth_api::alerts::{Alert, SnoozeRequest};
 use hearth_api::commands::{AlertsReply, AlertsRequest, StatusRequest};
 use hearth_api::view::NodeView;
 
+use super::away::end_ms;
 use super::fix::fix;
 use super::status::alert_lines;
 use super::words::now_ms;
@@ -38,6 +39,14 @@ enum Command {
         /// Code of the alert, such as not_signing. Default: the most severe alert.
         code: Option<String>,
     },
+    /// Send no messages about an alert for a while, at most for a week or until the node restarts.
+    Snooze {
+        /// Code of the alert, such as disk_low.
+        code: String,
+        /// Length, such as 30m, 2h or 3d. `until 9:00` sets its end, and `end` ends it now.
+        #[arg(value_name = "TIME", num_args = 1..=2, default_value = "1h")]
+        time: Vec<String>,
+    },
     /// Print the steps against every kind of alert as Markdown, for your incident response plan.
     Handbook,
 }
@@ -45,6 +54,7 @@ enum Command {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     match &arguments.command {
         Some(Command::Fix { code }) => return asking(fix(&arguments.node, code.as_deref())),
+        Some(Command::Snooze { code, time }) => return asking(snooze(&arguments.node, code, time)),
         Some(Command::Handbook) => {
             let page = hearth_monitor::monitoring::handbook();
             if arguments.node.json {
@@ -67,6 +77,34 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
         Ok(ExitCode::SUCCESS)
     })
+}
+
+async fn snooze(arguments: &NodeArguments, code: &str, time: &[String]) -> anyhow::Result<ExitCode> {
+    let until_ms = end_ms(time)?;
+    let mut node = arguments.connect().await?;
+    let view = node.status(StatusRequest {}).await?;
+    let is_meant = |alert: &&Alert| alert.kind.code() == code;
+    let mut reply = None;
+    for Alert { kind, cluster, .. } in view.alerts.iter().filter(is_meant) {
+        reply = Some(node.snooze(SnoozeRequest { kind: kind.clone(), cluster: *cluster, until_ms }).await?);
+    }
+    let Some(reply) = reply else {
+        anyhow::bail!(
+            "there is no alert {code} at the moment. To see the codes: {}",
+            arguments.command("hearth alerts --why")
+        );
+    };
+
+    if arguments.json {
+        print_json(&reply);
+    } else {
+        reply
+            .current
+            .iter()
+            .filter(is_meant)
+            .for_each(|alert| output::line(alert_lines(&view, alert, now_ms())));
+    }
+    Ok(ExitCode::SUCCESS)
 }
 
 fn text(reply: &AlertsReply, view: &NodeView, why: bool, now_ms: u64) -> String {

@@ -22,10 +22,7 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
-        let words: Vec<&str> = arguments.time.iter().map(String::as_str).collect();
-        let unclear = "Enter a time such as 30m, 2h, until 18:00, or end.";
-        let until = end(&words, &Zoned::now()).ok_or_else(|| UiError::value_refused(unclear))?;
-        let until_ms = until.and_then(|until| u64::try_from(until.timestamp().as_millisecond()).ok());
+        let until_ms = end_ms(&arguments.time)?;
         let reply = arguments.node.connect().await?.away(AwayRequest { until_ms }).await?;
         if arguments.node.json {
             print_json(&reply);
@@ -34,6 +31,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// End of a time that the owner has typed. `None`: it ends now.
+pub(super) fn end_ms(time: &[String]) -> Result<Option<u64>, UiError> {
+    let words: Vec<&str> = time.iter().map(String::as_str).collect();
+    let unclear = "Enter a time such as 30m, 2h, until 18:00, or end.";
+    let until = end(&words, &Zoned::now()).ok_or_else(|| UiError::value_refused(unclear))?;
+    Ok(until.and_then(|until| u64::try_from(until.timestamp().as_millisecond()).ok()))
 }
 
 /// End of the absence. Inner `None`: it ends now. Outer `None`: the text is not clear.

@@ -320,13 +320,25 @@ fn steps_to_stake(forming: &Forming) -> &'static str {
     }
 }
 
+/// Says what to compare. An operator whose seat was assigned by its record may run Charon.
+fn comparison(forming: &Forming) -> String {
+    let has_named = forming.seats.iter().any(|seat| seat.named && seat.number != forming.me);
+    match &forming.definition_hash {
+        Some(hash) if has_named => format!(
+            "Compare these words with all operators who run Hearth. Charon shows none. With its operators, compare the\n\
+             definition_hash in their cluster-definition.json: {hash}"
+        ),
+        _ => "Compare these words with all operators.".to_owned(),
+    }
+}
+
 fn text(forming: &Forming) -> String {
     let is_new = forming.change.as_ref().is_none_or(|change| change.is_newcomer);
     let mut lines = match forming.stage {
         FormingStage::Inviting => inviting(forming),
         FormingStage::Agreeing => {
             let words: Vec<&str> = forming.words.iter().map(String::as_str).collect();
-            let compare = format!("\n{}\n\nCompare these words with all operators.", output::words(&words));
+            let compare = format!("\n{}\n\n{}", output::words(&words), comparison(forming));
             let announced = if is_new { format!("{}\n{TURN_OFF}", announcement()) } else { String::new() };
             let effect = forming.change.as_ref().map_or(&[][..], |change| &change.effect);
             let kind = if forming.change.is_some() { "Change of a cluster" } else { "New cluster" };

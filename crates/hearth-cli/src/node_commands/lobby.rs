@@ -12,7 +12,7 @@ use hearth_api::committee::CommitteeRequest;
 use hearth_api::error::UiError;
 use hearth_api::forming::{
     FormingRequest, FormingStage, InviteReply, LeaveFormingRequest, OwnSeat, PlanClusterRequest,
-    ReadChangeRequest, ReadInviteRequest,
+    ReadChangeRequest, ReadInviteRequest, SetDefinitionRequest,
 };
 use hearth_api::view::NodeView;
 
@@ -75,6 +75,9 @@ pub(crate) struct JoinArguments {
     /// Take or give up the seat without the question. You still have to compare the words.
     #[arg(long)]
     yes: bool,
+    /// File or https address of the cluster definition, if the node has made its record and waits for one.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["link", "leave"])]
+    definition: Option<String>,
     /// Give up your seat.
     #[arg(long, conflicts_with = "link")]
     leave: bool,
@@ -151,6 +154,12 @@ pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
                 Some(joined) => committee::cancel(&mut node, joined, arguments.yes, json).await,
                 None => leave(&mut node, json, arguments.yes).await,
             };
+        }
+        if let Some(source) = &arguments.definition {
+            let is_url = source.contains("://");
+            let source =
+                if is_url { source.clone() } else { std::path::absolute(source)?.display().to_string() };
+            node.set_definition(SetDefinitionRequest { source, ..SetDefinitionRequest::default() }).await?;
         }
         if arguments.link.is_none() && is_forming {
             return key_change::run(&mut node, Change::Continue, options, json).await;

@@ -10,6 +10,7 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use hearth_api::client::Client;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::logs::{LogLevel, LogLine, LogsReply, LogsRequest, MAX_LINES};
+use hearth_monitor::lifetime::Service;
 use hearth_types::Slot;
 
 use super::log_file;
@@ -96,7 +97,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     asking(async {
         match arguments.node.connect().await {
             Ok(node) => show(node, request, arguments).await,
-            Err(error) if error.code == ErrorCode::NotRunning => stopped(&request, arguments, error),
+            Err(error) if error.code == ErrorCode::NotRunning => stopped(&request, arguments, error).await,
             Err(error) => Err(error.into()),
         }
     })
@@ -132,7 +133,7 @@ async fn show(mut node: Client, mut request: LogsRequest, arguments: &Arguments)
 }
 
 /// Shows the log file of the app, which also has the reason for the end of a node.
-fn stopped(request: &LogsRequest, arguments: &Arguments, error: UiError) -> anyhow::Result<ExitCode> {
+async fn stopped(request: &LogsRequest, arguments: &Arguments, error: UiError) -> anyhow::Result<ExitCode> {
     let path = log_file::path(&arguments.node.folder());
     if !path.exists() {
         return Err(error.into());
@@ -140,6 +141,9 @@ fn stopped(request: &LogsRequest, arguments: &Arguments, error: UiError) -> anyh
     let lines = log_file::last_lines(&path).with_context(|| format!("cannot read {}", path.display()))?;
     output::stderr_line(format!("The node is not running. These lines are from {}.\n", path.display()));
     print(&request.answer(&lines), arguments);
+    if let Some(command) = Service::of_folder(&arguments.node.folder()).await.journal_command() {
+        output::stderr_line(format!("\nThe service has its own log: {command}"));
+    }
     Ok(ExitCode::SUCCESS)
 }
 

@@ -33,6 +33,7 @@ mod reach;
 mod report;
 mod restart;
 mod resume;
+mod settings;
 mod slashing;
 mod split;
 pub(crate) mod ssv_input;
@@ -40,6 +41,7 @@ pub(crate) mod ssv_operator;
 mod stake;
 mod status;
 mod stop;
+mod stopped;
 mod tell;
 mod to_do;
 mod update;
@@ -72,7 +74,7 @@ pub(crate) use fee_recipient::{Arguments as FeeRecipientArguments, run as fee_re
 use hearth_api::client::Client;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::message::Role;
-use hearth_monitor::lifetime::{Service, stop_reason};
+use hearth_monitor::lifetime::{StopReason, stop_reason};
 use hearth_settings::Settings;
 use hearth_types::ValidatorPubkey;
 pub(crate) use keys::{Arguments as KeysArguments, run as keys};
@@ -84,6 +86,7 @@ pub(crate) use reach::{Arguments as ReachArguments, run as reach};
 pub(crate) use report::{Arguments as ReportArguments, run as report};
 pub(crate) use restart::{Arguments as RestartArguments, run as restart};
 pub(crate) use resume::{Arguments as ResumeArguments, run as resume};
+pub(crate) use settings::{Arguments as SettingsArguments, SkipArguments, run as settings, skip};
 pub(crate) use slashing::{Command as SlashingCommand, run as slashing};
 pub(crate) use stake::{Arguments as StakeArguments, run as stake};
 pub(crate) use status::{Arguments as StatusArguments, run as status};
@@ -111,24 +114,16 @@ pub(crate) struct NodeArguments {
 
 impl NodeArguments {
     async fn connect(&self) -> Result<Client, UiError> {
-        let folder = self.folder();
-        let mut connected = Client::connect(&folder, Role::Cli).await;
-        if let Err(UiError { code: ErrorCode::NotRunning, remedy, .. }) = &mut connected
-            && stop_reason(&folder).is_none()
-            && Service::of_folder(&folder).await == Service::On
-        {
-            *remedy = format!(
-                "Always on is turned on, but its service has ended or fails. This starts it, or shows the error: {}",
-                self.command("hearth run --wait-for-cluster")
-            );
+        match Client::connect(&self.folder(), Role::Cli).await {
+            Err(error) if error.code == ErrorCode::NotRunning => Err(stopped::explain(error, self).await),
+            connected => connected,
         }
-        connected
     }
 
     /// Connects to the node for a command that needs no cluster.
     async fn connect_for_setup(&self) -> Result<Client, UiError> {
         self.connect().await.map_err(|error| match error.code {
-            ErrorCode::NotRunning => UiError {
+            ErrorCode::NotRunning if stop_reason(&self.folder()) != Some(StopReason::Export) => UiError {
                 stake: "Nothing has changed.".into(),
                 remedy: format!(
                     "Start a node, and keep it running: {}",

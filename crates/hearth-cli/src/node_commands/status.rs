@@ -17,6 +17,7 @@ use hearth_api::health::HealthState;
 use hearth_api::view::{
     ClusterStage, ClusterView, ConnectionPath, FailedCluster, NodeView, OperatorState, OperatorStatus,
 };
+use hearth_monitor::lifetime::Service;
 use hearth_types::ClockAccuracy;
 
 use super::words::{deposit_queue, duty, moment, now_ms, severity, span};
@@ -52,7 +53,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             print_json(&view);
         } else {
             output::line(text(&view, now_ms()));
-            to_do::lines(&view, |command| arguments.node.command(command)).into_iter().for_each(output::line);
+            let service = if to_do::names_service(&view) {
+                Service::of_folder(&arguments.node.folder()).await
+            } else {
+                Service::Unknown
+            };
+            to_do::lines(&view, service, |command| arguments.node.command(command))
+                .into_iter()
+                .for_each(output::line);
             // A node of an earlier version sends no tasks.
             let unjudged = view.own_clusters().filter(|_| view.node.tasks.is_none());
             for cluster in unjudged.filter(|cluster| cluster.stage != ClusterStage::Exited) {
@@ -349,7 +357,10 @@ pub(super) fn alert_lines(view: &NodeView, alert: &Alert, now_ms: u64) -> String
             format!(", snoozed for {}", span(until_ms.saturating_sub(now_ms)))
         }
     };
-    let action = alert.action.as_deref().map(|action| format!("\n      What to do: {action}"));
+    let action = alert.action.as_deref().map(|action| match to_do::in_place_of_screen(&alert.kind) {
+        Some(command) => format!("\n      What to do: {action}   ({command})"),
+        None => format!("\n      What to do: {action}"),
+    });
     format!(
         "  {kind}: {} ({when}{suppression})\n      {}{}",
         view.title_of(alert),

@@ -1,7 +1,7 @@
 // Made from crates/services/api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 19;
+export const LEVEL = 20;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
@@ -33,6 +33,7 @@ export const ALERT_SUBJECT: readonly string[] = ["code", "seat", "url", "channel
 export type Commands = {
   status: { request: StatusRequest; reply: NodeView; acts: false };
   duties: { request: DutiesRequest; reply: DutiesReply; acts: false };
+  progress: { request: ProgressRequest; reply: ProgressReply; acts: false };
   explain_duty: { request: ExplainDutyRequest; reply: ExplainDutyReply; acts: true };
   history: { request: HistoryRequest; reply: HistoryReply; acts: false };
   trends: { request: TrendsRequest; reply: TrendsReply; acts: false };
@@ -169,7 +170,7 @@ export type AddressShare = {
   /** Number of validators that use it. */
   validators: number, };
 
-export type AfterReboot = "unknown" | "at_boot" | "without_key" | "at_sign_in" | "never";
+export type AfterReboot = "unknown" | "at_boot" | "without_key" | "after_unlock" | "at_sign_in" | "never";
 
 export type Alert = {
   /** Kind of the alert, with its data. */
@@ -530,7 +531,9 @@ export type BackupReply = {
   /** Creation time. */
   made_ms: number,
   /** Path of the emergency sheet next to a new backup. `None`: it was not written. */
-  sheet: string | null, };
+  sheet: string | null,
+  /** Sentences about the parts of the node that it lacks. */
+  left_behind?: Array<string>, };
 
 export type BeaconExcuse = "first_sync" | "no_cluster";
 
@@ -2331,7 +2334,9 @@ export type Measured = { "check": "clock",
   /** Minutes until the battery is empty. */
   minutes_left: number | null, } | { "check": "reboot",
   /** Its next start. */
-  starts: AfterReboot, };
+  starts: AfterReboot,
+  /** Folder of its clients that the service may be unable to open. */
+  guarded_folder?: string, };
 
 export type MissCost = {
   /** Attestation of one validator, with the mean effective balance of the cluster's validators. */
@@ -2408,7 +2413,11 @@ export type NewClusterReply = {
   /** Whether the node must restart before it performs the cluster's duties. */
   restart_needed: boolean,
   /** Names of the settings that a restore has added to those of the node. */
-  settings: Array<string>, };
+  settings: Array<string>,
+  /** Sentences about the validators that an imported signing history protects. */
+  history?: string,
+  /** Sentences about the parts of the old node that have not come with it. */
+  left_behind?: Array<string>, };
 
 export type NextDeposit = {
   /** Its validator. */
@@ -2603,6 +2612,8 @@ export type OldHistoryView = {
   found: FoundHistory | null,
   /** File with the history that the latest key ceremony has sent. `None`: it has sent none. */
   sent: string | null,
+  /** Sentences about the validators that the sent history protects. */
+  summary?: string,
   /** Warning if the sent history lacks recent attestations. */
   warning?: string,
   /** Seats whose version of Hearth ignores it. Their operators import that file by hand. */
@@ -3041,6 +3052,12 @@ export type PreparedFile = {
   instructions: Array<string>,
   /** Web page for these steps, if known. */
   page: string | null, };
+
+export type ProgressReply = {
+  /** Finished part. `None`: no work with countable steps is in progress. */
+  percent: number | null, };
+
+export type ProgressRequest = Record<symbol, never>;
 
 export type QuietHours = {
   /** Start in minutes after midnight. */
@@ -3524,14 +3541,20 @@ export type SlashingImportReply = {
   /** Validators of this cluster that are not in the file. Their history in the other program remains unknown. */
   silent: number,
   /** Validators of other clusters, which are ignored. */
-  strangers: number, };
+  strangers: number,
+  /** Sentences about the validators that the file protects. */
+  summary?: string,
+  /** Sentences about those for which it is empty or old. */
+  warning?: string, };
 
 export type SlashingImportRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
   cluster: string | null,
-  /** Absolute path of the file. It identifies the validators by their group public keys or by those of this
- * operator's shares. */
+  /** Absolute path of a file, a folder or a database. It identifies the validators by their group public keys or by
+ * those of this operator's shares. */
   path: string,
+  /** Further ones. */
+  more_paths?: Array<string>,
   /** Whether the owner has read the effect and confirms it. */
   confirmed: boolean, };
 
@@ -3752,7 +3775,9 @@ export type SsvOperatorReply = {
   /** Names of the settings that an import has added to `settings.toml`. */
   settings: Array<string>,
   /** Steps that remain before the operator with a new key can work, as sentences. */
-  remaining: Array<string>, };
+  remaining: Array<string>,
+  /** Sentences about the parts of the node that a backup lacks. */
+  left_behind?: Array<string>, };
 
 export type SsvOperatorRequest = { "action": "create",
   /** New file for the backup. */
@@ -4132,7 +4157,7 @@ export type TaskSubject = { "kind": "pause" } | { "kind": "stopped" } | { "kind"
   /** Index of the validator whose stake moves. */
   validator: string, } | { "kind": "step",
   /** The step. */
-  step: SetupStepKind, } | { "kind": "awake" } | { "kind": "disclosure" } | { "kind": "unknown" };
+  step: SetupStepKind, } | { "kind": "awake" } | { "kind": "disclosure" } | { "kind": "setting" } | { "kind": "unknown" };
 
 export type TestBackupRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */

@@ -51,10 +51,33 @@ pub(super) fn request(
         Turn::Idle => return None,
         Turn::Waiting(_) => text!("absence.waiting"),
         Turn::Asking(agreed) => text!("absence.asking", agreed, needed),
+        Turn::Drawn(epoch) if start_of(epoch, spec) <= now => text!("absence.notSpared"),
         Turn::Drawn(epoch) => {
             text!("absence.drawn", at = clock::time_of_day(start_of(epoch, spec), now))
         }
         Turn::Granted => text!("absence.granted"),
     };
     Some(OwnAbsenceRequest { reason: reason(wanted)?, granted: turn == Turn::Granted, sentence })
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_testkit::chain_spec;
+    use hearth_types::ForkName;
+
+    use super::*;
+
+    #[test]
+    fn absence_without_an_agreement_names_its_turn_only_before_that_time() {
+        let spec = chain_spec(ForkName::Electra, 32);
+        for (epoch, names_turn) in [(4, true), (5, false), (9, false)] {
+            let now = start_of(Epoch::new(epoch), &spec);
+            let said =
+                request(Reason::Restart, (Turn::Drawn(Epoch::new(5)), 3), (&spec, now)).unwrap().sentence;
+            assert!(
+                said.starts_with("Announced, not agreed") && said.contains("begins at") == names_turn,
+                "{said}"
+            );
+        }
+    }
 }

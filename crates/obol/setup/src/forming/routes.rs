@@ -35,7 +35,7 @@ pub(super) struct Routes {
     pub(super) has_relay: bool,
     /// Addresses through relays that accept connections for this node.
     pub(super) relayed: BTreeSet<String>,
-    /// Whether an operator without an address may run Charon, and this node uses no relay of Obol.
+    /// Whether an operator without an address may run Charon, and would use no relay of this node.
     pub(super) lacks_obol: bool,
     /// Whether the firewall of Windows has no rule for the node.
     pub(super) lacks_firewall_rule: bool,

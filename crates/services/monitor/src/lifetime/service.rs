@@ -53,6 +53,17 @@ impl Service {
         matches!(self, Self::On | Self::Unknown)
     }
 
+    /// Command that shows its log, if that is in the journal of systemd.
+    pub fn journal_command(self) -> Option<String> {
+        (self == Self::On && System::THIS == System::Linux).then(|| format!("sudo journalctl -e -u {}", unit()))
+    }
+
+    /// Command of systemd that turns it on. Its node then replaces the one that runs.
+    pub fn enable_command(self) -> Option<String> {
+        (self == Self::Off && System::THIS == System::Linux)
+            .then(|| format!("sudo systemctl enable --now {}", unit()))
+    }
+
     /// Asks the system to run the service, which needs no administrator. Does nothing if it runs.
     ///
     /// Errors: the message of a system that refuses, or whose service fails.

@@ -34,7 +34,12 @@ pub(super) fn cluster_steps(
     });
     match (forming, cluster) {
         (Some(forming), _) => {
-            let command = if forming.me == ORGANIZER { "hearth invite" } else { "hearth join" };
+            let command = match forming.stage {
+                FormingStage::Defining => "hearth join --definition FILE",
+                FormingStage::Refused => "hearth join --leave",
+                _ if forming.me == ORGANIZER => "hearth invite",
+                _ => "hearth join",
+            };
             let has_stake = forming.change.is_some() || !forming.plan.split.is_empty();
             let mut steps = around(&with_command(in_lobby(forming), command));
             steps.retain(|step| !(has_stake && step.kind == Kind::Deposit));

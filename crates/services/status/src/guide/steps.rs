@@ -65,11 +65,13 @@ pub(super) fn current(steps: &[SetupStep]) -> Option<&SetupStep> {
 /// Step that waits for no operator.
 pub fn step(kind: Kind, state: SetupStepState, text: String) -> SetupStep {
     let (title, command) = match kind {
-        Kind::Name => (text!("step.name"), Some("hearth run --nickname NAME")),
+        Kind::Name => (text!("step.name"), Some("hearth settings --nickname NAME")),
         Kind::Clients => (text!("step.clients"), Some("hearth clients install")),
         Kind::Boot => (text!("check.reboot.title"), None),
         Kind::Phone => (text!("step.phone"), Some("hearth channels add ntfy")),
-        Kind::Plan => (text!("step.plan"), Some("hearth invite")),
+        Kind::Plan => {
+            (text!("step.plan"), Some("hearth invite NAME --network NETWORK --withdrawal-address ADDRESS"))
+        }
         Kind::OperatorKey => (text!("step.operatorKey"), None),
         Kind::Invite => (text!("step.invite"), None),
         Kind::Words => (text!("step.words"), None),

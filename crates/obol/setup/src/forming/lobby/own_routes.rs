@@ -7,6 +7,7 @@ use hearth_settings::obol_relays::is_of_obol;
 use hearth_text::text;
 use hearth_types::Network;
 
+use super::super::charon_message::names_relay;
 use super::super::kept::Side;
 use super::super::lobby_connection::LobbyConnection;
 use super::super::reach::is_found;
@@ -37,10 +38,13 @@ impl Lobby {
         self.route_search.find(&mut self.local, known, maps_ports);
     }
 
-    /// Whether an operator without an address may run Charon, and this node uses no relay of Obol.
+    /// Whether an operator without an address may run Charon, and would use no relay of this node.
     fn lacks_obol(&self) -> bool {
         let is_unknown = |seat: &SeatState| seat.kind == Kind::Named && seat.status.addresses.is_empty();
-        !self.local.relays.iter().any(|relay| is_of_obol(relay)) && self.states().iter().any(is_unknown)
+        // A definition that was made elsewhere has no message from this lobby.
+        let has_message = !matches!(self.side, Side::Named(_));
+        let is_shared = |relay: &String| is_of_obol(relay) || (has_message && names_relay(relay));
+        !self.local.relays.iter().any(is_shared) && self.states().iter().any(is_unknown)
     }
 
     /// Uses another relay, or only the home network.
