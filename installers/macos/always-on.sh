@@ -97,6 +97,12 @@ folder="$home/Library/Application Support/hearth"
 
 case $what in
   install)
+    # The owner updates the copy in /Library by hand, and an older program cannot start the script.
+    copy=$app/Contents/Resources/always-on.sh
+    if [ -f "$copy" ] && ! grep -q run-script "$copy"; then
+      echo "$app is an older version. Copy Hearth there again." >&2
+      exit 1
+    fi
     cat >"$plist" <<END
 <?xml version="1.0" encoding="UTF-8"?>
 <!DOCTYPE plist PUBLIC "-//Apple//DTD PLIST 1.0//EN" "http://www.apple.com/DTDs/PropertyList-1.0.dtd">

@@ -91,31 +91,34 @@ function Get-InstallText([string]$Node, [string]$Local, [string]$User, [string]$
   $install.Replace("<NAMES>", $encoded).Replace("<SID>", $Sid).Replace("<TCP>", $Ports[0]).Replace("<UDP>", $Ports[1])
 }
 
-$text = $remove
-if ($What -ne "remove") {
-  $ports = & $program peer-ports --data-dir $DataFolder
-  $text = Get-InstallText $program $LocalData $self.Name $self.User.Value $ports
+# Returns the exit code for this script. 126: the owner said no.
+function Invoke-AsAdministrator([string]$Text) {
+  $powershell = Join-Path ([Environment]::GetFolderPath("System")) "WindowsPowerShell\v1.0\powershell.exe"
+  $arguments = '-NoProfile -Command "' + ($Text -replace "\r?\n", "; ") + '"'
+  try {
+    $asked = Start-Process $powershell $arguments -Verb RunAs -WindowStyle Hidden -Wait -PassThru
+  } catch {
+    return 126
+  }
+  if ($asked.ExitCode -eq 0) { 0 } else { 1 }
 }
-$text = $text -replace "\r?\n", "; "
-if ($What -eq "show") { return $text }
 
-$powershell = Join-Path ([Environment]::GetFolderPath("System")) "WindowsPowerShell\v1.0\powershell.exe"
-$arguments = '-NoProfile -Command "' + $text + '"'
-try {
-  $asked = Start-Process $powershell $arguments -Verb RunAs -WindowStyle Hidden -Wait -PassThru
-} catch {
-  # The owner said no.
-  exit 126
-}
-if ($asked.ExitCode -ne 0) { exit 1 }
 if ($What -eq "remove") {
-  Stop-Node
-  exit 0
+  $code = Invoke-AsAdministrator $remove
+  if ($code -eq 0) { Stop-Node }
+  exit $code
 }
 
-# 0x80070569: the user lacks the right. 0x41303: the task has never run.
+$ports = & $program peer-ports --data-dir $DataFolder
+$text = Get-InstallText $program $LocalData $self.Name $self.User.Value $ports
+if ($What -eq "show") { return $text -replace "\r?\n", "; " }
+$code = Invoke-AsAdministrator $text
+if ($code -ne 0) { exit $code }
+
+# 0x80070569: the user lacks the right. 0x41303: the task has never run. It is removed, because it would show as turned on.
 Start-Sleep -Seconds 5
 if ((Get-ScheduledTaskInfo "Hearth node").LastTaskResult -in 2147943785, 267011) {
-  throw "Windows does not start the task. An administrator must give your account the right 'Log on as a batch job'."
+  $until = if ((Invoke-AsAdministrator $remove) -ne 0) { " Until then, turn Always on off." }
+  throw "Windows does not start the task. An administrator must give your account the right 'Log on as a batch job'.$until"
 }
 exit 0

@@ -17,6 +17,7 @@
     required = false,
     placeholder,
     choose,
+    orFolder = false,
     onchange,
     value = $bindable(),
   }: {
@@ -33,6 +34,8 @@
     placeholder?: string;
     /** File dialog to offer, in the desktop app. */
     choose?: PathChoice;
+    /** Offers a second dialog, for a folder. */
+    orFolder?: boolean;
     /** Called after Enter, after leaving a changed field, and after the file dialog. */
     onchange?: () => void;
     value: string;
@@ -70,6 +73,11 @@
     {#if choose !== undefined && app !== null}
       {@const choice = choose}
       <Button label={t("choose.of", { what: label })} onclick={() => void browse(choice)}>{t("choose.button")}</Button>
+      {#if orFolder}
+        <Button label={t("choose.folderOf", { what: label })} onclick={() => void browse({ what: "folder" })}>
+          {t("choose.folder")}
+        </Button>
+      {/if}
     {/if}
   </div>
   {#if hint !== null}<p id="{id}-hint" class="small muted">{hint}</p>{/if}
@@ -82,6 +90,7 @@
   }
   .input {
     grid-template-columns: minmax(0, 1fr) auto;
+    grid-auto-flow: column;
     gap: var(--space-2);
     align-items: center;
   }

@@ -31,7 +31,7 @@ const PREPARED: &str = "prepared";
 pub(crate) const STOP_TIME: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Variables that a client inherits on Unix. Others may have secrets.
-const INHERITED: [&str; 7] = ["PATH", "LANG", "TZ", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"];
+const INHERITED: [&str; 5] = ["PATH", "LANG", "TZ", "NO_PROXY", "no_proxy"];
 
 /// Whether this system can keep a client from Hearth's folders.
 pub(crate) fn can_confine() -> bool {
@@ -139,6 +139,9 @@ fn run(launch: &Launch, arguments: &[String], stop: &AtomicBool) -> io::Result<O
     }
     // A beacon node would reach its execution client through these.
     command.env_remove("HTTP_PROXY").env_remove("ALL_PROXY");
+    if let Some(proxy) = hearth_web::https_proxy() {
+        command.env("HTTPS_PROXY", &proxy).env("https_proxy", proxy);
+    }
     let home = launch.user_home();
     command.env("HOME", home).env("TMPDIR", home.join(TMP)).envs(&launch.environment);
     let client = command.args(arguments).current_dir(home).stdin(Stdio::null()).spawn();

@@ -9,6 +9,8 @@ use std::path::{Path, PathBuf};
 use hearth_api::clients::ClientLayer;
 use hearth_api::text::plain;
 
+use crate::start_failure::{SEARCHED_LINES, telling_lines};
+
 /// Folder of the logs, in Hearth's own folder for the clients.
 pub(crate) const LOGS: &str = "logs";
 /// Size from which on the lines move to the older file.
@@ -47,6 +49,11 @@ impl Log {
         let kept = end_of(&self.0, MAX_BYTES).and_then(|mut end| io::copy(&mut end, &mut older?));
         without_link().write(true).open(&self.0)?.set_len(0)?;
         kept.map(drop)
+    }
+
+    /// Few lines that explain why the client has ended.
+    pub(crate) fn of_failure(&self) -> Vec<String> {
+        telling_lines(self.last(SEARCHED_LINES))
     }
 
     pub(crate) fn last(&self, lines: usize) -> Vec<String> {

@@ -49,8 +49,6 @@ use updates::Updating;
 const BUSY_INTERVAL: Duration = Duration::from_secs(1);
 const CALM_INTERVAL: Duration = Duration::from_secs(5);
 const COMMANDS_WAITING: usize = 4;
-/// Lines of a client in an alert.
-const ALERT_LINES: usize = 3;
 
 /// The node, as far as the clients concern it.
 pub trait Host: Send + Sync + 'static {
@@ -215,7 +213,7 @@ impl<H: Host> Manager<H> {
             let report = Report::read(&folder);
             let processes = report.iter().flat_map(|report| &report.clients);
             let exiting = processes.filter(|(_, process)| process.keeps_exiting(now_ms()) && process.exits > 0);
-            let lines = exiting.map(|(layer, _)| (*layer, of_clients.log(*layer).last(ALERT_LINES))).collect();
+            let lines = exiting.map(|(layer, _)| (*layer, of_clients.log(*layer).of_failure())).collect();
             (report, lines)
         })
         .await?;

@@ -20,6 +20,14 @@ pub(crate) enum LocalCause {
     Offline,
 }
 
+/// On other systems, this number is an error of the disk, whose words come earlier in the table.
+const ACCESS_DENIED: &str = "(os error 5)";
+/// Last lines that are shown, and those that are searched. A stack trace can follow the cause.
+const SHOWN_LINES: usize = 3;
+pub(crate) const SEARCHED_LINES: usize = 100;
+/// Parts of the keeper's line at the end of a run.
+const RUN_ENDS: [&str; 2] = [" has ended: ", " does not start: "];
+
 /// Parts of the messages of the systems and of Go, Rust, Java, .NET and Node.js, in lower case. The first match counts.
 /// Windows translates its messages, so it also has numbers.
 const SIGNS: [(LocalCause, &[&str]); 13] = [
@@ -48,13 +56,25 @@ const SIGNS: [(LocalCause, &[&str]); 13] = [
         &["sigill", "illegal instruction", "exec format error", "bad cpu type", "0xc000001d", "(os error 216)"],
     ),
     (LocalCause::DiskFailure, &["read-only file system", "input/output error"]),
-    (LocalCause::Rights, &["permission denied", "operation not permitted", "access is denied"]),
-    (LocalCause::Port, &["already in use", "addrinuse", "only one usage of each socket address"]),
+    (LocalCause::Rights, &["permission denied", "operation not permitted", "access is denied", ACCESS_DENIED]),
+    (
+        LocalCause::Port,
+        &["already in use", "addrinuse", "only one usage of each socket address", "(os error 10048)"],
+    ),
     (LocalCause::OpenFiles, &["too many open files"]),
     (LocalCause::Memory, &["out of memory", "outofmemory", "cannot allocate memory"]),
     (LocalCause::Proxy, &["proxyconnect", "tunnel error"]),
     (LocalCause::Clock, &["not yet valid", "notvalidyet", "notyetvalid", "certificate has expired"]),
-    (LocalCause::Offline, &["network is unreachable", "no such host", "dns error", "unknownhostexception"]),
+    (
+        LocalCause::Offline,
+        &[
+            "network is unreachable",
+            "no such host",
+            "dns error",
+            "unknownhostexception",
+            "getaddrinfo enotfound",
+        ],
+    ),
 ];
 
 impl LocalCause {
@@ -85,6 +105,25 @@ impl LocalCause {
             Self::Offline => text!("clients.cause.offline"),
         }
     }
+}
+
+/// The last lines of a log. If they show no cause, an earlier line of the same run that does comes first.
+pub(crate) fn telling_lines(mut lines: Vec<String>) -> Vec<String> {
+    let ends_run = |line: &String| RUN_ENDS.iter().any(|end| line.contains(end));
+    let last = lines.split_off(lines.len().saturating_sub(SHOWN_LINES));
+    if LocalCause::find(&last.join("\n")).is_some() || last.iter().rev().skip(1).any(ends_run) {
+        return last;
+    }
+    let shows_cause = |line: &String| is_fatal(line) && LocalCause::find(line).is_some();
+    let cause = lines.into_iter().rev().take_while(|line| !ends_run(line)).find(shows_cause);
+    cause.into_iter().chain(last).collect()
+}
+
+/// A client that works also logs errors, such as those of single peers.
+fn is_fatal(line: &str) -> bool {
+    let line = line.to_lowercase();
+    let has = |marks: &[&str]| marks.iter().any(|mark| line.contains(mark));
+    has(&["exception", "caused by", "fatal", "panic", "crit", "error:"]) && !has(&["warn", "info", "debug"])
 }
 
 /// Whether another client can succeed where one has failed with these lines.
@@ -123,6 +162,20 @@ mod tests {
             assert_eq!(LocalCause::find(lines), cause, "{lines}");
             assert_eq!(another_may_start(lines), another_helps, "{lines}");
             assert_eq!(with_cause(lines.to_owned()) == lines, cause.is_none(), "{lines}");
+        }
+    }
+
+    #[test]
+    fn cause_is_found_above_a_stack_trace_but_not_in_an_earlier_run() {
+        let end = "besu has ended: exit status: 1";
+        let cause = "java.net.BindException: Address already in use";
+        for (first, expected) in [
+            ([end, cause], Some(Port)),
+            ([cause, end], None),
+            ([end, "WARN UPnP error: address already in use"], None),
+        ] {
+            let log = first.into_iter().chain(["at Main.run"; 40]).chain([end]).map(str::to_owned).collect();
+            assert_eq!(LocalCause::find(&telling_lines(log).concat()), expected, "{first:?}");
         }
     }
 }

@@ -53,8 +53,8 @@ pub(crate) enum FetchError {
     #[error("{}", text!("update.rejected.otherSystem"))]
     NoProgram,
     /// The new program does not start on this computer.
-    #[error("{}", text!("update.fetch.doesNotStart"))]
-    DoesNotStart,
+    #[error("{}", text!("update.fetch.doesNotStart", reason = .0))]
+    DoesNotStart(String),
 }
 
 impl From<io::Error> for FetchError {
@@ -152,8 +152,11 @@ impl Fetcher {
             kept.map_err(io::Error::other)??;
             before = before.saturating_add(program.bytes);
         }
-        let starts = version_of(&files.staged(NODE, release.version)).await;
-        if starts.as_ref() == Some(release.version) { Ok(()) } else { Err(FetchError::DoesNotStart) }
+        match ask_version(&files.staged(NODE, release.version)).await {
+            Ok(version) if version == *release.version => Ok(()),
+            Ok(version) => Err(FetchError::DoesNotStart(text!("update.fetch.otherVersion", version))),
+            Err(error) => Err(FetchError::DoesNotStart(error.to_string())),
+        }
     }
 }
 
@@ -163,16 +166,26 @@ fn unreachable(error: &(dyn std::error::Error + 'static)) -> FetchError {
 
 /// Version that a program prints. `None`: it does not start.
 pub async fn version_of(program: &Path) -> Option<Version> {
+    ask_version(program).await.ok()
+}
+
+/// Errors: the message of the system, or else the program's last line, which may name a missing library.
+async fn ask_version(program: &Path) -> io::Result<Version> {
     for _ in 0..STARTS {
         let mut command = Command::new(program);
-        command.arg("--version").stdin(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
-        match timeout(VERSION_TIMEOUT, command.output()).await.ok()? {
+        command.arg("--version").stdin(Stdio::null()).kill_on_drop(true);
+        match timeout(VERSION_TIMEOUT, command.output()).await? {
             Err(error) if error.kind() == io::ErrorKind::ExecutableFileBusy => sleep(START_PAUSE).await,
-            output => {
-                let text = String::from_utf8(output.ok()?.stdout).ok()?;
-                return Version::parse(text.split_whitespace().last()?).ok();
-            }
+            output => return printed_version(&output?),
         }
     }
-    None
+    Err(io::ErrorKind::ExecutableFileBusy.into())
+}
+
+fn printed_version(output: &std::process::Output) -> io::Result<Version> {
+    let printed = String::from_utf8_lossy(&output.stdout);
+    printed.split_whitespace().last().and_then(|word| Version::parse(word).ok()).ok_or_else(|| {
+        let errors = String::from_utf8_lossy(&output.stderr);
+        io::Error::other(errors.lines().last().map_or_else(|| output.status.to_string(), str::to_owned))
+    })
 }

@@ -366,10 +366,9 @@ mod tests {
         let one = put("one.json", vec![history(shares[0], 5), history(unknown, 9)]);
         let imported = world.import(Some(&one)).unwrap();
         assert_eq!(imported.histories, Some(1));
-        assert!(
-            imported.warnings.iter().any(|warning| warning.contains("1 of this cluster's")),
-            "{imported:?}"
-        );
+        let silent = lock.share_keys(world.third())[shares[1].as_bytes()].abbreviated();
+        let warning = imported.coverage.unwrap().warning(hearth_home::clock::now()).unwrap();
+        assert!(warning.contains(&format!("no attestation of validator {silent}")), "{warning}");
         let mut db = SlashingDb::open(&world.path("hearth/slashing.sqlite"), CHAIN).unwrap();
         let known = db.export(Form::Minimal).unwrap();
         let group = lock.share_keys(world.third())[shares[0].as_bytes()];

@@ -286,7 +286,9 @@ fn import_history(
         let Some(path) = paths.first() else { continue };
         let expected = network.and_then(Network::genesis_validators_root);
         let mut interchange = match read_sources(paths, &keys.all(), expected) {
-            Err(SlashingDataError::Strange(path)) => return Err(ImportError::StrangeHistory(path)),
+            Err(SlashingDataError::NothingFound(path)) if paths.len() == 1 => {
+                return Err(ImportError::StrangeHistory(path));
+            }
             read => read?,
         };
         let chain = interchange.metadata.genesis_validators_root;

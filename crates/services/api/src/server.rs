@@ -85,8 +85,10 @@ impl Server {
                 (Ok(stream), Ok(place)) => {
                     let connection_server = connection_server.clone();
                     connections.spawn(async move {
-                        connection_server.handle(stream).await;
+                        let calls = connection_server.handle_until_closed(stream).await;
+                        // An action that hangs, as on a lost network drive, must not keep out `hearth stop`.
                         drop(place);
+                        connection_server.finish(calls).await;
                     });
                 }
                 (Ok(stream), Err(_full)) => {
@@ -181,6 +183,15 @@ impl<H: Responder> ConnectionServer<H> {
 
     /// Handles one connection until it and its actions have ended.
     pub async fn handle(&self, stream: impl AsyncRead + AsyncWrite + Unpin) {
+        let calls = self.handle_until_closed(stream).await;
+        self.finish(calls).await;
+    }
+
+    async fn finish(&self, calls: Calls) {
+        self.stop.run_until_cancelled(calls.finish()).await;
+    }
+
+    async fn handle_until_closed(&self, stream: impl AsyncRead + AsyncWrite + Unpin) -> Calls {
         let mut line = Line {
             stream,
             decoder: Decoder::default(),
@@ -193,8 +204,7 @@ impl<H: Responder> ConnectionServer<H> {
             tracing::debug!(details = ?error.details, "closing local connection");
             let _ignored = line.send(&ServerMessage::Failed { id: None, error }).await;
         }
-        drop(line);
-        self.stop.run_until_cancelled(calls.finish()).await;
+        calls
     }
 
     async fn handle_messages<S: AsyncRead + AsyncWrite + Unpin>(

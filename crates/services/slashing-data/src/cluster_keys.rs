@@ -41,11 +41,6 @@ impl ClusterKeys {
         self.groups.iter().copied()
     }
 
-    /// Number of validators.
-    pub fn validators(&self) -> usize {
-        self.groups.len()
-    }
-
     /// Histories under the validators' own keys, and the number of unknown validators. A validator client of a
     /// Charon node identifies each validator by the key of its share.
     pub fn ours(&self, data: Vec<SigningHistory>) -> (Vec<SigningHistory>, usize) {

@@ -4,7 +4,7 @@
 
 mod chain;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_api::slashing::SlashingImportReply;
 use hearth_home::clock;
@@ -27,8 +27,10 @@ pub struct Coverage {
     last: BTreeMap<ValidatorPubkey, Option<Epoch>>,
     /// `None`: the times of this private network are unknown.
     calendar: Option<Calendar>,
-    /// Validators with a later attestation on the chain. `None`: no beacon node has answered.
-    later: Option<BTreeMap<ValidatorPubkey, Epoch>>,
+    /// Validators with a later attestation on the chain.
+    later: BTreeMap<ValidatorPubkey, Epoch>,
+    /// Epochs whose attestations a beacon node has reported.
+    compared: BTreeSet<Epoch>,
 }
 
 /// Verdict on one validator.
@@ -88,21 +90,25 @@ impl Coverage {
             chain,
             last,
             calendar: public_network(chain).as_ref().and_then(Calendar::of_network),
-            later: None,
+            later: BTreeMap::new(),
+            compared: BTreeSet::new(),
         }
     }
 
-    /// Notes the attestations that a beacon node of this chain reports.
-    pub fn compare(&mut self, spec: &ChainSpec, attested: impl IntoIterator<Item = (ValidatorPubkey, Epoch)>) {
-        let mut later = BTreeMap::new();
-        for (validator, epoch) in attested {
+    /// Takes the times of the epochs from a beacon node of this chain.
+    pub fn set_times(&mut self, spec: &ChainSpec) {
+        self.calendar = Some(Calendar::of_spec(spec));
+    }
+
+    /// Notes the validators that have attested in an epoch.
+    fn compare(&mut self, epoch: Epoch, attested: impl IntoIterator<Item = ValidatorPubkey>) {
+        self.compared.insert(epoch);
+        for validator in attested {
             if self.last.get(&validator).is_some_and(|last| Some(epoch) > *last) {
-                let latest = later.entry(validator).or_insert(epoch);
+                let latest = self.later.entry(validator).or_insert(epoch);
                 *latest = epoch.max(*latest);
             }
         }
-        self.calendar = Some(Calendar::of_spec(spec));
-        self.later = Some(later);
     }
 
     /// Sentences about the protected validators.
@@ -112,8 +118,9 @@ impl Coverage {
             return text!("oldHistory.protectsNone");
         }
         let until = self.until(&current);
-        let chain =
-            if self.later.is_some() { text!("oldHistory.compared") } else { text!("oldHistory.notCompared") };
+        let mut ends = current.iter().filter_map(|validator| *self.last.get(validator)?);
+        let is_confirmed = ends.all(|last| self.compared.contains(&last.next()));
+        let chain = if is_confirmed { text!("oldHistory.compared") } else { text!("oldHistory.notCompared") };
         text!("oldHistory.protects", validators = named(&current), until, chain)
     }
 
@@ -125,8 +132,7 @@ impl Coverage {
         let old = group(Protection::Old)
             .map(|group| text!("oldHistory.stale", validators = named(&group), until = self.until(&group)));
         let behind = group(Protection::BehindChain).map(|group| {
-            let epoch =
-                group.iter().filter_map(|it| self.later.as_ref()?.get(it).copied()).max().unwrap_or_default();
+            let epoch = group.iter().filter_map(|it| self.later.get(it).copied()).max().unwrap_or_default();
             text!("oldHistory.behind", validators = named(&group), until = self.until(&group), epoch)
         });
         joined([absent, old, behind])
@@ -146,9 +152,7 @@ impl Coverage {
     fn with(&self, wanted: Protection, now: UnixMillis) -> Vec<ValidatorPubkey> {
         let protection = |validator, last: Option<Epoch>| match last {
             None => Protection::Absent,
-            Some(_) if self.later.as_ref().is_some_and(|later| later.contains_key(validator)) => {
-                Protection::BehindChain
-            }
+            Some(_) if self.later.contains_key(validator) => Protection::BehindChain,
             Some(last) if self.calendar.is_some_and(|calendar| calendar.is_old(last, now)) => Protection::Old,
             Some(_) => Protection::Current,
         };
@@ -209,7 +213,8 @@ mod tests {
             };
             let mut coverage =
                 Coverage::of(&Interchange::new(spec.genesis_validators_root, vec![entry]), [own]);
-            coverage.compare(&spec, [(own, Epoch::new(on_chain))]);
+            coverage.set_times(&spec);
+            coverage.compare(Epoch::new(on_chain), [own]);
 
             let summary = coverage.summary(now);
             assert_eq!(
@@ -220,6 +225,11 @@ mod tests {
             let warning = coverage.warning(now).unwrap_or_default();
             assert_eq!(warning.contains("two finalized epochs"), gap.is_some(), "{warning}");
             assert!(warning.contains(gap.unwrap_or_default()), "{warning}");
+
+            let confirmed = text!("oldHistory.compared");
+            assert!(!summary.contains(&confirmed), "the epoch after its end was not read");
+            coverage.compare(Epoch::new(998), []);
+            assert_eq!(coverage.summary(now).contains(&confirmed), gap.is_none());
         }
     }
 }

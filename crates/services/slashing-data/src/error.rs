@@ -59,6 +59,9 @@ pub enum SlashingDataError {
     /// The file contains no validator of this cluster.
     #[error("{}", text!("slashingDataError.strange", path = .0.display(), wait = text!("oldHistory.wait")))]
     Strange(PathBuf),
+    /// A folder or a database has no history of the validators.
+    #[error("{}", text!("oldHistory.nothingFound", path = .0.display(), wait = text!("oldHistory.wait")))]
+    NothingFound(PathBuf),
     /// An export by key share would have no key share.
     #[error("{}", text!("slashingDataError.noShares"))]
     NoShares,
@@ -127,6 +130,7 @@ impl From<SlashingDataError> for UiError {
             | SlashingDataError::Archive(_)
             | SlashingDataError::Keystore(_)
             | SlashingDataError::Strange(_)
+            | SlashingDataError::NothingFound(_)
             | SlashingDataError::NoChain { .. }
             | SlashingDataError::OtherChain { .. }
             | SlashingDataError::Beyond { .. }

@@ -43,7 +43,8 @@ pub fn check_reach(interchange: &Interchange, limit: Option<Horizon>) -> Result<
 #[derive(Clone, Debug)]
 pub struct Foreign {
     interchange: Interchange,
-    silent: usize,
+    /// Validators of the cluster that it does not name.
+    silent: Vec<ValidatorPubkey>,
     unknown: usize,
 }
 
@@ -56,7 +57,8 @@ pub fn read(paths: &[PathBuf], keys: &ClusterKeys, chain: Option<Root>) -> Resul
     }
     let named: BTreeSet<ValidatorPubkey> = ours.iter().map(|history| history.pubkey).collect();
     interchange.data = ours;
-    Ok(Foreign { interchange, silent: keys.validators() - named.len(), unknown })
+    let silent = keys.groups().filter(|validator| !named.contains(validator)).collect();
+    Ok(Foreign { interchange, silent, unknown })
 }
 
 impl Foreign {
@@ -65,9 +67,10 @@ impl Foreign {
         self.interchange.metadata.genesis_validators_root
     }
 
-    /// Protection of the validators that it names.
+    /// Protection of all validators of the cluster.
     pub(crate) fn coverage(&self) -> Coverage {
-        Coverage::of(&self.interchange, self.interchange.data.iter().map(|history| history.pubkey))
+        let named = self.interchange.data.iter().map(|history| history.pubkey);
+        Coverage::of(&self.interchange, named.chain(self.silent.iter().copied()))
     }
 
     /// Signatures for an import. Rejects those at or after `limit`.
@@ -96,7 +99,7 @@ impl Foreign {
         SlashingImportReply {
             imported: confirmed,
             validators: validators.collect(),
-            silent: few(self.silent),
+            silent: few(self.silent.len()),
             unknown_validators: few(self.unknown),
             ..SlashingImportReply::default()
         }
@@ -246,7 +249,7 @@ mod tests {
 
     fn file(folder: &tempfile::TempDir, data: Vec<SigningHistory>) -> PathBuf {
         let path = folder.path().join(format!("{}.json", rand::random::<u64>()));
-        Interchange::new(CHAIN, data).write(File::create(&path).unwrap()).unwrap();
+        Interchange::new(CHAIN, data).write(std::fs::File::create(&path).unwrap()).unwrap();
         path
     }
 
@@ -307,7 +310,7 @@ mod tests {
         }
         let other_chain = folder.path().join("other.json");
         let other = Interchange::new(Root::new([8; 32]), vec![history(GROUP, 5, 5)]);
-        other.write(File::create(&other_chain).unwrap()).unwrap();
+        other.write(std::fs::File::create(&other_chain).unwrap()).unwrap();
         let refused = read(&other_chain, &keys()).unwrap().add_to(&mut record, None, true).unwrap_err();
         assert_eq!(UiError::from(refused).code, ErrorCode::FileRefused);
         assert_eq!(record.overview().unwrap(), BTreeMap::new());

@@ -14,6 +14,7 @@ use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
 use hearth_files::write::parent;
+use hearth_home::folder::{OPERATOR, SIGNING_HISTORY};
 use hearth_slashing::{
     ImportError, Interchange, MAX_JSON_BYTES, SignedAttestation, SignedBlock, SigningHistory,
 };
@@ -26,7 +27,8 @@ pub use self::format::{LODESTAR_EXPORT, PRYSM_EXPORT, export_needed_for, exports
 use crate::error::{SlashingDataError, check_chain, public_network};
 
 /// Databases in the folder of a client, or in one of [`SUBFOLDERS`].
-const DATABASES: [&str; 6] = [
+const DATABASES: [&str; 7] = [
+    SIGNING_HISTORY,
     "slashing_protection.sqlite",
     "slashing_protection.sqlite3",
     "slashprotection",
@@ -34,8 +36,8 @@ const DATABASES: [&str; 6] = [
     "validator-db",
     "validator-client-data",
 ];
-/// Those of Lighthouse and Nimbus, Teku, Prysm and Eth Docker.
-const SUBFOLDERS: [&str; 5] = ["", "validators", "validator", "direct", "validator_keys"];
+/// Those of Lighthouse and Nimbus, Teku, Prysm, Eth Docker and Hearth.
+const SUBFOLDERS: [&str; 6] = ["", "validators", "validator", "direct", "validator_keys", OPERATOR];
 
 /// Entry of one validator in a client's database.
 struct Watermarks {
@@ -58,7 +60,11 @@ pub fn read_sources(
     let reader = Reader { wanted, chain };
     let mut joined = None::<Interchange>;
     for path in paths {
-        for (path, mut part) in reader.read(path)? {
+        let parts = reader.read(path)?;
+        if parts.is_empty() {
+            return Err(SlashingDataError::NothingFound(path.clone()));
+        }
+        for (path, mut part) in parts {
             if part.metadata.interchange_format_version != Interchange::VERSION {
                 return Err(
                     ImportError::UnknownVersion { found: part.metadata.interchange_format_version }.into()

@@ -5,6 +5,8 @@ use hyper_util::client::proxy::matcher::{Intercept, Matcher};
 use reqwest::{Client, ClientBuilder, Proxy, Url, redirect};
 use rustls::ClientConfig;
 
+use crate::proxy_settings;
+
 /// Way to a server.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Access {
@@ -18,7 +20,7 @@ pub enum Access {
 impl Access {
     /// Begins a client that follows no redirects.
     pub fn client(self, tls: ClientConfig) -> ClientBuilder {
-        self.client_with(tls, Matcher::from_system)
+        self.client_with(tls, proxy_settings::read)
     }
 
     /// `settings` is read for each request, because a VPN program changes those of the system while the node runs.

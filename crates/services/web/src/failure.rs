@@ -13,6 +13,7 @@ use reqwest::Url;
 use rustls::CertificateError;
 
 use crate::access::Access;
+use crate::proxy_settings;
 
 /// Failed request. Its text names the cause and the remedy, has no final full stop, and never has the URL.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -45,12 +46,12 @@ enum Cause {
 impl WebFailure {
     /// Explains an error of a client that has begun with this access.
     pub fn of(error: &(dyn Error + 'static), access: Access) -> Self {
-        Self::with_settings(error, access, &Matcher::from_system())
+        Self::with_settings(error, access, &proxy_settings::read())
     }
 
     /// Explains a request that has outlasted the caller's own time limit.
     pub fn silence(url: &str, access: Access) -> Self {
-        let proxy = Url::parse(url).ok().and_then(|url| access.proxy_for(&url, &Matcher::from_system()));
+        let proxy = Url::parse(url).ok().and_then(|url| access.proxy_for(&url, &proxy_settings::read()));
         Self { cause: Cause::Silent, proxy, reason: String::new() }
     }
 

@@ -6,6 +6,7 @@
 
 mod access;
 mod failure;
+mod proxy_settings;
 
 use std::sync::Arc;
 
@@ -16,6 +17,7 @@ use thiserror::Error;
 
 pub use access::Access;
 pub use failure::{WebFailure, innermost};
+pub use proxy_settings::https_proxy;
 
 /// The certificates of the system cannot be read.
 #[derive(Clone, Debug, Error)]

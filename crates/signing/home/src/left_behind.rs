@@ -46,6 +46,14 @@ pub enum NodePart {
     Unknown,
 }
 
+impl NodePart {
+    /// Last part of a cluster's path, which may be from another system.
+    fn cluster_name(&self) -> Option<&str> {
+        let Self::Cluster { folder } = self else { return None };
+        folder.rsplit(['/', '\\']).next()
+    }
+}
+
 /// State files that no backup has, and that neither the chain nor other operators replace.
 const STATE_FILES: [(FileKind, NodePart); 13] = [
     (state::LOBBY, NodePart::Plans),
@@ -111,10 +119,17 @@ impl LeftBehind {
 
     /// Updates the list of a backup for its test on a node, which may have got further keys since.
     ///
-    /// `present`: the parts of that node. `is_own`: the backup has one of its keys.
+    /// `present`: the parts of that node. `is_own`: the backup has one of its keys. Other keys stay in the list,
+    /// because after a restore they may exist only on the old computer.
     #[must_use]
     pub fn tested_on(self, present: Self, is_own: bool) -> Self {
-        let stays_true = |part: &NodePart| !is_own || matches!(part, NodePart::Channels | NodePart::Settings);
+        let names = Vec::from_iter(present.0.iter().filter_map(NodePart::cluster_name).map(str::to_owned));
+        let stays_true = |part: &NodePart| match part {
+            _ if !is_own => true,
+            NodePart::Cluster { .. } => !names.iter().any(|name| part.cluster_name() == Some(name)),
+            NodePart::OperatorKey | NodePart::CommitteeKeys | NodePart::Channels | NodePart::Settings => true,
+            _ => false,
+        };
         present.with(self.0.into_iter().filter(stays_true))
     }
 
@@ -200,5 +215,18 @@ mod tests {
         let later: LeftBehind =
             serde_json::from_str(r#"[{"kind": "wallet", "n": 1}, {"kind": "operator_key"}]"#).unwrap();
         assert_eq!(later.0, BTreeSet::from([NodePart::OperatorKey, NodePart::Unknown]));
+    }
+
+    #[test]
+    fn test_after_a_restore_names_the_keys_of_the_old_computer() {
+        let cluster = |folder: &str| NodePart::Cluster { folder: folder.to_owned() };
+        let old =
+            [NodePart::OperatorKey, cluster("C:\\old\\club"), cluster("C:\\old\\family"), NodePart::Plans];
+        let tested =
+            LeftBehind::default().with(old).tested_on(LeftBehind::default().with([cluster("/new/club")]), true);
+        assert_eq!(
+            tested.0,
+            BTreeSet::from([NodePart::OperatorKey, cluster("/new/club"), cluster("C:\\old\\family")])
+        );
     }
 }

@@ -20,6 +20,7 @@
   <TextField
     mono
     choose={{ what: "file" }}
+    orFolder
     label={t("split.historyPath")}
     hint={t("split.historyHint")}
     bind:value={path}

@@ -44,6 +44,7 @@
     <TextField
       mono
       choose={{ what: "file" }}
+      orFolder
       label={t("importCharon.history")}
       hint={t("importCharon.historyHint")}
       bind:value={history}

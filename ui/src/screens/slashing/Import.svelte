@@ -44,6 +44,7 @@
       <TextField
         mono
         choose={{ what: "file" }}
+        orFolder
         label={t("import.path")}
         hint={t("import.pathHint")}
         bind:value={path}

@@ -140,6 +140,7 @@
     <TextField
       mono
       choose={{ what: "file" }}
+      orFolder
       label={t("ssv.history")}
       hint={t("ssv.historyHint")}
       bind:value={plan.input.history}

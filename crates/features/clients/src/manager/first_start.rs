@@ -4,7 +4,7 @@ use hearth_api::clients::ClientLayer;
 use hearth_text::text;
 
 use super::updates::TRIAL_EXITS;
-use super::{ALERT_LINES, Host, Manager, Run, blocking};
+use super::{Host, Manager, Run, blocking};
 use crate::MINUTE_MS;
 use crate::checkpoint::CheckpointStage;
 use crate::orders::{Orders, Process};
@@ -79,7 +79,7 @@ impl<H: Host> Manager<H> {
         let finds_no_state = layer == ClientLayer::Consensus && following.failed_loads >= providers.max(1);
         if finds_no_state || process.is_some_and(|process| process.exits >= TRIAL_EXITS) {
             let log = orders.log(layer);
-            let lines = blocking(move || log.last(ALERT_LINES)).await.unwrap_or_default().join(" | ");
+            let lines = blocking(move || log.of_failure()).await.unwrap_or_default().join(" | ");
             let name = client.package.title();
             tracing::info!(client = client.package.name(), "replacement does not start, undoing it");
             setup.fail_start(layer, text!("clients.problem.firstStart", name, lines));

@@ -4,7 +4,7 @@ use hearth_api::clients::ClientLayer;
 use hearth_status::FillTrend;
 
 use super::confirm::begin_check;
-use super::{ALERT_LINES, Host, Manager, blocking};
+use super::{Host, Manager, blocking};
 use crate::checkpoint::CheckpointStage;
 use crate::orders::Orders;
 use crate::probe::{Seen, Web};
@@ -101,7 +101,7 @@ impl<H: Host> Manager<H> {
                     "trying next checkpoint provider"
                 );
                 let log = orders.log(ClientLayer::Consensus);
-                following.loading_lines = blocking(move || log.last(ALERT_LINES)).await.unwrap_or_default();
+                following.loading_lines = blocking(move || log.of_failure()).await.unwrap_or_default();
                 following.failed_loads += 1;
                 setup.resync(ClientLayer::Consensus);
             }

@@ -154,7 +154,7 @@ fn check_report(report: &DutyReport, history: EarlierHistory<'_>) -> Result<Opti
 fn describe(history: &Interchange, report: &DutyReport) -> Option<String> {
     let active = report.validators.iter().filter(|duties| duties.state == ChainState::Active);
     let mut coverage = Coverage::of(history, active.map(|duties| duties.validator));
-    coverage.compare(&report.spec, []);
+    coverage.set_times(&report.spec);
     joined([Some(coverage.summary(clock::now())), coverage.gaps(clock::now())])
 }
 

@@ -18,8 +18,8 @@ const MAX_TEXT_BYTES: usize = 48;
 /// Size limit of a ceremony address.
 const MAX_ADDRESS_BYTES: usize = 128;
 
-/// Websites on which anyone can have a page, or that forms suggest.
-const SHARED_SITES: [&str; 14] = [
+/// Websites on which anyone can have a page.
+const SHARED_SITES: [&str; 12] = [
     "discord.com",
     "discord.gg",
     "github.com",
@@ -30,11 +30,11 @@ const SHARED_SITES: [&str; 14] = [
     "twitter.com",
     "x.com",
     "youtube.com",
-    "dappnode.com",
-    "example.com",
-    "ssv.network",
-    "explorer.ssv.network",
+    "gitlab.com",
+    "facebook.com",
 ];
+/// Domains that forms suggest, or that list all operators.
+const DEFAULT_SITES: [&str; 4] = ["dappnode.com", "dappnode.io", "example.com", "ssv.network"];
 
 /// Parts that operators state, with their fields.
 pub(super) const PARTS: [(Dependency, &str); 4] = [
@@ -58,12 +58,18 @@ pub struct Entry {
     pub(crate) record: Option<u16>,
     pub(super) validators: u32,
     pub(super) parts: BTreeMap<Dependency, Vec<String>>,
-    /// Host of its website. It is only compared with others.
+    /// Host of its website, or its page on a shared one. It is only compared with others.
     pub(super) website: String,
     server: String,
     /// Whether the node of a rehearsal has loaded it. No field of a response sets this.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_practice: bool,
+}
+
+fn site_of(url: &str) -> &str {
+    let page = url.rsplit("://").next().unwrap_or(url).trim_start_matches("www.").trim_end_matches('/');
+    let host = page.split('/').next().unwrap_or(page);
+    if SHARED_SITES.contains(&host) { page } else { host }
 }
 
 impl Entry {
@@ -78,8 +84,6 @@ impl Entry {
 
         let percent = json.pointer("/performance/30d").and_then(Value::as_f64);
         let validators = json.get("validators_count").and_then(Value::as_u64);
-        let website = text("website_url").to_lowercase();
-        let website = website.rsplit("://").next().and_then(|rest| rest.split('/').next()).unwrap_or_default();
         let server = plain(raw("dkg_address").trim(), MAX_ADDRESS_BYTES);
         let is_usable = server == raw("dkg_address").trim() && ServerUrl::listed(&server).is_ok();
         Some(Self {
@@ -93,7 +97,7 @@ impl Entry {
             record: percent.filter(|it| (0.0..=100.0).contains(it)).map(|it| (it * 100.0).round() as u16),
             validators: validators.and_then(|count| u32::try_from(count).ok()).unwrap_or_default(),
             parts: PARTS.into_iter().map(|(on, field)| (on, typed_parts(on, &text(field)))).collect(),
-            website: website.trim_start_matches("www.").to_owned(),
+            website: site_of(&text("website_url").to_lowercase()).to_owned(),
             server: if is_usable { server } else { String::new() },
             is_practice: false,
         })
@@ -105,9 +109,11 @@ impl Entry {
         parse(&self.server).ok()
     }
 
-    /// Host of its website, if that can identify a company.
+    /// Its website, if that can identify a company.
     pub(super) fn own_website(&self) -> Option<&str> {
-        Some(self.website.as_str()).filter(|host| host.contains('.') && !SHARED_SITES.contains(host))
+        let site = self.website.as_str();
+        let is_default = DEFAULT_SITES.iter().any(|domain| format!(".{site}").ends_with(&format!(".{domain}")));
+        (site.contains('.') && !is_default && !SHARED_SITES.contains(&site)).then_some(site)
     }
 
     /// The claims for people.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use hearth_files::names::spelled_otherwise;
 use hearth_files::write::parent;
-use hearth_home::folder::SIGNING_HISTORY;
+use hearth_home::folder::{LOCK, SIGNING_HISTORY};
 use hearth_obol::cluster::UsableLock;
 use hearth_slashing::{
     Form, ImportError, Interchange, OpenError, SignedAttestation, SigningHistory, SlashingDb, StorageError,
@@ -79,15 +79,21 @@ impl Reader {
         Self { keys, shares, chain }
     }
 
-    /// Reads a file that the owner has named. It counts for the operator whose key shares it names.
+    /// Reads a file or folder that the owner has named. It counts for the operator whose key shares it names.
     pub(super) fn named(&self, path: &Path, warnings: &mut Vec<String>) -> Result<Source, UnusableHistory> {
         let file = read_sources(&[path.to_owned()], &self.keys.all(), self.chain)?;
         let operators = file.data.iter().filter_map(|entry| Some(self.shares.get(&entry.pubkey)?.0));
         let operators = BTreeSet::from_iter(operators);
         let only = operators.first().filter(|_| operators.len() == 1);
 
-        let has_gap = path.ends_with(HISTORY) && export_has_gap(parent(path), warnings);
-        let evidence = only.filter(|_| !has_gap).map(|operator| self.evidence(&file, *operator, |_| true));
+        let folder = if path.is_dir() { Some(path) } else { path.ends_with(HISTORY).then(|| parent(path)) };
+        let has_gap = folder.is_some_and(|folder| export_has_gap(folder, warnings));
+        // A split leaves the history from before the cluster in each operator's folder.
+        let is_of_operator =
+            folder.is_some_and(|folder| folder.join(HISTORY).exists() && folder.join(LOCK).exists());
+        let counts: fn(&SignedAttestation) -> bool = if is_of_operator { has_root } else { |_| true };
+        let evidence =
+            if has_gap { None } else { only.map(|operator| self.evidence(&file, *operator, counts)) };
         self.source(path, file, evidence)?.ok_or_else(|| SlashingDataError::Strange(path.to_owned()).into())
     }
 

@@ -97,18 +97,25 @@ const PROGRAMS: [Program; 7] = [
 /// Entries of a folder that are compared with a pattern.
 const MAX_ENTRIES: usize = 5_000;
 
-/// Folders with keystores in a user's home folder. Opens no file.
+/// Folders with keystores in a user's home folder. Opens no keystore. Blocks.
 pub fn keystore_places(home: &Path, network: &str) -> Vec<KeystorePlace> {
     let mut places = Vec::new();
     for Program { name, folders, keys, histories, export } in PROGRAMS {
         let found = folders.iter().flat_map(|pattern| matching(home, &pattern.replace("{network}", network)));
         for folder in found.filter(|folder| entries(&folder.join(keys)).next().is_some()) {
             let mut history = histories.iter().flat_map(|path| [folder.join(path), home.join(path)]);
+            let history = history.find(|path| path.exists());
+            let quoted = format!("\"{}\"", folder.display());
+            let of_folder =
+                export.map(|command| command.replace("{network}", network).replace("FOLDER", &quoted));
             places.push(KeystorePlace {
                 program: name.to_owned(),
-                history: history.find(|path| path.exists()).map(|path| path.display().to_string()),
+                export: history
+                    .as_ref()
+                    .and_then(|database| export_needed_for(database, network))
+                    .or(of_folder),
+                history: history.map(|path| path.display().to_string()),
                 folder: folder.display().to_string(),
-                export: export.map(|command| command.replace("{network}", network)),
             });
         }
     }

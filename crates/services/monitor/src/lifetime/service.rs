@@ -58,10 +58,10 @@ impl Service {
         (self == Self::On && System::THIS == System::Linux).then(|| format!("sudo journalctl -e -u {}", unit()))
     }
 
-    /// Command of systemd that turns it on. Its node then replaces the one that runs.
+    /// Commands that turn it on under systemd. Its node then replaces the one that runs.
     pub fn enable_command(self) -> Option<String> {
         (self == Self::Off && System::THIS == System::Linux)
-            .then(|| format!("sudo systemctl enable --now {}", unit()))
+            .then(|| format!("hearth prepare-service && sudo systemctl enable --now {}", unit()))
     }
 
     /// Asks the system to run the service, which needs no administrator. Does nothing if it runs.

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use hearth_beacon::{BeaconNodes, NodeUrl, REWARDS_FINAL_AFTER, connect_within};
 use hearth_home::clock;
-use hearth_types::{Epoch, ValidatorPubkey};
 
 use super::Coverage;
 
@@ -20,18 +19,17 @@ impl Coverage {
         let urls = Vec::from_iter(urls.iter().filter_map(|url| url.parse::<NodeUrl>().ok()));
         if let Ok(Some((nodes, _))) = Box::pin(connect_within(&urls, CONNECT)).await
             && nodes.spec().genesis_validators_root == self.chain
-            && let Ok(Some(attested)) = tokio::time::timeout(TIMEOUT, Box::pin(self.attestations(&nodes))).await
         {
-            self.compare(nodes.spec(), attested);
+            self.set_times(nodes.spec());
+            let _incomplete = tokio::time::timeout(TIMEOUT, Box::pin(self.compare_latest(&nodes))).await;
         }
     }
 
-    /// Recent attestations after the end of the history. `None`: the newest epoch is unknown.
-    async fn attestations(&self, nodes: &BeaconNodes) -> Option<Vec<(ValidatorPubkey, Epoch)>> {
+    /// Compares the epochs after the end of the history, newest first. `None`: one of them is unknown.
+    async fn compare_latest(&mut self, nodes: &BeaconNodes) -> Option<()> {
         let spec = nodes.spec();
         let now = spec.epoch_of(spec.slot_at(clock::now())?);
         let mut open = nodes.states(&Vec::from_iter(self.last.keys().copied())).await.ok()?;
-        let mut found = Vec::new();
         for back in 0..EPOCHS {
             let epoch = now.saturating_sub(REWARDS_FINAL_AFTER + back);
             let ends_before =
@@ -42,14 +40,10 @@ impl Coverage {
             }
 
             let indexes = Vec::from_iter(open.iter().map(|record| record.index));
-            let attested = match nodes.attested(epoch, &indexes).await {
-                Ok(attested) => attested,
-                Err(_) if back == 0 => return None,
-                Err(_) => break,
-            };
+            let attested = nodes.attested(epoch, &indexes).await.ok()?;
             let has_attested = open.extract_if(.., |record| attested.get(&record.index) == Some(&true));
-            found.extend(has_attested.map(|record| (record.pubkey, epoch)));
+            self.compare(epoch, has_attested.map(|record| record.pubkey));
         }
-        Some(found)
+        Some(())
     }
 }

@@ -10,15 +10,18 @@ use hearth_home::folder::SIGNING_HISTORY;
 /// Command of Prysm. `FOLDER` has the database.
 pub const PRYSM_EXPORT: &str =
     "validator slashing-protection-history export --datadir=FOLDER --slashing-protection-export-dir=.";
-/// Command of Lodestar.
+/// Command of Lodestar. `FOLDER` has the database.
 pub const LODESTAR_EXPORT: &str =
-    "lodestar validator slashing-protection export --network {network} --file history.json";
+    "lodestar validator slashing-protection export --network {network} --dataDir FOLDER --file history.json";
 
 const PRYSM: Closed = Closed { program: "Prysm", export: PRYSM_EXPORT };
 const LODESTAR: Closed = Closed { program: "Lodestar", export: LODESTAR_EXPORT };
 const WEB3SIGNER: Closed = Closed { program: "Web3Signer", export: "web3signer eth2 export --to=history.json" };
 const HEARTH: Closed =
     Closed { program: "Hearth", export: "hearth slashing export history.json --data-dir FOLDER" };
+/// A copy can lack its write-ahead log, and the folder around it can be that of another node.
+const COPY_OF_HEARTH: Closed =
+    Closed { program: "Hearth", export: "hearth slashing export history.json --data-dir OLD_NODE" };
 
 /// Bytes that are read to tell the kind.
 const HEAD_BYTES: u64 = 512;
@@ -44,6 +47,8 @@ pub(super) struct Closed {
 
 impl Closed {
     pub(super) fn command(&self, database: &Path, network: &str) -> String {
+        // Lodestar's database is a folder, of which the owner may have chosen one file.
+        let database = if is_level_db(parent(database)) { parent(database) } else { database };
         self.export
             .replace("{network}", network)
             .replace("FOLDER", &format!("\"{}\"", parent(database).display()))
@@ -53,9 +58,14 @@ impl Closed {
 impl Format {
     pub(super) fn of(path: &Path) -> Self {
         let name = name_of(path);
+        // Not opened: closing a file ends the locks that a signer in this process has on it.
+        if name == SIGNING_HISTORY && parent(path).join("hearth.lock").exists() {
+            return Self::Closed(HEARTH);
+        }
+
         let head = head_of(path).unwrap_or_default();
-        let is_level_db = |folder: &Path| folder.join("CURRENT").is_file();
         let is_bolt = head.get(16..20) == Some(&[0xed, 0xda, 0x0c, 0xed]);
+        let is_of_hearth = head.get(68..72) == Some(b"HSLD");
         let is_archive =
             head.starts_with(b"PK") || head.starts_with(&[0x1f, 0x8b]) || head.get(257..262) == Some(b"ustar");
         let is_postgres =
@@ -69,7 +79,7 @@ impl Format {
             ("validator-db", _) | (_, "ldb") => Self::Closed(LODESTAR),
             _ if is_level_db(path) || is_level_db(parent(path)) => Self::Closed(LODESTAR),
             _ if is_postgres => Self::Closed(WEB3SIGNER),
-            (SIGNING_HISTORY, _) if parent(path).join("hearth.lock").exists() => Self::Closed(HEARTH),
+            _ if is_of_hearth => Self::Closed(COPY_OF_HEARTH),
             _ if path.is_dir() => Self::Folder,
             _ if head.starts_with(b"SQLite format 3") => Self::Sqlite(path.to_owned()),
             _ if is_archive => Self::Archive,
@@ -103,6 +113,10 @@ pub fn exports_in(folder: &Path) -> io::Result<Vec<PathBuf>> {
     }
     exports.sort();
     Ok(exports)
+}
+
+fn is_level_db(folder: &Path) -> bool {
+    folder.join("CURRENT").is_file()
 }
 
 fn name_of(path: &Path) -> String {

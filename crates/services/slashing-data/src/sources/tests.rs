@@ -50,11 +50,17 @@ fn history_is_read_from_several_files_their_folder_or_a_renamed_database() {
 #[test]
 fn file_that_is_not_read_is_named_with_its_remedy() {
     let bolt = [&[0; 16][..], &[0xed, 0xda, 0x0c, 0xed]].concat();
+    let old_node = tempfile::tempdir().unwrap();
+    let database = old_node.path().join(SIGNING_HISTORY);
+    drop(hearth_slashing::SlashingDb::open(&database, CHAIN).unwrap());
+    let of_hearth = fs::read(database).unwrap();
     let other_chain = export(TWO, 5, Root::new([9; 32]));
     for (file, content, named, expected) in [
         ("copy.db", bolt.as_slice(), "copy.db", "slashing-protection-history export"),
         ("direct/validator.db", &bolt, "", "database of Prysm"),
         ("db/CURRENT", b"MANIFEST-000002", "db", "lodestar validator slashing-protection export"),
+        ("client/deep/history.json", b"{}", "client", "no validator of this cluster was found"),
+        (SIGNING_HISTORY, &of_hearth, "", "--data-dir OLD_NODE"),
         ("dump.sql", b"--\n-- PostgreSQL database dump", "dump.sql", "web3signer eth2 export"),
         ("backup.tar.gz", &[0x1f, 0x8b, 8], "backup.tar.gz", "Unpack"),
         ("key.json", br#"{"crypto": {}}"#, "key.json", "is a keystore"),
@@ -65,7 +71,8 @@ fn file_that_is_not_read_is_named_with_its_remedy() {
         fs::write(top.path().join("first.json"), export(ONE, 5, CHAIN)).unwrap();
         fs::create_dir_all(parent(&top.path().join(file))).unwrap();
         fs::write(top.path().join(file), content).unwrap();
-        let refusal = read_sources(&[top.path().join(named)], &[ONE, TWO], None).unwrap_err().to_string();
+        let paths = ["first.json", named].map(|name| top.path().join(name));
+        let refusal = read_sources(&paths, &[ONE, TWO], None).unwrap_err().to_string();
         assert!(refusal.contains(expected), "{file}: {refusal}");
     }
 }

@@ -258,7 +258,7 @@ fn firewall_without_a_rule_is_named_until_an_operator_gets_through() {
         [(true, false, true), (true, true, false), (false, false, false)]
     {
         let mut view = NodeView { clusters: vec![hearth_testkit::cluster_view()], ..NodeView::default() };
-        view.clusters[0].seats.iter_mut().for_each(|seat| seat.dialed_in = dialed_in);
+        view.clusters[0].seats = vec![OperatorStatus { dialed_in, ..OperatorStatus::default() }];
         let list = checks(&view, &Machine { lacks_firewall_rule, ..Machine::default() });
         let mut remedies = list.into_iter().filter_map(|check| check.remedy);
         assert_eq!(remedies.any(|remedy| remedy.contains("firewall of Windows")), is_named);

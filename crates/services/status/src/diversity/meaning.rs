@@ -4,7 +4,7 @@
 
 mod names;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use hearth_api::diversity::Dependency;
@@ -27,6 +27,7 @@ static COUNTRIES: LazyLock<Names> = LazyLock::new(|| {
     let official = CountryCode::iter().filter_map(|it| Some((it.name().split(['(', ',']).next()?.trim(), "")));
     Names::new(official.chain(names::COUNTRIES.iter().copied()))
 });
+static CITIES: LazyLock<Names> = LazyLock::new(|| Names::new(names::CITIES.iter().copied()));
 
 /// One thing that a text names.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -52,14 +53,26 @@ pub fn meanings(on: Dependency, text: &str) -> Vec<Meaning> {
             .map(|name| Meaning { key: name.to_lowercase(), name: name.to_owned() })
             .collect();
     }
-    Vec::from_iter(own_words(&words).map(|key| Meaning { key, name: text.to_owned() }))
+    let key = match on {
+        // "Alder Dallas" is Alder.
+        Dependency::Provider if !words.iter().any(|word| names::TRADES.contains(&word.as_str())) => {
+            own_words(&CITIES.split(&COUNTRIES.split(&words).1).1)
+        }
+        Dependency::Country if ends_with_state_code(text) => None,
+        _ => own_words(&words),
+    };
+    Vec::from_iter(key.map(|key| Meaning { key, name: text.to_owned() }))
 }
 
 /// Part of an operator's name that can identify its company. `None` for a default name, such as "Operator 7".
 pub fn company_in(name: &str) -> Option<String> {
     // Companies number their operators, as in "Alder #2".
     let mut words = words_of(name);
-    words.retain(|word| !word.chars().all(char::is_numeric));
+    let is_number = |word: &String| word.chars().all(char::is_numeric);
+    // Digits that begin a word belong to the name, as in "01node".
+    let digits_count = name.trim().trim_start_matches(char::is_numeric).starts_with(char::is_alphabetic);
+    let rest = words.split_off(usize::from(digits_count).min(words.len()));
+    words.extend(rest.into_iter().filter(|word| !is_number(word)));
     own_words(&words)
 }
 
@@ -73,10 +86,27 @@ pub(super) fn clients_in(on: Dependency, text: &str) -> Vec<&'static str> {
     found
 }
 
-/// A code counts only without a name, because "San Francisco, CA" is not in Canada.
 fn countries_in(text: &str) -> Vec<&'static str> {
-    let named = COUNTRIES.find(&words_of(text));
-    if !named.is_empty() {
+    Vec::from_iter(BTreeSet::from_iter(text.split(['/', '+', '&', ';']).flat_map(countries_of_place)))
+}
+
+/// "Boulder, CO" can be in Colorado or in Colombia.
+fn ends_with_state_code(place: &str) -> bool {
+    place.rsplit_once(',').is_some_and(|(_, code)| names::STATE_CODES.split(' ').any(|it| it == code.trim()))
+}
+
+/// The wider place counts, as in "London, Ontario". A code counts only without a name.
+fn countries_of_place(text: &str) -> Vec<&'static str> {
+    let words = words_of(text);
+    let (mut named, rest) = COUNTRIES.split(&words);
+    let of_cities = CITIES.find(&rest);
+    if named.iter().chain(&of_cities).any(|country| *country == "United States") {
+        named.retain(|country| *country != "Georgia");
+    }
+    if named.is_empty() {
+        named = of_cities;
+    }
+    if !named.is_empty() || ends_with_state_code(text) {
         return named;
     }
     // A flag consists of the two letters of the code.
@@ -101,9 +131,16 @@ fn words_of(text: &str) -> Vec<String> {
 
 /// Joins the words that do not fit every operator. `None`: there are none.
 fn own_words(words: &[String]) -> Option<String> {
-    let is_general = |word: &str| names::GENERAL.split_whitespace().any(|general| general == word);
     let own = String::from_iter(words.iter().map(String::as_str).filter(|word| !is_general(word)));
-    if own.is_empty() || is_general(&own) { None } else { Some(own) }
+    if own.is_empty() || is_general(&own) || is_general(&words.concat()) { None } else { Some(own) }
+}
+
+/// Whether a word fits every operator, or joins two such words, as "SSVOperator" does.
+fn is_general(word: &str) -> bool {
+    static GENERAL: LazyLock<BTreeSet<&str>> = LazyLock::new(|| names::GENERAL.split_whitespace().collect());
+    // Short endings also occur in real names, as in "Ethon".
+    let is_ending = |rest: &str| rest.is_empty() || (rest.len() > 3 && GENERAL.contains(rest));
+    GENERAL.iter().filter_map(|first| word.strip_prefix(first)).any(is_ending)
 }
 
 /// Usual names by the joined words of each spelling.
@@ -118,20 +155,27 @@ impl Names {
         Self(spellings.collect())
     }
 
-    /// Distinct names in these words. The longest spelling counts, as in "New Jersey".
-    fn find(&self, mut words: &[String]) -> Vec<&'static str> {
+    fn find(&self, words: &[String]) -> Vec<&'static str> {
+        self.split(words).0
+    }
+
+    /// Distinct names in these words, and the other words. The longest spelling counts, as in "New Jersey".
+    fn split(&self, mut words: &[String]) -> (Vec<&'static str>, Vec<String>) {
         let mut found = Vec::new();
-        while let [_, after_first @ ..] = words {
+        let mut others = Vec::new();
+        while let [first, after_first @ ..] = words {
             let longest = (1..=MAX_NAME_WORDS).rev().find_map(|length| {
                 let (spelling, rest) = words.split_at_checked(length)?;
                 Some((*self.0.get(&spelling.concat())?, rest))
             });
             words = longest.map_or(after_first, |(_, rest)| rest);
-            if let Some((name, _)) = longest.filter(|(name, _)| !found.contains(name)) {
-                found.push(name);
+            match longest {
+                Some((name, _)) if !found.contains(&name) => found.push(name),
+                Some(_) => {}
+                None => others.push(first.clone()),
             }
         }
-        found
+        (found, others)
     }
 }
 
@@ -163,7 +207,16 @@ mod tests {
             (Country, &["UK", "GB", "England", "Northern Ireland"], "united kingdom"),
             (Country, &["South Korea", "KR", "Korea, Republic of"], "south korea"),
             (Country, &["Peru", "Perú", "PE"], "peru"),
-            (Country, &["NA", "Global", "unknown"], ""),
+            (Country, &["Atlanta, Georgia", "Dublin, Ohio", "San Jose, CA", "Georgia, USA"], "united states"),
+            (Country, &["London, Ontario, Canada", "CA", "Toronto, CA"], "canada"),
+            (Country, &["Boulder, CO"], ""),
+            (Country, &["Frankfurt / Singapore"], "germany, singapore"),
+            (Provider, &["China Telecom"], "chinatelecom"),
+            (Country, &["NA", "Global", "unknown", "EU", "North America"], ""),
+            (Provider, &["In-house", "Self-managed", "Homeserver", "Intel NUC", "Own hardware"], ""),
+            (Provider, &["Alder Dallas", "Alder (Germany)"], "alder"),
+            (Provider, &["Magyar Telekom"], "magyar telekom"),
+            (Provider, &["Online.net"], "scaleway"),
             (ExecutionClient, &["geth1.16", "Go Ethereum", "Geth-v1.16", "Lighthouse/Geth"], "geth"),
             (ExecutionClient, &["Hyperledger Besu + Nether Mind"], "besu, nethermind"),
             (ConsensusClient, &["Prism", "Geth and Prysm"], "prysm"),
@@ -177,9 +230,20 @@ mod tests {
 
     #[test]
     fn default_name_has_no_company() {
-        for name in ["Operator 1", "operator#27", "SSV Node 3", "My DAppNode", "Home Staker", "42", ""] {
+        for name in [
+            "Operator 1",
+            "operator#27",
+            "SSV Node 3",
+            "My DAppNode",
+            "Home Staker",
+            "SSVOperator1",
+            "New Node 2",
+            "42",
+            "",
+        ] {
             assert_eq!(company_in(name), None, "{name}");
         }
+        assert_eq!(company_in("01node #2").as_deref(), Some("01"));
         for name in ["Alder #2", "alder3", "Alder SSV Operator 4"] {
             assert_eq!(company_in(name).as_deref(), Some("alder"), "{name}");
         }
