@@ -54,10 +54,17 @@ impl Drop for Background {
     }
 }
 
+/// Options of the compiler's allocator, jemalloc: use huge pages, and keep them. Page faults and address translation
+/// are slow in a virtual machine. Cargo compiles nothing again if they change.
+const HUGE_PAGES: &str = "thp:always,metadata_thp:always,narenas:1,dirty_decay_ms:-1";
+
 /// Cargo command at the root of the workspace.
 pub fn cargo<A: AsRef<OsStr>>(arguments: impl IntoIterator<Item = A>) -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.args(arguments).current_dir(root());
+    if cfg!(target_os = "linux") && std::env::var_os("MALLOC_CONF").is_none() {
+        command.env("MALLOC_CONF", HUGE_PAGES);
+    }
     // `cargo run` has set these for this program. The build script of `ring` runs again if they change, and then half
     // of the libraries are compiled again.
     for (name, _) in std::env::vars_os() {
