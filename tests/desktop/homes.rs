@@ -86,7 +86,7 @@ impl World {
     fn play(&self, place: &str, test: &str, role: &str) -> Command {
         let mut command = self.network.command(place, std::env::current_exe().unwrap());
         // With one thread, the first line would begin with the name of the test.
-        command.args(["--exact", test, "--nocapture", "--test-threads", "2"]).env(ROLE, role);
+        command.args(["--exact", test, "--ignored", "--nocapture", "--test-threads", "2"]).env(ROLE, role);
         command
     }
 
@@ -104,7 +104,7 @@ impl World {
         std::fs::create_dir(&folder).unwrap();
         // Only outside of the home, Xvfb sees which screens are in use.
         let desktop = Desktop::open(&folder).await;
-        let mut command = self.play(place, "homes::friend_who_uses_the_app", role);
+        let mut command = self.play(place, "homes::child_process_friend_who_uses_the_app", role);
         desktop.lend_to(&mut command);
         command.env("HEARTH_PROGRAM", hearth()).env("HEARTH_RELAYS", &self.relays).env("TMPDIR", &folder);
         FriendWithApp { process: Running::start(command, &folder.join("friend.log")), _desktop: desktop }
@@ -264,7 +264,8 @@ fn line(friends: &mut [FriendWithApp], friend: usize, begins: &str) -> String {
 
 /// Not a test: forms a cluster in the window of the app, as a friend does. Prints each result for the test.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn friend_who_uses_the_app() {
+#[ignore = "another test starts it"]
+async fn child_process_friend_who_uses_the_app() {
     let Ok(role) = std::env::var(ROLE) else { return };
     let setup = Setup::on_this_desktop(std::env::var_os("HEARTH_APP").unwrap().into());
     let (name, link) = role.split_once(' ').unwrap_or((&role, ""));

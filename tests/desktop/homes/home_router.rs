@@ -7,13 +7,14 @@ use hearth_testkit::network::works;
 use super::ROLE;
 
 /// Name of the test that plays the router.
-pub(crate) const PROCESS: &str = "homes::home_router::router_that_maps_ports";
+pub(crate) const PROCESS: &str = "homes::home_router::child_process_router_that_maps_ports";
 /// Output of a router that answers requests.
 pub(crate) const LISTENS: &str = "the router listens";
 
 /// Not a test: maps ports on the router as long as it runs.
 #[test]
-fn router_that_maps_ports() {
+#[ignore = "another test starts it"]
+fn child_process_router_that_maps_ports() {
     let Ok(address) = std::env::var(ROLE) else { return };
     let address: IpAddr = address.parse().unwrap();
     let inside = if address.is_ipv4() { IpAddr::from([192, 168, 1, 1]) } else { address };

@@ -17,6 +17,8 @@ use crate::window;
 
 /// Tests may run during a build, and their nodes need the processor in time.
 const NICENESS: u8 = 19;
+/// Functions with this name are no tests. A test starts them as another process, and on their own they check nothing.
+const SKIP_CHILDREN: [&str; 2] = ["--skip", "child_process_"];
 
 /// Line of cargo's output.
 #[derive(Deserialize)]
@@ -176,7 +178,11 @@ impl Builder {
 
 /// Names of the tests of a built program.
 fn list(path: &Path) -> Result<Vec<String>> {
-    let output = Command::new(path).args(["--list", "--format", "terse"]).stdin(Stdio::null()).output()?;
+    let output = Command::new(path)
+        .args(["--list", "--format", "terse"])
+        .args(SKIP_CHILDREN)
+        .stdin(Stdio::null())
+        .output()?;
     ensure!(output.status.success(), "{} does not list its tests", path.display());
     let text = String::from_utf8(output.stdout)?;
     Ok(text.lines().filter_map(|line| line.strip_suffix(": test")).map(str::to_owned).collect())
@@ -194,7 +200,7 @@ fn job(program: &Program, path: &Path, test: Option<&str>) -> Job {
         // Its load does not grow with the number of processors.
         command.arg("--test-threads=2");
     }
-    command.args(test.iter().flat_map(|test| ["--exact", test]));
+    command.args(test.map_or(SKIP_CHILDREN, |test| ["--exact", test]));
     let checked = if program.package == "hearth-tests" { program.short_name() } else { &program.package };
     let with_test = |start: String| [start.as_str()].into_iter().chain(test).collect::<Vec<_>>().join(" ");
     Job {

@@ -1,7 +1,7 @@
 //! Two homes behind routers, made of network namespaces, and a relay between them.
 //!
 //! Needs Linux, root, `ip` and `nft`, and reports if one is missing. Each host is another process of this
-//! program, in its own namespace (`a_host_in_a_home`).
+//! program, in its own namespace (`child_process_host_in_a_home`).
 
 #![cfg(target_os = "linux")]
 #![allow(
@@ -91,7 +91,7 @@ impl Net {
         let mut child = self
             .0
             .command(place, std::env::current_exe().unwrap())
-            .args(["--exact", "a_host_in_a_home", "--nocapture"])
+            .args(["--exact", "child_process_host_in_a_home", "--ignored", "--nocapture"])
             .env(ROLE, role)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -157,7 +157,8 @@ impl Drop for Host {
 
 /// Not a test: runs the hosts that tests start in a namespace.
 #[test]
-fn a_host_in_a_home() {
+#[ignore = "another test starts it"]
+fn child_process_host_in_a_home() {
     let Ok(role) = std::env::var(ROLE) else { return };
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let words: Vec<&str> = role.split(' ').collect();

@@ -82,7 +82,8 @@ fn second_process_is_rejected_until_the_first_has_ended() {
 
 /// Not a test: runs the child process.
 #[test]
-fn child() {
+#[ignore = "another test starts it"]
+fn child_process_signer() {
     let Ok(role) = std::env::var(CHILD) else { return };
     let (role, path) = role.split_once(' ').unwrap();
     let mut db = SlashingDb::open(Path::new(path), CHAIN).unwrap();
@@ -104,7 +105,7 @@ fn child() {
 
 fn start(role: &str, path: &Path, seed: u64) -> Child {
     Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "child", "--nocapture"])
+        .args(["--exact", "child_process_signer", "--ignored", "--nocapture"])
         .env(CHILD, format!("{role} {}", path.display()))
         .env(SEED, seed.to_string())
         .stdin(Stdio::piped())

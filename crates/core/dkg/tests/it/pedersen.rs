@@ -373,15 +373,13 @@ fn pedersen_transcript_is_matched_byte_by_byte() {
     assert_eq!(example.hash(), bytes(&expected["hash"]));
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(8))]
-    /// Lost bundles never cause two different keys.
-    #[test]
-    fn lost_bundles_never_cause_different_keys(lost in proptest::collection::vec(any::<bool>(), 16), seed in 10_u64..1_000) {
-        let mut ceremony = Ceremony::new(4, 3, seed);
-        // A dealer's bundle is lost for all operators or for none, because a ceremony delivers messages
-        // reliably.
-        ceremony.deliver_deals(|dealer, _| lost[dealer] && lost[dealer + 4]);
+#[test]
+fn lost_bundles_never_cause_different_keys() {
+    // One bit for each dealer. Its bundle is lost for all operators or for none, because a ceremony delivers
+    // messages reliably.
+    for lost in 0..16_u64 {
+        let mut ceremony = Ceremony::new(4, 3, 10 + lost);
+        ceremony.deliver_deals(|dealer, _| lost & (1 << dealer) != 0);
         let responses = ceremony.respond();
         ceremony.deliver_responses(&responses);
         let mut made = Vec::new();
@@ -394,11 +392,15 @@ proptest! {
                 }
             }
         }
-        if let Some(first) = made.first() {
-            prop_assert!(made.iter().all(|key| key.group == first.group));
-        }
+        // The dealer of a lost bundle gets no key, and a key needs three dealers.
+        let expected = [4, 3, 0, 0, 0][lost.count_ones() as usize];
+        assert_eq!(made.len(), expected, "{lost:04b}");
+        assert!(made.iter().all(|key| key.group == made[0].group), "{lost:04b}");
     }
+}
 
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(8))]
     // Shows: replayed-ceremony
     #[test]
     fn sessions_differ_by_operators_and_validator(operators in 3_u8..17, one in 0_u32..5, other in 0_u32..5) {
