@@ -5,13 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_api::deposit::{DepositProgress, DepositStep, DepositView};
 use hearth_api::stake::{RequestStage, StakeKind};
 use hearth_api::wallet::WalletResult;
-use hearth_text::text;
 use hearth_types::{ClusterId, Gwei, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
-use crate::check::{Refusal, require};
 use crate::follow::{InFile, Request};
 use crate::lido::ExitRequests;
+use crate::refusal::{Refusal, require};
 
 /// Time for which an ended request is shown.
 const KEPT_MS: u64 = 30 * 86_400_000;
@@ -62,10 +61,10 @@ impl Book {
         let needed = self.requests.iter().filter(|request| is_needed(request));
         match self.earlier(validator, kind) {
             Some(earlier) => {
-                Err(text!("stake.refusal.duplicate", title = earlier.title, state = earlier.shown().text))
+                Err(Refusal::EarlierIsOpen { title: earlier.title.clone(), stage: earlier.shown().text })
             }
             None if kind != StakeKind::ForceExit && needed.count() >= MAX_REQUESTS => {
-                Err(text!("stake.refusal.tooMany", most = MAX_REQUESTS))
+                Err(Refusal::TooManyOpen { most: MAX_REQUESTS })
             }
             None => Ok(()),
         }
@@ -79,7 +78,7 @@ impl Book {
             known.is_some_and(|known| known.stage.blocks_another() || !request.stage.blocks_another())
         };
         let mut payments = self.requests.iter().filter(|it| it.action.kind().pays());
-        require(payments.all(has_counted), || text!("payment.overtaken"))
+        require(payments.all(has_counted), Refusal::PaidDuringCheck)
     }
 
     /// Transaction that can still have the same effect.
@@ -157,10 +156,9 @@ impl Book {
 
     /// Takes the word of the owner, as long as the chain has not shown the transaction. It counts for a whole file.
     pub(crate) fn report(&mut self, id: u32, result: WalletResult, now_ms: u64) -> Result<(), Refusal> {
-        let request =
-            self.requests.iter().find(|it| it.id == id).ok_or_else(|| text!("stake.refusal.noRequest"))?;
+        let request = self.requests.iter().find(|it| it.id == id).ok_or(Refusal::UnknownRequest)?;
         if result == WalletResult::NotSent && !request.stage.is_unseen() {
-            return Err(text!("stake.refusal.onChain"));
+            return Err(Refusal::AlreadyOnChain);
         }
 
         let file = file_of(request);
@@ -181,7 +179,7 @@ impl Book {
         let unseen = self.requests.iter().filter(|it| is_open(it) && it.stage.is_unseen());
         let files = BTreeSet::from_iter(unseen.map(file_of));
         if result == WalletResult::NotSent && (files.len() > 1 || files.contains(&None)) {
-            return Err(text!("payment.severalOpen"));
+            return Err(Refusal::SeveralFilesOpen);
         }
 
         let is_meant = |it: &Request| is_open(it) && it.file.is_some();

@@ -6,10 +6,9 @@ use std::num::NonZeroU64;
 
 use hearth_api::stake::StakeKind;
 use hearth_beacon::{ChainValidator, ValidatorName};
-use hearth_text::text;
-use hearth_types::typed::checksum_address;
 use hearth_types::{ExecutionAddress, Gwei, ValidatorIndex, ValidatorPubkey};
 
+use crate::refusal::{Refusal, require};
 use crate::rules::{Rule, accepts};
 use crate::state::ChainState;
 use crate::transaction::{Action, Checked};
@@ -37,13 +36,6 @@ pub(crate) struct OwnValidator {
     pub(crate) is_served: bool,
 }
 
-/// Reason against a transaction, in whole sentences.
-pub(crate) type Refusal = String;
-
-pub(crate) fn require(holds: bool, otherwise: impl FnOnce() -> Refusal) -> Result<(), Refusal> {
-    if holds { Ok(()) } else { Err(otherwise()) }
-}
-
 /// Checks an order with the answers of all beacon nodes. One that is behind or lies can prevent a transaction, but
 /// cannot cause or change one. Nor can it prevent a forced exit.
 ///
@@ -53,7 +45,6 @@ pub(crate) fn by_all(
     kind: StakeKind,
     check: impl Fn(&ChainState) -> Result<Checked, Refusal>,
 ) -> Result<(Checked, &ChainState), Refusal> {
-    let disagree = || text!("stake.refusal.disagree");
     let mut passed = Vec::new();
     let mut refusals = Vec::new();
     for state in states.iter().flatten() {
@@ -63,10 +54,13 @@ pub(crate) fn by_all(
         }
     }
     refusals.extend(states.iter().filter_map(|state| state.as_ref().err()).cloned());
-    let refusal = refusals.into_iter().next().filter(|_| kind != StakeKind::ForceExit || passed.is_empty());
-    refusal.map_or(Ok(()), Err)?;
-    let first = passed.first().cloned().ok_or_else(|| text!("stake.refusal.noBeaconNode"))?;
-    require(passed.iter().all(|(checked, _)| *checked == first.0), disagree).map(|()| first)
+    let one_answer_suffices = kind == StakeKind::ForceExit && !passed.is_empty();
+    if !one_answer_suffices && let Some(refusal) = refusals.into_iter().next() {
+        return Err(refusal);
+    }
+    let first = passed.first().cloned().ok_or(Refusal::NoBeaconNode)?;
+    require(passed.iter().all(|(checked, _)| *checked == first.0), Refusal::BeaconNodesDisagree)?;
+    Ok(first)
 }
 
 /// Whether every beacon node has answered and refuses. Only that prevents a forced exit.
@@ -79,32 +73,30 @@ pub(crate) fn all_refuse(
 
 /// Checks a request of the withdrawal address with the answers of one beacon node.
 pub(crate) fn check(order: &Order, state: &ChainState, own: &[OwnValidator]) -> Result<Checked, Refusal> {
-    let validator = state.named(order.validator).ok_or_else(|| Rule::UnknownKey.words(state))?;
+    let validator = state.named(order.validator).ok_or_else(|| Refusal::by_rule(Rule::UnknownKey, state))?;
     let own_of = |validator: &ChainValidator| own.iter().find(|own| own.pubkey == validator.pubkey);
     let amount = || {
-        require(state.limits.is_ether, || text!("stake.refusal.notEther"))?;
-        order.amount.ok_or_else(|| text!("stake.refusal.noAmount"))
+        require(state.limits.is_ether, Refusal::NotEther)?;
+        order.amount.ok_or(Refusal::NoAmount)
     };
     let action = match order.kind {
-        StakeKind::Deposit | StakeKind::Add => return Err(text!("payment.noRequest")),
+        StakeKind::Deposit | StakeKind::Add => return Err(Refusal::DepositIsNoRequest),
         StakeKind::Compound => Action::Compound,
-        StakeKind::Withdraw => {
-            Action::Withdraw(NonZeroU64::new(amount()?.get()).ok_or_else(|| text!("stake.refusal.zero"))?)
-        }
+        StakeKind::Withdraw => Action::Withdraw(NonZeroU64::new(amount()?.get()).ok_or(Refusal::ZeroAmount)?),
         StakeKind::ForceExit => Action::ForceExit,
         StakeKind::Move => {
-            let target = order.target.ok_or_else(|| text!("stake.refusal.noTarget"))?;
-            let target = state.named(target).ok_or_else(|| Rule::TargetUnknown.words(state))?;
+            let target = order.target.ok_or(Refusal::NoTarget)?;
+            let target = state.named(target).ok_or_else(|| Refusal::by_rule(Rule::TargetUnknown, state))?;
             let action = Action::Move(target.pubkey);
-            require(validator.pubkey != target.pubkey, || text!("stake.refusal.sameValidator"))?;
-            accepts(state, validator.pubkey, action).map_err(|rule| rule.words(state))?;
+            require(validator.pubkey != target.pubkey, Refusal::TargetIsSource)?;
+            accepts(state, validator.pubkey, action).map_err(|rule| Refusal::by_rule(rule, state))?;
             may_take(validator, target, state, own_of(target))?;
             action
         }
     };
-    accepts(state, validator.pubkey, action).map_err(|rule| rule.words(state))?;
-    require(state.is_settled(validator), || text!("stake.refusal.notFinal"))?;
-    let call = action.request(validator.pubkey).ok_or_else(|| text!("stake.refusal.noAmount"))?;
+    accepts(state, validator.pubkey, action).map_err(|rule| Refusal::by_rule(rule, state))?;
+    require(state.is_settled(validator), Refusal::ValidatorNotFinal)?;
+    let call = action.request(validator.pubkey).ok_or(Refusal::NoAmount)?;
     let chain_id = state.limits.chain_id;
     let index = Some(validator.index);
     let sender = validator.address();
@@ -125,17 +117,15 @@ fn may_take(
     state: &ChainState,
     own: Option<&OwnValidator>,
 ) -> Result<(), Refusal> {
-    let shown = |address: Option<ExecutionAddress>| address.as_ref().map(checksum_address).unwrap_or_default();
-    let foreign =
-        |other| text!("stake.refusal.foreignTarget", own = shown(source.address()), other = shown(other));
-    require(target.address() == source.address(), || foreign(target.address()))?;
-    let own = own.ok_or_else(|| text!("stake.refusal.targetNotInCluster"))?;
-    require(own.address == source.address(), || foreign(own.address))?;
-    require(state.is_settled(target), || text!("stake.refusal.notFinal"))?;
+    let foreign = |other| Refusal::TargetOfAnother { own: source.address(), other };
+    require(target.address() == source.address(), foreign(target.address()))?;
+    let own = own.ok_or(Refusal::TargetNotInCluster)?;
+    require(own.address == source.address(), foreign(own.address))?;
+    require(state.is_settled(target), Refusal::ValidatorNotFinal)?;
     let probation = if state.limits.is_real { PROBATION.0 } else { PROBATION.1 };
     let wait = target.activation_epoch.saturating_add(probation).get().saturating_sub(state.epoch().get());
-    require(wait == 0, || text!("stake.refusal.probation", wait = state.about(wait)))?;
-    require(own.is_served, || text!("stake.refusal.notServed"))
+    require(wait == 0, Refusal::TargetTooNew { wait_ms: wait.saturating_mul(state.epoch_ms()) })?;
+    require(own.is_served, Refusal::TargetMissesDuties)
 }
 
 #[cfg(test)]

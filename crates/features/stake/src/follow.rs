@@ -7,6 +7,7 @@ use hearth_types::typed::checksum_address;
 use hearth_types::{Epoch, ExecutionAddress, Gwei, Root, Slot, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
+use crate::refusal::Refusal;
 use crate::rules::accepts;
 use crate::state::{ChainState, finality_wait};
 use crate::transaction::{Action, Subject};
@@ -321,7 +322,11 @@ impl Request {
             return RequestStage::Unknown;
         }
         let rule = accepts(state, self.validator, self.action).err();
-        self.reason = Some(rule.map_or_else(|| text!("stake.ignored.passed"), |rule| rule.words(state)));
+        self.reason =
+            Some(rule.map_or_else(
+                || text!("stake.ignored.passed"),
+                |rule| Refusal::by_rule(rule, state).to_string(),
+            ));
         RequestStage::Ignored
     }
 

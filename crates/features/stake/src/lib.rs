@@ -5,6 +5,7 @@
 //! ```text
 //! pure    state, limits   the chain as one beacon node shows it
 //!         rules           requests that the beacon chain ignores
+//!         refusal         reasons against a transaction, and their sentences
 //!         check           a request becomes a transaction, or a refusal
 //!         deposit         the verdict about a deposit, and its payment
 //!         transaction     its data
@@ -39,6 +40,7 @@ mod follow;
 mod lido;
 mod limits;
 mod read;
+mod refusal;
 mod rules;
 mod service;
 mod split;

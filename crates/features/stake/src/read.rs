@@ -13,8 +13,8 @@ use hearth_home::clock;
 use hearth_text::text;
 use hearth_types::{ChainSpec, Slot, ValidatorPubkey};
 
-use crate::check::Refusal;
 use crate::limits::Limits;
+use crate::refusal::Refusal;
 use crate::state::ChainState;
 
 /// Slots that the head of a beacon node may be old.
@@ -85,7 +85,7 @@ pub(crate) async fn of_each(beacons: &BeaconNodes, wanted: &Wanted) -> Vec<Resul
 
 /// Asks the usable beacon nodes until one answers.
 pub(crate) async fn of_first(beacons: &BeaconNodes, wanted: &Wanted) -> Result<ChainState, Refusal> {
-    let mut state = Err(text!("stake.refusal.noBeaconNode"));
+    let mut state = Err(Refusal::NoBeaconNode);
     for (position, (node, _)) in beacons.each().iter().enumerate().filter(|(_, (_, status))| status.usable()) {
         state = of_one(position, node, true, beacons.spec(), wanted).await;
         if state.is_ok() {
@@ -109,7 +109,7 @@ async fn of_one(
     } else {
         Err(Unread(text!("stake.unread.offline")))
     };
-    state.map_err(|Unread(reason)| text!("stake.refusal.unread", node = node.name(), reason))
+    state.map_err(|Unread(reason)| Refusal::BeaconNodeUnread { node: node.name().to_string(), reason })
 }
 
 async fn read(

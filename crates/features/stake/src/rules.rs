@@ -4,7 +4,6 @@
 //! `is_valid_switch_to_compounding_request`.
 
 use hearth_beacon::ChainValidator;
-use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 
 use crate::state::ChainState;
@@ -77,34 +76,6 @@ fn takes_stake(state: &ChainState, target: &ChainValidator) -> Result<(), Rule> 
 pub(crate) fn may_have_churn(state: &ChainState, each: u64) -> bool {
     let is_gloas = state.spec.is_gloas(state.now);
     state.size.is_none_or(|(active, _)| state.limits.consolidates(active.saturating_mul(each), is_gloas))
-}
-
-impl Rule {
-    /// The rule in whole sentences.
-    pub(crate) fn words(self, state: &ChainState) -> String {
-        let least = state.money(state.limits.min_balance);
-        match self {
-            Self::UnknownKey => text!("stake.rule.unknownKey"),
-            Self::NoAddress => text!("stake.rule.noAddress"),
-            Self::NotActive => text!("stake.rule.notActive"),
-            Self::Exiting => text!("stake.rule.exiting"),
-            Self::TooYoung(wait) => {
-                text!("stake.rule.tooYoung", all = state.about(state.limits.youth), wait = state.about(wait))
-            }
-            Self::WithdrawalPending => text!("stake.rule.withdrawalPending"),
-            Self::NotCompounding => text!("stake.rule.notCompounding", least),
-            Self::LowBalance => text!("stake.rule.lowBalance", least),
-            Self::NothingSpare => text!("stake.rule.nothingSpare", least),
-            Self::WithdrawalQueueFull => text!("stake.rule.withdrawalQueueFull"),
-            Self::AlreadyCompounding => text!("stake.rule.alreadyCompounding"),
-            Self::TargetUnknown => text!("stake.rule.targetUnknown"),
-            Self::TargetNotCompounding => text!("stake.rule.targetNotCompounding"),
-            Self::TargetNotActive => text!("stake.rule.targetNotActive"),
-            Self::TargetExiting => text!("stake.rule.targetExiting"),
-            Self::ConsolidationQueueFull => text!("stake.rule.consolidationQueueFull"),
-            Self::NoChurn => text!("stake.rule.noChurn"),
-        }
-    }
 }
 
 #[cfg(test)]

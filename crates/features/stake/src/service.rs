@@ -34,7 +34,7 @@ use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey};
 use tokio::sync::{Mutex, Notify};
 
 use crate::book::Book;
-use crate::check::{OwnValidator, Refusal};
+use crate::check::OwnValidator;
 use crate::deposit::CheckedStakes;
 use crate::follow::Request;
 pub use prepare::exit_without_node;
@@ -164,12 +164,6 @@ fn parse(typed: &str) -> Result<ValidatorName, UiError> {
     index.or_else(key).ok_or_else(|| UiError::value_refused(text!("stake.refusal.name")))
 }
 
-fn refused(remedy: Refusal) -> UiError {
-    let message = text!("stake.refusal.message");
-    let stake = text!("stake.refusal.stake");
-    UiError { code: ErrorCode::ValueRefused, message, stake, remedy, details: None }
-}
-
 impl<H: Host> StakeService<H> {
     /// Reads nothing yet.
     pub fn new(folder: &Path, host: H) -> Self {
@@ -193,7 +187,8 @@ impl<H: Host> StakeService<H> {
         let mut book = self.book(&mut memory).await?;
         let reported =
             book.requests.iter().find(|it| it.id == request).map(|it| (it.validator, it.action.kind()));
-        book.report(request, result, clock::now().get()).map_err(UiError::value_refused)?;
+        book.report(request, result, clock::now().get())
+            .map_err(|refusal| UiError::value_refused(refusal.to_string()))?;
         self.store(&mut memory, book).await?;
         if let Some((key, StakeKind::Deposit)) = reported
             && let Some(cluster) = self.clusters().await.of(key)

@@ -6,7 +6,8 @@ use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 use hearth_types::typed::checksum_address;
 
-use crate::check::{OwnValidator, Refusal};
+use crate::check::OwnValidator;
+use crate::refusal::Refusal;
 use crate::rules::Rule;
 use crate::state::ChainState;
 
@@ -21,17 +22,17 @@ pub(crate) fn splittable(
     for key in keys {
         let check = || {
             let state = state.map_err(Clone::clone)?;
-            let validator = state.validator(*key).ok_or_else(|| Rule::UnknownKey.words(state))?;
-            let address = validator.address().ok_or_else(|| Rule::NoAddress.words(state))?;
+            let validator = state.validator(*key).ok_or_else(|| Refusal::by_rule(Rule::UnknownKey, state))?;
+            let address = validator.address().ok_or_else(|| Refusal::by_rule(Rule::NoAddress, state))?;
             if validator.is_leaving() {
-                Err(Rule::Exiting.words(state))
+                Err(Refusal::by_rule(Rule::Exiting, state))
             } else if validator.activation_epoch > state.epoch() {
                 // Its silence would prove nothing, and it may lack a deposit.
-                Err(Rule::NotActive.words(state))
+                Err(Refusal::by_rule(Rule::NotActive, state))
             } else if own.iter().any(|own| own.pubkey == *key) {
-                Err(text!("split.inCluster"))
+                Err(Refusal::AlreadyInCluster)
             } else if taken.first().is_some_and(|first| first.address() != Some(address)) {
-                Err(text!("split.otherAddress", address = checksum_address(&address)))
+                Err(Refusal::SplitHasOtherAddress { address })
             } else {
                 Ok(validator)
             }
@@ -61,7 +62,7 @@ pub(crate) fn splittable(
 /// another branch then, and the cluster could not attest until the chain justifies.
 pub(crate) fn check_finality(states: &[Result<ChainState, Refusal>]) -> Result<(), Refusal> {
     let finalizes = |state: &ChainState| is_finalizing(state.spec.epoch_of(state.finalized), state.epoch());
-    if states.iter().flatten().all(finalizes) { Ok(()) } else { Err(text!("split.notFinal")) }
+    if states.iter().flatten().all(finalizes) { Ok(()) } else { Err(Refusal::SplitWithoutFinality) }
 }
 
 #[cfg(test)]
@@ -80,7 +81,7 @@ mod tests {
         };
         for (name, states, is_refused) in [
             ("it finalizes", [finalized(2), finalized(4)], false),
-            ("one does not respond", [Err("Offline.".to_owned()), finalized(2)], false),
+            ("one does not respond", [Err(Refusal::NoBeaconNode), finalized(2)], false),
             ("one follows a branch without finality", [finalized(2), finalized(5)], true),
         ] {
             assert_eq!(check_finality(&states).is_err(), is_refused, "{name}");
@@ -110,7 +111,7 @@ mod tests {
             assert_eq!((reply.withdrawal_address, reply.compounding), (Some(checksum_address(&OWNER)), false));
             assert!(reply.left_out.len() == 1 && reply.left_out[0].contains(reason), "{:?}", reply.left_out);
         }
-        let unread = splittable(&[key(PLAIN)], Err(&"Offline.".to_owned()), &[]);
+        let unread = splittable(&[key(PLAIN)], Err(&Refusal::Quoted("Offline.".to_owned())), &[]);
         assert!(unread.validators.is_empty() && unread.left_out[0].ends_with("Offline."), "{unread:?}");
     }
 }

@@ -120,7 +120,8 @@ pub(crate) fn finality_wait(epoch_ms: u64) -> String {
     about(epoch_ms.saturating_mul(7) / 3)
 }
 
-fn about(ms: u64) -> String {
+/// Rounded duration for people, such as `about 27 hours`.
+pub(crate) fn about(ms: u64) -> String {
     let seconds = ms.div_ceil(5_000) * 5;
     let minutes = ms.div_ceil(60_000);
     let rounded = |unit: u64| minutes.saturating_add(unit / 2) / unit;

@@ -6,7 +6,7 @@ use hearth_text::text;
 use hearth_types::{ExecutionAddress, ValidatorPubkey};
 
 /// Lido on one network.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Lido {
     /// Name of the network.
     pub network: &'static str,

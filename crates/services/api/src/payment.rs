@@ -79,20 +79,28 @@ pub struct NextDeposit {
     pub controller: StakeAddressReply,
 }
 
-/// Reason against a payment, in whole sentences.
+/// Reason against a payment. Between features, it is in whole sentences.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub enum Objection {
-    /// It would do harm.
-    Refuse(String),
+pub enum Objection<Reason = String> {
+    /// The payment would do harm.
+    Refuse(Reason),
     /// An answer is missing or late.
-    Unknown(String),
+    Unknown(Reason),
 }
 
-impl Objection {
-    /// Its text.
-    pub fn reason(self) -> String {
+impl<Reason> Objection<Reason> {
+    /// The reason of either kind.
+    pub fn reason(self) -> Reason {
         match self {
             Self::Refuse(reason) | Self::Unknown(reason) => reason,
+        }
+    }
+
+    /// Converts the reason, and keeps the kind.
+    pub fn map<Other>(self, convert: impl FnOnce(Reason) -> Other) -> Objection<Other> {
+        match self {
+            Self::Refuse(reason) => Objection::Refuse(convert(reason)),
+            Self::Unknown(reason) => Objection::Unknown(convert(reason)),
         }
     }
 }

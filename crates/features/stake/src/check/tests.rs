@@ -3,9 +3,12 @@ use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 
+use hearth_types::typed::checksum_address;
+
 use super::*;
 use crate::deposit::{self, top_up};
 use crate::limits::ETH;
+use crate::refusal::Refusal;
 use crate::rules::tests::cases;
 use crate::testing::*;
 
@@ -20,10 +23,10 @@ fn order(kind: StakeKind, validator: u8, gwei: u64) -> Order {
     Order { kind, validator: index(validator), amount: Some(Gwei::new(gwei)), target: Some(index(TARGET)) }
 }
 
-fn refusal(order: &Order, change: impl FnOnce(&mut ChainState)) -> Refusal {
+fn refusal(order: &Order, change: impl FnOnce(&mut ChainState)) -> String {
     let mut state = chain();
     change(&mut state);
-    check(order, &state, &own()).unwrap_err()
+    check(order, &state, &own()).unwrap_err().to_string()
 }
 
 #[test]
@@ -33,14 +36,14 @@ fn refusal_names_the_rule_of_the_chain() {
         let mut state = chain();
         assert_eq!(check(&order, &state, &own()).map(|it| (it.action, it.sender)), Ok((action, Some(OWNER))));
         change(&mut state);
-        assert_eq!(check(&order, &state, &own()), Err(rule.words(&state)));
+        assert_eq!(check(&order, &state, &own()), Err(Refusal::by_rule(rule, &state)));
     }
 }
 
 #[test]
 fn consolidation_needs_a_proven_validator_of_the_cluster() {
     let moving = order(StakeKind::Move, PLAIN, 0);
-    let with = |own: &[OwnValidator]| check(&moving, &chain(), own).unwrap_err();
+    let with = |own: &[OwnValidator]| check(&moving, &chain(), own).unwrap_err().to_string();
     assert!(with(&[]).contains("not a validator of your cluster"));
     assert!(with(&own().map(|it| OwnValidator { is_served: false, ..it })).contains("duties"));
     assert!(
@@ -58,7 +61,7 @@ fn consolidation_needs_a_proven_validator_of_the_cluster() {
 fn only_a_forced_exit_needs_no_answer_of_every_beacon_node() {
     let mut denying = chain();
     denying.validators.clear();
-    for other in [Err("offline".to_owned()), Ok(denying)] {
+    for other in [Err(Refusal::NoBeaconNode), Ok(denying)] {
         let states = [other, Ok(chain())];
         for kind in [StakeKind::Withdraw, StakeKind::Move, StakeKind::ForceExit] {
             let checked = by_all(&states, kind, |state| check(&order(kind, SOURCE, ETH), state, &own()));
@@ -75,7 +78,7 @@ fn one_of_two_beacon_nodes_cannot_prevent_a_forced_exit() {
     denying.validators[1].exit_epoch = NOW;
     other_address.validators[1].withdrawal_credentials = credentials(2, THIEF);
     other_address.settled.clone_from(&other_address.validators);
-    for states in [[Ok(denying.clone()), Err("offline".to_owned())], [Ok(other_address), Ok(chain())]] {
+    for states in [[Ok(denying.clone()), Err(Refusal::NoBeaconNode)], [Ok(other_address), Ok(chain())]] {
         assert!(by_all(&states, StakeKind::ForceExit, exit).is_err() && !all_refuse(&states, exit));
     }
     assert!(all_refuse(&[Ok(denying.clone()), Ok(denying)], exit) && !all_refuse(&[], exit));

@@ -16,8 +16,8 @@ use super::Controller;
 use super::manager::{CONSOLIDATION, WITHDRAWAL};
 use super::words::role_names;
 use crate::abi;
-use crate::check::Refusal;
 use crate::explain::Explanation;
+use crate::refusal::Refusal;
 use crate::transaction::{Action, Call, Checked, WORD_BYTES};
 
 /// Way in which the sender sends a transaction.
@@ -53,16 +53,16 @@ impl Form {
                 }
                 return Ok(Self::Manager(manager));
             }
-            (Controller::Lido, _) => return Err(text!("controller.request.lido")),
+            (Controller::Lido, _) => return Err(Refusal::SenderIsLido),
             (Controller::Split(owner), _) => {
                 let reason = match owner {
-                    Some(_) => text!("controller.request.ownedSplit"),
-                    None => text!("controller.request.fixedSplit"),
+                    Some(_) => Refusal::SenderIsOwnedSplit,
+                    None => Refusal::SenderIsFixedSplit,
                 };
                 if checked.action != Action::ForceExit {
                     return Err(reason);
                 }
-                warnings.push(reason);
+                warnings.push(reason.to_string());
             }
             (Controller::Contract, _) => warnings.push(text!("controller.request.contract")),
             _ => {}

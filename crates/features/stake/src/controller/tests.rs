@@ -11,8 +11,8 @@ use sha2::{Digest, Sha256};
 
 use super::manager::created;
 use super::*;
-use crate::check::Refusal;
 use crate::explain::{Explanation, explain_blind};
+use crate::refusal::Refusal;
 use crate::testing::{key, withdraw};
 use crate::transaction::{Action, Call, Checked};
 
@@ -396,7 +396,7 @@ fn request_is_marked_for_a_safe_and_refused_for_a_split_or_lido() {
         (Controller::Split(Some(account(9))), "Only its owner"),
         (Controller::Lido, "only Lido"),
     ] {
-        assert!(choose(&sender, &checked).unwrap_err().contains(words));
+        assert!(choose(&sender, &checked).unwrap_err().to_string().contains(words));
     }
 }
 

@@ -1,19 +1,18 @@
 //! The deposit that the state of the chain allows.
 
 use hearth_api::deposit::DepositStep;
-use hearth_api::payment::Objection;
 use hearth_api::stake::StakeKind;
 use hearth_beacon::ChainValidator;
 use hearth_cluster::{ChainStake, Deposit, StakePlan, StakeState};
-use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{ExecutionAddress, Gwei, ValidatorPubkey};
 
 use crate::book::Book;
-use crate::check::{OwnValidator, Refusal, require};
+use crate::check::OwnValidator;
 use crate::limits::ETH;
+use crate::refusal::{Objection, Refusal, require};
 use crate::rules::Rule;
-use crate::state::{ChainState, finality_wait};
+use crate::state::ChainState;
 use crate::transaction::{Action, Subject};
 
 /// Most validators in one deposit file. The node follows the deposit of each.
@@ -56,9 +55,9 @@ pub(crate) fn by_all<T: Clone + PartialEq>(
     }
 
     match each.split_first() {
-        None => Err(Objection::Unknown(text!("stake.refusal.noBeaconNode"))),
+        None => Err(Objection::Unknown(Refusal::NoBeaconNode)),
         Some((first, others)) if others.iter().all(|other| other == first) => Ok(first.clone()),
-        Some(_) => Err(Objection::Unknown(text!("stake.refusal.disagree"))),
+        Some(_) => Err(Objection::Unknown(Refusal::BeaconNodesDisagree)),
     }
 }
 
@@ -74,17 +73,17 @@ pub(crate) fn next_of_plan(
     amounts_of(step, state)?;
 
     let free = || needing.iter().copied().filter(|key| book.earlier(*key, StakeKind::Deposit).is_none());
-    let key = wanted.or_else(|| free().next()).ok_or_else(|| text!("payment.onTheirWay"))?;
+    let key = wanted.or_else(|| free().next()).ok_or(Refusal::AllOnTheirWay)?;
     let step = plan.step_of(key, &chain);
     let (signed, rest) = amounts_of(step.clone(), state)?;
     book.allows(key, StakeKind::Deposit)?;
-    require(needing.contains(&key), || text!("payment.othersFirst"))?;
+    require(needing.contains(&key), Refusal::OtherValidatorsFirst)?;
 
-    let address = plan.withdrawal_address(&key).ok_or_else(|| text!("payment.notInPlan"))?;
+    let address = plan.withdrawal_address(&key).ok_or(Refusal::NotInPlan)?;
     let batch = (Some(address), step);
     let is_alike = |other: &ValidatorPubkey| *other != key && batch_of(*other, plan, &chain) == batch;
     let validators = [key].into_iter().chain(free().filter(is_alike)).take(MAX_IN_FILE).collect();
-    let deposit = plan.next_deposit(key, &chain).map_err(|_| text!("stake.refusal.unsigned"));
+    let deposit = plan.next_deposit(key, &chain).map_err(|_| Refusal::DepositUnsigned);
     let amount = deposit.as_ref().map_or(signed, |deposit| deposit.amount);
     Ok(Due {
         chain_id: state.limits.chain_id,
@@ -124,7 +123,7 @@ fn batch_of(
 /// Answer of a beacon node in the form that a plan judges.
 pub(super) fn chain_stake(plan: &StakePlan, state: &ChainState) -> Result<ChainStake, Refusal> {
     let genesis = state.spec.forks.forks().first().map(|fork| fork.version);
-    require(genesis == Some(plan.genesis()), || text!("payment.otherNetwork"))?;
+    require(genesis == Some(plan.genesis()), Refusal::OtherNetwork)?;
 
     Ok(ChainStake {
         stakes: state.validators.iter().map(|validator| validator.stake(state.epoch())).collect(),
@@ -140,17 +139,17 @@ fn amounts_of(step: DepositStep, state: &ChainState) -> Result<(Gwei, Option<Gwe
         DepositStep::First { amount, .. } => Ok((amount, None)),
         DepositStep::Rest { amount, missing, .. } => Ok((amount, Some(missing))),
         DepositStep::Settling { .. } if state.finalizes() => {
-            Err(text!("stake.refusal.settling", wait = finality_wait(state.epoch_ms())))
+            Err(Refusal::DepositNotFinal { epoch_ms: state.epoch_ms() })
         }
-        DepositStep::Settling { .. } => Err(text!("payment.noFinality")),
-        DepositStep::Complete => Err(text!("stake.refusal.complete")),
-        DepositStep::Elsewhere { found, .. } => Err(text!("stake.refusal.elsewhere", found)),
-        DepositStep::Unknown => Err(text!("payment.notInPlan")),
+        DepositStep::Settling { .. } => Err(Refusal::DepositWithoutFinality),
+        DepositStep::Complete => Err(Refusal::StakeComplete),
+        DepositStep::Elsewhere { found, .. } => Err(Refusal::OtherAddressOnChain { found }),
+        DepositStep::Unknown => Err(Refusal::NotInPlan),
     }
 }
 
 fn contract_of(state: &ChainState) -> Result<ExecutionAddress, Refusal> {
-    state.limits.deposit_contract.ok_or_else(|| text!("stake.refusal.noDeposits"))
+    state.limits.deposit_contract.ok_or(Refusal::NoDepositContract)
 }
 
 /// Largest top-up that the chain does not pay out again, in Gwei.
@@ -171,23 +170,23 @@ pub(crate) fn top_up(
     own: &[OwnValidator],
 ) -> Result<Due, Refusal> {
     let own = own.iter().find(|own| own.pubkey == validator.pubkey);
-    require(state.limits.is_ether, || text!("stake.refusal.notEther"))?;
+    require(state.limits.is_ether, Refusal::NotEther)?;
     // For a key that the chain does not know, a deposit without a signature is lost.
-    require(state.is_settled(validator), || text!("stake.refusal.notFinal"))?;
-    let address = validator.address().ok_or_else(|| Rule::NoAddress.words(state))?;
-    let elsewhere = || text!("stake.refusal.elsewhere", found = checksum_address(&address));
+    require(state.is_settled(validator), Refusal::ValidatorNotFinal)?;
+    let address = validator.address().ok_or_else(|| Refusal::by_rule(Rule::NoAddress, state))?;
+    let elsewhere = Refusal::OtherAddressOnChain { found: checksum_address(&address) };
     require(own.is_none_or(|own| own.address == Some(address)), elsewhere)?;
-    require(!validator.is_leaving(), || Rule::Exiting.words(state))?;
+    require(!validator.is_leaving(), Refusal::by_rule(Rule::Exiting, state))?;
     // The operators tell each other only about the deposits of the plan.
     let has_started = validator.activation_epoch <= state.epoch();
     let is_funded = has_started || state.stake_of(validator.pubkey) >= state.limits.min_balance;
-    require(own.is_none() || is_funded, || text!("stake.refusal.depositFirst"))?;
+    require(own.is_none() || is_funded, Refusal::PlanNotFunded)?;
 
     let room = room_of(validator, state);
-    require(room >= ETH, || {
-        if validator.compounds() { text!("stake.refusal.full") } else { text!("stake.refusal.paidOut") }
-    })?;
-    let outside = || text!("stake.refusal.amount", most = state.money(room));
+    if room < ETH {
+        return Err(if validator.compounds() { Refusal::AtMaxBalance } else { Refusal::WouldBePaidOut });
+    }
+    let outside = Refusal::AmountOutOfRange { most: Gwei::new(room), coin: state.coin() };
     require((ETH..=room).contains(&amount.get()), outside)?;
 
     let deposit = Deposit {

@@ -10,10 +10,10 @@ use sha2::{Digest, Sha256};
 use super::due::Batch;
 use super::{Due, Verdict};
 use crate::book::Book;
-use crate::check::{Refusal, require};
 use crate::controller::{Controller, Form};
 use crate::explain::{Explanation, explain, explain_effects};
 use crate::follow::{InFile, Request};
+use crate::refusal::{Refusal, require};
 use crate::state::ChainState;
 use crate::transaction::{Call, Checked, Subject};
 
@@ -45,9 +45,9 @@ impl Payment {
         let (due, controller, mut warnings) = match (verdict, receiver) {
             (Verdict::Pay(cleared), None | Some(FileReceiver::Launchpad))
             | (Verdict::ToManager(cleared), Some(FileReceiver::Manager)) => cleared.into_parts(),
-            (Verdict::Pay(_), Some(FileReceiver::Manager)) => return Err(text!("payment.noManager")),
-            (Verdict::ToManager(_), _) => return Err(text!("payment.manager")),
-            (Verdict::ToLido(..), _) => return Err(text!("stake.refusal.lido")),
+            (Verdict::Pay(_), Some(FileReceiver::Manager)) => return Err(Refusal::HasNoManager),
+            (Verdict::ToManager(_), _) => return Err(Refusal::NeedsManager),
+            (Verdict::ToLido(..), _) => return Err(Refusal::LidoPays),
             (Verdict::Objection(objection), _) => return Err(objection.reason()),
         };
         let sender = required_sender(&due, &controller, proof)?;
@@ -56,11 +56,11 @@ impl Payment {
         }
 
         let way = if let Some(receiver) = receiver {
-            require(sender.is_none(), || text!("payment.paste"))?;
-            Way::File(due.batch.clone().ok_or_else(|| text!("payment.noFile"))?, receiver)
+            require(sender.is_none(), Refusal::FileNeedsPastedAddress)?;
+            Way::File(due.batch.clone().ok_or(Refusal::NoDepositFile)?, receiver)
         } else {
             let (contract, deposit) = due.call.clone()?;
-            let call = Call::deposit(contract, &deposit).ok_or_else(|| text!("stake.refusal.unsigned"))?;
+            let call = Call::deposit(contract, &deposit).ok_or(Refusal::DepositUnsigned)?;
             let is_from_safe = sender.is_some() && matches!(controller, Controller::Safe { .. });
             let form = if is_from_safe { Form::Safe } else { Form::Direct };
             Way::Transaction(due.subject.checked(due.chain_id, sender, call), form)
@@ -167,14 +167,14 @@ fn required_sender(
     match proof {
         Some(AddressProof::Pasted { address }) => {
             let pasted = PayeeAddress::on_chain(address, due.chain_id).and_then(|it| it.owned_on(due.chain_id));
-            let pasted = pasted.map_err(|error| text!("plan.withdrawalAddress", error))?;
-            require(pasted == due.address, || text!("payment.otherAddress"))?;
+            let pasted = pasted.map_err(|error| Refusal::InvalidAddressPasted { error })?;
+            require(pasted == due.address, Refusal::OtherAddressPasted)?;
             // The page of a mistyped index shows its address, ready to be copied.
             Ok((!due.is_planned).then_some(due.address))
         }
         Some(AddressProof::Waived) if due.is_planned => Ok(None),
         Some(AddressProof::Sender) if matches!(controller, Controller::Safe { .. } | Controller::Split(_)) => {
-            Err(text!("payment.cannotSend"))
+            Err(Refusal::AddressCannotSend)
         }
         Some(AddressProof::Sender | AddressProof::Waived) | None => Ok(Some(due.address)),
     }

@@ -5,15 +5,13 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use hearth_api::deposit::{DepositStep, DepositView};
-use hearth_api::payment::Objection;
 use hearth_cluster::{StakePlan, StakeState};
-use hearth_text::text;
 use hearth_types::{ClusterId, Gwei};
 
 use super::Finding;
 use super::due::chain_stake;
-use crate::check::Refusal;
 use crate::limits::ETH;
+use crate::refusal::{Objection, Refusal};
 use crate::state::ChainState;
 
 /// Lowest stake of each cluster at the last check that allowed a payment.
@@ -56,14 +54,14 @@ pub(crate) fn compare_status(
     [before, after]: [&DepositView; 2],
 ) -> Finding {
     if let DepositStep::Elsewhere { found, .. } = &after.step {
-        return Err(Objection::Refuse(text!("stake.refusal.elsewhere", found = found.as_str())));
+        return Err(Objection::Refuse(Refusal::OtherAddressOnChain { found: found.clone() }));
     }
 
     // An unchanged status is older than the answers, which have the last word after a reorg.
     let has_changed = before.step != after.step || before.stake != after.stake;
     let mut answers = states.iter().flatten().filter_map(|state| chain_stake(plan, state).ok());
     if has_changed && answers.any(|chain| is_ahead(after, &plan.judge(&chain))) {
-        return Err(Objection::Unknown(text!("payment.overtaken")));
+        return Err(Objection::Unknown(Refusal::PaidDuringCheck));
     }
     Ok(None)
 }

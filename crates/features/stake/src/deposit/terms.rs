@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use hearth_api::lido::Lido;
-use hearth_api::payment::Objection;
 use hearth_cluster::StakePlan;
 use hearth_text::text;
 use hearth_types::ExecutionAddress;
 
 use super::Finding;
+use crate::refusal::{Objection, Refusal};
 
 /// `recipients`: the addresses that get the fees of these validators at present.
 pub(crate) fn check_terms(plan: &StakePlan, recipients: &BTreeSet<ExecutionAddress>) -> Finding {
@@ -20,14 +20,13 @@ pub(crate) fn check_terms(plan: &StakePlan, recipients: &BTreeSet<ExecutionAddre
     };
 
     if !lido.takes(lido.network, lido.fee_recipient, plan.compounds()) {
-        return Err(Objection::Refuse(lido.terms()));
+        return Err(Objection::Refuse(Refusal::AgainstLidoTerms { lido: Box::new(lido) }));
     }
     if recipients.is_empty() {
-        return Err(Objection::Unknown(text!("payment.late")));
+        return Err(Objection::Unknown(Refusal::CheckTimedOut));
     }
     if !recipients.iter().all(|address| lido.gets_fees_at(*address)) {
-        let remedy = text!("alert.lidoFees.action");
-        return Err(Objection::Refuse(text!("lido.noUpload", rule = lido.fee_rule(), remedy)));
+        return Err(Objection::Refuse(Refusal::FeesMissLido { lido: Box::new(lido) }));
     }
     Ok(None)
 }

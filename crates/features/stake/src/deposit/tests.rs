@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use hearth_api::deposit::{DepositFile, DepositProgress, DepositReply, DepositStep, DepositView};
 use hearth_api::lido::LIDO;
-use hearth_api::payment::{AddressProof, FileReceiver, Objection};
+use hearth_api::payment::{AddressProof, FileReceiver};
 use hearth_api::stake::RequestStage;
 use hearth_api::wallet::WalletResult;
 use hearth_beacon::{ChainValidator, PendingDeposit};
@@ -18,10 +18,11 @@ use hearth_types::{Epoch, ExecutionAddress, Gwei, Network, SignatureBytes};
 
 use super::*;
 use crate::book::Book;
-use crate::check::{OwnValidator, Refusal};
+use crate::check::OwnValidator;
 use crate::controller::{Controller, Gap, Manager};
 use crate::follow::Request;
 use crate::limits::ETH;
+use crate::refusal::{Objection, Refusal};
 use crate::state::ChainState;
 use crate::testing::*;
 
@@ -65,7 +66,12 @@ fn all_ways_to_pay_get_the_same_verdict_and_pay_exactly_when_all_is_well() {
         (Controller::Lido, "lido"),
         (Controller::LidoElsewhere, "refuse"),
     ];
-    let findings = [Ok(None), Ok(Some("harmless".into())), copied(), Err(Objection::Unknown("reading".into()))];
+    let findings = [
+        Ok(None),
+        Ok(Some("harmless".into())),
+        copied(),
+        Err(Objection::Unknown(Refusal::Quoted("reading".into()))),
+    ];
 
     let mut paid = 0;
     for both in answers.iter().flat_map(|first| answers.map(|second| [*first, second])) {
@@ -91,7 +97,7 @@ fn all_ways_to_pay_get_the_same_verdict_and_pay_exactly_when_all_is_well() {
 
             let by_page = sender(verdict.clone(), Some(&AddressProof::Sender));
             if first.is_ok() && matches!(controller, Controller::Safe { .. } | Controller::Split(_)) {
-                assert!(by_page.unwrap_err().contains("cannot sign in the browser"), "{case}");
+                assert!(by_page.unwrap_err().to_string().contains("cannot sign in the browser"), "{case}");
             } else {
                 assert_eq!(by_page, first.clone().map(|_| Some(address())), "{case}");
             }
@@ -177,7 +183,7 @@ fn only_the_whole_address_of_this_network_lets_another_account_pay() {
     ] {
         for receiver in [None, LAUNCHPAD] {
             let proof = AddressProof::Pasted { address: text.clone() };
-            let refusal = Payment::new(verdict.clone(), receiver, Some(&proof)).err();
+            let refusal = Payment::new(verdict.clone(), receiver, Some(&proof)).err().map(|it| it.to_string());
             assert_eq!(refusal.is_none(), passes, "{text}: {refusal:?}");
             assert!(!refusal.unwrap_or_default().contains(&whole), "it shows the answer");
         }
@@ -193,7 +199,7 @@ fn without_a_pasted_address_the_deposit_is_sent_from_it_and_there_is_no_file() {
         assert!(Payment::new(rest(Controller::Account), LAUNCHPAD, proof).is_err());
         assert!(Payment::new(rest(manager()), MANAGER, proof).is_err());
     }
-    assert!(sender(rest(safe()), Some(&AddressProof::Sender)).unwrap_err().contains("another way"));
+    assert!(sender(rest(safe()), Some(&AddressProof::Sender)).unwrap_err().to_string().contains("another way"));
     assert_eq!(sender(rest(Controller::Account), Some(&AddressProof::Waived)), Ok(None));
 }
 
@@ -223,7 +229,9 @@ fn deposit_on_its_way_is_left_out_of_every_way_to_pay() {
     hand_out(&mut book, LAUNCHPAD).unwrap();
     assert_eq!(Vec::from_iter(book.requests.iter().map(|it| it.validator)), keys);
     assert!(
-        [None, LAUNCHPAD].iter().all(|way| hand_out(&mut book, *way).unwrap_err().contains("on their way"))
+        [None, LAUNCHPAD]
+            .iter()
+            .all(|way| hand_out(&mut book, *way).unwrap_err().to_string().contains("on their way"))
     );
 
     assert!(book.report_files(&keys, WalletResult::NotSent, 0).is_err(), "a Safe may have the transaction");
@@ -322,7 +330,8 @@ fn file_for_the_rest_names_the_top_up_page_and_its_surplus_in_the_currency_of_th
 #[test]
 fn first_deposit_is_not_promised_to_be_final_soon_while_the_chain_does_not_finalize() {
     let mut state = state(Answer::FirstIsNew).unwrap();
-    let refusal = |state: &ChainState| next_of_plan(&PLAN, None, &Book::default(), state).unwrap_err();
+    let refusal =
+        |state: &ChainState| next_of_plan(&PLAN, None, &Book::default(), state).unwrap_err().to_string();
     assert!(refusal(&state).contains("15 minutes"));
     state.now = state.now.saturating_add(4 * 32);
     assert!(refusal(&state).contains("does not finalize"));
@@ -390,7 +399,7 @@ fn top_up_of_a_mistyped_index_needs_its_withdrawal_address_even_in_a_script() {
         [TARGET, SOURCE].map(|it| sender(add(it), Some(&AddressProof::Waived))),
         [Ok(None), Ok(Some(OWNER))]
     );
-    assert!(sender(add(SOURCE), Some(&pasted())).unwrap_err().contains("Do not deposit"));
+    assert!(sender(add(SOURCE), Some(&pasted())).unwrap_err().to_string().contains("Do not deposit"));
     let copied = AddressProof::Pasted { address: checksum_address(&OWNER) };
     assert_eq!(sender(add(SOURCE), Some(&copied)), Ok(Some(OWNER)));
     assert!(explained(add(SOURCE)).contains("none of your clusters"));
@@ -432,7 +441,7 @@ fn pasted() -> AddressProof {
 }
 
 fn copied() -> Finding {
-    Err(Objection::Refuse("copied".into()))
+    Err(Objection::Refuse(Refusal::Quoted("copied".into())))
 }
 
 fn manager() -> Controller {
@@ -472,7 +481,7 @@ fn state(answer: Answer) -> Result<ChainState, Refusal> {
             }
             Answer::OtherAddress => state.validators.push(known(THIEF)),
             Answer::OtherNetwork => return Ok(chain()),
-            Answer::Late => return Err("no queue".into()),
+            Answer::Late => return Err(Refusal::Quoted("no queue".into())),
         }
     }
     Ok(state)
@@ -522,7 +531,7 @@ fn ways(verdict: &Verdict) -> [Result<u64, Refusal>; 5] {
 
 fn assert_refused(verdict: &Verdict, reason: &str) {
     for paid in ways(verdict) {
-        assert!(paid.as_ref().is_err_and(|refusal| refusal.contains(reason)), "{reason}: {paid:?}");
+        assert!(paid.as_ref().is_err_and(|refusal| refusal.to_string().contains(reason)), "{reason}: {paid:?}");
     }
 }
 

@@ -1,11 +1,12 @@
 //! Decides about a deposit.
 
 use hearth_api::lido::Lido;
-use hearth_api::payment::{DepositVerdict, NextDeposit, Objection};
+use hearth_api::payment::{DepositVerdict, NextDeposit};
 use hearth_text::text;
 
 use super::Due;
 use crate::controller::{Controller, Gap, Manager};
+use crate::refusal::{Objection, Refusal};
 
 /// Result of a check outside the beacon chain, such as that for copied key shares. It can pass with a warning.
 pub(crate) type Finding = Result<Option<String>, Objection>;
@@ -47,24 +48,24 @@ impl Verdict {
     }
 
     fn by_controller(cleared: Cleared) -> Self {
-        let reason = cleared.controller.shown().summary;
-        let refusal = Self::Objection(Objection::Refuse(text!("payment.lost", reason)));
+        let controller = cleared.controller.shown().summary;
+        let refusal =
+            Self::Objection(Objection::Refuse(Refusal::StakeWouldBeLost { controller: controller.clone() }));
         match cleared.controller {
             Controller::ManagerElsewhere
             | Controller::LidoElsewhere
             | Controller::Manager(Manager::Missing) => refusal,
             // A call of a manager that does not exist succeeds, and leaves the money there.
-            Controller::Manager(Manager::Unread) => Self::Objection(Objection::Unknown(text!(
-                "payment.managerUnread",
-                reason = text!("payment.manager")
-            ))),
+            Controller::Manager(Manager::Unread) => Self::Objection(Objection::Unknown(Refusal::ManagerUnread)),
             Controller::Manager(Manager::Read { .. }) => Self::ToManager(cleared),
             Controller::Lido => Lido::of_vault(cleared.due.address)
                 .map_or(refusal, |lido| Self::ToLido(lido.page, cleared.warnings)),
             Controller::Unknown(Gap::Answer) => {
-                Self::Objection(Objection::Unknown(text!("payment.unread", reason)))
+                Self::Objection(Objection::Unknown(Refusal::ControllerUnread { controller }))
             }
-            Controller::Unknown(Gap::Network) => Self::Objection(Objection::Unknown(reason)),
+            Controller::Unknown(Gap::Network) => {
+                Self::Objection(Objection::Unknown(Refusal::Quoted(controller)))
+            }
             // The address alone shows each controller that forbids a payment, so an execution client is optional.
             Controller::Unknown(Gap::Client)
             | Controller::Account
@@ -85,14 +86,16 @@ impl Verdict {
         match self {
             Self::Pay(cleared) => DepositVerdict::Pay { next: next(cleared) },
             Self::ToManager(cleared) => {
-                DepositVerdict::Manager { next: next(cleared), reason: text!("payment.manager") }
+                DepositVerdict::Manager { next: next(cleared), reason: Refusal::NeedsManager.to_string() }
             }
             // No payment follows, which would show the warnings.
             Self::ToLido(page, warnings) => DepositVerdict::Lido {
                 reason: [vec![text!("payment.lido", page)], warnings].concat().join(" "),
             },
-            Self::Objection(Objection::Refuse(reason)) => DepositVerdict::Refuse { reason },
-            Self::Objection(Objection::Unknown(reason)) => DepositVerdict::Unknown { reason },
+            Self::Objection(Objection::Refuse(reason)) => DepositVerdict::Refuse { reason: reason.to_string() },
+            Self::Objection(Objection::Unknown(reason)) => {
+                DepositVerdict::Unknown { reason: reason.to_string() }
+            }
         }
     }
 }

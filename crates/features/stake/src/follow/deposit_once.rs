@@ -14,6 +14,7 @@ use crate::controller::Controller;
 use crate::deposit::tests::{hoodi, plan, verdict};
 use crate::deposit::{Payment, Way, by_all, next_of_plan};
 use crate::limits::ETH;
+use crate::refusal::Refusal;
 use crate::testing::chain;
 
 /// Plans with 1 and 31 ETH, and with 16 ETH twice.
@@ -100,11 +101,11 @@ impl World {
         }
     }
 
-    fn answers(&self, answer: Answer) -> [Result<ChainState, String>; 2] {
+    fn answers(&self, answer: Answer) -> [Result<ChainState, Refusal>; 2] {
         let behind = |slots| self.state(self.now.saturating_sub(slots), |it| it.block);
         let faulty = match answer {
             Answer::True => Ok(behind(0)),
-            Answer::Offline => Err("offline".to_owned()),
+            Answer::Offline => Err(Refusal::NoBeaconNode),
             Answer::Old(slots) => Ok(behind(slots)),
             Answer::Nothing => Ok(self.state(Slot::new(0), |_| None)),
             Answer::Everything => Ok(self.state(self.now, |_| Some(finalized(self.now)))),
@@ -114,7 +115,7 @@ impl World {
         both
     }
 
-    fn prepare(&mut self, answer: Answer) -> Result<(), String> {
+    fn prepare(&mut self, answer: Answer) -> Result<(), Refusal> {
         let key = self.plan.validators()[0];
         let answers = self.answers(answer);
         let due = by_all(&answers, |state| next_of_plan(self.plan, Some(key), &self.book, state));

@@ -4,6 +4,7 @@ use hearth_types::{Gwei, SignatureBytes};
 
 use super::*;
 use crate::limits::ETH;
+use crate::refusal::Refusal;
 use crate::rules::Rule;
 use crate::rules::tests::cases;
 use crate::testing::*;
@@ -92,7 +93,11 @@ fn request_that_breaks_a_rule_ends_as_ignored_with_that_rule_once_its_block_is_f
             "{rule:?}"
         );
         let rule = if let Rule::TooYoung(wait) = rule { Rule::TooYoung(wait - 3) } else { rule };
-        assert!(request.shown().text.contains(&rule.words(&state)), "{rule:?}: {}", request.shown().text);
+        assert!(
+            request.shown().text.contains(&Refusal::by_rule(rule, &state).to_string()),
+            "{rule:?}: {}",
+            request.shown().text
+        );
     }
     let mut request = prepared(SOURCE, Action::ForceExit, &chain());
     let other = ExecutionAddress::new([0x11; 20]);

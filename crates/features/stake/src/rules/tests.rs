@@ -5,6 +5,7 @@ use hearth_types::{Gwei, ValidatorIndex};
 
 use super::*;
 use crate::limits::ETH;
+use crate::refusal::Refusal;
 use crate::testing::*;
 
 /// A possible request, a change of the chain, and the rule that then applies.
@@ -78,13 +79,13 @@ fn fill_consolidations(state: &mut ChainState) {
 
 #[test]
 fn each_rule_refuses_a_request_that_is_possible_without_it_and_has_its_own_words() {
-    let mut words = BTreeSet::from([Rule::AlreadyCompounding.words(&chain())]);
+    let mut words = BTreeSet::from([Refusal::by_rule(Rule::AlreadyCompounding, &chain()).to_string()]);
     for (number, action, change, rule) in cases() {
         let mut state = chain();
         assert_eq!(accepts(&state, key(number), action), Ok(()), "{action:?}");
         change(&mut state);
         assert_eq!(accepts(&state, key(number), action), Err(rule), "{action:?}");
-        words.insert(rule.words(&state));
+        words.insert(Refusal::by_rule(rule, &state).to_string());
     }
     assert_eq!(accepts(&chain(), key(SOURCE), Action::Compound), Err(Rule::AlreadyCompounding));
     assert_eq!(words.len(), 17, "{words:#?}");

@@ -15,10 +15,11 @@ use hearth_text::text;
 use hearth_types::{ClusterId, Gwei, ValidatorPubkey};
 
 use super::verdict::{Source, deposit_of};
-use super::{Host, Memory, StakeService, refused};
+use super::{Host, Memory, StakeService};
 use crate::book::{Book, OpenDeposits};
 use crate::deposit::stake_before_outside;
 use crate::limits::ETH;
+use crate::refusal::Refusal;
 
 impl<H: Host> StakeService<H> {
     /// Takes the owner's word about the deposit of a cluster, and tells the other operators. It counts for the deposit
@@ -76,7 +77,7 @@ impl<H: Host> StakeService<H> {
 
     async fn send_announcement(&self, memory: &mut Memory, cluster: ClusterId) -> Result<(), UiError> {
         // Without the plan, the requests of the cluster would look like none.
-        self.host.plan(cluster).ok_or_else(|| refused(text!("stake.refusal.notInCluster")))?;
+        self.host.plan(cluster).ok_or(Refusal::NotInCluster)?;
         let mut book = self.book(memory).await?;
         let (progress, stake) = match self.announcement(&book, cluster) {
             Some(OpenDeposits { progress, stake_before }) => {
@@ -134,7 +135,7 @@ impl<H: Host> StakeService<H> {
             return Ok(());
         }
         let reported = book.report_files(&keys, WalletResult::NotSent, clock::now().get());
-        reported.map(drop).map_err(UiError::value_refused)
+        reported.map(drop).map_err(|refusal| UiError::value_refused(refusal.to_string()))
     }
 
     /// Returns whether the owner has sent a deposit file of the book.
@@ -158,7 +159,7 @@ impl<H: Host> StakeService<H> {
             DepositVerdict::Manager { reason, .. }
             | DepositVerdict::Lido { reason }
             | DepositVerdict::Refuse { reason }
-            | DepositVerdict::Unknown { reason } => Err(refused(reason)),
+            | DepositVerdict::Unknown { reason } => Err(Refusal::Quoted(reason).into()),
         }
     }
 

@@ -36,7 +36,7 @@ impl<H: Host> StakeService<H> {
         match status.and_then(|_| by_all(&states, |state| unpaid(plan, &book, state))) {
             Ok(keys) => run_blocking(move || keep_only(reply, &BTreeSet::from_iter(keys))).await,
             Err(objection) => {
-                Ok(DepositReply { files: Vec::new(), withheld: Some(objection.reason()), ..reply })
+                Ok(DepositReply { files: Vec::new(), withheld: Some(objection.reason().to_string()), ..reply })
             }
         }
     }

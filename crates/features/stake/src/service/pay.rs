@@ -10,13 +10,13 @@ use hearth_beacon::ValidatorName;
 use hearth_cluster::leave_out_funded;
 use hearth_home::clock;
 use hearth_runtime::run_blocking;
-use hearth_text::text;
 
 use super::announce::announcements;
 use super::verdict::{Judgment, Source};
-use super::{Host, StakeService, parse, refused};
+use super::{Host, StakeService, parse};
 use crate::deposit::{Payment, Way};
 use crate::explain::Explanation;
+use crate::refusal::{Objection, Refusal};
 use crate::ssv_fees;
 use crate::state::ChainState;
 
@@ -31,22 +31,22 @@ impl<H: Host> StakeService<H> {
         let source = if kind == StakeKind::Add {
             // With the key, no beacon node can give the index to another validator.
             let name = key.map_or(name, ValidatorName::Key);
-            Source::TopUp(name, amount.ok_or_else(|| refused(text!("stake.refusal.noAmount")))?)
+            Source::TopUp(name, amount.ok_or(Refusal::NoAmount)?)
         } else {
-            let key = key.ok_or_else(|| refused(text!("stake.refusal.notInCluster")))?;
+            let key = key.ok_or(Refusal::NotInCluster)?;
             let request = CheckDepositRequest { cluster: clusters.of(key).map(|it| it.cluster), keyshares };
-            self.source(request).await.map_err(|objection| refused(objection.reason()))?
+            self.source(request).await.map_err(Objection::reason)?
         };
 
         let judged = self.book(&mut *self.memory.lock().await).await?;
         let Judgment { verdict, states, views } = self.judge(&source, key, &clusters, &judged).await;
-        let payment = Payment::new(verdict, file_for, proof.as_ref()).map_err(refused)?;
-        let state = states.first().ok_or_else(|| refused(text!("stake.refusal.noBeaconNode")))?;
+        let payment = Payment::new(verdict, file_for, proof.as_ref())?;
+        let state = states.first().ok_or(Refusal::NoBeaconNode)?;
         // An announcement can end during the check, whose answers may lack its deposit.
         let announced =
             BTreeSet::from_iter(views.iter().flat_map(|view| announcements(view, &source, &judged)));
         if !announced.is_empty() && !anyway {
-            return Err(refused(Vec::from_iter(announced).join(" ")));
+            return Err(Refusal::Quoted(Vec::from_iter(announced).join(" ")).into());
         }
 
         let Explanation { title, effects, mut warnings } = payment.explain(state);
@@ -59,7 +59,7 @@ impl<H: Host> StakeService<H> {
         match seen {
             None => return Ok(reply),
             Some(seen) if seen == hash => {}
-            Some(_) => return Err(refused(text!("stake.refusal.changed"))),
+            Some(_) => return Err(Refusal::ChangedSinceShown.into()),
         }
 
         reply.file = self.file(&payment, &source, state).await?;
@@ -69,7 +69,7 @@ impl<H: Host> StakeService<H> {
 
         let mut memory = self.memory.lock().await;
         let mut book = self.book(&mut memory).await?;
-        book.check_no_payment_since(&judged).map_err(refused)?;
+        book.check_no_payment_since(&judged)?;
         reply.request = payment.record(&mut book, &states, clock::now().get());
         self.store(&mut memory, book).await?;
 
@@ -92,7 +92,7 @@ impl<H: Host> StakeService<H> {
         let mut all = match source {
             Source::Cluster(cluster, _) => self.host.deposit_files(*cluster).await?,
             Source::Ssv { files, .. } => files.clone(),
-            Source::TopUp(..) => return Err(refused(text!("payment.noFile"))),
+            Source::TopUp(..) => return Err(Refusal::NoDepositFile.into()),
         };
 
         let signed = batch.signed;
@@ -102,7 +102,7 @@ impl<H: Host> StakeService<H> {
             let has = |key| file.deposits.iter().any(|it| it.pubkey == key && it.amount == signed);
             file.deposits.len() == batch.validators.len() && batch.validators.iter().copied().all(has)
         };
-        let file = all.files.iter().find(is_exact).ok_or_else(|| refused(text!("payment.noFile")))?;
+        let file = all.files.iter().find(is_exact).ok_or(Refusal::NoDepositFile)?;
         Ok(Some(batch.instruct(file.clone(), *receiver, &all, state)))
     }
 }

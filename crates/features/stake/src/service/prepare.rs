@@ -8,7 +8,7 @@ use hearth_home::clock;
 use hearth_text::text;
 
 use super::address::sender;
-use super::{Host, Memory, StakeService, parse, refused};
+use super::{Host, Memory, StakeService, parse};
 use crate::book::Book;
 use crate::check::{Order, all_refuse, blind_exit, by_all, check};
 use crate::contracts::Contracts;
@@ -16,6 +16,7 @@ use crate::controller::Form;
 use crate::explain::{Explanation, explain, explain_blind};
 use crate::follow::Request;
 use crate::read::{Wanted, of_each};
+use crate::refusal::Refusal;
 use crate::state::ChainState;
 use crate::transaction::request_value;
 
@@ -28,7 +29,7 @@ pub fn exit_without_node(chain_id: u64, validator: &str) -> Result<PrepareStakeR
         ValidatorName::Key(key) => blind_exit(chain_id, key, None),
         ValidatorName::Index(_) => None,
     };
-    let checked = checked.ok_or_else(|| refused(text!("stake.refusal.needsKey")))?;
+    let checked = checked.ok_or(Refusal::NeedsPublicKey)?;
     let Explanation { title, effects, warnings } = explain_blind(&checked);
     let transaction = Some(checked.transaction(title.clone(), None));
     Ok(PrepareStakeReply {
@@ -75,7 +76,9 @@ impl<H: Host> StakeService<H> {
             .filter(|_| kind == StakeKind::Move)
             .and_then(|name| states.iter().flatten().find_map(|state| Some(state.named(name)?.pubkey)));
         let copy_warning = match gaining {
-            Some(key) => self.host.check_copies(&[key], true).await.map_err(|it| refused(it.reason()))?,
+            Some(key) => {
+                self.host.check_copies(&[key], true).await.map_err(|it| Refusal::Quoted(it.reason()))?
+            }
             None => None,
         };
         let check = |state: &ChainState| check(&order, state, &clusters.validators);
@@ -85,21 +88,21 @@ impl<H: Host> StakeService<H> {
                 let doubt = states.iter().any(Result::is_ok).then_some(refusal);
                 let known = self.chain_id(cluster).zip(key);
                 let checked = known.and_then(|(chain_id, key)| blind_exit(chain_id, key, clusters.named(name)));
-                let no_key = || refused(doubt.clone().unwrap_or_else(|| text!("stake.refusal.needsKey")));
+                let no_key = || doubt.clone().unwrap_or(Refusal::NeedsPublicKey);
                 (checked.ok_or_else(no_key)?, None, doubt)
             }
-            Err(refusal) => return Err(refused(refusal)),
+            Err(refusal) => return Err(refusal.into()),
         };
-        judged.as_ref().map_or(Ok(()), |book| book.allows(checked.validator, kind)).map_err(refused)?;
+        judged.as_ref().map_or(Ok(()), |book| book.allows(checked.validator, kind))?;
         let contracts = Contracts::connect(self.host.execution_client(), checked.chain_id).await;
         let requests = contracts.as_ref();
         let (sender, fee) = tokio::join!(sender(checked.sender, checked.chain_id, contracts.as_ref()), async {
             requests?.fee(&checked.call.to).await
         });
         let mut explanation = state.map_or_else(|| explain_blind(&checked), |state| explain(&checked, state));
-        let form = Form::choose(&sender, &checked, &mut explanation).map_err(refused)?;
+        let form = Form::choose(&sender, &checked, &mut explanation)?;
         let Explanation { title, effects, mut warnings } = explanation;
-        warnings.extend(doubt);
+        warnings.extend(doubt.map(|refusal| refusal.to_string()));
         warnings.extend(copy_warning);
 
         let from_block = requests.map(|contracts| contracts.head.saturating_add(1));
@@ -107,7 +110,7 @@ impl<H: Host> StakeService<H> {
         if fee.is_some() && request_wei.is_none() {
             // The client may lie about the fee.
             if !is_exit {
-                return Err(refused(text!("stake.refusal.fee")));
+                return Err(Refusal::FeeTooHigh.into());
             }
             warnings.push(text!("controller.request.fee"));
         }
@@ -126,12 +129,12 @@ impl<H: Host> StakeService<H> {
         };
         let Some(seen) = seen else { return Ok(reply) };
         if seen != reply.hash {
-            return Err(refused(text!("stake.refusal.changed")));
+            return Err(Refusal::ChangedSinceShown.into());
         }
 
         let mut memory = self.memory.lock().await;
         if let Some(mut book) = self.book_for(kind, &mut memory).await? {
-            book.allows(checked.validator, kind).map_err(refused)?;
+            book.allows(checked.validator, kind)?;
             let new = |id| Request::new(id, reply.title.clone(), checked.subject(), state, clock::now().get());
             let id = book.add(|id| {
                 let mut request = new(id);

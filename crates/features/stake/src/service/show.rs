@@ -4,17 +4,17 @@ use hearth_api::error::UiError;
 use hearth_api::stake::{StakeKind, StakeOffer, StakeReply, StakeRequest};
 use hearth_beacon::{ChainValidator, ValidatorName};
 use hearth_cluster::emergency_sheet;
-use hearth_text::text;
 use hearth_types::Gwei;
 use hearth_types::typed::checksum_address;
 
 use super::{Host, StakeService, parse};
-use crate::check::{Order, OwnValidator, Refusal, check};
+use crate::check::{Order, OwnValidator, check};
 use crate::controller::Controller;
 use crate::deposit::{room_of, top_up};
 use crate::explain::{pending, summary};
 use crate::limits::ETH;
 use crate::read::{QueueRead, Wanted, of_first};
+use crate::refusal::Refusal;
 use crate::rules::Rule;
 use crate::state::ChainState;
 
@@ -43,14 +43,17 @@ impl<H: Host> StakeService<H> {
         };
         let state = match self.host.beacons() {
             Some(beacons) => of_first(&beacons, &wanted).await,
-            None => Err(text!("stake.refusal.noBeaconNode")),
+            None => Err(Refusal::NoBeaconNode),
         };
         let known = state.as_ref().map_err(Clone::clone).and_then(|state| {
-            state.named(name).map(|validator| (validator, state)).ok_or_else(|| Rule::UnknownKey.words(state))
+            state
+                .named(name)
+                .map(|validator| (validator, state))
+                .ok_or_else(|| Refusal::by_rule(Rule::UnknownKey, state))
         });
         let pubkey = match &known {
             Ok((validator, _)) => validator.pubkey,
-            Err(reason) => clusters.key(name).ok_or_else(|| UiError::value_refused(reason))?,
+            Err(reason) => clusters.key(name).ok_or_else(|| UiError::value_refused(reason.to_string()))?,
         };
         let mut actions = Vec::new();
         let mut targets = Vec::new();
@@ -65,7 +68,7 @@ impl<H: Host> StakeService<H> {
                     targets
                         .extend(possible.iter().filter_map(|(target, _)| Some(state.named(**target)?.index)));
                     let first = possible.into_iter().chain(refused).next();
-                    first.map_or_else(|| Err(text!("stake.refusal.noOtherValidator")), |(_, offer)| offer)
+                    first.map_or(Err(Refusal::NoOtherValidator), |(_, offer)| offer)
                 }
                 Ok((validator, state)) if kind == StakeKind::Add => {
                     offer_top_up(validator, state, &clusters.validators).await.map(Some)
@@ -76,7 +79,11 @@ impl<H: Host> StakeService<H> {
             };
             let offer = offer
                 .and_then(|most| book.as_ref().map_or(Ok(()), |book| book.allows(pubkey, kind)).map(|()| most));
-            actions.push(StakeOffer { kind, most: offer.clone().ok().flatten(), refusal: offer.err() });
+            actions.push(StakeOffer {
+                kind,
+                most: offer.clone().ok().flatten(),
+                refusal: offer.err().map(|it| it.to_string()),
+            });
         }
         let validator = known.as_ref().ok().map(|(validator, _)| *validator);
         let address =
@@ -86,7 +93,9 @@ impl<H: Host> StakeService<H> {
         Ok(StakeReply {
             pubkey,
             index: validator.map(|it| it.index).or_else(|| own?.index),
-            summary: known.as_ref().map_or_else(Clone::clone, |(validator, state)| summary(validator, state)),
+            summary: known
+                .as_ref()
+                .map_or_else(ToString::to_string, |(validator, state)| summary(validator, state)),
             pending: state.as_ref().map(|state| pending(pubkey, state)).unwrap_or_default(),
             emergency_sheet: emergency_sheet(chain_id, &[(pubkey, address.clone())]),
             withdrawal_address: address,
@@ -105,9 +114,9 @@ async fn offer_top_up(
     let due = top_up(validator, Gwei::new(ETH), state, own)?;
     match Controller::by_address(due.address, due.chain_id).await {
         None => Ok(Gwei::new(room_of(validator, state))),
-        Some(Controller::Lido) => Err(text!("stake.refusal.lido")),
-        Some(Controller::Manager(_)) => Err(text!("payment.manager")),
-        Some(elsewhere) => Err(text!("payment.lost", reason = elsewhere.shown().summary)),
+        Some(Controller::Lido) => Err(Refusal::LidoPays),
+        Some(Controller::Manager(_)) => Err(Refusal::NeedsManager),
+        Some(elsewhere) => Err(Refusal::StakeWouldBeLost { controller: elsewhere.shown().summary }),
     }
 }
 

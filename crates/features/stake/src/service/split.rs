@@ -9,6 +9,7 @@ use hearth_types::{Root, ValidatorPubkey};
 
 use super::{Host, StakeService};
 use crate::read::{Wanted, of_each, of_first};
+use crate::refusal::Refusal;
 use crate::split::{check_finality, splittable};
 
 impl<H: Host> StakeService<H> {
@@ -24,7 +25,7 @@ impl<H: Host> StakeService<H> {
             Wanted { names: keys.iter().copied().map(ValidatorName::Key).collect(), ..Wanted::default() };
         let state = match self.host.beacons() {
             Some(beacons) => of_first(&beacons, &wanted).await,
-            None => Err(text!("stake.refusal.noBeaconNode")),
+            None => Err(Refusal::NoBeaconNode),
         };
         splittable(&keys, state.as_ref(), &self.clusters().await.validators)
     }
@@ -34,7 +35,7 @@ impl<H: Host> StakeService<H> {
     pub async fn check_finality(&self, keys: &[ValidatorPubkey]) -> Result<Option<Root>, UiError> {
         let Some(beacons) = self.host.beacons().filter(|_| !keys.is_empty()) else { return Ok(None) };
         let states = of_each(&beacons, &Wanted::default()).await;
-        check_finality(&states).map_err(UiError::value_refused)?;
+        check_finality(&states).map_err(|refusal| UiError::value_refused(refusal.to_string()))?;
 
         let mut roots = states.iter().flatten().map(|state| state.spec.genesis_validators_root);
         Ok(roots.next().filter(|first| roots.all(|root| root == *first)))

@@ -87,7 +87,7 @@ impl<H: Host> StakeService<H> {
         let states = Vec::from_iter(answers.iter().flatten());
         let Some(state) = states.first() else {
             return tracing::debug!(
-                reason = answers.into_iter().find_map(Result::err),
+                reason = answers.into_iter().find_map(Result::err).map(|refusal| refusal.to_string()),
                 "cannot read the stake"
             );
         };

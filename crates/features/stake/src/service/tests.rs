@@ -44,7 +44,10 @@ async fn no_file_has_a_paid_validator_and_all_are_withheld_without_a_new_read() 
 
     let service = StakeService::new(folder.path(), SlowHost::default());
     let reply = Box::pin(service.only_unpaid(ClusterId::new([1; 32]), &plan, all)).await.unwrap();
-    assert_eq!((reply.files.len(), reply.withheld), (0, Some(text!("stake.refusal.noBeaconNode"))));
+    assert_eq!(
+        (reply.files.len(), reply.withheld),
+        (0, Some(crate::refusal::Refusal::NoBeaconNode.to_string()))
+    );
 }
 
 /// Node whose search for copied key shares lasts until the test ends it.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hearth_api::deposit::{DepositReply, DepositView};
 use hearth_api::error::UiError;
-use hearth_api::payment::{CheckDepositRequest, DepositVerdict, Objection};
+use hearth_api::payment::{CheckDepositRequest, DepositVerdict};
 use hearth_api::stake::StakeKind;
 use hearth_api::view::NodeView;
 use hearth_beacon::ValidatorName;
@@ -16,11 +16,11 @@ use hearth_text::text;
 use hearth_types::{ClusterId, Gwei, Network, ValidatorPubkey};
 use tokio::time::timeout;
 
-use super::{Clusters, Host, StakeService, refused};
+use super::{Clusters, Host, StakeService};
 use crate::book::Book;
-use crate::check::Refusal;
 use crate::deposit::{Due, Finding, Verdict, by_all, check_terms, compare_status, next_of_plan, top_up};
 use crate::read::{QueueRead, Wanted, of_each};
+use crate::refusal::{Objection, Refusal};
 use crate::rules::Rule;
 use crate::state::ChainState;
 
@@ -74,32 +74,36 @@ impl<H: Host> StakeService<H> {
     pub async fn check_signing(&self, plan: &StakePlan, chosen: &[ValidatorPubkey]) -> Result<(), UiError> {
         let mut keys = plan.validators();
         keys.retain(|key| chosen.is_empty() || chosen.contains(key));
-        self.host.check_copies(&keys, true).await.map(drop).map_err(|objection| refused(objection.reason()))
+        self.host
+            .check_copies(&keys, true)
+            .await
+            .map(drop)
+            .map_err(|objection| Refusal::Quoted(objection.reason()).into())
     }
 
     pub(super) async fn source(&self, request: CheckDepositRequest) -> Result<Source, Objection> {
         let Some(keyshares) = request.keyshares else {
             let source = request.cluster.and_then(|id| Some(Source::Cluster(id, self.host.plan(id)?)));
-            return source.ok_or_else(|| Objection::Unknown(text!("stake.refusal.notInCluster")));
+            return source.ok_or(Objection::Unknown(Refusal::NotInCluster));
         };
 
-        let beacons =
-            self.host.beacons().ok_or_else(|| Objection::Unknown(text!("stake.refusal.noBeaconNode")))?;
+        let beacons = self.host.beacons().ok_or(Objection::Unknown(Refusal::NoBeaconNode))?;
         let genesis = beacons.spec().forks.forks().first().map(|fork| fork.version);
         let network =
             Network::public().chain(self.host.test_network()).find(|it| Some(it.fork_version) == genesis);
-        let network = network.ok_or_else(|| Objection::Unknown(text!("payment.unknownNetwork")))?;
+        let network = network.ok_or(Objection::Unknown(Refusal::UnknownNetwork))?;
         let read = move || {
             let keyshares = absolute(&keyshares)?;
             let file = keyshares.with_file_name(SSV_DEPOSITS);
             if !file.exists() {
-                return Err(refused(text!("payment.ssv.noFile", path = file.display())));
+                return Err(Refusal::NoSsvDepositFile { path: file }.into());
             }
             let read = single_deposit_file(&file, &network);
-            let (plan, files) = read.map_err(|error| refused(hearth_runtime::sentence(&error.to_string())))?;
+            let (plan, files) =
+                read.map_err(|error| Refusal::Quoted(hearth_runtime::sentence(&error.to_string())))?;
             Ok::<_, UiError>(Source::Ssv { keyshares, plan, files })
         };
-        run_blocking(read).await.map_err(|error| Objection::Refuse(error.remedy))
+        run_blocking(read).await.map_err(|error| Objection::Refuse(Refusal::Quoted(error.remedy)))
     }
 
     /// `wanted`: the validator of a plan. Default: the first one that needs a deposit.
@@ -132,9 +136,10 @@ impl<H: Host> StakeService<H> {
         let views = [before, self.host.view()];
         let verdict = match others {
             Ok((due, copies, terms)) => {
+                let copies = copies.map_err(|objection| objection.map(Refusal::Quoted));
                 Verdict::of(due, &[vec![copies], terms, vec![source.status(&states, &views)]].concat())
             }
-            Err(_) => Verdict::Objection(Objection::Unknown(text!("payment.late"))),
+            Err(_) => Verdict::Objection(Objection::Unknown(Refusal::CheckTimedOut)),
         };
         if let Source::Cluster(cluster, plan) = source
             && !matches!(verdict, Verdict::Objection(_))
@@ -161,6 +166,7 @@ impl<H: Host> StakeService<H> {
             Source::Cluster(id, plan) => vec![check_terms(plan, &clusters.fee_recipients(*id))],
             Source::Ssv { keyshares, plan, .. } => {
                 let recipients = self.host.check_registration(keyshares, &plan.validators()).await;
+                let recipients = recipients.map_err(|objection| objection.map(Refusal::Quoted));
                 vec![recipients.and_then(|it| check_terms(plan, &it)), Ok(Some(text!("payment.wholeStake")))]
             }
             Source::TopUp(..) => Vec::new(),
@@ -193,7 +199,7 @@ impl Source {
         match self {
             Self::Cluster(_, plan) | Self::Ssv { plan, .. } => next_of_plan(plan, wanted, book, state),
             Self::TopUp(name, amount) => {
-                let validator = state.named(*name).ok_or_else(|| Rule::UnknownKey.words(state))?;
+                let validator = state.named(*name).ok_or_else(|| Refusal::by_rule(Rule::UnknownKey, state))?;
                 let due = top_up(validator, *amount, state, &clusters.validators)?;
                 book.allows(validator.pubkey, StakeKind::Add).map(|()| due)
             }

@@ -1,6 +1,7 @@
 //! Deposits that come between a read of the chain and a payment.
 
 use super::*;
+use crate::refusal::Refusal;
 
 #[test]
 fn status_stops_all_ways_to_pay_if_it_has_learned_more_than_the_check() {
@@ -41,7 +42,9 @@ fn payment_from_another_window_voids_a_verdict_but_the_progress_of_a_known_one_d
         for stage in [RequestStage::Prepared, RequestStage::Sent, RequestStage::Queued] {
             let mut book = prepared.clone();
             book.requests[0].stage = stage;
-            assert!(book.check_no_payment_since(&Book::default()).unwrap_err().contains("pay twice"));
+            assert!(
+                book.check_no_payment_since(&Book::default()).unwrap_err().to_string().contains("pay twice")
+            );
             assert_eq!(book.check_no_payment_since(&prepared), Ok(()));
         }
     }

@@ -1,6 +1,7 @@
 //! Lido's terms, which are the same in a cluster and in SSV Network.
 
 use super::*;
+use crate::refusal::Objection;
 
 // Shows: lido-terms
 #[test]
@@ -20,7 +21,7 @@ fn no_upload_is_offered_unless_all_fees_go_to_lido_on_its_network() {
     for recipients in [vec![OWNER], vec![mainnet], vec![hoodi, OWNER]] {
         let finding = check_terms(&plan, &recipients.into_iter().collect());
         assert!(
-            matches!(&finding, Err(Objection::Refuse(it)) if it.contains(LIDO[1].fee_recipient)),
+            matches!(&finding, Err(Objection::Refuse(it)) if it.to_string().contains(LIDO[1].fee_recipient)),
             "{finding:?}"
         );
     }
