@@ -21,6 +21,7 @@ mod requests;
 mod route_search;
 mod routes;
 mod show;
+mod split_guard;
 #[cfg(test)]
 mod tests;
 mod usual_relays;
@@ -50,6 +51,7 @@ use keystores::{Keystores, OpenedFolder, OpenedKeys, pick};
 use lobby::Lobby;
 pub use requests::{ChangeRequests, requests_change};
 pub use show::link_code;
+pub use split_guard::{CheckedSplit, SplitChecks};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -90,7 +92,7 @@ pub enum Order {
     /// Returns the state, optionally with the QR code of a seat's invitation.
     Show(Option<u8>),
     /// Starts a new cluster as its organizer, with the keys that it may split.
-    Plan(PlanClusterRequest, Keystores),
+    Plan(PlanClusterRequest, Keystores, CheckedSplit),
     /// Gives a lobby the keys that it lacks after a restart.
     Keys(Keystores),
     /// Starts the change of a cluster as its organizer, with the names of the operators by number.
@@ -98,7 +100,7 @@ pub enum Order {
     /// Chooses how the other operators reach this node.
     Reach(SetReachRequest),
     /// Accepts an invitation.
-    Take(TakeSeatRequest),
+    Take(TakeSeatRequest, CheckedSplit),
     /// Creates an ENR for a definition that is made elsewhere.
     Prepare(OwnSeat),
     /// Sets a definition that was made elsewhere.
@@ -114,7 +116,7 @@ pub enum Order {
     /// Sets whether the operator is ready for the key ceremony.
     Ready(bool),
     /// Starts the key ceremony, with the signing history of the keys that it splits.
-    Begin(BeginCeremonyRequest, Option<Box<old_history::JudgedHistory>>),
+    Begin(BeginCeremonyRequest, Option<Box<old_history::JudgedHistory>>, CheckedSplit),
     /// Leaves the lobby, or stops its key ceremony.
     Leave(LeaveFormingRequest),
 }
@@ -176,18 +178,40 @@ impl FormingHandle {
     }
 
     /// Plans a cluster. Opened keys that it does not split are wiped.
-    pub async fn plan(&self, request: PlanClusterRequest) -> Result<FormingReply, UiError> {
-        let keystores = self.opened.for_plan(request.split.as_deref().unwrap_or_default()).await?;
-        self.order(Order::Plan(request, keystores)).await.inspect(|_| self.opened.set(None))
+    pub async fn plan(
+        &self,
+        request: PlanClusterRequest,
+        checks: &impl SplitChecks,
+    ) -> Result<FormingReply, UiError> {
+        let split = request.split.as_deref().unwrap_or_default();
+        let checked =
+            CheckedSplit::for_organizer(checks, split, &request.network, &request.withdrawal_address).await?;
+        let keystores = self.opened.for_plan(split).await?;
+        self.order(Order::Plan(request, keystores, checked)).await.inspect(|_| self.opened.set(None))
     }
 
-    /// Starts the key ceremony. A split first reads the old signing history. `chain`: genesis validators root from
-    /// the beacon nodes.
+    /// Accepts an invitation.
+    pub async fn take_seat(
+        &self,
+        request: TakeSeatRequest,
+        checks: &impl SplitChecks,
+    ) -> Result<FormingReply, UiError> {
+        let plan = self.read(ReadInviteRequest { link: request.link.clone(), file: None }).await?.plan;
+        let checked =
+            CheckedSplit::for_guest(checks, &plan.split, &plan.network, &plan.withdrawal_address).await?;
+        self.order(Order::Take(request, checked)).await
+    }
+
+    /// Starts the key ceremony. A split first reads the old signing history.
     pub async fn begin(
         &self,
         request: BeginCeremonyRequest,
-        chain: Option<Root>,
+        checks: &impl SplitChecks,
     ) -> Result<FormingReply, UiError> {
+        let split = self.order(Order::Show(None)).await?.forming.map(|forming| forming.plan.split);
+        let (checked, chain) = CheckedSplit::for_ceremony(checks, &split.unwrap_or_default()).await?;
+
+        // The lobby may have changed during the checks.
         let forming = self.order(Order::Show(None)).await?.forming;
         let networks = self.settings.in_effect().networks();
         // An export of years takes seconds. In the lobby task, that would make all participants look offline.
@@ -198,7 +222,7 @@ impl FormingHandle {
         if let Some(history) = &mut history {
             history.coverage.ask_at(&self.settings.in_effect().beacon_nodes).await;
         }
-        self.order(Order::Begin(request, history)).await
+        self.order(Order::Begin(request, history, checked)).await
     }
 
     /// Reads an invitation without contacting the organizer.
@@ -276,7 +300,7 @@ async fn run_lobby(
 async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order: Order) -> Result<(), UiError> {
     match order {
         Order::Show(_) => Ok(()),
-        Order::Plan(request, keystores) => {
+        Order::Plan(request, keystores, _checked) => {
             free(current)?;
             let networks = resources.settings.in_effect().networks();
             let terms = input::terms(&request, &networks)?;
@@ -295,7 +319,7 @@ async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order:
             free(current)?;
             follow(current, Lobby::plan_change(resources, &request, &names).await?).await
         }
-        Order::Take(TakeSeatRequest { link, seat }) => {
+        Order::Take(TakeSeatRequest { link, seat }, _checked) => {
             free(current)?;
             let invite = Invite::read(&link).map_err(refused)?;
             if invite.is_over(clock::now()) {
@@ -332,7 +356,7 @@ async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order:
             there(current)?.agree(hash).await
         }
         Order::Ready(ready) => there(current)?.set_ready(ready).await,
-        Order::Begin(request, history) => {
+        Order::Begin(request, history, _checked) => {
             let lobby = there(current)?;
             lobby.check_split(request.keys_removed == Some(true))?;
             lobby.begin(resources, history).await

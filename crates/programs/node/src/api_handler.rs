@@ -486,10 +486,7 @@ impl Handler for ApiHandler {
     }
 
     async fn plan_cluster(&self, request: PlanClusterRequest) -> Result<FormingReply, UiError> {
-        let split = request.split.as_deref().unwrap_or_default();
-        Box::pin(self.stake.check_split(split, &request.network, &request.withdrawal_address)).await?;
-        Box::pin(self.check_copies_for_split(split)).await?;
-        self.forming.plan(request).await
+        self.forming.plan(request, self).await
     }
 
     async fn plan_change(&self, request: PlanChangeRequest) -> Result<FormingReply, UiError> {
@@ -541,9 +538,7 @@ impl Handler for ApiHandler {
     }
 
     async fn take_seat(&self, request: TakeSeatRequest) -> Result<FormingReply, UiError> {
-        let plan = self.forming.read(ReadInviteRequest { link: request.link.clone(), file: None }).await?.plan;
-        Box::pin(self.stake.check_split(&plan.split, &plan.network, &plan.withdrawal_address)).await?;
-        self.forming.order(Order::Take(request)).await
+        self.forming.take_seat(request, self).await
     }
 
     async fn name_seat(&self, request: AssignSeatRequest) -> Result<FormingReply, UiError> {
@@ -563,13 +558,7 @@ impl Handler for ApiHandler {
     }
 
     async fn begin_ceremony(&self, request: BeginCeremonyRequest) -> Result<FormingReply, UiError> {
-        // A lobby can be open for days.
-        let mut chain = None;
-        if let Some(forming) = self.forming.order(Order::Show(None)).await?.forming {
-            chain = Box::pin(self.stake.check_finality(&forming.plan.split)).await?;
-            Box::pin(self.check_copies_for_split(&forming.plan.split)).await?;
-        }
-        Box::pin(self.forming.begin(request, chain)).await
+        Box::pin(self.forming.begin(request, self)).await
     }
 
     async fn leave_forming(&self, request: LeaveFormingRequest) -> Result<FormingReply, UiError> {

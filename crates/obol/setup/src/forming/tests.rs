@@ -40,7 +40,10 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
     let organizer = (&keys[0].public(), "Sam".to_owned());
     let invite = Invite::new(terms, organizer, vec!["127.0.0.1:1".into()], seat, UnixMillis::new(u64::MAX / 2));
     let invited = TakeSeatRequest { link: invite.link(&keys[0]), seat: OwnSeat::default() };
-    for order in [Order::Plan(request, Keystores::default()), Order::Take(invited)] {
+    for order in [
+        Order::Plan(request, Keystores::default(), CheckedSplit::NO_KEYS),
+        Order::Take(invited, CheckedSplit::NO_KEYS),
+    ] {
         let refused = Box::pin(execute(&resources, &mut None, order)).await.unwrap_err();
         assert!(format!("{refused:?}").contains("at least 3 of 4"), "{refused:?}");
     }
@@ -99,7 +102,8 @@ async fn real_node_and_practice_node_refuse_the_invitations_of_each_other() {
         let read = node.read(ReadInviteRequest { link: invite.link(&key), file: None }).await.unwrap();
         assert!(read.obstacle.unwrap().contains(reason), "{network} at {address}");
         // Without a name, no lobby would connect even if the check were missing.
-        let take = Order::Take(TakeSeatRequest { link: read.link, seat: OwnSeat::default() });
+        let take =
+            Order::Take(TakeSeatRequest { link: read.link, seat: OwnSeat::default() }, CheckedSplit::NO_KEYS);
         assert!(node.order(take).await.unwrap_err().remedy.contains(reason), "{network} at {address}");
     }
 }

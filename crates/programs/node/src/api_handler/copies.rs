@@ -1,19 +1,34 @@
-//! Refuses splits for keys whose key shares were copied in SSV Network.
+//! Compares the keys of a split with the chain, and with the key shares in SSV Network.
 
 use hearth_api::error::UiError;
 use hearth_api::split::OpenKeystoresReply;
+use hearth_setup::forming::SplitChecks;
 use hearth_ssv_owner::CopyVerdict;
 use hearth_text::text;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{Root, ValidatorPubkey};
 
 use super::ApiHandler;
 
-impl ApiHandler {
-    /// Checks the keys for a new plan, and again before its key ceremony. It waits for a read of the network.
-    pub(super) async fn check_copies_for_split(&self, keys: &[ValidatorPubkey]) -> Result<(), UiError> {
-        self.copies.check(keys).await.for_split().map(drop).map_err(refused)
+impl SplitChecks for ApiHandler {
+    async fn check_validators(
+        &self,
+        keys: &[ValidatorPubkey],
+        network: &str,
+        address: &str,
+    ) -> Result<(), UiError> {
+        Box::pin(self.stake.check_split(keys, network, address)).await
     }
 
+    async fn check_finality(&self, keys: &[ValidatorPubkey]) -> Result<Option<Root>, UiError> {
+        Box::pin(self.stake.check_finality(keys)).await
+    }
+
+    async fn check_copies(&self, keys: &[ValidatorPubkey]) -> Result<(), UiError> {
+        Box::pin(self.copies.check(keys)).await.for_split().map(drop).map_err(refused)
+    }
+}
+
+impl ApiHandler {
     /// Leaves out validators with copied key shares, and warns if copies are unknown.
     pub(super) async fn leave_out_copied(&self, reply: &mut OpenKeystoresReply) {
         let keys = Vec::from_iter(reply.validators.iter().map(|validator| validator.pubkey));

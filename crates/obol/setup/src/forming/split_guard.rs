@@ -1,0 +1,65 @@
+//! Checks before a lobby may split existing keys.
+//!
+//! Invariant: a lobby plans a cluster, takes a seat or begins its ceremony only with a [`CheckedSplit`].
+
+use hearth_api::error::UiError;
+use hearth_types::{Root, ValidatorPubkey};
+
+/// Facts about existing validators that a lobby cannot find out itself. Each check passes without keys.
+pub trait SplitChecks: Sync {
+    /// Refuses validators that are not active on this network with this withdrawal address.
+    fn check_validators(
+        &self,
+        keys: &[ValidatorPubkey],
+        network: &str,
+        address: &str,
+    ) -> impl Future<Output = Result<(), UiError>> + Send;
+
+    /// Refuses a chain that does not finalize. Returns its genesis validators root, if the beacon nodes agree on one.
+    fn check_finality(
+        &self,
+        keys: &[ValidatorPubkey],
+    ) -> impl Future<Output = Result<Option<Root>, UiError>> + Send;
+
+    /// Refuses validators whose key shares were copied in SSV Network.
+    fn check_copies(&self, keys: &[ValidatorPubkey]) -> impl Future<Output = Result<(), UiError>> + Send;
+}
+
+/// Proof that the keys of a plan have passed the checks of one step.
+#[derive(Debug)]
+pub struct CheckedSplit(());
+
+impl CheckedSplit {
+    /// For a plan of new validators.
+    #[cfg(test)]
+    pub(super) const NO_KEYS: Self = Self(());
+
+    pub(super) async fn for_organizer(
+        checks: &impl SplitChecks,
+        keys: &[ValidatorPubkey],
+        network: &str,
+        address: &str,
+    ) -> Result<Self, UiError> {
+        checks.check_validators(keys, network, address).await?;
+        checks.check_copies(keys).await.map(Self)
+    }
+
+    pub(super) async fn for_guest(
+        checks: &impl SplitChecks,
+        keys: &[ValidatorPubkey],
+        network: &str,
+        address: &str,
+    ) -> Result<Self, UiError> {
+        checks.check_validators(keys, network, address).await.map(Self)
+    }
+
+    /// Checks again, because a lobby can be open for days. Also returns the genesis validators root.
+    pub(super) async fn for_ceremony(
+        checks: &impl SplitChecks,
+        keys: &[ValidatorPubkey],
+    ) -> Result<(Self, Option<Root>), UiError> {
+        let chain = checks.check_finality(keys).await?;
+        checks.check_copies(keys).await?;
+        Ok((Self(()), chain))
+    }
+}
