@@ -16,6 +16,7 @@ mod lobby_connection;
 mod named;
 mod old_history;
 mod own_cluster;
+mod plan_refusal;
 mod reach;
 mod requests;
 mod route_search;

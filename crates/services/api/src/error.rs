@@ -61,13 +61,31 @@ pub struct UiError {
     pub remedy: String,
     /// Technical details.
     pub details: Option<String>,
+    /// Input that the owner must correct, if it is a single one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub field: Option<InputField>,
+}
+
+/// Field of a request that a refusal concerns.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[allow(missing_docs, reason = "each has the name of its field")]
+pub enum InputField {
+    Name,
+    Network,
+    Operators,
+    Validators,
+    WithdrawalAddress,
+    FeeRecipient,
 }
 
 impl UiError {
     /// Error with the usual texts of its code.
     pub fn new(code: ErrorCode, details: Option<String>) -> Self {
         let (message, stake, remedy) = lines(code);
-        Self { code, message, stake, remedy, details }
+        Self { code, message, stake, remedy, details, field: None }
     }
 
     /// Error for an invalid value. `remedy` describes valid ones and does not repeat the owner's input.

@@ -159,9 +159,11 @@ export class FakeForming {
     if (!/^0x[0-9a-fA-F]{40}$/.test(request.withdrawal_address)) {
       throw refusal(
         "Copy the withdrawal address again: 0x and 40 digits, its capital letters as your wallet shows them.",
+        "withdrawal_address",
       );
     }
-    if (!request.fee_recipient.startsWith("0x")) throw refusal("Copy the fee recipient again: 0x and 40 digits.");
+    if (!request.fee_recipient.startsWith("0x"))
+      throw refusal("Copy the fee recipient again: 0x and 40 digits.", "fee_recipient");
     const operators = request.operators;
     const threshold = request.threshold ?? Math.ceil((operators * 2) / 3);
     const { name, network, validators, withdrawal_address, fee_recipient, compounding } = request;
@@ -546,7 +548,7 @@ function checksOf(number: number, failed: readonly SeatCheckKind[]): SeatCheck[]
   return [...failed.map((kind) => ({ kind, good: false, detail: FAILED[kind] })), ...good];
 }
 
-export function refusal(remedy: string): Failure {
+export function refusal(remedy: string, field?: UiError["field"]): Failure {
   const error: UiError = {
     code: "value_refused",
     message: "Your input was not accepted.",
@@ -554,7 +556,7 @@ export function refusal(remedy: string): Failure {
     remedy,
     details: null,
   };
-  return new Failure(error);
+  return new Failure(field === undefined ? error : { ...error, field });
 }
 
 /** Checkered square instead of a real QR code. */

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { LIDO, MAX_PRACTICE_OPERATORS } from "$api";
+  import { LIDO, MAX_PRACTICE_OPERATORS, type InputField } from "$api";
   import { tick } from "svelte";
 
   import Button from "../../components/Button.svelte";
@@ -106,12 +106,16 @@
     return page === "cluster" ? t("requirements.all") : undefined;
   });
 
-  /** Field that a refusal of the node names. */
-  const refused = $derived(
-    (["forming.withdrawal", "forming.feeRecipient", "plan.validators", "plan.network", "plan.name"] as const).find(
-      (label) => model.error?.remedy.toLowerCase().includes(t(label).toLowerCase()),
-    ),
-  );
+  /** Page of each field that the node can refuse. */
+  const PAGE_OF: Record<InputField, Page> = {
+    name: "cluster",
+    network: "cluster",
+    operators: "cluster",
+    validators: "cluster",
+    withdrawal_address: "money",
+    fee_recipient: "money",
+  };
+  const refused = $derived(model.error?.field);
 
   async function turnTo(other: Page): Promise<void> {
     reached = other;
@@ -128,9 +132,9 @@
 
   /** Shows the field that the node has refused. */
   function showRefused(): void {
-    if (refused === "forming.feeRecipient") showsFees = true;
-    if (refused === "plan.validators") showsValidators = true;
-    if (refused?.startsWith("plan.")) void turnTo("cluster");
+    if (refused === "fee_recipient") showsFees = true;
+    if (refused === "validators") showsValidators = true;
+    if (refused !== undefined && PAGE_OF[refused] !== page) void turnTo(PAGE_OF[refused]);
   }
 
   async function plan(): Promise<void> {
@@ -174,7 +178,7 @@
         <p class="small muted">{own.announcement}</p>
       {:else if page === "cluster"}
         <TextField required label={t("plan.name")} hint={t("plan.nameHint")} bind:value={name} />
-        {@render problem("plan.name")}
+        {@render problem("name")}
         {#if existing === null && !isPractice}<NetworkChoice
             {network}
             {followed}
@@ -182,7 +186,7 @@
               chosen = value;
             }}
           />{/if}
-        {@render problem("plan.network")}
+        {@render problem("network")}
         <RealMoney test={network !== "mainnet" && network !== "gnosis"} />
         <div class="field">
           <span class="label">{t("plan.operators")}</span>
@@ -210,6 +214,7 @@
             {#if operators === 3}{t("plan.three")}{/if}
           </p>
         </div>
+        {@render problem("operators")}
         <Requirements {network} />
         {#if split === null}<Disclosure
             title={t("plan.moreValidators", { validators: count("validators", many) })}
@@ -217,7 +222,7 @@
           >
             <ValidatorFields {network} asksKind={existing === null && lido === undefined} bind:validators bind:kind />
           </Disclosure>{/if}
-        {@render problem("plan.validators")}
+        {@render problem("validators")}
       {:else}
         {#if existing === null && !isPractice}
           <div class="field">
@@ -245,7 +250,7 @@
         {:else}
           <p><span class="label">{t("forming.withdrawal")}</span><br /><span class="number">{address}</span></p>
         {/if}
-        {@render problem("forming.withdrawal")}
+        {@render problem("withdrawal_address")}
         {#if deposits}<p class="small muted">{t("plan.moneyText")}</p>{/if}
         {#if lido === undefined}
           <Disclosure title={t("plan.otherFees")} bind:open={showsFees}>
@@ -259,7 +264,7 @@
           </p>
           <p class="small muted">{t("lido.plan")}</p>
         {/if}
-        {@render problem("forming.feeRecipient")}
+        {@render problem("fee_recipient")}
         <!-- Last, so that its reply moves no field while the organizer types. -->
         {#if address !== null}<Controller {address} {network} wantsSafe={existing === null && brings === "safe"} />{/if}
       {/if}

@@ -18,6 +18,7 @@ use hearth_types::typed::{AddressError, PayeeAddress, bare, without_prefix};
 use hearth_types::{Networks, is_public_address};
 use minicbor::{Decode, Encode};
 
+use super::plan_refusal::PlanRefusal;
 use super::reach::KeptPort;
 use super::usual_relays;
 use crate::relay_finder::{RelayQuery, find};
@@ -31,29 +32,27 @@ const CIRCUIT: &str = "/p2p-circuit";
 pub(super) const MAX_RELAYS: usize = 4;
 
 /// Checks the plan of a new cluster.
-pub(super) fn terms(request: &PlanClusterRequest, networks: &Networks) -> Result<ClusterTerms, UiError> {
+pub(super) fn terms(request: &PlanClusterRequest, networks: &Networks) -> Result<ClusterTerms, PlanRefusal> {
     let name = request.name.trim();
     if name.is_empty() || name.len() > NAME_BYTES {
-        return Err(UiError::value_refused(text!("plan.name", bytes = NAME_BYTES)));
+        return Err(PlanRefusal::NameLength);
     }
     let network = networks.by_name(&request.network).ok_or_else(|| {
-        let known: Vec<&str> = networks.iter().map(|network| network.name.as_str()).collect();
-        UiError::value_refused(text!("plan.network", networks = known.join(", ")))
+        let known = networks.iter().map(|network| network.name.clone()).collect();
+        PlanRefusal::UnknownNetwork { known }
     })?;
     if !(3..=MAX_OPERATORS).contains(&request.operators) {
-        return Err(UiError::value_refused(text!("plan.operators", most = MAX_OPERATORS)));
+        return Err(PlanRefusal::OperatorCount);
     }
     let usual = (u16::from(request.operators) * 2).div_ceil(3);
     let threshold = request.threshold.unwrap_or(u8::try_from(usual).unwrap_or(u8::MAX));
     let payee = |text: &str| payee_on(without_prefix(text, network.chain_id)?, network.holds_real_money());
     let bytes = |payee: Result<PayeeAddress, AddressError>| payee.map(|payee| *payee.account().as_bytes());
     let withdrawal = payee(&request.withdrawal_address).and_then(PayeeAddress::checked);
-    let withdrawal =
-        bytes(withdrawal).map_err(|error| UiError::value_refused(text!("plan.withdrawalAddress", error)))?;
-    let fee_recipient = bytes(payee(&request.fee_recipient))
-        .map_err(|error| UiError::value_refused(text!("plan.feeRecipient", error)))?;
+    let withdrawal = bytes(withdrawal).map_err(PlanRefusal::WithdrawalAddress)?;
+    let fee_recipient = bytes(payee(&request.fee_recipient)).map_err(PlanRefusal::FeeRecipient)?;
     if request.split.as_ref().is_some_and(|keys| keys.len() > MAX_SPLIT) {
-        return Err(UiError::value_refused(text!("split.tooMany", most = MAX_SPLIT)));
+        return Err(PlanRefusal::TooManyKeysToSplit);
     }
     let split = request.split.as_ref().map(|keys| keys.iter().map(|key| *key.as_bytes()));
     let terms = ClusterTerms {
@@ -70,7 +69,7 @@ pub(super) fn terms(request: &PlanClusterRequest, networks: &Networks) -> Result
     if terms.is_sensible() {
         return Ok(terms);
     }
-    Err(UiError::value_refused(text!("plan.validators")))
+    Err(PlanRefusal::ValidatorsOrThreshold)
 }
 
 fn refused(remedy: String, error: impl ToString) -> UiError {
@@ -308,6 +307,7 @@ pub(super) fn own_addresses(listen: &str) -> Vec<SocketAddr> {
 
 #[cfg(test)]
 mod tests {
+    use hearth_api::error::InputField;
     use hearth_crypto::k1::NodeKey;
 
     use super::*;
@@ -344,7 +344,7 @@ mod tests {
                 fee_recipient: fee_recipient.into(),
                 ..PlanClusterRequest::default()
             };
-            terms(&request, &Networks::known())
+            terms(&request, &Networks::known()).map_err(UiError::from)
         };
         // Withdrawal address and fee recipient on a test network, then both with real money.
         for (text, on_hoodi, on_mainnet) in [
@@ -362,6 +362,9 @@ mod tests {
                 assert_eq!(taken, allowed, "{text:?} on {network}");
             }
         }
+        let fields = [ask("hoodi", &typo, good), ask("hoodi", good, &typo), ask("nowhere", good, good)];
+        let expected = [InputField::WithdrawalAddress, InputField::FeeRecipient, InputField::Network];
+        assert_eq!(fields.map(|asked| asked.unwrap_err().field), expected.map(Some));
         let refused = ask("hoodi", good, &typo).unwrap_err().remedy;
         assert!(refused.contains("fee recipient") && refused.contains("checksum"), "{refused}");
     }

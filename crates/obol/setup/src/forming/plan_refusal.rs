@@ -1,0 +1,40 @@
+//! Reasons against the plan of a new cluster, with their fields and sentences.
+
+use hearth_api::error::{InputField, UiError};
+use hearth_lobby::{MAX_OPERATORS, MAX_SPLIT, NAME_BYTES};
+use hearth_text::text;
+use hearth_types::typed::AddressError;
+
+#[derive(Debug)]
+pub(super) enum PlanRefusal {
+    NameLength,
+    UnknownNetwork { known: Vec<String> },
+    OperatorCount,
+    WithdrawalAddress(AddressError),
+    FeeRecipient(AddressError),
+    TooManyKeysToSplit,
+    ValidatorsOrThreshold,
+}
+
+impl From<PlanRefusal> for UiError {
+    fn from(refusal: PlanRefusal) -> Self {
+        let (field, remedy) = match refusal {
+            PlanRefusal::NameLength => (InputField::Name, text!("plan.name", bytes = NAME_BYTES)),
+            PlanRefusal::UnknownNetwork { known } => {
+                (InputField::Network, text!("plan.network", networks = known.join(", ")))
+            }
+            PlanRefusal::OperatorCount => {
+                (InputField::Operators, text!("plan.operators", most = MAX_OPERATORS))
+            }
+            PlanRefusal::WithdrawalAddress(error) => {
+                (InputField::WithdrawalAddress, text!("plan.withdrawalAddress", error))
+            }
+            PlanRefusal::FeeRecipient(error) => (InputField::FeeRecipient, text!("plan.feeRecipient", error)),
+            PlanRefusal::TooManyKeysToSplit => {
+                (InputField::Validators, text!("split.tooMany", most = MAX_SPLIT))
+            }
+            PlanRefusal::ValidatorsOrThreshold => (InputField::Validators, text!("plan.validators")),
+        };
+        Self { field: Some(field), ..Self::value_refused(remedy) }
+    }
+}
