@@ -2,6 +2,7 @@
 
 mod address;
 mod announce;
+mod commands;
 mod files;
 mod pay;
 mod prepare;

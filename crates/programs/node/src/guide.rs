@@ -28,6 +28,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::api_handler::ApiHandler;
 use crate::cluster_handles::ClusterHandles;
+use crate::features::Features;
 use crate::setup_choices::SetupChoices;
 use crate::stake::StakeHost;
 
@@ -76,16 +77,16 @@ pub(crate) struct FactCollector {
 
 impl FactCollector {
     /// Collector with the same sources as the requests.
-    pub(crate) fn new(GuidedHandler { handler, changed }: &GuidedHandler) -> Self {
+    pub(crate) fn new(node: &Features, changed: &Arc<Notify>) -> Self {
         Self {
-            publisher: handler.publisher.clone(),
-            clusters: handler.clusters.clone(),
-            settings: handler.settings.clone(),
-            forming: handler.forming.clone(),
-            committee: Arc::clone(&handler.committee),
-            stake: Arc::clone(&handler.stake),
-            choices: Arc::clone(&handler.choices),
-            folder: handler.folder.clone(),
+            publisher: node.publisher.clone(),
+            clusters: node.clusters.clone(),
+            settings: node.settings.clone(),
+            forming: node.forming.clone(),
+            committee: Arc::clone(&node.committee),
+            stake: Arc::clone(&node.stake),
+            choices: Arc::clone(&node.choices),
+            folder: node.folder.clone(),
             changed: Arc::clone(changed),
             consolidation: watch::Sender::new(None),
         }

@@ -11,6 +11,7 @@ mod beacon_search;
 mod clients;
 mod cluster_handles;
 mod control;
+mod features;
 mod fork_restart;
 mod guide;
 mod heap;

@@ -40,6 +40,7 @@ use crate::awake;
 use crate::battery::BatteryWatch;
 use crate::clients::ClientsHost;
 use crate::cluster_handles::ClusterHandles;
+use crate::features::Features;
 use crate::guide::{FactCollector, GuidedHandler};
 use crate::practice::PracticeGuard;
 use crate::restart::RestartHandle;
@@ -185,7 +186,7 @@ impl StatusService {
         tasks.start("the plan of a committee", Arc::clone(&committee), |committee| {
             Box::pin(Arc::clone(committee).run())
         });
-        let handler = ApiHandler {
+        let features = Features {
             stake: Arc::clone(&stake),
             publisher: view.publisher.clone(),
             questions: view.questions.clone(),
@@ -213,12 +214,13 @@ impl StatusService {
             installation,
             stop_node,
         };
-        let handler = GuidedHandler { handler: Arc::new(handler), changed: Arc::default() };
+        let changed = Arc::default();
         tasks.start(
             "the list of next steps",
-            (FactCollector::new(&handler), events.clone()),
+            (FactCollector::new(&features, &changed), events.clone()),
             |(facts, events)| Box::pin(facts.run(events.clone())),
         );
+        let handler = GuidedHandler { handler: Arc::new(ApiHandler::new(features)), changed };
         let handler = PracticeGuard::new(handler, settings.in_effect());
         let serving =
             socket::open(folder, view.publisher.watch(), handler, events.clone(), &task_monitor, close.clone());

@@ -32,37 +32,42 @@ export const ALERT_SUBJECT: readonly string[] = ["code", "seat", "url", "channel
 
 export type Commands = {
   status: { request: StatusRequest; reply: NodeView; acts: false };
+  cluster: { request: ClusterRequest; reply: ClusterReply; acts: false };
+  alerts: { request: AlertsRequest; reply: AlertsReply; acts: false };
+  snooze: { request: SnoozeRequest; reply: AlertsReply; acts: true };
+  set_cause: { request: SetCauseRequest; reply: AlertsReply; acts: true };
+  logs: { request: LogsRequest; reply: LogsReply; acts: false };
+  checks: { request: ChecksRequest; reply: ChecksReply; acts: true };
   duties: { request: DutiesRequest; reply: DutiesReply; acts: false };
-  progress: { request: ProgressRequest; reply: ProgressReply; acts: false };
   explain_duty: { request: ExplainDutyRequest; reply: ExplainDutyReply; acts: true };
   history: { request: HistoryRequest; reply: HistoryReply; acts: false };
   trends: { request: TrendsRequest; reply: TrendsReply; acts: false };
   performance: { request: PerformanceRequest; reply: PerformanceReply; acts: false };
   watch: { request: WatchRequest; reply: WatchReply; acts: true };
+  diversity: { request: DiversityRequest; reply: DiversityReply; acts: false };
+  what_if: { request: WhatIfRequest; reply: WhatIfReply; acts: false };
   charter: { request: CharterRequest; reply: CharterReply; acts: false };
   change_charter: { request: ChangeCharterRequest; reply: CharterReply; acts: true };
   monthly_report: { request: ReportRequest; reply: ReportReply; acts: false };
-  cluster: { request: ClusterRequest; reply: ClusterReply; acts: false };
-  diversity: { request: DiversityRequest; reply: DiversityReply; acts: false };
-  what_if: { request: WhatIfRequest; reply: WhatIfReply; acts: false };
   describe_operator: { request: DescribeOperatorRequest; reply: DescribeOperatorReply; acts: true };
-  alerts: { request: AlertsRequest; reply: AlertsReply; acts: false };
-  logs: { request: LogsRequest; reply: LogsReply; acts: false };
-  checks: { request: ChecksRequest; reply: ChecksReply; acts: true };
+  disclosure: { request: DisclosureRequest; reply: DisclosureReply; acts: true };
+  disclose: { request: DiscloseRequest; reply: DisclosureReply; acts: true };
+  exit: { request: ExitRequest; reply: ExitReply; acts: true };
+  set_fee_recipient: { request: SetFeeRecipientRequest; reply: SetFeeRecipientReply; acts: true };
+  away: { request: AwayRequest; reply: AwayReply; acts: true };
+  allow_contact: { request: AllowContactRequest; reply: AllowContactReply; acts: true };
+  drill: { request: DrillRequest; reply: DrillReply; acts: true };
   find_beacons: { request: FindBeaconsRequest; reply: FindBeaconsReply; acts: true };
   search_home: { request: SearchHomeRequest; reply: SearchHomeReply; acts: true };
   settings: { request: SettingsRequest; reply: SettingsReply; acts: false };
   change_settings: { request: ChangeSettingsRequest; reply: SettingsReply; acts: true };
   skip_step: { request: SkipStepRequest; reply: SetupChoiceReply; acts: true };
   plan_consolidation: { request: PlanConsolidationRequest; reply: SetupChoiceReply; acts: true };
-  update: { request: UpdateRequest; reply: UpdatesView; acts: true };
+  display: { request: DisplayRequest; reply: DisplaySettings; acts: false };
+  change_display: { request: ChangeDisplayRequest; reply: DisplaySettings; acts: true };
   suggest_clients: { request: ClientsOptions; reply: ClientsOffer; acts: true };
   change_clients: { request: ChangeClientsRequest; reply: ChangeClientsReply; acts: true };
   client_log: { request: ClientLogRequest; reply: ClientLogReply; acts: false };
-  display: { request: DisplayRequest; reply: DisplaySettings; acts: false };
-  change_display: { request: ChangeDisplayRequest; reply: DisplaySettings; acts: true };
-  disclosure: { request: DisclosureRequest; reply: DisclosureReply; acts: true };
-  disclose: { request: DiscloseRequest; reply: DisclosureReply; acts: true };
   channels: { request: ChannelsRequest; reply: ChannelsReply; acts: false };
   set_channel: { request: SetChannelRequest; reply: ChannelsReply; acts: true };
   remove_channel: { request: RemoveChannelRequest; reply: ChannelsReply; acts: true };
@@ -71,16 +76,16 @@ export type Commands = {
   set_digest: { request: SetDigestRequest; reply: ChannelsReply; acts: true };
   set_heartbeat: { request: SetHeartbeatRequest; reply: ChannelsReply; acts: true };
   mute_kind: { request: MuteKindRequest; reply: ChannelsReply; acts: true };
-  snooze: { request: SnoozeRequest; reply: AlertsReply; acts: true };
-  set_cause: { request: SetCauseRequest; reply: AlertsReply; acts: true };
   keys: { request: KeysRequest; reply: KeysReply; acts: false };
   back_up: { request: BackUpRequest; reply: BackupReply; acts: true };
   practise_restore: { request: TestBackupRequest; reply: BackupReply; acts: true };
+  progress: { request: ProgressRequest; reply: ProgressReply; acts: false };
   confirm_client: { request: ConfirmClientRequest; reply: KeysReply; acts: true };
   confirm_lost_share: { request: ConfirmLostShareRequest; reply: KeysReply; acts: true };
   destroy_old_shares: { request: DestroyOldSharesRequest; reply: DestroyOldSharesReply; acts: true };
   bring_back: { request: RestoreBackupRequest; reply: NewClusterReply; acts: true };
   move_in: { request: ImportCharonRequest; reply: NewClusterReply; acts: true };
+  ssv_operator: { request: SsvOperatorRequest; reply: SsvOperatorReply; acts: true };
   deposit: { request: DepositRequest; reply: DepositReply; acts: false };
   check_deposit: { request: CheckDepositRequest; reply: DepositVerdict; acts: true };
   announce_deposit: { request: AnnounceDepositRequest; reply: AnnounceDepositReply; acts: true };
@@ -116,16 +121,11 @@ export type Commands = {
   ssv_start: { request: SsvStartRequest; reply: SsvReply; acts: true };
   ssv_directory: { request: SsvDirectoryRequest; reply: SsvDirectoryReply; acts: true };
   ssv_stop: { request: SsvStopRequest; reply: SsvReply; acts: true };
-  ssv_operator: { request: SsvOperatorRequest; reply: SsvOperatorReply; acts: true };
   slashing: { request: SlashingRequest; reply: SlashingReply; acts: false };
   slashing_export: { request: SlashingExportRequest; reply: SlashingExportReply; acts: true };
   slashing_import: { request: SlashingImportRequest; reply: SlashingImportReply; acts: true };
   resume: { request: ResumeRequest; reply: ResumeReply; acts: true };
-  exit: { request: ExitRequest; reply: ExitReply; acts: true };
-  set_fee_recipient: { request: SetFeeRecipientRequest; reply: SetFeeRecipientReply; acts: true };
-  away: { request: AwayRequest; reply: AwayReply; acts: true };
-  allow_contact: { request: AllowContactRequest; reply: AllowContactReply; acts: true };
-  drill: { request: DrillRequest; reply: DrillReply; acts: true };
+  update: { request: UpdateRequest; reply: UpdatesView; acts: true };
   restart: { request: RestartRequest; reply: RestartReply; acts: true };
   stop: { request: StopRequest; reply: StopReply; acts: true };
 };
@@ -2081,6 +2081,8 @@ export type ImportedValidator = {
   /** Messages in the file that conflict with each other or with the history, and could get the validator
  * slashed. */
   slashable: number, };
+
+export type InputField = "name" | "network" | "operators" | "validators" | "withdrawal_address" | "fee_recipient";
 
 export type Installation = { "kind": "by_itself" } | { "kind": "command",
   /** The command. */
@@ -4228,7 +4230,9 @@ export type UiError = {
   /** Suggested action. */
   remedy: string,
   /** Technical details. */
-  details: string | null, };
+  details: string | null,
+  /** Input that the owner must correct, if it is a single one. */
+  field?: InputField, };
 
 export type UnannouncedRequest = {
   /** Critical if stake leaves the cluster. */

@@ -94,7 +94,40 @@ pub trait Responder: Send + Sync + 'static {
     fn respond(self: Arc<Self>, request: Request) -> impl Future<Output = Result<Value, UiError>> + Send;
 }
 
+/// Generates what a node implements: one trait for each group, and the routing.
 macro_rules! commands {
+    ($($(#[$group_doc:meta])* $group:ident: $commands:ident {
+        $($(#[$doc:meta])* $grade:ident $name:ident: $variant:ident($request:ty) -> $reply:ty;)*
+    })*) => {
+        $($(#[$group_doc])* pub trait $commands: Sync {
+            $($(#[$doc])* fn $name(
+                &self,
+                request: $request,
+            ) -> impl Future<Output = Result<$reply, UiError>> + Send;)*
+        })*
+
+        /// Names the part of the node that answers each group of commands.
+        ///
+        /// They run next to the duties and never delay them. A slow reply delays only its caller.
+        pub trait Handler: Send + Sync + 'static {
+            $($(#[$group_doc])* fn $group(&self) -> &impl $commands;)*
+        }
+
+        impl<H: Handler> Responder for H {
+            async fn respond(self: Arc<Self>, request: Request) -> Result<Value, UiError> {
+                let reply = match request {
+                    $($(Request::$variant(request) => serde_json::to_value(self.$group().$name(request).await?),)*)*
+                };
+                reply.map_err(|error| UiError::because(ErrorCode::Internal, error))
+            }
+        }
+
+        requests! { $($($(#[$doc])* $grade $name: $variant($request) -> $reply;)*)* }
+    };
+}
+
+/// Generates what a caller uses: the request type, the client's methods, and the list for TypeScript.
+macro_rules! requests {
     ($($(#[$doc:meta])* $grade:ident $name:ident: $variant:ident($request:ty) -> $reply:ty;)*) => {
         /// Request to a node.
         #[derive(Clone, Debug, PartialEq)]
@@ -130,26 +163,6 @@ macro_rules! commands {
             }
         }
 
-        /// Answers the requests of each command.
-        ///
-        /// Runs next to the duties and never delays them. A slow reply delays only its caller. If the caller
-        /// disconnects, only the future of a read is dropped.
-        pub trait Handler: Send + Sync + 'static {
-            $($(#[$doc])* fn $name(
-                &self,
-                request: $request,
-            ) -> impl Future<Output = Result<$reply, UiError>> + Send;)*
-        }
-
-        impl<H: Handler> Responder for H {
-            async fn respond(self: Arc<Self>, request: Request) -> Result<Value, UiError> {
-                let reply = match request {
-                    $(Request::$variant(request) => serde_json::to_value(self.$name(request).await?),)*
-                };
-                reply.map_err(|error| UiError::because(ErrorCode::Internal, error))
-            }
-        }
-
         impl Client {
             $($(#[$doc])* pub async fn $name(&mut self, request: $request) -> Result<$reply, UiError> {
                 self.call(stringify!($name), &request).await
@@ -165,200 +178,251 @@ macro_rules! commands {
 }
 
 commands! {
-    /// Current view of the node.
-    READS status: Status(StatusRequest) -> NodeView;
-    /// Results of recent duties, newest first.
-    READS duties: Duties(DutiesRequest) -> DutiesReply;
-    /// Progress of a call that takes long.
-    READS progress: Progress(ProgressRequest) -> ProgressReply;
-    /// Asks the other operators what they saw of a duty.
-    ACTS explain_duty: ExplainDuty(ExplainDutyRequest) -> ExplainDutyReply;
-    /// Totals of the duties of the last day, week or month.
-    READS history: History(HistoryRequest) -> HistoryReply;
-    /// Earnings by day, operators by day, and figures of each validator.
-    READS trends: Trends(TrendsRequest) -> TrendsReply;
-    /// Attestations of a cluster and their rewards, compared with the network and with an earlier time.
-    READS performance: Performance(PerformanceRequest) -> PerformanceReply;
-    /// Watched validators. Adds some or removes some first.
-    ACTS watch: Watch(WatchRequest) -> WatchReply;
-    /// Charters of a cluster, with their signatures.
-    READS charter: Charter(CharterRequest) -> CharterReply;
-    /// Proposes, signs or leaves a charter.
-    ACTS change_charter: ChangeCharter(ChangeCharterRequest) -> CharterReply;
-    /// Report of a month: whether the operators met the targets of their charter.
-    READS monthly_report: MonthlyReport(ReportRequest) -> ReportReply;
-    /// Details of a cluster: its operators and validators, from its lock and the chain.
-    READS cluster: Cluster(ClusterRequest) -> ClusterReply;
-    /// Verdict on the programs and surroundings that the operators of a cluster share, also with another part.
-    READS diversity: Diversity(DiversityRequest) -> DiversityReply;
-    /// Replays the duties of the last 30 days without some operators.
-    READS what_if: WhatIf(WhatIfRequest) -> WhatIfReply;
-    /// Stores what the owner knows about an operator's node.
-    ACTS describe_operator: DescribeOperator(DescribeOperatorRequest) -> DescribeOperatorReply;
-    /// Current and recent alerts.
-    READS alerts: Alerts(AlertsRequest) -> AlertsReply;
-    /// Latest lines of the node's log.
-    READS logs: Logs(LogsRequest) -> LogsReply;
-    /// Runs all checks again. The view has the latest results.
-    ACTS checks: Checks(ChecksRequest) -> ChecksReply;
-    /// Searches for beacon nodes on this computer or at given addresses.
-    ACTS find_beacons: FindBeacons(FindBeaconsRequest) -> FindBeaconsReply;
-    /// Searches one part of the home network for beacon nodes.
-    ACTS search_home: SearchHome(SearchHomeRequest) -> SearchHomeReply;
-    /// Settings of the node.
-    READS settings: Settings(SettingsRequest) -> SettingsReply;
-    /// Changes settings of the node.
-    ACTS change_settings: ChangeSettings(ChangeSettingsRequest) -> SettingsReply;
-    /// Postpones a step of the setup, or opens it again.
-    ACTS skip_step: SkipStep(SkipStepRequest) -> SetupChoiceReply;
-    /// Asks for a task as soon as a consolidation is possible.
-    ACTS plan_consolidation: PlanConsolidation(PlanConsolidationRequest) -> SetupChoiceReply;
-    /// Looks for a release of Hearth, installs it or skips it. The view has the progress.
-    ACTS update: Update(UpdateRequest) -> UpdatesView;
-    /// Ethereum clients that Hearth would install. Asks their makers for the newest releases.
-    ACTS suggest_clients: SuggestClients(ClientsOptions) -> ClientsOffer;
-    /// Installs, stops, updates, replaces or removes them. The view has the progress.
-    ACTS change_clients: ChangeClients(ChangeClientsRequest) -> ChangeClientsReply;
-    /// Latest lines that one of them has printed.
-    READS client_log: ClientLog(ClientLogRequest) -> ClientLogReply;
-    /// Names of validators, and links to an explorer.
-    READS display: Display(DisplayRequest) -> DisplaySettings;
-    /// Changes names of validators, or the explorer.
-    ACTS change_display: ChangeDisplay(ChangeDisplayRequest) -> DisplaySettings;
-    /// Facts about this node that the other operators can see.
-    ACTS disclosure: Disclosure(DisclosureRequest) -> DisclosureReply;
-    /// Decides which of these facts the other operators see.
-    ACTS disclose: Disclose(DiscloseRequest) -> DisclosureReply;
-    /// Notification channels, without their secrets.
-    READS channels: Channels(ChannelsRequest) -> ChannelsReply;
-    /// Adds or changes a notification channel.
-    ACTS set_channel: SetChannel(SetChannelRequest) -> ChannelsReply;
-    /// Removes a notification channel.
-    ACTS remove_channel: RemoveChannel(RemoveChannelRequest) -> ChannelsReply;
-    /// Sends a test message through a notification channel.
-    ACTS test_channel: TestChannel(TestChannelRequest) -> ChannelsReply;
-    /// Sets the hours in which only critical alerts are sent.
-    ACTS set_quiet_hours: SetQuietHours(SetQuietHoursRequest) -> ChannelsReply;
-    /// Turns the daily digest on or off.
-    ACTS set_digest: SetDigest(SetDigestRequest) -> ChannelsReply;
-    /// Turns the calls to a monitoring service on or off.
-    ACTS set_heartbeat: SetHeartbeat(SetHeartbeatRequest) -> ChannelsReply;
-    /// Mutes or unmutes a kind of alert.
-    ACTS mute_kind: MuteKind(MuteKindRequest) -> ChannelsReply;
-    /// Snoozes an alert, or ends the snooze.
-    ACTS snooze: Snooze(SnoozeRequest) -> AlertsReply;
-    /// Stores the cause of an ended alert.
-    ACTS set_cause: SetCause(SetCauseRequest) -> AlertsReply;
-    /// Key shares of the node, and when they were backed up.
-    READS keys: Keys(KeysRequest) -> KeysReply;
-    /// Creates a backup: one encrypted file.
-    ACTS back_up: BackUp(BackUpRequest) -> BackupReply;
-    /// Opens a backup in memory and tests each key share in it. Writes nothing.
-    ACTS practise_restore: PractiseRestore(TestBackupRequest) -> BackupReply;
-    /// Confirms that the validator client has no old key shares, so that new ones can replace them.
-    ACTS confirm_client: ConfirmClient(ConfirmClientRequest) -> KeysReply;
-    /// Confirms that the old key share of an operator is lost, so that new ones do not wait for it.
-    ACTS confirm_lost_share: ConfirmLostShare(ConfirmLostShareRequest) -> KeysReply;
-    /// Destroys key shares that were replaced.
-    ACTS destroy_old_shares: DestroyOldShares(DestroyOldSharesRequest) -> DestroyOldSharesReply;
-    /// Restores the cluster of a backup.
-    ACTS bring_back: BringBack(RestoreBackupRequest) -> NewClusterReply;
-    /// Imports the cluster of a Charon folder.
-    ACTS move_in: MoveIn(ImportCharonRequest) -> NewClusterReply;
-    /// Deposit files of a cluster, after a check.
-    READS deposit: Deposit(DepositRequest) -> DepositReply;
-    /// Verdict about the next deposit. Asks all beacon nodes, and the execution client.
-    ACTS check_deposit: CheckDeposit(CheckDepositRequest) -> DepositVerdict;
-    /// Tells the other operators who makes the deposit, and that it is made.
-    ACTS announce_deposit: AnnounceDeposit(AnnounceDepositRequest) -> AnnounceDepositReply;
-    /// Confirms that an operator has the same lock, if its node cannot prove it.
-    ACTS confirm_operator: ConfirmOperator(ConfirmOperatorRequest) -> ConfirmOperatorReply;
-    /// Further deposits that this operator can sign.
-    READS plan_deposits: PlanDeposits(PlanDepositsRequest) -> PlanDepositsReply;
-    /// Signs further deposits, for operators who exchange signatures through Obol's API.
-    ACTS sign_deposits: SignDeposits(SignDepositsRequest) -> SignDepositsReply;
-    /// Collects the deposits that enough operators signed there.
-    ACTS fetch_deposits: FetchDeposits(FetchDepositsRequest) -> FetchDepositsReply;
-    /// Stake of any validator, and the transactions that are possible. Asks a beacon node.
-    ACTS stake: Stake(StakeRequest) -> StakeReply;
-    /// Checks and explains a transaction. The second call returns it for the wallet. The view has its progress.
-    ACTS prepare_stake: PrepareStake(PrepareStakeRequest) -> PrepareStakeReply;
-    /// Tells whether such a transaction was sent.
-    ACTS report_stake: ReportStake(ReportStakeRequest) -> StakeView;
-    /// Accounts that can take the stake of a withdrawal address. Asks the execution client.
-    ACTS stake_address: StakeAddress(StakeAddressRequest) -> StakeAddressReply;
-    /// Folders of this computer in which validator clients and deposit tools keep keystores.
-    ACTS find_keystores: FindKeystores(FindKeystoresRequest) -> FindKeystoresReply;
-    /// Opens keystores, so that a new cluster can split their keys.
-    ACTS open_keystores: OpenKeystores(OpenKeystoresRequest) -> OpenKeystoresReply;
-    /// Cluster that is being formed.
-    ACTS forming: Forming(FormingRequest) -> FormingReply;
-    /// Plans a cluster and creates its invitations.
-    ACTS plan_cluster: PlanCluster(PlanClusterRequest) -> FormingReply;
-    /// Plans the change of a cluster's operators or key shares, and creates its invitations.
-    ACTS plan_change: PlanChange(PlanChangeRequest) -> FormingReply;
-    /// Chooses how the other operators reach this node.
-    ACTS set_reach: SetReach(SetReachRequest) -> FormingReply;
-    /// Content of an invitation.
-    ACTS read_invite: ReadInvite(ReadInviteRequest) -> InviteReply;
-    /// Content of the invitation with which another operator asks for a change of the cluster.
-    ACTS read_change: ReadChange(ReadChangeRequest) -> InviteReply;
-    /// Accepts an invitation.
-    ACTS take_seat: TakeSeat(TakeSeatRequest) -> FormingReply;
-    /// Creates a node key for a cluster definition that is made elsewhere.
-    ACTS prepare_record: PrepareRecord(CreateEnrRequest) -> FormingReply;
-    /// Sets that cluster definition.
-    ACTS set_definition: SetDefinition(SetDefinitionRequest) -> FormingReply;
-    /// Writes an invitation to a file.
-    ACTS save_invite: SaveInvite(SaveInviteRequest) -> FormingReply;
-    /// Assigns a seat to a node by its ENR.
-    ACTS name_seat: NameSeat(AssignSeatRequest) -> FormingReply;
-    /// Withdraws an invitation and makes a new one.
-    ACTS reopen_seat: ReopenSeat(ReopenSeatRequest) -> FormingReply;
-    /// Confirms that all operators see the same words.
-    ACTS agree: Agree(ConfirmWordsRequest) -> FormingReply;
-    /// Sets whether this operator is ready.
-    ACTS set_ready: SetReady(SetReadyRequest) -> FormingReply;
-    /// Starts the key ceremony.
-    ACTS begin_ceremony: BeginCeremony(BeginCeremonyRequest) -> FormingReply;
-    /// Leaves the key ceremony, or a cluster that is not formed yet.
-    ACTS leave_forming: LeaveForming(LeaveFormingRequest) -> FormingReply;
-    /// Protocol, steps, cost and trust of a choice of seats.
-    ACTS plan_seats: PlanSeats(PlanSeatsRequest) -> SeatPlan;
-    /// Shows or continues the checklist of a planned committee.
-    ACTS committee: Committee(CommitteeRequest) -> CommitteeReply;
-    /// Current task for SSV Network, and the latest results.
-    ACTS ssv: Ssv(SsvRequest) -> SsvReply;
-    /// Starts a task for SSV Network: choosing operators, making key shares, or watching validators.
-    ACTS ssv_start: SsvStart(SsvStartRequest) -> SsvReply;
-    /// Searches the saved directory of the operators of SSV Network.
-    ACTS ssv_directory: SsvDirectory(SsvDirectoryRequest) -> SsvDirectoryReply;
-    /// Stops the current task for SSV Network.
-    ACTS ssv_stop: SsvStop(SsvStopRequest) -> SsvReply;
-    /// Makes, imports or backs up the key of an operator of SSV Network, or prepares a transaction for it.
-    ACTS ssv_operator: SsvOperator(SsvOperatorRequest) -> SsvOperatorReply;
-    /// Summary of the signing history, by validator.
-    READS slashing: Slashing(SlashingRequest) -> SlashingReply;
-    /// Exports the signing history to a file for another program.
-    ACTS slashing_export: SlashingExport(SlashingExportRequest) -> SlashingExportReply;
-    /// Shows what a file of another program adds to the signing history. Imports it if confirmed.
-    ACTS slashing_import: SlashingImport(SlashingImportRequest) -> SlashingImportReply;
-    /// Resumes the stopped validators of a cluster.
-    ACTS resume: Resume(ResumeRequest) -> ResumeReply;
-    /// Exits validators permanently. The first call returns the nonce that the second one needs.
-    ACTS exit: Exit(ExitRequest) -> ExitReply;
-    /// Proposes a fee recipient. It changes once enough operators propose the same address.
-    ACTS set_fee_recipient: SetFeeRecipient(SetFeeRecipientRequest) -> SetFeeRecipientReply;
-    /// Announces an absence of this operator, or ends it.
-    ACTS away: Away(AwayRequest) -> AwayReply;
-    /// Decides whether this node sends messages to an operator whose node is offline.
-    ACTS allow_contact: AllowContact(AllowContactRequest) -> AllowContactReply;
-    /// Shows, proposes, confirms or ends live drills.
-    ACTS drill: Drill(DrillRequest) -> DrillReply;
-    /// Restarts the node, or shows the effect.
-    ACTS restart: Restart(RestartRequest) -> RestartReply;
-    /// Shows the effect of stopping the node. Stops it if confirmed.
-    ACTS stop: Stop(StopRequest) -> StopReply;
+    /// The state of the node: its view, alerts, log and checks.
+    status: StatusCommands {
+        /// Current view of the node.
+        READS status: Status(StatusRequest) -> NodeView;
+        /// Details of a cluster: its operators and validators, from its lock and the chain.
+        READS cluster: Cluster(ClusterRequest) -> ClusterReply;
+        /// Current and recent alerts.
+        READS alerts: Alerts(AlertsRequest) -> AlertsReply;
+        /// Snoozes an alert, or ends the snooze.
+        ACTS snooze: Snooze(SnoozeRequest) -> AlertsReply;
+        /// Stores the cause of an ended alert.
+        ACTS set_cause: SetCause(SetCauseRequest) -> AlertsReply;
+        /// Latest lines of the node's log.
+        READS logs: Logs(LogsRequest) -> LogsReply;
+        /// Runs all checks again. The view has the latest results.
+        ACTS checks: Checks(ChecksRequest) -> ChecksReply;
+    }
+
+    /// Past duties, and what follows from them.
+    duties: DutyCommands {
+        /// Results of recent duties, newest first.
+        READS duties: Duties(DutiesRequest) -> DutiesReply;
+        /// Asks the other operators what they saw of a duty.
+        ACTS explain_duty: ExplainDuty(ExplainDutyRequest) -> ExplainDutyReply;
+        /// Totals of the duties of the last day, week or month.
+        READS history: History(HistoryRequest) -> HistoryReply;
+        /// Earnings by day, operators by day, and figures of each validator.
+        READS trends: Trends(TrendsRequest) -> TrendsReply;
+        /// Attestations of a cluster and their rewards, compared with the network and with an earlier time.
+        READS performance: Performance(PerformanceRequest) -> PerformanceReply;
+        /// Watched validators. Adds some or removes some first.
+        ACTS watch: Watch(WatchRequest) -> WatchReply;
+        /// Verdict on the programs and surroundings that the operators of a cluster share, also with another part.
+        READS diversity: Diversity(DiversityRequest) -> DiversityReply;
+        /// Replays the duties of the last 30 days without some operators.
+        READS what_if: WhatIf(WhatIfRequest) -> WhatIfReply;
+    }
+
+    /// Joint actions of the operators of a running cluster.
+    cluster: ClusterCommands {
+        /// Charters of a cluster, with their signatures.
+        READS charter: Charter(CharterRequest) -> CharterReply;
+        /// Proposes, signs or leaves a charter.
+        ACTS change_charter: ChangeCharter(ChangeCharterRequest) -> CharterReply;
+        /// Report of a month: whether the operators met the targets of their charter.
+        READS monthly_report: MonthlyReport(ReportRequest) -> ReportReply;
+        /// Stores what the owner knows about an operator's node.
+        ACTS describe_operator: DescribeOperator(DescribeOperatorRequest) -> DescribeOperatorReply;
+        /// Facts about this node that the other operators can see.
+        ACTS disclosure: Disclosure(DisclosureRequest) -> DisclosureReply;
+        /// Decides which of these facts the other operators see.
+        ACTS disclose: Disclose(DiscloseRequest) -> DisclosureReply;
+        /// Exits validators permanently. The first call returns the nonce that the second one needs.
+        ACTS exit: Exit(ExitRequest) -> ExitReply;
+        /// Proposes a fee recipient. It changes once enough operators propose the same address.
+        ACTS set_fee_recipient: SetFeeRecipient(SetFeeRecipientRequest) -> SetFeeRecipientReply;
+        /// Announces an absence of this operator, or ends it.
+        ACTS away: Away(AwayRequest) -> AwayReply;
+        /// Decides whether this node sends messages to an operator whose node is offline.
+        ACTS allow_contact: AllowContact(AllowContactRequest) -> AllowContactReply;
+        /// Shows, proposes, confirms or ends live drills.
+        ACTS drill: Drill(DrillRequest) -> DrillReply;
+    }
+
+    /// Settings, and choices of the setup.
+    settings: SettingsCommands {
+        /// Searches for beacon nodes on this computer or at given addresses.
+        ACTS find_beacons: FindBeacons(FindBeaconsRequest) -> FindBeaconsReply;
+        /// Searches one part of the home network for beacon nodes.
+        ACTS search_home: SearchHome(SearchHomeRequest) -> SearchHomeReply;
+        /// Settings of the node.
+        READS settings: Settings(SettingsRequest) -> SettingsReply;
+        /// Changes settings of the node.
+        ACTS change_settings: ChangeSettings(ChangeSettingsRequest) -> SettingsReply;
+        /// Postpones a step of the setup, or opens it again.
+        ACTS skip_step: SkipStep(SkipStepRequest) -> SetupChoiceReply;
+        /// Asks for a task as soon as a consolidation is possible.
+        ACTS plan_consolidation: PlanConsolidation(PlanConsolidationRequest) -> SetupChoiceReply;
+        /// Names of validators, and links to an explorer.
+        READS display: Display(DisplayRequest) -> DisplaySettings;
+        /// Changes names of validators, or the explorer.
+        ACTS change_display: ChangeDisplay(ChangeDisplayRequest) -> DisplaySettings;
+    }
+
+    /// The Ethereum clients that Hearth runs.
+    clients: ClientCommands {
+        /// Ethereum clients that Hearth would install. Asks their makers for the newest releases.
+        ACTS suggest_clients: SuggestClients(ClientsOptions) -> ClientsOffer;
+        /// Installs, stops, updates, replaces or removes them. The view has the progress.
+        ACTS change_clients: ChangeClients(ChangeClientsRequest) -> ChangeClientsReply;
+        /// Latest lines that one of them has printed.
+        READS client_log: ClientLog(ClientLogRequest) -> ClientLogReply;
+    }
+
+    /// Notification channels.
+    channels: ChannelCommands {
+        /// Notification channels, without their secrets.
+        READS channels: Channels(ChannelsRequest) -> ChannelsReply;
+        /// Adds or changes a notification channel.
+        ACTS set_channel: SetChannel(SetChannelRequest) -> ChannelsReply;
+        /// Removes a notification channel.
+        ACTS remove_channel: RemoveChannel(RemoveChannelRequest) -> ChannelsReply;
+        /// Sends a test message through a notification channel.
+        ACTS test_channel: TestChannel(TestChannelRequest) -> ChannelsReply;
+        /// Sets the hours in which only critical alerts are sent.
+        ACTS set_quiet_hours: SetQuietHours(SetQuietHoursRequest) -> ChannelsReply;
+        /// Turns the daily digest on or off.
+        ACTS set_digest: SetDigest(SetDigestRequest) -> ChannelsReply;
+        /// Turns the calls to a monitoring service on or off.
+        ACTS set_heartbeat: SetHeartbeat(SetHeartbeatRequest) -> ChannelsReply;
+        /// Mutes or unmutes a kind of alert.
+        ACTS mute_kind: MuteKind(MuteKindRequest) -> ChannelsReply;
+    }
+
+    /// Key shares, the operator key of SSV Network, and their backups.
+    keys: KeyCommands {
+        /// Key shares of the node, and when they were backed up.
+        READS keys: Keys(KeysRequest) -> KeysReply;
+        /// Creates a backup: one encrypted file.
+        ACTS back_up: BackUp(BackUpRequest) -> BackupReply;
+        /// Opens a backup in memory and tests each key share in it. Writes nothing.
+        ACTS practise_restore: PractiseRestore(TestBackupRequest) -> BackupReply;
+        /// Progress of a call that takes long.
+        READS progress: Progress(ProgressRequest) -> ProgressReply;
+        /// Confirms that the validator client has no old key shares, so that new ones can replace them.
+        ACTS confirm_client: ConfirmClient(ConfirmClientRequest) -> KeysReply;
+        /// Confirms that the old key share of an operator is lost, so that new ones do not wait for it.
+        ACTS confirm_lost_share: ConfirmLostShare(ConfirmLostShareRequest) -> KeysReply;
+        /// Destroys key shares that were replaced.
+        ACTS destroy_old_shares: DestroyOldShares(DestroyOldSharesRequest) -> DestroyOldSharesReply;
+        /// Restores the cluster of a backup.
+        ACTS bring_back: BringBack(RestoreBackupRequest) -> NewClusterReply;
+        /// Imports the cluster of a Charon folder.
+        ACTS move_in: MoveIn(ImportCharonRequest) -> NewClusterReply;
+        /// Makes, imports or backs up the key of an operator of SSV Network, or prepares a transaction for it.
+        ACTS ssv_operator: SsvOperator(SsvOperatorRequest) -> SsvOperatorReply;
+    }
+
+    /// The deposits of a plan.
+    deposits: DepositCommands {
+        /// Deposit files of a cluster, after a check.
+        READS deposit: Deposit(DepositRequest) -> DepositReply;
+        /// Verdict about the next deposit. Asks all beacon nodes, and the execution client.
+        ACTS check_deposit: CheckDeposit(CheckDepositRequest) -> DepositVerdict;
+        /// Tells the other operators who makes the deposit, and that it is made.
+        ACTS announce_deposit: AnnounceDeposit(AnnounceDepositRequest) -> AnnounceDepositReply;
+        /// Confirms that an operator has the same lock, if its node cannot prove it.
+        ACTS confirm_operator: ConfirmOperator(ConfirmOperatorRequest) -> ConfirmOperatorReply;
+        /// Further deposits that this operator can sign.
+        READS plan_deposits: PlanDeposits(PlanDepositsRequest) -> PlanDepositsReply;
+        /// Signs further deposits, for operators who exchange signatures through Obol's API.
+        ACTS sign_deposits: SignDeposits(SignDepositsRequest) -> SignDepositsReply;
+        /// Collects the deposits that enough operators signed there.
+        ACTS fetch_deposits: FetchDeposits(FetchDepositsRequest) -> FetchDepositsReply;
+    }
+
+    /// Transactions that change the stake of a validator.
+    stake: StakeCommands {
+        /// Stake of any validator, and the transactions that are possible. Asks a beacon node.
+        ACTS stake: Stake(StakeRequest) -> StakeReply;
+        /// Checks and explains a transaction. The second call returns it for the wallet. The view has its progress.
+        ACTS prepare_stake: PrepareStake(PrepareStakeRequest) -> PrepareStakeReply;
+        /// Tells whether such a transaction was sent.
+        ACTS report_stake: ReportStake(ReportStakeRequest) -> StakeView;
+        /// Accounts that can take the stake of a withdrawal address. Asks the execution client.
+        ACTS stake_address: StakeAddress(StakeAddressRequest) -> StakeAddressReply;
+    }
+
+    /// The lobby of a new or changed cluster.
+    forming: FormingCommands {
+        /// Folders of this computer in which validator clients and deposit tools keep keystores.
+        ACTS find_keystores: FindKeystores(FindKeystoresRequest) -> FindKeystoresReply;
+        /// Opens keystores, so that a new cluster can split their keys.
+        ACTS open_keystores: OpenKeystores(OpenKeystoresRequest) -> OpenKeystoresReply;
+        /// Cluster that is being formed.
+        ACTS forming: Forming(FormingRequest) -> FormingReply;
+        /// Plans a cluster and creates its invitations.
+        ACTS plan_cluster: PlanCluster(PlanClusterRequest) -> FormingReply;
+        /// Plans the change of a cluster's operators or key shares, and creates its invitations.
+        ACTS plan_change: PlanChange(PlanChangeRequest) -> FormingReply;
+        /// Chooses how the other operators reach this node.
+        ACTS set_reach: SetReach(SetReachRequest) -> FormingReply;
+        /// Content of an invitation.
+        ACTS read_invite: ReadInvite(ReadInviteRequest) -> InviteReply;
+        /// Content of the invitation with which another operator asks for a change of the cluster.
+        ACTS read_change: ReadChange(ReadChangeRequest) -> InviteReply;
+        /// Accepts an invitation.
+        ACTS take_seat: TakeSeat(TakeSeatRequest) -> FormingReply;
+        /// Creates a node key for a cluster definition that is made elsewhere.
+        ACTS prepare_record: PrepareRecord(CreateEnrRequest) -> FormingReply;
+        /// Sets that cluster definition.
+        ACTS set_definition: SetDefinition(SetDefinitionRequest) -> FormingReply;
+        /// Writes an invitation to a file.
+        ACTS save_invite: SaveInvite(SaveInviteRequest) -> FormingReply;
+        /// Assigns a seat to a node by its ENR.
+        ACTS name_seat: NameSeat(AssignSeatRequest) -> FormingReply;
+        /// Withdraws an invitation and makes a new one.
+        ACTS reopen_seat: ReopenSeat(ReopenSeatRequest) -> FormingReply;
+        /// Confirms that all operators see the same words.
+        ACTS agree: Agree(ConfirmWordsRequest) -> FormingReply;
+        /// Sets whether this operator is ready.
+        ACTS set_ready: SetReady(SetReadyRequest) -> FormingReply;
+        /// Starts the key ceremony.
+        ACTS begin_ceremony: BeginCeremony(BeginCeremonyRequest) -> FormingReply;
+        /// Leaves the key ceremony, or a cluster that is not formed yet.
+        ACTS leave_forming: LeaveForming(LeaveFormingRequest) -> FormingReply;
+    }
+
+    /// Validators with operators of SSV Network.
+    committees: CommitteeCommands {
+        /// Protocol, steps, cost and trust of a choice of seats.
+        ACTS plan_seats: PlanSeats(PlanSeatsRequest) -> SeatPlan;
+        /// Shows or continues the checklist of a planned committee.
+        ACTS committee: Committee(CommitteeRequest) -> CommitteeReply;
+        /// Current task for SSV Network, and the latest results.
+        ACTS ssv: Ssv(SsvRequest) -> SsvReply;
+        /// Starts a task for SSV Network: choosing operators, making key shares, or watching validators.
+        ACTS ssv_start: SsvStart(SsvStartRequest) -> SsvReply;
+        /// Searches the saved directory of the operators of SSV Network.
+        ACTS ssv_directory: SsvDirectory(SsvDirectoryRequest) -> SsvDirectoryReply;
+        /// Stops the current task for SSV Network.
+        ACTS ssv_stop: SsvStop(SsvStopRequest) -> SsvReply;
+    }
+
+    /// The signing history.
+    signing_history: SigningHistoryCommands {
+        /// Summary of the signing history, by validator.
+        READS slashing: Slashing(SlashingRequest) -> SlashingReply;
+        /// Exports the signing history to a file for another program.
+        ACTS slashing_export: SlashingExport(SlashingExportRequest) -> SlashingExportReply;
+        /// Shows what a file of another program adds to the signing history. Imports it if confirmed.
+        ACTS slashing_import: SlashingImport(SlashingImportRequest) -> SlashingImportReply;
+        /// Resumes the stopped validators of a cluster.
+        ACTS resume: Resume(ResumeRequest) -> ResumeReply;
+    }
+
+    /// Update, restart and stop of the node.
+    program: ProgramCommands {
+        /// Looks for a release of Hearth, installs it or skips it. The view has the progress.
+        ACTS update: Update(UpdateRequest) -> UpdatesView;
+        /// Restarts the node, or shows the effect.
+        ACTS restart: Restart(RestartRequest) -> RestartReply;
+        /// Shows the effect of stopping the node. Stops it if confirmed.
+        ACTS stop: Stop(StopRequest) -> StopReply;
+    }
 }
 
 impl Client {

@@ -637,6 +637,11 @@ pub const TEXT_BYTES: usize = 300;
 const LATEST_AWAY_ALERT_MS: u64 = 2 * 3_600_000;
 
 impl NodeView {
+    /// Name of the node's network, if it is known.
+    pub fn network_name(&self) -> Option<String> {
+        self.network.as_ref().map(|network| network.name.clone())
+    }
+
     /// Clusters with own validators. Any account can form another one, which must not hold back the node.
     pub fn own_clusters(&self) -> impl Iterator<Item = &ClusterView> {
         self.clusters.iter().filter(|cluster| cluster.has(Feature::OwnValidators))

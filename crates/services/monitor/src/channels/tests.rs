@@ -4,6 +4,7 @@ use axum::Router;
 use axum::routing::post;
 use hearth_api::alerts::{Severity, Suppression};
 use hearth_api::channels::{ChannelKind, ChannelTarget, TestChannelRequest};
+use hearth_api::commands::{ChannelCommands, ChannelsRequest};
 use hearth_api::view::ClusterView;
 use hearth_files::state::CHANNELS;
 use hearth_home::channels_file;
@@ -57,7 +58,7 @@ async fn severe_alert_and_its_end_are_sent_once() {
     let (url, mut received) = server().await;
     let publisher = Publisher::new(judge(NodeView::default()));
     let handle = open(folder.path(), &publisher);
-    let reply = handle.set(webhook(&format!("{url}/hunter2"), Severity::Critical)).await.unwrap();
+    let reply = handle.set_channel(webhook(&format!("{url}/hunter2"), Severity::Critical)).await.unwrap();
     assert_eq!(reply.channels[0].goes_to, format!("{url}/…"));
 
     publish(&publisher, vec![alert("warning")]);
@@ -71,9 +72,9 @@ async fn severe_alert_and_its_end_are_sent_once() {
     publish(&publisher, vec![]);
     assert_eq!(received.recv().await.unwrap()["state"], "over", "a lower severity is not its end");
 
-    let reply = handle.remove(RemoveChannelRequest { id: 1 }).await.unwrap();
+    let reply = handle.remove_channel(RemoveChannelRequest { id: 1 }).await.unwrap();
     assert_eq!(reply.channels, []);
-    let reply = handle.set(webhook(&url, Severity::Critical)).await.unwrap();
+    let reply = handle.set_channel(webhook(&url, Severity::Critical)).await.unwrap();
     assert_eq!(reply.channels[0].id, 2, "numbers of removed channels are not reused");
 }
 
@@ -83,7 +84,7 @@ async fn running_node_sends_alerts_to_restored_channels_and_keeps_its_own() {
     let [here, elsewhere] = [&old, &new].map(|folder| Installation::at(folder.path().join("state")));
     let [lost, publisher] = [(); 2].map(|()| Publisher::new(judge(NodeView::default())));
     let (url, mut received) = server().await;
-    open(old.path(), &lost).set(webhook(&format!("{url}/hunter2"), Severity::Critical)).await.unwrap();
+    open(old.path(), &lost).set_channel(webhook(&format!("{url}/hunter2"), Severity::Critical)).await.unwrap();
     let handle = open(new.path(), &publisher);
     assert!(!handle.load_restored().await);
 
@@ -123,7 +124,7 @@ async fn restart_repeats_no_message_and_reports_an_end_that_the_node_missed() {
     };
     let node = Publisher::new(judge(NodeView::default()));
     let handle = open(folder.path(), &node);
-    handle.set(webhook(&format!("{url}/hunter2"), Severity::Critical)).await.unwrap();
+    handle.set_channel(webhook(&format!("{url}/hunter2"), Severity::Critical)).await.unwrap();
     publish(&node, vec![one(1)]);
     assert_eq!(titles(1).await, ["Hearth: 1"]);
     until_stored(folder.path(), 1).await;
@@ -151,7 +152,7 @@ async fn only_a_delivery_that_was_not_stored_is_repeated() {
     let (url, mut received) = server().await;
     let node = Publisher::new(judge(NodeView::default()));
     let handle = open(folder.path(), &node);
-    handle.set(webhook(&format!("{url}/hunter2"), Severity::Critical)).await.unwrap();
+    handle.set_channel(webhook(&format!("{url}/hunter2"), Severity::Critical)).await.unwrap();
     publish(&node, vec![alert("critical")]);
     assert_eq!(received.recv().await.unwrap()["state"], "critical");
     until_stored(folder.path(), 1).await;
@@ -186,20 +187,23 @@ async fn test_message_reports_its_delivery_without_secrets() {
     let (url, mut received) = server().await;
     let publisher = Publisher::new(judge(NodeView::default()));
     let handle = open(folder.path(), &publisher);
-    handle.set(webhook(&format!("{url}/hunter2"), Severity::Warning)).await.unwrap();
-    handle.set(webhook(&format!("{url}/no/hunter2"), Severity::Warning)).await.unwrap();
-    let reply = handle.test(TestChannelRequest { id: 1 }).await.unwrap();
+    handle.set_channel(webhook(&format!("{url}/hunter2"), Severity::Warning)).await.unwrap();
+    handle.set_channel(webhook(&format!("{url}/no/hunter2"), Severity::Warning)).await.unwrap();
+    let reply = handle.test_channel(TestChannelRequest { id: 1 }).await.unwrap();
     assert_eq!(received.recv().await.unwrap()["state"], "test");
     assert_eq!(reply.channels[0].last.as_ref().map(|last| last.error.clone()), Some(None));
 
-    let refused = handle.test(TestChannelRequest { id: 2 }).await.unwrap_err();
+    let refused = handle.test_channel(TestChannelRequest { id: 2 }).await.unwrap_err();
     assert_eq!(refused.code, ErrorCode::NotDelivered);
     assert!(refused.details.as_ref().is_some_and(|details| details.contains("403")), "{refused:?}");
-    let shown = handle.show().await.unwrap();
+    let shown = handle.channels(ChannelsRequest {}).await.unwrap();
     assert!(!format!("{refused:?} {shown:?}").contains("hunter2"));
     let sealed = std::fs::read(folder.path().join(CHANNELS)).unwrap();
     assert!(!sealed.windows(7).any(|bytes| bytes == b"hunter2"));
-    assert_eq!(handle.test(TestChannelRequest { id: 3 }).await.unwrap_err().code, ErrorCode::ValueRefused);
+    assert_eq!(
+        handle.test_channel(TestChannelRequest { id: 3 }).await.unwrap_err().code,
+        ErrorCode::ValueRefused
+    );
 }
 
 #[tokio::test]
@@ -208,7 +212,7 @@ async fn failing_channel_is_reported_only_through_others() {
     let (url, mut received) = server().await;
     let publisher = Publisher::new(judge(NodeView::default()));
     let handle = open(folder.path(), &publisher);
-    handle.set(webhook(&format!("{url}/hunter2"), Severity::Warning)).await.unwrap();
+    handle.set_channel(webhook(&format!("{url}/hunter2"), Severity::Warning)).await.unwrap();
     let fails = |channel: u32| {
         let kind = AlertKind::ChannelFails { channel, kind: ChannelKind::Email, goes_to: "m".into() };
         Alert { kind, title: format!("{channel} fails"), ..alert("warning") }
@@ -234,7 +238,7 @@ async fn quiet_hours_allow_only_critical_alerts() {
         (handle, posted)
     };
     let (handle, _) = at_three(&publisher);
-    handle.set(webhook(&format!("{url}/hunter2"), Severity::Warning)).await.unwrap();
+    handle.set_channel(webhook(&format!("{url}/hunter2"), Severity::Warning)).await.unwrap();
     let night = QuietHours { from_minute: 22 * 60, to_minute: 7 * 60 };
     let reply = handle.set_quiet_hours(SetQuietHoursRequest { hours: Some(night) }).await.unwrap();
     assert_eq!(reply.telling.quiet, Some(night));
@@ -249,7 +253,7 @@ async fn quiet_hours_allow_only_critical_alerts() {
 
     let quiet = Publisher::new(judge(NodeView::default()));
     let (again, mut posted) = at_three(&quiet);
-    assert_eq!(again.show().await.unwrap().telling.quiet, Some(night));
+    assert_eq!(again.channels(ChannelsRequest {}).await.unwrap().telling.quiet, Some(night));
     posted.wait_for(|posted| posted.quiet).await.unwrap();
 }
 
@@ -266,7 +270,7 @@ async fn digest_is_sent_at_nine_unless_turned_off() {
     );
     dispatcher.local = |_| Moment { day: DAY.load(Ordering::SeqCst), minute: 9 * 60 };
     tokio::spawn(dispatcher.run(publisher.watch()));
-    handle.set(webhook(&format!("{url}/hunter2"), Severity::Critical)).await.unwrap();
+    handle.set_channel(webhook(&format!("{url}/hunter2"), Severity::Critical)).await.unwrap();
     let muted = MuteKindRequest { kind: "disk_low".into(), muted: true };
     assert_eq!(handle.mute_kind(muted).await.unwrap().telling.muted, ["disk_low"]);
     let resting = || Alert { rests: Some(Suppression::Muted), ..alert("warning") };
@@ -309,13 +313,13 @@ async fn invalid_channel_changes_nothing() {
         SetChannelRequest { id: None, target: None, least: Severity::Info },
         SetChannelRequest { id: Some(1), target: None, least: Severity::Info },
     ] {
-        assert_eq!(handle.set(wrong).await.unwrap_err().code, ErrorCode::ValueRefused);
+        assert_eq!(handle.set_channel(wrong).await.unwrap_err().code, ErrorCode::ValueRefused);
     }
     assert!(!folder.path().join(CHANNELS).exists());
     for _ in 0..MAX_CHANNELS {
-        handle.set(webhook("https://hooks.example/a", Severity::Info)).await.unwrap();
+        handle.set_channel(webhook("https://hooks.example/a", Severity::Info)).await.unwrap();
     }
-    let full = handle.set(webhook("https://hooks.example/a", Severity::Info)).await.unwrap_err();
+    let full = handle.set_channel(webhook("https://hooks.example/a", Severity::Info)).await.unwrap_err();
     assert_eq!(full.code, ErrorCode::ValueRefused);
 }
 
@@ -329,9 +333,9 @@ async fn unreadable_channels_raise_an_alert_and_are_not_replaced() {
     let (dispatcher, handle) = AlertDispatcher::new(folder.path(), installation, Lifetime::of(folder.path()));
     let mut posted = dispatcher.channel_state();
     tokio::spawn(dispatcher.run(publisher.watch()));
-    let refused = handle.show().await.unwrap_err();
+    let refused = handle.channels(ChannelsRequest {}).await.unwrap_err();
     assert_eq!(refused.code, ErrorCode::Unreadable);
-    assert!(handle.set(webhook("https://hooks.example/a", Severity::Info)).await.is_err());
+    assert!(handle.set_channel(webhook("https://hooks.example/a", Severity::Info)).await.is_err());
 
     let unsent =
         posted.wait_for(|posted| posted.incidents.channels_unreadable.is_some()).await.unwrap().clone();
@@ -344,7 +348,7 @@ async fn unreadable_channels_raise_an_alert_and_are_not_replaced() {
     assert!(alert.action.is_some_and(|action| action.contains("channels.sealed")));
 
     std::fs::remove_file(file).unwrap();
-    handle.set(webhook("https://hooks.example/a", Severity::Info)).await.unwrap();
+    handle.set_channel(webhook("https://hooks.example/a", Severity::Info)).await.unwrap();
     posted.wait_for(|posted| posted.incidents.channels_unreadable.is_none()).await.unwrap();
 }
 
@@ -381,7 +385,10 @@ async fn heartbeat_calls_only_while_the_node_signs() {
     calls.recv().await.unwrap();
     // After another setup, even after a restart, the reply contains the result of a call.
     let handle = open(folder.path(), &publisher);
-    assert_eq!(handle.show().await.unwrap().heartbeat.unwrap().goes_to, format!("{url}/…"));
+    assert_eq!(
+        handle.channels(ChannelsRequest {}).await.unwrap().heartbeat.unwrap().goes_to,
+        format!("{url}/…")
+    );
     let reply = handle.set_heartbeat(on(&ping)).await.unwrap();
     assert_eq!(reply.heartbeat.clone().unwrap().last.unwrap().error, None);
     let missing = handle.set_heartbeat(on(&format!("{url}/hunter2"))).await.unwrap().heartbeat.unwrap();

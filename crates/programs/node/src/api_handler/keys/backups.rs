@@ -8,9 +8,9 @@ use hearth_ssv_node::backup::{is_backup, key_facts, next_to};
 use hearth_text::text;
 use hearth_types::ClusterId;
 
-use super::ApiHandler;
+use super::KeyHandler;
 
-impl ApiHandler {
+impl KeyHandler {
     /// Key shares of a cluster, and the operator key.
     pub(super) async fn all_keys(&self, cluster: Option<ClusterId>) -> Result<KeysReply, UiError> {
         let home = self.folder.clone();

@@ -7,9 +7,9 @@ use hearth_ssv_owner::CopyVerdict;
 use hearth_text::text;
 use hearth_types::{Root, ValidatorPubkey};
 
-use super::ApiHandler;
+use super::FormingHandler;
 
-impl SplitChecks for ApiHandler {
+impl SplitChecks for FormingHandler {
     async fn check_validators(
         &self,
         keys: &[ValidatorPubkey],
@@ -28,7 +28,7 @@ impl SplitChecks for ApiHandler {
     }
 }
 
-impl ApiHandler {
+impl FormingHandler {
     /// Leaves out validators with copied key shares, and warns if copies are unknown.
     pub(super) async fn leave_out_copied(&self, reply: &mut OpenKeystoresReply) {
         let keys = Vec::from_iter(reply.validators.iter().map(|validator| validator.pubkey));

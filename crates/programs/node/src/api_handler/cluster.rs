@@ -1,0 +1,103 @@
+//! Joint actions of the operators of a running cluster.
+
+use hearth_api::commands::{
+    AllowContactReply, AllowContactRequest, AwayReply, AwayRequest, ChangeCharterRequest, CharterReply,
+    CharterRequest, ClusterCommands, ClusterRequest, DescribeOperatorReply, DescribeOperatorRequest,
+    DiscloseRequest, DisclosureReply, DisclosureRequest, DrillReply, DrillRequest, ExitReply, ExitRequest,
+    ReportReply, ReportRequest, SetFeeRecipientReply, SetFeeRecipientRequest, StatusCommands,
+};
+use hearth_api::error::UiError;
+use hearth_api::feature::Feature;
+use hearth_api::lido::Lido;
+use hearth_obol_node::{Contacts, typed_fee_recipient};
+use hearth_status::Publisher;
+
+use super::status::StatusHandler;
+use crate::cluster_handles::ClusterHandles;
+
+pub(super) struct ClusterHandler {
+    pub(super) publisher: Publisher,
+    pub(super) clusters: ClusterHandles,
+    pub(super) contacts: Contacts,
+    pub(super) status: StatusHandler,
+}
+
+impl ClusterCommands for ClusterHandler {
+    async fn charter(&self, request: CharterRequest) -> Result<CharterReply, UiError> {
+        self.clusters.running(request.cluster, Feature::Charter)?.charter.show(&self.publisher.current()).await
+    }
+
+    async fn change_charter(&self, request: ChangeCharterRequest) -> Result<CharterReply, UiError> {
+        let handles = self.clusters.running(request.cluster, Feature::Charter)?;
+        handles.charter.change(request.change, &self.publisher.current()).await
+    }
+
+    async fn monthly_report(&self, request: ReportRequest) -> Result<ReportReply, UiError> {
+        self.clusters.running(request.cluster, Feature::Charter)?.charter.report(request).await
+    }
+
+    async fn describe_operator(
+        &self,
+        request: DescribeOperatorRequest,
+    ) -> Result<DescribeOperatorReply, UiError> {
+        self.clusters.running(request.cluster, Feature::Descriptions)?.descriptions.describe(request).await
+    }
+
+    async fn disclosure(&self, request: DisclosureRequest) -> Result<DisclosureReply, UiError> {
+        self.clusters
+            .running(request.cluster, Feature::Disclosure)?
+            .disclosure
+            .show(&self.publisher.current())
+            .await
+    }
+
+    async fn disclose(&self, request: DiscloseRequest) -> Result<DisclosureReply, UiError> {
+        let handles = self.clusters.running(request.cluster, Feature::Disclosure)?;
+        let view = self.publisher.current();
+        handles.disclosure.change(request, &handles.descriptions, &view).await
+    }
+
+    async fn exit(&self, request: ExitRequest) -> Result<ExitReply, UiError> {
+        self.clusters.running(request.cluster, Feature::Exits)?.exits.exit(request).await
+    }
+
+    async fn set_fee_recipient(
+        &self,
+        request: SetFeeRecipientRequest,
+    ) -> Result<SetFeeRecipientReply, UiError> {
+        let handles = self.clusters.running(request.cluster, Feature::FeeRecipient)?;
+        if request.withdraw {
+            handles.obol_api.allow_withdrawal()?;
+            return handles.peer_protocols.set_fee_recipient(None).await;
+        }
+        let cluster = self.status.cluster(ClusterRequest { cluster: request.cluster }).await?;
+        let address = typed_fee_recipient(&request.fee_recipient, cluster.network.as_deref())?;
+        let mut addresses = cluster.validators.iter().filter_map(|it| it.withdrawal_address.parse().ok());
+        if let Some(lido) = addresses.find_map(Lido::of_vault)
+            && !lido.gets_fees_at(*address)
+        {
+            return Err(UiError::value_refused(lido.fee_rule()));
+        }
+        let reply = handles.peer_protocols.set_fee_recipient(Some(address)).await?;
+        handles.obol_api.propose_fee_recipient(address).await?;
+        Ok(reply)
+    }
+
+    async fn away(&self, request: AwayRequest) -> Result<AwayReply, UiError> {
+        self.clusters.require(None, Feature::Absences)?;
+        if request.until_ms.is_some()
+            && let Some(obstacle) = hearth_status::absence_obstacle(&self.publisher.current())
+        {
+            return Err(UiError::value_refused(obstacle));
+        }
+        self.clusters.absences.announce(request.until_ms).await
+    }
+
+    async fn allow_contact(&self, request: AllowContactRequest) -> Result<AllowContactReply, UiError> {
+        self.contacts.allow(request).await
+    }
+
+    async fn drill(&self, request: DrillRequest) -> Result<DrillReply, UiError> {
+        self.clusters.running(request.cluster, Feature::LiveDrills)?.absence.drill(request.choice).await
+    }
+}

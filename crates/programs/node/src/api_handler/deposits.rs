@@ -1,0 +1,79 @@
+//! The deposits of a plan.
+
+use std::sync::Arc;
+
+use hearth_api::commands::{
+    AnnounceDepositReply, AnnounceDepositRequest, CheckDepositRequest, ConfirmOperatorReply,
+    ConfirmOperatorRequest, DepositCommands, DepositReply, DepositRequest, DepositVerdict, FetchDepositsReply,
+    FetchDepositsRequest, PlanDepositsReply, PlanDepositsRequest, SignDepositsReply, SignDepositsRequest,
+};
+use hearth_api::error::UiError;
+use hearth_api::feature::Feature;
+use hearth_ssv_owner::committee::CommitteeService;
+use hearth_stake::StakeService;
+use hearth_types::Gwei;
+
+use crate::cluster_handles::ClusterHandles;
+use crate::stake::StakeHost;
+
+pub(super) struct DepositHandler {
+    pub(super) clusters: ClusterHandles,
+    pub(super) committee: Arc<CommitteeService>,
+    pub(super) stake: Arc<StakeService<StakeHost>>,
+}
+
+impl DepositCommands for DepositHandler {
+    async fn deposit(&self, request: DepositRequest) -> Result<DepositReply, UiError> {
+        // Without a running cluster there is no chain to query, but the files can still be checked.
+        let mut reply = self.clusters.keys(request.cluster, Feature::Deposits)?.deposit().await?;
+        // Lido's page takes the files without an announcement.
+        if reply.lido.is_some() {
+            let check = CheckDepositRequest { cluster: request.cluster, keyshares: None };
+            self.check_deposit(check).await?.withhold(&mut reply);
+        }
+        let Ok(handles) = self.clusters.running(request.cluster, Feature::Deposits) else { return Ok(reply) };
+        handles.deposits.refresh();
+        let Some(cluster) = self.clusters.id(request.cluster)? else { return Ok(reply) };
+        Box::pin(self.stake.only_unpaid(cluster, &handles.stake_plan, reply)).await
+    }
+
+    async fn check_deposit(&self, mut request: CheckDepositRequest) -> Result<DepositVerdict, UiError> {
+        if request.keyshares.is_none() {
+            self.clusters.require(request.cluster, Feature::Deposits)?;
+            request.cluster = self.clusters.id(request.cluster)?;
+        }
+        let verdict = Box::pin(self.stake.check_deposit(request)).await?;
+        // The reason can be a deposit that the plan has not seen.
+        if matches!(verdict, DepositVerdict::Refuse { .. }) {
+            self.committee.refresh_stake();
+        }
+        Ok(verdict)
+    }
+
+    async fn announce_deposit(&self, request: AnnounceDepositRequest) -> Result<AnnounceDepositReply, UiError> {
+        let handles = self.clusters.running(request.cluster, Feature::Deposits)?;
+        match self.clusters.id(request.cluster)? {
+            Some(cluster) => Box::pin(self.stake.announce_deposit(cluster, request.progress)).await?,
+            None => handles.deposits.announce(request.progress, Gwei::default()).await?,
+        }
+        Ok(AnnounceDepositReply {})
+    }
+
+    async fn confirm_operator(&self, request: ConfirmOperatorRequest) -> Result<ConfirmOperatorReply, UiError> {
+        self.clusters.running(request.cluster, Feature::Deposits)?.deposits.confirm(request).await
+    }
+
+    async fn plan_deposits(&self, request: PlanDepositsRequest) -> Result<PlanDepositsReply, UiError> {
+        self.clusters.running(request.cluster, Feature::Deposits)?.obol_api.plan_deposits(&request)
+    }
+
+    async fn sign_deposits(&self, request: SignDepositsRequest) -> Result<SignDepositsReply, UiError> {
+        let handles = self.clusters.running(request.cluster, Feature::Deposits)?;
+        Box::pin(self.stake.check_signing(&handles.stake_plan, &request.validators)).await?;
+        handles.obol_api.sign_deposits(request).await
+    }
+
+    async fn fetch_deposits(&self, request: FetchDepositsRequest) -> Result<FetchDepositsReply, UiError> {
+        self.clusters.running(request.cluster, Feature::Deposits)?.obol_api.fetch_deposits().await
+    }
+}

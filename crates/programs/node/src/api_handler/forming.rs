@@ -1,0 +1,141 @@
+//! The lobby of a new or changed cluster.
+
+mod split_checks;
+
+use std::sync::Arc;
+
+use hearth_api::commands::{
+    AssignSeatRequest, BeginCeremonyRequest, ConfirmWordsRequest, CreateEnrRequest, FindKeystoresReply,
+    FindKeystoresRequest, FormingCommands, FormingReply, FormingRequest, InviteReply, LeaveFormingRequest,
+    OpenKeystoresReply, OpenKeystoresRequest, PlanChangeRequest, PlanClusterRequest, ReadChangeRequest,
+    ReadInviteRequest, ReopenSeatRequest, SaveInviteRequest, SetDefinitionRequest, SetReachRequest,
+    SetReadyRequest, TakeSeatRequest,
+};
+use hearth_api::error::UiError;
+use hearth_api::feature::Feature;
+use hearth_runtime::run_blocking;
+use hearth_setup::forming::{FormingHandle, Order};
+use hearth_ssv_owner::CopyWatch;
+use hearth_ssv_owner::committee::CommitteeService;
+use hearth_stake::StakeService;
+use hearth_status::Publisher;
+
+use crate::cluster_handles::ClusterHandles;
+use crate::stake::StakeHost;
+
+pub(super) struct FormingHandler {
+    pub(super) publisher: Publisher,
+    pub(super) clusters: ClusterHandles,
+    pub(super) forming: FormingHandle,
+    pub(super) committee: Arc<CommitteeService>,
+    pub(super) copies: Arc<CopyWatch>,
+    pub(super) stake: Arc<StakeService<StakeHost>>,
+}
+
+impl FormingCommands for FormingHandler {
+    async fn find_keystores(&self, _: FindKeystoresRequest) -> Result<FindKeystoresReply, UiError> {
+        let network = self.publisher.current().network_name();
+        let home = std::env::home_dir();
+        let network = network.unwrap_or_else(|| "mainnet".into());
+        let find =
+            move || home.map(|home| hearth_cluster::keystore_places(&home, &network)).unwrap_or_default();
+        run_blocking(move || Ok::<_, UiError>(FindKeystoresReply { places: find() })).await
+    }
+
+    async fn open_keystores(&self, request: OpenKeystoresRequest) -> Result<OpenKeystoresReply, UiError> {
+        // After a restart, the plan decides which withdrawal address counts.
+        let planned = self.forming.order(Order::Show(None)).await?.forming.filter(|it| it.needs_keystores);
+        let first = request.validator.or_else(|| planned?.plan.split.first().copied());
+
+        let check = |keys| async move {
+            let mut reply = Box::pin(self.stake.splittable(keys, first)).await;
+            Box::pin(self.leave_out_copied(&mut reply)).await;
+            reply
+        };
+        self.forming.open_keystores(&request, check).await
+    }
+
+    async fn forming(&self, request: FormingRequest) -> Result<FormingReply, UiError> {
+        self.forming.order(Order::Show(request.code_of)).await
+    }
+
+    async fn plan_cluster(&self, request: PlanClusterRequest) -> Result<FormingReply, UiError> {
+        self.forming.plan(request, self).await
+    }
+
+    async fn plan_change(&self, request: PlanChangeRequest) -> Result<FormingReply, UiError> {
+        self.clusters.require(request.cluster, Feature::KeyChanges)?;
+        let view = self.publisher.current();
+        let cluster = view.cluster(request.cluster).ok().flatten();
+        let operators = cluster.into_iter().flat_map(|cluster| &cluster.seats);
+        let names = operators.filter_map(|operator| Some((operator.number, operator.nickname.clone()?)));
+        let names = names.collect();
+        self.forming.order(Order::Change(request, names)).await
+    }
+
+    async fn set_reach(&self, request: SetReachRequest) -> Result<FormingReply, UiError> {
+        let reply = self.forming.order(Order::Show(None)).await?;
+        let has_lobby = reply.forming.as_ref().is_some_and(|forming| forming.formed.is_none());
+        if !has_lobby && Box::pin(self.committee.set_reach(request.clone())).await? {
+            return Ok(FormingReply::default());
+        }
+        self.forming.order(Order::Reach(request)).await
+    }
+
+    async fn read_invite(&self, request: ReadInviteRequest) -> Result<InviteReply, UiError> {
+        match Box::pin(self.committee.read_invite(&request)).await? {
+            Some(invitation) => Ok(invitation),
+            None => self.forming.read(request).await,
+        }
+    }
+
+    async fn read_change(&self, request: ReadChangeRequest) -> Result<InviteReply, UiError> {
+        let link = self
+            .clusters
+            .running(request.cluster, Feature::KeyChanges)?
+            .peer_protocols
+            .change_request(request.operator)
+            .await?;
+        self.forming.read(ReadInviteRequest { link, file: None }).await
+    }
+
+    async fn take_seat(&self, request: TakeSeatRequest) -> Result<FormingReply, UiError> {
+        self.forming.take_seat(request, self).await
+    }
+
+    async fn prepare_record(&self, request: CreateEnrRequest) -> Result<FormingReply, UiError> {
+        self.forming.order(Order::Prepare(request.seat)).await
+    }
+
+    async fn set_definition(&self, request: SetDefinitionRequest) -> Result<FormingReply, UiError> {
+        self.forming.order(Order::Define(request)).await
+    }
+
+    async fn save_invite(&self, request: SaveInviteRequest) -> Result<FormingReply, UiError> {
+        self.forming.order(Order::Save(request)).await
+    }
+
+    async fn name_seat(&self, request: AssignSeatRequest) -> Result<FormingReply, UiError> {
+        self.forming.order(Order::Name(request)).await
+    }
+
+    async fn reopen_seat(&self, request: ReopenSeatRequest) -> Result<FormingReply, UiError> {
+        self.forming.order(Order::Reopen(request.seat)).await
+    }
+
+    async fn agree(&self, request: ConfirmWordsRequest) -> Result<FormingReply, UiError> {
+        self.forming.order(Order::Agree(request)).await
+    }
+
+    async fn set_ready(&self, request: SetReadyRequest) -> Result<FormingReply, UiError> {
+        self.forming.order(Order::Ready(request.ready)).await
+    }
+
+    async fn begin_ceremony(&self, request: BeginCeremonyRequest) -> Result<FormingReply, UiError> {
+        Box::pin(self.forming.begin(request, self)).await
+    }
+
+    async fn leave_forming(&self, request: LeaveFormingRequest) -> Result<FormingReply, UiError> {
+        self.forming.order(Order::Leave(request)).await
+    }
+}

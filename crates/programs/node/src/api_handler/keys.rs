@@ -1,0 +1,134 @@
+//! Key shares, the operator key of SSV Network, and their backups.
+
+mod backups;
+mod new_keys;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use hearth_api::commands::{
+    BackUpRequest, BackupReply, ConfirmClientRequest, ConfirmLostShareRequest, DestroyOldSharesReply,
+    DestroyOldSharesRequest, DutiesRequest, DutyCommands, ImportCharonRequest, KeyCommands, KeysReply,
+    KeysRequest, NewClusterReply, RestoreBackupRequest, SsvOperatorReply, SsvOperatorRequest,
+    TestBackupRequest,
+};
+use hearth_api::error::UiError;
+use hearth_api::feature::Feature;
+use hearth_api::progress::{ProgressReply, ProgressRequest};
+use hearth_home::Installation;
+use hearth_monitor::channels::ChannelsHandle;
+use hearth_runtime::ProgressBoard;
+use hearth_settings::SettingsHandle;
+use hearth_setup::ClusterImporter;
+use hearth_ssv_node::HomeSeat;
+use hearth_status::Publisher;
+use hearth_types::ClusterId;
+
+use super::duties::DutyHandler;
+use crate::cluster_handles::ClusterHandles;
+
+pub(super) struct KeyHandler {
+    pub(super) publisher: Publisher,
+    pub(super) clusters: ClusterHandles,
+    pub(super) settings: SettingsHandle,
+    pub(super) channels: ChannelsHandle,
+    pub(super) importer: ClusterImporter,
+    pub(super) progress: ProgressBoard,
+    pub(super) home_seat: HomeSeat,
+    pub(super) folder: PathBuf,
+    pub(super) installation: Arc<Installation>,
+    pub(super) duties: DutyHandler,
+}
+
+impl KeyCommands for KeyHandler {
+    async fn keys(&self, request: KeysRequest) -> Result<KeysReply, UiError> {
+        self.all_keys(request.cluster).await
+    }
+
+    async fn back_up(&self, request: BackUpRequest) -> Result<BackupReply, UiError> {
+        self.clusters.backups(request.cluster)?.back_up(request, self.progress.begin()).await
+    }
+
+    async fn practise_restore(&self, request: TestBackupRequest) -> Result<BackupReply, UiError> {
+        backups::refuse_operator_backup(&request.path).await?;
+        let left_out = self.clusters.kept(request.cluster);
+        left_out
+            .map_or_else(|| self.clusters.keys_or_none(request.cluster), Ok)?
+            .test_backup(request, self.progress.begin())
+            .await
+    }
+
+    async fn progress(&self, _: ProgressRequest) -> Result<ProgressReply, UiError> {
+        Ok(ProgressReply { percent: self.progress.percent() })
+    }
+
+    async fn confirm_client(&self, request: ConfirmClientRequest) -> Result<KeysReply, UiError> {
+        let keys = self.clusters.keys(request.cluster, Feature::KeyChanges)?.confirm_client().await?;
+        self.complete_keys(keys, request.cluster).await
+    }
+
+    async fn confirm_lost_share(&self, request: ConfirmLostShareRequest) -> Result<KeysReply, UiError> {
+        let cluster = request.cluster;
+        let keys = self.clusters.keys(cluster, Feature::KeyChanges)?.confirm_lost(request).await?;
+        self.complete_keys(keys, cluster).await
+    }
+
+    async fn destroy_old_shares(
+        &self,
+        request: DestroyOldSharesRequest,
+    ) -> Result<DestroyOldSharesReply, UiError> {
+        let keys = self.clusters.keys(request.cluster, Feature::KeyChanges)?;
+        let known = self.complete_keys(keys.show().await?, request.cluster).await?;
+        let duties = known.earlier.first().map_or(0, |latest| latest.duties);
+        keys.destroy_old(request, duties).await
+    }
+
+    async fn bring_back(&self, request: RestoreBackupRequest) -> Result<NewClusterReply, UiError> {
+        self.restore_cluster(request).await
+    }
+
+    async fn move_in(&self, request: ImportCharonRequest) -> Result<NewClusterReply, UiError> {
+        self.importer.move_in(request, self.settings.in_effect().beacon_nodes, self.progress.begin()).await
+    }
+
+    async fn ssv_operator(&self, request: SsvOperatorRequest) -> Result<SsvOperatorReply, UiError> {
+        let number = self.publisher.current().node.ssv_operator.as_ref().and_then(|operator| operator.number);
+        let adds = matches!(request, SsvOperatorRequest::Create { .. } | SsvOperatorRequest::Import { .. });
+        let answer = hearth_ssv_node::answer(
+            &self.folder,
+            Arc::clone(&self.installation),
+            self.home_seat.settings(),
+            number,
+            self.publisher.current().network_name(),
+            request,
+        );
+        let hearth_ssv_node::Answer { mut reply, settings } = answer
+            .await
+            .map_err(|error| UiError::value_refused(hearth_runtime::sentence(&error.to_string())))?;
+        let added = self.settings.add_missing(settings).await;
+        if adds {
+            self.importer.report_import();
+            reply.settings.extend(self.load_restored_channels().await);
+        }
+        reply.settings.extend(added?);
+        Ok(reply)
+    }
+}
+
+impl KeyHandler {
+    /// Adds what the files of a cluster do not tell about its key shares.
+    async fn complete_keys(
+        &self,
+        mut keys: KeysReply,
+        cluster: Option<ClusterId>,
+    ) -> Result<KeysReply, UiError> {
+        let cluster = self.clusters.id(cluster)?;
+        self.clusters.complete_switch(&mut keys, cluster, &self.settings)?;
+        if let Some(latest) = keys.earlier.first_mut() {
+            let request = DutiesRequest { cluster, ..DutiesRequest::default() };
+            latest.duties =
+                new_keys::count_signed(&self.duties.duties(request).await?.duties, latest.replaced_ms);
+        }
+        Ok(keys)
+    }
+}

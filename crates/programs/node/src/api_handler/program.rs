@@ -1,0 +1,57 @@
+//! Update, restart and stop of the node.
+
+use hearth_api::commands::{
+    DutyUnderWay, NodeView, ProgramCommands, RestartReply, RestartRequest, StopReply, StopRequest,
+    UpdateRequest, UpdatesView,
+};
+use hearth_api::duty::Mark;
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_obol_node::LAST_DUTY;
+use hearth_status::{Publisher, without_this_node};
+use hearth_text::text;
+use tokio_util::sync::CancellationToken;
+
+use crate::restart::RestartHandle;
+use crate::updates::UpdatesHandle;
+
+pub(super) struct ProgramHandler {
+    pub(super) publisher: Publisher,
+    pub(super) updates: Option<UpdatesHandle>,
+    pub(super) restart: Option<RestartHandle>,
+    pub(super) stop_node: CancellationToken,
+}
+
+impl ProgramCommands for ProgramHandler {
+    async fn update(&self, request: UpdateRequest) -> Result<UpdatesView, UiError> {
+        match &self.updates {
+            Some(updates) => updates.choose(request.choice).await,
+            None => Ok(UpdatesView::default()),
+        }
+    }
+
+    async fn restart(&self, request: RestartRequest) -> Result<RestartReply, UiError> {
+        match &self.restart {
+            Some(restart) => restart.choose(request.choice).await,
+            None => Err(UiError { remedy: text!("restart.byHand"), ..UiError::new(ErrorCode::NotReady, None) }),
+        }
+    }
+
+    async fn stop(&self, request: StopRequest) -> Result<StopReply, UiError> {
+        let view = self.publisher.current();
+        let pending = |view: &NodeView| {
+            let strips = view.clusters.iter().flat_map(|cluster| &cluster.strip);
+            let mut waiting = strips.filter(|duty| duty.mark == Mark::Waiting && Some(duty.slot) == view.slot);
+            waiting.next().map(|duty| DutyUnderWay { slot: duty.slot, kind: duty.kind })
+        };
+        if request.confirmed {
+            tracing::info!("stop requested over the local socket");
+            self.stop_node.cancel();
+        }
+        Ok(StopReply {
+            stopping: request.confirmed,
+            finishing: pending(&view),
+            within_ms: u64::try_from(LAST_DUTY.as_millis()).unwrap_or(u64::MAX),
+            consequence: without_this_node(&view),
+        })
+    }
+}

@@ -1,0 +1,62 @@
+//! Settings, and choices of the setup.
+
+use std::sync::Arc;
+
+use hearth_api::commands::{
+    ChangeDisplayRequest, ChangeSettingsRequest, DisplayRequest, DisplaySettings, FindBeaconsReply,
+    FindBeaconsRequest, PlanConsolidationRequest, SearchHomeReply, SearchHomeRequest, SettingsCommands,
+    SettingsReply, SettingsRequest, SetupChoiceReply, SkipStepRequest,
+};
+use hearth_api::error::UiError;
+use hearth_settings::{DisplayHandle, SettingsHandle};
+use hearth_status::Publisher;
+
+use crate::beacon_search::find_beacons;
+use crate::cluster_handles::ClusterHandles;
+use crate::home_search::search_home;
+use crate::setup_choices::SetupChoices;
+use crate::updates::settings_may_change;
+
+pub(super) struct SettingsHandler {
+    pub(super) publisher: Publisher,
+    pub(super) clusters: ClusterHandles,
+    pub(super) settings: SettingsHandle,
+    pub(super) choices: Arc<SetupChoices>,
+    pub(super) display: DisplayHandle,
+}
+
+impl SettingsCommands for SettingsHandler {
+    async fn find_beacons(&self, request: FindBeaconsRequest) -> Result<FindBeaconsReply, UiError> {
+        find_beacons(request).await
+    }
+
+    async fn search_home(&self, request: SearchHomeRequest) -> Result<SearchHomeReply, UiError> {
+        search_home(request).await
+    }
+
+    async fn settings(&self, request: SettingsRequest) -> Result<SettingsReply, UiError> {
+        self.clusters.settings(request.cluster)?.unwrap_or_else(|| self.settings.clone()).show().await
+    }
+
+    async fn change_settings(&self, request: ChangeSettingsRequest) -> Result<SettingsReply, UiError> {
+        settings_may_change(&self.publisher.current())?;
+        self.clusters.settings(request.cluster)?.unwrap_or_else(|| self.settings.clone()).change(request).await
+    }
+
+    async fn skip_step(&self, request: SkipStepRequest) -> Result<SetupChoiceReply, UiError> {
+        self.choices.skip(request).await
+    }
+
+    async fn plan_consolidation(&self, request: PlanConsolidationRequest) -> Result<SetupChoiceReply, UiError> {
+        self.choices.plan(request).await
+    }
+
+    async fn display(&self, _: DisplayRequest) -> Result<DisplaySettings, UiError> {
+        self.display.show(self.publisher.current().network_name()).await
+    }
+
+    async fn change_display(&self, request: ChangeDisplayRequest) -> Result<DisplaySettings, UiError> {
+        settings_may_change(&self.publisher.current())?;
+        self.display.change(request, self.publisher.current().network_name()).await
+    }
+}

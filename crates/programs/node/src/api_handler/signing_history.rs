@@ -1,0 +1,40 @@
+//! The signing history.
+
+use hearth_api::commands::{
+    ResumeReply, ResumeRequest, SigningHistoryCommands, SlashingExportReply, SlashingExportRequest,
+    SlashingImportReply, SlashingImportRequest, SlashingReply, SlashingRequest,
+};
+use hearth_api::error::UiError;
+use hearth_settings::SettingsHandle;
+
+use crate::cluster_handles::ClusterHandles;
+
+pub(super) struct SigningHistoryHandler {
+    pub(super) clusters: ClusterHandles,
+    pub(super) settings: SettingsHandle,
+}
+
+impl SigningHistoryCommands for SigningHistoryHandler {
+    async fn slashing(&self, request: SlashingRequest) -> Result<SlashingReply, UiError> {
+        self.clusters.history(request.cluster)?.slashing().await
+    }
+
+    async fn slashing_export(&self, request: SlashingExportRequest) -> Result<SlashingExportReply, UiError> {
+        self.clusters.history(request.cluster)?.export(request).await
+    }
+
+    async fn slashing_import(&self, request: SlashingImportRequest) -> Result<SlashingImportReply, UiError> {
+        self.clusters.history(request.cluster)?.import(request, &self.settings.in_effect().beacon_nodes).await
+    }
+
+    async fn resume(&self, request: ResumeRequest) -> Result<ResumeReply, UiError> {
+        // Only committees have owners.
+        let of_owner =
+            self.clusters.operator().filter(|_| request.owner.is_some() && request.cluster.is_none());
+        let history = match of_owner {
+            Some(operator) => operator,
+            None => self.clusters.history(request.cluster)?,
+        };
+        history.resume(request).await
+    }
+}

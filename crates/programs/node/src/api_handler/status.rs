@@ -1,0 +1,55 @@
+//! The state of the node: its view, alerts, log and checks.
+
+use hearth_api::commands::{
+    AlertsReply, AlertsRequest, ChecksReply, ChecksRequest, ClusterReply, ClusterRequest, LogsReply,
+    LogsRequest, NodeView, SetCauseRequest, SnoozeRequest, StatusCommands, StatusRequest,
+};
+use hearth_api::error::UiError;
+use hearth_api::selection::unknown_cluster;
+use hearth_monitor::checks::Measure;
+use hearth_monitor::recent_log;
+use hearth_monitor::status::Question;
+use hearth_runtime::{Mailbox, run_blocking};
+use hearth_status::{Publisher, checks};
+
+use crate::cluster_handles::ClusterHandles;
+
+#[derive(Clone)]
+pub(super) struct StatusHandler {
+    pub(super) publisher: Publisher,
+    pub(super) questions: Mailbox<Question>,
+    pub(super) clusters: ClusterHandles,
+    pub(super) checks: Mailbox<Measure>,
+}
+
+impl StatusCommands for StatusHandler {
+    async fn status(&self, _: StatusRequest) -> Result<NodeView, UiError> {
+        Ok(NodeView::clone(&self.publisher.current()))
+    }
+
+    async fn cluster(&self, request: ClusterRequest) -> Result<ClusterReply, UiError> {
+        let cluster = self.clusters.id(request.cluster)?.ok_or_else(unknown_cluster)?;
+        self.questions.request(|reply| Question::Cluster(cluster, reply)).await?.ok_or_else(unknown_cluster)
+    }
+
+    async fn alerts(&self, request: AlertsRequest) -> Result<AlertsReply, UiError> {
+        self.questions.request(|reply| Question::Alerts(request, reply)).await
+    }
+
+    async fn snooze(&self, request: SnoozeRequest) -> Result<AlertsReply, UiError> {
+        self.questions.request(|reply| Question::Snooze(request, reply)).await?
+    }
+
+    async fn set_cause(&self, request: SetCauseRequest) -> Result<AlertsReply, UiError> {
+        self.questions.request(|reply| Question::SetCause(request, reply)).await?
+    }
+
+    async fn logs(&self, request: LogsRequest) -> Result<LogsReply, UiError> {
+        run_blocking(move || recent_log::answer(&request)).await
+    }
+
+    async fn checks(&self, _: ChecksRequest) -> Result<ChecksReply, UiError> {
+        let machine = self.checks.request(Measure).await?;
+        Ok(ChecksReply { checks: checks(&self.publisher.current(), &machine) })
+    }
+}
