@@ -116,7 +116,7 @@ fn build(app: &AppHandle, model: &Model) -> tauri::Result<()> {
 }
 
 fn picture(model: &Model) -> Image<'static> {
-    Image::new_owned(draw::draw(model.flame, model.turn), draw::SIZE, draw::SIZE)
+    Image::new_owned(draw::draw(model.state, model.turn), draw::SIZE, draw::SIZE)
 }
 
 fn menu(app: &AppHandle, model: &Model) -> tauri::Result<tauri::menu::Menu<Wry>> {
@@ -206,7 +206,7 @@ fn on_main_thread(app: &AppHandle, work: impl FnOnce(&AppHandle) + Send + 'stati
 
 /// Updates only what has changed, because a menu that is replaced while it is open flickers.
 fn redraw(app: &AppHandle, tray: &TrayIcon, before: Option<&Model>, model: &Model) {
-    let picture_changed = before.is_none_or(|before| (before.flame, before.turn) != (model.flame, model.turn));
+    let picture_changed = before.is_none_or(|before| (before.state, before.turn) != (model.state, model.turn));
     let outcome = (|| {
         if picture_changed {
             tray.set_icon(Some(picture(model)))?;

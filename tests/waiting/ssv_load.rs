@@ -21,7 +21,7 @@ use hearth_demo::process::{children, memory_kib, processor_ms};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain, now};
 use hearth_ssv_duties::CommitteeId;
-use hearth_ssv_gossip::{Subnets, Verdict};
+use hearth_ssv_gossip::{MessageVerdict, Subnets};
 use hearth_tests::{Running, free_ports, hearth, new_chain, open_window};
 use hearth_types::{Slot, ValidatorIndex};
 
@@ -130,11 +130,11 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
     let mut senders = Vec::new();
     let count = move |_, _, bytes: &[u8]| {
         counter.fetch_add(Crowd::has_sent(bytes).into(), Ordering::Relaxed);
-        Verdict::Accept
+        MessageVerdict::Accept
     };
     let _listener = unknown_peer(&address, subnets, Box::new(count)).await;
     for _ in 0..SENDERS {
-        senders.push(unknown_peer(&address, subnets, Box::new(|_, _, _| Verdict::Accept)).await);
+        senders.push(unknown_peer(&address, subnets, Box::new(|_, _, _| MessageVerdict::Accept)).await);
     }
     // The node listens for a whole epoch before it signs.
     let epoch = spec.epoch_of(spec.slot_at(now()).expect("after genesis").next()).saturating_add(2);

@@ -16,7 +16,7 @@ use hearth_sim::http::{Server, SharedChain};
 use hearth_ssv::{OperatorId, OperatorPrivateKey, OperatorSet};
 use hearth_ssv_duties::CommitteeId;
 use hearth_ssv_duties::wire::{Encode, MAX_BYTES, SignedSsvMessage, SsvMessage, bounded_list};
-use hearth_ssv_gossip::{Config, Gossip, Judge, Subnets, Verdict};
+use hearth_ssv_gossip::{Config, Gossip, Judge, MessageVerdict, Subnets};
 use hearth_testkit::LATE;
 use hearth_tests::{
     GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, create_cluster, free_ports, new_chain,
@@ -56,7 +56,8 @@ pub(crate) async fn unknown_peer(address: &str, subnets: Subnets, judge: Judge) 
 
 /// Sends useless messages and then invalid ones, until the node removes this peer.
 async fn flood(address: &str, subnet: u8) {
-    let gossip = unknown_peer(address, Subnets::from_iter([subnet]), Box::new(|_, _, _| Verdict::Ignore)).await;
+    let gossip =
+        unknown_peer(address, Subnets::from_iter([subnet]), Box::new(|_, _, _| MessageVerdict::Ignore)).await;
     for number in 0..1_030 {
         let content = SsvMessage { kind: 0, address: [0; 56], data: rand::random::<[u8; 32]>().into() };
         let signatures = bounded_list([vec![0; if number < 1_000 { 256 } else { 1 }]]);

@@ -11,7 +11,7 @@ const MAX_LINES: usize = 8_192;
 /// Longest wait for a reader before the program ends.
 const LAST_WAIT: Duration = Duration::from_secs(2);
 
-enum Order {
+enum WriterOrder {
     Write(Vec<u8>),
     Confirm(SyncSender<()>),
 }
@@ -19,7 +19,7 @@ enum Order {
 /// Lines that a separate thread writes.
 #[derive(Clone)]
 pub(crate) struct LineQueue {
-    orders: SyncSender<Order>,
+    orders: SyncSender<WriterOrder>,
     dropped: Arc<AtomicU64>,
 }
 
@@ -33,8 +33,8 @@ impl LineQueue {
                 for order in std::iter::once(first).chain(waiting.try_iter()) {
                     match order {
                         // A closed output is no reason to stop.
-                        Order::Write(line) => drop(output.write_all(&line)),
-                        Order::Confirm(written) => _ = written.try_send(()),
+                        WriterOrder::Write(line) => drop(output.write_all(&line)),
+                        WriterOrder::Confirm(written) => _ = written.try_send(()),
                     }
                 }
                 let lines = counted.swap(0, Ordering::Relaxed);
@@ -48,7 +48,7 @@ impl LineQueue {
 
     /// Adds a line with its line end. Never waits.
     pub(crate) fn push(&self, line: Vec<u8>) {
-        if self.orders.try_send(Order::Write(line)).is_err() {
+        if self.orders.try_send(WriterOrder::Write(line)).is_err() {
             self.dropped.fetch_add(1, Ordering::Relaxed);
         }
     }
@@ -56,7 +56,7 @@ impl LineQueue {
     /// Waits until the lines are written, unless no program reads them.
     pub(crate) fn finish(&self) {
         let (confirm, written) = mpsc::sync_channel(1);
-        if self.orders.try_send(Order::Confirm(confirm)).is_ok() {
+        if self.orders.try_send(WriterOrder::Confirm(confirm)).is_ok() {
             let _unread = written.recv_timeout(LAST_WAIT);
         }
     }

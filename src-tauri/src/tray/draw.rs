@@ -19,15 +19,15 @@ const GRAY: [u8; 3] = [0x9a, 0x93, 0x8c];
 
 /// Draws the icon: red, green, blue and alpha of each pixel, row by row. `turn` rotates the tick of
 /// [`HealthState::Working`] by quarters.
-pub(super) fn draw(flame: HealthState, turn: u8) -> Vec<u8> {
+pub(super) fn draw(state: HealthState, turn: u8) -> Vec<u8> {
     let Some(mut canvas) = Pixmap::new(SIZE, SIZE) else { return Vec::new() };
-    match flame {
-        HealthState::Ash => {
+    match state {
+        HealthState::Unknown => {
             for (x, y) in [(5.0, 16.5), (12.0, 15.0), (19.0, 16.5)] {
                 fill(&mut canvas, PathBuilder::from_circle(x, y, 2.9), GRAY);
             }
         }
-        HealthState::Dark => {
+        HealthState::NotSigning => {
             line(&mut canvas, body(), RED, 0);
             line(&mut canvas, slash(), RED, 0);
         }
@@ -35,8 +35,8 @@ pub(super) fn draw(flame: HealthState, turn: u8) -> Vec<u8> {
             fill(&mut canvas, body(), EMBER);
             line(&mut canvas, tick(), EMBER, turn);
         }
-        HealthState::Lit => fill(&mut canvas, body(), EMBER),
-        HealthState::Low => {
+        HealthState::Healthy => fill(&mut canvas, body(), EMBER),
+        HealthState::Degraded => {
             fill(&mut canvas, body(), EMBER);
             cut(&mut canvas, notch());
         }
@@ -130,22 +130,22 @@ mod tests {
     use super::*;
 
     const ALL: [HealthState; 6] = [
-        HealthState::Lit,
-        HealthState::Low,
+        HealthState::Healthy,
+        HealthState::Degraded,
         HealthState::NeedsYou,
         HealthState::Working,
-        HealthState::Ash,
-        HealthState::Dark,
+        HealthState::Unknown,
+        HealthState::NotSigning,
     ];
 
     /// Pixels that are covered, in any color.
-    fn shape(flame: HealthState, turn: u8) -> Vec<bool> {
-        draw(flame, turn).chunks_exact(4).map(|pixel| pixel[3] > 127).collect()
+    fn shape(state: HealthState, turn: u8) -> Vec<bool> {
+        draw(state, turn).chunks_exact(4).map(|pixel| pixel[3] > 127).collect()
     }
 
     #[test]
     fn each_state_has_a_distinct_shape() {
-        let shapes = ALL.map(|flame| shape(flame, 0));
+        let shapes = ALL.map(|state| shape(state, 0));
         for (index, one) in shapes.iter().enumerate() {
             assert_eq!(one.len(), (SIZE * SIZE) as usize);
             for other in shapes.iter().skip(index + 1) {
@@ -160,6 +160,6 @@ mod tests {
     fn working_icon_rotates() {
         let turned = [0, 1, 2, 3].map(|turn| shape(HealthState::Working, turn));
         assert!(turned.windows(2).all(|two| two[0] != two[1]));
-        assert_eq!(shape(HealthState::Lit, 0), shape(HealthState::Lit, 3));
+        assert_eq!(shape(HealthState::Healthy, 0), shape(HealthState::Healthy, 3));
     }
 }

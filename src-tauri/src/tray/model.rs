@@ -61,7 +61,7 @@ pub(crate) enum MenuLine {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Model {
     /// Shape of the icon.
-    pub(crate) flame: HealthState,
+    pub(crate) state: HealthState,
     /// Rotation of the icon, in quarters.
     pub(crate) turn: u8,
     /// Tooltip.
@@ -74,7 +74,7 @@ pub(crate) struct Model {
 pub(crate) fn model(view: Option<&NodeView>, now_ms: u64, paused: bool) -> Model {
     let health = seen_at(view, now_ms);
     let clusters = Vec::from_iter(view.into_iter().flat_map(NodeView::without_customers));
-    let known = health.flame != HealthState::Ash;
+    let known = health.state != HealthState::Unknown;
     let state = if known || !clusters.is_empty() {
         let unseen = view.is_none_or(|view| health != view.health);
         if unseen { health.sentence.clone() } else { headline(&health, clusters.is_empty()) }
@@ -109,7 +109,7 @@ pub(crate) fn model(view: Option<&NodeView>, now_ms: u64, paused: bool) -> Model
         MenuLine::Item(text!("tray.stop"), MenuAction::Open("stop".into())),
         MenuLine::Item(text!("tray.quit"), MenuAction::Quit),
     ]);
-    let turn = if health.flame == HealthState::Working { (now_ms / 1_000 % 4) as u8 } else { 0 };
+    let turn = if health.state == HealthState::Working { (now_ms / 1_000 % 4) as u8 } else { 0 };
     let mut tooltip = text!("tray.tooltip", state);
     // Tooltips are short, so that several clusters have no place.
     if let [only] = clusters.as_slice()
@@ -118,7 +118,7 @@ pub(crate) fn model(view: Option<&NodeView>, now_ms: u64, paused: bool) -> Model
     {
         tooltip = format!("{tooltip}\n{}", only.earnings.headline);
     }
-    Model { flame: health.flame, turn, tooltip, menu }
+    Model { state: health.state, turn, tooltip, menu }
 }
 
 /// Line with the task in the banner of Home, unless the state says the same.
@@ -141,7 +141,7 @@ fn update(view: &NodeView) -> Option<MenuLine> {
 /// Status as a message for the other operators. It has only what they could see themselves.
 pub(crate) fn for_chat(view: Option<&NodeView>, now_ms: u64) -> String {
     let health = seen_at(view, now_ms);
-    let Some(view) = view.filter(|_| health.flame != HealthState::Ash) else {
+    let Some(view) = view.filter(|_| health.state != HealthState::Unknown) else {
         return text!("chat.node", sentence = health.sentence);
     };
     let clusters = view.without_customers().map(|cluster| {
@@ -201,34 +201,34 @@ mod tests {
 
     #[test]
     fn first_line_and_icon_show_the_health() {
-        for (name, view, now_ms, flame, line) in [
-            ("all online", Some(view(&[], 1)), 1_000, HealthState::Lit, "OK. 4 of 4 operators online."),
+        for (name, view, now_ms, state, line) in [
+            ("all online", Some(view(&[], 1)), 1_000, HealthState::Healthy, "OK. 4 of 4 operators online."),
             (
                 "one offline",
                 Some(view(&[2], 1)),
                 1_000,
-                HealthState::Low,
+                HealthState::Degraded,
                 "Warning. 3 of 4 operators online, none to spare.",
             ),
             (
                 "two offline",
                 Some(view(&[2, 3], 1)),
                 1_000,
-                HealthState::Dark,
+                HealthState::NotSigning,
                 "Not signing: 2 of 4 operators online, 3 needed.",
             ),
-            ("no cluster", Some(view(&[], 0)), 1_000, HealthState::Ash, "No cluster yet."),
+            ("no cluster", Some(view(&[], 0)), 1_000, HealthState::Unknown, "No cluster yet."),
             (
                 "old",
                 Some(view(&[], 1)),
                 1_001 + STALE_MS,
-                HealthState::Ash,
+                HealthState::Unknown,
                 "Not connected to the Hearth node.",
             ),
-            ("no node", None, 1_000, HealthState::Ash, "Not connected to the Hearth node."),
+            ("no node", None, 1_000, HealthState::Unknown, "Not connected to the Hearth node."),
         ] {
             let model = model(view.as_ref(), now_ms, false);
-            assert_eq!((model.flame, first(&model)), (flame, line), "{name}");
+            assert_eq!((model.state, first(&model)), (state, line), "{name}");
             assert_eq!(model.tooltip, format!("Hearth: {line}"), "{name}");
         }
     }

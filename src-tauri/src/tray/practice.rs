@@ -11,7 +11,7 @@ use crate::notify::Note;
 pub(super) fn with_practice(mut own: Model, practice: Option<&NodeView>, now_ms: u64) -> Model {
     let state = marked(&seen_at(practice, now_ms).sentence);
     // Tooltips are short, so the state of a real cluster has all the space.
-    if own.flame == HealthState::Ash {
+    if own.state == HealthState::Unknown {
         own.tooltip = format!("{}\n{state}", own.tooltip);
     }
     let after_own = own.menu.iter().take_while(|line| **line != MenuLine::Rule).count();
@@ -44,9 +44,9 @@ mod tests {
 
     #[test]
     fn outage_of_a_practice_adds_one_marked_line_and_changes_nothing_else() {
-        let own = Model { flame: HealthState::Lit, ..model(None, 0, false) };
+        let own = Model { state: HealthState::Healthy, ..model(None, 0, false) };
         let mut outage = NodeView::default();
-        outage.health.flame = HealthState::Dark;
+        outage.health.state = HealthState::NotSigning;
         outage.health.sentence = "Not signing.".into();
 
         let mut both = with_practice(own.clone(), Some(&outage), 0);

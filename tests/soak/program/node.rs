@@ -43,7 +43,7 @@ pub(crate) struct Start {
 /// Command of the harness to a node, one JSON value per line.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Order {
+pub(crate) enum NodeOrder {
     /// Move the time.
     Advance { ms: u64 },
     /// Set the error of the wall clock.
@@ -91,12 +91,12 @@ pub(crate) fn run(start: &str) -> Result<()> {
             .spawn(move || {
                 for order in std::io::stdin().lock().lines().map_while(Result::ok) {
                     match serde_json::from_str(&order) {
-                        Ok(Order::Advance { ms }) => clock::advance(ms, &mover),
-                        Ok(Order::PutAhead { ms }) => clock::put_ahead(ms),
-                        Ok(Order::Tasks) => {
+                        Ok(NodeOrder::Advance { ms }) => clock::advance(ms, &mover),
+                        Ok(NodeOrder::PutAhead { ms }) => clock::put_ahead(ms),
+                        Ok(NodeOrder::Tasks) => {
                             let _unread = writeln!(std::io::stdout(), "{}", tasks.num_alive_tasks());
                         }
-                        Ok(Order::Stop) => requested.cancel(),
+                        Ok(NodeOrder::Stop) => requested.cancel(),
                         Err(error) => tracing::error!(%error, order, "unknown order"),
                     }
                 }

@@ -10,7 +10,7 @@ use anyhow::{Context, Result};
 use rustix::process::{Pid, Signal};
 
 use crate::connections::{Connections, sockets};
-use crate::node::{Order, Start};
+use crate::node::{NodeOrder, Start};
 
 /// Variable with the folder from which tests read the texts.
 const TEXTS: &str = "HEARTH_MESSAGES";
@@ -72,7 +72,7 @@ impl Operator {
     }
 
     /// Sends a command to the node. A computer that is off or asleep does not receive it.
-    pub(crate) fn order(&mut self, order: Order) -> Result<()> {
+    pub(crate) fn order(&mut self, order: NodeOrder) -> Result<()> {
         let number = self.number;
         let log = self.log();
         let Some(process) = self.process.as_mut().filter(|_| !self.asleep) else { return Ok(()) };
@@ -98,7 +98,7 @@ impl Operator {
 
     /// Tells the node to stop, which takes some time.
     pub(crate) fn stop(&mut self) -> Result<()> {
-        self.order(Order::Stop)?;
+        self.order(NodeOrder::Stop)?;
         self.stopping = true;
         Ok(())
     }
@@ -110,7 +110,7 @@ impl Operator {
 
     /// Number of tasks in the node's runtime.
     pub(crate) fn tasks(&mut self) -> Result<u64> {
-        self.order(Order::Tasks)?;
+        self.order(NodeOrder::Tasks)?;
         let mut line = String::new();
         if let Some(process) = &mut self.process {
             process.answers.read_line(&mut line)?;

@@ -10,7 +10,7 @@ use hearth_types::{Slot, UnixMillis};
 
 use crate::causes::{Alerts, Facts, Fault, NEEDED};
 use crate::events::{DAY_MS, Event, HOUR_MS, MINUTE_MS, Turn, plan};
-use crate::node::Order;
+use crate::node::NodeOrder;
 use crate::sample::Sample;
 use crate::webhook::Message;
 use crate::world::{NAMES, SLOT_MS, World};
@@ -212,7 +212,7 @@ impl Soak {
             (Event::BeaconNodeRestart, false) => beacon_node.restart()?,
             (Event::ClockStep, _) => {
                 let ms = if begins { 2 * MINUTE_MS as i64 } else { 0 };
-                operator.order(Order::PutAhead { ms })?;
+                operator.order(NodeOrder::PutAhead { ms })?;
             }
         }
         match event {

@@ -18,7 +18,7 @@ use hearth_types::{
 use crate::beacon_node::BeaconNode;
 use crate::clock;
 use crate::idle::Watch;
-use crate::node::{Order, Start};
+use crate::node::{NodeOrder, Start};
 use crate::operator::Operator;
 use crate::webhook::Phones;
 
@@ -113,7 +113,7 @@ impl World {
             beacon_node.advance(Duration::from_millis(ms));
         }
         for operator in &mut self.operators {
-            operator.order(Order::Advance { ms })?;
+            operator.order(NodeOrder::Advance { ms })?;
         }
         self.settle()
     }

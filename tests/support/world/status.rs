@@ -113,7 +113,7 @@ pub fn judge_status<W: JudgedWorld>(world: W, first: u64, seed: u64) {
 }
 
 fn is_ok(view: &NodeView) -> bool {
-    view.clusters.iter().all(|cluster| cluster.health.flame == HealthState::Lit)
+    view.clusters.iter().all(|cluster| cluster.health.state == HealthState::Healthy)
 }
 
 struct Run<W> {

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use hearth_clients::{
     DownloadError, Lack, Makers, NoRelease, Origin, Package, Piece, Program, Recipe, Release, ReleaseQuery,
-    Trial, Verdict, download,
+    StartVerdict, Trial, download,
 };
 use hearth_tests::hearth;
 use hearth_tests::makers::{Owner, TestKey, recipe, script, with_makers};
@@ -299,7 +299,7 @@ fn test_start_names_missing_options_and_the_last_lines_of_a_failure() {
                 dropped: Vec::new(),
                 hidden: Vec::new(),
             };
-            let verdict: Verdict = trial.run().await;
+            let verdict: StartVerdict = trial.run().await;
             assert!(format!("{verdict:?}").contains(words), "case {number}: {verdict:?}");
             assert!(!makers.folder.join("trial").exists());
         }

@@ -54,7 +54,7 @@ pub(crate) struct FinalBlock {
 pub(crate) type Answer = (String, Option<Root>);
 
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) enum Verdict {
+pub(crate) enum CheckpointVerdict {
     Confirmed,
     /// Too few have confirmed.
     Open,
@@ -132,22 +132,22 @@ pub(crate) fn judge(
     current_slot: u64,
     (source, answers): (&str, &[Answer]),
     operators: &[Option<Root>],
-) -> Verdict {
+) -> CheckpointVerdict {
     let known = answers.iter().filter_map(|(provider, root)| Some((provider.clone(), (*root)? == block.root)));
     let (same, others): (Vec<_>, Vec<_>) = known.partition(|(_, is_same)| *is_same);
     let names = |side: Vec<(String, bool)>| side.into_iter().map(|(provider, _)| provider);
     let operators_agree = root_of_majority(operators).map(|root| root == block.root);
     if !operators_agree.unwrap_or(others.len() <= same.len() + 1) {
-        Verdict::Contradicted(names(same).chain([source.to_owned()]).collect())
+        CheckpointVerdict::Contradicted(names(same).chain([source.to_owned()]).collect())
     } else if !others.is_empty() && operators_agree.is_none() {
-        Verdict::Contradicted(names(others).collect())
+        CheckpointVerdict::Contradicted(names(others).collect())
     } else if current_slot.saturating_sub(block.slot) > TRUSTED_SLOTS {
         // A forged chain can begin after any old block of the real one.
-        Verdict::Open
+        CheckpointVerdict::Open
     } else if same.len() >= CONFIRMATIONS || operators_agree.is_some() {
-        Verdict::Confirmed
+        CheckpointVerdict::Confirmed
     } else {
-        Verdict::Open
+        CheckpointVerdict::Open
     }
 }
 
@@ -159,11 +159,16 @@ mod tests {
     const REAL: Root = Root::new([1; 32]);
     const FORGED: Root = Root::new([2; 32]);
 
-    fn verdict(root: Root, age: u64, answers: &[Option<Root>]) -> Verdict {
+    fn verdict(root: Root, age: u64, answers: &[Option<Root>]) -> CheckpointVerdict {
         with_operators(root, age, answers, &[])
     }
 
-    fn with_operators(root: Root, age: u64, answers: &[Option<Root>], operators: &[Option<Root>]) -> Verdict {
+    fn with_operators(
+        root: Root,
+        age: u64,
+        answers: &[Option<Root>],
+        operators: &[Option<Root>],
+    ) -> CheckpointVerdict {
         let answers: Vec<Answer> = ('a'..).map(String::from).zip(answers.iter().copied()).collect();
         judge(&FinalBlock { slot: 64, root }, 64 + age, ("source", &answers), operators)
     }
@@ -172,7 +177,7 @@ mod tests {
     fn forged_state_is_never_confirmed_while_one_honest_provider_answers_or_only_one_other_lies() {
         for answers in all_answers(4) {
             let liars = answers.iter().filter(|answer| **answer == Some(FORGED)).count();
-            let is_confirmed = verdict(FORGED, 0, &answers) == Verdict::Confirmed;
+            let is_confirmed = verdict(FORGED, 0, &answers) == CheckpointVerdict::Confirmed;
             assert_eq!(is_confirmed, liars >= 2 && !answers.contains(&Some(REAL)), "{answers:?}");
         }
     }
@@ -189,8 +194,11 @@ mod tests {
         for size in 3..=10_u32 {
             let forged = |answers: &Vec<_>| answers.iter().filter(|it| **it == Some(FORGED)).count();
             for operators in all_answers(size - 1).filter(|it| forged(it) <= ((size as usize - 1) / 3).max(1)) {
-                assert_ne!(with_operators(FORGED, 0, &[Some(FORGED)], &operators), Verdict::Confirmed);
-                assert_eq!(with_operators(REAL, 0, &[Some(REAL); 2], &operators), Verdict::Confirmed);
+                assert_ne!(
+                    with_operators(FORGED, 0, &[Some(FORGED)], &operators),
+                    CheckpointVerdict::Confirmed
+                );
+                assert_eq!(with_operators(REAL, 0, &[Some(REAL); 2], &operators), CheckpointVerdict::Confirmed);
             }
         }
     }
@@ -198,24 +206,25 @@ mod tests {
     #[test]
     fn majority_of_the_operators_confirms_alone_and_overrules_all_providers() {
         let operators = [Some(REAL), Some(FORGED), Some(REAL)];
-        assert_eq!(with_operators(REAL, 0, &[None; 2], &operators), Verdict::Confirmed);
-        assert_eq!(with_operators(REAL, TRUSTED_SLOTS + 1, &[None; 2], &operators), Verdict::Open);
-        let named = |names: &[&str]| Verdict::Contradicted(names.iter().map(|&name| name.into()).collect());
+        assert_eq!(with_operators(REAL, 0, &[None; 2], &operators), CheckpointVerdict::Confirmed);
+        assert_eq!(with_operators(REAL, TRUSTED_SLOTS + 1, &[None; 2], &operators), CheckpointVerdict::Open);
+        let named =
+            |names: &[&str]| CheckpointVerdict::Contradicted(names.iter().map(|&name| name.into()).collect());
         assert_eq!(with_operators(FORGED, 0, &[Some(FORGED); 2], &operators), named(&["a", "b", "source"]));
-        assert_eq!(with_operators(REAL, 0, &[Some(FORGED); 3], &operators), Verdict::Confirmed);
+        assert_eq!(with_operators(REAL, 0, &[Some(FORGED); 3], &operators), CheckpointVerdict::Confirmed);
     }
 
     #[test]
     fn smaller_side_is_named() {
-        let named = |name: &str| Verdict::Contradicted(vec![name.into()]);
+        let named = |name: &str| CheckpointVerdict::Contradicted(vec![name.into()]);
         assert_eq!(verdict(FORGED, 0, &[Some(REAL), Some(REAL), None]), named("source"));
         assert_eq!(verdict(REAL, 0, &[Some(REAL), Some(FORGED), Some(REAL)]), named("b"));
     }
 
     #[test]
     fn old_block_of_the_real_chain_proves_nothing() {
-        assert_eq!(verdict(REAL, TRUSTED_SLOTS, &[Some(REAL); 2]), Verdict::Confirmed);
-        assert_eq!(verdict(REAL, TRUSTED_SLOTS + 1, &[Some(REAL); 2]), Verdict::Open);
+        assert_eq!(verdict(REAL, TRUSTED_SLOTS, &[Some(REAL); 2]), CheckpointVerdict::Confirmed);
+        assert_eq!(verdict(REAL, TRUSTED_SLOTS + 1, &[Some(REAL); 2]), CheckpointVerdict::Open);
     }
 
     #[test]

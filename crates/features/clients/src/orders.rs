@@ -64,7 +64,7 @@ pub(crate) struct TestOrder {
 /// Result of a test start.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Verdict {
+pub enum StartVerdict {
     /// It starts, and lists all options.
     Starts,
     /// It starts, but does not list these options. Makers also hide options that they still accept.
@@ -113,7 +113,7 @@ pub(crate) struct Report {
     /// Whether the clients are stopped for lack of space.
     pub(crate) disk_is_full: bool,
     /// Number of the ordered test start, with its verdict once it has ended. Earlier supervisors make no test starts.
-    pub(crate) test: Option<(u64, Option<Verdict>)>,
+    pub(crate) test: Option<(u64, Option<StartVerdict>)>,
     /// Whether it knows [`Orders::own_folder`]. An earlier supervisor looks for everything next to the databases.
     pub(crate) knows_own_folder: bool,
 }
@@ -147,7 +147,7 @@ impl Report {
     }
 
     /// Verdict on the test start of these orders.
-    pub(crate) fn verdict<'a>(&'a self, orders: &'a Orders) -> Option<(&'a TestOrder, &'a Verdict)> {
+    pub(crate) fn verdict<'a>(&'a self, orders: &'a Orders) -> Option<(&'a TestOrder, &'a StartVerdict)> {
         let (ordered, order) = orders.test.as_ref()?;
         let (_, verdict) = self.test.as_ref().filter(|(tested, _)| tested == ordered)?;
         Some((order, verdict.as_ref()?))

@@ -15,7 +15,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 
 use crate::keeper::{CHAIN, TMP, TRIAL, apart};
-use crate::orders::{Launch, Verdict};
+use crate::orders::{Launch, StartVerdict};
 use crate::package::Package;
 use crate::recipe::{Templates, fill, option_name};
 use crate::volume::remove;
@@ -51,13 +51,13 @@ pub struct Trial {
 
 impl Trial {
     /// Runs foreign code, so the owner must have agreed. Dropping the future ends the program.
-    pub async fn run(self) -> Verdict {
+    pub async fn run(self) -> StartVerdict {
         let missing = self.missing_options().await;
         let _next_time = self.clear().await;
         match missing {
-            Ok(missing) if missing.is_empty() => Verdict::Starts,
-            Ok(missing) => Verdict::Lacks(missing),
-            Err(error) => Verdict::Fails(text!("clients.trial.fails", name = self.package.name(), error)),
+            Ok(missing) if missing.is_empty() => StartVerdict::Starts,
+            Ok(missing) => StartVerdict::Lacks(missing),
+            Err(error) => StartVerdict::Fails(text!("clients.trial.fails", name = self.package.name(), error)),
         }
     }
 

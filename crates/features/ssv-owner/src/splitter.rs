@@ -62,7 +62,7 @@ pub struct OpenedKeystores {
 
 /// A [`Registration`] on the pipe.
 #[derive(Deserialize, Serialize)]
-struct Order {
+struct SplitOrder {
     /// Each as `NUMBER=KEY`.
     operators: Vec<String>,
     owner: String,
@@ -146,7 +146,7 @@ impl KeySplitter {
     ) -> Result<KeysharesFile, SplitterError> {
         let Registration { operators, owner, first_nonce } = registration;
         let operators = operators.iter().map(|(id, key)| format!("{id}={}", key.as_str())).collect();
-        send(&mut self.orders, &Order { operators, owner: owner.to_string(), first_nonce: *first_nonce })?;
+        send(&mut self.orders, &SplitOrder { operators, owner: owner.to_string(), first_nonce: *first_nonce })?;
         self.outcome(progress)?;
         read_keyshares(&self.output).map_err(shares)
     }
@@ -217,7 +217,7 @@ fn split(
     };
     send(reports, &Report::Opened(facts))?;
 
-    let order: Order = serde_json::from_slice(&receive(&mut orders)?).map_err(SignerError::from)?;
+    let order: SplitOrder = serde_json::from_slice(&receive(&mut orders)?).map_err(SignerError::from)?;
     let operators = order.operators.iter().map(|operator| parse_operator(operator).map_err(shares));
     let registration = Registration {
         operators: Operators::new(operators.collect::<Result<_, _>>()?).map_err(shares)?,

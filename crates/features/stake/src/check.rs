@@ -18,7 +18,7 @@ const PROBATION: (u64, u64) = (225, 2);
 
 /// Transaction that the owner asks for.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Order {
+pub(crate) struct StakeOrder {
     pub(crate) kind: StakeKind,
     pub(crate) validator: ValidatorName,
     pub(crate) amount: Option<Gwei>,
@@ -72,7 +72,7 @@ pub(crate) fn all_refuse(
 }
 
 /// Checks a request of the withdrawal address with the answers of one beacon node.
-pub(crate) fn check(order: &Order, state: &ChainState, own: &[OwnValidator]) -> Result<Checked, Refusal> {
+pub(crate) fn check(order: &StakeOrder, state: &ChainState, own: &[OwnValidator]) -> Result<Checked, Refusal> {
     let validator = state.named(order.validator).ok_or_else(|| Refusal::by_rule(Rule::UnknownKey, state))?;
     let own_of = |validator: &ChainValidator| own.iter().find(|own| own.pubkey == validator.pubkey);
     let amount = || {

@@ -57,7 +57,7 @@ pub use jiff::Timestamp;
 pub use known_certificates::{CertificateError, KnownCertificates};
 pub use managed::Manager;
 pub use manifest::{Download, Expected, Manifest, Rejection, SystemRelease, this_system, this_version};
-pub use memory::{Before, Memory, Replacement, Stage, Verdict};
+pub use memory::{Before, Memory, Replacement, Stage, TrialVerdict};
 pub use minisign::{minisign_key, minisign_signature};
 pub use publisher::{Publisher, public_key};
 pub use semver::Version;

@@ -84,7 +84,7 @@ pub struct Before {
 
 /// State of a trial.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Verdict {
+pub enum TrialVerdict {
     /// It continues.
     Open,
     /// The new version stays.
@@ -107,12 +107,12 @@ impl Replacement {
     }
 
     /// Verdict after two epochs: whether their duties succeeded, or `None` if that is not known.
-    pub const fn judge(&self, succeeded: Option<bool>, now_ms: u64) -> Verdict {
+    pub const fn judge(&self, succeeded: Option<bool>, now_ms: u64) -> TrialVerdict {
         match succeeded {
-            Some(true) => Verdict::Keep,
-            Some(false) => Verdict::GoBack,
-            None if now_ms.saturating_sub(self.began_ms) > LONGEST_MS => Verdict::Keep,
-            None => Verdict::Open,
+            Some(true) => TrialVerdict::Keep,
+            Some(false) => TrialVerdict::GoBack,
+            None if now_ms.saturating_sub(self.began_ms) > LONGEST_MS => TrialVerdict::Keep,
+            None => TrialVerdict::Open,
         }
     }
 
@@ -160,11 +160,11 @@ mod tests {
     #[test]
     fn duties_of_two_epochs_decide_whether_the_new_version_stays() {
         for (name, succeeded, now_ms, verdict) in [
-            ("they succeeded", Some(true), 0, Verdict::Keep),
-            ("they failed", Some(false), 0, Verdict::GoBack),
-            ("they failed after a day", Some(false), LONGEST_MS + 1, Verdict::GoBack),
-            ("the other operators are offline", None, LONGEST_MS, Verdict::Open),
-            ("they are offline for longer than a day", None, LONGEST_MS + 1, Verdict::Keep),
+            ("they succeeded", Some(true), 0, TrialVerdict::Keep),
+            ("they failed", Some(false), 0, TrialVerdict::GoBack),
+            ("they failed after a day", Some(false), LONGEST_MS + 1, TrialVerdict::GoBack),
+            ("the other operators are offline", None, LONGEST_MS, TrialVerdict::Open),
+            ("they are offline for longer than a day", None, LONGEST_MS + 1, TrialVerdict::Keep),
         ] {
             assert_eq!(trial(true).judge(succeeded, now_ms), verdict, "{name}");
         }

@@ -4,7 +4,7 @@ use hearth_text::text;
 use semver::Version;
 
 use crate::manifest::{Expected, Manifest, this_system};
-use crate::memory::{Before, Memory, Verdict};
+use crate::memory::{Before, Memory, TrialVerdict};
 use crate::minisign::minisign_key;
 use crate::publisher::Publisher;
 use crate::signed::SignedText;
@@ -511,14 +511,14 @@ impl Updater {
     fn judge(&mut self, moment: &Moment, succeeded: Option<bool>) -> Vec<Output> {
         let Some(replacement) = &self.memory.replacement else { return Vec::new() };
         match replacement.judge(succeeded, moment.now_ms) {
-            Verdict::Open => Vec::new(),
-            Verdict::Keep => {
+            TrialVerdict::Open => Vec::new(),
+            TrialVerdict::Keep => {
                 let from = replacement.from.clone();
                 self.memory.replacement = None;
                 self.memory.wanted = None;
                 vec![self.save(), Output::RemovePrevious(from)]
             }
-            Verdict::GoBack => {
+            TrialVerdict::GoBack => {
                 self.phase = Phase::Replacing;
                 vec![Output::GoBack(Box::new(self.memory.clone()))]
             }

@@ -39,7 +39,7 @@ const MAX_CONNECTIONS: usize = 32;
 /// Longest head of a request. A browser adds the cookies of all other pages of this computer.
 const LONGEST_HEAD: usize = 64 << 10;
 /// Pause after a connection was not accepted, for example because there are too many open files.
-const REST: Duration = Duration::from_millis(100);
+const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 /// Page for one fixed transaction. It responds only during [`WalletPage::result`].
 pub struct WalletPage {
@@ -112,7 +112,7 @@ impl WalletPage {
                         let surplus = by_age.len().saturating_sub(MAX_CONNECTIONS);
                         by_age.drain(..surplus).for_each(|oldest| oldest.abort());
                     }
-                    Err(_) => sleep(REST).await,
+                    Err(_) => sleep(ACCEPT_PAUSE).await,
                 },
             }
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::Context;
 use crossterm::event::{Event, EventStream, KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use futures::StreamExt;
-use hearth_demo::{Demo, OperatorView, SlotView, State, Verdict, View};
+use hearth_demo::{Demo, DemoVerdict, OperatorView, SlotView, State, View};
 use hearth_types::Slot;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout};
@@ -21,7 +21,7 @@ const EMBER: Color = Color::Rgb(255, 155, 94);
 const MUTED: Color = Color::DarkGray;
 
 /// Shows the demo until `q`, then returns the verdict.
-pub(crate) async fn watch(mut demo: Demo) -> anyhow::Result<Verdict> {
+pub(crate) async fn watch(mut demo: Demo) -> anyhow::Result<DemoVerdict> {
     let mut terminal =
         ratatui::try_init().context("cannot draw on this terminal; try hearth demo --slots 12")?;
     // Restores the terminal even if the demo is canceled.

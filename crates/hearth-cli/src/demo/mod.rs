@@ -12,7 +12,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::Context;
 use clap::Args;
-use hearth_demo::{Absence, Attack, Demo, Options, Verdict};
+use hearth_demo::{Absence, Attack, Demo, DemoVerdict, Options};
 use hearth_sim::chain::DutyCounts;
 use hearth_types::{BeaconClients, Slot, UnixMillis, client_name};
 
@@ -205,8 +205,8 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     Ok(if verdict.passed || live { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn conclude(verdict: &Verdict) {
-    let Verdict { duties, included, included_at_distance_1, slashable_pairs, decide_ms, submit_ms, .. } =
+fn conclude(verdict: &DemoVerdict) {
+    let DemoVerdict { duties, included, included_at_distance_1, slashable_pairs, decide_ms, submit_ms, .. } =
         verdict;
     output::line(format!(
         "\n{included} of {duties} attestations were included, {included_at_distance_1} of them in the next block."

@@ -1,12 +1,12 @@
 //! Demo without a terminal, with one line per slot.
 
-use hearth_demo::{Change, Demo, SlotView, Verdict};
+use hearth_demo::{Change, Demo, DemoVerdict, SlotView};
 use hearth_types::Slot;
 
 use crate::output;
 
 /// Runs the given number of slots. Prints a line for each unless `quiet`.
-pub(crate) async fn watch(mut demo: Demo, quiet: bool) -> anyhow::Result<Verdict> {
+pub(crate) async fn watch(mut demo: Demo, quiet: bool) -> anyhow::Result<DemoVerdict> {
     let mut printed = None;
     loop {
         match demo.next().await {

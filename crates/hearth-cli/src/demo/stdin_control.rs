@@ -5,14 +5,14 @@
 
 use std::io::BufRead;
 
-use hearth_demo::{Demo, Verdict};
+use hearth_demo::{Demo, DemoVerdict};
 use tokio::sync::mpsc;
 
 /// Limit of buffered lines.
 const MAX_BUFFERED_LINES: usize = 16;
 
 /// Runs the demo until the input ends.
-pub(crate) async fn run(mut demo: Demo) -> anyhow::Result<Verdict> {
+pub(crate) async fn run(mut demo: Demo) -> anyhow::Result<DemoVerdict> {
     let mut lines = lines();
     loop {
         tokio::select! {

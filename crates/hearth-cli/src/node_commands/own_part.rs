@@ -33,7 +33,7 @@ pub(super) fn summary(view: &NodeView) -> Vec<String> {
     lines.extend(committee_rows(customers()).into_iter().take(SHOWN_COMMITTEES));
     let all = customers().count();
     if all > SHOWN_COMMITTEES {
-        let failing = customers().filter(|committee| committee.health.flame == HealthState::Dark).count();
+        let failing = customers().filter(|committee| committee.health.state == HealthState::NotSigning).count();
         lines.push(format!(
             "  Not signing: {failing} of {all} committees of customers   (hearth ssv operator status)"
         ));
@@ -44,7 +44,7 @@ pub(super) fn summary(view: &NodeView) -> Vec<String> {
 /// One line for each committee, the worst first.
 pub(super) fn committee_rows<'a>(committees: impl Iterator<Item = &'a ClusterView>) -> Vec<String> {
     let mut committees = Vec::from_iter(committees);
-    committees.sort_by_key(|committee| Reverse((committee.health.flame, committee.validators)));
+    committees.sort_by_key(|committee| Reverse((committee.health.state, committee.validators)));
     let row = |committee: &ClusterView| {
         let validators = counted(committee.validators as usize, "validator");
         format!("  {} ({validators}): {}", committee.name, headline(&committee.health, false))
@@ -121,7 +121,7 @@ mod tests {
         let mut view = NodeView { clusters: vec![committee; 200], ..NodeView::default() };
         view.node.ssv_operator.get_or_insert_default().number = Some(7);
         view.clusters[150].name = "SSV 7, 8, 9 and 10".into();
-        view.clusters[150].health.flame = HealthState::Dark;
+        view.clusters[150].health.state = HealthState::NotSigning;
 
         let lines = summary(&view);
         assert_eq!(lines.len(), 8, "{lines:#?}");

@@ -124,8 +124,8 @@ async fn follow(node: Client, json: bool) -> Result<ExitCode, UiError> {
 fn exit_code(view: &NodeView) -> ExitCode {
     // The other operators may keep the validators running.
     let refuses = view.without_customers().any(|cluster| cluster.refuses.is_some());
-    match view.health.flame {
-        HealthState::Lit | HealthState::Low | HealthState::NeedsYou if !refuses => ExitCode::SUCCESS,
+    match view.health.state {
+        HealthState::Healthy | HealthState::Degraded | HealthState::NeedsYou if !refuses => ExitCode::SUCCESS,
         _ => ExitCode::from(NOT_SIGNING),
     }
 }

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 use hearth_api::ssv_changes::SsvChange;
 use hearth_api::wallet::WalletResult;
-use hearth_ssv_owner::commands::{Order, Subject, USUAL_DAYS, prepare_change};
+use hearth_ssv_owner::commands::{ChangeOrder, Subject, USUAL_DAYS, prepare_change};
 
 use super::chain::{BeaconArguments, ChainArguments};
 use crate::node_commands::ssv_input::confirmed;
@@ -75,8 +75,13 @@ pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
     wallet.check()?;
     let beacon_nodes = beacon.urls();
     let home = beacon.data_folder();
-    let order =
-        Order { subject, operators: &operators, change: &change, beacon_nodes: &beacon_nodes, home: &home };
+    let order = ChangeOrder {
+        subject,
+        operators: &operators,
+        change: &change,
+        beacon_nodes: &beacon_nodes,
+        home: &home,
+    };
     let prepared = chain.ask(|source, progress| prepare_change(order, source, progress))?;
     let transaction = confirmed(prepared, yes)?;
 

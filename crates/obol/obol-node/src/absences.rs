@@ -50,7 +50,7 @@ const SETTLING: Duration = Duration::from_secs(60);
 const ORDERS_WAITING: usize = 16;
 
 /// Command for the task of a cluster.
-enum Order {
+enum AbsenceOrder {
     /// Request an absence for a restart.
     Request(AbsenceReason),
     /// Withdraw that request.
@@ -76,19 +76,19 @@ struct Progress {
 /// Sends commands to the task of a cluster. Cheap to clone.
 #[derive(Clone)]
 pub struct AbsenceHandle {
-    orders: Mailbox<Order>,
+    orders: Mailbox<AbsenceOrder>,
     progress: watch::Receiver<Progress>,
 }
 
 impl AbsenceHandle {
     /// Shows or changes live drills.
     pub async fn drill(&self, choice: DrillChoice) -> Result<DrillReply, UiError> {
-        self.orders.request(|reply| Order::Drill(choice, reply)).await?
+        self.orders.request(|reply| AbsenceOrder::Drill(choice, reply)).await?
     }
 
     /// Times of live drills, in which an operator signed nothing on purpose.
     pub async fn drill_times(&self) -> Result<Vec<Range<u64>>, UiError> {
-        self.orders.request(Order::DrillTimes).await
+        self.orders.request(AbsenceOrder::DrillTimes).await
     }
 }
 
@@ -98,7 +98,7 @@ impl ClusterAbsences for AbsenceHandle {
             let progress = *self.progress.borrow();
             if progress.reason.is_none() {
                 // Without a receiver the node is stopping.
-                let _stopping = self.orders.send(Order::Request(reason_in_note(reason))).await;
+                let _stopping = self.orders.send(AbsenceOrder::Request(reason_in_note(reason))).await;
             }
             let has_time = progress.until.is_some_and(|until| now.saturating_add(RESTART_MS) <= until);
             has_time && progress.reason != Some(AbsenceReason::Drill)
@@ -110,7 +110,7 @@ impl ClusterAbsences for AbsenceHandle {
         Box::pin(async move {
             let progress = *self.progress.borrow();
             if progress.reason == Some(reason) {
-                let _stopping = self.orders.send(Order::Cancel(reason)).await;
+                let _stopping = self.orders.send(AbsenceOrder::Cancel(reason)).await;
             }
         })
     }
@@ -125,7 +125,7 @@ impl ClusterAbsences for AbsenceHandle {
             if progress.reason == Some(AbsenceReason::Drill) {
                 return Err(UiError::value_refused(text!("away.drill")));
             }
-            self.orders.send(Order::Announce(until)).await
+            self.orders.send(AbsenceOrder::Announce(until)).await
         })
     }
 }
@@ -164,7 +164,7 @@ pub(crate) struct AbsenceTask {
     cluster: CoordinatedCluster,
     planner: AbsencePlanner,
     drill: OwnDrill,
-    orders: mpsc::Receiver<Order>,
+    orders: mpsc::Receiver<AbsenceOrder>,
     progress: watch::Sender<Progress>,
     settled_at: Instant,
     shown: AbsencesView,
@@ -202,33 +202,33 @@ impl AbsenceTask {
         }
     }
 
-    async fn handle(&mut self, order: Order) {
+    async fn handle(&mut self, order: AbsenceOrder) {
         match order {
-            Order::Request(reason) => {
+            AbsenceOrder::Request(reason) => {
                 // An announced absence and a drill are more than a restart.
                 let is_free = self.planner.requested().is_none_or(|known| known == reason);
                 if is_free && self.progress.borrow().reason.is_none() {
                     self.planner.request(AbsenceRequest { reason, last: None });
                 }
             }
-            Order::Cancel(reason) => {
+            AbsenceOrder::Cancel(reason) => {
                 if self.planner.requested() == Some(reason) {
                     self.planner.cancel();
                 }
             }
-            Order::Announce(Some(until)) => {
+            AbsenceOrder::Announce(Some(until)) => {
                 let slot = self.cluster.spec.slot_at(until).unwrap_or_default();
                 let last = Some(self.cluster.spec.epoch_of(slot));
                 // The new end replaces that of an earlier absence.
                 self.planner.cancel();
                 self.planner.request(AbsenceRequest { reason: AbsenceReason::Announced, last });
             }
-            Order::Announce(None) => self.planner.cancel(),
-            Order::Drill(choice, reply) => {
+            AbsenceOrder::Announce(None) => self.planner.cancel(),
+            AbsenceOrder::Drill(choice, reply) => {
                 let answer = self.answer_drill(choice).await;
                 let _unheard = reply.send(answer);
             }
-            Order::DrillTimes(reply) => {
+            AbsenceOrder::DrillTimes(reply) => {
                 let notes = self.cluster.notes.borrow().clone();
                 let _unheard = reply.send(self.drill_times(&notes));
             }
@@ -334,7 +334,7 @@ mod tests {
         let handle = AbsenceHandle { orders, progress: progress.subscribe() };
         let now = UnixMillis::new(1_000);
         assert!(!handle.may_restart(NodeReason::Restart, now).await);
-        assert!(matches!(received.try_recv(), Ok(Order::Request(Restart))));
+        assert!(matches!(received.try_recv(), Ok(AbsenceOrder::Request(Restart))));
         for (reason, left_ms, expected) in [
             (Restart, None, false),
             (Restart, Some(RESTART_MS), true),
@@ -362,6 +362,6 @@ mod tests {
         assert!(received.try_recv().is_err());
         progress.send_replace(Progress::default());
         assert!(absences.announce(until).await.is_ok());
-        assert!(matches!(received.try_recv(), Ok(Order::Announce(Some(_)))));
+        assert!(matches!(received.try_recv(), Ok(AbsenceOrder::Announce(Some(_)))));
     }
 }

@@ -29,7 +29,7 @@ pub(crate) enum PreferenceError {
 }
 
 /// Action for the event loop.
-pub(crate) enum Order {
+pub(crate) enum InfoSyncOrder {
     /// Sign this, send it to all peers and process it as received.
     Send(ConsensusDraft),
     /// Apply the result.
@@ -90,7 +90,7 @@ impl InfosyncHandle {
         slot: Slot,
         key: &NodeKey,
         (host, results, tasks): (&Host, &mpsc::Sender<TaskResult>, &TaskTracker),
-    ) -> Vec<Order> {
+    ) -> Vec<InfoSyncOrder> {
         if self.machine.own(slot).is_some() {
             return Vec::new();
         }
@@ -123,7 +123,7 @@ impl InfosyncHandle {
         reply: Reply,
         spec: &ChainSpec,
         now: UnixMillis,
-    ) -> Result<Vec<Order>, PreferenceError> {
+    ) -> Result<Vec<InfoSyncOrder>, PreferenceError> {
         let list = self.codec.decode(from, question)?;
         let asked = list.preferences.duty;
         DutyGater::new(spec, now).admit(asked)?;
@@ -140,7 +140,7 @@ impl InfosyncHandle {
         from: OperatorIndex,
         answer: &[u8],
         now: UnixMillis,
-    ) -> Result<Vec<Order>, PreferenceError> {
+    ) -> Result<Vec<InfoSyncOrder>, PreferenceError> {
         let list = self.codec.decode(from, answer)?;
         Ok(self.step(now, Input::PreferencesReceived(list)))
     }
@@ -151,12 +151,12 @@ impl InfosyncHandle {
         now: UnixMillis,
         via: OperatorIndex,
         message: ConsensusMessage,
-    ) -> Vec<Order> {
+    ) -> Vec<InfoSyncOrder> {
         self.step(now, Input::Consensus { via, message })
     }
 
     /// Runs all due alarms.
-    pub(crate) fn run_due(&mut self, now: UnixMillis) -> Vec<Order> {
+    pub(crate) fn run_due(&mut self, now: UnixMillis) -> Vec<InfoSyncOrder> {
         let mut orders = Vec::new();
         while let Some(alarm) = self.alarms.take_due(now) {
             orders.extend(self.step(now, Input::Alarm(alarm)));
@@ -169,13 +169,13 @@ impl InfosyncHandle {
         self.alarms.time_to_next(now)
     }
 
-    fn step(&mut self, now: UnixMillis, input: Input) -> Vec<Order> {
+    fn step(&mut self, now: UnixMillis, input: Input) -> Vec<InfoSyncOrder> {
         let mut orders = Vec::new();
         for output in self.machine.step(now, input) {
             match output {
                 Output::SetAlarm { at, alarm } => self.alarms.set(at, alarm),
-                Output::Broadcast(draft) => orders.push(Order::Send(draft)),
-                Output::Agreed(agreed) => orders.push(Order::Apply(agreed)),
+                Output::Broadcast(draft) => orders.push(InfoSyncOrder::Send(draft)),
+                Output::Agreed(agreed) => orders.push(InfoSyncOrder::Apply(agreed)),
             }
         }
         orders

@@ -85,11 +85,11 @@ pub struct FormingHandle {
 }
 
 /// An order with the channel for its reply.
-type PendingOrder = (Order, oneshot::Sender<Result<FormingReply, UiError>>);
+type PendingOrder = (LobbyOrder, oneshot::Sender<Result<FormingReply, UiError>>);
 
 /// Request to the lobby task.
 #[derive(Debug)]
-pub enum Order {
+pub enum LobbyOrder {
     /// Returns the state, optionally with the QR code of a seat's invitation.
     Show(Option<u8>),
     /// Starts a new cluster as its organizer, with the keys that it may split.
@@ -150,7 +150,7 @@ impl FormingHandle {
     }
 
     /// Executes a request and returns the new state.
-    pub async fn order(&self, order: Order) -> Result<FormingReply, UiError> {
+    pub async fn order(&self, order: LobbyOrder) -> Result<FormingReply, UiError> {
         self.orders.request(|reply| (order, reply)).await?
     }
 
@@ -160,7 +160,8 @@ impl FormingHandle {
         request: &OpenKeystoresRequest,
         check: impl FnOnce(Vec<ValidatorPubkey>) -> F,
     ) -> Result<OpenKeystoresReply, UiError> {
-        let present = self.order(Order::Show(None)).await?.forming.filter(|forming| forming.formed.is_none());
+        let present =
+            self.order(LobbyOrder::Show(None)).await?.forming.filter(|forming| forming.formed.is_none());
         let planned = present.map(|forming| forming.plan.split).unwrap_or_default();
         let opened = keystores::open(request, planned).await?;
 
@@ -172,7 +173,7 @@ impl FormingHandle {
         let folder = absolute(&request.folder)?.display().to_string();
         let origin = KeysToRemove { folder, validators: reply.validators.clone() };
         let keystores = Keystores { keys: opened.keys.into(), origin };
-        let forming = self.order(Order::Keys(keystores.clone())).await?.forming;
+        let forming = self.order(LobbyOrder::Keys(keystores.clone())).await?.forming;
         let kept = OpenedFolder { keystores, request: (!opened.others.is_empty()).then(|| request.clone()) };
         self.opened.set(forming.is_none_or(|forming| forming.formed.is_some()).then_some(kept));
         Ok(reply)
@@ -188,7 +189,7 @@ impl FormingHandle {
         let checked =
             CheckedSplit::for_organizer(checks, split, &request.network, &request.withdrawal_address).await?;
         let keystores = self.opened.for_plan(split).await?;
-        self.order(Order::Plan(request, keystores, checked)).await.inspect(|_| self.opened.set(None))
+        self.order(LobbyOrder::Plan(request, keystores, checked)).await.inspect(|_| self.opened.set(None))
     }
 
     /// Accepts an invitation.
@@ -200,7 +201,7 @@ impl FormingHandle {
         let plan = self.read(ReadInviteRequest { link: request.link.clone(), file: None }).await?.plan;
         let checked =
             CheckedSplit::for_guest(checks, &plan.split, &plan.network, &plan.withdrawal_address).await?;
-        self.order(Order::Take(request, checked)).await
+        self.order(LobbyOrder::Take(request, checked)).await
     }
 
     /// Starts the key ceremony. A split first reads the old signing history.
@@ -209,11 +210,11 @@ impl FormingHandle {
         request: BeginCeremonyRequest,
         checks: &impl SplitChecks,
     ) -> Result<FormingReply, UiError> {
-        let split = self.order(Order::Show(None)).await?.forming.map(|forming| forming.plan.split);
+        let split = self.order(LobbyOrder::Show(None)).await?.forming.map(|forming| forming.plan.split);
         let (checked, chain) = CheckedSplit::for_ceremony(checks, &split.unwrap_or_default()).await?;
 
         // The lobby may have changed during the checks.
-        let forming = self.order(Order::Show(None)).await?.forming;
+        let forming = self.order(LobbyOrder::Show(None)).await?.forming;
         let networks = self.settings.in_effect().networks();
         // An export of years takes seconds. In the lobby task, that would make all participants look offline.
         let asked = request.clone();
@@ -223,7 +224,7 @@ impl FormingHandle {
         if let Some(history) = &mut history {
             history.coverage.ask_at(&self.settings.in_effect().beacon_nodes).await;
         }
-        self.order(Order::Begin(request, history, checked)).await
+        self.order(LobbyOrder::Begin(request, history, checked)).await
     }
 
     /// Reads an invitation without contacting the organizer.
@@ -281,7 +282,7 @@ async fn run_lobby(
         tokio::select! {
             () = stop.cancelled() => break,
             Some((order, reply)) = orders.recv() => {
-                let code_of = if let Order::Show(code_of) = order { code_of } else { None };
+                let code_of = if let LobbyOrder::Show(code_of) = order { code_of } else { None };
                 let outcome = Box::pin(execute(&resources, &mut current, order)).await;
                 let forming = || current.as_ref().map(|lobby| lobby.show(code_of));
                 let shown = outcome.map(|()| FormingReply { forming: forming() });
@@ -298,10 +299,14 @@ async fn run_lobby(
     }
 }
 
-async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order: Order) -> Result<(), UiError> {
+async fn execute(
+    resources: &LobbyResources,
+    current: &mut Option<Lobby>,
+    order: LobbyOrder,
+) -> Result<(), UiError> {
     match order {
-        Order::Show(_) => Ok(()),
-        Order::Plan(request, keystores, _checked) => {
+        LobbyOrder::Show(_) => Ok(()),
+        LobbyOrder::Plan(request, keystores, _checked) => {
             free(current)?;
             let networks = resources.settings.in_effect().networks();
             let terms = input::terms(&request, &networks)?;
@@ -315,12 +320,12 @@ async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order:
             lobby.offer_keys(&Keystores { keys, ..keystores })?;
             follow(current, lobby).await
         }
-        Order::Keys(keys) => current.as_mut().map_or(Ok(()), |lobby| lobby.offer_keys(&keys)),
-        Order::Change(request, names) => {
+        LobbyOrder::Keys(keys) => current.as_mut().map_or(Ok(()), |lobby| lobby.offer_keys(&keys)),
+        LobbyOrder::Change(request, names) => {
             free(current)?;
             follow(current, Lobby::plan_change(resources, &request, &names).await?).await
         }
-        Order::Take(TakeSeatRequest { link, seat }, _checked) => {
+        LobbyOrder::Take(TakeSeatRequest { link, seat }, _checked) => {
             free(current)?;
             let invite = Invite::read(&link).map_err(refused)?;
             if invite.is_over(clock::now()) {
@@ -336,19 +341,19 @@ async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order:
             }
             follow(current, Lobby::join(resources, invite, &seat).await?).await
         }
-        Order::Prepare(seat) => {
+        LobbyOrder::Prepare(seat) => {
             free(current)?;
             follow(current, Lobby::prepare(resources, &seat).await?).await
         }
-        Order::Save(SaveInviteRequest { seat, path }) => {
+        LobbyOrder::Save(SaveInviteRequest { seat, path }) => {
             there(current)?.save_invite(seat, &absolute(&path)?).await
         }
-        Order::Reach(request) => there(current)?.set_reach(&request).await,
-        Order::Define(request) => there(current)?.define(resources, request).await,
-        Order::Leave(request) => leave(current, &request).await,
-        Order::Name(request) => there(current)?.name(&request).await,
-        Order::Reopen(seat) => there(current)?.reopen(seat).await,
-        Order::Agree(ConfirmWordsRequest { definition_hash, knows_newcomer }) => {
+        LobbyOrder::Reach(request) => there(current)?.set_reach(&request).await,
+        LobbyOrder::Define(request) => there(current)?.define(resources, request).await,
+        LobbyOrder::Leave(request) => leave(current, &request).await,
+        LobbyOrder::Name(request) => there(current)?.name(&request).await,
+        LobbyOrder::Reopen(seat) => there(current)?.reopen(seat).await,
+        LobbyOrder::Agree(ConfirmWordsRequest { definition_hash, knows_newcomer }) => {
             if !knows_newcomer && there(current)?.changed().is_some_and(|change| change.needs_contact) {
                 return Err(UiError::value_refused(text!("change.needsContact")));
             }
@@ -356,8 +361,8 @@ async fn execute(resources: &LobbyResources, current: &mut Option<Lobby>, order:
                 definition_hash.parse().map_err(|error| UiError::because(ErrorCode::BadRequest, error))?;
             there(current)?.agree(hash).await
         }
-        Order::Ready(ready) => there(current)?.set_ready(ready).await,
-        Order::Begin(request, history, _checked) => {
+        LobbyOrder::Ready(ready) => there(current)?.set_ready(ready).await,
+        LobbyOrder::Begin(request, history, _checked) => {
             let lobby = there(current)?;
             lobby.check_split(request.keys_removed == Some(true))?;
             lobby.begin(resources, history).await

@@ -35,7 +35,7 @@ use rand_chacha::ChaCha20Rng;
 use thiserror::Error;
 use tokio::sync::mpsc;
 use verdict::Usage;
-pub use verdict::{Missed, Times, Verdict};
+pub use verdict::{DemoVerdict, Missed, Times};
 pub use view::{OperatorView, SlotView, State, View};
 
 /// Fork version of the demo's chain, on no real network.
@@ -259,7 +259,7 @@ impl Demo {
     }
 
     /// Result of all duties so far.
-    pub fn verdict(&self) -> Verdict {
+    pub fn verdict(&self) -> DemoVerdict {
         let newest = self.settled.unwrap_or_default();
         let last = last_to_judge(self.last_slot(), newest);
         let largest = |kib: fn(&Operator) -> Option<u64>| {
@@ -270,7 +270,7 @@ impl Demo {
             signer_mib: largest(Operator::signer_kib),
             processor_ms_per_slot: self.processor_ms_per_slot(newest),
         };
-        Verdict::of(&self.chain.lock(), &self.view, &self.options, self.began, last, usage)
+        DemoVerdict::of(&self.chain.lock(), &self.view, &self.options, self.began, last, usage)
     }
 
     /// Processor time of each operator, if all run in their first instance.

@@ -42,7 +42,7 @@ impl Times {
 
 /// Verdict on a run.
 #[derive(Clone, Debug, Serialize)]
-pub struct Verdict {
+pub struct DemoVerdict {
     /// Whether there was no slashable pair and no avoidable miss.
     pub passed: bool,
     /// Number of evaluated slots.
@@ -85,14 +85,14 @@ pub struct Verdict {
     pub first_round_submit_ms: Times,
 }
 
-/// Memory and processor time of the operators, as in [`Verdict`].
+/// Memory and processor time of the operators, as in [`DemoVerdict`].
 pub(crate) struct Usage {
     pub(crate) memory_mib: Option<u64>,
     pub(crate) signer_mib: Option<u64>,
     pub(crate) processor_ms_per_slot: Option<f64>,
 }
 
-impl Verdict {
+impl DemoVerdict {
     pub(crate) fn of(
         chain: &Chain,
         view: &View,

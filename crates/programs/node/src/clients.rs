@@ -14,7 +14,7 @@ use hearth_clients::{ClusterPlace, Host};
 use hearth_monitor::status::{Question, StatusEvent};
 use hearth_p2p::PortMapping;
 use hearth_runtime::{TaskMonitor, Tasks};
-use hearth_setup::forming::Order;
+use hearth_setup::forming::LobbyOrder;
 use hearth_ssv_node::folder::operator_folder;
 use hearth_status::Publisher;
 use hearth_types::{Root, Slot};
@@ -94,7 +94,8 @@ impl Host for ClientsHost {
     async fn place(&self) -> ClusterPlace {
         let view = self.view();
         let Some(cluster) = view.clusters.first() else {
-            let lobby = self.node.forming.order(Order::Show(None)).await.ok().and_then(|reply| reply.forming);
+            let lobby =
+                self.node.forming.order(LobbyOrder::Show(None)).await.ok().and_then(|reply| reply.forming);
             let place = lobby.map(|it| ClusterPlace {
                 network: Some(it.plan.network),
                 seat: Some(it.me),

@@ -16,7 +16,7 @@ use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_runtime::run_blocking;
 use hearth_settings::SettingsHandle;
 use hearth_settings::this_computer::{closed_local_port, foreign_addresses};
-use hearth_setup::forming::{FormingHandle, Order};
+use hearth_setup::forming::{FormingHandle, LobbyOrder};
 use hearth_ssv_node::backup::key_facts;
 use hearth_ssv_owner::committee::CommitteeService;
 use hearth_stake::StakeService;
@@ -148,7 +148,7 @@ impl FactCollector {
     }
 
     async fn collect(&self) -> OwnerFacts {
-        let forming = self.forming.order(Order::Show(None)).await.ok().and_then(|reply| reply.forming);
+        let forming = self.forming.order(LobbyOrder::Show(None)).await.ok().and_then(|reply| reply.forming);
         let committee = self.committee.show().await.ok().flatten();
         let mut keys = BTreeMap::new();
         for cluster in self.with_key_shares() {

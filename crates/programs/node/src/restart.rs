@@ -10,7 +10,7 @@ use hearth_api::publish::Watcher;
 use hearth_api::view::{NodeState, NodeView};
 use hearth_monitor::absences::NodeAbsences;
 use hearth_runtime::Mailbox;
-use hearth_setup::forming::{FormingHandle, Order as FormingOrder};
+use hearth_setup::forming::{FormingHandle, LobbyOrder};
 use hearth_status::without_this_node;
 use hearth_text::text;
 use tokio::sync::{mpsc, oneshot};
@@ -22,15 +22,15 @@ const POLL_INTERVAL: Duration = Duration::from_secs(5);
 const ORDERS_WAITING: usize = 4;
 
 /// Decision of the owner, with the channel for the reply.
-type Order = (RestartChoice, oneshot::Sender<RestartReply>);
+type RestartOrder = (RestartChoice, oneshot::Sender<RestartReply>);
 
 /// Sends decisions of the owner. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct RestartHandle(Mailbox<Order>);
+pub(crate) struct RestartHandle(Mailbox<RestartOrder>);
 
 impl RestartHandle {
     /// Handle, and the receiver for [`RestartTask`].
-    pub(crate) fn new() -> (Self, mpsc::Receiver<Order>) {
+    pub(crate) fn new() -> (Self, mpsc::Receiver<RestartOrder>) {
         let (orders, received) = Mailbox::new(ORDERS_WAITING);
         (Self(orders), received)
     }
@@ -57,14 +57,14 @@ fn is_blind(view: &NodeView) -> bool {
 }
 
 async fn has_no_ceremony(forming: &FormingHandle) -> bool {
-    let forming = forming.order(FormingOrder::Show(None)).await;
+    let forming = forming.order(LobbyOrder::Show(None)).await;
     let stage = forming.ok().and_then(|reply| reply.forming).map(|forming| forming.stage);
     !matches!(stage, Some(FormingStage::Agreeing | FormingStage::Lobby | FormingStage::Ceremony))
 }
 
 /// Task that restarts the node.
 pub(crate) struct RestartTask {
-    pub(crate) orders: mpsc::Receiver<Order>,
+    pub(crate) orders: mpsc::Receiver<RestartOrder>,
     pub(crate) view: Watcher,
     pub(crate) absences: NodeAbsences,
     pub(crate) forming: FormingHandle,

@@ -40,15 +40,15 @@ const ORDERS: usize = 4;
 const MAX_WORK: usize = 32;
 
 /// Decision of the owner, with the channel for the reply.
-type Order = (UpdateChoice, oneshot::Sender<Result<UpdatesView, UiError>>);
+type UpdateOrder = (UpdateChoice, oneshot::Sender<Result<UpdatesView, UiError>>);
 
 /// Sends decisions of the owner. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct UpdatesHandle(Mailbox<Order>);
+pub(crate) struct UpdatesHandle(Mailbox<UpdateOrder>);
 
 impl UpdatesHandle {
     /// Handle, and the receiver for [`UpdateTask`].
-    pub(crate) fn new() -> (Self, mpsc::Receiver<Order>) {
+    pub(crate) fn new() -> (Self, mpsc::Receiver<UpdateOrder>) {
         let (orders, received) = Mailbox::new(ORDERS);
         (Self(orders), received)
     }
@@ -92,7 +92,7 @@ pub(crate) struct NodeHandles {
 pub(crate) struct UpdateTask {
     updates: Updates,
     node: NodeHandles,
-    orders: mpsc::Receiver<Order>,
+    orders: mpsc::Receiver<UpdateOrder>,
     updater: Updater,
     worker: Worker,
     waiting: VecDeque<Output>,
@@ -107,7 +107,7 @@ pub(crate) struct UpdateTask {
 }
 
 impl UpdateTask {
-    pub(crate) fn new(updates: Updates, node: NodeHandles, orders: mpsc::Receiver<Order>) -> Self {
+    pub(crate) fn new(updates: Updates, node: NodeHandles, orders: mpsc::Receiver<UpdateOrder>) -> Self {
         let now_ms = clock::now().get();
         let publisher = updates.publisher.clone();
         let memory = updates.files.load();

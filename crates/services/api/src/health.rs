@@ -12,18 +12,22 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "snake_case")]
 pub enum HealthState {
     /// Signing, and an operator may go offline.
-    Lit,
+    #[serde(rename = "lit")]
+    Healthy,
     /// Signing, but all operators are needed or there is a warning.
-    Low,
+    #[serde(rename = "low")]
+    Degraded,
     /// Signing, but the owner has to do something.
     NeedsYou,
     /// Starting, stopping or in a planned wait.
     Working,
     /// Unknown.
     #[default]
-    Ash,
+    #[serde(rename = "ash")]
+    Unknown,
     /// Not signing.
-    Dark,
+    #[serde(rename = "dark")]
+    NotSigning,
 }
 
 /// Health of a cluster or a node.
@@ -31,7 +35,8 @@ pub enum HealthState {
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Health {
     /// The state.
-    pub flame: HealthState,
+    #[serde(rename = "flame")]
+    pub state: HealthState,
     /// The state in a sentence.
     pub sentence: String,
     /// Operators that are online.
@@ -43,12 +48,12 @@ pub struct Health {
 /// Health in one line. `alone`: there is no cluster.
 pub fn headline(health: &Health, alone: bool) -> String {
     let sentence = &health.sentence;
-    match health.flame {
-        HealthState::Lit => text!("headline.ok", sentence),
-        HealthState::Low => text!("headline.warning", sentence),
+    match health.state {
+        HealthState::Healthy => text!("headline.ok", sentence),
+        HealthState::Degraded => text!("headline.warning", sentence),
         // These sentences begin with the state.
-        HealthState::NeedsYou | HealthState::Working | HealthState::Dark => sentence.clone(),
-        HealthState::Ash if alone => sentence.clone(),
-        HealthState::Ash => text!("headline.unknown", sentence),
+        HealthState::NeedsYou | HealthState::Working | HealthState::NotSigning => sentence.clone(),
+        HealthState::Unknown if alone => sentence.clone(),
+        HealthState::Unknown => text!("headline.unknown", sentence),
     }
 }

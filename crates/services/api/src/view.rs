@@ -649,7 +649,7 @@ impl NodeView {
 
     /// Good time for a restart, as a sentence. An outage has none, because duties are missed at any time.
     pub fn restart_advice(&self, now_ms: u64) -> Option<&str> {
-        self.node.restart.as_ref().filter(|_| self.health.flame != HealthState::Dark)?.sentence_at(now_ms)
+        self.node.restart.as_ref().filter(|_| self.health.state != HealthState::NotSigning)?.sentence_at(now_ms)
     }
 
     /// Committees of the node's operator.
@@ -834,15 +834,15 @@ mod tests {
     #[test]
     fn health_of_an_old_view_is_unknown() {
         let mut view = NodeView { at_ms: 1_000, ..NodeView::default() };
-        view.health.flame = HealthState::Lit;
-        for (name, seen, now_ms, flame) in [
-            ("fresh", Some(&view), 1_000, HealthState::Lit),
-            ("just in time", Some(&view), 1_000 + STALE_MS, HealthState::Lit),
-            ("old", Some(&view), 1_001 + STALE_MS, HealthState::Ash),
-            ("a clock set back", Some(&view), 0, HealthState::Lit),
-            ("none", None, 0, HealthState::Ash),
+        view.health.state = HealthState::Healthy;
+        for (name, seen, now_ms, state) in [
+            ("fresh", Some(&view), 1_000, HealthState::Healthy),
+            ("just in time", Some(&view), 1_000 + STALE_MS, HealthState::Healthy),
+            ("old", Some(&view), 1_001 + STALE_MS, HealthState::Unknown),
+            ("a clock set back", Some(&view), 0, HealthState::Healthy),
+            ("none", None, 0, HealthState::Unknown),
         ] {
-            assert_eq!(seen_at(seen, now_ms).flame, flame, "{name}");
+            assert_eq!(seen_at(seen, now_ms).state, state, "{name}");
         }
     }
 }

@@ -321,7 +321,7 @@ async fn panicking_handler_ends_only_its_connection() {
     let error = first.duties(DutiesRequest { limit: Some(13), ..DutiesRequest::default() }).await.unwrap_err();
     assert_eq!(error.code, ErrorCode::Internal);
     let mut second = client(&sender, &stop, Role::Cli).await;
-    assert_eq!(second.status(StatusRequest {}).await.unwrap().health.flame, HealthState::Ash);
+    assert_eq!(second.status(StatusRequest {}).await.unwrap().health.state, HealthState::Unknown);
 }
 
 /// View of a running node at that time. It has its own slot, because a view that differs only in its time is

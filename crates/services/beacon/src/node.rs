@@ -30,7 +30,7 @@ use crate::queue_reads::QueueReads;
 use crate::shared_reads::SharedReads;
 use crate::url::{NodeUrl, RedactedUrl};
 use crate::wire::{self, Block, BlockHeader, Committee, Config, Genesis, ScheduleEntry, Syncing};
-pub(crate) use service::{Order, PROPOSERS};
+pub(crate) use service::{BlockOrder, PROPOSERS};
 
 /// One beacon node. Its methods return data that was decoded and checked against the request.
 /// [`BeaconNodes`](crate::BeaconNodes) checks whether the node is on our chain.

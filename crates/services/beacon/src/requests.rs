@@ -17,7 +17,7 @@ use crate::absent_routes::OptionalRoute;
 use crate::block_id::BlockId;
 use crate::error::{BeaconError, Problem};
 use crate::fallback::{ASK_ANOTHER, RequestErrors};
-use crate::node::{BeaconNode, DUTIES, Order};
+use crate::node::{BeaconNode, BlockOrder, DUTIES};
 use crate::nodes::{BeaconNodes, Proposals};
 use crate::status::ranked;
 use crate::wire::BlockHeader;
@@ -151,7 +151,11 @@ impl BeaconNodes {
     ) -> Result<Arc<Proposal>, BeaconFailure> {
         let Proposals { graffiti, builder } = self.proposals;
         let wanted = |builder_boost, builders, alone| {
-            self.make_until(deadline, alone, Order { slot, randao_reveal, graffiti, builder_boost, builders })
+            self.make_until(
+                deadline,
+                alone,
+                BlockOrder { slot, randao_reveal, graffiti, builder_boost, builders },
+            )
         };
         match builders.filter(|_| builder) {
             // A node that waits for its MEV relays is not silent: another node without relays would answer
@@ -171,7 +175,7 @@ impl BeaconNodes {
         &self,
         deadline: Instant,
         alone: Duration,
-        order: Order,
+        order: BlockOrder,
     ) -> Result<Arc<Proposal>, BeaconFailure> {
         let ended = CancellationToken::new();
         let _ends = ended.clone().drop_guard();

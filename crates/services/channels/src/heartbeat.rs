@@ -59,7 +59,7 @@ pub fn withheld(view: &NodeView) -> Option<String> {
     let silent = |cluster: &&ClusterView| {
         cluster.stage != ClusterStage::Exited
             && (cluster.refuses.is_some()
-                || matches!(cluster.health.flame, HealthState::Dark | HealthState::Ash))
+                || matches!(cluster.health.state, HealthState::NotSigning | HealthState::Unknown))
     };
     if let Some(cluster) = view.without_committees().find(silent) {
         let sentence = cluster.health.sentence.trim_end_matches('.');
@@ -125,7 +125,7 @@ mod tests {
         for (name, view, reason) in [
             ("all is well", signing(), None),
             ("a full disk", NodeView { alerts: vec![alert(0)], ..signing() }, None),
-            ("an operator offline", change(|view| view.clusters[0].health.flame = HealthState::Low), None),
+            ("an operator offline", change(|view| view.clusters[0].health.state = HealthState::Degraded), None),
             ("missed duties", NodeView { alerts: vec![missed(None)], ..signing() }, Some("Duties are missed")),
             ("they are over", NodeView { alerts: vec![missed(Some(1))], ..signing() }, None),
             ("starting", change(|view| view.node.state = NodeState::default()), Some("the node is starting")),
@@ -145,7 +145,7 @@ mod tests {
             (
                 "too few operators",
                 change(|view| {
-                    view.clusters[0].health.flame = HealthState::Dark;
+                    view.clusters[0].health.state = HealthState::NotSigning;
                     view.clusters[0].health.sentence = "Not signing: 2 of 4 operators online, 3 needed.".into();
                 }),
                 Some("Family: Not signing: 2 of 4 operators online, 3 needed"),
@@ -161,7 +161,7 @@ mod tests {
             (
                 "a cluster whose validators have exited",
                 change(|view| {
-                    view.clusters[0].health.flame = HealthState::Dark;
+                    view.clusters[0].health.state = HealthState::NotSigning;
                     view.clusters[0].stage = ClusterStage::Exited;
                 }),
                 None,

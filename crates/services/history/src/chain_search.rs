@@ -17,7 +17,7 @@ use std::ops::RangeInclusive;
 use hearth_types::{ClusterId, Duty, Epoch, ValidatorIndex};
 use tokio::sync::mpsc;
 
-use crate::history::{Balances, Whose};
+use crate::history::{Balances, DutyOwner};
 pub use balances::{BalanceQuestion, BalanceSearch};
 pub use epochs::{DETAILED_EPOCHS, EpochSearch};
 pub use inquiry::in_first_block;
@@ -72,7 +72,7 @@ impl ChainSearch {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct DutyQuery {
     /// Cluster or watched validator with this duty.
-    pub whose: Whose,
+    pub owner: DutyOwner,
     /// Slot and kind of the duty.
     pub duty: Duty,
     /// Validators that perform it.

@@ -40,7 +40,7 @@ use tokio::sync::oneshot;
 
 pub use absence::{Checked, Missing};
 pub use cluster_replacement::ClusterReplacement;
-pub use compared::Whose;
+pub use compared::DutyOwner;
 pub use earnings::{BalanceUpdate, Balances};
 pub use hours::HourCounts;
 pub use nicknames::Nicknames;
@@ -140,8 +140,8 @@ impl DutyHistory {
     }
 
     /// Adds attestations or their rewards at this time. Never waits.
-    pub fn add_votes(&self, whose: Whose, at_ms: u64, sums: VoteSums) {
-        self.note(move |store| store.add_votes(whose, at_ms, &sums));
+    pub fn add_votes(&self, owner: DutyOwner, at_ms: u64, sums: VoteSums) {
+        self.note(move |store| store.add_votes(owner, at_ms, &sums));
     }
 
     /// Marks a watched validator as slashed. Never waits.
@@ -229,7 +229,7 @@ impl DutyHistory {
     }
 
     /// Start of the hour with the first attestation of an owner. `None`: there is none.
-    pub async fn first_vote(&self, of: Whose) -> Result<Option<u64>, UiError> {
+    pub async fn first_vote(&self, of: DutyOwner) -> Result<Option<u64>, UiError> {
         self.read(move |store| Ok(store.first_hour(of)?.map(|hour| hour.saturating_mul(HOUR_MS)))).await
     }
 

@@ -13,5 +13,6 @@ pub mod chain_search;
 mod history;
 
 pub use history::{
-    BalanceUpdate, Balances, Checked, ClusterReplacement, DutyHistory, HourCounts, Missing, Nicknames, Whose,
+    BalanceUpdate, Balances, Checked, ClusterReplacement, DutyHistory, DutyOwner, HourCounts, Missing,
+    Nicknames,
 };

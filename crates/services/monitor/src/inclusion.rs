@@ -17,7 +17,7 @@ use hearth_history::chain_search::{
     BalanceQuestion, BalanceSearch, DETAILED_EPOCHS, DueRewards, DutyQuery, EpochSearch, Found, PastSearch,
     Question, RewardSearch, Search, SearchRequest, WatchSearch, in_first_block,
 };
-use hearth_history::{DutyHistory, Whose};
+use hearth_history::{DutyHistory, DutyOwner};
 use hearth_home::clock;
 use hearth_types::{ChainSpec, ClusterId, Duty, DutyKind, Epoch, Slot, UnixMillis, ValidatorIndex};
 use tokio::sync::{mpsc, watch};
@@ -88,20 +88,20 @@ pub struct ResultReceivers {
 
 impl ResultReceivers {
     /// Reports the result of a duty. `at_ms`: start of its slot.
-    fn on_chain(&self, Found { whose, duty, on_chain, replaces, unseen }: Found, at_ms: u64) {
-        match (whose, &self.history) {
-            (Whose::Cluster(cluster), _) => {
+    fn on_chain(&self, Found { owner, duty, on_chain, replaces, unseen }: Found, at_ms: u64) {
+        match (owner, &self.history) {
+            (DutyOwner::Cluster(cluster), _) => {
                 self.events.of(cluster).found(match unseen.clone() {
                     Some(validators) => Finding::Unseen(duty, validators, on_chain.clone()),
                     None => Finding::OnChain(duty, on_chain.clone()),
                 });
-                self.tally(cluster, Tally::Duty(Found { whose, duty, on_chain, replaces, unseen }));
+                self.tally(cluster, Tally::Duty(Found { owner, duty, on_chain, replaces, unseen }));
             }
-            (Whose::Watched(_), Some(history)) if on_chain.settled => {
+            (DutyOwner::Watched(_), Some(history)) if on_chain.settled => {
                 let before = replaces.as_ref().map(VoteSums::of).unwrap_or_default();
-                history.add_votes(whose, at_ms, VoteSums::of(&on_chain) - before);
+                history.add_votes(owner, at_ms, VoteSums::of(&on_chain) - before);
             }
-            (Whose::Watched(_), _) => {}
+            (DutyOwner::Watched(_), _) => {}
         }
     }
 
@@ -122,11 +122,11 @@ impl ResultReceivers {
     fn rewarded(&self, due: &DueRewards, found: &AttestationRewards, balances: &BalanceSearch) {
         let spec = balances.spec();
         let at_ms = spec.slot_start(spec.first_slot(due.epoch)).get();
-        for (whose, sums) in due.settle(found, |validator| balances.stake_of(validator)) {
-            if let Whose::Cluster(cluster) = whose {
+        for (owner, sums) in due.settle(found, |validator| balances.stake_of(validator)) {
+            if let DutyOwner::Cluster(cluster) = owner {
                 self.tally(cluster, Tally::Rewards(due.epoch, sums));
             } else if let Some(history) = &self.history {
-                history.add_votes(whose, at_ms, sums);
+                history.add_votes(owner, at_ms, sums);
             }
         }
     }
@@ -347,7 +347,7 @@ async fn add_sync_messages(
 }
 
 const fn unseen(cluster: ClusterId, duty: Duty, validators: Vec<ValidatorIndex>) -> DutyQuery {
-    DutyQuery { whose: Whose::Cluster(cluster), duty, validators, is_ours: false }
+    DutyQuery { owner: DutyOwner::Cluster(cluster), duty, validators, is_ours: false }
 }
 
 /// Finds the duties of an epoch in which this node took no part. Requests only one epoch, because the beacon node may
@@ -433,8 +433,9 @@ async fn read_past(
     let epoch = |at_ms: u64| spec.epoch_of(spec.slot_at(UnixMillis::new(at_ms)).unwrap_or_default());
     for validator in past.new_among(watched) {
         let Some(cluster) = balances.cluster_of(validator) else { continue };
-        let joined = history.first_vote(Whose::Cluster(cluster)).await;
-        if let (Ok(Some(joined)), Ok(known)) = (joined, history.first_vote(Whose::Watched(validator)).await) {
+        let joined = history.first_vote(DutyOwner::Cluster(cluster)).await;
+        if let (Ok(Some(joined)), Ok(known)) = (joined, history.first_vote(DutyOwner::Watched(validator)).await)
+        {
             past.add(validator, epoch(joined), known.map(epoch));
         }
     }
@@ -448,7 +449,7 @@ async fn read_past(
     }
     match vote {
         Ok(Some((slot, sums))) => {
-            history.add_votes(Whose::Watched(validator), spec.slot_start(slot).get(), sums);
+            history.add_votes(DutyOwner::Watched(validator), spec.slot_start(slot).get(), sums);
         }
         Ok(None) => {}
         Err(error) => tracing::debug!(%error, %epoch, "no vote of a past epoch"),

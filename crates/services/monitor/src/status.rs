@@ -38,7 +38,7 @@ use hearth_api::view::{Mode, NetworkView, NodeInfo, NodeState, NodeView, StartSt
 use hearth_beacon::{NodeStatus, Progress};
 use hearth_duties::DutyEvent;
 use hearth_history::chain_search::DutyQuery;
-use hearth_history::{BalanceUpdate, DutyHistory, Whose};
+use hearth_history::{BalanceUpdate, DutyHistory, DutyOwner};
 use hearth_home::clock;
 use hearth_runtime::{Mailbox, TaskMonitor, join_within};
 use hearth_status::{GuideInputs, Machine, OwnerFacts, Publisher, checks, judge, restart_time};
@@ -423,7 +423,12 @@ impl StatusTask {
             let duty = Duty { slot: *slot, kind: *kind };
             let validators = validators.clone();
             let is_ours = self.states.get(cluster).is_some_and(|state| signers.contains(&state.number()));
-            chain_search.search_duty(DutyQuery { whose: Whose::Cluster(*cluster), duty, validators, is_ours });
+            chain_search.search_duty(DutyQuery {
+                owner: DutyOwner::Cluster(*cluster),
+                duty,
+                validators,
+                is_ours,
+            });
         }
     }
 

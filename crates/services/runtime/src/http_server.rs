@@ -32,7 +32,7 @@ use timed_stream::TimedStream;
 /// Longest time from the connection to its first byte.
 const FIRST_BYTE: Duration = Duration::from_secs(5);
 /// Pause after a connection was not accepted, for example because there are too many open files.
-const REST: Duration = Duration::from_millis(100);
+const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 /// Longest accepted body: a block with its blobs as JSON.
 pub const LARGEST_BODY: usize = 64 << 20;
@@ -81,7 +81,7 @@ pub async fn serve_with(
                     let answer = answer(connection, router, bounds.idle, permit.clone(), stop.clone());
                     pool.take(permit, tokio::spawn(answer));
                 }
-                Err(_) => sleep(REST).await,
+                Err(_) => sleep(ACCEPT_PAUSE).await,
             }
         }
     };
@@ -132,7 +132,7 @@ async fn handle(request: Request, next: Next, permit: ConnectionPermit) -> Respo
     let active = permit.begin_request();
     let request = request.map(|body| {
         if body.is_end_stream() {
-            permit.asks();
+            permit.complete_request();
             return body;
         }
         Body::from_stream(until_complete(body.into_data_stream(), permit))
@@ -156,7 +156,7 @@ fn until_complete(
 ) -> impl Stream<Item = Result<Bytes, axum::Error>> {
     unfold((body, permit), |(mut body, permit)| async move {
         let Some(piece) = body.next().await else {
-            permit.asks();
+            permit.complete_request();
             return None;
         };
         Some((piece, (body, permit)))

@@ -79,12 +79,16 @@ pub struct HealthInputs {
 pub fn health_state(facts: &HealthInputs) -> HealthState {
     match facts.state {
         NodeState::Starting { .. } | NodeState::Stopping => HealthState::Working,
-        NodeState::Running if facts.here.saturating_add(facts.unknown) < facts.needed => HealthState::Dark,
-        NodeState::Running if facts.refuses.is_some() && !facts.runs_without_this_node() => HealthState::Dark,
-        NodeState::Running if facts.here < facts.needed => HealthState::Ash,
+        NodeState::Running if facts.here.saturating_add(facts.unknown) < facts.needed => {
+            HealthState::NotSigning
+        }
+        NodeState::Running if facts.refuses.is_some() && !facts.runs_without_this_node() => {
+            HealthState::NotSigning
+        }
+        NodeState::Running if facts.here < facts.needed => HealthState::Unknown,
         NodeState::Running if facts.refuses.is_some() || facts.to_do.is_some() => HealthState::NeedsYou,
-        NodeState::Running if facts.here == facts.needed || facts.worst.is_some() => HealthState::Low,
-        NodeState::Running => HealthState::Lit,
+        NodeState::Running if facts.here == facts.needed || facts.worst.is_some() => HealthState::Degraded,
+        NodeState::Running => HealthState::Healthy,
     }
 }
 
@@ -92,13 +96,13 @@ pub fn health_state(facts: &HealthInputs) -> HealthState {
 pub fn sentence(facts: &HealthInputs) -> String {
     let HealthInputs { operators, needed, here, .. } = facts;
     match (health_state(facts), &facts.state) {
-        (HealthState::Dark, _) => match &facts.refuses {
+        (HealthState::NotSigning, _) => match &facts.refuses {
             Some(reason) => text!("health.refuses", reason),
             None => text!("health.tooFew", here, operators, needed),
         },
         (HealthState::Working, NodeState::Starting { waiting_for }) => text!("health.starting", waiting_for),
         (HealthState::Working, _) => text!("health.stopping"),
-        (HealthState::Ash, _) => text!("health.connecting", here, operators, needed),
+        (HealthState::Unknown, _) => text!("health.connecting", here, operators, needed),
         (HealthState::NeedsYou, _) => {
             if let Some(reason) = &facts.refuses {
                 return text!("health.paused", here, operators, reason);
@@ -109,12 +113,12 @@ pub fn sentence(facts: &HealthInputs) -> String {
                 _ => text!("health.actionNeeded", action),
             }
         }
-        (HealthState::Low, _) if here == needed => text!("health.allNeeded", here, operators),
-        (HealthState::Low, _) => {
+        (HealthState::Degraded, _) if here == needed => text!("health.allNeeded", here, operators),
+        (HealthState::Degraded, _) => {
             text!("health.warning", here, operators, warning = facts.worst.as_deref().unwrap_or_default())
         }
-        (HealthState::Lit, _) if *needed == 0 => text!("health.exited"),
-        (HealthState::Lit, _) => text!("health.ok", here, operators),
+        (HealthState::Healthy, _) if *needed == 0 => text!("health.exited"),
+        (HealthState::Healthy, _) => text!("health.ok", here, operators),
     }
 }
 
@@ -167,7 +171,7 @@ impl HealthInputs {
 
     fn health(&self) -> Health {
         let spare = self.here.saturating_sub(self.needed);
-        Health { flame: health_state(self), sentence: sentence(self), here: self.here, spare }
+        Health { state: health_state(self), sentence: sentence(self), here: self.here, spare }
     }
 }
 
@@ -180,13 +184,13 @@ fn set_health(view: &mut NodeView) {
         let is_urgent = |alert: &Alert| alert.severity == Severity::Critical && affects(alert, cluster);
         let is_calm = view.node.state == NodeState::Running && !view.alerts.iter().any(is_urgent);
         if is_calm && let Some(pause) = &cluster.pause {
-            cluster.health.flame = HealthState::Working;
+            cluster.health.state = HealthState::Working;
             cluster.health.sentence = pause.clone();
         }
     }
     if let Some(mut health) = operator_health(view) {
         // The committees know when the wait of their operator ends.
-        let is_waiting = health.flame == HealthState::Working && view.node.state == NodeState::Running;
+        let is_waiting = health.state == HealthState::Working && view.node.state == NodeState::Running;
         if is_waiting && let Some(pause) = view.committees().find_map(|committee| committee.pause.clone()) {
             health.sentence = pause;
         }
@@ -196,7 +200,7 @@ fn set_health(view: &mut NodeView) {
     let clusters = Vec::from_iter(view.without_customers());
     let several = clusters.len() > 1;
     // Of several worst clusters, the first in the list.
-    let worst = clusters.into_iter().rev().max_by_key(|cluster| cluster.health.flame);
+    let worst = clusters.into_iter().rev().max_by_key(|cluster| cluster.health.state);
     view.health = match (worst, &view.node.state) {
         (Some(worst), NodeState::Running) if several => {
             let sentence = text!("cluster.sentence", name = worst.name, sentence = worst.health.sentence);
@@ -206,7 +210,7 @@ fn set_health(view: &mut NodeView) {
         (None, NodeState::Running) if !view.left_out.is_empty() => {
             let folders: Vec<_> = view.left_out.iter().map(|left_out| left_out.folder.as_str()).collect();
             let sentence = text!("health.clusterFailed", folders = folders.join(", "));
-            Health { flame: HealthState::Dark, sentence, ..Health::default() }
+            Health { state: HealthState::NotSigning, sentence, ..Health::default() }
         }
         (None, NodeState::Running) => Health { sentence: text!("health.noCluster"), ..Health::default() },
         (None, state) => {
@@ -285,19 +289,19 @@ mod tests {
         let refuses = Some("the signing history is damaged".to_owned());
         let clock = "Clock is 240 ms off";
         let slow = "A beacon node is slow";
-        for (facts, flame, sentence) in [
-            (facts(4, 0), HealthState::Lit, "4 of 4 operators online."),
-            (facts(3, 0), HealthState::Low, "3 of 4 operators online, none to spare."),
+        for (facts, state, sentence) in [
+            (facts(4, 0), HealthState::Healthy, "4 of 4 operators online."),
+            (facts(3, 0), HealthState::Degraded, "3 of 4 operators online, none to spare."),
             (
                 HealthInputs { needed: 0, ..facts(1, 0) },
-                HealthState::Lit,
+                HealthState::Healthy,
                 "All validators have exited. Nothing is left to sign.",
             ),
-            (facts(3, 1), HealthState::Low, "3 of 4 operators online, none to spare."),
-            (facts(2, 0), HealthState::Dark, "Not signing: 2 of 4 operators online, 3 needed."),
+            (facts(3, 1), HealthState::Degraded, "3 of 4 operators online, none to spare."),
+            (facts(2, 0), HealthState::NotSigning, "Not signing: 2 of 4 operators online, 3 needed."),
             (
                 facts(2, 1),
-                HealthState::Ash,
+                HealthState::Unknown,
                 "Connecting to the other operators: 2 of 4 operators online so far, 3 needed.",
             ),
             (
@@ -312,13 +316,13 @@ mod tests {
             ),
             (
                 with(facts(4, 0), slow, None),
-                HealthState::Low,
+                HealthState::Degraded,
                 "4 of 4 operators online. A beacon node is slow.",
             ),
-            (with(facts(3, 0), slow, None), HealthState::Low, "3 of 4 operators online, none to spare."),
+            (with(facts(3, 0), slow, None), HealthState::Degraded, "3 of 4 operators online, none to spare."),
             (
                 with(facts(2, 0), clock, Some(clock)),
-                HealthState::Dark,
+                HealthState::NotSigning,
                 "Not signing: 2 of 4 operators online, 3 needed.",
             ),
             (
@@ -338,16 +342,16 @@ mod tests {
             ),
             (
                 HealthInputs { refuses: refuses.clone(), ..facts(2, 1) },
-                HealthState::Dark,
+                HealthState::NotSigning,
                 "Not signing: the signing history is damaged.",
             ),
             (
                 HealthInputs { refuses, others_sign: false, ..facts(3, 0) },
-                HealthState::Dark,
+                HealthState::NotSigning,
                 "Not signing: the signing history is damaged.",
             ),
         ] {
-            assert_eq!(super::health_state(&facts), flame, "{facts:?}");
+            assert_eq!(super::health_state(&facts), state, "{facts:?}");
             assert_eq!(super::sentence(&facts), sentence, "{facts:?}");
         }
     }
@@ -363,16 +367,16 @@ mod tests {
             };
             marks.iter().map(duty).collect()
         };
-        for (name, slashed, strip, flame) in [
+        for (name, slashed, strip, state) in [
             ("no result yet", 0, marks(&[]), HealthState::NeedsYou),
             ("one miss", 0, marks(&[Mark::Done, Mark::Missed, Mark::Waiting]), HealthState::NeedsYou),
             (
                 "only misses",
                 0,
                 marks(&[Mark::Done, Mark::Missed, Mark::Missed, Mark::Waiting]),
-                HealthState::Dark,
+                HealthState::NotSigning,
             ),
-            ("a slashing", 1, marks(&[Mark::Done]), HealthState::Dark),
+            ("a slashing", 1, marks(&[Mark::Done]), HealthState::NotSigning),
         ] {
             let seat = |number| OperatorStatus {
                 number,
@@ -383,9 +387,12 @@ mod tests {
             let seats = (1..=4).map(seat).collect();
             let cluster = ClusterView { refuses: Some("r".into()), seats, slashed, strip, ..cluster_view() };
             let health = HealthInputs::of(&NodeState::Running, &cluster, &[]).health();
-            assert_eq!((health.flame, health.here, health.spare), (flame, 3, 0), "{name}: {}", health.sentence);
+            assert_eq!((health.state, health.here, health.spare), (state, 3, 0), "{name}: {}", health.sentence);
             let waiting = ClusterView { another_signs: true, ..cluster };
-            assert_eq!(HealthInputs::of(&NodeState::Running, &waiting, &[]).health().flame, HealthState::Dark);
+            assert_eq!(
+                HealthInputs::of(&NodeState::Running, &waiting, &[]).health().state,
+                HealthState::NotSigning
+            );
         }
     }
 
@@ -446,15 +453,15 @@ mod tests {
     proptest! {
         #[test]
         fn flame_sentence_and_counts_never_contradict_each_other(facts in any_facts()) {
-            let Health { flame, sentence, here, spare } = facts.health();
+            let Health { state, sentence, here, spare } = facts.health();
             prop_assert_eq!(here, facts.here);
-            prop_assert_eq!(sentence.starts_with("Not signing"), flame == HealthState::Dark);
+            prop_assert_eq!(sentence.starts_with("Not signing"), state == HealthState::NotSigning);
             let has_action = sentence.contains("Action needed") || sentence.contains("This node does not sign");
-            prop_assert_eq!(has_action, flame == HealthState::NeedsYou);
-            if flame == HealthState::Lit {
+            prop_assert_eq!(has_action, state == HealthState::NeedsYou);
+            if state == HealthState::Healthy {
                 prop_assert!(spare > 0 && facts.worst.is_none());
             }
-            if flame <= HealthState::NeedsYou {
+            if state <= HealthState::NeedsYou {
                 prop_assert!(here >= facts.needed, "signing below the threshold");
             }
         }

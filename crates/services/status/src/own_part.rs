@@ -13,12 +13,12 @@ use crate::checks::no_beacon_node;
 /// Health of the node, if its operator decides it. The clusters must have theirs.
 pub(crate) fn operator_health(view: &NodeView) -> Option<Health> {
     let operator = view.node.ssv_operator.as_ref().filter(|_| view.node.state == NodeState::Running)?;
-    let (flame, sentence) = verdict(operator, view);
-    let decides = match view.without_customers().map(|cluster| cluster.health.flame).max() {
-        Some(worst) => operator.part.obstacle().is_some() && flame > worst,
+    let (state, sentence) = verdict(operator, view);
+    let decides = match view.without_customers().map(|cluster| cluster.health.state).max() {
+        Some(worst) => operator.part.obstacle().is_some() && state > worst,
         None => view.left_out.is_empty(),
     };
-    decides.then(|| Health { flame, sentence, ..Health::default() })
+    decides.then(|| Health { state, sentence, ..Health::default() })
 }
 
 fn verdict(operator: &SsvOperatorView, view: &NodeView) -> (HealthState, String) {
@@ -31,12 +31,12 @@ fn verdict(operator: &SsvOperatorView, view: &NodeView) -> (HealthState, String)
     let open = || view.alerts.iter().filter(is_open);
     let is_overdue =
         open().any(|alert| matches!(alert.kind, AlertKind::NotSigning { .. } | AlertKind::SsvRegistry { .. }));
-    let stopped = |reason: &str| (HealthState::Dark, text!("health.operatorStopped", reason));
+    let stopped = |reason: &str| (HealthState::NotSigning, text!("health.operatorStopped", reason));
     let sentence = operator.sentence.clone();
 
     match &operator.part {
-        OwnPart::Unregistered if operator.problem.is_some() => (HealthState::Dark, sentence),
-        OwnPart::Unregistered => (HealthState::Ash, sentence),
+        OwnPart::Unregistered if operator.problem.is_some() => (HealthState::NotSigning, sentence),
+        OwnPart::Unregistered => (HealthState::Unknown, sentence),
         _ if no_beacon_node(&view.beacons) == Some(true) => stopped(&text!("ownPart.noBeaconNode")),
         OwnPart::Fails { reason } => stopped(reason),
         OwnPart::Waits { reason } if is_overdue => stopped(reason),
@@ -45,8 +45,10 @@ fn verdict(operator: &SsvOperatorView, view: &NodeView) -> (HealthState, String)
             Some(Alert { title, action: Some(_), .. }) => {
                 (HealthState::NeedsYou, text!("health.actionNeeded", action = title))
             }
-            Some(Alert { title, .. }) => (HealthState::Low, text!("health.operatorWarning", sentence, title)),
-            None => (HealthState::Lit, sentence),
+            Some(Alert { title, .. }) => {
+                (HealthState::Degraded, text!("health.operatorWarning", sentence, title))
+            }
+            None => (HealthState::Healthy, sentence),
         },
     }
 }

@@ -68,9 +68,9 @@ fn sentence(sums: &VoteSums) -> String {
     let verdict = ours.minus(network).verdict(sums.votes);
     let [ours, network] = [ours, network].map(|share| format!("{:.1}", 100.0 * share.part));
     match verdict {
-        Verdict::Early => text!("performance.same", ours, network),
-        Verdict::More => text!("performance.more", ours, network),
-        Verdict::Less => text!("performance.less", ours, network),
+        PerformanceVerdict::Early => text!("performance.same", ours, network),
+        PerformanceVerdict::More => text!("performance.more", ours, network),
+        PerformanceVerdict::Less => text!("performance.less", ours, network),
     }
 }
 
@@ -149,7 +149,7 @@ fn unknown(name: String, detail: String) -> PerformanceResult {
 
 /// Result of a comparison.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-enum Verdict {
+enum PerformanceVerdict {
     /// Chance alone can explain the difference.
     Early,
     More,
@@ -203,19 +203,19 @@ impl Difference {
     }
 
     /// Verdict with this number of attestations on the smaller side.
-    fn verdict(self, votes: i64) -> Verdict {
+    fn verdict(self, votes: i64) -> PerformanceVerdict {
         match self {
-            _ if votes < ENOUGH_VOTES => Verdict::Early,
-            Self { least, .. } if least > 0.0 => Verdict::More,
-            Self { most, .. } if most < 0.0 => Verdict::Less,
-            _ => Verdict::Early,
+            _ if votes < ENOUGH_VOTES => PerformanceVerdict::Early,
+            Self { least, .. } if least > 0.0 => PerformanceVerdict::More,
+            Self { most, .. } if most < 0.0 => PerformanceVerdict::Less,
+            _ => PerformanceVerdict::Early,
         }
     }
 
     fn text(self, votes: i64) -> String {
         match self.verdict(votes) {
-            Verdict::Early => text!("performance.tooEarly"),
-            Verdict::More | Verdict::Less => {
+            PerformanceVerdict::Early => text!("performance.tooEarly"),
+            PerformanceVerdict::More | PerformanceVerdict::Less => {
                 text!("performance.points", points = format!("{:+.2}", self.points))
             }
         }

@@ -55,10 +55,11 @@ mod tests {
         let publisher = Publisher::new(judge(NodeView::default()));
         let mut claims = NodeView::default();
         claims.node.state = NodeState::Stopping;
-        claims.health = Health { flame: HealthState::Lit, sentence: "All is well.".into(), here: 4, spare: 1 };
+        claims.health =
+            Health { state: HealthState::Healthy, sentence: "All is well.".into(), here: 4, spare: 1 };
         publisher.publish(judge(claims));
         let view = publisher.current();
-        assert_eq!((view.seq, view.health.flame), (1, HealthState::Working));
+        assert_eq!((view.seq, view.health.state), (1, HealthState::Working));
         assert_eq!(view.health.sentence, "Stopping: the node finishes the current duty first.");
     }
 }

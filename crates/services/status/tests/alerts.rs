@@ -260,7 +260,7 @@ fn connected_operator_without_signatures_counts_as_absent() {
     assert_eq!(owner.published().health.spare, 0, "it has never signed");
     (7..100).for_each(|slot| owner.pass_slot_signed_by(slot, &[1, 2, 3]));
     let health = owner.published().health;
-    assert_eq!((health.flame, health.here, health.spare), (HealthState::NeedsYou, 3, 0), "{}", health.sentence);
+    assert_eq!((health.state, health.here, health.spare), (HealthState::NeedsYou, 3, 0), "{}", health.sentence);
     assert_eq!(owner.view.clusters[0].seats[3].state, OperatorState::NotSigning);
     let told =
         |owner: &Owner| -> Vec<_> { owner.told.iter().map(|(what, code, _)| (*what, code.clone())).collect() };
@@ -382,7 +382,7 @@ fn missing_own_signature_has_one_alert_with_the_reason() {
             &["no_beacon_node"],
         ),
     ];
-    for (name, disturb, flame, codes) in cases {
+    for (name, disturb, state, codes) in cases {
         let mut owner = Owner::of(1);
         refuse(&mut owner);
         for slot in 0..20 {
@@ -391,8 +391,8 @@ fn missing_own_signature_has_one_alert_with_the_reason() {
             owner.view.clusters[0].refuses = None;
             owner.pass_slot_signed_by(slot, &[2, 3, 4]);
         }
-        let Health { flame: shown, sentence, here, .. } = owner.published().health;
-        assert_eq!((shown, here), (flame, 3), "{name}: {sentence}");
+        let Health { state: shown, sentence, here, .. } = owner.published().health;
+        assert_eq!((shown, here), (state, 3), "{name}: {sentence}");
         assert_eq!(sentence.contains("read-only file system"), codes == ["not_signing"], "{name}: {sentence}");
         let told: Vec<String> = owner.engine.current().iter().map(|alert| alert.kind.code()).collect();
         assert_eq!(told, codes, "{name}");
@@ -1081,29 +1081,29 @@ fn health_and_alerts_never_contradict_each_other() {
         owner.view.beacons[0].state =
             if (300..350).contains(&slot) { BeaconState::Silent } else { BeaconState::Ready };
         owner.pass_slot(slot, (150..180).contains(&slot));
-        let Health { flame, sentence, here, spare } = owner.published().health;
+        let Health { state, sentence, here, spare } = owner.published().health;
         let open: Vec<_> = owner.engine.current();
         let pressing =
             open.iter().any(|alert| alert.severity > Severity::Info && alert.recovering_since_ms.is_none());
-        match flame {
-            HealthState::Lit => assert!(!pressing && here == 4 && spare == 1, "{slot}: {open:?}"),
-            HealthState::Low => assert!(pressing || spare == 0, "{slot}: {sentence}"),
+        match state {
+            HealthState::Healthy => assert!(!pressing && here == 4 && spare == 1, "{slot}: {open:?}"),
+            HealthState::Degraded => assert!(pressing || spare == 0, "{slot}: {sentence}"),
             HealthState::NeedsYou => assert!(pressing, "{slot}"),
-            HealthState::Dark => assert!(here < 3, "{slot}"),
-            HealthState::Working | HealthState::Ash => panic!("{slot}: {sentence}"),
+            HealthState::NotSigning => assert!(here < 3, "{slot}"),
+            HealthState::Working | HealthState::Unknown => panic!("{slot}: {sentence}"),
         }
-        if seen.last() != Some(&flame) {
-            seen.push(flame);
+        if seen.last() != Some(&state) {
+            seen.push(state);
         }
     }
     let expected = [
-        HealthState::Lit,
-        HealthState::Low,
-        HealthState::Dark,
-        HealthState::Low,
-        HealthState::Lit,
+        HealthState::Healthy,
+        HealthState::Degraded,
+        HealthState::NotSigning,
+        HealthState::Degraded,
+        HealthState::Healthy,
         HealthState::NeedsYou,
-        HealthState::Lit,
+        HealthState::Healthy,
     ];
     assert_eq!(seen, expected);
 }

@@ -60,7 +60,7 @@ pub fn is_secret_key(bytes: &[u8; 32]) -> bool {
 
 /// Fate of a message.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Verdict {
+pub enum MessageVerdict {
     /// It is relayed.
     Accept,
     /// It is dropped.
@@ -70,7 +70,7 @@ pub enum Verdict {
 }
 
 /// Reads a message: a number that tells peers apart, the subnet, and the bytes.
-pub type Judge = Box<dyn FnMut(u64, u8, &[u8]) -> Verdict + Send>;
+pub type Judge = Box<dyn FnMut(u64, u8, &[u8]) -> MessageVerdict + Send>;
 
 /// Set of subnets.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]

@@ -28,7 +28,7 @@ mod seen;
 mod waste;
 
 pub use config::{
-    Config, Discovery, Judge, StartError, Subnets, Verdict, is_secret_key, read_boot_node, read_peer,
+    Config, Discovery, Judge, MessageVerdict, StartError, Subnets, is_secret_key, read_boot_node, read_peer,
 };
 pub use discovery::{Found, read_record};
 pub use network::{Gossip, Status};

@@ -21,7 +21,7 @@ use libp2p_request_response as request_response;
 use tokio::sync::{mpsc, watch};
 
 use crate::behaviour::{self, Behaviour, BehaviourEvent, MAX_PEERS, is_graylisted, subnet_of, topic};
-use crate::config::{Config, Judge, StartError, Subnets, Verdict, read_peer, system};
+use crate::config::{Config, Judge, MessageVerdict, StartError, Subnets, read_peer, system};
 use crate::discovery::{Found, Search, multiaddr};
 use crate::filter;
 use crate::handshake::{self, NodeInfo};
@@ -281,19 +281,20 @@ impl Network {
             return;
         }
 
-        let verdict = subnet_of(&message.topic)
-            .map_or(Verdict::Ignore, |subnet| (self.judge)(self.numbers.hash_one(peer), subnet, &message.data));
+        let verdict = subnet_of(&message.topic).map_or(MessageVerdict::Ignore, |subnet| {
+            (self.judge)(self.numbers.hash_one(peer), subnet, &message.data)
+        });
         let acceptance = match verdict {
-            Verdict::Accept => MessageAcceptance::Accept,
-            Verdict::Ignore => MessageAcceptance::Ignore,
-            Verdict::Reject => MessageAcceptance::Reject,
+            MessageVerdict::Accept => MessageAcceptance::Accept,
+            MessageVerdict::Ignore => MessageAcceptance::Ignore,
+            MessageVerdict::Reject => MessageAcceptance::Reject,
         };
         gossip.inner.report_message_validation_result(id, &peer, acceptance);
 
-        if verdict != Verdict::Reject {
+        if verdict != MessageVerdict::Reject {
             gossip.seen.insert(&message.data, now);
         }
-        if verdict != Verdict::Accept {
+        if verdict != MessageVerdict::Accept {
             self.count_waste(peer, message.data.len());
         }
     }

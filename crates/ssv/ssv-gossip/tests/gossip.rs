@@ -9,7 +9,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use hearth_ssv_gossip::handshake::NodeInfo;
 use hearth_ssv_gossip::{
-    Config, Discovery, Gossip, StartError, Status, Subnets, Verdict, message_id, read_record,
+    Config, Discovery, Gossip, MessageVerdict, StartError, Status, Subnets, message_id, read_record,
 };
 use hearth_testkit::{LATE, vector_json};
 
@@ -33,7 +33,7 @@ fn node(config: Config) -> (Gossip, Receiver<Vec<u8>>) {
     let (sender, judged) = channel();
     let judge = move |_, _, bytes: &[u8]| {
         let _has_ended = sender.send(bytes.to_vec());
-        if bytes.starts_with(&[0]) { Verdict::Reject } else { Verdict::Accept }
+        if bytes.starts_with(&[0]) { MessageVerdict::Reject } else { MessageVerdict::Accept }
     };
     let gossip = Gossip::start(config, Box::new(judge)).unwrap();
     gossip.subscribe(Subnets::from_iter([5]));
@@ -101,7 +101,7 @@ fn node_that_listens_everywhere_shows_its_public_address() {
 
 #[test]
 fn port_of_another_program_and_a_wrong_peer_are_refused() {
-    let start = |config| Gossip::start(config, Box::new(|_, _, _| Verdict::Ignore)).err();
+    let start = |config| Gossip::start(config, Box::new(|_, _, _| MessageVerdict::Ignore)).err();
     let other = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let listen = other.local_addr().unwrap();
     assert!(

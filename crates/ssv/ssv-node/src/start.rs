@@ -323,9 +323,9 @@ fn judge(message_validator: Arc<Mutex<MessageValidator>>, events: Events) -> gos
             tracing::debug!(?verdict, subnet, "message not relayed");
         }
         match verdict {
-            ValidationResult::Accept => gossip::Verdict::Accept,
-            ValidationResult::Ignore(_) => gossip::Verdict::Ignore,
-            ValidationResult::Reject(_) => gossip::Verdict::Reject,
+            ValidationResult::Accept => gossip::MessageVerdict::Accept,
+            ValidationResult::Ignore(_) => gossip::MessageVerdict::Ignore,
+            ValidationResult::Reject(_) => gossip::MessageVerdict::Reject,
         }
     })
 }

@@ -72,7 +72,7 @@ pub struct Reader {
     chain: Chain,
     store: Store,
     newest_time: Option<UnixMillis>,
-    verdict: Verdict,
+    verdict: GapVerdict,
 }
 
 #[derive(Clone, Copy, Eq, PartialEq)]
@@ -85,7 +85,7 @@ enum Role {
 
 /// Result of the latest search for missing events.
 #[derive(Clone, Copy, Eq, PartialEq)]
-enum Verdict {
+enum GapVerdict {
     /// There was none for these entries.
     Unchecked,
     /// The contract agreed at this time.
@@ -106,7 +106,7 @@ impl Reader {
             pace,
             url,
             newest_time: None,
-            verdict: Verdict::Unchecked,
+            verdict: GapVerdict::Unchecked,
         })
     }
 
@@ -285,8 +285,8 @@ impl Reader {
     }
 
     fn save(&mut self, follower: &Follower, rows: Vec<Row>) {
-        if !rows.is_empty() && self.verdict != Verdict::Gap {
-            self.verdict = Verdict::Unchecked;
+        if !rows.is_empty() && self.verdict != GapVerdict::Gap {
+            self.verdict = GapVerdict::Unchecked;
         }
         self.store.append(follower.state(), follower.newest_time(), rows);
     }
@@ -294,7 +294,7 @@ impl Reader {
     /// Forgets all events, so that the next read begins with the first one.
     fn discard(&mut self) {
         self.chain.state = self.part.empty();
-        self.verdict = Verdict::Unchecked;
+        self.verdict = GapVerdict::Unchecked;
         self.store.replace_unless_unread(&self.chain.state, None);
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, bail};
 use hearth_clients::{
     Artifact, Catalogue, Evidence, Lack, Layer, Makers, NoRelease, Origin, Package, Piece, Program, Recipe,
-    Release, ReleaseQuery, Trial, Verdict, download, unpack,
+    Release, ReleaseQuery, StartVerdict, Trial, download, unpack,
 };
 use hearth_update::{Timestamp, this_system};
 use sha2::{Digest, Sha256};
@@ -151,11 +151,11 @@ impl<'a> Checker<'a> {
                 hidden: Vec::new(),
             };
             match trial.run().await {
-                Verdict::Starts => {}
-                Verdict::Lacks(names) => {
+                StartVerdict::Starts => {}
+                StartVerdict::Lacks(names) => {
                     bail!("Its help lacks {}. Correct the recipe for {network}.", names.join(", "))
                 }
-                Verdict::Fails(sentence) => bail!(sentence),
+                StartVerdict::Fails(sentence) => bail!(sentence),
             }
         }
         println!("    starts, and lists all options");

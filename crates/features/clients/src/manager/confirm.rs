@@ -5,7 +5,7 @@ use hearth_types::{Network, Root, Slot};
 
 use super::{Host, Manager};
 use crate::MINUTE_MS;
-use crate::checkpoint::{CheckpointStage, Verdict, judge};
+use crate::checkpoint::{CheckpointStage, CheckpointVerdict, judge};
 use crate::probe::Web;
 use crate::setup::Setup;
 
@@ -71,14 +71,14 @@ impl<H: Host> Manager<H> {
             self.host.roots_of_operators(Slot::new(block.slot))
         );
         match judge(&block, slot, (checkpoint.source(network).unwrap_or_default(), &answers), &operators) {
-            Verdict::Confirmed => {
+            CheckpointVerdict::Confirmed => {
                 let operators = operators.iter().filter(|root| **root == Some(block.root)).count();
                 tracing::info!(operators, "checkpoint is confirmed");
                 checkpoint.stage = CheckpointStage::Confirmed;
                 checkpoint.trusted_ms = now_ms;
             }
-            Verdict::Contradicted(named) => checkpoint.contradicted = named,
-            Verdict::Open => {}
+            CheckpointVerdict::Contradicted(named) => checkpoint.contradicted = named,
+            CheckpointVerdict::Open => {}
         }
     }
 }

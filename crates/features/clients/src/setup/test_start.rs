@@ -6,7 +6,7 @@ use hearth_api::clients::ClientLayer;
 use serde::{Deserialize, Serialize};
 
 use super::{Installed, Piece, Setup, pieces_of};
-use crate::orders::{TestOrder, Verdict};
+use crate::orders::{StartVerdict, TestOrder};
 use crate::package::Package;
 
 /// State of the test start of a package.
@@ -84,17 +84,18 @@ impl Setup {
     }
 
     /// Applies a verdict to exactly the package and the options that were tested.
-    pub(crate) fn record_test(&mut self, order: &TestOrder, verdict: &Verdict) {
+    pub(crate) fn record_test(&mut self, order: &TestOrder, verdict: &StartVerdict) {
         let result = match verdict.clone() {
-            Verdict::Starts => TestStart::Passed,
-            Verdict::Lacks(options) => TestStart::Lacks(options),
-            Verdict::Fails(sentence) => TestStart::Failed(sentence),
+            StartVerdict::Starts => TestStart::Passed,
+            StartVerdict::Lacks(options) => TestStart::Lacks(options),
+            StartVerdict::Fails(sentence) => TestStart::Failed(sentence),
         };
         let tested = (&order.package, &order.options, &TestStart::Due);
         for client in [&mut self.execution, &mut self.consensus] {
             if (&client.package, &client.options, &client.test) == tested {
                 // The owner has picked this file, and it replaces nothing. It may be a script without any help.
-                let is_excused = matches!(verdict, Verdict::Lacks(_)) && client.package.version().is_none();
+                let is_excused =
+                    matches!(verdict, StartVerdict::Lacks(_)) && client.package.version().is_none();
                 client.test = if is_excused { TestStart::Passed } else { result.clone() };
             }
             if let Some(next) = client.next.as_mut().filter(|it| (&it.package, &it.options, &it.test) == tested)

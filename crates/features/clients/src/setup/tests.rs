@@ -2,7 +2,7 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::Catalogue;
-use crate::orders::Verdict;
+use crate::orders::StartVerdict;
 use crate::package::{Origin, Program};
 use crate::recipe::{Layer, Recipe};
 use crate::release::Release;
@@ -109,10 +109,10 @@ fn every_client_gets_a_complete_command_line_with_and_without_a_checkpoint() {
 #[test]
 fn client_and_data_stay_unless_exactly_the_replacement_has_passed_its_test_start() {
     for (tested, verdict, runs) in [
-        (2, Verdict::Starts, "Reth"),
-        (1, Verdict::Starts, "Geth"),
-        (2, Verdict::Lacks(vec!["--http".into()]), "Geth"),
-        (2, Verdict::Fails("It is for another processor.".into()), "Geth"),
+        (2, StartVerdict::Starts, "Reth"),
+        (1, StartVerdict::Starts, "Geth"),
+        (2, StartVerdict::Lacks(vec!["--http".into()]), "Geth"),
+        (2, StartVerdict::Fails("It is for another processor.".into()), "Geth"),
     ] {
         let mut setup = setup(package("Geth", 1), package("Prysm", 1));
         setup.execution.approve(package("Reth", tested), false);

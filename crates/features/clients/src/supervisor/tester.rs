@@ -10,15 +10,15 @@ use hearth_text::text;
 use tokio_util::sync::CancellationToken;
 
 use crate::options::OwnOptions;
-use crate::orders::{Orders, TestOrder, Verdict};
+use crate::orders::{Orders, StartVerdict, TestOrder};
 use crate::trial::Trial;
 
 #[derive(Default)]
 pub(super) struct Tester {
     /// Number of the latest test.
     number: Option<u64>,
-    running: Option<(JoinHandle<Option<Verdict>>, CancellationToken)>,
-    verdict: Option<Verdict>,
+    running: Option<(JoinHandle<Option<StartVerdict>>, CancellationToken)>,
+    verdict: Option<StartVerdict>,
 }
 
 impl Tester {
@@ -28,7 +28,7 @@ impl Tester {
         hearth: &Path,
         orders: &Orders,
         is_ending: bool,
-    ) -> Option<(u64, Option<Verdict>)> {
+    ) -> Option<(u64, Option<StartVerdict>)> {
         let wanted = orders.test.as_ref().filter(|_| !is_ending);
         let number = wanted.map(|(number, _)| *number);
         if number != self.number {
@@ -43,13 +43,17 @@ impl Tester {
         }
         if let Some((thread, _)) = self.running.take_if(|(thread, _)| thread.is_finished()) {
             let verdict = thread.join().ok().flatten();
-            self.verdict = verdict.or_else(|| Some(Verdict::Fails(text!("clients.problem.testAborted"))));
+            self.verdict = verdict.or_else(|| Some(StartVerdict::Fails(text!("clients.problem.testAborted"))));
         }
         orders.test.as_ref().map(|(number, _)| (*number, self.verdict.clone()))
     }
 }
 
-fn start(hearth: &Path, folder: &Path, order: TestOrder) -> (JoinHandle<Option<Verdict>>, CancellationToken) {
+fn start(
+    hearth: &Path,
+    folder: &Path,
+    order: TestOrder,
+) -> (JoinHandle<Option<StartVerdict>>, CancellationToken) {
     let TestOrder { package, options: OwnOptions { added, dropped }, network, short_history, hidden } = order;
     let trial = Trial {
         hearth: hearth.into(),

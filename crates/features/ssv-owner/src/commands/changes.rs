@@ -25,7 +25,7 @@ use super::transaction::for_wallet;
 
 /// Change for one validator, or for all that an account has with the same operators.
 #[derive(Clone, Copy, Debug)]
-pub struct Order<'a> {
+pub struct ChangeOrder<'a> {
     /// The validator or the account.
     pub subject: Subject,
     /// Numbers of the operators. Empty: the only group that the subject has.
@@ -41,7 +41,7 @@ pub struct Order<'a> {
 /// Checks a change, and returns its transaction. The contract has accepted it in a trial, unless a warning says that
 /// the account has too little ether.
 pub fn prepare_change(
-    order: Order<'_>,
+    order: ChangeOrder<'_>,
     source: ChainSource<'_>,
     progress: Progress<'_>,
 ) -> Result<SsvPrepared, ChainError> {
@@ -52,7 +52,7 @@ pub fn prepare_change(
 }
 
 impl Chain {
-    async fn prepare(&self, order: Order<'_>) -> Result<SsvPrepared, ChainError> {
+    async fn prepare(&self, order: ChangeOrder<'_>) -> Result<SsvPrepared, ChainError> {
         let cluster = rules::choose(self.clusters_of(order.subject), order.operators, order.change)?;
         let mut report = self.report(cluster).await?;
         let mut warnings = Vec::new();
@@ -78,11 +78,11 @@ impl Chain {
     /// Reads the facts that the rule of this change needs. `warnings` receives doubts about the stake.
     async fn decide(
         &self,
-        order: Order<'_>,
+        order: ChangeOrder<'_>,
         report: &mut ClusterReport,
         warnings: &mut Vec<String>,
     ) -> Result<rules::Decision, ChainError> {
-        let Order { subject, change, beacon_nodes, home, .. } = order;
+        let ChangeOrder { subject, change, beacon_nodes, home, .. } = order;
         let sources = StakeSources { beacon_nodes, ..StakeSources::default() };
         let members = self.members(&report.cluster);
         let named = match subject {

@@ -34,14 +34,14 @@ const RETRY: Duration = Duration::from_secs(5);
 /// Seat in the committee of a friend. Cheap to clone. Its task ends with the last handle.
 #[derive(Clone)]
 pub struct FriendLink {
-    orders: Mailbox<Order>,
+    orders: Mailbox<FriendOrder>,
     status: watch::Sender<Statement>,
     pub(super) view: watch::Receiver<FriendView>,
 }
 
 type Done = oneshot::Sender<Result<(), UiError>>;
 
-enum Order {
+enum FriendOrder {
     Confirm(Vec<String>, Done),
     Close(Done),
     Remove(Done),
@@ -118,17 +118,17 @@ impl FriendLink {
 
     /// Confirms the words that the friend has seen.
     pub async fn confirm(&self, words: &[String]) -> Result<(), UiError> {
-        self.orders.request(|done| Order::Confirm(words.to_vec(), done)).await?
+        self.orders.request(|done| FriendOrder::Confirm(words.to_vec(), done)).await?
     }
 
     /// Closes the connection, and keeps the invitation.
     pub async fn close(&self) {
-        let _ended_before = self.orders.request(Order::Close).await;
+        let _ended_before = self.orders.request(FriendOrder::Close).await;
     }
 
     /// Deletes the invitation, and closes the connection.
     pub async fn remove(&self) -> Result<(), UiError> {
-        self.orders.request(Order::Remove).await?
+        self.orders.request(FriendOrder::Remove).await?
     }
 }
 
@@ -152,7 +152,7 @@ struct FriendTask {
 }
 
 impl FriendTask {
-    async fn run(&mut self, orders: &mut mpsc::Receiver<Order>, stop: &CancellationToken) {
+    async fn run(&mut self, orders: &mut mpsc::Receiver<FriendOrder>, stop: &CancellationToken) {
         let mut operation = self.report();
         let caller = loop {
             tokio::select! {
@@ -163,9 +163,9 @@ impl FriendTask {
                     operation = next.unwrap_or_else(|_| pause(RETRY));
                 }
                 order = orders.recv() => match order {
-                    Some(Order::Confirm(words, done)) => drop(done.send(self.confirm(&words).await)),
-                    Some(Order::Close(done)) => break Some(done),
-                    Some(Order::Remove(done)) => match self.saved.remove().await {
+                    Some(FriendOrder::Confirm(words, done)) => drop(done.send(self.confirm(&words).await)),
+                    Some(FriendOrder::Close(done)) => break Some(done),
+                    Some(FriendOrder::Remove(done)) => match self.saved.remove().await {
                         Ok(()) => break Some(done),
                         Err(error) => drop(done.send(Err(error))),
                     },

@@ -33,7 +33,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Invitations of a plan. Cheap to clone. Its task ends with the last handle.
 #[derive(Clone)]
 pub struct OwnerLink {
-    orders: Mailbox<Order>,
+    orders: Mailbox<OwnerOrder>,
     progress: watch::Sender<Statement>,
     pub(super) published: watch::Receiver<OwnerView>,
 }
@@ -51,7 +51,7 @@ pub struct OwnerView {
 
 type Done = oneshot::Sender<Result<(), UiError>>;
 
-enum Order {
+enum OwnerOrder {
     Change(Change, Done),
     Ask(u8, Request, oneshot::Sender<Answer>),
     Remove(Done),
@@ -159,16 +159,16 @@ impl OwnerLink {
 
     /// Deletes the invitations, and closes the port.
     pub async fn remove(&self) -> Result<(), UiError> {
-        self.orders.request(Order::Remove).await?
+        self.orders.request(OwnerOrder::Remove).await?
     }
 
     async fn change(&self, change: Change) -> Result<(), UiError> {
-        self.orders.request(|done| Order::Change(change, done)).await?
+        self.orders.request(|done| OwnerOrder::Change(change, done)).await?
     }
 }
 
 struct FriendCarrier {
-    orders: Mailbox<Order>,
+    orders: Mailbox<OwnerOrder>,
     seat: u8,
 }
 
@@ -176,7 +176,7 @@ impl Carrier for FriendCarrier {
     fn ask(&self, route: Route, body: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, CarrierError>> {
         let request = Request { id: rand::random(), path: route.path().to_owned(), body };
         Box::pin(async move {
-            match self.orders.request(|asker| Order::Ask(self.seat, request, asker)).await {
+            match self.orders.request(|asker| OwnerOrder::Ask(self.seat, request, asker)).await {
                 Ok(answer) if answer.is_refusal => Err(CarrierError::Refused(answer.body)),
                 Ok(answer) => Ok(answer.body),
                 Err(_) => Err(CarrierError::Unavailable(text!("link.absent"))),
@@ -199,7 +199,7 @@ struct OwnerTask {
 }
 
 impl OwnerTask {
-    async fn run(&mut self, orders: &mut mpsc::Receiver<Order>) {
+    async fn run(&mut self, orders: &mut mpsc::Receiver<OwnerOrder>) {
         let stop = self.resources.stop.clone();
         let mut polls = tokio::time::interval(POLL_INTERVAL);
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -213,13 +213,13 @@ impl OwnerTask {
                     }
                 }
                 order = orders.recv() => match order {
-                    Some(Order::Change(change, done)) => {
+                    Some(OwnerOrder::Change(change, done)) => {
                         let changed = self.change(change).await;
                         self.poll().await;
                         let _unheard = done.send(changed);
                     }
-                    Some(Order::Ask(seat, request, asker)) => self.ask(seat, request, asker).await,
-                    Some(Order::Remove(done)) => match self.saved.remove().await {
+                    Some(OwnerOrder::Ask(seat, request, asker)) => self.ask(seat, request, asker).await,
+                    Some(OwnerOrder::Remove(done)) => match self.saved.remove().await {
                         Ok(()) => {
                             self.connection.close().await;
                             let _unheard = done.send(Ok(()));

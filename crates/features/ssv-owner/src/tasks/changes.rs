@@ -8,7 +8,7 @@ use hearth_types::OwnerAddress;
 
 use super::failure::Failure;
 use super::worker::Worker;
-use crate::commands::{Order, Subject, prepare_change};
+use crate::commands::{ChangeOrder, Subject, prepare_change};
 
 impl Worker {
     pub(super) fn prepare(
@@ -21,7 +21,7 @@ impl Worker {
         let client = self.needed_client()?;
         let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
         let order =
-            Order { subject, operators, change, beacon_nodes: &beacon_nodes, home: &self.resources.home };
+            ChangeOrder { subject, operators, change, beacon_nodes: &beacon_nodes, home: &self.resources.home };
         let mut prepared = prepare_change(order, self.source(&client), &mut self.progress(SsvStep::Chain))?;
         prepared.warnings.extend(self.follow_sender(&prepared.transaction));
         Ok(prepared)

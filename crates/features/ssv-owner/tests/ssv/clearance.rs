@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use hearth_api::ssv_changes::{SsvChange, SsvPrepared};
 use hearth_home::Installation;
 use hearth_ssv_owner::commands::{
-    ChainError, ChainSource, KeysharesFile, Order, SignerSources, Subject, check_before_registration,
+    ChainError, ChainSource, ChangeOrder, KeysharesFile, SignerSources, Subject, check_before_registration,
     plan_registration, prepare_change,
 };
 use hearth_types::ValidatorPubkey;
@@ -132,7 +132,8 @@ impl World {
     fn reactivate(&self, beacon_nodes: &[String]) -> Result<SsvPrepared, ChainError> {
         let change = &SsvChange::Reactivate { days: 90 };
         let home = self.folder.path();
-        let order = Order { subject: Subject::Owner(owner()), operators: &[], change, beacon_nodes, home };
+        let order =
+            ChangeOrder { subject: Subject::Owner(owner()), operators: &[], change, beacon_nodes, home };
         prepare_change(order, self.source(), &mut |_, _| true)
     }
 }

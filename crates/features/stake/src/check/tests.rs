@@ -18,12 +18,12 @@ fn own() -> [OwnValidator; 1] {
     [OwnValidator { pubkey: key(TARGET), index: None, address: Some(OWNER), is_served: true }]
 }
 
-fn order(kind: StakeKind, validator: u8, gwei: u64) -> Order {
+fn order(kind: StakeKind, validator: u8, gwei: u64) -> StakeOrder {
     let index = |number: u8| ValidatorName::Index(ValidatorIndex::new(number.into()));
-    Order { kind, validator: index(validator), amount: Some(Gwei::new(gwei)), target: Some(index(TARGET)) }
+    StakeOrder { kind, validator: index(validator), amount: Some(Gwei::new(gwei)), target: Some(index(TARGET)) }
 }
 
-fn refusal(order: &Order, change: impl FnOnce(&mut ChainState)) -> String {
+fn refusal(order: &StakeOrder, change: impl FnOnce(&mut ChainState)) -> String {
     let mut state = chain();
     change(&mut state);
     check(order, &state, &own()).unwrap_err().to_string()
@@ -132,7 +132,7 @@ fn liar_causes_no_consolidation_to_another_address_and_no_exit_by_a_withdrawal()
 
 /// Validator of the transaction for an order, if there is one. Asserts that it does no harm on the true chain.
 fn accepted_for(
-    order: &Order,
+    order: &StakeOrder,
     states: &[Result<ChainState, Refusal>],
     truth: &ChainState,
 ) -> Option<ValidatorPubkey> {

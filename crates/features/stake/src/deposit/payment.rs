@@ -8,7 +8,7 @@ use hearth_types::{ExecutionAddress, Root};
 use sha2::{Digest, Sha256};
 
 use super::due::Batch;
-use super::{Due, Verdict};
+use super::{Due, PaymentVerdict};
 use crate::book::Book;
 use crate::controller::{Controller, Form};
 use crate::explain::{Explanation, explain, explain_effects};
@@ -38,17 +38,17 @@ pub(crate) enum Way {
 impl Payment {
     /// `receiver`: `None` for a transaction. `proof`: `None` from a program of an earlier version.
     pub(crate) fn new(
-        verdict: Verdict,
+        verdict: PaymentVerdict,
         receiver: Option<FileReceiver>,
         proof: Option<&AddressProof>,
     ) -> Result<Self, Refusal> {
         let (due, controller, mut warnings) = match (verdict, receiver) {
-            (Verdict::Pay(cleared), None | Some(FileReceiver::Launchpad))
-            | (Verdict::ToManager(cleared), Some(FileReceiver::Manager)) => cleared.into_parts(),
-            (Verdict::Pay(_), Some(FileReceiver::Manager)) => return Err(Refusal::HasNoManager),
-            (Verdict::ToManager(_), _) => return Err(Refusal::NeedsManager),
-            (Verdict::ToLido(..), _) => return Err(Refusal::LidoPays),
-            (Verdict::Objection(objection), _) => return Err(objection.reason()),
+            (PaymentVerdict::Pay(cleared), None | Some(FileReceiver::Launchpad))
+            | (PaymentVerdict::ToManager(cleared), Some(FileReceiver::Manager)) => cleared.into_parts(),
+            (PaymentVerdict::Pay(_), Some(FileReceiver::Manager)) => return Err(Refusal::HasNoManager),
+            (PaymentVerdict::ToManager(_), _) => return Err(Refusal::NeedsManager),
+            (PaymentVerdict::ToLido(..), _) => return Err(Refusal::LidoPays),
+            (PaymentVerdict::Objection(objection), _) => return Err(objection.reason()),
         };
         let sender = required_sender(&due, &controller, proof)?;
         if proof == Some(&AddressProof::Waived) && sender.is_none() {

@@ -141,7 +141,7 @@ fn launchpad_gets_no_file_if_the_second_beacon_node_shows_another_address_or_no_
 // Shows: copied-key-shares
 #[test]
 fn copied_key_shares_stop_a_first_deposit_and_the_data_for_lido() {
-    let listed = |verdict: Verdict| {
+    let listed = |verdict: PaymentVerdict| {
         let mut reply = DepositReply { files: vec![DepositFile::default()], ..DepositReply::default() };
         verdict.shown().withhold(&mut reply);
         (reply.files.len(), reply.withheld)
@@ -389,7 +389,7 @@ fn top_up_is_refused_if_it_would_be_lost_or_paid_out() {
         it.validators[0].balance = Gwei::new(31_700_000_000);
         it.validators[0].effective_balance = Gwei::new(31 * ETH);
     };
-    assert!(matches!(adding(PLAIN, ETH, has_penalties, Controller::Account), Verdict::Pay(_)));
+    assert!(matches!(adding(PLAIN, ETH, has_penalties, Controller::Account), PaymentVerdict::Pay(_)));
 }
 
 #[test]
@@ -491,19 +491,23 @@ fn due(answers: &[Answer], book: &Book) -> Result<Due, Objection> {
     by_all(&Vec::from_iter(answers.iter().copied().map(state)), |state| next_of_plan(&PLAN, None, book, state))
 }
 
-pub(crate) fn verdict(mut due: Result<Due, Objection>, controller: Controller, finding: Finding) -> Verdict {
+pub(crate) fn verdict(
+    mut due: Result<Due, Objection>,
+    controller: Controller,
+    finding: Finding,
+) -> PaymentVerdict {
     if let (Ok(due), Controller::Lido) = (&mut due, &controller) {
         due.address = LIDO[1].vault.parse().unwrap();
     }
-    Verdict::of(due.map(|due| (due, controller)), &[finding])
+    PaymentVerdict::of(due.map(|due| (due, controller)), &[finding])
 }
 
 /// Verdict about the 31 ETH after the first deposit.
-fn rest(controller: Controller) -> Verdict {
+fn rest(controller: Controller) -> PaymentVerdict {
     verdict(due(&[Answer::FirstIsFinal], &Book::default()), controller, Ok(None))
 }
 
-fn adding(number: u8, gwei: u64, change: Change, controller: Controller) -> Verdict {
+fn adding(number: u8, gwei: u64, change: Change, controller: Controller) -> PaymentVerdict {
     let own = [OwnValidator { pubkey: key(TARGET), index: None, address: Some(OWNER), is_served: true }];
     let mut state = chain();
     change(&mut state);
@@ -512,7 +516,7 @@ fn adding(number: u8, gwei: u64, change: Change, controller: Controller) -> Verd
 }
 
 /// ETH that each way asks the payer for.
-fn ways(verdict: &Verdict) -> [Result<u64, Refusal>; 5] {
+fn ways(verdict: &PaymentVerdict) -> [Result<u64, Refusal>; 5] {
     let script = Some(AddressProof::Waived);
     let ways = [
         (None, None),
@@ -529,20 +533,20 @@ fn ways(verdict: &Verdict) -> [Result<u64, Refusal>; 5] {
     })
 }
 
-fn assert_refused(verdict: &Verdict, reason: &str) {
+fn assert_refused(verdict: &PaymentVerdict, reason: &str) {
     for paid in ways(verdict) {
         assert!(paid.as_ref().is_err_and(|refusal| refusal.to_string().contains(reason)), "{reason}: {paid:?}");
     }
 }
 
-fn sender(verdict: Verdict, proof: Option<&AddressProof>) -> Result<Option<ExecutionAddress>, Refusal> {
+fn sender(verdict: PaymentVerdict, proof: Option<&AddressProof>) -> Result<Option<ExecutionAddress>, Refusal> {
     match Payment::new(verdict, None, proof)?.way() {
         Way::Transaction(checked, _) => Ok(checked.sender),
         file @ Way::File(..) => panic!("{file:?}"),
     }
 }
 
-fn explained(verdict: Verdict) -> String {
+fn explained(verdict: PaymentVerdict) -> String {
     let explanation = Payment::new(verdict, None, None).unwrap().explain(&hoodi());
     [explanation.effects, explanation.warnings].concat().join(" ")
 }

@@ -13,7 +13,7 @@ pub(crate) type Finding = Result<Option<String>, Objection>;
 
 /// Verdict about a deposit.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) enum Verdict {
+pub(crate) enum PaymentVerdict {
     Pay(Cleared),
     /// A manager counts only the stake that passes through it.
     ToManager(Cleared),
@@ -22,7 +22,7 @@ pub(crate) enum Verdict {
     Objection(Objection),
 }
 
-/// Deposit without an objection. Only [`Verdict::of`] makes one.
+/// Deposit without an objection. Only [`PaymentVerdict::of`] makes one.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Cleared {
     due: Due,
@@ -30,7 +30,7 @@ pub(crate) struct Cleared {
     warnings: Vec<String>,
 }
 
-impl Verdict {
+impl PaymentVerdict {
     /// A refusal outweighs a missing answer, and that outweighs all else.
     pub(crate) fn of(due: Result<(Due, Controller), Objection>, findings: &[Finding]) -> Self {
         let warnings = findings.iter().flatten().flatten().cloned().collect();

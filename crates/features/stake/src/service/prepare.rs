@@ -10,7 +10,7 @@ use hearth_text::text;
 use super::address::sender;
 use super::{Host, Memory, StakeService, parse};
 use crate::book::Book;
-use crate::check::{Order, all_refuse, blind_exit, by_all, check};
+use crate::check::{StakeOrder, all_refuse, blind_exit, by_all, check};
 use crate::contracts::Contracts;
 use crate::controller::Form;
 use crate::explain::{Explanation, explain, explain_blind};
@@ -62,7 +62,7 @@ impl<H: Host> StakeService<H> {
         let validator = key.map_or(name, ValidatorName::Key);
         let cluster = key.and_then(|key| clusters.of(key));
         let target = target.map(|name| clusters.key(name).map_or(name, ValidatorName::Key));
-        let order = Order { kind, validator, amount, target };
+        let order = StakeOrder { kind, validator, amount, target };
 
         let judged = self.book_for(kind, &mut *self.memory.lock().await).await?;
         let wanted =

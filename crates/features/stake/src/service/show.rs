@@ -8,7 +8,7 @@ use hearth_types::Gwei;
 use hearth_types::typed::checksum_address;
 
 use super::{Host, StakeService, parse};
-use crate::check::{Order, OwnValidator, check};
+use crate::check::{OwnValidator, StakeOrder, check};
 use crate::controller::Controller;
 use crate::deposit::{room_of, top_up};
 use crate::explain::{pending, summary};
@@ -128,8 +128,12 @@ fn offer(
     state: &ChainState,
     own: &[OwnValidator],
 ) -> Result<Option<Gwei>, Refusal> {
-    let order =
-        Order { kind, validator: ValidatorName::Key(validator.pubkey), amount: Some(Gwei::new(ETH)), target };
+    let order = StakeOrder {
+        kind,
+        validator: ValidatorName::Key(validator.pubkey),
+        amount: Some(Gwei::new(ETH)),
+        target,
+    };
     check(&order, state, own)
         .map(|_| (kind == StakeKind::Withdraw).then(|| Gwei::new(state.spare_of(validator))))
 }

@@ -18,7 +18,7 @@ use tokio::time::timeout;
 
 use super::{Clusters, Host, StakeService};
 use crate::book::Book;
-use crate::deposit::{Due, Finding, Verdict, by_all, check_terms, compare_status, next_of_plan, top_up};
+use crate::deposit::{Due, Finding, PaymentVerdict, by_all, check_terms, compare_status, next_of_plan, top_up};
 use crate::read::{QueueRead, Wanted, of_each};
 use crate::refusal::{Objection, Refusal};
 use crate::rules::Rule;
@@ -38,7 +38,7 @@ pub(super) enum Source {
 
 /// Verdict with the answers of the beacon nodes that led to it.
 pub(super) struct Judgment {
-    pub(super) verdict: Verdict,
+    pub(super) verdict: PaymentVerdict,
     pub(super) states: Vec<ChainState>,
     /// The status before and after the check.
     pub(super) views: [Arc<NodeView>; 2],
@@ -51,7 +51,7 @@ impl<H: Host> StakeService<H> {
     pub async fn check_deposit(&self, request: CheckDepositRequest) -> Result<DepositVerdict, UiError> {
         let source = match self.source(request).await {
             Ok(source) => source,
-            Err(objection) => return Ok(Verdict::Objection(objection).shown()),
+            Err(objection) => return Ok(PaymentVerdict::Objection(objection).shown()),
         };
         let clusters = self.clusters().await;
         let book = self.book(&mut *self.memory.lock().await).await?;
@@ -137,12 +137,12 @@ impl<H: Host> StakeService<H> {
         let verdict = match others {
             Ok((due, copies, terms)) => {
                 let copies = copies.map_err(|objection| objection.map(Refusal::Quoted));
-                Verdict::of(due, &[vec![copies], terms, vec![source.status(&states, &views)]].concat())
+                PaymentVerdict::of(due, &[vec![copies], terms, vec![source.status(&states, &views)]].concat())
             }
-            Err(_) => Verdict::Objection(Objection::Unknown(Refusal::CheckTimedOut)),
+            Err(_) => PaymentVerdict::Objection(Objection::Unknown(Refusal::CheckTimedOut)),
         };
         if let Source::Cluster(cluster, plan) = source
-            && !matches!(verdict, Verdict::Objection(_))
+            && !matches!(verdict, PaymentVerdict::Objection(_))
         {
             self.checked.record(*cluster, plan, &states);
         }

@@ -11,7 +11,7 @@ use hearth_types::OperatorIndex;
 use tokio_util::task::TaskTracker;
 
 use super::Driver;
-use crate::infosync::{Order, PreferenceError};
+use crate::infosync::{InfoSyncOrder, PreferenceError};
 
 impl Driver {
     /// Starts or continues infosync when it is due.
@@ -26,7 +26,11 @@ impl Driver {
         }
     }
 
-    pub(super) fn take_preferences(&mut self, from: OperatorIndex, heard: Result<Vec<Order>, PreferenceError>) {
+    pub(super) fn take_preferences(
+        &mut self,
+        from: OperatorIndex,
+        heard: Result<Vec<InfoSyncOrder>, PreferenceError>,
+    ) {
         match heard {
             Ok(orders) => self.carry_out(orders),
             Err(innocent @ PreferenceError::Untimely(_)) => {
@@ -36,16 +40,16 @@ impl Driver {
         }
     }
 
-    pub(super) fn carry_out(&mut self, orders: Vec<Order>) {
+    pub(super) fn carry_out(&mut self, orders: Vec<InfoSyncOrder>) {
         let mut orders = VecDeque::from(orders);
         while let Some(order) = orders.pop_front() {
             match order {
-                Order::Send(draft) => {
+                InfoSyncOrder::Send(draft) => {
                     if let Some(own) = self.send_consensus(draft) {
                         orders.extend(self.infosync.receive(clock::now(), self.local.me(), own.into_inner()));
                     }
                 }
-                Order::Apply(Agreed { slot, heard, topics }) => {
+                InfoSyncOrder::Apply(Agreed { slot, heard, topics }) => {
                     let names = |topic: TopicResult| {
                         let names = topic.priorities.into_iter().map(|(name, _)| name);
                         (topic.name, names.collect())

@@ -19,7 +19,7 @@ use tokio::task::JoinSet;
 /// Time limit for the participant's response.
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// Delay after a connection could not be accepted.
-const REST: Duration = Duration::from_millis(100);
+const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 const TAG_BYTES: usize = 16;
 /// Result of a check that found a participant at one of its addresses. Its node compares it, so it is the same in
 /// all languages.
@@ -52,7 +52,7 @@ async fn answer(listener: tokio::net::TcpListener, tag: [u8; TAG_BYTES]) {
                 let _gone = tokio::time::timeout(TIMEOUT, stream.write_all(&tag)).await;
             }
             // The process may have no free file descriptor.
-            Err(_) => tokio::time::sleep(REST).await,
+            Err(_) => tokio::time::sleep(ACCEPT_PAUSE).await,
         }
     }
 }

@@ -41,8 +41,8 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
     let invite = Invite::new(terms, organizer, vec!["127.0.0.1:1".into()], seat, UnixMillis::new(u64::MAX / 2));
     let invited = TakeSeatRequest { link: invite.link(&keys[0]), seat: OwnSeat::default() };
     for order in [
-        Order::Plan(request, Keystores::default(), CheckedSplit::NO_KEYS),
-        Order::Take(invited, CheckedSplit::NO_KEYS),
+        LobbyOrder::Plan(request, Keystores::default(), CheckedSplit::NO_KEYS),
+        LobbyOrder::Take(invited, CheckedSplit::NO_KEYS),
     ] {
         let refused = Box::pin(execute(&resources, &mut None, order)).await.unwrap_err();
         assert!(format!("{refused:?}").contains("at least 3 of 4"), "{refused:?}");
@@ -102,8 +102,10 @@ async fn real_node_and_practice_node_refuse_the_invitations_of_each_other() {
         let read = node.read(ReadInviteRequest { link: invite.link(&key), file: None }).await.unwrap();
         assert!(read.obstacle.unwrap().contains(reason), "{network} at {address}");
         // Without a name, no lobby would connect even if the check were missing.
-        let take =
-            Order::Take(TakeSeatRequest { link: read.link, seat: OwnSeat::default() }, CheckedSplit::NO_KEYS);
+        let take = LobbyOrder::Take(
+            TakeSeatRequest { link: read.link, seat: OwnSeat::default() },
+            CheckedSplit::NO_KEYS,
+        );
         assert!(node.order(take).await.unwrap_err().remedy.contains(reason), "{network} at {address}");
     }
 }

@@ -14,7 +14,7 @@ use hearth_api::commands::{
 use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
 use hearth_runtime::run_blocking;
-use hearth_setup::forming::{FormingHandle, Order};
+use hearth_setup::forming::{FormingHandle, LobbyOrder};
 use hearth_ssv_owner::CopyWatch;
 use hearth_ssv_owner::committee::CommitteeService;
 use hearth_stake::StakeService;
@@ -44,7 +44,7 @@ impl FormingCommands for FormingHandler {
 
     async fn open_keystores(&self, request: OpenKeystoresRequest) -> Result<OpenKeystoresReply, UiError> {
         // After a restart, the plan decides which withdrawal address counts.
-        let planned = self.forming.order(Order::Show(None)).await?.forming.filter(|it| it.needs_keystores);
+        let planned = self.forming.order(LobbyOrder::Show(None)).await?.forming.filter(|it| it.needs_keystores);
         let first = request.validator.or_else(|| planned?.plan.split.first().copied());
 
         let check = |keys| async move {
@@ -56,7 +56,7 @@ impl FormingCommands for FormingHandler {
     }
 
     async fn forming(&self, request: FormingRequest) -> Result<FormingReply, UiError> {
-        self.forming.order(Order::Show(request.code_of)).await
+        self.forming.order(LobbyOrder::Show(request.code_of)).await
     }
 
     async fn plan_cluster(&self, request: PlanClusterRequest) -> Result<FormingReply, UiError> {
@@ -70,16 +70,16 @@ impl FormingCommands for FormingHandler {
         let operators = cluster.into_iter().flat_map(|cluster| &cluster.seats);
         let names = operators.filter_map(|operator| Some((operator.number, operator.nickname.clone()?)));
         let names = names.collect();
-        self.forming.order(Order::Change(request, names)).await
+        self.forming.order(LobbyOrder::Change(request, names)).await
     }
 
     async fn set_reach(&self, request: SetReachRequest) -> Result<FormingReply, UiError> {
-        let reply = self.forming.order(Order::Show(None)).await?;
+        let reply = self.forming.order(LobbyOrder::Show(None)).await?;
         let has_lobby = reply.forming.as_ref().is_some_and(|forming| forming.formed.is_none());
         if !has_lobby && Box::pin(self.committee.set_reach(request.clone())).await? {
             return Ok(FormingReply::default());
         }
-        self.forming.order(Order::Reach(request)).await
+        self.forming.order(LobbyOrder::Reach(request)).await
     }
 
     async fn read_invite(&self, request: ReadInviteRequest) -> Result<InviteReply, UiError> {
@@ -104,31 +104,31 @@ impl FormingCommands for FormingHandler {
     }
 
     async fn prepare_record(&self, request: CreateEnrRequest) -> Result<FormingReply, UiError> {
-        self.forming.order(Order::Prepare(request.seat)).await
+        self.forming.order(LobbyOrder::Prepare(request.seat)).await
     }
 
     async fn set_definition(&self, request: SetDefinitionRequest) -> Result<FormingReply, UiError> {
-        self.forming.order(Order::Define(request)).await
+        self.forming.order(LobbyOrder::Define(request)).await
     }
 
     async fn save_invite(&self, request: SaveInviteRequest) -> Result<FormingReply, UiError> {
-        self.forming.order(Order::Save(request)).await
+        self.forming.order(LobbyOrder::Save(request)).await
     }
 
     async fn name_seat(&self, request: AssignSeatRequest) -> Result<FormingReply, UiError> {
-        self.forming.order(Order::Name(request)).await
+        self.forming.order(LobbyOrder::Name(request)).await
     }
 
     async fn reopen_seat(&self, request: ReopenSeatRequest) -> Result<FormingReply, UiError> {
-        self.forming.order(Order::Reopen(request.seat)).await
+        self.forming.order(LobbyOrder::Reopen(request.seat)).await
     }
 
     async fn agree(&self, request: ConfirmWordsRequest) -> Result<FormingReply, UiError> {
-        self.forming.order(Order::Agree(request)).await
+        self.forming.order(LobbyOrder::Agree(request)).await
     }
 
     async fn set_ready(&self, request: SetReadyRequest) -> Result<FormingReply, UiError> {
-        self.forming.order(Order::Ready(request.ready)).await
+        self.forming.order(LobbyOrder::Ready(request.ready)).await
     }
 
     async fn begin_ceremony(&self, request: BeginCeremonyRequest) -> Result<FormingReply, UiError> {
@@ -136,6 +136,6 @@ impl FormingCommands for FormingHandler {
     }
 
     async fn leave_forming(&self, request: LeaveFormingRequest) -> Result<FormingReply, UiError> {
-        self.forming.order(Order::Leave(request)).await
+        self.forming.order(LobbyOrder::Leave(request)).await
     }
 }

@@ -16,7 +16,7 @@ use hearth_types::{
 use serde::Serialize;
 use tokio::time::sleep;
 
-use super::service::Order;
+use super::service::BlockOrder;
 use super::{BeaconNode, CONFIG, KIB, json, per_validator};
 use crate::absent_routes::OptionalRoute;
 use crate::batch::Rejection;
@@ -61,7 +61,7 @@ struct BuilderEntry<'a> {
 }
 
 impl<'a> BuilderConfig<'a> {
-    fn of(order: &'a Order) -> Self {
+    fn of(order: &'a BlockOrder) -> Self {
         let min_bid = Gwei::new(0);
         let boost = order.builder_boost.to_string();
         let entry = |builder: &'a BuilderPreferences| BuilderEntry {
@@ -81,7 +81,7 @@ impl BeaconNode {
     pub(super) async fn produce_with_payload(
         &self,
         spec: &ChainSpec,
-        order: &Order,
+        order: &BlockOrder,
     ) -> Result<Proposal, BeaconError> {
         let slot = order.slot;
         let answer = self.ask_for_block(order).await?;
@@ -106,8 +106,8 @@ impl BeaconNode {
     }
 
     /// `POST validator/blocks/{slot}`. Uses `GET` if the node does not support `POST`.
-    async fn ask_for_block(&self, order: &Order) -> Result<Ssz, BeaconError> {
-        let Order { slot, randao_reveal, graffiti, builder_boost, .. } = order;
+    async fn ask_for_block(&self, order: &BlockOrder) -> Result<Ssz, BeaconError> {
+        let BlockOrder { slot, randao_reveal, graffiti, builder_boost, .. } = order;
         let path = format!("/eth/v4/validator/blocks/{slot}");
         let query = format!("randao_reveal={randao_reveal}&graffiti={graffiti}&include_payload=true");
         let body = (json(&BuilderConfig::of(order)), ForkName::Gloas);

@@ -63,7 +63,7 @@ const SYNC_DUTIES: &str = "/eth/v1/validator/duties/sync/{epoch}";
 
 /// Parameters of a requested block.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) struct Order {
+pub(crate) struct BlockOrder {
     pub(crate) slot: Slot,
     pub(crate) randao_reveal: SignatureBytes,
     pub(crate) graffiti: Root,
@@ -130,9 +130,9 @@ impl BeaconNode {
     pub(crate) async fn produce_block(
         &self,
         spec: &ChainSpec,
-        order: Order,
+        order: BlockOrder,
     ) -> Result<Arc<Proposal>, BeaconError> {
-        let Order { slot, randao_reveal, graffiti, builder_boost, .. } = order;
+        let BlockOrder { slot, randao_reveal, graffiti, builder_boost, .. } = order;
         if spec.is_gloas(slot) {
             let proposal = self.produce_with_payload(spec, &order).await?;
             return self.of_slot(slot, proposal);

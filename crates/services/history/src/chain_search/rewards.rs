@@ -12,7 +12,7 @@ use hearth_status::vote_rewards;
 use hearth_types::{ChainSpec, ClusterId, DutyKind, Epoch, Gwei, Slot, ValidatorIndex};
 
 use crate::chain_search::DutyQuery;
-use crate::history::Whose;
+use crate::history::DutyOwner;
 
 /// Attestations without known rewards.
 pub struct RewardSearch {
@@ -25,7 +25,7 @@ pub struct RewardSearch {
 }
 
 /// Owner of each attestation, by its validator, and whether this operator signed it.
-type Votes = BTreeMap<ValidatorIndex, (Whose, bool)>;
+type Votes = BTreeMap<ValidatorIndex, (DutyOwner, bool)>;
 
 /// Attestations of an epoch whose rewards are requested.
 #[derive(Debug, Eq, PartialEq)]
@@ -46,7 +46,7 @@ impl RewardSearch {
     pub fn add(&mut self, query: &DutyQuery) {
         let epoch = self.spec.epoch_of(query.duty.slot);
         if query.duty.kind == DutyKind::Attester && epoch >= self.first {
-            let votes = query.validators.iter().map(|validator| (*validator, (query.whose, query.is_ours)));
+            let votes = query.validators.iter().map(|validator| (*validator, (query.owner, query.is_ours)));
             self.due.entry(epoch).or_default().extend(votes);
         }
     }
@@ -70,8 +70,8 @@ impl DueRewards {
         cluster: ClusterId,
         validators: impl Iterator<Item = ValidatorIndex>,
     ) -> Self {
-        let whose = Whose::Cluster(cluster);
-        Self { epoch, votes: validators.map(|validator| (validator, (whose, false))).collect() }
+        let owner = DutyOwner::Cluster(cluster);
+        Self { epoch, votes: validators.map(|validator| (validator, (owner, false))).collect() }
     }
 
     /// Validators whose rewards are requested.
@@ -85,16 +85,16 @@ impl DueRewards {
         &self,
         rewards: &AttestationRewards,
         stake: impl Fn(ValidatorIndex) -> Option<Gwei>,
-    ) -> BTreeMap<Whose, VoteSums> {
-        let mut sums = BTreeMap::<Whose, VoteSums>::new();
-        for (validator, (whose, is_ours)) in &self.votes {
+    ) -> BTreeMap<DutyOwner, VoteSums> {
+        let mut sums = BTreeMap::<DutyOwner, VoteSums>::new();
+        for (validator, (owner, is_ours)) in &self.votes {
             let of_validator = || {
                 let paid = rewards.validators.get(validator)?;
                 let stake = stake(*validator)?;
                 vote_rewards(paid, rewards.ideal.get(&stake)?, stake, *is_ours)
             };
             if let Some(vote) = of_validator() {
-                let sum = sums.entry(*whose).or_default();
+                let sum = sums.entry(*owner).or_default();
                 *sum = *sum + vote;
             }
         }
@@ -110,8 +110,8 @@ mod tests {
     use super::*;
 
     const LOCK: ClusterId = ClusterId::new([1; 32]);
-    const CLUSTER: Whose = Whose::Cluster(LOCK);
-    const OTHER: Whose = Whose::Cluster(ClusterId::new([2; 32]));
+    const CLUSTER: DutyOwner = DutyOwner::Cluster(LOCK);
+    const OTHER: DutyOwner = DutyOwner::Cluster(ClusterId::new([2; 32]));
     const STAKE: Gwei = Gwei::new(32_000_000_000);
     /// With 36 million staked ether. A missed attestation costs 15,839 Gwei.
     const IDEAL: AttestationReward =
@@ -122,9 +122,9 @@ mod tests {
         RewardSearch::new(Arc::new(spec), Slot::new(now))
     }
 
-    fn query(whose: Whose, slot: u64, validator: u64, is_ours: bool) -> DutyQuery {
+    fn query(owner: DutyOwner, slot: u64, validator: u64, is_ours: bool) -> DutyQuery {
         let validators = vec![ValidatorIndex::new(validator)];
-        DutyQuery { whose, duty: Duty::attester(Slot::new(slot)), validators, is_ours }
+        DutyQuery { owner, duty: Duty::attester(Slot::new(slot)), validators, is_ours }
     }
 
     /// Answer in which each of these validators has the ideal rewards.
@@ -139,7 +139,7 @@ mod tests {
     fn all_clusters_share_one_request_in_an_epoch() {
         let mut search = search(9);
         // The rewards of epoch 0 were final before the start. Those of epoch 2 have the misses of the restart.
-        for (whose, slot, validator) in [
+        for (owner, slot, validator) in [
             (CLUSTER, 3, 1),
             (CLUSTER, 7, 2),
             (CLUSTER, 11, 1),
@@ -148,7 +148,7 @@ mod tests {
             (CLUSTER, 16, 1),
             (CLUSTER, 18, 2),
         ] {
-            search.add(&query(whose, slot, validator, true));
+            search.add(&query(owner, slot, validator, true));
         }
         let block = Duty { slot: Slot::new(13), kind: DutyKind::Proposer };
         search.add(&DutyQuery { duty: block, ..query(CLUSTER, 13, 9, true) });
@@ -166,17 +166,17 @@ mod tests {
     #[test]
     fn rewards_are_added_up_by_cluster() {
         let mut search = search(0);
-        for (whose, validator, is_ours) in
+        for (owner, validator, is_ours) in
             [(CLUSTER, 1, true), (CLUSTER, 2, false), (OTHER, 3, true), (OTHER, 4, true)]
         {
-            search.add(&query(whose, 5, validator, is_ours));
+            search.add(&query(owner, 5, validator, is_ours));
         }
         let due = search.question(Epoch::new(3)).unwrap();
         let found = rewards(&due.validators());
         // The stake of validator 4 is unknown.
         let sums = due.settle(&found, |validator| (validator.get() < 4).then_some(STAKE));
-        let summary = |whose| {
-            let VoteSums { rewarded, earned, ideal, saved, stake, .. } = sums[&whose];
+        let summary = |owner| {
+            let VoteSums { rewarded, earned, ideal, saved, stake, .. } = sums[&owner];
             (rewarded, earned, ideal, saved, stake)
         };
         assert_eq!(summary(CLUSTER), (2, 18_198, 18_198, 15_839, 64));

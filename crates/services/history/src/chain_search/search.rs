@@ -12,7 +12,7 @@ use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, ForkName, Slot, SyncDuty, V
 
 use super::inquiry::Inquiry;
 use crate::chain_search::DutyQuery;
-use crate::history::Whose;
+use crate::history::DutyOwner;
 
 /// Epochs after which a result no longer waits for finality.
 const LONGEST_WAIT: u64 = 64;
@@ -34,7 +34,7 @@ pub enum Question {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Found {
     /// Cluster or watched validator with this duty.
-    pub whose: Whose,
+    pub owner: DutyOwner,
     /// Slot and kind of the duty.
     pub duty: Duty,
     /// Result on the chain so far.
@@ -48,7 +48,7 @@ pub struct Found {
 /// All active searches.
 pub struct Search {
     spec: Arc<ChainSpec>,
-    duties: BTreeMap<(Duty, Whose), Entry>,
+    duties: BTreeMap<(Duty, DutyOwner), Entry>,
     /// Places in the sync committee, for the latest epochs.
     members: BTreeMap<Epoch, Vec<SyncDuty>>,
     /// Slot of the last finalized block: at the call of [`Search::finalize`] before the last one, and at the last one.
@@ -84,13 +84,13 @@ impl Search {
         self.insert(query, true);
     }
 
-    fn insert(&mut self, DutyQuery { whose, duty, validators, .. }: DutyQuery, is_unseen: bool) {
+    fn insert(&mut self, DutyQuery { owner, duty, validators, .. }: DutyQuery, is_unseen: bool) {
         // Before Electra, blocks encode committees in another way.
         let fork = self.spec.forks.at(self.spec.epoch_of(duty.slot));
         if !validators.is_empty() && fork.is_ok_and(|fork| fork.name >= ForkName::Electra) {
             let entry =
                 Entry { inquiry: Inquiry::new(duty, validators), settled: None, is_unseen, failures: 0 };
-            self.duties.entry((duty, whose)).or_insert(entry);
+            self.duties.entry((duty, owner)).or_insert(entry);
         }
     }
 
@@ -169,7 +169,7 @@ impl Search {
         let mut results = Vec::new();
         let spec = &self.spec;
         let is_final = Some(slot) <= self.finalized[0];
-        self.duties.retain(|(duty, whose), Entry { inquiry, settled, is_unseen, .. }| {
+        self.duties.retain(|(duty, owner), Entry { inquiry, settled, is_unseen, .. }| {
             // Without its committees, the block is requested again.
             if inquiry.question(spec) != Some(Question::Block(slot)) {
                 return true;
@@ -187,7 +187,7 @@ impl Search {
             if is_news {
                 let replaces = if found.settled { settled.replace(found.clone()) } else { None };
                 let unseen = is_unseen.then(|| inquiry.validators.clone());
-                results.push(Found { whose: *whose, duty: *duty, on_chain: found.clone(), replaces, unseen });
+                results.push(Found { owner: *owner, duty: *duty, on_chain: found.clone(), replaces, unseen });
             }
             !(is_open || (found.settled && is_final))
         });

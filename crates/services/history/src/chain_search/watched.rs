@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use hearth_types::{AttesterDuty, Duty, Epoch, ValidatorIndex};
 
 use crate::chain_search::DutyQuery;
-use crate::history::Whose;
+use crate::history::DutyOwner;
 
 /// Searches for watched validators.
 #[derive(Debug, Default)]
@@ -34,7 +34,7 @@ impl WatchSearch {
     /// Searches for these duties. Each validator is compared separately.
     pub fn queries(duties: &[AttesterDuty]) -> impl Iterator<Item = DutyQuery> + '_ {
         duties.iter().map(|duty| DutyQuery {
-            whose: Whose::Watched(duty.validator_index),
+            owner: DutyOwner::Watched(duty.validator_index),
             duty: Duty::attester(duty.slot),
             validators: vec![duty.validator_index],
             // There are no other operators who could save a vote.

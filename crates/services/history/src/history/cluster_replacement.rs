@@ -118,7 +118,7 @@ mod tests {
     use hearth_types::{DutyKind, Slot, ValidatorIndex};
 
     use super::*;
-    use crate::history::compared::Whose;
+    use crate::history::compared::DutyOwner;
     use crate::history::store::HOUR_MS;
 
     #[test]
@@ -148,7 +148,7 @@ mod tests {
         }
         store.keep(&duty(other, 1)).unwrap();
         let votes = VoteSums { votes: 9, ..VoteSums::default() };
-        store.add_votes(Whose::Cluster(old), due_ms, &votes).unwrap();
+        store.add_votes(DutyOwner::Cluster(old), due_ms, &votes).unwrap();
         [(1, "Maya"), (2, "Sam"), (3, "Ana")]
             .into_iter()
             .for_each(|(number, name)| store.set_nickname(old, number, name).unwrap());
@@ -170,7 +170,7 @@ mod tests {
         let [last] = <[DutyRecord; 1]>::try_from(duties(new)).unwrap();
         assert_eq!((last.cluster, last.leader, last.signers), (new, None, vec![1, 2]));
         assert!(duties(old).is_empty() && !duties(other).is_empty());
-        assert_eq!(store.all_votes(Whose::Cluster(new)).unwrap(), votes);
+        assert_eq!(store.all_votes(DutyOwner::Cluster(new)).unwrap(), votes);
         let done = |cluster| {
             let request = HistoryRequest { cluster: Some(cluster), period: Period::Day };
             store.history(&request, due_ms + HOUR_MS).unwrap().total.done

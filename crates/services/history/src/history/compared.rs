@@ -14,7 +14,7 @@ use rusqlite::{Connection, Row, params};
 
 use super::store::{HOUR_MS, Store, number};
 
-/// The key `whose` is that of [`Whose`].
+/// The key `whose` is that of [`DutyOwner`].
 pub(super) const TABLE: &str = "
     CREATE TABLE IF NOT EXISTS compared (
         whose BLOB NOT NULL, hour INTEGER NOT NULL, votes INTEGER NOT NULL, on_time INTEGER NOT NULL,
@@ -39,14 +39,14 @@ const WEEK: u64 = 7 * 24;
 
 /// Owner of attestations.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Whose {
+pub enum DutyOwner {
     /// Cluster of this node.
     Cluster(ClusterId),
     /// Watched validator, whose key this node does not need.
     Watched(ValidatorIndex),
 }
 
-impl Whose {
+impl DutyOwner {
     /// Lock hash with 32 bytes, or index with 8 bytes.
     fn key(&self) -> Vec<u8> {
         match self {
@@ -66,10 +66,10 @@ pub(super) fn check_start((since_ms, now_ms): (Option<u64>, u64)) -> Result<(), 
 
 impl Store {
     /// Adds sums at this time.
-    pub(crate) fn add_votes(&self, whose: Whose, at_ms: u64, change: &VoteSums) -> rusqlite::Result<()> {
-        let key = whose.key();
+    pub(crate) fn add_votes(&self, owner: DutyOwner, at_ms: u64, change: &VoteSums) -> rusqlite::Result<()> {
+        let key = owner.key();
         let hour = at_ms / HOUR_MS;
-        if let Whose::Watched(_) = whose {
+        if let DutyOwner::Watched(_) = owner {
             let old = "DELETE FROM compared WHERE whose = ?1 AND hour < ?2";
             self.connection.execute(old, params![key, number(hour.saturating_sub(KEPT_HOURS))])?;
         }
@@ -83,22 +83,22 @@ impl Store {
         cluster: ClusterId,
         (since_ms, now_ms): (Option<u64>, u64),
     ) -> rusqlite::Result<PerformanceReply> {
-        let whose = Whose::Cluster(cluster);
-        let Some(first) = self.first_hour(whose)? else { return Ok(PerformanceReply::default()) };
+        let owner = DutyOwner::Cluster(cluster);
+        let Some(first) = self.first_hour(owner)? else { return Ok(PerformanceReply::default()) };
         let since = since_ms.map_or(first, |since_ms| since_ms / HOUR_MS);
         let end = now_ms / HOUR_MS + 1;
-        let mut before = self.votes_in(whose, 0..since)?;
+        let mut before = self.votes_in(owner, 0..since)?;
         let watched = if before.votes == 0 { self.watched_before(cluster, since)? } else { Vec::new() };
-        let mut parts = vec![(whose, end)];
+        let mut parts = vec![(owner, end)];
         for validator in &watched {
-            let part = Whose::Watched(*validator);
+            let part = DutyOwner::Watched(*validator);
             before = before + self.votes_in(part, 0..since)?;
             parts.push((part, since));
         }
         Ok(PerformanceReply {
             since_ms: since.saturating_mul(HOUR_MS),
             until_ms: now_ms,
-            after: self.votes_in(whose, since..end)?,
+            after: self.votes_in(owner, since..end)?,
             before,
             watched,
             steps: self.vote_steps(&parts, end)?,
@@ -107,25 +107,25 @@ impl Store {
     }
 
     /// Sums of all stored hours.
-    pub(super) fn all_votes(&self, whose: Whose) -> rusqlite::Result<VoteSums> {
-        self.votes_in(whose, 0..u64::MAX)
+    pub(super) fn all_votes(&self, owner: DutyOwner) -> rusqlite::Result<VoteSums> {
+        self.votes_in(owner, 0..u64::MAX)
     }
 
-    pub(super) fn first_hour(&self, whose: Whose) -> rusqlite::Result<Option<u64>> {
+    pub(super) fn first_hour(&self, owner: DutyOwner) -> rusqlite::Result<Option<u64>> {
         let first = "SELECT min(hour) FROM compared WHERE whose = ?1";
-        let first: Option<i64> = self.connection.query_row(first, params![whose.key()], |row| row.get(0))?;
+        let first: Option<i64> = self.connection.query_row(first, params![owner.key()], |row| row.get(0))?;
         Ok(first.and_then(|hour| u64::try_from(hour).ok()))
     }
 
     /// Sums from an hour up to another one.
     pub(super) fn votes_in(
         &self,
-        whose: Whose,
+        owner: DutyOwner,
         Range { start: from, end: to }: Range<u64>,
     ) -> rusqlite::Result<VoteSums> {
         let query = format!("SELECT {SUMS} FROM compared WHERE whose = ?1 AND hour >= ?2 AND hour < ?3");
         let mut query = self.connection.prepare_cached(&query)?;
-        query.query_row(params![whose.key(), number(from), number(to)], |row| sums(row, 0))
+        query.query_row(params![owner.key(), number(from), number(to)], |row| sums(row, 0))
     }
 
     /// Validators that were watched before an hour. If some of them joined the cluster, the others do not
@@ -144,18 +144,18 @@ impl Store {
     }
 
     /// Steps of several owners, each up to its own hour. `end`: the last of these hours.
-    fn vote_steps(&self, parts: &[(Whose, u64)], end: u64) -> rusqlite::Result<Vec<VoteStep>> {
+    fn vote_steps(&self, parts: &[(DutyOwner, u64)], end: u64) -> rusqlite::Result<Vec<VoteStep>> {
         let mut from = end;
-        for (whose, _) in parts {
-            from = from.min(self.first_hour(*whose)?.unwrap_or(end));
+        for (owner, _) in parts {
+            from = from.min(self.first_hour(*owner)?.unwrap_or(end));
         }
         let step = STEPS.into_iter().find(|step| (end - from) / step < MAX_STEPS).unwrap_or(WEEK);
         let mut rows = self.connection.prepare(&format!(
             "SELECT hour / {step}, {SUMS} FROM compared WHERE whose = ?1 AND hour < ?2 GROUP BY 1"
         ))?;
         let mut steps = BTreeMap::<u64, VoteSums>::new();
-        for (whose, to) in parts {
-            let found = rows.query_map(params![whose.key(), number(*to)], |row| {
+        for (owner, to) in parts {
+            let found = rows.query_map(params![owner.key(), number(*to)], |row| {
                 let past: i64 = row.get(0)?;
                 let from_hour = u64::try_from(past).unwrap_or_default().saturating_mul(step);
                 Ok((from_hour.saturating_mul(HOUR_MS), sums(row, 1)?))
@@ -222,7 +222,7 @@ mod tests {
     use crate::history::{BalanceUpdate, Balances};
 
     const CLUSTER: ClusterId = ClusterId::new([1; 32]);
-    const OURS: Whose = Whose::Cluster(CLUSTER);
+    const OURS: DutyOwner = DutyOwner::Cluster(CLUSTER);
     /// A full week since 1970, so that steps of every length begin here.
     const START: u64 = 2_900 * WEEK;
 
@@ -230,16 +230,16 @@ mod tests {
         VoteSums { votes, on_time: votes - 1, earned: -7, ..VoteSums::default() }
     }
 
-    const fn watched(index: u64) -> Whose {
-        Whose::Watched(ValidatorIndex::new(index))
+    const fn watched(index: u64) -> DutyOwner {
+        DutyOwner::Watched(ValidatorIndex::new(index))
     }
 
     /// Store with these numbers of votes, by owner and hour after [`START`].
-    fn store_with(all: &[(Whose, u64, i64)]) -> (tempfile::TempDir, Store) {
+    fn store_with(all: &[(DutyOwner, u64, i64)]) -> (tempfile::TempDir, Store) {
         let folder = tempfile::tempdir().unwrap();
         let store = Store::open(&folder.path().join("history.sqlite")).unwrap();
-        for (whose, hour, count) in all {
-            store.add_votes(*whose, (START + hour) * HOUR_MS, &votes(*count)).unwrap();
+        for (owner, hour, count) in all {
+            store.add_votes(*owner, (START + hour) * HOUR_MS, &votes(*count)).unwrap();
         }
         (folder, store)
     }
@@ -253,7 +253,7 @@ mod tests {
 
     #[test]
     fn sums_are_divided_at_the_start_of_the_shown_time() {
-        let other = Whose::Cluster(ClusterId::new([2; 32]));
+        let other = DutyOwner::Cluster(ClusterId::new([2; 32]));
         let (_folder, store) =
             store_with(&[(OURS, 0, 10), (OURS, 0, 20), (OURS, 3, 30), (OURS, 8, 40), (other, 0, 99)]);
         let now_ms = (START + 9) * HOUR_MS + 5;
@@ -315,7 +315,7 @@ mod tests {
         let late = KEPT_HOURS + 2;
         let (_folder, store) =
             store_with(&[(watched(7), 1, 10), (OURS, 1, 10), (watched(7), late, 5), (OURS, late, 5)]);
-        let sum = |whose| store.all_votes(whose).unwrap().votes;
+        let sum = |owner| store.all_votes(owner).unwrap().votes;
         assert_eq!((sum(watched(7)), sum(OURS)), (5, 15));
     }
 

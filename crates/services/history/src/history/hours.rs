@@ -9,7 +9,7 @@ use hearth_types::ClusterId;
 use rusqlite::params;
 
 use super::DutyHistory;
-use super::compared::Whose;
+use super::compared::DutyOwner;
 use super::store::{Store, clamp, number};
 
 /// Counts of one hour.
@@ -55,7 +55,7 @@ impl Store {
             counts.entry(hour(row.get(0)?)).or_default().signed.insert(row.get(1)?, clamp(row.get(2)?));
         }
         for hour in hours {
-            let votes = self.votes_in(Whose::Cluster(cluster), hour..hour + 1)?;
+            let votes = self.votes_in(DutyOwner::Cluster(cluster), hour..hour + 1)?;
             if votes != VoteSums::default() {
                 counts.entry(hour).or_default().votes = votes;
             }

@@ -8,7 +8,7 @@ use hearth_text::text;
 use hearth_types::ValidatorIndex;
 use rusqlite::params;
 
-use super::compared::Whose;
+use super::compared::DutyOwner;
 use super::store::{Store, number};
 
 pub(super) const TABLE: &str = "
@@ -27,7 +27,7 @@ impl Store {
         for row in rows {
             let (index, since_ms, slashed) = row?;
             let index = ValidatorIndex::new(plain(index));
-            let sums = self.all_votes(Whose::Watched(index))?;
+            let sums = self.all_votes(DutyOwner::Watched(index))?;
             let lacks_past = sums.votes == 0 && self.without_past.contains(&index);
             let result = if lacks_past { text!("watch.noOldStates") } else { watch_result(&sums) };
             watched.push(WatchedValidator { index, since_ms: plain(since_ms), slashed, sums, result });
@@ -81,7 +81,7 @@ mod tests {
         assert!(store.watch(&add(&[7]), 8).unwrap());
         let sums =
             VoteSums { votes: 3, on_time: 2, network_votes: 9, network_on_time: 8, ..VoteSums::default() };
-        store.add_votes(Whose::Watched(ValidatorIndex::new(7)), 5, &sums).unwrap();
+        store.add_votes(DutyOwner::Watched(ValidatorIndex::new(7)), 5, &sums).unwrap();
         store.mark_slashed(ValidatorIndex::new(9)).unwrap();
         drop(store);
         let store = Store::open(&path).unwrap();
@@ -104,7 +104,7 @@ mod tests {
         assert!(store.watch(&WatchRequest { add: indexes([7, 8, 9]), remove: Vec::new() }, 1).unwrap());
         store.without_past.extend(indexes([7, 8]));
         let sums = VoteSums { votes: 3, network_votes: 9, ..VoteSums::default() };
-        store.add_votes(Whose::Watched(ValidatorIndex::new(8)), 1, &sums).unwrap();
+        store.add_votes(DutyOwner::Watched(ValidatorIndex::new(8)), 1, &sums).unwrap();
         let starts: Vec<bool> =
             store.watched().unwrap().iter().map(|one| one.result.starts_with("No votes from before")).collect();
         assert_eq!(starts, [true, false, false]);

@@ -60,7 +60,7 @@ pub(crate) fn readiness(view: &NodeView) -> (StatusCode, String) {
     let has_work = operator_works || view.without_committees().next().is_some();
     let clusters_sign = view
         .without_committees()
-        .all(|cluster| cluster.refuses.is_none() && cluster.health.flame <= HealthState::NeedsYou);
+        .all(|cluster| cluster.refuses.is_none() && cluster.health.state <= HealthState::NeedsYou);
     let is_running = view.node.state == NodeState::Running && view.monitored_part().obstacle().is_none();
 
     if !(is_running && has_work && clusters_sign) {
@@ -120,21 +120,21 @@ mod tests {
     #[test]
     fn node_is_ready_only_while_it_can_sign() {
         use hearth_api::beacons::{BeaconState, BeaconView};
-        for (flame, state, refuses, status) in [
-            (HealthState::Lit, BeaconState::Ready, None, 200),
-            (HealthState::Low, BeaconState::Ready, None, 200),
+        for (health_state, state, refuses, status) in [
+            (HealthState::Healthy, BeaconState::Ready, None, 200),
+            (HealthState::Degraded, BeaconState::Ready, None, 200),
             (HealthState::NeedsYou, BeaconState::Ready, None, 200),
             (HealthState::NeedsYou, BeaconState::Ready, Some("its disk is full"), 503),
-            (HealthState::Lit, BeaconState::Stalled, None, 503),
+            (HealthState::Healthy, BeaconState::Stalled, None, 503),
             (HealthState::Working, BeaconState::Ready, None, 503),
-            (HealthState::Dark, BeaconState::Ready, None, 503),
+            (HealthState::NotSigning, BeaconState::Ready, None, 503),
         ] {
             let mut view = NodeView { clusters: vec![hearth_testkit::cluster_view()], ..NodeView::default() };
             view.node.state = NodeState::Running;
-            view.clusters[0].health.flame = flame;
+            view.clusters[0].health.state = health_state;
             view.clusters[0].refuses = refuses.map(str::to_owned);
             view.beacons.push(BeaconView { state, ..BeaconView::default() });
-            assert_eq!(readiness(&view).0, status, "{flame:?} {state:?} {refuses:?}");
+            assert_eq!(readiness(&view).0, status, "{health_state:?} {state:?} {refuses:?}");
         }
     }
 

@@ -16,7 +16,7 @@ impl Collector for OperatorMetrics {
         let view = self.0.current();
         let Some(operator) = &view.node.ssv_operator else { return Ok(()) };
         let count = |number: usize| u32::try_from(number).ok().map(f64::from);
-        let failing = view.committees().filter(|committee| committee.health.flame == HealthState::Dark);
+        let failing = view.committees().filter(|committee| committee.health.state == HealthState::NotSigning);
         let has_registry = operator.number.is_some() && operator.problem.is_none();
         let OwnVotes { signed, missed, .. } = operator.record.day;
         let ratio = f64::from(signed) / (f64::from(signed) + f64::from(missed));

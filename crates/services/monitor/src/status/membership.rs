@@ -142,7 +142,9 @@ pub(super) mod tests {
         }
         .view();
         assert_eq!((cluster.needed, cluster.threshold), (5, 3));
-        for (here, expected) in [(4, HealthState::Dark), (5, HealthState::Low), (7, HealthState::Lit)] {
+        for (here, expected) in
+            [(4, HealthState::NotSigning), (5, HealthState::Degraded), (7, HealthState::Healthy)]
+        {
             for (position, seat) in cluster.seats.iter_mut().enumerate() {
                 seat.state = if position < here { OperatorState::Here } else { OperatorState::Offline };
             }

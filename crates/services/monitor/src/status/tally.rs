@@ -1,7 +1,7 @@
 //! Adds results on the chain to metrics and reward sums, unless another program had the validators, or they had left.
 
 use hearth_api::performance::VoteSums;
-use hearth_history::Whose;
+use hearth_history::DutyOwner;
 use hearth_history::chain_search::Found;
 use hearth_types::{ClusterId, Epoch};
 
@@ -45,7 +45,7 @@ impl StatusTask {
                 }
                 if let Some(history) = &self.history {
                     history.add_votes(
-                        Whose::Cluster(cluster),
+                        DutyOwner::Cluster(cluster),
                         spec.slot_start(spec.first_slot(epoch)).get(),
                         sums,
                     );

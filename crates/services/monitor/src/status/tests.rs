@@ -189,7 +189,7 @@ async fn votes_of_an_old_client_reach_no_metric() {
 
         let on_chain = OnChain { delays: vec![Some(1)], best: Some(1), settled: true, network: None };
         let unseen = Some(vec![ValidatorIndex::new(7)]);
-        let found = Found { whose: Whose::Cluster(ID), duty, on_chain, replaces: None, unseen };
+        let found = Found { owner: DutyOwner::Cluster(ID), duty, on_chain, replaces: None, unseen };
         let sums = VoteSums { earned: 9_000, ..VoteSums::default() };
         for tally in [Tally::Duty(found), Tally::Rewards(Epoch::new(epoch), sums)] {
             let before = registered.text();

@@ -20,7 +20,7 @@ pub(super) struct ConnectionPool {
 #[derive(Clone)]
 pub(super) struct ConnectionPermit {
     /// Whether the server is answering a complete request.
-    asks: Arc<AtomicBool>,
+    has_request: Arc<AtomicBool>,
     answered: Arc<Notify>,
 }
 
@@ -36,7 +36,7 @@ impl ConnectionPool {
     pub(super) async fn free(&mut self) -> ConnectionPermit {
         loop {
             self.taken.retain(|(_, connection)| !connection.is_finished());
-            let silent = self.taken.iter().position(|(permit, _)| !permit.asks.load(Ordering::Acquire));
+            let silent = self.taken.iter().position(|(permit, _)| !permit.has_request.load(Ordering::Acquire));
             match silent {
                 _ if self.taken.len() < self.most => break,
                 Some(silent) => {
@@ -56,7 +56,7 @@ impl ConnectionPool {
     }
 
     pub(super) fn permit(&self) -> ConnectionPermit {
-        ConnectionPermit { asks: Arc::default(), answered: Arc::clone(&self.answered) }
+        ConnectionPermit { has_request: Arc::default(), answered: Arc::clone(&self.answered) }
     }
 }
 
@@ -66,14 +66,14 @@ impl ConnectionPermit {
     }
 
     /// Marks the request as complete. From here on the client waits for the server.
-    pub(super) fn asks(&self) {
-        self.asks.store(true, Ordering::Release);
+    pub(super) fn complete_request(&self) {
+        self.has_request.store(true, Ordering::Release);
     }
 }
 
 impl Drop for ActiveRequest {
     fn drop(&mut self) {
-        self.0.asks.store(false, Ordering::Release);
+        self.0.has_request.store(false, Ordering::Release);
         self.0.answered.notify_one();
     }
 }

@@ -2,7 +2,7 @@
 
 use hearth_api::alerts::{AlertKind, Severity};
 
-use super::engine::{AT_ONCE, Cause, Finding, MINUTE, Verdict};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Finding, MINUTE};
 
 /// Length of an absence, or missed attestations, from which on there is an alert.
 pub(super) const AWAY_MINUTES: u64 = 30;
@@ -37,11 +37,11 @@ pub(super) fn finding(now_ms: u64, absence: Option<Absence>, clock_error_ms: u64
     let minutes = away_ms / MINUTE;
     let ago = now_ms.saturating_sub(until_ms);
     let verdict = match absence {
-        None => Verdict::Good,
-        Some(_) if ago > TOLD_FOR_MS => Verdict::Good,
-        Some(_) if open > 0 && ago < TIMEOUT_MS => Verdict::Unknown,
-        Some(_) if minutes >= AWAY_MINUTES || missed >= AWAY_MISSES => Verdict::Bad,
-        Some(_) => Verdict::Unknown,
+        None => AlertVerdict::Good,
+        Some(_) if ago > TOLD_FOR_MS => AlertVerdict::Good,
+        Some(_) if open > 0 && ago < TIMEOUT_MS => AlertVerdict::Unknown,
+        Some(_) if minutes >= AWAY_MINUTES || missed >= AWAY_MISSES => AlertVerdict::Bad,
+        Some(_) => AlertVerdict::Unknown,
     };
     let unknown = unknown.saturating_add(open);
     Finding {

@@ -3,7 +3,7 @@
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::beacons::BeaconView;
 
-use super::engine::{Cause, Delays, Finding, MINUTE, Verdict};
+use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
 
 /// The reads have failed for an epoch before a beacon node has this error.
 const DELAYS: Delays = Delays { raise_ms: 0, clear_ms: 2 * MINUTE };
@@ -19,7 +19,7 @@ pub(super) fn unreadable_blocks(beacons: &[BeaconView]) -> Finding {
         cluster: None,
         kind: AlertKind::BlocksUnreadable { error },
         severity: Severity::Warning,
-        verdict: Verdict::bad_if(have_all_failed),
+        verdict: AlertVerdict::bad_if(have_all_failed),
         delays: DELAYS,
         explained: false,
     }

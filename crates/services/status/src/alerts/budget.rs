@@ -4,7 +4,7 @@ use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::charter::VoteBudget;
 use hearth_api::view::ClusterView;
 
-use super::engine::{AT_ONCE, Cause, DAY, Finding, Verdict};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, DAY, Finding};
 
 /// Votes within a day that start an alert, if they are a quarter of the month's budget.
 pub(super) const BUDGET_VOTES: u64 = 8;
@@ -29,12 +29,12 @@ pub(super) fn finding(cluster: &ClusterView, epoch_ms: u64, explained: bool) -> 
 }
 
 /// An alert ends at half of the amounts that start it, so that it does not start again with the next vote.
-fn verdict(VoteBudget { allowed, used }: VoteBudget) -> Verdict {
+fn verdict(VoteBudget { allowed, used }: VoteBudget) -> AlertVerdict {
     let reaches = |part: u64| used >= allowed / part && used >= BUDGET_VOTES * VOTE * 4 / part;
     match (reaches(4), reaches(8)) {
-        (true, _) => Verdict::Bad,
-        (false, true) => Verdict::Between,
-        (false, false) => Verdict::Good,
+        (true, _) => AlertVerdict::Bad,
+        (false, true) => AlertVerdict::Between,
+        (false, false) => AlertVerdict::Good,
     }
 }
 
@@ -45,14 +45,14 @@ mod tests {
     #[test]
     fn quarter_of_the_budget_within_a_day_starts_an_alert() {
         for (name, allowed, used, expected) in [
-            ("without a charter", 0, 0, Verdict::Good),
-            ("one validator, 17 votes", 67_500, 17_000, Verdict::Bad),
-            ("one validator, 16 votes", 67_500, 16_000, Verdict::Between),
-            ("one validator, 8 votes", 67_500, 8_000, Verdict::Good),
-            ("a strict charter, 7 votes", 6_750, 7_000, Verdict::Between),
-            ("a strict charter, 8 votes", 6_750, 8_000, Verdict::Bad),
-            ("100 validators, 1,687 votes", 6_750_000, 1_687_000, Verdict::Between),
-            ("100 validators, 1,688 votes", 6_750_000, 1_688_000, Verdict::Bad),
+            ("without a charter", 0, 0, AlertVerdict::Good),
+            ("one validator, 17 votes", 67_500, 17_000, AlertVerdict::Bad),
+            ("one validator, 16 votes", 67_500, 16_000, AlertVerdict::Between),
+            ("one validator, 8 votes", 67_500, 8_000, AlertVerdict::Good),
+            ("a strict charter, 7 votes", 6_750, 7_000, AlertVerdict::Between),
+            ("a strict charter, 8 votes", 6_750, 8_000, AlertVerdict::Bad),
+            ("100 validators, 1,687 votes", 6_750_000, 1_687_000, AlertVerdict::Between),
+            ("100 validators, 1,688 votes", 6_750_000, 1_688_000, AlertVerdict::Bad),
         ] {
             assert_eq!(verdict(VoteBudget { allowed, used }), expected, "{name}");
         }

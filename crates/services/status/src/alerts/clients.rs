@@ -7,7 +7,7 @@ use hearth_api::beacons::BeaconExcuse;
 use hearth_api::clients::{ClientsProblem, ClientsTopic};
 use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView};
 
-use super::engine::{AT_ONCE, Cause, Finding, Verdict};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Finding};
 
 /// One finding for each topic, with its most severe problem.
 pub(super) fn findings(view: &NodeView) -> impl Iterator<Item = Finding> {
@@ -24,7 +24,7 @@ pub(super) fn findings(view: &NodeView) -> impl Iterator<Item = Finding> {
             ClientsTopic::Version => AlertKind::ClientVersion { reason },
         },
         severity,
-        verdict: Verdict::Bad,
+        verdict: AlertVerdict::Bad,
         delays: AT_ONCE,
         explained: false,
     })

@@ -3,7 +3,7 @@
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::checks::{Check, Grade, Measured};
 
-use super::engine::{AT_ONCE, Cause, Delays, Finding, MINUTE, SECOND, Verdict};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding, MINUTE, SECOND};
 
 const CLOCK_OFF: Delays = Delays { raise_ms: MINUTE, clear_ms: MINUTE };
 const ON_BATTERY: Delays = Delays { raise_ms: 30 * SECOND, clear_ms: 0 };
@@ -46,7 +46,7 @@ pub(super) fn finding(check: &Check) -> Option<Finding> {
         cluster: None,
         kind,
         severity: if check.grade == Grade::Red { Severity::Critical } else { Severity::Warning },
-        verdict: Verdict::bad_if(is_known.then_some(check.grade >= least)),
+        verdict: AlertVerdict::bad_if(is_known.then_some(check.grade >= least)),
         delays,
         explained: false,
     })

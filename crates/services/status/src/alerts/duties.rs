@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use hearth_api::duty::{DutyRecord, DutyStage};
 use hearth_types::{DutyKind, ValidatorIndex};
 
-use super::engine::Verdict;
+use super::engine::AlertVerdict;
 
 /// Misses in a row of one validator that start an alert, and successes in a row that end it.
 const IN_A_ROW: u32 = 3;
@@ -179,7 +179,7 @@ impl DutyWatch {
     }
 
     /// Judges the last `window_ms` before the latest duty. Without new duties, nothing improves.
-    pub(super) fn verdict(&mut self, window_ms: u64) -> Verdict {
+    pub(super) fn verdict(&mut self, window_ms: u64) -> AlertVerdict {
         let latest_ms = self.latest.back().map_or(0, |(due, _)| *due);
         while self.latest.front().is_some_and(|(due, _)| due.saturating_add(window_ms) < latest_ms) {
             self.latest.pop_front();
@@ -196,15 +196,15 @@ impl DutyWatch {
             || self.lost_block_ms.is_some()
             || (missed >= MIN_MISSES && good_of_a_hundred < TOO_FEW)
         {
-            Verdict::Bad
+            AlertVerdict::Bad
         } else if all == 0 {
-            Verdict::Unknown
+            AlertVerdict::Unknown
         } else if missed <= 1 || good_of_a_hundred >= ENOUGH {
-            Verdict::Good
+            AlertVerdict::Good
         } else {
-            Verdict::Between
+            AlertVerdict::Between
         };
-        if verdict == Verdict::Good {
+        if verdict == AlertVerdict::Good {
             self.missed = u32::try_from(missed).unwrap_or(u32::MAX);
         }
         verdict

@@ -65,7 +65,7 @@ const HISTORY: usize = 200;
 
 /// Result of a look for one problem.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Verdict {
+pub(super) enum AlertVerdict {
     /// The problem exists.
     Bad,
     /// The problem has neither clearly started nor clearly ended.
@@ -76,7 +76,7 @@ pub(super) enum Verdict {
     Unknown,
 }
 
-impl Verdict {
+impl AlertVerdict {
     pub(super) fn bad_if(bad: Option<bool>) -> Self {
         match bad {
             Some(true) => Self::Bad,
@@ -138,7 +138,7 @@ pub(super) struct Finding {
     pub(super) cluster: Option<ClusterId>,
     pub(super) kind: AlertKind,
     pub(super) severity: Severity,
-    pub(super) verdict: Verdict,
+    pub(super) verdict: AlertVerdict,
     pub(super) delays: Delays,
     /// Whether another problem or a planned pause explains it.
     pub(super) explained: bool,
@@ -267,7 +267,7 @@ impl AlertEngine {
             found.insert(finding.cause.clone());
             self.adopt(&finding);
             let track = self.tracks.entry(finding.cause.clone()).or_default();
-            if finding.verdict == Verdict::Good && track.is_unknown(view, &self.ssv) {
+            if finding.verdict == AlertVerdict::Good && track.is_unknown(view, &self.ssv) {
                 track.start_again();
             } else {
                 transitions.extend(track.step(now_ms, finding));
@@ -425,7 +425,7 @@ impl AlertEngine {
 
     /// Whether a problem exists, as an alert or as a finding that may become one.
     fn may_exist(&self, finding: &Finding) -> bool {
-        finding.verdict == Verdict::Bad || self.has_alert(&finding.cause)
+        finding.verdict == AlertVerdict::Bad || self.has_alert(&finding.cause)
     }
 
     pub(super) fn has_alert(&self, cause: &Cause) -> bool {
@@ -450,7 +450,7 @@ impl AlertEngine {
                 excuse,
             },
             severity: if excuse.is_some() { Severity::Warning } else { Severity::Critical },
-            verdict: Verdict::bad_if(no_beacon_node(beacons)),
+            verdict: AlertVerdict::bad_if(no_beacon_node(beacons)),
             delays: BEACON_DOWN,
             explained: excuse == Some(BeaconExcuse::FirstSync) && !clients::has_duties(view),
         };
@@ -468,7 +468,7 @@ impl AlertEngine {
                     state: beacon.state,
                 },
                 severity: Severity::Warning,
-                verdict: Verdict::bad_if(usable(beacon).map(|usable| !usable)),
+                verdict: AlertVerdict::bad_if(usable(beacon).map(|usable| !usable)),
                 delays: BEACON_DOWN,
                 explained: blind,
             });
@@ -478,7 +478,7 @@ impl AlertEngine {
                 cluster: None,
                 kind: AlertKind::BeaconNodeSlow { url, limit_ms: BEACON_SLOW_MS },
                 severity: Severity::Warning,
-                verdict: Verdict::bad_if(slow.map(|latency| latency > BEACON_SLOW_MS)),
+                verdict: AlertVerdict::bad_if(slow.map(|latency| latency > BEACON_SLOW_MS)),
                 delays: BEACON_SLOW,
                 explained: false,
             });
@@ -504,13 +504,13 @@ impl AlertEngine {
         let needed = usize::from(cluster.needed);
         let reason = cluster.refuses.clone();
         let verdict = match &view.node.state {
-            NodeState::Starting { .. } | NodeState::Stopping => Verdict::Unknown,
-            NodeState::Running if reason.is_some() || here + unknown < needed => Verdict::Bad,
-            NodeState::Running if here < needed => Verdict::Unknown,
-            NodeState::Running => Verdict::Good,
+            NodeState::Starting { .. } | NodeState::Stopping => AlertVerdict::Unknown,
+            NodeState::Running if reason.is_some() || here + unknown < needed => AlertVerdict::Bad,
+            NodeState::Running if here < needed => AlertVerdict::Unknown,
+            NodeState::Running => AlertVerdict::Good,
         };
         let watch = self.duties.entry(cluster.id).or_default();
-        if verdict == Verdict::Bad {
+        if verdict == AlertVerdict::Bad {
             watch.count_good_from_here();
         }
         let proved = watch.good_in_a_row() >= PROOF_DUTIES;

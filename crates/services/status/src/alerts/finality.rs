@@ -7,7 +7,7 @@ use hearth_api::alerts::{Alert, AlertKind, Severity};
 use hearth_api::view::NodeView;
 use hearth_text::text;
 
-use super::engine::{Cause, Delays, Finding, MINUTE, Verdict};
+use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
 
 const NO_FINALITY: Delays = Delays { raise_ms: 2 * MINUTE, clear_ms: 0 };
 
@@ -18,7 +18,7 @@ pub(super) fn finding(view: &NodeView, is_blind: bool) -> Finding {
         cluster: None,
         kind: AlertKind::NoFinality,
         severity: Severity::Warning,
-        verdict: Verdict::bad_if(Some(view.node.lacks_finality && !view.clusters.is_empty())),
+        verdict: AlertVerdict::bad_if(Some(view.node.lacks_finality && !view.clusters.is_empty())),
         delays: NO_FINALITY,
         explained: is_blind,
     }

@@ -6,7 +6,7 @@ use hearth_api::deposit::DepositStep;
 use hearth_api::feature::Feature;
 use hearth_api::view::{ClusterStage, ClusterView, ExitingValidators, FailedCluster, OperatorStatus};
 
-use super::engine::{AT_ONCE, Cause, DAY, Delays, Finding, MINUTE, Verdict};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, DAY, Delays, Finding, MINUTE};
 
 const CHANNEL_FAILS: Delays = Delays { raise_ms: MINUTE, clear_ms: 0 };
 /// A beacon node that lacks one block follows another chain for a moment at the start of an epoch.
@@ -19,7 +19,7 @@ pub(super) fn left_out_finding(FailedCluster { folder, reason, .. }: &FailedClus
         cluster: None,
         kind: AlertKind::LeftOut { folder: folder.clone(), reason: reason.clone() },
         severity: Severity::Critical,
-        verdict: Verdict::Bad,
+        verdict: AlertVerdict::Bad,
         delays: AT_ONCE,
         explained: false,
     }
@@ -27,8 +27,8 @@ pub(super) fn left_out_finding(FailedCluster { folder, reason, .. }: &FailedClus
 
 /// Verdict about the state of a cluster's validators. Until a beacon node has reported it, none is known to be
 /// affected.
-fn in_stage(cluster: &ClusterView, is_affected: bool) -> Verdict {
-    Verdict::bad_if((is_affected || cluster.stage != ClusterStage::Unknown).then_some(is_affected))
+fn in_stage(cluster: &ClusterView, is_affected: bool) -> AlertVerdict {
+    AlertVerdict::bad_if((is_affected || cluster.stage != ClusterStage::Unknown).then_some(is_affected))
 }
 
 /// Findings for slashed validators, and for validators that another program signs for.
@@ -61,9 +61,9 @@ pub(super) fn withdrawal_finding(cluster: &ClusterView) -> Finding {
         _ => Default::default(),
     };
     let verdict = match cluster.deposit.step {
-        DepositStep::Elsewhere { .. } => Verdict::Bad,
-        DepositStep::Unknown => Verdict::Unknown,
-        _ => Verdict::Good,
+        DepositStep::Elsewhere { .. } => AlertVerdict::Bad,
+        DepositStep::Unknown => AlertVerdict::Unknown,
+        _ => AlertVerdict::Good,
     };
     Finding {
         cause: Cause::OtherWithdrawalAddress(cluster.id),
@@ -85,9 +85,9 @@ pub(super) fn other_chain_finding(cluster: &ClusterView, explained: bool) -> Fin
         kind: AlertKind::OtherChain,
         severity: Severity::Warning,
         verdict: match cluster.other_chain {
-            0 => Verdict::Good,
-            OTHER_CHAIN_DUTIES.. => Verdict::Bad,
-            _ => Verdict::Between,
+            0 => AlertVerdict::Good,
+            OTHER_CHAIN_DUTIES.. => AlertVerdict::Bad,
+            _ => AlertVerdict::Between,
         },
         delays: AT_ONCE,
         explained,
@@ -132,7 +132,7 @@ pub(super) fn fees_finding(cluster: &ClusterView) -> Finding {
             needed: cluster.threshold,
         },
         severity: Severity::Info,
-        verdict: Verdict::bad_if(Some(open)),
+        verdict: AlertVerdict::bad_if(Some(open)),
         delays: AT_ONCE,
         explained: false,
     }
@@ -145,7 +145,7 @@ pub(super) fn change_findings(cluster: &ClusterView) -> impl Iterator<Item = Fin
         cluster: Some(cluster.id),
         kind: AlertKind::ChangeRequested { seat: seat.number, name: seat.called_first() },
         severity: Severity::Warning,
-        verdict: Verdict::Bad,
+        verdict: AlertVerdict::Bad,
         delays: AT_ONCE,
         explained: false,
     })
@@ -159,7 +159,7 @@ pub(super) fn channel_finding(channel: &ChannelView) -> Finding {
         cluster: None,
         kind: AlertKind::ChannelFails { channel: *id, kind: *kind, goes_to: goes_to.clone() },
         severity: Severity::Warning,
-        verdict: Verdict::bad_if(Some(last.as_ref().is_some_and(|last| last.error.is_some()))),
+        verdict: AlertVerdict::bad_if(Some(last.as_ref().is_some_and(|last| last.error.is_some()))),
         delays: CHANNEL_FAILS,
         explained: false,
     }

@@ -13,7 +13,7 @@ use hearth_api::view::{ClusterView, NetworkView, NodeView, OperatorStatus};
 use hearth_text::{listed, text};
 use hearth_types::Network;
 
-use super::engine::{Cause, DAY, Delays, Finding, MINUTE, Verdict};
+use super::engine::{AlertVerdict, Cause, DAY, Delays, Finding, MINUTE};
 use super::upgrades::NEW_RULES_CRITICAL_DAYS;
 
 /// Epoch of the newest fork of public networks. It only warns: signatures follow the schedule of the beacon nodes.
@@ -55,7 +55,7 @@ fn own_finding(now_ms: u64, view: &NodeView) -> Finding {
     });
     let worst = unmet.max_by_key(|(severity, from_ms, _)| (*severity, Reverse(*from_ms)));
 
-    let verdict = Verdict::bad_if((!described.is_empty()).then_some(worst.is_some()));
+    let verdict = AlertVerdict::bad_if((!described.is_empty()).then_some(worst.is_some()));
     let (severity, from_ms, reason) = worst.unwrap_or((Severity::Info, 0, String::new()));
     Finding {
         cause: Cause::ForkMissing,
@@ -78,7 +78,7 @@ fn operators_finding(now_ms: u64, cluster: &ClusterView, newest_ms: Option<u64>)
         cluster: Some(cluster.id),
         kind: AlertKind::OperatorsLackFork { from_ms, names: names(&behind), unknown: names(&unknown) },
         severity: if includes_honest(cluster, &behind) { urgency(now_ms, from_ms) } else { Severity::Info },
-        verdict: Verdict::bad_if(newest_ms.map(|_| !behind.is_empty())),
+        verdict: AlertVerdict::bad_if(newest_ms.map(|_| !behind.is_empty())),
         delays: DELAYS,
         explained: false,
     }

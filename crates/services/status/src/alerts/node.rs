@@ -4,7 +4,7 @@ use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::incidents::{NodeIncidents, UnexpectedExit};
 use hearth_api::view::{NodeState, NodeView, StartStep};
 
-use super::engine::{AT_ONCE, Cause, Delays, Finding, MINUTE, Verdict};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding, MINUTE};
 
 /// Time for which an ended incident remains an alert.
 const SHOWN_MS: u64 = 60 * MINUTE;
@@ -31,10 +31,10 @@ pub(super) enum NodeCause {
 pub(super) fn start_finding(view: &NodeView, step: StartStep, is_blind: bool) -> Finding {
     let (verdict, waiting_for) = match &view.node.state {
         // The start continues once the owner has set a beacon node.
-        NodeState::Starting { .. } if step == StartStep::NoBeaconNode => (Verdict::Good, String::new()),
-        NodeState::Starting { waiting_for } => (Verdict::Bad, waiting_for.clone()),
-        NodeState::Running => (Verdict::Good, String::new()),
-        NodeState::Stopping => (Verdict::Unknown, String::new()),
+        NodeState::Starting { .. } if step == StartStep::NoBeaconNode => (AlertVerdict::Good, String::new()),
+        NodeState::Starting { waiting_for } => (AlertVerdict::Bad, waiting_for.clone()),
+        NodeState::Running => (AlertVerdict::Good, String::new()),
+        NodeState::Stopping => (AlertVerdict::Unknown, String::new()),
     };
     Finding {
         cause: Cause::Node(NodeCause::SlowStart),
@@ -56,7 +56,7 @@ pub(super) fn findings(now_ms: u64, view: &NodeView) -> impl Iterator<Item = Fin
         cluster: None,
         kind,
         severity,
-        verdict: Verdict::Bad,
+        verdict: AlertVerdict::Bad,
         delays: AT_ONCE,
         explained: false,
     };

@@ -7,7 +7,7 @@ use hearth_api::view::{ClusterView, ConnectionPath, OperatorState, OperatorStatu
 use hearth_text::text;
 use hearth_types::ClusterId;
 
-use super::engine::{AT_ONCE, Cause, Delays, Finding, MINUTE, Verdict};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Delays, Finding, MINUTE};
 use super::signatures::TOLD_AFTER_MS;
 
 const OPERATOR_OFFLINE: Delays = Delays { raise_ms: 3 * MINUTE, clear_ms: MINUTE };
@@ -74,15 +74,15 @@ pub(super) fn seat_findings(
         explained,
     };
     let offline = match seat.state {
-        _ if seat.is_online() => Verdict::Good,
-        OperatorState::Offline => Verdict::Bad,
-        _ => Verdict::Unknown,
+        _ if seat.is_online() => AlertVerdict::Good,
+        OperatorState::Offline => AlertVerdict::Bad,
+        _ => AlertVerdict::Unknown,
     };
     let lasting = known.silent_since.is_some_and(|since| now_ms.saturating_sub(since) >= TOLD_AFTER_MS);
     let not_signing = match seat.state {
-        OperatorState::Here | OperatorState::Slow if known.has_signed => Verdict::Good,
-        OperatorState::NotSigning if lasting => Verdict::Bad,
-        _ => Verdict::Unknown,
+        OperatorState::Here | OperatorState::Slow if known.has_signed => AlertVerdict::Good,
+        OperatorState::NotSigning if lasting => AlertVerdict::Bad,
+        _ => AlertVerdict::Unknown,
     };
     let severity = match here.saturating_sub(needed) {
         0 => Severity::Critical,
@@ -90,23 +90,23 @@ pub(super) fn seat_findings(
         _ => Severity::Info,
     };
     let slow = match seat.rtt_ms {
-        Some(rtt) if rtt > PEER_SLOW_MS => Verdict::Bad,
-        Some(rtt) if rtt >= PEER_FAST_MS => Verdict::Between,
-        Some(_) => Verdict::Good,
-        None => Verdict::Unknown,
+        Some(rtt) if rtt > PEER_SLOW_MS => AlertVerdict::Bad,
+        Some(rtt) if rtt >= PEER_FAST_MS => AlertVerdict::Between,
+        Some(_) => AlertVerdict::Good,
+        None => AlertVerdict::Unknown,
     };
     let relayed = match seat.path {
-        ConnectionPath::Direct => Verdict::Good,
-        ConnectionPath::Relay => Verdict::Bad,
-        ConnectionPath::None => Verdict::Unknown,
+        ConnectionPath::Direct => AlertVerdict::Good,
+        ConnectionPath::Relay => AlertVerdict::Bad,
+        ConnectionPath::None => AlertVerdict::Unknown,
     };
     let equivocated_ms = seat.contradicted_ms.or(known.equivocated_since);
     let equivocated = equivocated_ms.is_some_and(|at| now_ms.saturating_sub(at) < EQUIVOCATED_MS);
     let misfit = match (&seat.misfit, seat.is_online()) {
-        (Some(_), _) => Verdict::Bad,
+        (Some(_), _) => AlertVerdict::Bad,
         // Its node has not reported its version since the start of this one.
-        (None, false) => Verdict::Unknown,
-        (None, true) => Verdict::Good,
+        (None, false) => AlertVerdict::Unknown,
+        (None, true) => AlertVerdict::Good,
     };
     let id = cluster.id;
     let name = seat.called();
@@ -117,7 +117,7 @@ pub(super) fn seat_findings(
                 Cause::OperatorEquivocated(id, number),
                 AlertKind::OperatorEquivocated { seat: number, name: name.clone() },
                 Severity::Critical,
-                Verdict::bad_if(Some(equivocated)),
+                AlertVerdict::bad_if(Some(equivocated)),
                 AT_ONCE,
             )
         },

@@ -7,7 +7,7 @@ use hearth_api::view::{ClusterStage, ClusterView, NodeView};
 use hearth_types::DutyKind;
 
 use super::AlertEngine;
-use super::engine::{Cause, Delays, Finding, MINUTE, Verdict};
+use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
 use super::findings::key_findings;
 use super::ssv::{SsvCause, found};
 
@@ -38,7 +38,7 @@ impl AlertEngine {
             if operator.part == OwnPart::Unregistered { Severity::Warning } else { Severity::Critical };
         let kind = AlertKind::SsvRegistry { reason: operator.problem.clone().unwrap_or_default() };
         let registry = Finding {
-            verdict: Verdict::bad_if(Some(operator.problem.is_some())),
+            verdict: AlertVerdict::bad_if(Some(operator.problem.is_some())),
             delays: OUTAGE,
             ..found(SsvCause::Registry, severity, kind)
         };
@@ -49,7 +49,7 @@ impl AlertEngine {
             AlertKind::NotSigning { here: 0, needed: 0, missing: Vec::new(), reason: obstacle.map(Into::into) };
         let is_waiting = matches!(operator.part, OwnPart::Waits { .. });
         let outage = Finding {
-            verdict: Verdict::bad_if(Some(obstacle.is_some())),
+            verdict: AlertVerdict::bad_if(Some(obstacle.is_some())),
             delays: if is_waiting { overdue } else { OUTAGE },
             // The wait after a restore is longer.
             explained: is_waiting && view.committees().any(|committee| committee.pause.is_some()),
@@ -65,7 +65,7 @@ impl AlertEngine {
             && active
                 .all(|committee| committee.for_customers && (fails(committee) || lacks_own_votes(committee)));
         let committees = Finding {
-            verdict: Verdict::bad_if(Some(all_fail)),
+            verdict: AlertVerdict::bad_if(Some(all_fail)),
             delays: overdue,
             ..found(SsvCause::CommitteesFail, Severity::Warning, AlertKind::SsvCommitteesFail)
         };
@@ -82,8 +82,8 @@ impl AlertEngine {
 impl Finding {
     /// Starts no alert while another problem explains it. Afterwards, it has its whole delay to recover.
     pub(super) fn unless(self, is_explained: bool) -> Self {
-        if is_explained && self.verdict == Verdict::Bad {
-            Self { verdict: Verdict::Between, ..self }
+        if is_explained && self.verdict == AlertVerdict::Bad {
+            Self { verdict: AlertVerdict::Between, ..self }
         } else {
             self
         }

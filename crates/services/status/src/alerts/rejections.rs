@@ -4,7 +4,7 @@ use hearth_api::alerts::{AlertKind, Severity};
 use hearth_types::ClusterId;
 
 use super::AlertEngine;
-use super::engine::{Cause, Delays, Finding, MINUTE, Verdict};
+use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
 
 /// Rejected connections in a minute from which on they count as a flood. An operator's node that is not in the
 /// cluster connects a few times a minute, at each of its addresses. A port scan ends sooner.
@@ -36,7 +36,7 @@ impl AlertEngine {
             cluster: None,
             kind: AlertKind::ConnectionFlood { address: busiest.and_then(|rejected| rejected.source.clone()) },
             severity: Severity::Info,
-            verdict: Verdict::bad_if(Some(connections >= FLOOD)),
+            verdict: AlertVerdict::bad_if(Some(connections >= FLOOD)),
             delays: CONNECTION_FLOOD,
             explained: false,
         }

@@ -7,7 +7,7 @@ use hearth_api::ssv_operator::SsvOperatorView;
 use hearth_types::{ClusterId, SSV_LOW_DAYS, SSV_URGENT_DAYS, ValidatorPubkey};
 
 use super::AlertEngine;
-use super::engine::{AT_ONCE, Cause, DAY, Delays, Finding, MINUTE, Verdict};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, DAY, Delays, Finding, MINUTE};
 
 /// An execution client that restarts has an hour to return.
 const UNKNOWN: Delays = Delays { raise_ms: 60 * MINUTE, clear_ms: 0 };
@@ -201,14 +201,14 @@ impl SsvReports {
         let lacks_registry = own.is_some_and(|own| own.problem.is_some());
         let kind = AlertKind::SsvCopiesUnknown { reason: self.copies_unknown.clone().unwrap_or_default() };
         let copies_unknown = Finding {
-            verdict: Verdict::bad_if(Some(self.copies_unknown.is_some())),
+            verdict: AlertVerdict::bad_if(Some(self.copies_unknown.is_some())),
             delays: UNKNOWN,
             ..found(SsvCause::CopiesUnknown, Severity::Warning, kind)
         };
         findings.push(copies_unknown.unless(blind || lacks_registry || unknown.is_some()));
         let kind = AlertKind::SsvUnknown { reason: unknown.clone().unwrap_or_default() };
         let accounts_unknown = Finding {
-            verdict: Verdict::bad_if(Some(unknown.is_some())),
+            verdict: AlertVerdict::bad_if(Some(unknown.is_some())),
             delays: UNKNOWN,
             ..found(SsvCause::Unknown, Severity::Warning, kind)
         };
@@ -275,10 +275,10 @@ impl SsvCluster {
                 let shown = u32::try_from(days).unwrap_or(u32::MAX);
                 let kind = AlertKind::SsvBalanceLow { owner, operators, days: shown };
                 let verdict = match days {
-                    days if days < SSV_LOW_DAYS => Verdict::Bad,
+                    days if days < SSV_LOW_DAYS => AlertVerdict::Bad,
                     // Fees and block times change a little, which must not end the alert and start it again.
-                    SSV_LOW_DAYS => Verdict::Between,
-                    _ => Verdict::Good,
+                    SSV_LOW_DAYS => AlertVerdict::Between,
+                    _ => AlertVerdict::Good,
                 };
                 findings.push(Finding { verdict, ..found(cause, severity, kind) });
             }
@@ -306,7 +306,7 @@ pub(super) fn found(cause: SsvCause, severity: Severity, kind: AlertKind) -> Fin
         cluster: None,
         kind,
         severity,
-        verdict: Verdict::Bad,
+        verdict: AlertVerdict::Bad,
         delays: AT_ONCE,
         explained: false,
     }

@@ -5,7 +5,7 @@ use hearth_api::stake::StakeView;
 use hearth_api::view::NodeView;
 use hearth_text::text;
 
-use super::engine::{AT_ONCE, Cause, Finding, Verdict};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, Finding};
 
 /// Requests that the alert names. The most severe ones come first.
 const MAX_NAMED: usize = 3;
@@ -32,7 +32,7 @@ pub(super) fn findings(view: &NodeView) -> impl Iterator<Item = Finding> {
         cluster: None,
         kind,
         severity,
-        verdict: Verdict::Bad,
+        verdict: AlertVerdict::Bad,
         delays: AT_ONCE,
         explained: false,
     })

@@ -6,7 +6,7 @@ use hearth_api::alerts::{Alert, Severity};
 use hearth_api::view::NodeView;
 use hearth_text::text;
 
-use super::engine::{Cause, Finding, MINUTE, Verdict};
+use super::engine::{AlertVerdict, Cause, Finding, MINUTE};
 use super::recalled::{is_hidden, seen_within_ms};
 use super::ssv::SsvReports;
 use super::stake::has_further_request;
@@ -102,15 +102,15 @@ impl Track {
             finding.delays.clear_ms = finding.delays.clear_ms.max(FLAPPING_CLEAR_MS);
         }
         match finding.verdict {
-            Verdict::Unknown => None,
-            Verdict::Between => {
+            AlertVerdict::Unknown => None,
+            AlertVerdict::Between => {
                 self.bad_since = None;
                 self.good_since = None;
                 self.is_recalled = false;
                 self.alert.as_mut()?.recovering_since_ms = None;
                 None
             }
-            Verdict::Bad => {
+            AlertVerdict::Bad => {
                 self.good_since = None;
                 let since = *self.bad_since.get_or_insert(now_ms);
                 let lasts = now_ms.saturating_sub(since) >= finding.delays.raise_ms;
@@ -139,7 +139,7 @@ impl Track {
                 self.alert = Some(alert.clone());
                 Some(Transition::Raised(alert))
             }
-            Verdict::Good => {
+            AlertVerdict::Good => {
                 let spell = self.bad_since.take().filter(|_| self.alert.is_none());
                 self.spells.extend(spell.map(|since| (since, now_ms)));
                 self.is_gone(now_ms, finding.delays.clear_ms, true)

@@ -6,7 +6,7 @@ use hearth_api::view::{ClusterView, GloasView, NetworkView, OperatorStatus};
 use hearth_text::{listed, text};
 use hearth_types::operators_needed;
 
-use super::engine::{AT_ONCE, Cause, DAY, Finding, Verdict};
+use super::engine::{AT_ONCE, AlertVerdict, Cause, DAY, Finding};
 
 /// Days before an unsupported network upgrade at which the alert becomes a warning, and critical.
 const NEW_RULES_DAYS: u64 = 28;
@@ -33,7 +33,7 @@ pub(super) fn new_rules_finding(now_ms: u64, network: &NetworkView, updates: &Up
             NEW_RULES_CRITICAL_DAYS..NEW_RULES_DAYS => Severity::Warning,
             _ => Severity::Info,
         },
-        verdict: Verdict::bad_if(Some(network.unknown_from_ms.is_some())),
+        verdict: AlertVerdict::bad_if(Some(network.unknown_from_ms.is_some())),
         delays: AT_ONCE,
         explained: false,
     }
@@ -56,7 +56,7 @@ pub(super) fn gloas_findings(cluster: &ClusterView) -> [Finding; 2] {
         cluster: Some(cluster.id),
         kind,
         severity,
-        verdict: Verdict::bad_if(Some(is_bad && from_ms.is_some())),
+        verdict: AlertVerdict::bad_if(Some(is_bad && from_ms.is_some())),
         delays: AT_ONCE,
         explained: false,
     };

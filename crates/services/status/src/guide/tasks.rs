@@ -108,8 +108,8 @@ const fn is_absence_of(alert: &Alert, operator: &OperatorStatus) -> bool {
 }
 
 fn is_stopped(cluster: &ClusterView) -> bool {
-    let flame = cluster.health.flame;
-    flame == HealthState::Dark || (cluster.refuses.is_some() && flame == HealthState::NeedsYou)
+    let state = cluster.health.state;
+    state == HealthState::NotSigning || (cluster.refuses.is_some() && state == HealthState::NeedsYou)
 }
 
 fn missing(cluster: &ClusterView) -> impl Iterator<Item = &OperatorStatus> {
@@ -144,7 +144,7 @@ fn signing(view: &NodeView, cluster: &ClusterView) -> Option<OwnerTask> {
 fn paused(cluster: &ClusterView) -> String {
     let n = cluster.seats.iter().filter(|seat| !seat.me && seat.signs()).count();
     let needed = usize::from(cluster.needed);
-    if cluster.health.flame != HealthState::Dark {
+    if cluster.health.state != HealthState::NotSigning {
         text!("task.pausedRunning", n)
     } else if n >= needed {
         // The cause may stop the other operators as well, such as a slashing.
@@ -170,7 +170,7 @@ fn own_part(view: &NodeView) -> Option<OwnerTask> {
     let (rank, text) = match view.own_part() {
         OwnPart::Unregistered => return None,
         OwnPart::Fails { .. } => (Critical, text!("task.operatorStopped")),
-        _ if view.health.flame == HealthState::Dark && has_only_customers => {
+        _ if view.health.state == HealthState::NotSigning && has_only_customers => {
             (Critical, view.health.sentence.clone())
         }
         OwnPart::Works => return None,
@@ -376,7 +376,7 @@ fn operator_backup(view: &NodeView, inputs: &GuideInputs) -> Option<OwnerTask> {
 
 /// A reminder is never the first task while the health has something to report.
 fn reminder_rank(view: &NodeView) -> TaskRank {
-    if view.clusters.is_empty() || view.health.flame == HealthState::Lit { Note } else { Question }
+    if view.clusters.is_empty() || view.health.state == HealthState::Healthy { Note } else { Question }
 }
 
 fn consolidation(view: &NodeView, inputs: &GuideInputs) -> Option<OwnerTask> {

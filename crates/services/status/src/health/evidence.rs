@@ -13,22 +13,24 @@ use crate::operator_state::{absence_sentence, misses_attestations};
 pub(super) fn health_of(cluster: &ClusterView, facts: &HealthInputs) -> Health {
     let mut health = facts.health();
     let online = cluster.seats.iter().filter(|seat| seat.may_sign()).count();
-    match health.flame {
+    match health.state {
         // Each start passes through this. It is not OK, and no failure for a health check either.
-        HealthState::Ash | HealthState::Low if online >= facts.needed.into() && online > facts.here.into() => {
-            health.flame = HealthState::Low;
+        HealthState::Unknown | HealthState::Degraded
+            if online >= facts.needed.into() && online > facts.here.into() =>
+        {
+            health.state = HealthState::Degraded;
             health.sentence = text!("health.unconfirmed", online, operators = facts.operators);
             if let Some(action) = &facts.to_do {
-                health.flame = HealthState::NeedsYou;
+                health.state = HealthState::NeedsYou;
                 health.sentence = text!("health.actionNeeded", action);
             }
         }
-        HealthState::Ash if cluster.has(Feature::OperatorKey) => health.sentence = text!("health.unheard"),
-        HealthState::Dark if cluster.refuses.is_none() => {
+        HealthState::Unknown if cluster.has(Feature::OperatorKey) => health.sentence = text!("health.unheard"),
+        HealthState::NotSigning if cluster.refuses.is_none() => {
             if signs_without_execution(cluster) {
                 let is_own = cluster.seats.iter().any(|seat| seat.me && lacks_execution(seat));
-                health.flame =
-                    if is_own || facts.to_do.is_some() { HealthState::NeedsYou } else { HealthState::Low };
+                health.state =
+                    if is_own || facts.to_do.is_some() { HealthState::NeedsYou } else { HealthState::Degraded };
                 health.sentence = text!(
                     "health.atRisk",
                     here = facts.here,
@@ -71,11 +73,11 @@ mod tests {
     #[test]
     fn cluster_without_enough_execution_clients_is_at_risk_until_it_misses_attestations() {
         let at_risk = "Duties are at risk: 2 of 4 operators are ready, 3 needed.";
-        for (name, down, mark, flame, start) in [
+        for (name, down, mark, state, start) in [
             ("ours and another", &[1, 2][..], Mark::Done, HealthState::NeedsYou, at_risk),
-            ("two others", &[2, 3], Mark::Done, HealthState::Low, at_risk),
-            ("attestations are missed", &[1, 2], Mark::Missed, HealthState::Dark, "Not signing"),
-            ("all", &[1, 2, 3, 4], Mark::Done, HealthState::Dark, "Not signing"),
+            ("two others", &[2, 3], Mark::Done, HealthState::Degraded, at_risk),
+            ("attestations are missed", &[1, 2], Mark::Missed, HealthState::NotSigning, "Not signing"),
+            ("all", &[1, 2, 3, 4], Mark::Done, HealthState::NotSigning, "Not signing"),
         ] {
             let report = describe_self_report(&IdleReason::ExecutionClient.into(), 0, |_| String::new());
             let seat = |number| OperatorStatus {
@@ -89,7 +91,7 @@ mod tests {
             let cluster = ClusterView { seats: (1..=4).map(seat).collect(), strip, ..cluster_view() };
 
             let health = health_of(&cluster, &HealthInputs::of(&NodeState::Running, &cluster, &[]));
-            assert_eq!(health.flame, flame, "{name}");
+            assert_eq!(health.state, state, "{name}");
             assert!(health.sentence.starts_with(start), "{name}: {}", health.sentence);
             assert!(
                 health.sentence.contains("Operator 2 waits for an execution client"),

@@ -63,7 +63,7 @@ impl Pair {
         let seen = Arc::clone(&judged);
         let judge = move |_, _, data: &[u8]| {
             seen.lock().unwrap().push(data.to_vec());
-            Verdict::Accept
+            MessageVerdict::Accept
         };
         let report = watch::Sender::new(Status::default());
         let mut node = Box::pin(Network::start(config, Box::new(judge), report)).await.unwrap();
@@ -170,7 +170,7 @@ async fn copy_of_a_rejected_message_counts_against_its_peer() {
     let author = Keypair::generate_secp256k1();
     let invalid = frame(&message(&author, &topic(SUBNET).to_string(), b"invalid"));
     let mut pair = Pair::sending(invalid.repeat(30)).await;
-    pair.node.judge = Box::new(|_, _, _| Verdict::Reject);
+    pair.node.judge = Box::new(|_, _, _| MessageVerdict::Reject);
 
     let peer = *pair.peer.local_peer_id();
     pair.run_until(|pair| {

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use hearth_ssv::contract::{Contracts, Gap};
 use rand::seq::SliceRandom;
 
-use super::{Reader, Role, Verdict, WATCHED_BLOCKS};
+use super::{GapVerdict, Reader, Role, WATCHED_BLOCKS};
 use crate::chain::Chain;
 use crate::error::RegistryError;
 use crate::part::Part;
@@ -35,7 +35,7 @@ impl Reader {
         };
         match (&self.part, self.role) {
             (Part::Cluster { .. }, Role::Current) => {
-                self.verdict = Verdict::Gap;
+                self.verdict = GapVerdict::Gap;
                 self.store.keep(&self.chain.state, self.newest_time);
             }
             _ => self.discard(),
@@ -53,21 +53,21 @@ impl Reader {
         let rows = self.chain.state.take_rows();
         self.store.append(&self.chain.state, self.newest_time, rows);
         if gap.is_none() {
-            self.verdict = Verdict::Complete(Instant::now());
+            self.verdict = GapVerdict::Complete(Instant::now());
         }
         Ok(gap)
     }
 
     /// An operator reads twice in a slot, so it asks the contract less. A missing answer stops no duty.
     async fn compare_for_operator(&mut self) -> Option<Gap> {
-        let is_recent = matches!(self.verdict, Verdict::Complete(at) if at.elapsed() < OPERATOR_PAUSE);
+        let is_recent = matches!(self.verdict, GapVerdict::Complete(at) if at.elapsed() < OPERATOR_PAUSE);
         if is_recent || !self.chain.network.has_all_numbers {
             return self.chain.state.gap(&self.chain.network);
         }
 
         let gap = self.chain.gap(0).await.ok().flatten();
         if gap.is_none() {
-            self.verdict = Verdict::Complete(Instant::now());
+            self.verdict = GapVerdict::Complete(Instant::now());
         }
         gap
     }

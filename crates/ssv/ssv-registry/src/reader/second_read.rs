@@ -5,7 +5,7 @@
 
 use hearth_ssv::contract::{Gap, NetworkState};
 
-use super::{Progress, Reader, Role, Verdict};
+use super::{GapVerdict, Progress, Reader, Role};
 use crate::chain::Source;
 use crate::error::RegistryError;
 use crate::part::Part;
@@ -14,7 +14,7 @@ use crate::store::Store;
 impl Reader {
     /// Whether only a read from the start makes the state complete.
     pub fn needs_second_read(&self) -> bool {
-        self.verdict == Verdict::Gap || self.part.is_outdated(&self.chain.state)
+        self.verdict == GapVerdict::Gap || self.part.is_outdated(&self.chain.state)
     }
 
     /// Performs that read if it is needed, and waits for it.

@@ -61,7 +61,7 @@ pub(super) struct Decision {
     pub(super) phrase: Option<String>,
 }
 
-pub(super) type Verdict = Result<Decision, ChangeRefusal>;
+pub(super) type ChangeVerdict = Result<Decision, ChangeRefusal>;
 
 impl Decision {
     const fn new(call: Call, title: String, effects: Vec<String>) -> Self {
@@ -119,7 +119,7 @@ pub(super) fn add_balance(
     report: &ClusterReport,
     validators: &[(ValidatorPubkey, Standing)],
     days: u32,
-) -> Verdict {
+) -> ChangeVerdict {
     check_days(days)?;
     let funding = match report.funding {
         Some((Currency::Eth, funding)) => funding,
@@ -150,7 +150,12 @@ pub(super) fn check_reactivation(report: &ClusterReport, days: u32) -> Result<()
 }
 
 /// The operators sign again for all validators of the cluster. So all of them need the clearance.
-pub(super) fn reactivate(report: &ClusterReport, costs: Funding, clearance: Clearance, days: u32) -> Verdict {
+pub(super) fn reactivate(
+    report: &ClusterReport,
+    costs: Funding,
+    clearance: Clearance,
+    days: u32,
+) -> ChangeVerdict {
     check_reactivation(report, days)?;
     if !clearance.has_duties_left() {
         return refuse(text!("ssv.reactivate.noDuties"));
@@ -170,7 +175,7 @@ pub(super) fn set_fee_recipient(
     account: Option<&LidoAccount>,
     typed: &str,
     chain_id: u64,
-) -> Verdict {
+) -> ChangeVerdict {
     let payee = PayeeAddress::on_chain(typed, chain_id).map_err(ChangeRefusal::because)?;
     let recipient = payee.owned_on(chain_id).map_err(ChangeRefusal::because)?;
     if recipient == current {
@@ -198,7 +203,7 @@ pub(super) fn set_fee_recipient(
 }
 
 /// The operators sign an exit once, when they read the request. It is lost if they or the chain are not ready.
-pub(super) fn exit(report: &ClusterReport, validators: &[(ValidatorPubkey, Standing)]) -> Verdict {
+pub(super) fn exit(report: &ClusterReport, validators: &[(ValidatorPubkey, Standing)]) -> ChangeVerdict {
     if validators.is_empty() {
         return refuse(text!("ssv.change.noValidators"));
     }
@@ -229,7 +234,7 @@ pub(super) fn exit(report: &ClusterReport, validators: &[(ValidatorPubkey, Stand
 }
 
 /// No beacon node can prevent a removal, because it ends a double signer. But only a known exit makes it harmless.
-pub(super) fn remove(report: &ClusterReport, validators: &[(ValidatorPubkey, Standing)]) -> Verdict {
+pub(super) fn remove(report: &ClusterReport, validators: &[(ValidatorPubkey, Standing)]) -> ChangeVerdict {
     if validators.is_empty() {
         return refuse(text!("ssv.change.noValidators"));
     }
@@ -256,7 +261,7 @@ pub(super) fn remove(report: &ClusterReport, validators: &[(ValidatorPubkey, Sta
 }
 
 /// Only a cluster without validators pays out, so a withdrawal never leads to a liquidation.
-pub(super) fn withdraw(report: &ClusterReport) -> Verdict {
+pub(super) fn withdraw(report: &ClusterReport) -> ChangeVerdict {
     if report.snapshot.validators > 0 {
         return refuse(text!("ssv.withdraw.inUse", n = report.snapshot.validators));
     }

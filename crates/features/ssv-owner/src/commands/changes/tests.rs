@@ -4,7 +4,7 @@ use hearth_ssv::contract::Currency;
 use hearth_types::Epoch;
 use serde_json::json;
 
-use super::rules::{Call, Verdict};
+use super::rules::{Call, ChangeVerdict};
 use super::standing::{Standing, agreed};
 use super::*;
 use crate::commands::ChainState;
@@ -199,6 +199,6 @@ fn empty(balance: u128) -> ClusterReport {
 }
 
 /// Reactivation of a silent validator for 90 days.
-fn reactivate(report: &ClusterReport) -> Verdict {
+fn reactivate(report: &ClusterReport) -> ChangeVerdict {
     rules::reactivate(report, FUNDING, cleared(&[(KEY, ChainState::Active)]), 90)
 }

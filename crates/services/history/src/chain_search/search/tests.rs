@@ -9,8 +9,8 @@ use super::super::in_first_block;
 use super::super::rewards::RewardSearch;
 use super::*;
 
-const CLUSTER: Whose = Whose::Cluster(ClusterId::new([1; 32]));
-const OTHER: Whose = Whose::Watched(ValidatorIndex::new(3));
+const CLUSTER: DutyOwner = DutyOwner::Cluster(ClusterId::new([1; 32]));
+const OTHER: DutyOwner = DutyOwner::Watched(ValidatorIndex::new(3));
 const SLOTS_PER_EPOCH: u64 = 4;
 
 fn search(electra: u64) -> Search {
@@ -28,9 +28,9 @@ fn search(electra: u64) -> Search {
     Search::new(Arc::new(spec))
 }
 
-fn query(whose: Whose, slot: u64, validators: &[u64]) -> DutyQuery {
+fn query(owner: DutyOwner, slot: u64, validators: &[u64]) -> DutyQuery {
     let validators = validators.iter().copied().map(ValidatorIndex::new).collect();
-    DutyQuery { whose, duty: Duty::attester(Slot::new(slot)), validators, is_ours: true }
+    DutyQuery { owner, duty: Duty::attester(Slot::new(slot)), validators, is_ours: true }
 }
 
 /// Committee 0 of every slot: validators 0 to 3.

@@ -67,7 +67,8 @@ mod tests {
 
     #[test]
     fn votes_are_counted_next_to_those_of_the_network() {
-        let metrics = Metrics::register(&mut Registry::default());
+        let mut registry = Registry::default();
+        let metrics = Metrics::register(&mut registry);
         let network = Some(NetworkVotes { on_time: 97, of: 100 });
         let found = |delays: &[Option<u8>], settled| OnChain {
             delays: delays.to_vec(),
@@ -83,6 +84,9 @@ mod tests {
             (metrics.votes_on_time.get_or_create(&label).get(), metrics.votes.get_or_create(&label).get())
         });
         assert_eq!(shown, [(1, 2), (194, 200)]);
+        let mut page = String::new();
+        prometheus_client::encoding::text::encode(&mut page, &registry).unwrap();
+        assert!(page.contains(r#"votes_total{whose="network"} 200"#), "{page}");
 
         for earned in [9_000, -6_000] {
             metrics.rewarded(&VoteSums { earned, ideal: 9_099, ..VoteSums::default() });

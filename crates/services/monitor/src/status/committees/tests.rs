@@ -105,7 +105,7 @@ fn outage_of_200_committees_sends_one_critical_notification_and_stops_the_heartb
             }
             let healthy = node.facts.clone();
             let view = node.run(1);
-            assert_eq!((view.health.flame, withheld(&view)), (HealthState::Lit, None));
+            assert_eq!((view.health.state, withheld(&view)), (HealthState::Healthy, None));
             assert!(serde_json::to_vec(&view).unwrap().len() < MAX_FRAME_BYTES / 2);
 
             node.facts.clusters.iter_mut().for_each(stop);
@@ -113,7 +113,7 @@ fn outage_of_200_committees_sends_one_critical_notification_and_stops_the_heartb
             node.operator().part = OwnPart::Fails { reason: name.into() };
             node.operator().problem = (!has_registry).then(|| name.into());
             let view = node.run(25);
-            assert_eq!(view.health.flame, HealthState::Dark, "{name}");
+            assert_eq!(view.health.state, HealthState::NotSigning, "{name}");
             assert!(withheld(&view).is_some() && !readiness(&view).0.is_success(), "{name}");
 
             node.facts = healthy.clone();
@@ -145,18 +145,18 @@ fn first_customer_of_an_operator_without_peers_raises_an_alert_and_keeps_the_hea
 #[test]
 fn failing_committee_is_critical_only_with_a_validator_of_the_owner() {
     let critical = Some(("not_signing".to_owned(), Severity::Critical));
-    for (account, expected, flame) in [
-        (OWNER, critical.clone(), HealthState::Dark),
-        (FOLLOWED, critical, HealthState::Dark),
-        (CUSTOMER, None, HealthState::Lit),
+    for (account, expected, state) in [
+        (OWNER, critical.clone(), HealthState::NotSigning),
+        (FOLLOWED, critical, HealthState::NotSigning),
+        (CUSTOMER, None, HealthState::Healthy),
     ] {
         let mut node = Node::new();
         node.register(1, CUSTOMER);
         node.register(2, CUSTOMER);
         stop(node.register(2, account));
         let view = node.run(30);
-        assert_eq!((node.notified, view.health.flame), (Vec::from_iter(expected), flame), "{account}");
-        assert_eq!((view.clusters[1].health.flame, withheld(&view)), (HealthState::Dark, None));
+        assert_eq!((node.notified, view.health.state), (Vec::from_iter(expected), state), "{account}");
+        assert_eq!((view.clusters[1].health.state, withheld(&view)), (HealthState::NotSigning, None));
     }
 }
 

@@ -117,5 +117,5 @@ fn unknown_schedule_does_not_count_as_ready() {
     assert!(text.ends_with("Nothing is known about Sam (operator 4)."), "{text}");
 
     view.beacons[0].forks_ms.clear();
-    assert!(findings(NOW, &view).all(|finding| finding.verdict == Verdict::Unknown));
+    assert!(findings(NOW, &view).all(|finding| finding.verdict == AlertVerdict::Unknown));
 }
