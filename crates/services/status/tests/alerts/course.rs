@@ -1,0 +1,74 @@
+//! When an alert of any kind begins, repeats and ends.
+
+use super::*;
+
+#[test]
+fn third_alert_in_an_hour_ends_only_after_a_long_pause() {
+    let mut owner = Owner::of(1);
+    let network = |slot: u64| slot < 1_200 && slot % 50 < 30;
+    for slot in 0..1_600 {
+        set_offline(&mut owner.view, &[1], network(slot));
+        owner.pass_slot(slot, false);
+    }
+    let told: Vec<_> = owner.told.iter().map(|(what, ..)| *what).collect();
+    assert_eq!(told, ["raised", "resolved", "raised", "resolved", "raised", "resolved"], "{:?}", owner.told);
+    assert!(owner.told[5].2 > 1_200 + 100, "{:?}", owner.told);
+}
+
+#[test]
+fn consequences_of_a_problem_have_no_alert_until_it_ends() {
+    let mut owner = Owner::of(1);
+    for seat in [1, 2] {
+        owner.view.clusters[0].seats[seat].state = OperatorState::Offline;
+    }
+    for slot in 0..100 {
+        owner.pass_slot(slot, true);
+    }
+    // One of the two returns: the cluster signs again, the other is still missing.
+    owner.view.clusters[0].seats[1].state = OperatorState::Here;
+    for slot in 100..200 {
+        owner.pass_slot(slot, false);
+    }
+    let told: Vec<_> = owner.told.iter().map(|(what, code, _)| (*what, code.as_str())).collect();
+    assert_eq!(told, [("raised", "not_signing"), ("resolved", "not_signing"), ("raised", "operator_dark")]);
+}
+
+#[test]
+fn value_between_the_limits_changes_no_alert() {
+    let mut owner = Owner::of(1);
+    for (from, to, rtt_ms, expected) in
+        [(0, 100, 220, 0), (100, 200, 300, 1), (200, 300, 220, 1), (300, 400, 100, 2)]
+    {
+        owner.view.clusters[0].seats[2].rtt_ms = Some(rtt_ms);
+        for slot in from..to {
+            owner.pass_slot(slot, false);
+        }
+        assert_eq!(owner.told.len(), expected, "{rtt_ms} ms: {:?}", owner.told);
+    }
+}
+
+#[test]
+fn severity_that_keeps_changing_is_reported_three_times() {
+    let mut engine = AlertEngine::default();
+    let mut view = Owner::of(1).view;
+    let mut rises = 0;
+    // The free space varies around the limit for six hours, and then stays above it.
+    for minute in 0..400 {
+        let free_mib = if minute < 360 && minute % 2 == 1 { 199 } else { 201 };
+        view.checks = vec![check(Measured::Disk { free_mib: Some(free_mib), full_in_days: None })];
+        for transition in engine.update(minute * MINUTE, &view) {
+            if let Transition::Changed(alert) = transition {
+                rises += u32::from(alert.severity == Severity::Critical);
+            }
+        }
+    }
+    assert_eq!((rises, engine.current()[0].severity), (3, Severity::Warning));
+}
+
+#[test]
+fn alert_is_not_delayed_by_a_clock_that_is_set_back() {
+    let mut owner = Owner::of(1);
+    owner.view.beacons[0].state = BeaconState::Silent;
+    (DAY..DAY + 3).chain(0..20).for_each(|slot| owner.pass(slot));
+    assert_eq!(owner.told, [("raised", "no_beacon_node".into(), 2 * MINUTE / SLOT_MS)]);
+}
