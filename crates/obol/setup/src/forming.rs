@@ -362,8 +362,9 @@ async fn execute(
             there(current)?.agree(hash).await
         }
         LobbyOrder::Ready(ready) => there(current)?.set_ready(ready).await,
-        LobbyOrder::Begin(request, history, _checked) => {
+        LobbyOrder::Begin(request, history, checked) => {
             let lobby = there(current)?;
+            checked.require_keys(&lobby.show(None).plan.split)?;
             lobby.check_split(request.keys_removed == Some(true))?;
             lobby.begin(resources, history).await
         }

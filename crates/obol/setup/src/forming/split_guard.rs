@@ -3,6 +3,7 @@
 //! Invariant: a lobby plans a cluster, takes a seat or begins its ceremony only with a [`CheckedSplit`].
 
 use hearth_api::error::UiError;
+use hearth_text::text;
 use hearth_types::{Root, ValidatorPubkey};
 
 /// Facts about existing validators that a lobby cannot find out itself. Each check passes without keys.
@@ -27,12 +28,12 @@ pub trait SplitChecks: Sync {
 
 /// Proof that the keys of a plan have passed the checks of one step.
 #[derive(Debug)]
-pub struct CheckedSplit(());
+pub struct CheckedSplit(Vec<ValidatorPubkey>);
 
 impl CheckedSplit {
     /// For a plan of new validators.
     #[cfg(test)]
-    pub(super) const NO_KEYS: Self = Self(());
+    pub(super) const NO_KEYS: Self = Self(Vec::new());
 
     pub(super) async fn for_organizer(
         checks: &impl SplitChecks,
@@ -41,7 +42,8 @@ impl CheckedSplit {
         address: &str,
     ) -> Result<Self, UiError> {
         checks.check_validators(keys, network, address).await?;
-        checks.check_copies(keys).await.map(Self)
+        checks.check_copies(keys).await?;
+        Ok(Self(keys.to_vec()))
     }
 
     pub(super) async fn for_guest(
@@ -50,7 +52,8 @@ impl CheckedSplit {
         network: &str,
         address: &str,
     ) -> Result<Self, UiError> {
-        checks.check_validators(keys, network, address).await.map(Self)
+        checks.check_validators(keys, network, address).await?;
+        Ok(Self(keys.to_vec()))
     }
 
     /// Checks again, because a lobby can be open for days. Also returns the genesis validators root.
@@ -60,6 +63,24 @@ impl CheckedSplit {
     ) -> Result<(Self, Option<Root>), UiError> {
         let chain = checks.check_finality(keys).await?;
         checks.check_copies(keys).await?;
-        Ok((Self(()), chain))
+        Ok((Self(keys.to_vec()), chain))
+    }
+
+    /// Refuses the plan of a lobby that has replaced the checked one during the checks.
+    pub(super) fn require_keys(&self, planned: &[ValidatorPubkey]) -> Result<(), UiError> {
+        if self.0 == planned { Ok(()) } else { Err(UiError::value_refused(text!("split.planChanged"))) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn proof_counts_only_for_its_keys() {
+        let [checked, other] = [1, 2].map(|byte| ValidatorPubkey::new([byte; 48]));
+        assert_eq!(CheckedSplit(vec![checked]).require_keys(&[checked]), Ok(()));
+        assert!(CheckedSplit(vec![checked]).require_keys(&[checked, other]).is_err());
+        assert!(CheckedSplit::NO_KEYS.require_keys(&[other]).is_err());
     }
 }
