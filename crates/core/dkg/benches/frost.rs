@@ -1,6 +1,6 @@
 //! Benchmark of one operator's computations in a ceremony of four, without sending messages.
 
-#![allow(missing_docs, clippy::unwrap_used)]
+#![allow(clippy::unwrap_used)]
 
 use divan::Bencher;
 use hearth_crypto::SecretKey;

@@ -1,7 +1,7 @@
 //! Complete key ceremonies of four operators over loopback, from the last connection to the files of all. The
 //! keystores have weak passwords, which are faster.
 
-#![allow(missing_docs, clippy::unwrap_used)]
+#![allow(clippy::unwrap_used)]
 
 #[path = "../tests/meeting/mod.rs"]
 mod meeting;

@@ -71,7 +71,6 @@ pub struct UiError {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "each has the name of its field")]
 pub enum InputField {
     Name,
     Network,

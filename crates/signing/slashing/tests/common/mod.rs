@@ -1,11 +1,5 @@
 //! Helpers that the tests of this crate share.
-#![allow(
-    missing_docs,
-    dead_code,
-    unreachable_pub,
-    clippy::unwrap_used,
-    reason = "each test program uses some of them"
-)]
+#![allow(dead_code, unreachable_pub, clippy::unwrap_used, reason = "each test program uses some of them")]
 
 use std::path::{Path, PathBuf};
 
