@@ -5,16 +5,15 @@ use std::fs;
 use std::sync::Arc;
 
 use hearth_api::cluster::ClusterReply;
-use hearth_api::deposit::{DepositProgress, DepositReply};
+use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::lido::LidoValidator;
 use hearth_api::payment::Objection;
 use hearth_api::stake::{ReportStakeRequest, RequestStage, StakeAnnouncement, StakeKind, StakeView};
-use hearth_api::view::NodeView;
 use hearth_api::wallet::WalletResult;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::StakePlan;
-use hearth_stake::{Host, StakeService};
+use hearth_stake::{Host, NodeFacts, StakeService};
 use hearth_types::{ExecutionAddress, Gwei, LockHash, Network, Root, ValidatorPubkey};
 use serde_json::Value;
 
@@ -24,9 +23,11 @@ use super::{lost, text_of};
 struct Alone;
 
 impl Host for Alone {
-    fn view(&self) -> Arc<NodeView> {
-        Arc::default()
+    fn facts(&self) -> NodeFacts {
+        NodeFacts::default()
     }
+
+    fn show_deposit(&self, _cluster: hearth_types::ClusterId, _deposit: DepositView) {}
 
     fn show(&self, _stake: StakeView) {}
 

@@ -19,7 +19,8 @@
 //!         contracts       execution client
 //!         controller      who controls a withdrawal address, and the form of its requests
 //!         lido            Lido's requests to exit validators, and its rule on their fees
-//!         service         commands, and the task that follows
+//!         service         commands, the task that follows transactions, and the watch of each cluster's deposit
+//!         host            what they need from the node
 //! ```
 //!
 //! Invariants:
@@ -37,6 +38,7 @@ mod controller;
 mod deposit;
 mod explain;
 mod follow;
+mod host;
 mod lido;
 mod limits;
 mod read;
@@ -51,4 +53,5 @@ mod testing;
 mod transaction;
 mod watch;
 
-pub use service::{Host, StakeService, exit_without_node};
+pub use host::{ClusterFacts, Host, NodeFacts};
+pub use service::{DepositWatch, StakeService, StartedCluster, exit_without_node};

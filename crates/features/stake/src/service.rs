@@ -3,6 +3,7 @@
 mod address;
 mod announce;
 mod commands;
+mod deposit_watch;
 mod files;
 mod pay;
 mod prepare;
@@ -12,87 +13,35 @@ mod task;
 #[cfg(test)]
 mod tests;
 mod verdict;
+mod watched;
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 
 use hearth_api::cluster::ClusterReply;
-use hearth_api::deposit::{DepositProgress, DepositReply};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::lido::{Lido, LidoValidator};
-use hearth_api::payment::Objection;
-use hearth_api::stake::{ReportStakeRequest, StakeAnnouncement, StakeKind, StakeView, UnannouncedRequest};
-use hearth_api::view::NodeView;
-use hearth_beacon::{BeaconNodes, ValidatorName};
-use hearth_cluster::StakePlan;
+use hearth_api::stake::{ReportStakeRequest, StakeKind, StakeView, UnannouncedRequest};
+use hearth_beacon::ValidatorName;
 use hearth_files::state::{STAKE, StateFile};
 use hearth_home::clock;
 use hearth_runtime::{not_stored, run_blocking};
 use hearth_text::text;
 use hearth_types::typed::bare;
-use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey};
+use hearth_types::{ClusterId, ExecutionAddress, Network, ValidatorPubkey};
 use tokio::sync::{Mutex, Notify};
 
 use crate::book::Book;
 use crate::check::OwnValidator;
 use crate::deposit::CheckedStakes;
 use crate::follow::Request;
+use crate::host::Host;
+pub use deposit_watch::{DepositWatch, StartedCluster};
 pub use prepare::exit_without_node;
+use watched::WatchedDeposits;
 
 /// Least share of the duties of a day, per thousand, with which a cluster gets more stake.
 const SERVED: u16 = 900;
-
-/// The node, as the stake needs it.
-pub trait Host: Send + Sync + 'static {
-    /// Its current view.
-    fn view(&self) -> Arc<NodeView>;
-    /// Shows the transactions.
-    fn show(&self, stake: StakeView);
-    /// Its beacon nodes, once one has answered.
-    fn beacons(&self) -> Option<Arc<BeaconNodes>>;
-    /// Address of its execution client.
-    fn execution_client(&self) -> Option<String>;
-    /// Whether it takes bids from builders.
-    fn uses_builders(&self) -> bool;
-    /// The test network of its settings.
-    fn test_network(&self) -> Option<Network>;
-    /// Details of its clusters.
-    fn clusters(&self) -> impl Future<Output = Vec<ClusterReply>> + Send;
-    /// Planned stake of a running cluster.
-    fn plan(&self, cluster: ClusterId) -> Option<StakePlan>;
-    /// Checked deposit files of a cluster.
-    fn deposit_files(&self, cluster: ClusterId) -> impl Future<Output = Result<DepositReply, UiError>> + Send;
-    /// Looks for copied key shares of validators that get stake. Can return a warning. `are_own`: they belong to
-    /// clusters of the node.
-    fn check_copies(
-        &self,
-        keys: &[ValidatorPubkey],
-        are_own: bool,
-    ) -> impl Future<Output = Result<Option<String>, Objection>> + Send;
-    /// Checks that operators of SSV Network will run these validators, with the key shares in this file. Returns
-    /// their fee recipients.
-    fn check_registration(
-        &self,
-        keyshares: &Path,
-        keys: &[ValidatorPubkey],
-    ) -> impl Future<Output = Result<BTreeSet<ExecutionAddress>, Objection>> + Send;
-    /// Validators that are or may be Lido's, among the accounts in SSV Network that it follows.
-    fn lido_in_ssv_network(&self) -> Vec<LidoValidator>;
-    /// Tells the other operators about a deposit.
-    fn announce_deposit(
-        &self,
-        cluster: ClusterId,
-        progress: DepositProgress,
-        stake_before: Gwei,
-    ) -> impl Future<Output = Result<(), UiError>> + Send;
-    /// Tells them about all current requests. Returns theirs, with their names. `None`: the cluster does not run.
-    fn announce(
-        &self,
-        cluster: ClusterId,
-        requests: &[StakeAnnouncement],
-    ) -> impl Future<Output = Option<Vec<(String, StakeAnnouncement)>>> + Send;
-}
 
 /// Transactions of a node. [`Self::run`] follows them.
 pub struct StakeService<H> {
@@ -100,6 +49,7 @@ pub struct StakeService<H> {
     file: StateFile<Book>,
     /// Never held during a read of the chain, which can take minutes.
     memory: Mutex<Memory>,
+    deposits: WatchedDeposits,
     checked: CheckedStakes,
     changed: Notify,
 }
@@ -172,6 +122,7 @@ impl<H: Host> StakeService<H> {
             host,
             file: StateFile::new(folder, STAKE),
             memory: Mutex::default(),
+            deposits: WatchedDeposits::default(),
             checked: CheckedStakes::default(),
             changed: Notify::new(),
         }
@@ -202,11 +153,10 @@ impl<H: Host> StakeService<H> {
 
     async fn clusters(&self) -> Clusters {
         let details = self.host.clusters().await;
-        let view = self.host.view();
+        let node = self.host.facts();
         let of_cluster = |cluster: &ClusterReply| {
-            let shown = view.clusters.iter().find(|it| it.id == cluster.cluster);
-            let is_served =
-                shown.is_some_and(|it| it.refuses.is_none() && it.effectiveness.day >= Some(SERVED));
+            let facts = node.clusters.get(&cluster.cluster);
+            let is_served = facts.is_some_and(|it| it.signs && it.effectiveness >= Some(SERVED));
             Vec::from_iter(cluster.validators.iter().map(|it| OwnValidator {
                 pubkey: it.pubkey,
                 index: it.index,
@@ -219,8 +169,7 @@ impl<H: Host> StakeService<H> {
 
     /// Id of the node's chain, as far as it is known without a beacon node.
     fn chain_id(&self, cluster: Option<&ClusterReply>) -> Option<u64> {
-        let name =
-            cluster.and_then(|it| it.network.clone()).or_else(|| Some(self.host.view().network.clone()?.name));
+        let name = cluster.and_then(|it| it.network.clone()).or_else(|| self.host.facts().network);
         let public = Network::public().find(|network| Some(&network.name) == name.as_ref());
         public.or_else(|| self.host.test_network()).map(|network| network.chain_id)
     }

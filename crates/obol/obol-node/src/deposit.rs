@@ -1,13 +1,10 @@
-//! State of a cluster's deposit: what the chain has received, who makes it, and which operators have the same
-//! lock.
-
-mod watch;
+//! The operators' part of a deposit: their announcements, and which of them have the same lock and a backup.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hearth_api::deposit::{ConfirmOperatorReply, ConfirmOperatorRequest, DepositProgress};
+use hearth_api::deposit::{ConfirmOperatorReply, ConfirmOperatorRequest, DepositProgress, DepositWord};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_files::state::{CONFIRMED_OPERATORS, StateFile};
 use hearth_home::clock;
@@ -17,9 +14,9 @@ use hearth_runtime::run_blocking;
 use hearth_text::text;
 use hearth_types::Gwei;
 use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
 
 use crate::peer_protocols::PeerProtocolsHandle;
-pub(crate) use watch::{StakeLink, StakeWatch};
 
 /// Content of [`CONFIRMED_OPERATORS`].
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -44,7 +41,7 @@ pub struct DepositHandle {
     operators: u8,
     peer_protocols: PeerProtocolsHandle,
     status: ClusterStatusSender,
-    link: Arc<StakeLink>,
+    notes: watch::Receiver<Vec<(DepositWord, Gwei)>>,
     /// Held while the file changes.
     confirmed: Arc<Mutex<ConfirmedOperators>>,
 }
@@ -56,18 +53,18 @@ impl DepositHandle {
         operators: u8,
         peer_protocols: PeerProtocolsHandle,
         status: ClusterStatusSender,
-        link: Arc<StakeLink>,
+        notes: watch::Receiver<Vec<(DepositWord, Gwei)>>,
     ) -> Self {
         let file = StateFile::new(folder, CONFIRMED_OPERATORS);
         let confirmed: ConfirmedOperators = file.load().unwrap_or_default();
         confirmed.clone().show(&status);
         let confirmed = Arc::new(Mutex::new(confirmed));
-        Self { file, operators, peer_protocols, status, link, confirmed }
+        Self { file, operators, peer_protocols, status, notes, confirmed }
     }
 
-    /// Requests fresh data from the chain because a user opened the deposit page.
-    pub fn refresh(&self) {
-        self.link.wanted.notify_one();
+    /// Announcements of all operators, each with the stake that its author saw before it.
+    pub fn notes(&self) -> watch::Receiver<Vec<(DepositWord, Gwei)>> {
+        self.notes.clone()
     }
 
     /// Sends the progress to the other operators. `stake` is that of the validators before the deposit.
@@ -78,9 +75,7 @@ impl DepositHandle {
             DepositProgress::Made => deposit_note::DepositProgress::Made,
         };
         let note = DepositNote { progress, stake_before: stake }.note(clock::now());
-        self.peer_protocols.write_note(note).await?;
-        self.refresh();
-        Ok(())
+        self.peer_protocols.write_note(note).await
     }
 
     /// Stores or removes the confirmation that an operator has the same lock, or a tested backup.

@@ -27,6 +27,7 @@ use duty_accounts::DutyAccounts;
 pub(crate) use duty_accounts::{AccountSource, own_account, told};
 pub use fee_recipient::typed_fee_recipient;
 use fee_recipient::{FeeRecipientEvent, FeeRecipientStore};
+use hearth_api::deposit::DepositWord;
 use hearth_api::explain::OperatorAccount;
 use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
@@ -42,7 +43,7 @@ use hearth_obol::wire::switch::OldCluster;
 use hearth_p2p::{Bytes, Host, Pattern, Protocol, Reply};
 use hearth_runtime::Mailbox;
 use hearth_settings::Settings;
-use hearth_types::{ChainSpec, Duty, Epoch, LockHash, OperatorIndex, Slot};
+use hearth_types::{ChainSpec, Duty, Epoch, Gwei, LockHash, OperatorIndex, Slot};
 use key_shares::KeyShareProofs;
 use notes::NoteBook;
 pub(crate) use operator_notes::{OperatorNotes, ReportedDrill};
@@ -258,6 +259,10 @@ impl PeerProtocols {
     /// Subscribes to notes about absences, drills and offline operators.
     pub(crate) fn operator_notes(&self) -> watch::Receiver<OperatorNotes> {
         self.notes.subscribe()
+    }
+
+    pub(crate) fn deposit_notes(&self) -> watch::Receiver<Vec<(DepositWord, Gwei)>> {
+        self.notes.subscribe_to_deposits()
     }
 
     pub(crate) fn all(&mut self) -> [&mut dyn PeerProtocol; 8] {

@@ -195,6 +195,7 @@ async fn run_with(
             observer,
         },
         commands: status.clusters.clone(),
+        stake: Arc::clone(&status.stake),
     };
     let attempts = Attempts {
         folder: &folder,

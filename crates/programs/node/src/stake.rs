@@ -5,20 +5,20 @@ use std::path::Path;
 use std::sync::{Arc, Weak};
 
 use hearth_api::cluster::ClusterReply;
-use hearth_api::deposit::{DepositProgress, DepositReply};
+use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
 use hearth_api::lido::LidoValidator;
 use hearth_api::payment::Objection;
 use hearth_api::stake::{StakeAnnouncement, StakeView};
-use hearth_api::view::{ClusterView, NodeView};
+use hearth_api::view::ClusterView;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::StakePlan;
-use hearth_monitor::status::{Question, StatusEvent, StatusSender};
+use hearth_monitor::status::{Question, StatusEvent, StatusSender, ViewPart};
 use hearth_runtime::Mailbox;
 use hearth_settings::SettingsHandle;
 use hearth_ssv_owner::{CopyWatch, RegistrationCheck};
-use hearth_stake::Host;
+use hearth_stake::{ClusterFacts, Host, NodeFacts};
 use hearth_status::Publisher;
 use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey};
 use tokio::sync::watch;
@@ -42,13 +42,28 @@ pub(crate) struct StakeHost {
 
 impl StakeHost {
     fn of_cluster<T>(&self, id: ClusterId, read: impl FnOnce(&ClusterView) -> T) -> Option<T> {
-        self.view().clusters.iter().find(|cluster| cluster.id == id).map(read)
+        self.publisher.current().clusters.iter().find(|cluster| cluster.id == id).map(read)
     }
 }
 
 impl Host for StakeHost {
-    fn view(&self) -> Arc<NodeView> {
-        self.publisher.current()
+    fn facts(&self) -> NodeFacts {
+        let view = self.publisher.current();
+        let facts = |cluster: &ClusterView| ClusterFacts {
+            signs: cluster.refuses.is_none(),
+            effectiveness: cluster.effectiveness.day,
+            operator_names: cluster.seats.iter().map(|seat| (seat.number, seat.called_first())).collect(),
+        };
+        NodeFacts {
+            network: view.network_name(),
+            beacon_urls: view.beacons.iter().map(|beacon| beacon.url.clone()).collect(),
+            manages_clients: view.node.clients.is_some(),
+            clusters: view.clusters.iter().map(|cluster| (cluster.id, facts(cluster))).collect(),
+        }
+    }
+
+    fn show_deposit(&self, cluster: ClusterId, deposit: DepositView) {
+        self.events.of(cluster).show(ViewPart::Deposit(deposit));
     }
 
     fn show(&self, stake: StakeView) {
@@ -72,7 +87,7 @@ impl Host for StakeHost {
     }
 
     async fn clusters(&self) -> Vec<ClusterReply> {
-        let view = self.view();
+        let view = self.publisher.current();
         let mut all = Vec::new();
         for cluster in view.own_clusters() {
             all.extend(

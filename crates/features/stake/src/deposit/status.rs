@@ -1,4 +1,4 @@
-//! Compares a check with the node's status. Either may have the newer facts: a check can take minutes, and the status
+//! Compares a check with the status of the deposit's watch. Either may be newer: a check can take minutes, and the watch
 //! reads a long queue rarely.
 
 use std::collections::BTreeMap;

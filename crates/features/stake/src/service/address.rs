@@ -50,9 +50,9 @@ impl<H: Host> StakeService<H> {
 
     /// Looks for a synced execution client of this chain on the computers of the beacon nodes.
     async fn find_client(&self, chain_id: u64) -> Option<String> {
-        let view = self.host.view();
+        let beacon_urls = self.host.facts().beacon_urls;
         let next_to = |url: &str| url.parse::<NodeUrl>().ok()?.usual_execution_client();
-        let candidates = Vec::from_iter(view.beacons.iter().filter_map(|beacon| next_to(&beacon.url)));
+        let candidates = Vec::from_iter(beacon_urls.iter().filter_map(|url| next_to(url)));
         let check = |url: String| async move {
             timeout(SEARCH_TIME, Contracts::synced(Some(url.clone()), chain_id)).await.ok()?.map(|_| url)
         };
@@ -66,7 +66,7 @@ impl<H: Host> StakeService<H> {
         });
         if !self.host.uses_builders() {
             Builders::Off
-        } else if self.host.view().node.clients.is_some() && !is_gloas {
+        } else if self.host.facts().manages_clients && !is_gloas {
             Builders::Unreachable
         } else {
             Builders::On

@@ -5,16 +5,15 @@
 
 use std::collections::BTreeSet;
 
-use hearth_api::deposit::{DepositProgress, DepositStep};
+use hearth_api::deposit::{DepositProgress, DepositStep, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::payment::{CheckDepositRequest, DepositVerdict};
-use hearth_api::view::NodeView;
 use hearth_api::wallet::WalletResult;
 use hearth_home::clock;
-use hearth_text::text;
+use hearth_text::{capitalized, text};
 use hearth_types::{ClusterId, Gwei, ValidatorPubkey};
 
-use super::verdict::{Source, deposit_of};
+use super::verdict::Source;
 use super::{Host, Memory, StakeService};
 use crate::book::{Book, OpenDeposits};
 use crate::deposit::stake_before_outside;
@@ -90,16 +89,17 @@ impl<H: Host> StakeService<H> {
             }
         };
         self.host.announce_deposit(cluster, progress, stake).await?;
+        self.deposits.refresh(cluster);
         self.store(memory, book).await
     }
 
     fn announcement(&self, book: &Book, cluster: ClusterId) -> Option<OpenDeposits> {
-        book.announcement(cluster, &self.validators_of(cluster), &deposit_of(cluster, &self.host.view()))
+        book.announcement(cluster, &self.validators_of(cluster), &self.deposits.of(cluster))
     }
 
-    /// Stake to which a deposit adds, as far as it is known at once. After a start, the status has none.
+    /// Stake to which a deposit adds, as far as it is known at once. After a start, the watch has none.
     fn known_stake(&self, book: &Book, cluster: ClusterId) -> Gwei {
-        let deposit = deposit_of(cluster, &self.host.view());
+        let deposit = self.deposits.of(cluster);
         // Until the first deposit is final, no other one is offered.
         let is_first = matches!(deposit.step, DepositStep::Settling { .. });
         let shown = if is_first { Gwei::new(0) } else { deposit.stake };
@@ -107,7 +107,7 @@ impl<H: Host> StakeService<H> {
         self.checked.before_deposit(cluster, shown.max(stored.unwrap_or_default()))
     }
 
-    /// Asks the beacon nodes, because the status may lack an earlier deposit. That takes minutes, in which the owner can
+    /// Asks the beacon nodes, because the watch may lack an earlier deposit. That takes minutes, in which the owner can
     /// take their word back.
     async fn correct_stake(&self, cluster: ClusterId, word: OpenDeposits, book: &Book) -> Result<(), UiError> {
         let Some(plan) = self.host.plan(cluster) else { return Ok(()) };
@@ -129,7 +129,7 @@ impl<H: Host> StakeService<H> {
     /// that the chain lacks.
     fn take_back(&self, book: &mut Book, cluster: ClusterId) -> Result<(), UiError> {
         let keys = self.validators_of(cluster);
-        let has_word = has_open_word(book, cluster, &deposit_of(cluster, &self.host.view()).step);
+        let has_word = has_open_word(book, cluster, &self.deposits.of(cluster).step);
         if has_word && !book.has_unsent_file(&keys) {
             book.outside.remove(&cluster);
             return Ok(());
@@ -141,15 +141,15 @@ impl<H: Host> StakeService<H> {
     /// Returns whether the owner has sent a deposit file of the book.
     fn report_sent(&self, book: &mut Book, cluster: ClusterId) -> bool {
         let keys = self.validators_of(cluster);
-        let view = self.host.view();
+        let deposit = self.deposits.of(cluster);
         // While the rest is due, a second report of a file that the chain has means another deposit.
-        let is_rest_due = matches!(deposit_of(cluster, &view).step, DepositStep::Rest { .. });
+        let is_rest_due = matches!(deposit.step, DepositStep::Rest { .. });
         let may_be_open = book.has_waiting_file(&keys) || !is_rest_due;
         let sent = WalletResult::Sent { hash: None };
         if may_be_open && book.report_files(&keys, sent, clock::now().get()) == Ok(true) {
             return true;
         }
-        !has_begun_another(&view, cluster, &keys, book) && book.report_late(&keys, clock::now().get())
+        !self.has_begun_another(&deposit, cluster, &keys, book) && book.report_late(&keys, clock::now().get())
     }
 
     /// A program of an earlier version shows the deposit file once it has announced the deposit.
@@ -166,33 +166,40 @@ impl<H: Host> StakeService<H> {
     fn validators_of(&self, cluster: ClusterId) -> Vec<ValidatorPubkey> {
         self.host.plan(cluster).map(|plan| plan.validators()).unwrap_or_default()
     }
-}
 
-/// Warns of announced deposits that this node does not follow. No beacon node may have them yet.
-pub(super) fn announcements(view: &NodeView, source: &Source, book: &Book) -> Vec<String> {
-    let Source::Cluster(id, plan) = source else { return Vec::new() };
-    let Some(cluster) = view.clusters.iter().find(|it| it.id == *id) else { return Vec::new() };
+    /// Warns of announced deposits that this node does not follow. No beacon node may have them yet.
+    pub(super) fn announcements(&self, deposit: &DepositView, source: &Source, book: &Book) -> Vec<String> {
+        let Source::Cluster(id, plan) = source else { return Vec::new() };
+        let warnings = deposit.said.iter().filter_map(|word| {
+            if self.deposits.is_own(*id, word) {
+                self.has_begun_another(deposit, *id, &plan.validators(), book)
+                    .then(|| text!("payment.announced"))
+            } else {
+                Some(text!("stake.warning.announced", name = self.operator_name(*id, word.seat)))
+            }
+        });
+        warnings.collect()
+    }
 
-    let warnings = cluster.deposit.said.iter().filter_map(|word| {
-        let seat = cluster.seats.iter().find(|seat| seat.number == word.seat)?;
-        if seat.me {
-            has_begun_another(view, *id, &plan.validators(), book).then(|| text!("payment.announced"))
-        } else {
-            Some(text!("stake.warning.announced", name = seat.called_first()))
-        }
-    });
-    warnings.collect()
-}
+    fn operator_name(&self, cluster: ClusterId, number: u8) -> String {
+        let node = self.host.facts();
+        let name = node.clusters.get(&cluster).and_then(|cluster| cluster.operator_names.get(&number));
+        name.cloned().unwrap_or_else(|| capitalized(&text!("operator.number", number)))
+    }
 
-/// Whether the owner has announced a deposit that the node does not follow.
-fn has_begun_another(view: &NodeView, id: ClusterId, keys: &[ValidatorPubkey], book: &Book) -> bool {
-    let Some(cluster) = view.clusters.iter().find(|it| it.id == id) else { return false };
-
-    let is_own = |number| cluster.seats.iter().any(|seat| seat.me && seat.number == number);
-    // An earlier version has stored the owner's word only in its note.
-    let is_unexplained = book.open_deposits(keys).is_none() && !book.announced.contains_key(&id);
-    cluster.deposit.said.iter().any(|word| is_own(word.seat))
-        && (is_unexplained || has_open_word(book, id, &cluster.deposit.step))
+    /// Whether the owner has announced a deposit that the node does not follow.
+    fn has_begun_another(
+        &self,
+        deposit: &DepositView,
+        id: ClusterId,
+        keys: &[ValidatorPubkey],
+        book: &Book,
+    ) -> bool {
+        // An earlier version has stored the owner's word only in its note.
+        let is_unexplained = book.open_deposits(keys).is_none() && !book.announced.contains_key(&id);
+        deposit.said.iter().any(|word| self.deposits.is_own(id, word))
+            && (is_unexplained || has_open_word(book, id, &deposit.step))
+    }
 }
 
 fn has_open_word(book: &Book, cluster: ClusterId, step: &DepositStep) -> bool {

@@ -8,7 +8,7 @@ use hearth_cluster::{StakePlan, leave_out_funded};
 use hearth_runtime::run_blocking;
 use hearth_types::{ClusterId, ValidatorPubkey};
 
-use super::verdict::{Source, deposit_of};
+use super::verdict::Source;
 use super::{Host, StakeService};
 use crate::deposit::{by_all, unpaid};
 
@@ -21,17 +21,19 @@ impl<H: Host> StakeService<H> {
         plan: &StakePlan,
         reply: DepositReply,
     ) -> Result<DepositReply, UiError> {
+        // The owner is about to pay, and should see the newest step.
+        self.deposits.refresh(cluster);
         // Scripts read the keys and paths of a funded cluster here.
-        let is_funded = deposit_of(cluster, &self.host.view()).step == DepositStep::Complete;
+        let is_funded = self.deposits.of(cluster).step == DepositStep::Complete;
         // With one validator there is none to leave out, and the verdict alone decides.
         if is_funded || plan.validators().len() == 1 || reply.files.is_empty() {
             return Ok(reply);
         }
 
         let source = Source::Cluster(cluster, plan.clone());
-        let before = self.host.view();
+        let before = self.deposits.of(cluster);
         let states = Box::pin(self.states(&source)).await;
-        let status = source.status(&states, &[before, self.host.view()]);
+        let status = source.status(&states, &[before, self.deposits.of(cluster)]);
         let book = self.book(&mut *self.memory.lock().await).await?;
         match status.and_then(|_| by_all(&states, |state| unpaid(plan, &book, state))) {
             Ok(keys) => run_blocking(move || keep_only(reply, &BTreeSet::from_iter(keys))).await,

@@ -11,7 +11,6 @@ use hearth_cluster::leave_out_funded;
 use hearth_home::clock;
 use hearth_runtime::run_blocking;
 
-use super::announce::announcements;
 use super::verdict::{Judgment, Source};
 use super::{Host, StakeService, parse};
 use crate::deposit::{Payment, Way};
@@ -39,12 +38,13 @@ impl<H: Host> StakeService<H> {
         };
 
         let judged = self.book(&mut *self.memory.lock().await).await?;
-        let Judgment { verdict, states, views } = self.judge(&source, key, &clusters, &judged).await;
+        let Judgment { verdict, states, watched } = self.judge(&source, key, &clusters, &judged).await;
         let payment = Payment::new(verdict, file_for, proof.as_ref())?;
         let state = states.first().ok_or(Refusal::NoBeaconNode)?;
         // An announcement can end during the check, whose answers may lack its deposit.
-        let announced =
-            BTreeSet::from_iter(views.iter().flat_map(|view| announcements(view, &source, &judged)));
+        let announced = BTreeSet::from_iter(
+            watched.iter().flat_map(|deposit| self.announcements(deposit, &source, &judged)),
+        );
         if !announced.is_empty() && !anyway {
             return Err(Refusal::Quoted(Vec::from_iter(announced).join(" ")).into());
         }

@@ -48,7 +48,7 @@ impl<H: Host> StakeService<H> {
                 Box::pin(self.look(&beacons, &book, &mut exits, &mut queue)).await;
                 pause = pause_after(&book, beacons.spec());
             }
-            let clusters = self.host.view().clusters.iter().map(|cluster| cluster.id).collect();
+            let clusters = self.host.facts().clusters.into_keys().collect();
             self.update_announcements(&mut *self.memory.lock().await, clusters).await;
             tokio::select! {
                 () = sleep(pause) => {}

@@ -1,11 +1,18 @@
 mod announcements;
 
-use hearth_api::stake::{PrepareStakeRequest, RequestStage};
+use std::sync::Arc;
+
+use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
+use hearth_api::payment::Objection;
+use hearth_api::stake::{PrepareStakeRequest, RequestStage, StakeAnnouncement};
 use hearth_api::wallet::WalletResult;
-use hearth_cluster::single_deposit_file;
+use hearth_beacon::BeaconNodes;
+use hearth_cluster::{StakePlan, single_deposit_file};
+use hearth_types::Gwei;
 
 use super::*;
 use crate::deposit::tests::{create, network};
+use crate::host::NodeFacts;
 use crate::limits::ETH;
 use crate::testing::key;
 
@@ -53,7 +60,6 @@ async fn no_file_has_a_paid_validator_and_all_are_withheld_without_a_new_read() 
 /// Node whose search for copied key shares lasts until the test ends it.
 #[derive(Default)]
 struct SlowHost {
-    view: Arc<NodeView>,
     beacons: Option<Arc<BeaconNodes>>,
     plan: Option<StakePlan>,
     is_checking: Notify,
@@ -62,9 +68,11 @@ struct SlowHost {
 }
 
 impl Host for SlowHost {
-    fn view(&self) -> Arc<NodeView> {
-        self.view.clone()
+    fn facts(&self) -> NodeFacts {
+        NodeFacts::default()
     }
+
+    fn show_deposit(&self, _cluster: ClusterId, _deposit: DepositView) {}
 
     fn show(&self, _stake: StakeView) {}
 

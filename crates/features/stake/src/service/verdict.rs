@@ -1,14 +1,12 @@
 //! Collects the facts for the verdict about a deposit.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_api::deposit::{DepositReply, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::payment::{CheckDepositRequest, DepositVerdict};
 use hearth_api::stake::StakeKind;
-use hearth_api::view::NodeView;
 use hearth_beacon::ValidatorName;
 use hearth_cluster::{StakePlan, single_deposit_file};
 use hearth_runtime::{absolute, run_blocking};
@@ -40,8 +38,8 @@ pub(super) enum Source {
 pub(super) struct Judgment {
     pub(super) verdict: PaymentVerdict,
     pub(super) states: Vec<ChainState>,
-    /// The status before and after the check.
-    pub(super) views: [Arc<NodeView>; 2],
+    /// The deposit by its watch, before and after the check.
+    pub(super) watched: [DepositView; 2],
 }
 
 impl<H: Host> StakeService<H> {
@@ -114,7 +112,7 @@ impl<H: Host> StakeService<H> {
         clusters: &Clusters,
         book: &Book,
     ) -> Judgment {
-        let before = self.host.view();
+        let before = self.watched(source);
         let states = Box::pin(self.states(source)).await;
         let others = async {
             let due = by_all(&states, |state| source.due(wanted, clusters, book, state));
@@ -133,11 +131,11 @@ impl<H: Host> StakeService<H> {
         };
         let others = timeout(TIME, Box::pin(others)).await;
 
-        let views = [before, self.host.view()];
+        let watched = [before, self.watched(source)];
         let verdict = match others {
             Ok((due, copies, terms)) => {
                 let copies = copies.map_err(|objection| objection.map(Refusal::Quoted));
-                PaymentVerdict::of(due, &[vec![copies], terms, vec![source.status(&states, &views)]].concat())
+                PaymentVerdict::of(due, &[vec![copies], terms, vec![source.status(&states, &watched)]].concat())
             }
             Err(_) => PaymentVerdict::Objection(Objection::Unknown(Refusal::CheckTimedOut)),
         };
@@ -146,7 +144,14 @@ impl<H: Host> StakeService<H> {
         {
             self.checked.record(*cluster, plan, &states);
         }
-        Judgment { verdict, states: states.into_iter().flatten().collect(), views }
+        Judgment { verdict, states: states.into_iter().flatten().collect(), watched }
+    }
+
+    fn watched(&self, source: &Source) -> DepositView {
+        match source {
+            Source::Cluster(cluster, _) => self.deposits.of(*cluster),
+            Source::Ssv { .. } | Source::TopUp(..) => DepositView::default(),
+        }
     }
 
     pub(super) async fn states(&self, source: &Source) -> Vec<Result<ChainState, Refusal>> {
@@ -174,19 +179,15 @@ impl<H: Host> StakeService<H> {
     }
 }
 
-pub(super) fn deposit_of(cluster: ClusterId, view: &NodeView) -> DepositView {
-    view.clusters.iter().find(|it| it.id == cluster).map(|it| it.deposit.clone()).unwrap_or_default()
-}
-
 impl Source {
-    /// The status has the deposits of clusters only.
+    /// Compares a check with the watch, which only a cluster has.
     pub(super) fn status(
         &self,
         states: &[Result<ChainState, Refusal>],
-        [before, after]: &[Arc<NodeView>; 2],
+        [before, after]: &[DepositView; 2],
     ) -> Finding {
-        let Self::Cluster(id, plan) = self else { return Ok(None) };
-        compare_status(plan, states, [&deposit_of(*id, before), &deposit_of(*id, after)])
+        let Self::Cluster(_, plan) = self else { return Ok(None) };
+        compare_status(plan, states, [before, after])
     }
 
     fn due(

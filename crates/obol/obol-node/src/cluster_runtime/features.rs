@@ -13,14 +13,14 @@ use hearth_monitor::registrations::GuardedCluster;
 use hearth_runtime::Tasks;
 use hearth_settings::Settings;
 use hearth_slashing_data::RunningHistory;
-use hearth_types::operators_needed;
+use hearth_types::{OperatorIndex, operators_needed};
 use tokio::sync::mpsc;
 
 use super::start::ObolServices;
 use crate::absences::{AbsenceHandle, AbsenceTask, CoordinatedCluster};
 use crate::charter::CharterHandle;
 use crate::contacts::ContactTask;
-use crate::deposit::{DepositHandle, StakeLink, StakeWatch};
+use crate::deposit::DepositHandle;
 use crate::descriptions::DescriptionsHandle;
 use crate::disclosure::DisclosureHandle;
 use crate::exits::ExitHandle;
@@ -55,6 +55,7 @@ pub(super) const FEATURES: &[Feature] = &[
 
 /// Handles of a running cluster.
 pub struct RunningHandles {
+    pub me: OperatorIndex,
     /// Signing history.
     pub signing_history: RunningHistory,
     /// Voluntary exits.
@@ -131,7 +132,14 @@ impl Features<'_> {
         let keys = Arc::clone(&member.keys);
         let spec = Arc::clone(&services.spec);
         RunningHandles {
-            deposits: self.deposits(),
+            me: cluster.me,
+            deposits: DepositHandle::new(
+                path,
+                cluster.operators,
+                self.peers.clone(),
+                events.clone(),
+                self.protocols.deposit_notes(),
+            ),
             stake_plan: member.stake.clone(),
             stake_notes: StakeNotes {
                 peer_protocols: self.peers.clone(),
@@ -150,29 +158,6 @@ impl Features<'_> {
             disclosure,
             charter,
         }
-    }
-
-    /// Follows the stake on the chain.
-    fn deposits(&mut self) -> DepositHandle {
-        let Services { spec, beacon, events, view, .. } = self.services;
-        let link = Arc::new(StakeLink::default());
-        let watch = StakeWatch {
-            cluster: self.member.lock_hash,
-            view: view.clone(),
-            plan: self.member.stake.clone(),
-            beacon: Arc::clone(beacon),
-            spec: Arc::clone(spec),
-            status: events.clone(),
-            link: Arc::clone(&link),
-        };
-        self.tasks.start("the watch of the deposits", watch, |watch| Box::pin(watch.run()));
-        DepositHandle::new(
-            self.folder.path(),
-            self.member.cluster.operators,
-            self.peers.clone(),
-            events.clone(),
-            link,
-        )
     }
 
     /// Agrees on absences, and tells operators that their nodes are offline.

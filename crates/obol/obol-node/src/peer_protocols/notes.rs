@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
+use hearth_api::deposit::DepositWord;
 use hearth_api::error::UiError;
 use hearth_files::state::{LONG_NOTES, NOTES, StateFile};
 use hearth_home::clock;
@@ -16,7 +17,7 @@ use hearth_obol::wire::notes::{ExportedNote, NOTES_FRAME_BYTES, NOTES_PROTOCOL, 
 use hearth_obol::wire::state_note::{STATE_NOTE, StateNote};
 use hearth_p2p::{Bytes, Reply};
 use hearth_runtime::StoredFile;
-use hearth_types::OperatorIndex;
+use hearth_types::{Gwei, OperatorIndex};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -47,6 +48,7 @@ pub(crate) struct NoteBook {
     compared: (Instant, usize),
     /// The notes that other tasks act on.
     read: watch::Sender<OperatorNotes>,
+    deposits: watch::Sender<Vec<(DepositWord, Gwei)>>,
 }
 
 impl NoteBook {
@@ -68,6 +70,7 @@ impl NoteBook {
         let read = watch::Sender::new(OperatorNotes::read(&notes, &BTreeSet::new()));
         let [file, long_file] = files.map(StoredFile::new);
         Self {
+            deposits: watch::Sender::new(announced_deposits(&notes)),
             notes,
             file,
             long_file,
@@ -101,32 +104,28 @@ impl NoteBook {
         self.read.subscribe()
     }
 
+    pub(super) fn subscribe_to_deposits(&self) -> watch::Receiver<Vec<(DepositWord, Gwei)>> {
+        self.deposits.subscribe()
+    }
+
     /// Passes on the notes that other tasks act on, if they have changed.
     fn publish(&self) {
-        let current = OperatorNotes::read(&self.notes, &self.partners);
-        self.read.send_if_modified(|known| {
-            let is_new = *known != current;
-            *known = current;
-            is_new
-        });
+        send_if_new(&self.read, OperatorNotes::read(&self.notes, &self.partners));
+        send_if_new(&self.deposits, announced_deposits(&self.notes));
     }
 
     /// Notes for the status view.
-    pub(crate) fn parts(&self) -> [ViewPart; 4] {
+    pub(crate) fn parts(&self) -> [ViewPart; 3] {
         let about = self.notes.of_kind(ABOUT_NOTE);
         let about =
             about.filter_map(|(author, note)| Some((author.share().get(), AboutNote::read(&note)?.clients)));
         let states = self.notes.of_kind(STATE_NOTE).filter_map(|(author, note)| {
             Some((author.share().get(), node_condition(&StateNote::read(&note)?, note.at, clock::now())?))
         });
-        let deposits = self.notes.of_kind(DEPOSIT_NOTE);
-        let deposits =
-            deposits.filter_map(|(author, note)| facts::deposit(author, DepositNote::read(&note)?, note.at));
         let requests = OperatorNotes::read(&self.notes, &self.partners).stake;
         [
             ViewPart::About(about.collect()),
             ViewPart::States(states.collect()),
-            ViewPart::DepositNotes(deposits.collect()),
             ViewPart::StakeNotes(requests.iter().filter_map(facts::stake_announcement).collect()),
         ]
     }
@@ -220,6 +219,20 @@ impl NoteBook {
             });
         }
     }
+}
+
+/// Each announcement comes with the stake that its author saw before it.
+fn announced_deposits(notes: &Notes) -> Vec<(DepositWord, Gwei)> {
+    let deposits = notes.of_kind(DEPOSIT_NOTE);
+    deposits.filter_map(|(author, note)| facts::deposit(author, DepositNote::read(&note)?, note.at)).collect()
+}
+
+fn send_if_new<T: PartialEq>(sender: &watch::Sender<T>, current: T) {
+    sender.send_if_modified(|known| {
+        let is_new = *known != current;
+        *known = current;
+        is_new
+    });
 }
 
 impl PeerProtocolsHandle {

@@ -32,7 +32,6 @@ impl DepositCommands for DepositHandler {
             self.check_deposit(check).await?.withhold(&mut reply);
         }
         let Ok(handles) = self.clusters.running(request.cluster, Feature::Deposits) else { return Ok(reply) };
-        handles.deposits.refresh();
         let Some(cluster) = self.clusters.id(request.cluster)? else { return Ok(reply) };
         Box::pin(self.stake.only_unpaid(cluster, &handles.stake_plan, reply)).await
     }

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use hearth_api::publish::Watcher;
@@ -9,18 +10,21 @@ use hearth_home::folder::cluster_folders;
 use hearth_monitor::Services;
 use hearth_monitor::status::ClusterStatusSender;
 use hearth_obol_node::{ObolServices, OpenCluster, SignerPlace};
-use hearth_runtime::DriverError;
+use hearth_runtime::{DriverError, Tasks};
+use hearth_stake::{DepositWatch, StakeService, StartedCluster};
 use tokio_util::sync::CancellationToken;
 
 use super::{Clusters, Duties, Opening, Runner, RunnerKind};
 use crate::cluster_handles::ClusterHandles;
 use crate::run_error::RunError;
+use crate::stake::StakeHost;
 
 /// Obol's protocol.
 pub(crate) struct ObolKind {
     pub(crate) signer: SignerPlace,
     pub(crate) node: ObolServices,
     pub(crate) commands: ClusterHandles,
+    pub(crate) stake: Arc<StakeService<StakeHost>>,
 }
 
 impl RunnerKind for ObolKind {
@@ -32,7 +36,12 @@ impl RunnerKind for ObolKind {
         let Opening { path, home, settings, events } = opening;
         Box::pin(async move {
             let cluster = OpenCluster::open(home, path, settings, &self.signer, events).await?;
-            Ok(Box::new(ObolRunner { cluster, node: self.node.clone(), commands: self.commands.clone() }) as _)
+            Ok(Box::new(ObolRunner {
+                cluster,
+                node: self.node.clone(),
+                commands: self.commands.clone(),
+                stake: Arc::clone(&self.stake),
+            }) as _)
         })
     }
 }
@@ -41,6 +50,7 @@ struct ObolRunner {
     cluster: OpenCluster,
     node: ObolServices,
     commands: ClusterHandles,
+    stake: Arc<StakeService<StakeHost>>,
 }
 
 impl Runner for ObolRunner {
@@ -49,7 +59,7 @@ impl Runner for ObolRunner {
     }
 
     fn admitted(&self) {
-        let Self { cluster, node, commands } = self;
+        let Self { cluster, node, commands, .. } = self;
         commands.set_opened(cluster.id(), cluster.keys(), cluster.settings(&node.settings));
     }
 
@@ -72,11 +82,35 @@ impl Runner for ObolRunner {
         stop: CancellationToken,
     ) -> BoxFuture<'static, Result<Duties, RunError>> {
         let id = self.cluster.id();
-        let Self { cluster, node, commands } = *self;
+        let Self { cluster, node, commands, stake } = *self;
         Box::pin(async move {
+            let mut tasks = Tasks::new(&services.task_monitor);
+            let beacon = Arc::clone(&services.beacon);
+            let spec = Arc::clone(&services.spec);
             let (running, handles) = Box::pin(cluster.start(services, node)).await?;
+
+            let started = StartedCluster {
+                id,
+                me: handles.me.share().get(),
+                plan: handles.stake_plan.clone(),
+                notes: handles.deposits.notes(),
+                beacon,
+                spec,
+            };
+            // Before the cluster takes commands, so that no payment misses an announcement.
+            tasks.start("the watch of the deposits", DepositWatch::new(stake, started), |watch| {
+                Box::pin(watch.run())
+            });
             commands.set_running(id, handles);
-            Ok(Duties { listener: running.listener(), work: Box::pin(running.run(stop)) })
+
+            let listener = running.listener();
+            let duties = Box::pin(running.run(stop));
+            let work = async move {
+                let outcome = duties.await;
+                tasks.shutdown().await;
+                outcome
+            };
+            Ok(Duties { listener, work: Box::pin(work) })
         })
     }
 }

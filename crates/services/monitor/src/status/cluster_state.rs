@@ -382,12 +382,7 @@ impl ClusterState {
             ViewPart::IgnoresBuilderUrls => cluster.ignores_builder_urls = true,
             ViewPart::Router(router) => cluster.router = router,
             ViewPart::FeeProposal(proposal) => cluster.fee_wish = proposal,
-            ViewPart::Stake(step, stake, queue, validators) => {
-                cluster.deposit.step = step;
-                cluster.deposit.stake = stake;
-                cluster.deposit.queue = queue;
-                cluster.deposit.validators = validators;
-            }
+            ViewPart::Deposit(deposit) => cluster.deposit = deposit,
             ViewPart::About(reported) => self.dependencies.reported = reported,
             ViewPart::States(mut states) => {
                 cluster.seats.iter_mut().for_each(|seat| seat.condition = states.remove(&seat.number))
@@ -401,8 +396,6 @@ impl ClusterState {
                 cluster.absences.informed = informed;
             }
             ViewPart::DisclosureDecided(decided) => self.disclosure_decided = decided,
-            ViewPart::StakeIsFinal(is_final) => self.deposit.is_final = is_final,
-            ViewPart::DepositNotes(notes) => self.deposit.notes = notes,
             ViewPart::StakeNotes(notes) => {
                 self.announced = notes;
                 cluster.leaving = exiting_validators(&self.facts, &self.announced);

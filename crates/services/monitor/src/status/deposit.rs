@@ -1,22 +1,16 @@
-//! Checks before a deposit: which operators have the same lock and follow the chain, and who announces the
-//! deposit.
+//! Checks before a deposit: which operators have the same lock and a backup, and follow the chain.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_api::deposit::{BackupCheck, ChainCheck, DepositStep, DepositWord, LockCheck};
+use hearth_api::deposit::{BackupCheck, ChainCheck, LockCheck};
 use hearth_api::view::{ClusterStage, ClusterView, OperatorState, OperatorStatus};
-use hearth_types::Gwei;
 
 use super::membership::CLIENT;
 use super::view_part::KeyShareCheck;
 
-/// Notes and proofs of the operators, and confirmations of the owner.
+/// Proofs of the operators, and confirmations of the owner.
 #[derive(Debug, Default)]
 pub(super) struct DepositFacts {
-    /// Announcements, each with the stake that its author saw before it.
-    pub(super) notes: Vec<(DepositWord, Gwei)>,
-    /// Whether finalized blocks have the whole planned stake.
-    pub(super) is_final: bool,
     /// Result of the key share challenge since each operator connected.
     pub(super) shown: BTreeMap<u8, KeyShareCheck>,
     /// Operators whose nodes reported another lock hash.
@@ -41,13 +35,6 @@ impl DepositFacts {
             // The stake is read rarely once it is complete.
             cluster.deposit.queue = None;
         }
-        let open = self.notes.iter().filter(|(_, before)| !self.has_ended(*before, &cluster.deposit.step));
-        cluster.deposit.said = open.map(|(word, _)| *word).collect();
-    }
-
-    /// Whether the chain has ended an announcement. A larger stake does not, because anyone can add to it.
-    fn has_ended(&self, stake_before: Gwei, step: &DepositStep) -> bool {
-        self.is_final || step.ends_announcement(stake_before)
     }
 
     fn backup_of(&self, seat: &OperatorStatus) -> BackupCheck {
@@ -226,34 +213,6 @@ mod tests {
                 (shown, ChainCheck::Syncing),
                 "{stage:?}"
             );
-        }
-    }
-
-    // Shows: announcement-lasts
-    #[test]
-    fn stray_deposit_ends_no_announcement_of_the_rest() {
-        use DepositStep::{Complete, Settling, Unknown};
-        let eth = |amount: u64| Gwei::new(amount * 1_000_000_000);
-        let first = DepositStep::First { validators: 1, amount: eth(1), whole: false, blind: false };
-        let rest = |missing| DepositStep::Rest { validators: 1, amount: eth(32), missing: eth(missing) };
-        let by = |seat| DepositWord { seat, made: true, at_ms: 7 };
-        // Operator 1 has announced the first deposit, and operator 2 the rest.
-        let notes = vec![(by(1), eth(0)), (by(2), eth(1))];
-        for (name, step, stake, is_final, open) in [
-            ("after a start", Unknown, 0, false, &[1, 2][..]),
-            ("no deposit", first, 0, false, &[1, 2]),
-            ("the first one is in a block", Settling { validators: 1 }, 1, false, &[1, 2]),
-            ("it is final", rest(31), 1, false, &[2]),
-            ("a stray deposit", rest(30), 2, false, &[2]),
-            ("the rest is in a block", Complete, 32, false, &[2]),
-            ("it is final", Complete, 32, true, &[]),
-        ] {
-            let mut cluster = super::super::membership::tests::cluster();
-            cluster.deposit.step = step;
-            cluster.deposit.stake = eth(stake);
-            let facts = DepositFacts { notes: notes.clone(), is_final, ..DepositFacts::default() };
-            facts.show(&mut cluster, ChainCheck::Following);
-            assert_eq!(Vec::from_iter(cluster.deposit.said.iter().map(|word| word.seat)), open, "{name}");
         }
     }
 }

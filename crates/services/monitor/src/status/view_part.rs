@@ -6,11 +6,11 @@ use hearth_api::absence::AbsencesView;
 use hearth_api::charter::BudgetStatus;
 use hearth_api::checks::RouterState;
 use hearth_api::contact::ContactView;
-use hearth_api::deposit::{DepositQueue, DepositStep, DepositWord};
+use hearth_api::deposit::DepositView;
 use hearth_api::disclosure::NodeCondition;
 use hearth_api::fee_recipient::FeeRecipientProposal;
 use hearth_api::stake::StakeAnnouncement;
-use hearth_types::{Gwei, OperatorClients, OperatorIndex, ShareIndex, ValidatorPubkey};
+use hearth_types::{OperatorClients, OperatorIndex, ShareIndex};
 
 use super::dependencies::Descriptions;
 
@@ -24,11 +24,7 @@ pub enum ViewPart {
     Router(RouterState),
     /// Proposal for a new fee recipient, if there is one.
     FeeProposal(Option<FeeRecipientProposal>),
-    /// Next step of the deposit by the state of the chain, the smallest stake of a validator, the progress of a
-    /// deposit in the queue, and the first validators that need the next one.
-    Stake(DepositStep, Gwei, Option<DepositQueue>, Vec<ValidatorPubkey>),
-    /// Whether finalized blocks have the whole planned stake.
-    StakeIsFinal(bool),
+    Deposit(DepositView),
     /// Facts that operators report about their nodes.
     About(BTreeMap<u8, OperatorClients>),
     /// Conditions that nodes of operators report, by their numbers.
@@ -39,8 +35,6 @@ pub enum ViewPart {
     Contacts(Vec<ContactView>, Vec<u8>),
     /// Whether the owner has decided which facts about this node the other operators see.
     DisclosureDecided(bool),
-    /// Deposits that operators announce, each with the stake that its author saw before it.
-    DepositNotes(Vec<(DepositWord, Gwei)>),
     /// Requests of the withdrawal address that operators announce, with their numbers.
     StakeNotes(Vec<(u8, StakeAnnouncement)>),
     /// Result of a key share challenge.

@@ -1,15 +1,19 @@
 //! Announcements of the deposits of this node.
 
 use DepositProgress::{Made, Making, NotMade};
+use hearth_api::deposit::{DepositStep, DepositWord};
 use hearth_crypto::PublicKey;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Root, ScheduledFork, Slot, UnixMillis,
 };
+use tokio::sync::watch;
 
 use super::*;
 use crate::deposit::tests::{PLAN, after_stray_deposit, hand_out};
+use crate::service::verdict::Source;
+use crate::service::watched::DepositOnChain;
 
 const CLUSTER: ClusterId = ClusterId::new([1; 32]);
 
@@ -42,6 +46,23 @@ async fn author_renews_an_announcement_after_a_stray_deposit_and_ends_it_with_it
     for expected in [vec![(NotMade, 0)], Vec::new()] {
         service.update_announcements(&mut memory, [CLUSTER].into()).await;
         assert_eq!(take_announced(&service), expected);
+    }
+}
+
+#[test]
+fn announcement_warns_a_payer_before_any_status_has_shown_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let service = StakeService::new(folder.path(), SlowHost::default());
+    let notes = watch::Sender::new(Vec::new());
+    service.deposits.start(CLUSTER, 1, notes.subscribe());
+    let source = Source::Cluster(CLUSTER, PLAN.clone());
+
+    for (seat, expected) in
+        [(2, text!("stake.warning.announced", name = "Operator 2")), (1, text!("payment.announced"))]
+    {
+        notes.send_replace(vec![(DepositWord { seat, made: true, at_ms: 7 }, Gwei::new(0))]);
+        let warnings = service.announcements(&service.deposits.of(CLUSTER), &source, &Book::default());
+        assert_eq!(warnings, [expected]);
     }
 }
 
@@ -102,13 +123,14 @@ async fn undo_takes_back_the_word_of_the_owner_before_a_file_that_is_sent() {
 
 #[tokio::test]
 async fn deposit_that_is_reported_while_the_first_one_settles_is_that_one() {
-    let mut cluster = hearth_api::view::ClusterView { id: CLUSTER, ..hearth_testkit::cluster_view() };
-    cluster.deposit.step = hearth_api::deposit::DepositStep::Settling { validators: 2 };
-    cluster.deposit.stake = Gwei::new(ETH);
-    let view = Arc::new(NodeView { clusters: vec![cluster], ..NodeView::default() });
     let folder = tempfile::tempdir().unwrap();
     let service =
-        StakeService::new(folder.path(), SlowHost { view, plan: Some(PLAN.clone()), ..SlowHost::default() });
+        StakeService::new(folder.path(), SlowHost { plan: Some(PLAN.clone()), ..SlowHost::default() });
+    service.deposits.start(CLUSTER, 1, watch::channel(Vec::new()).1).set(DepositOnChain {
+        step: DepositStep::Settling { validators: 2 },
+        least: Gwei::new(ETH),
+        ..DepositOnChain::default()
+    });
 
     service.host.ends_check.notify_one();
     Box::pin(service.announce_deposit(CLUSTER, Made)).await.unwrap();

@@ -5,15 +5,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_api::deposit::{DepositQueue, DepositStep};
-use hearth_api::publish::Watcher;
 use hearth_beacon::{BeaconNodes, FollowedQueue, PendingDeposits, ValidatorStake};
 use hearth_cluster::{ChainStake, ExpectedStart, QueueState, StakePlan, StakeState};
 use hearth_duties::BeaconFailure;
 use hearth_home::clock;
-use hearth_monitor::status::{ClusterStatusSender, ViewPart};
 use hearth_types::{ChainSpec, ClusterId, Epoch, Gwei, UnixMillis, ValidatorPubkey};
-use tokio::sync::Notify;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
+
+use super::watched::{DepositNotes, DepositOnChain, WatchedDeposit};
+use super::{Host, StakeService};
+use crate::limits::ETH;
 
 /// Epochs between two checks once the planned stake is final.
 const EPOCHS_WHEN_COMPLETE: u32 = 8;
@@ -21,26 +23,28 @@ const EPOCHS_WHEN_COMPLETE: u32 = 8;
 /// time.
 const LONGEST_WAIT_MS: u64 = 10 * 365 * 86_400_000;
 
-const ETH: u64 = 1_000_000_000;
 /// Most validators that are named for the next deposit, as many as the app shows.
 const MAX_NAMED: usize = 10;
 
-/// Link between the watch and the requests about the deposit.
-#[derive(Default)]
-pub(crate) struct StakeLink {
-    /// Signals that a user opened the deposit page, so data older than a slot must be refreshed.
-    pub(super) wanted: Notify,
+/// Cluster that starts, as the watch of its deposit needs it.
+pub struct StartedCluster {
+    pub id: ClusterId,
+    /// Number of this operator.
+    pub me: u8,
+    pub plan: StakePlan,
+    pub beacon: Arc<BeaconNodes>,
+    pub spec: Arc<ChainSpec>,
+    pub notes: watch::Receiver<DepositNotes>,
 }
 
 /// Checks the stake repeatedly. Failed requests do not lower the rating of a beacon node.
-pub(crate) struct StakeWatch {
-    pub(crate) cluster: ClusterId,
-    pub(crate) view: Watcher,
-    pub(crate) plan: StakePlan,
-    pub(crate) beacon: Arc<BeaconNodes>,
-    pub(crate) spec: Arc<ChainSpec>,
-    pub(crate) status: ClusterStatusSender,
-    pub(crate) link: Arc<StakeLink>,
+pub struct DepositWatch<H> {
+    service: Arc<StakeService<H>>,
+    deposit: Arc<WatchedDeposit>,
+    cluster: ClusterId,
+    plan: StakePlan,
+    beacon: Arc<BeaconNodes>,
+    spec: Arc<ChainSpec>,
 }
 
 /// Result of the last read of the deposit queue. Payments and deposit files have their own reads.
@@ -60,9 +64,32 @@ struct Basis {
     following: Vec<bool>,
 }
 
-impl StakeWatch {
+impl<H: Host> DepositWatch<H> {
+    /// From this call on, each payment for the cluster knows its announcements.
+    pub fn new(service: Arc<StakeService<H>>, cluster: StartedCluster) -> Self {
+        let StartedCluster { id, me, plan, beacon, spec, notes } = cluster;
+        let deposit = service.deposits.start(id, me, notes);
+        Self { service, deposit, cluster: id, plan, beacon, spec }
+    }
+
     /// Runs until it is dropped.
-    pub(crate) async fn run(&self) {
+    pub async fn run(&self) {
+        tokio::join!(self.follow_notes(), Box::pin(self.follow_chain()));
+    }
+
+    fn show(&self) {
+        self.service.host.show_deposit(self.cluster, self.deposit.current());
+    }
+
+    async fn follow_notes(&self) {
+        let mut notes = self.deposit.subscribe_to_notes();
+        self.show();
+        while notes.changed().await.is_ok() {
+            self.show();
+        }
+    }
+
+    async fn follow_chain(&self) {
         let slot = Duration::from_millis(self.spec.slot_ms());
         let epoch = slot.saturating_mul(u32::try_from(self.spec.slots_per_epoch()).unwrap_or(u32::MAX));
         let mut before = None;
@@ -78,8 +105,8 @@ impl StakeWatch {
                         before = Some(step.clone());
                     }
                     let queue = start.map(|start| progress(start, &self.spec, clock::now()));
-                    self.status.show(ViewPart::StakeIsFinal(is_final));
-                    self.status.show(ViewPart::Stake(step, least, queue, validators));
+                    self.deposit.set(DepositOnChain { step, least, is_final, queue, validators });
+                    self.show();
                     if is_final { epoch.saturating_mul(EPOCHS_WHEN_COMPLETE) } else { epoch }
                 }
                 Err(failure) => {
@@ -89,7 +116,7 @@ impl StakeWatch {
             };
             tokio::select! {
                 () = sleep(pause) => {}
-                () = self.link.wanted.notified() => {
+                () = self.deposit.refresh_wanted() => {
                     queued = None;
                     sleep_until(polled + slot).await;
                 }
@@ -111,7 +138,7 @@ impl StakeWatch {
 
         let now = self.spec.epoch_of(self.spec.slot_at(clock::now()).unwrap_or_default());
         let basis = self.basis(stakes);
-        let expects_payment = self.expects_payment(&validators);
+        let expects_payment = self.expects_payment(&validators).await;
         queued.take_if(|queued| !queued.epochs.contains(&now) || queued.basis != basis || expects_payment);
         if let Some(queued) = queued {
             return Ok(queued.state.clone());
@@ -144,11 +171,11 @@ impl StakeWatch {
     }
 
     /// Whether an operator has announced or prepared a payment. Another withdrawal address must then show at once.
-    fn expects_payment(&self, validators: &[ValidatorPubkey]) -> bool {
-        let view = self.view.clone().current();
-        let is_announced = view.clusters.iter().any(|it| it.id == self.cluster && !it.deposit.said.is_empty());
-        let mut requests = view.node.stake.requests.iter();
-        is_announced || requests.any(|it| it.is_expected_payment() && validators.contains(&it.validator))
+    async fn expects_payment(&self, validators: &[ValidatorPubkey]) -> bool {
+        let requests = self.service.memory.lock().await.view().requests;
+        let is_prepared =
+            requests.iter().any(|it| it.is_expected_payment() && validators.contains(&it.validator));
+        is_prepared || !self.deposit.current().said.is_empty()
     }
 
     fn basis(&self, mut stakes: Vec<ValidatorStake>) -> Basis {

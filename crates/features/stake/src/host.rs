@@ -1,0 +1,87 @@
+//! Facts and services of the node that runs the stake.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use hearth_api::cluster::ClusterReply;
+use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
+use hearth_api::error::UiError;
+use hearth_api::lido::LidoValidator;
+use hearth_api::payment::Objection;
+use hearth_api::stake::{StakeAnnouncement, StakeView};
+use hearth_beacon::BeaconNodes;
+use hearth_cluster::StakePlan;
+use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey};
+
+/// Facts that other parts of the node own.
+#[derive(Default)]
+pub struct NodeFacts {
+    /// Name of the network, once a beacon node has reported it.
+    pub network: Option<String>,
+    pub beacon_urls: Vec<String>,
+    /// Whether Hearth runs the Ethereum clients.
+    pub manages_clients: bool,
+    pub clusters: BTreeMap<ClusterId, ClusterFacts>,
+}
+
+pub struct ClusterFacts {
+    /// Whether this node may sign for the cluster.
+    pub signs: bool,
+    /// Share of the duties of the last day that were done, per thousand.
+    pub effectiveness: Option<u16>,
+    /// By the numbers of the operators, for the start of a sentence.
+    pub operator_names: BTreeMap<u8, String>,
+}
+
+/// The node, as the stake needs it.
+pub trait Host: Send + Sync + 'static {
+    fn facts(&self) -> NodeFacts;
+    /// Shows the transactions.
+    fn show(&self, stake: StakeView);
+    /// Shows the deposit of a cluster.
+    fn show_deposit(&self, cluster: ClusterId, deposit: DepositView);
+    /// Beacon nodes, once one has answered.
+    fn beacons(&self) -> Option<Arc<BeaconNodes>>;
+    /// Address of its execution client.
+    fn execution_client(&self) -> Option<String>;
+    /// Whether it takes bids from builders.
+    fn uses_builders(&self) -> bool;
+    /// The test network of its settings.
+    fn test_network(&self) -> Option<Network>;
+    /// Details of its clusters.
+    fn clusters(&self) -> impl Future<Output = Vec<ClusterReply>> + Send;
+    /// Planned stake of a running cluster.
+    fn plan(&self, cluster: ClusterId) -> Option<StakePlan>;
+    /// Checked deposit files of a cluster.
+    fn deposit_files(&self, cluster: ClusterId) -> impl Future<Output = Result<DepositReply, UiError>> + Send;
+    /// Looks for copied key shares of validators that get stake. Can return a warning. `are_own`: they belong to
+    /// clusters of the node.
+    fn check_copies(
+        &self,
+        keys: &[ValidatorPubkey],
+        are_own: bool,
+    ) -> impl Future<Output = Result<Option<String>, Objection>> + Send;
+    /// Checks that operators of SSV Network will run these validators, with the key shares in this file. Returns
+    /// their fee recipients.
+    fn check_registration(
+        &self,
+        keyshares: &Path,
+        keys: &[ValidatorPubkey],
+    ) -> impl Future<Output = Result<BTreeSet<ExecutionAddress>, Objection>> + Send;
+    /// Validators that are or may be Lido's, among the accounts in SSV Network that it follows.
+    fn lido_in_ssv_network(&self) -> Vec<LidoValidator>;
+    /// Tells the other operators about a deposit.
+    fn announce_deposit(
+        &self,
+        cluster: ClusterId,
+        progress: DepositProgress,
+        stake_before: Gwei,
+    ) -> impl Future<Output = Result<(), UiError>> + Send;
+    /// Tells them about all current requests. Returns theirs, with their names. `None`: the cluster does not run.
+    fn announce(
+        &self,
+        cluster: ClusterId,
+        requests: &[StakeAnnouncement],
+    ) -> impl Future<Output = Option<Vec<(String, StakeAnnouncement)>>> + Send;
+}
