@@ -20,11 +20,10 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 use std::process::{Child, Stdio};
-use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_api::clients::{ClientLayer, ClientsView};
-use hearth_api::view::NodeView;
+use hearth_status::Presence;
 use hearth_text::text;
 use hearth_types::{Root, Slot};
 use hearth_update::Publisher;
@@ -52,8 +51,9 @@ const COMMANDS_WAITING: usize = 4;
 
 /// The node, as far as the clients concern it.
 pub trait Host: Send + Sync + 'static {
-    /// Its current view.
-    fn view(&self) -> Arc<NodeView>;
+    fn presence(&self) -> Presence;
+    /// What a stop of the node means for its clusters, as a sentence.
+    fn effect_of_stop(&self) -> Option<String>;
     /// Shows the state of the clients.
     fn show(&self, clients: Option<ClientsView>);
     /// Whether the owner has left updates turned on.

@@ -39,7 +39,6 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{InviteReply, ReadInviteRequest};
 use hearth_api::reach::SetReachRequest;
 use hearth_api::ssv::{SsvStartRequest, SsvTask};
-use hearth_api::view::NodeView;
 use hearth_home::Installation;
 use hearth_ssv_node::HomeSeat;
 use hearth_text::text;
@@ -48,6 +47,7 @@ pub use seats::plan_seats;
 use tokio::sync::{Mutex, watch};
 use tokio::time::{sleep, timeout};
 
+use crate::host::HomeFacts;
 use crate::link::{LinkResources, preview};
 use crate::tasks::named_network;
 
@@ -66,8 +66,7 @@ pub struct CommitteeHost {
     pub installation: Arc<Installation>,
     /// Operator of this node.
     pub seat: HomeSeat,
-    /// Returns the status view.
-    pub view: Box<dyn Fn() -> Arc<NodeView> + Send + Sync>,
+    pub home: Box<dyn Fn() -> HomeFacts + Send + Sync>,
 }
 
 /// The plan of a node, as its owner or as a friend.

@@ -10,14 +10,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use hearth_api::alerts::AlertKind;
 use hearth_home::Installation;
 use hearth_home::folder::cluster_folders;
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_ssv::contract::{CopyRisk, FoundCopy};
 use hearth_ssv_registry::{Pace, RegisteredValidators, Registry, RegistryError, read_chain};
-use hearth_status::{Publisher, SsvCopy};
+use hearth_status::SsvCopy;
 use hearth_text::text;
 use hearth_types::{OwnerAddress, SsvNetwork, ValidatorPubkey};
 use tokio::sync::{Notify, watch};
@@ -26,6 +25,7 @@ pub use verdict::CopyVerdict;
 
 use crate::commands::{ChainSource, Copies, Progress};
 use crate::following::{PAUSE, accounts};
+use crate::host::ChainHost;
 
 /// Age up to which a read answers a check. A slow computer needs longer for a read than a check waits.
 const MAX_AGE: Duration = Duration::from_secs(10 * 60);
@@ -39,7 +39,7 @@ pub struct CopyWatch {
     folder: PathBuf,
     settings: SettingsHandle,
     installation: Arc<Installation>,
-    view: Publisher,
+    host: Arc<dyn ChainHost>,
     state: watch::Sender<State>,
     /// A check waits for a read.
     wanted: Notify,
@@ -100,10 +100,10 @@ impl CopyWatch {
         folder: &Path,
         settings: SettingsHandle,
         installation: Arc<Installation>,
-        view: Publisher,
+        host: Arc<dyn ChainHost>,
     ) -> Self {
         let state = watch::Sender::default();
-        Self { folder: folder.to_owned(), settings, installation, view, state, wanted: Notify::new() }
+        Self { folder: folder.to_owned(), settings, installation, host, state, wanted: Notify::new() }
     }
 
     /// Runs until it is dropped.
@@ -140,7 +140,7 @@ impl CopyWatch {
         }
 
         // Stored events stay complete up to their block when the client prunes later ones.
-        let is_behind = self.view.current().alerts.iter().any(|alert| alert.kind == AlertKind::SsvUnread);
+        let is_behind = self.host.lacks_new_registrations();
         if self.cannot_be_copied(validators) || (events == ClusterEvents::Complete && !is_behind) {
             CopyVerdict::Clear
         } else if execution_client.is_some() {
@@ -152,7 +152,7 @@ impl CopyWatch {
 
     /// Whether there are no validators, or their chain has no SSV Network.
     fn cannot_be_copied(&self, validators: &[ValidatorPubkey]) -> bool {
-        validators.is_empty() || (self.view.current().network.is_some() && self.network().is_none())
+        validators.is_empty() || (self.host.network().is_some() && self.network().is_none())
     }
 
     /// The most dangerous copy for these validators in the reads so far.
@@ -241,7 +241,7 @@ impl CopyWatch {
 
     /// SSV Network on the chain of the node's beacon nodes.
     fn network(&self) -> Option<SsvNetwork> {
-        let public = SsvNetwork::by_name(&self.view.current().network.as_ref()?.name);
+        let public = SsvNetwork::by_name(&self.host.network()?);
         public.or_else(|| self.private_network())
     }
 

@@ -11,6 +11,7 @@
 //! deposit_check     the registration of validators, before their deposit
 //! following         alerts about the owner's accounts
 //! copy_watch        alert and refusals for key shares that appear under another key
+//! host              what these need from the node
 //! ```
 //!
 //! This crate performs no duties. `hearth-ssv-registry` reads the events for it.
@@ -18,6 +19,7 @@
 mod copy_watch;
 mod deposit_check;
 mod following;
+mod host;
 mod names;
 mod splitter;
 mod tasks;
@@ -34,6 +36,7 @@ mod ssv_world;
 pub use copy_watch::{CopyVerdict, CopyWatch};
 pub use deposit_check::RegistrationCheck;
 pub use following::SsvFollow;
+pub use host::{ChainHost, HomeFacts, KnownOperator};
 pub use names::SsvNames;
 pub use splitter::{KeySplitter, run_splitter};
 pub use tasks::SsvTasks;

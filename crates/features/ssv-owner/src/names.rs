@@ -7,11 +7,11 @@ use std::time::{Duration, SystemTime};
 use hearth_home::Installation;
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_settings::SettingsHandle;
-use hearth_status::Publisher;
 use hearth_types::SsvNetwork;
 
 use crate::committee::CommitteeService;
 use crate::directory::DirectoryFile;
+use crate::host::ChainHost;
 
 /// Time between two looks at the file, which a command can replace too.
 const PAUSE: Duration = Duration::from_secs(10);
@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_secs(10);
 pub struct SsvNames {
     settings: SettingsHandle,
     installation: Arc<Installation>,
-    view: Publisher,
+    host: Arc<dyn ChainHost>,
     committee: Arc<CommitteeService>,
 }
 
@@ -30,10 +30,10 @@ impl SsvNames {
     pub fn new(
         settings: SettingsHandle,
         installation: Arc<Installation>,
-        view: Publisher,
+        host: Arc<dyn ChainHost>,
         committee: Arc<CommitteeService>,
     ) -> Self {
-        Self { settings, installation, view, committee }
+        Self { settings, installation, host, committee }
     }
 
     /// Runs until it is dropped.
@@ -69,7 +69,6 @@ impl SsvNames {
         if let Some(private) = self.settings.in_effect().ssv.network {
             return Some(private.chain_id);
         }
-        let view = self.view.current();
-        Some(SsvNetwork::by_name(&view.network.as_ref()?.name)?.chain_id)
+        Some(SsvNetwork::by_name(&self.host.network()?)?.chain_id)
     }
 }

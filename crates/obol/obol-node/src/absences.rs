@@ -21,7 +21,7 @@ use hearth_api::absence::{AbsenceReason as NodeReason, AbsencesView};
 use hearth_api::drill::{DrillChoice, DrillReply};
 use hearth_api::error::UiError;
 use hearth_api::publish::Watcher;
-use hearth_api::view::{ClusterStage, ClusterView, NodeView};
+use hearth_api::view::{ClusterStage, NodeView};
 use hearth_beacon::BeaconNodes;
 use hearth_history::DutyHistory;
 use hearth_home::clock;
@@ -31,6 +31,7 @@ use hearth_monitor::status::{ClusterStatusSender, ViewPart};
 use hearth_obol::absence::{AbsencePlanner, AbsenceReason, AbsenceRequest, AbsenceStage, Output, Turn};
 use hearth_obol::wire::absence_note::permission_note;
 use hearth_runtime::Mailbox;
+use hearth_status::ClusterPresence;
 use hearth_status::RESTART_MS;
 use hearth_text::text;
 use hearth_types::{ChainSpec, LockHash, OperatorIndex, UnixMillis};
@@ -239,7 +240,8 @@ impl AbsenceTask {
     async fn poll(&mut self) {
         let view = self.cluster.view.current();
         let node: &NodeView = &view;
-        let Some(cluster) = node.clusters.iter().find(|cluster| cluster.id == self.cluster.id) else { return };
+        let Some(status) = node.clusters.iter().find(|cluster| cluster.id == self.cluster.id) else { return };
+        let cluster = &ClusterPresence::of(status);
         let notes = self.cluster.notes.borrow_and_update().clone();
         let at = (&*self.cluster.spec, clock::now());
         let Some(situation) = ClusterSituation::new(cluster, &notes.partners, at) else { return };
@@ -252,7 +254,7 @@ impl AbsenceTask {
         }
         let is_settled = Instant::now() >= self.settled_at;
         if is_settled && cluster.stage == ClusterStage::Active {
-            self.follow_drill(node, cluster, &notes, &situation).await;
+            self.follow_drill(node, status, &notes, &situation).await;
             let outputs = self.planner.step(&situation.with(rand::random()));
             if !notes.abstains {
                 for output in outputs {
@@ -275,7 +277,12 @@ impl AbsenceTask {
     }
 
     /// Progress of the request at this moment.
-    fn current_progress(&self, cluster: &ClusterView, situation: &ClusterSituation, turn: Turn) -> Progress {
+    fn current_progress(
+        &self,
+        cluster: &ClusterPresence,
+        situation: &ClusterSituation,
+        turn: Turn,
+    ) -> Progress {
         let requested = self.planner.requested();
         let own = self.planner.own(situation.epoch).filter(|own| own.note.stage == AbsenceStage::Open);
         let end = own.map(|own| show::start_of(own.note.last.next(), &self.cluster.spec));
@@ -296,7 +303,7 @@ impl AbsenceTask {
         Progress { reason: requested, until: (requested.is_some() && is_granted).then_some(until), abstains }
     }
 
-    fn show(&mut self, cluster: &ClusterView, situation: &ClusterSituation, is_settled: bool) {
+    fn show(&mut self, cluster: &ClusterPresence, situation: &ClusterSituation, is_settled: bool) {
         let turn = match self.planner.turn(&situation.with(0)) {
             turn if is_settled || turn == Turn::Idle => turn,
             _ => Turn::Waiting(situation.now),

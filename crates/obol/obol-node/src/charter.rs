@@ -14,9 +14,7 @@ use std::time::Duration;
 
 use hearth_api::charter::{CharterChange, CharterForm, CharterReply, ReportReply, ReportRequest};
 use hearth_api::error::UiError;
-use hearth_api::publish::Watcher;
 use hearth_api::text::plain;
-use hearth_api::view::NodeView;
 use hearth_duties::Cluster;
 use hearth_history::DutyHistory;
 use hearth_home::clock;
@@ -24,7 +22,6 @@ use hearth_monitor::metrics::Metrics;
 use hearth_monitor::status::{ClusterStatusSender, ViewPart};
 use hearth_obol::charter::{Charters, ClusterSize, with_known_signatures};
 use hearth_obol::month::Month;
-use hearth_obol::wire::CLIENT;
 use hearth_obol::wire::absence_note::{ABSENCE_NOTE, PERMISSION_NOTE};
 use hearth_obol::wire::charter_note::{
     CHARTER_NOTE, Charter, CharterNote, CharterSignature, MAX_CHARTER_LINE_BYTES,
@@ -34,10 +31,9 @@ use hearth_obol::wire::notes::{ExportedNote, Note};
 use hearth_obol::wire::seen_note::SEEN_NOTE;
 use hearth_runtime::sentence;
 use hearth_status::describe_charters;
+use hearth_status::{NodeProgram, OperatorPresence, Presence, PresenceWatch};
 use hearth_text::text;
-use hearth_types::{
-    Approved, ChainSpec, LockHash, OperatorIndex, Root, ShareIndex, Slot, UnixMillis, operators_needed,
-};
+use hearth_types::{Approved, ChainSpec, LockHash, OperatorIndex, Root, Slot, UnixMillis, operators_needed};
 use tokio::sync::Notify;
 
 use self::view::ClusterCharter;
@@ -83,18 +79,17 @@ impl CharterHandle {
     }
 
     /// All charters with their signatures.
-    pub async fn show(&self, view: &NodeView) -> Result<CharterReply, UiError> {
+    pub async fn show(&self, node: &Presence) -> Result<CharterReply, UiError> {
         let notes = self.peers.notes(KINDS).await?;
         let charters = Charters::read(&self.cluster, by_author(&notes));
         let mut reply = view::reply(&self.cluster, self.me, &charters, clock::now());
-        let epoch =
-            view.network.as_ref().map(|network| network.slot_ms.saturating_mul(network.slots_per_epoch));
+        let epoch = node.chain.map(|chain| chain.epoch_ms);
         describe_charters(&mut reply, epoch);
         Ok(reply)
     }
 
     /// Proposes, signs or leaves a charter.
-    pub async fn change(&self, change: CharterChange, view: &NodeView) -> Result<CharterReply, UiError> {
+    pub async fn change(&self, change: CharterChange, node: &Presence) -> Result<CharterReply, UiError> {
         let notes = self.peers.notes(KINDS).await?;
         let now = clock::now();
         let charters = Charters::read(&self.cluster, by_author(&notes));
@@ -108,14 +103,14 @@ impl CharterHandle {
                 charter.check().map_err(|error| UiError::value_refused(sentence(&error.to_string())))?;
                 // The owner's request has the whole form. The node adds only the hash of the charter before.
                 let approved = Approved::asked(ClusterCharter { charter, cluster }, |_| Ok::<_, UiError>(()))?;
-                vec![self.signed(&approved, &notes, view, now)]
+                vec![self.signed(&approved, &notes, node, now)]
             }
             CharterChange::Sign { hash } => {
                 let known =
                     charters.get(&hash).map(|known| ClusterCharter { charter: known.charter.clone(), cluster });
                 let approved = known.and_then(|known| Approved::seen(known, hash));
                 let approved = approved.ok_or_else(|| UiError::value_refused(text!("charter.unknown")))?;
-                vec![self.signed(&approved, &notes, view, now)]
+                vec![self.signed(&approved, &notes, node, now)]
             }
             CharterChange::Leave => {
                 let left = self.left(&notes, now);
@@ -129,7 +124,7 @@ impl CharterHandle {
             self.peers.write_note(note.note(&self.cluster.id, now)).await?;
         }
         self.changed.notify_one();
-        let reply = self.show(view).await?;
+        let reply = self.show(node).await?;
         let mut signatures = reply.charters.iter().flat_map(|charter| &charter.signatures);
         if signatures.any(|signer| signer.operator == reply.me) {
             Ok(reply)
@@ -143,7 +138,7 @@ impl CharterHandle {
         &self,
         approved: &Approved<ClusterCharter>,
         notes: &[ExportedNote],
-        view: &NodeView,
+        node: &Presence,
         now: UnixMillis,
     ) -> CharterNote {
         let charter = approved.charter.clone();
@@ -152,7 +147,7 @@ impl CharterHandle {
             own.unwrap_or(CharterNote { charter, signatures: BTreeMap::new(), hearths: BTreeSet::new() });
         let own = note.signatures.entry(self.me).or_insert(CharterSignature { signed: now, left: None });
         own.left = None;
-        note.hearths = self.hearths(view);
+        note.hearths = self.hearths(node);
         with_known_signatures(&note, self.me, &self.charter_notes(notes), now).unwrap_or(note)
     }
 
@@ -170,11 +165,10 @@ impl CharterHandle {
     }
 
     /// Operators that run Hearth, as far as this node knows.
-    fn hearths(&self, view: &NodeView) -> BTreeSet<OperatorIndex> {
-        let clusters = view.clusters.iter().filter(|cluster| cluster.id == self.cluster.id);
-        let seats = clusters.flat_map(|cluster| &cluster.seats);
-        let hearths = seats.filter(|seat| seat.me || seat.client.as_deref() == Some(CLIENT));
-        hearths.filter_map(|seat| ShareIndex::new(seat.number)).map(ShareIndex::operator).collect()
+    fn hearths(&self, node: &Presence) -> BTreeSet<OperatorIndex> {
+        let operators = node.cluster(self.cluster.id).into_iter().flat_map(|cluster| &cluster.operators);
+        let hearths = operators.filter(|it| it.is_me || matches!(it.program, NodeProgram::Hearth { .. }));
+        hearths.filter_map(OperatorPresence::index).collect()
     }
 
     fn charter_notes(&self, notes: &[ExportedNote]) -> Vec<(OperatorIndex, CharterNote)> {
@@ -197,7 +191,12 @@ impl CharterHandle {
     }
 
     /// Reports observations, and follows the budget, until it is dropped.
-    pub(crate) async fn run(self: Arc<Self>, mut view: Watcher, events: ClusterStatusSender, metrics: Metrics) {
+    pub(crate) async fn run(
+        self: Arc<Self>,
+        mut presence: PresenceWatch,
+        events: ClusterStatusSender,
+        metrics: Metrics,
+    ) {
         loop {
             tokio::select! {
                 () = tokio::time::sleep(POLL_INTERVAL) => {}
@@ -207,7 +206,7 @@ impl CharterHandle {
             let now = clock::now();
             let own = self.own_notes(&notes);
             let others = self.charter_notes(&notes);
-            let hearths = self.hearths(&view.current());
+            let hearths = self.hearths(&presence.current());
             for note in &own {
                 if let Some(next) = with_known_signatures(note, self.me, &others, now) {
                     let next = CharterNote { hearths: hearths.clone(), ..next };
@@ -258,6 +257,8 @@ fn charter_of(form: CharterForm, before: Option<Root>) -> Charter {
 
 #[cfg(test)]
 mod tests {
+    use hearth_types::ShareIndex;
+
     use super::*;
 
     const ME: OperatorIndex = ShareIndex::new(2).unwrap().operator();

@@ -80,6 +80,7 @@ impl ApiHandler {
             publisher: node.publisher.clone(),
             clusters: node.clusters.clone(),
             settings: node.settings.clone(),
+            update_trial: node.update_trial,
             choices: node.choices,
             display: node.display,
         };

@@ -12,10 +12,9 @@ mod windows;
 use std::time::Duration;
 
 use hearth_api::checks::KeepAwake;
-use hearth_api::publish::Watcher;
-use hearth_api::view::{ClusterStage, NodeView};
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_settings::SettingsHandle;
+use hearth_status::{Presence, PresenceWatch};
 #[cfg(target_os = "linux")]
 pub(crate) use linux::lock;
 #[cfg(target_os = "macos")]
@@ -38,14 +37,14 @@ pub(crate) async fn lock() -> Result<(), String> {
 /// Facts that decide whether the computer must stay awake.
 #[derive(Clone)]
 pub(crate) struct Need {
-    pub(crate) view: Watcher,
+    pub(crate) presence: PresenceWatch,
     pub(crate) settings: SettingsHandle,
     pub(crate) battery: BatteryWatch,
 }
 
 /// State without a lock. `None`: the computer must stay awake. `wanted`: decision of the owner, if any.
-fn without_lock(view: &NodeView, wanted: Option<bool>, battery_is_low: bool) -> Option<KeepAwake> {
-    let is_active = view.clusters.iter().any(|cluster| cluster.stage == ClusterStage::Active);
+fn without_lock(node: &Presence, wanted: Option<bool>, battery_is_low: bool) -> Option<KeepAwake> {
+    let is_active = node.active_clusters().next().is_some();
     match (is_active && !battery_is_low, wanted) {
         (false, _) => Some(KeepAwake::NotNeeded),
         (true, Some(false)) => Some(KeepAwake::TurnedOff),
@@ -74,9 +73,9 @@ where
     let mut taken_at = None::<Instant>;
     let mut shown = KeepAwake::default();
     loop {
-        let view = need.view.current();
+        let node = need.presence.current();
         let wanted = need.settings.in_effect().keep_awake;
-        let state = if let Some(state) = without_lock(&view, wanted, need.battery.is_low()) {
+        let state = if let Some(state) = without_lock(&node, wanted, need.battery.is_low()) {
             held = None;
             taken_at = None;
             state
@@ -99,7 +98,7 @@ where
             events.send(StatusEvent::Awake(state.clone()));
             shown = state;
         }
-        if !need.view.changed().await {
+        if !need.presence.changed().await {
             return;
         }
     }
@@ -111,6 +110,7 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
     use hearth_api::settings::ChangeSettingsRequest;
+    use hearth_api::view::{ClusterStage, NodeView};
     use hearth_settings::Settings;
     use hearth_status::{Publisher, judge};
     use hearth_testkit::cluster_view;
@@ -135,7 +135,7 @@ mod tests {
             ("the owner turned it off", Some(Active), Some(false), false, Some(KeepAwake::TurnedOff)),
             ("stopped for the battery", Some(Active), None, true, Some(KeepAwake::NotNeeded)),
         ] {
-            assert_eq!(without_lock(&view(stage), wanted, battery_is_low), expected, "{name}");
+            assert_eq!(without_lock(&Presence::of(&view(stage)), wanted, battery_is_low), expected, "{name}");
         }
     }
 
@@ -169,7 +169,7 @@ mod tests {
             counted.fetch_add(1, Ordering::SeqCst);
             std::future::ready(Ok(Counted(Arc::clone(&counted))))
         };
-        let need = Need { view: publisher.watch(), settings: settings.clone(), battery };
+        let need = Need { presence: publisher.watch().into(), settings: settings.clone(), battery };
         let keeping = tokio::spawn(keep(need, events, lock));
         let mut next = async || match received.recv().await {
             Some(StatusEvent::Awake(state)) => state,

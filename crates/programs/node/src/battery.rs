@@ -5,12 +5,11 @@
 use std::time::Duration;
 
 use hearth_api::checks::PowerSource;
-use hearth_api::publish::Watcher;
-use hearth_api::view::NodeView;
 use hearth_monitor::checks::Power;
 use hearth_monitor::status::{ClusterEvent, SigningObstacle, StatusSender};
 use hearth_runtime::TaskMonitor;
 use hearth_settings::SettingsHandle;
+use hearth_status::{OwnSigning, Presence, PresenceWatch};
 use hearth_types::ClusterId;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -100,7 +99,7 @@ impl BatteryWatch {
     pub(crate) async fn stop_clusters(
         self,
         running: impl FnOnce() -> Vec<ClusterId>,
-        (events, view): (StatusSender, Watcher),
+        (events, presence): (StatusSender, PresenceWatch),
         stop: CancellationToken,
     ) {
         self.becomes(true).await;
@@ -109,19 +108,19 @@ impl BatteryWatch {
         for cluster in &clusters {
             events.of(*cluster).send(ClusterEvent::Obstacle(SigningObstacle::Battery, Some(String::new())));
         }
-        let _in_time = tokio::time::timeout(SHOWN, have_reason(&clusters, view)).await;
+        let _in_time = tokio::time::timeout(SHOWN, have_reason(&clusters, presence)).await;
         stop.cancel();
     }
 }
 
 /// Waits until the view has a reason why each of these clusters does not sign, and so their alerts.
-async fn have_reason(clusters: &[ClusterId], mut view: Watcher) {
-    let has_reason = |view: &NodeView, id: &ClusterId| {
-        view.clusters.iter().any(|cluster| cluster.id == *id && cluster.refuses.is_some())
+async fn have_reason(clusters: &[ClusterId], mut presence: PresenceWatch) {
+    let has_reason = |node: &Presence, id: &ClusterId| {
+        node.cluster(*id).is_some_and(|cluster| cluster.own_signing != OwnSigning::Signs)
     };
     loop {
-        let now = view.current();
-        if clusters.iter().all(|id| has_reason(&now, id)) || !view.changed().await {
+        let now = presence.current();
+        if clusters.iter().all(|id| has_reason(&now, id)) || !presence.changed().await {
             return;
         }
     }
@@ -131,7 +130,7 @@ async fn have_reason(clusters: &[ClusterId], mut view: Watcher) {
 mod tests {
     use std::path::Path;
 
-    use hearth_api::view::ClusterView;
+    use hearth_api::view::{ClusterView, NodeView};
     use hearth_monitor::status::StatusEvent;
     use hearth_settings::Settings;
     use hearth_status::{Publisher, judge};
@@ -194,7 +193,7 @@ mod tests {
             let (events, mut received) = StatusSender::new();
             let stop = CancellationToken::new();
             let began = Instant::now();
-            let shown = (events, publisher.watch());
+            let shown = (events, publisher.watch().into());
             let stopping = tokio::spawn(watch.clone().stop_clusters(move || vec![id], shown, stop.clone()));
             while !watch.is_low() {
                 measured.send_replace(battery(4, None));

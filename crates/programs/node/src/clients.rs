@@ -1,14 +1,13 @@
 //! The node as the host of the Ethereum clients that it runs.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use hearth_api::absence::{AbsenceReason, RestartChoice};
 use hearth_api::clients::{ClientLayer, ClientsView};
 use hearth_api::feature::Feature;
 use hearth_api::settings::ChangeSettingsRequest;
-use hearth_api::view::NodeView;
 use hearth_beacon::{NodeUrl, connect_within};
 use hearth_clients::{ClusterPlace, Host};
 use hearth_monitor::status::{Question, StatusEvent};
@@ -16,7 +15,7 @@ use hearth_p2p::PortMapping;
 use hearth_runtime::{TaskMonitor, Tasks};
 use hearth_setup::forming::LobbyOrder;
 use hearth_ssv_node::folder::operator_folder;
-use hearth_status::Publisher;
+use hearth_status::{Presence, Publisher, without_this_node};
 use hearth_types::{Root, Slot};
 
 use crate::cluster_handles::ClusterHandles;
@@ -46,8 +45,12 @@ pub(crate) struct ClientsHost {
 }
 
 impl Host for ClientsHost {
-    fn view(&self) -> Arc<NodeView> {
-        self.publisher.current()
+    fn presence(&self) -> Presence {
+        self.publisher.presence()
+    }
+
+    fn effect_of_stop(&self) -> Option<String> {
+        Some(without_this_node(&self.publisher.current())).filter(|sentence| !sentence.is_empty())
     }
 
     fn show(&self, clients: Option<ClientsView>) {
@@ -59,14 +62,17 @@ impl Host for ClientsHost {
     }
 
     fn uses_ssv(&self) -> bool {
-        let has_plan = self.view().node.setup.as_ref().is_some_and(|setup| setup.committee == Some(true));
+        let has_plan =
+            self.publisher.current().node.setup.as_ref().is_some_and(|setup| setup.committee == Some(true));
         has_plan
             || operator_folder(&self.folder).is_some()
             || !self.node.settings.in_effect().ssv_owners.is_empty()
     }
 
     async fn learn_chain(&self, url: &str) -> bool {
-        let (Ok(url), false) = (url.parse::<NodeUrl>(), self.view().clusters.is_empty()) else { return false };
+        let (Ok(url), false) = (url.parse::<NodeUrl>(), self.publisher.current().clusters.is_empty()) else {
+            return false;
+        };
         let known = KnownChain::read(&self.folder, |_| true);
         let urls = [url];
         if known.spec().is_none() {
@@ -92,7 +98,7 @@ impl Host for ClientsHost {
     }
 
     async fn place(&self) -> ClusterPlace {
-        let view = self.view();
+        let view = self.publisher.current();
         let Some(cluster) = view.clusters.first() else {
             let lobby =
                 self.node.forming.order(LobbyOrder::Show(None)).await.ok().and_then(|reply| reply.forming);
@@ -116,7 +122,7 @@ impl Host for ClientsHost {
     }
 
     async fn roots_of_operators(&self, slot: Slot) -> Vec<Option<Root>> {
-        let first = self.view().clusters.first().map(|cluster| cluster.id);
+        let first = self.publisher.current().clusters.first().map(|cluster| cluster.id);
         let Ok(cluster) = self.clusters.running(first, Feature::PeerChecks) else { return Vec::new() };
         cluster.peer_protocols.block_roots(slot).await.unwrap_or_default()
     }
@@ -141,7 +147,7 @@ impl Host for ClientsHost {
             }
             _ => return true,
         }
-        if settings_may_change(&self.view()).is_err() {
+        if settings_may_change(&self.node.update_trial).is_err() {
             return false;
         }
         let Ok(reply) = self.node.settings.change(request).await else { return false };
@@ -153,7 +159,7 @@ impl Host for ClientsHost {
     }
 
     async fn may_restart(&self) -> bool {
-        let view = self.view();
+        let view = self.publisher.current();
         if disturbs_nothing(&view, &self.node.forming).await {
             return self.node.absences.may_restart(REASON).await;
         }

@@ -11,7 +11,7 @@ use hearth_monitor::checks::Measure;
 use hearth_monitor::status::{DutyFinder, Question};
 use hearth_monitor::watch_list::WatchList;
 use hearth_obol_node::Contacts;
-use hearth_runtime::{Mailbox, ProgressBoard};
+use hearth_runtime::{Mailbox, ProgressBoard, UpdateTrial};
 use hearth_settings::{DisplayHandle, SettingsHandle};
 use hearth_setup::ClusterImporter;
 use hearth_setup::forming::FormingHandle;
@@ -52,6 +52,7 @@ pub(crate) struct Features {
     pub(crate) restart: Option<RestartHandle>,
     pub(crate) clients: ClientsHandle,
     pub(crate) stake: Arc<StakeService<StakeHost>>,
+    pub(crate) update_trial: UpdateTrial,
     /// Data folder.
     pub(crate) folder: PathBuf,
     pub(crate) installation: Arc<Installation>,

@@ -26,6 +26,7 @@ mod run_error;
 mod runner;
 mod service_manager;
 mod setup_choices;
+mod ssv_owner;
 mod stake;
 mod status_service;
 mod updates;

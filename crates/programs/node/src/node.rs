@@ -192,6 +192,7 @@ async fn run_with(
             settings: settings_handle.clone(),
             contacts: status.contacts.clone(),
             requests,
+            update_trial: status.update_trial.clone(),
             observer,
         },
         commands: status.clusters.clone(),

@@ -19,7 +19,7 @@ use hearth_monitor::status::{StatusEvent, StatusSender, StatusView};
 use hearth_monitor::watch_list::WatchList;
 use hearth_monitor::{ClusterHost, Services};
 use hearth_obol_node::Contacts;
-use hearth_runtime::{TaskMonitor, Tasks};
+use hearth_runtime::{TaskMonitor, Tasks, UpdateTrial};
 use hearth_settings::{DisplayHandle, SettingsHandle};
 use hearth_setup::forming::FormingHandle;
 use hearth_setup::{ClusterImporter, KeysHandle};
@@ -46,6 +46,7 @@ use crate::practice::PracticeGuard;
 use crate::restart::RestartHandle;
 use crate::runner::{Clusters, Runner};
 use crate::setup_choices::SetupChoices;
+use crate::ssv_owner::SsvOwnerHost;
 use crate::stake::StakeHost;
 use crate::updates::{NodeHandles, UpdatesHandle};
 
@@ -95,6 +96,7 @@ pub(crate) struct StatusService {
     /// Task that serves the local socket.
     serving: JoinHandle<()>,
     close: CancellationToken,
+    pub(crate) update_trial: UpdateTrial,
     pub(crate) task_monitor: TaskMonitor,
 }
 
@@ -129,8 +131,11 @@ impl StatusService {
         let (monitor, checks) = MachineMonitor::new(folder.to_owned(), settings.time_servers(), reboot);
         let battery = BatteryWatch::start(monitor.power(), settings.clone(), &task_monitor);
         let surveying = task_monitor.spawn("the checks of this computer", monitor.run(events.clone()));
-        let need =
-            awake::Need { view: view.publisher.watch(), settings: settings.clone(), battery: battery.clone() };
+        let need = awake::Need {
+            presence: view.publisher.watch().into(),
+            settings: settings.clone(),
+            battery: battery.clone(),
+        };
         let mut tasks = Tasks::new(&task_monitor);
         tasks.start("the prevention of sleep", (need, events.clone()), |(need, events)| {
             Box::pin(awake::keep(need.clone(), events.clone(), awake::lock))
@@ -146,7 +151,7 @@ impl StatusService {
             folder,
             settings.clone(),
             Arc::clone(&installation),
-            view.publisher.clone(),
+            Arc::new(SsvOwnerHost(view.publisher.clone())),
         ));
         let lido_in_ssv_network = watch::Sender::new(Vec::new());
         let host = StakeHost {
@@ -163,7 +168,8 @@ impl StatusService {
         };
         let stake = Arc::new(StakeService::new(folder, host));
         let close = CancellationToken::new();
-        let publisher = view.publisher.clone();
+        let owner_host = SsvOwnerHost(view.publisher.clone());
+        let update_trial = UpdateTrial::default();
         // Other programs get the paths of the committee's files.
         let home = std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned());
         let committee = Arc::new(CommitteeService::new(CommitteeHost {
@@ -175,12 +181,12 @@ impl StatusService {
             },
             installation: Arc::clone(&installation),
             seat: home_seat.clone(),
-            view: Box::new(move || publisher.current()),
+            home: Box::new(move || owner_host.home()),
         }));
         let ssv_names = SsvNames::new(
             settings.clone(),
             Arc::clone(&installation),
-            view.publisher.clone(),
+            Arc::new(SsvOwnerHost(view.publisher.clone())),
             Arc::clone(&committee),
         );
         tasks.start("the plan of a committee", Arc::clone(&committee), |committee| {
@@ -213,6 +219,7 @@ impl StatusService {
             folder: folder.to_owned(),
             installation,
             stop_node,
+            update_trial: update_trial.clone(),
         };
         let changed = Arc::default();
         tasks.start(
@@ -246,6 +253,7 @@ impl StatusService {
             delivering,
             tasks,
             serving,
+            update_trial,
             close,
             task_monitor,
         }
@@ -332,6 +340,7 @@ impl StatusService {
             battery: self.battery.clone(),
             forming,
             absences: self.clusters.absences.clone(),
+            update_trial: self.update_trial.clone(),
         }
     }
 

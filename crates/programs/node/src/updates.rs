@@ -14,15 +14,15 @@ use std::collections::VecDeque;
 use hearth_api::absence::AbsenceReason;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::publish::Watcher;
-use hearth_api::updates::{UpdateChoice, UpdateState, UpdatesView};
+use hearth_api::updates::{UpdateChoice, UpdatesView};
 use hearth_api::view::NodeView;
 use hearth_home::clock;
 use hearth_monitor::absences::NodeAbsences;
 use hearth_monitor::status::{Question, StatusEvent, StatusSender};
-use hearth_runtime::Mailbox;
+use hearth_runtime::{Mailbox, UpdateTrial};
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_setup::forming::FormingHandle;
-use hearth_status::can_spare_this_node;
+use hearth_status::{Presence, can_spare_this_node};
 use hearth_text::text;
 use hearth_update::{Input, Moment, Output, Phase, Timing, UpdateTurn, Updater, Worker, this_version};
 use tokio::sync::{mpsc, oneshot, watch};
@@ -66,8 +66,8 @@ pub fn updates_without_node(updater: &Updater, updates: &Updates) -> UpdatesView
 
 /// Rejects changes of the settings during the trial of a new version. The old one may not know all of them, and
 /// an unknown setting would keep it from starting.
-pub(crate) fn settings_may_change(view: &NodeView) -> Result<(), UiError> {
-    if !matches!(view.node.updates.state, UpdateState::Trial { .. }) {
+pub(crate) fn settings_may_change(trial: &UpdateTrial) -> Result<(), UiError> {
+    if !trial.is_running() {
         return Ok(());
     }
     Err(UiError {
@@ -86,6 +86,7 @@ pub(crate) struct NodeHandles {
     pub(crate) battery: BatteryWatch,
     pub(crate) forming: FormingHandle,
     pub(crate) absences: NodeAbsences,
+    pub(crate) update_trial: UpdateTrial,
 }
 
 /// Task that updates the programs.
@@ -112,8 +113,10 @@ impl UpdateTask {
         let publisher = updates.publisher.clone();
         let memory = updates.files.load();
         let replaces = updates.manager.is_none();
+        let updater = Updater::new(this_version(), publisher.clone(), replaces, memory, now_ms);
+        node.update_trial.set_running(trial::replaced_version(&updater).is_some());
         Self {
-            updater: Updater::new(this_version(), publisher.clone(), replaces, memory, now_ms),
+            updater,
             worker: Worker::new(updates.files.clone(), publisher),
             trial: Trial::new(now_ms),
             updates,
@@ -179,7 +182,8 @@ impl UpdateTask {
 
     /// Applies an event, and shows the new state.
     async fn step(&mut self, input: Input) {
-        let programs = turn::programs(&self.node.view.current());
+        let presence = Presence::of(&self.node.view.current());
+        let programs = turn::programs(&presence);
         self.waiting.extend(self.updater.see(&programs, clock::now().get()));
         let Settings { check_updates, preview_releases, .. } = self.node.settings.in_effect();
         let moment = Moment {
@@ -187,7 +191,7 @@ impl UpdateTask {
             checks: check_updates,
             previews: preview_releases,
             is_good: self.is_good_time().await,
-            before: trial::before(&self.node.view.current()),
+            before: trial::before(&presence),
         };
         for output in self.updater.step(&moment, input) {
             if output == Output::Restart {
@@ -197,10 +201,12 @@ impl UpdateTask {
                 self.waiting.push_back(output);
             }
         }
+        self.node.update_trial.set_running(trial::replaced_version(&self.updater).is_some());
+
         let view = self.node.view.current();
         let mut shown = show::updates(&self.updater, &self.updates, &view);
         shown.previews = shown.previews.map(|_| preview_releases);
-        shown.turn = self.tried.sentence(&self.updater, &view, &self.node.questions).await;
+        shown.turn = self.tried.sentence(&self.updater, &presence, &self.node.questions).await;
         shown.checking |=
             self.waiting.contains(&Output::FindInstalled) || (self.is_searching && self.running.is_some());
         if shown != self.shown {
@@ -216,7 +222,7 @@ impl UpdateTask {
         let phase = self.updater.phase();
         let is_ready = phase == Phase::Waiting
             && can_spare_this_node(&view)
-            && turn::of(&self.updater, &view) == UpdateTurn::Own
+            && turn::of(&self.updater, &Presence::of(&view)) == UpdateTurn::Own
             && disturbs_nothing(&view, &self.node.forming).await;
         if is_ready {
             return self.node.absences.may_restart(AbsenceReason::Update).await;
@@ -231,15 +237,15 @@ impl UpdateTask {
     /// Judges the last epochs of a new version when they are over.
     async fn judge(&mut self) {
         let Some(before) = self.updater.memory().replacement.as_ref().map(|it| it.before) else { return };
-        let view = self.node.view.current();
+        let presence = Presence::of(&self.node.view.current());
         let battery_is_low = self.node.battery.is_low();
-        let seen = Seen { view: &view, battery_is_low, now_ms: clock::now().get() };
+        let seen = Seen { node: &presence, battery_is_low, now_ms: clock::now().get() };
         let Some(window) = self.trial.update(before, seen) else { return };
         let request = trial::request();
         let Ok(reply) = self.node.questions.request(|reply| Question::Duties(request, reply)).await else {
             return;
         };
-        let succeeded = window.succeeded(&view, &reply.duties);
+        let succeeded = window.succeeded(&presence, &reply.duties);
         tracing::info!(succeeded, "judged two epochs of the new version");
         self.step(Input::Judged(succeeded)).await;
     }
@@ -285,14 +291,10 @@ mod tests {
 
     #[test]
     fn settings_stay_as_they_are_while_the_old_version_may_return() {
-        for (state, may_change) in [
-            (UpdateState::Current, true),
-            (UpdateState::Waiting { until_ms: None }, true),
-            (UpdateState::Trial { from: "0.1.0".into() }, false),
-        ] {
-            let mut view = NodeView::default();
-            view.node.updates.state = state.clone();
-            assert_eq!(settings_may_change(&view).is_ok(), may_change, "{state:?}");
+        let trial = UpdateTrial::default();
+        for is_running in [false, true, false] {
+            trial.set_running(is_running);
+            assert_eq!(settings_may_change(&trial).is_err(), is_running);
         }
     }
 }

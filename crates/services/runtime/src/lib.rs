@@ -14,6 +14,7 @@ mod stored_file;
 mod task_monitor;
 mod tasks;
 mod tool;
+mod update_trial;
 
 pub use blocking::{absolute, join_within, not_stored, run_blocking};
 pub use driver_error::DriverError;
@@ -24,3 +25,4 @@ pub use stored_file::{StoredFile, UnwrittenContent};
 pub use task_monitor::{LoopMonitor, TaskMonitor, TaskRun};
 pub use tasks::Tasks;
 pub use tool::output_of;
+pub use update_trial::UpdateTrial;

@@ -18,7 +18,7 @@ use hearth_text::text;
 use hearth_types::{ClusterId, ValidatorIndex, ValidatorPubkey};
 
 pub use cluster_steps::CLUSTER_STEPS;
-pub use steps::{clients as clients_step, step as setup_step};
+pub use steps::{clients as clients_step, is_connecting, step as setup_step};
 
 const MINUTE_MS: u64 = 60_000;
 

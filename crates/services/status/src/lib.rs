@@ -21,6 +21,7 @@
 //! charter.rs   words the charter of a cluster and its monthly report
 //! performance.rs compares attestations with the network and with an earlier time
 //! restart.rs   finds a good time to restart the node
+//! presence.rs  who signs, as the input of decisions in other crates
 //! publish.rs   publishes judged views
 //! ```
 //!
@@ -44,6 +45,7 @@ mod operator_state;
 mod outages;
 mod own_part;
 mod performance;
+mod presence;
 mod publish;
 mod replay;
 mod restart;
@@ -62,11 +64,17 @@ pub use duty::Miss;
 pub use earnings::{Account, InBlocks, Interval, RewardRates, Settlement};
 pub use explain::duty_cause;
 pub use fill_trend::FillTrend;
-pub use guide::{CLUSTER_STEPS, DoubtfulSettings, GuideInputs, OwnerFacts, clients_step, setup_step};
+pub use guide::{
+    CLUSTER_STEPS, DoubtfulSettings, GuideInputs, OwnerFacts, clients_step, is_connecting, setup_step,
+};
 pub use health::{HealthInputs, JudgedView, health_state, judge, sentence, without_this_node};
 pub use operator_state::{describe_self_report, has_stopped, misses_attestations, proof_slots};
 pub use outages::offline_together;
 pub use performance::{compare, vote_rewards, watch_result};
+pub use presence::{
+    BeaconPresence, ChainTiming, ClusterPresence, NodeProgram, OperatorPresence, OperatorSigning, OwnSigning,
+    Presence, PresenceWatch,
+};
 pub use publish::Publisher;
 pub use replay::what_if;
 pub use restart::{AwaitedBlocks, RESTART_MS, absence_obstacle, can_spare_this_node, restart_time};

@@ -6,6 +6,7 @@ use hearth_api::publish::{ViewSender, Watcher};
 use hearth_api::view::NodeView;
 
 use crate::health::JudgedView;
+use crate::presence::Presence;
 
 /// Sender of the judged views. Cheap to clone.
 ///
@@ -34,6 +35,11 @@ impl Publisher {
     /// The latest view.
     pub fn current(&self) -> Arc<NodeView> {
         self.sender.current()
+    }
+
+    /// Input of decisions, by the latest view.
+    pub fn presence(&self) -> Presence {
+        Presence::of(&self.current())
     }
 
     /// Receiver for another observer.

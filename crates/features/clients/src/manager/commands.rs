@@ -6,8 +6,7 @@ use hearth_api::clients::{
     ChangeClientsReply, ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOptions, ClientsOrder,
 };
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::view::{NodeView, OperatorStatus};
-use hearth_status::without_this_node;
+use hearth_status::{ClusterPresence, Presence};
 use hearth_text::text;
 use tokio::sync::{mpsc, oneshot};
 
@@ -62,15 +61,9 @@ fn unwritable(error: std::io::Error) -> UiError {
 }
 
 /// Numbers of the other operators with the names of their clients.
-fn clients_of_others(view: &NodeView) -> Vec<(u8, String)> {
-    let names = |seat: &OperatorStatus| {
-        let known = seat.dependencies.iter().filter(|known| known.on.is_client());
-        let known = known.flat_map(|known| known.values.iter().flatten());
-        let names = known.chain(seat.managed_clients.iter().map(|client| &client.name));
-        let distinct = std::collections::BTreeSet::from_iter(names);
-        Vec::from_iter(distinct.into_iter().map(|name| (seat.number, name.clone())))
-    };
-    view.clusters.iter().flat_map(|cluster| &cluster.seats).filter(|seat| !seat.me).flat_map(names).collect()
+fn clients_of_others(node: &Presence) -> Vec<(u8, String)> {
+    let others = node.clusters.iter().flat_map(ClusterPresence::others);
+    others.flat_map(|operator| operator.clients.iter().map(|name| (operator.number, name.clone()))).collect()
 }
 
 /// Clients that Hearth would install for a node that does not run, or that has no data folder. Writes no file.
@@ -120,7 +113,7 @@ impl<H: Host> Manager<H> {
         let node = Circumstances {
             network: place.network,
             seat: place.seat,
-            others: clients_of_others(&self.host.view()),
+            others: clients_of_others(&self.host.presence()),
             data_folder: self.places.data_folder.clone(),
             uses_ssv: self.host.uses_ssv(),
             unfit,
@@ -211,13 +204,12 @@ impl<H: Host> Manager<H> {
 
     /// Changes a setup. Returns the effects that the owner should know before.
     async fn apply(&mut self, request: &ChangeClientsRequest, setup: &mut Setup) -> Result<Outcome, String> {
-        let view = self.host.view();
         let own = setup.ports.url(ClientLayer::Consensus);
         let is_other = |url: &str| url.trim_end_matches('/') != own;
-        let has_other = view.beacons.iter().any(|it| is_other(&it.url) && it.state.usable() == Some(true));
-        let on_cluster = Some(without_this_node(&view)).filter(|sentence| !has_other && !sentence.is_empty());
+        let has_other =
+            self.host.presence().beacons.iter().any(|it| is_other(&it.url) && it.is_usable == Some(true));
         // Clients that have never run cannot be missed.
-        let on_cluster = on_cluster.filter(|_| setup.is_tested());
+        let on_cluster = if setup.is_tested() && !has_other { self.host.effect_of_stop() } else { None };
         let mut outcome = match request.order.clone() {
             ClientsOrder::Install { .. } => return Err(text!("clients.installed")),
             ClientsOrder::Start => {

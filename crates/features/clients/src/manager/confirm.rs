@@ -1,6 +1,6 @@
 //! Compares the chain of a new beacon node with that of other providers and of the other operators.
 
-use hearth_api::view::{ConnectionPath, NodeView};
+use hearth_status::{ClusterPresence, Presence};
 use hearth_types::{Network, Root, Slot};
 
 use super::{Host, Manager};
@@ -23,12 +23,12 @@ fn is_forged(network: &str, (time_s, root): (u64, Root)) -> bool {
 }
 
 /// Whether operators may still connect, after this time with a beacon node and this time with a running cluster.
-fn awaits_operators(view: &NodeView, checking_ms: u64, connecting_ms: u64) -> bool {
-    let mut others = view.clusters.iter().take(1).flat_map(|cluster| &cluster.seats).filter(|seat| !seat.me);
-    match &view.network {
-        Some(network) => {
-            connecting_ms < network.slot_ms.saturating_mul(CONNECTING_SLOTS)
-                && others.any(|seat| seat.path == ConnectionPath::None)
+fn awaits_operators(node: &Presence, checking_ms: u64, connecting_ms: u64) -> bool {
+    let mut others = node.clusters.iter().take(1).flat_map(ClusterPresence::others);
+    match node.chain {
+        Some(chain) => {
+            connecting_ms < chain.slot_ms.saturating_mul(CONNECTING_SLOTS)
+                && others.any(|operator| !operator.has_connection)
         }
         // Without a chain the cluster has connections, but cannot ask for a root.
         None => checking_ms < STARTING_MS && others.next().is_some(),
@@ -47,17 +47,17 @@ impl<H: Host> Manager<H> {
     /// Asks about the final block of the beacon node, if a round is due.
     pub(super) async fn confirm(&mut self, setup: &mut Setup, web: &Web, now_ms: u64) {
         let following = &mut self.run.following;
-        let view = self.host.view();
+        let node = self.host.presence();
         if !setup.checkpoint.is_open() {
             following.checking_ms = None;
             following.connecting_ms = None;
             return;
         }
         let checking_ms = now_ms.abs_diff(*following.checking_ms.get_or_insert(now_ms));
-        following.connecting_ms = view.network.as_ref().map(|_| following.connecting_ms.unwrap_or(now_ms));
+        following.connecting_ms = node.chain.map(|_| following.connecting_ms.unwrap_or(now_ms));
         let connecting_ms = following.connecting_ms.map_or(0, |since_ms| now_ms.abs_diff(since_ms));
         if now_ms.abs_diff(following.asked_ms) < ASKING_MS
-            || awaits_operators(&view, checking_ms, connecting_ms)
+            || awaits_operators(&node, checking_ms, connecting_ms)
         {
             return;
         }
@@ -85,7 +85,7 @@ impl<H: Host> Manager<H> {
 
 #[cfg(test)]
 mod tests {
-    use hearth_api::view::{ClusterView, OperatorStatus};
+    use hearth_api::view::{ClusterView, ConnectionPath, NodeView, OperatorStatus};
     use hearth_testkit::cluster_view;
 
     use super::*;
@@ -95,9 +95,9 @@ mod tests {
         let seat = |me| OperatorStatus { me, path: ConnectionPath::Direct, ..OperatorStatus::default() };
         let cluster = ClusterView { seats: vec![seat(true), seat(false)], ..cluster_view() };
         let view = NodeView { clusters: vec![cluster], ..NodeView::default() };
-        assert!(awaits_operators(&view, 0, 0));
-        assert!(!awaits_operators(&view, STARTING_MS, 0));
-        assert!(!awaits_operators(&NodeView::default(), 0, 0));
+        assert!(awaits_operators(&Presence::of(&view), 0, 0));
+        assert!(!awaits_operators(&Presence::of(&view), STARTING_MS, 0));
+        assert!(!awaits_operators(&Presence::of(&NodeView::default()), 0, 0));
     }
 
     #[test]

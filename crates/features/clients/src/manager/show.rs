@@ -165,7 +165,7 @@ impl<H: Host> Manager<H> {
             None if !self.run.files.has_package(&next.package) => text!("clients.update.download", name),
             None if next.test == TestStart::Due => text!("clients.stage.testing", names = name),
             None => text!("clients.update.unlisted", name),
-            Some(Turn::Own) => match missing_operators(&self.host.view()).as_slice() {
+            Some(Turn::Own) => match missing_operators(&self.host.presence()).as_slice() {
                 [] => text!("clients.update.own", name),
                 missing => text!("clients.update.needed", name, operators = listed(missing)),
             },

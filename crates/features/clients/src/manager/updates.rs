@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use hearth_api::clients::ClientLayer;
-use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorStatus};
-use hearth_status::has_stopped;
+use hearth_api::view::ClusterStage;
+use hearth_status::{ClusterPresence, OperatorPresence, OwnSigning, Presence};
 use hearth_update::Version;
 
 use super::{Host, Manager};
@@ -63,30 +63,31 @@ pub(super) fn is_withdrawn(catalogue: &Catalogue, package: &Package) -> bool {
 }
 
 /// Whether this node may be signing for a cluster that performs duties. Anything unknown counts as working.
-fn needs_turn(view: &NodeView) -> bool {
-    let has_beacon_node = view.beacons.iter().any(|beacon| beacon.state.usable() != Some(false));
-    let works = |cluster: &ClusterView| {
+fn needs_turn(node: &Presence) -> bool {
+    let has_beacon_node = node.beacons.iter().any(|beacon| beacon.is_usable != Some(false));
+    let works = |cluster: &ClusterPresence| {
         matches!(cluster.stage, ClusterStage::Active | ClusterStage::Unknown)
-            && cluster.refuses.is_none()
-            && !has_stopped(cluster)
+            && cluster.own_signing == OwnSigning::Signs
+            && !cluster.has_stopped
     };
-    has_beacon_node && view.clusters.iter().any(works)
+    has_beacon_node && node.clusters.iter().any(works)
 }
 
 /// Whether another operator signs. Its own report shows failed clients long before its missing signatures do.
-fn signs(seat: &OperatorStatus) -> bool {
-    seat.signs() && seat.managed_clients.iter().all(|client| client.ready)
+fn signs(operator: &OperatorPresence) -> bool {
+    operator.signs() && operator.managed_clients.iter().all(|client| client.ready)
 }
 
 /// Operators that the others lack to sign alone. Empty if they can, or never could.
-pub(super) fn missing_operators(view: &NodeView) -> Vec<String> {
-    let missing = |cluster: &ClusterView| {
-        let (signing, missing): (Vec<_>, Vec<_>) =
-            cluster.seats.iter().filter(|it| !it.me).partition(|it| signs(it));
-        let lacks = signing.len() < usize::from(cluster.needed);
-        Vec::from_iter(missing.into_iter().filter(|_| lacks).map(OperatorStatus::called))
-    };
-    view.own_clusters().filter(|cluster| cluster.stage == ClusterStage::Active).flat_map(missing).collect()
+pub(super) fn missing_operators(node: &Presence) -> Vec<String> {
+    let mut names = Vec::new();
+    for cluster in node.own_active_clusters() {
+        let (signing, missing): (Vec<_>, Vec<_>) = cluster.others().partition(|operator| signs(operator));
+        if signing.len() < cluster.needed {
+            names.extend(missing.into_iter().map(|operator| operator.name.clone()));
+        }
+    }
+    names
 }
 
 /// Whether the next version of a client knows a fork that the installed one lacks, and that is due within this time.
@@ -99,16 +100,16 @@ fn is_for_fork(setup: &Setup, layer: ClientLayer, within_ms: u64, now_ms: u64) -
 }
 
 /// Reports of the other operators about a client.
-fn peers(view: &NodeView, name: &str) -> Vec<PeerClient> {
+fn peers(node: &Presence, name: &str) -> Vec<PeerClient> {
     let mut peers = Vec::new();
-    for cluster in view.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active) {
-        for seat in cluster.seats.iter().filter(|seat| !seat.me) {
-            peers.extend(seat.managed_clients.iter().filter(|client| client.name == name).map(|client| {
+    for cluster in node.active_clusters() {
+        for operator in cluster.others() {
+            peers.extend(operator.managed_clients.iter().filter(|client| client.name == name).map(|client| {
                 PeerClient {
-                    operator: seat.called_first(),
+                    operator: operator.leading_name.clone(),
                     version: Version::parse(&client.version).ok(),
                     failed: client.failed.as_deref().and_then(|failed| Version::parse(failed).ok()),
-                    signs: signs(seat),
+                    signs: signs(operator),
                 }
             }));
         }
@@ -119,7 +120,7 @@ fn peers(view: &NodeView, name: &str) -> Vec<PeerClient> {
 impl<H: Host> Manager<H> {
     pub(super) async fn update(&mut self, setup: &mut Setup, orders: &Orders, now_ms: u64) {
         let catalogue = self.catalogue_cache.signed(now_ms);
-        let view = self.host.view();
+        let node = self.host.presence();
         if let Some(network) = catalogue.as_ref().and_then(|catalogue| catalogue.network(&setup.network.name)) {
             setup.network.forks.clone_from(&network.forks);
             // The position of the source in this list must stay until it is confirmed.
@@ -129,7 +130,7 @@ impl<H: Host> Manager<H> {
         }
         let updating = &mut self.run.updating;
         updating.turns.clear();
-        updating.idle_ms = (!needs_turn(&view)).then(|| updating.idle_ms.unwrap_or(now_ms));
+        updating.idle_ms = (!needs_turn(&node)).then(|| updating.idle_ms.unwrap_or(now_ms));
         let is_idle = updating.idle_ms.is_some_and(|since_ms| now_ms.abs_diff(since_ms) >= IDLE_MS);
         let mut due = Vec::new();
         for layer in ClientLayer::ALL {
@@ -158,7 +159,7 @@ impl<H: Host> Manager<H> {
             if !is_backed || next.test != TestStart::Passed || !self.run.files.has_package(&next.package) {
                 continue;
             }
-            match next.in_turn.then(|| turn(setup, layer, catalogue.as_deref(), &view, now_ms)) {
+            match next.in_turn.then(|| turn(setup, layer, catalogue.as_deref(), &node, now_ms)) {
                 Some(turn) if !is_idle || matches!(turn, Turn::Failed(_)) => {
                     due.extend((turn == Turn::Own).then_some(layer));
                     self.run.updating.turns.insert(layer, turn);
@@ -196,7 +197,8 @@ impl<H: Host> Manager<H> {
         let is_testing = ClientLayer::ALL
             .into_iter()
             .any(|layer| setup.due_test(layer, &[], |it| self.run.files.has_package(it)).is_some());
-        let may = self.run.files.is_idle() && !is_testing && missing_operators(&self.host.view()).is_empty();
+        let may =
+            self.run.files.is_idle() && !is_testing && missing_operators(&self.host.presence()).is_empty();
         if (due.is_empty() && !moves) || !(must || may) {
             return self.end_absence().await;
         }
@@ -228,7 +230,7 @@ fn turn(
     setup: &mut Setup,
     layer: ClientLayer,
     catalogue: Option<&Catalogue>,
-    view: &NodeView,
+    node: &Presence,
     now_ms: u64,
 ) -> Turn {
     let Installed { package, next: Some(next), .. } = setup.client(layer) else { return Turn::Own };
@@ -241,15 +243,15 @@ fn turn(
     } else {
         Urgency::Usual
     };
-    let epoch_ms = view.network.as_ref().map_or(HOUR_MS, |it| it.slot_ms.saturating_mul(it.slots_per_epoch));
-    let update = Update { version: &version, urgency, peers: &peers(view, &recipe.name), epoch_ms };
+    let epoch_ms = node.chain.map_or(HOUR_MS, |chain| chain.epoch_ms);
+    let update = Update { version: &version, urgency, peers: &peers(node, &recipe.name), epoch_ms };
     update.turn(&mut setup.client_mut(layer).tried, now_ms)
 }
 
 #[cfg(test)]
 mod tests {
     use hearth_api::beacons::{BeaconState, BeaconView};
-    use hearth_api::view::OperatorState;
+    use hearth_api::view::{ClusterView, NodeView, OperatorState, OperatorStatus};
 
     use super::*;
     use crate::setup::tests::{package, setup};
@@ -270,7 +272,11 @@ mod tests {
             let cluster = ClusterView { seats, ..hearth_testkit::cluster_view() };
             let view = NodeView { clusters: vec![cluster], ..NodeView::default() };
             let named = Vec::from_iter((!suffice).then(|| format!("operator {not_ready}")));
-            assert_eq!(missing_operators(&view), named, "{operators} operators, {not_ready} is not ready");
+            assert_eq!(
+                missing_operators(&Presence::of(&view)),
+                named,
+                "{operators} operators, {not_ready} is not ready"
+            );
         }
     }
 
@@ -292,7 +298,7 @@ mod tests {
             let beacons = vec![BeaconView { state: BeaconState::Ready, ..BeaconView::default() }];
             let mut view = NodeView { clusters: vec![cluster], beacons, ..NodeView::default() };
             change(&mut view);
-            needs_turn(&view)
+            needs_turn(&Presence::of(&view))
         };
         assert!(needs(|view| set(view, 1, OperatorState::Offline)));
         assert!(needs(|view| set(view, 3, OperatorState::Unknown)));

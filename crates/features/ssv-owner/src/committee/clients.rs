@@ -1,14 +1,15 @@
 //! Clients and places of the home seats, for the suggestion of professionals and the verdict on shared parts.
 
-use hearth_api::beacons::BeaconView;
 use hearth_api::committee::CommitteeSeat;
 use hearth_api::diversity::Dependency;
 use hearth_api::seats::SeatKind;
 use hearth_api::ssv_directory::SsvKnownPart;
 use hearth_api::text::plain;
-use hearth_api::view::{NodeView, TEXT_BYTES};
+use hearth_api::view::TEXT_BYTES;
 use hearth_status::typed_parts;
 use serde::{Deserialize, Serialize};
+
+use crate::host::KnownOperator;
 
 /// Names of the clients of one home, without versions, and with a comma between several.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -18,9 +19,7 @@ pub(super) struct HomeClients {
 }
 
 impl HomeClients {
-    pub(super) fn of(beacons: &[BeaconView]) -> Self {
-        let consensus = Vec::from_iter(beacons.iter().filter_map(|it| it.version.as_deref()));
-        let execution = Vec::from_iter(beacons.iter().filter_map(|it| it.execution_client.as_deref()));
+    pub(super) fn of(consensus: &[String], execution: &[String]) -> Self {
         Self {
             consensus: names(Dependency::ConsensusClient, &consensus.join(",")),
             execution: names(Dependency::ExecutionClient, &execution.join(",")),
@@ -38,13 +37,14 @@ impl HomeClients {
 }
 
 /// Provider and country of a seat, as far as the node knows them from its other clusters.
-pub(super) fn known_place(seat: &CommitteeSeat, view: &NodeView) -> Vec<SsvKnownPart> {
+pub(super) fn known_place(seat: &CommitteeSeat, known: &[KnownOperator]) -> Vec<SsvKnownPart> {
     let Some(operator) = seat.operator.as_ref().map(|operator| operator.number) else { return Vec::new() };
-    view.clusters
+    known
         .iter()
-        .flat_map(|cluster| &cluster.seats)
         .filter(
-            |other| if other.me { seat.kind == SeatKind::Me } else { other.registry_number == Some(operator) },
+            |other| {
+                if other.is_me { seat.kind == SeatKind::Me } else { other.registry_number == Some(operator) }
+            },
         )
         .flat_map(|other| &other.dependencies)
         .filter(|part| matches!(part.on, Dependency::Provider | Dependency::Country))
@@ -62,9 +62,7 @@ mod tests {
 
     #[test]
     fn home_sends_only_the_names_of_its_clients_and_a_false_text_stays_short_and_plain() {
-        let beacon =
-            BeaconView { version: Some("Lighthouse/v7.1.0/x86_64-linux".into()), ..BeaconView::default() };
-        let clients = HomeClients::of(&[beacon]);
+        let clients = HomeClients::of(&["Lighthouse/v7.1.0/x86_64-linux".into()], &[]);
         assert_eq!(clients.consensus, "Lighthouse");
         let expected =
             SsvKnownPart { operator: 7, on: Dependency::ConsensusClient, value: "Lighthouse".into() };

@@ -9,13 +9,11 @@ use hearth_api::seats::SeatKind;
 use hearth_api::ssv::SsvReply;
 use hearth_api::ssv_directory::SsvKnownPart;
 use hearth_api::stake::{RequestStage, StakeKind};
-use hearth_api::view::NodeView;
 use hearth_files::state::{COMMITTEE_PLAN, StateFile};
 use hearth_runtime::run_blocking;
 use hearth_ssv::OperatorId;
 use hearth_ssv_node::backup::key_facts;
-use hearth_ssv_node::folder::FOLDER;
-use hearth_status::{clients_step, typed_parts};
+use hearth_status::typed_parts;
 use hearth_text::text;
 use tokio::task::JoinSet;
 
@@ -28,6 +26,7 @@ use super::links::Link;
 use super::plan::Plan;
 use super::reading::{ChainReader, Question, pause};
 use crate::commands::survey::{Query, WantedValidators};
+use crate::host::HomeFacts;
 use crate::tasks::named_network;
 
 /// State of the plan in a running node.
@@ -82,14 +81,15 @@ impl Driver {
         let mut committee = checklist(&plan, &facts);
         self.store(Some(plan.clone().with_names(&committee.seats))).await?;
 
-        let view = (self.host.view)();
+        let this_home = (self.host.home)();
         committee.trouble = self.failure.clone().or(committee.trouble).or(link_error.map(sentences));
         if plan.terms.seats.contains(&SeatKind::Me) {
-            show_failed_operator(&mut committee, &view);
+            show_failed_operator(&mut committee, &this_home);
         }
-        let clients = HomeClients::of(&view.beacons);
+        let clients = HomeClients::of(&this_home.consensus_clients, &this_home.execution_clients);
         // Of two parts of one kind, the later one counts.
-        let mut parts = Vec::from_iter(committee.seats.iter().flat_map(|seat| known_place(seat, &view)));
+        let mut parts =
+            Vec::from_iter(committee.seats.iter().flat_map(|seat| known_place(seat, &this_home.operators)));
         parts.extend(home_parts(&committee.seats, &facts, &clients));
         parts.extend_from_slice(&plan.entered_parts);
         self.reader.home_parts.send_replace(parts);
@@ -177,15 +177,15 @@ impl Driver {
             Some(_) => OwnKey::BackedUp,
         };
 
-        let view = (self.host.view)();
+        let this_home = (self.host.home)();
         let validators = self.keys.as_ref().map(Keys::validators).unwrap_or_default();
-        let payments = view.node.stake.requests.iter().filter(|request| {
+        let payments = this_home.transactions.iter().filter(|request| {
             request.kind == StakeKind::Deposit
                 && request.stage != RequestStage::Ignored
                 && validators.contains(&request.validator)
         });
         let facts = Facts {
-            clients: clients_step(&view),
+            clients: this_home.clients_step,
             chain: ChainRead::Stale,
             own_key,
             own_seat: None,
@@ -263,14 +263,16 @@ impl Driver {
 }
 
 /// If its only operator cannot start, a node connects to no beacon node.
-pub(super) fn show_failed_operator(committee: &mut Committee, view: &NodeView) {
-    let Some(failed) = view.left_out.iter().find(|failed| failed.folder == FOLDER) else { return };
-    let failure = text!("checklist.operatorFailed", reason = failed.reason);
+pub(super) fn show_failed_operator(committee: &mut Committee, home: &HomeFacts) {
+    let Some(reason) = &home.operator_failure else { return };
+    let failure = text!("checklist.operatorFailed", reason);
     committee.trouble = Some(match committee.trouble.take() {
         Some(other) => format!("{failure} {other}"),
         None => failure,
     });
-    for step in committee.steps.iter_mut().filter(|step| step.text == text!("step.clients.connecting")) {
+    if home.is_connecting
+        && let Some(step) = committee.steps.iter_mut().find(|step| step.kind == home.clients_step.kind)
+    {
         step.text = text!("checklist.clients.needsOperator");
     }
 }

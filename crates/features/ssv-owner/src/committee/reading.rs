@@ -159,7 +159,7 @@ impl ChainReader {
         let known = self.home_parts.borrow().clone();
         let percent = Arc::clone(&self.percent);
         let is_current =
-            |read: &QueueRead| read.is_current(read.began.elapsed(), &(self.host.view)().node.stake.requests);
+            |read: &QueueRead| read.is_current(read.began.elapsed(), &(self.host.home)().transactions);
         let last = if load == LoadQueue::IfDue { self.queue_read() } else { None };
         let queue_read = last.map(|mut read| {
             read.is_due = !is_current(&read);

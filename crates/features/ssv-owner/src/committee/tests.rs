@@ -11,7 +11,7 @@ use hearth_api::forming::OwnSeat;
 use hearth_api::lido::LIDO;
 use hearth_api::seats::SeatKind;
 use hearth_api::ssv::SsvServer;
-use hearth_api::view::FailedCluster;
+use hearth_api::view::NodeView;
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_signer_process::SignerPlace;
 use hearth_ssv::{KeyShares, OperatorId, OperatorPrivateKey};
@@ -256,16 +256,29 @@ async fn plan_without_names_opens_and_keeps_those_of_friends_after_the_link() {
 
 #[test]
 fn checklist_says_why_the_own_operator_cannot_start() {
-    for (folder, is_own) in [("ssv-operator", true), ("family", false)] {
-        let view = NodeView {
-            beacons: vec![BeaconView { state: BeaconState::Unknown, ..BeaconView::default() }],
-            left_out: vec![FailedCluster { folder: folder.into(), reason: "port taken".into(), cluster: None }],
-            ..NodeView::default()
+    for is_own in [true, false] {
+        let home = HomeFacts {
+            operator_failure: is_own.then(|| "port taken".into()),
+            ..home_with(BeaconState::Unknown)
         };
-        let mut shown = Committee { steps: vec![hearth_status::clients_step(&view)], ..Committee::default() };
-        driver::show_failed_operator(&mut shown, &view);
+        let mut shown = Committee { steps: vec![home.clients_step.clone()], ..Committee::default() };
+        driver::show_failed_operator(&mut shown, &home);
         assert_eq!(shown.trouble.is_some_and(|text| text.contains("port taken")), is_own);
         assert_eq!(shown.steps[0].text.contains("Hearth connects"), !is_own);
+    }
+}
+
+/// Home with one beacon node in this state.
+fn home_with(state: BeaconState) -> HomeFacts {
+    let view = NodeView { beacons: vec![BeaconView { state, ..BeaconView::default() }], ..NodeView::default() };
+    HomeFacts {
+        clients_step: hearth_status::clients_step(&view),
+        is_connecting: hearth_status::is_connecting(&view),
+        consensus_clients: Vec::new(),
+        execution_clients: Vec::new(),
+        operators: Vec::new(),
+        transactions: Vec::new(),
+        operator_failure: None,
     }
 }
 
@@ -333,8 +346,6 @@ impl World {
         let settings = SettingsHandle::new(home, self.settings.clone());
         let installation = Arc::new(Installation::at(home.join("state")));
         let place = SignerPlace { installation: Arc::clone(&installation), program: None, in_node: false };
-        let beacons = vec![BeaconView { state: BeaconState::Ready, ..BeaconView::default() }];
-        let view = Arc::new(NodeView { beacons, ..NodeView::default() });
         let node = CommitteeService::new(CommitteeHost {
             seat: HomeSeat::new(home, settings.clone(), place),
             node: LinkResources {
@@ -344,7 +355,7 @@ impl World {
                 stop: CancellationToken::new(),
             },
             installation,
-            view: Box::new(move || Arc::clone(&view)),
+            home: Box::new(|| home_with(BeaconState::Ready)),
         });
         node.update().await?;
         node.read_chain(LoadQueue::IfDue).await;

@@ -2,10 +2,8 @@
 
 use std::sync::Mutex;
 
-use hearth_api::view::NodeView;
 use hearth_home::folder::LOCK;
 use hearth_ssv_registry::{Part, Reader, Source};
-use hearth_status::judge;
 
 use super::*;
 use crate::commands::KeyShares;
@@ -143,8 +141,12 @@ impl Home {
         let settings =
             Settings { execution_client: execution_client.map(str::to_owned), ..Settings::default() };
         let installation = Arc::new(Installation::at(folder.join("state")));
-        let view = Publisher::new(judge(NodeView::default()));
-        Arc::new(CopyWatch::new(folder, SettingsHandle::new(folder, settings), installation, view))
+        Arc::new(CopyWatch::new(
+            folder,
+            SettingsHandle::new(folder, settings),
+            installation,
+            Arc::new(StartingNode),
+        ))
     }
 
     /// Reads the registrations two days later, as a cluster with the validator does.
@@ -173,5 +175,17 @@ impl Home {
             }
         }
         reading
+    }
+}
+
+struct StartingNode;
+
+impl ChainHost for StartingNode {
+    fn network(&self) -> Option<String> {
+        None
+    }
+
+    fn lacks_new_registrations(&self) -> bool {
+        false
     }
 }

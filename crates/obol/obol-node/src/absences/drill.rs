@@ -7,12 +7,13 @@ use std::time::Duration;
 use hearth_api::drill::{DrillChoice, DrillKind, DrillReply, DrillView};
 use hearth_api::duty::DutyRecord;
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::view::{ClusterView, NodeView, OperatorStatus};
+use hearth_api::view::{ClusterView, NodeView};
 use hearth_duties::DrillEnd;
 use hearth_home::clock;
 use hearth_monitor::absences::turned_off;
 use hearth_obol::absence::{AbsenceId, AbsenceReason, AbsenceRequest, AbsenceStage, KnownAbsence, Turn};
 use hearth_obol::wire::drill_note::{DrillNote, DutyFigures};
+use hearth_status::{ClusterPresence, OperatorPresence};
 use hearth_text::text;
 use hearth_types::{ChainSpec, OperatorIndex, UnixMillis};
 use tokio::sync::watch;
@@ -20,7 +21,7 @@ use tokio::time::Instant;
 
 use super::drill_obstacles::{DrillFacts, lost_without, obstacles};
 use super::drill_results::{attestations, figures, results};
-use super::situation::{ClusterSituation, operator};
+use super::situation::ClusterSituation;
 use super::{AbsenceTask, show};
 use crate::peer_protocols::{OperatorNotes, ReportedDrill};
 use crate::task_result::{DrillOrder, DrillProgress, TaskResult};
@@ -248,7 +249,7 @@ impl AbsenceTask {
     }
 
     /// Drills that are proposed or in progress.
-    pub(super) fn drills(&self, cluster: &ClusterView, situation: &ClusterSituation) -> Vec<DrillView> {
+    pub(super) fn drills(&self, cluster: &ClusterPresence, situation: &ClusterSituation) -> Vec<DrillView> {
         let board = self.planner.board();
         let proposals = board
             .from_epoch(situation.epoch)
@@ -268,8 +269,8 @@ impl AbsenceTask {
             let last = drill.map_or(proposal.note.last, |drill| drill.note.last);
             let number = |operator: OperatorIndex| operator.share().get();
             let open: Vec<u8> = unanswered(&proposal, situation).into_iter().map(number).collect();
-            let seat = cluster.seats.iter().find(|seat| seat.number == number(proposal.by));
-            let name = seat.map(OperatorStatus::called_first).unwrap_or_default();
+            let seat = cluster.operator(number(proposal.by));
+            let name = seat.map(|seat| seat.leading_name.clone()).unwrap_or_default();
             let sentence = match kind(proposal.note.reason) {
                 _ if !running && !open.is_empty() => text!("drill.asks", name, n = open.len()),
                 _ if !running => text!("drill.waits", name),
@@ -294,7 +295,8 @@ impl AbsenceTask {
         let closed = || UiError::because(ErrorCode::NotReady, text!("node.clusterStarts"));
         let view = self.cluster.view.current();
         let node: &NodeView = &view;
-        let cluster = node.clusters.iter().find(|cluster| cluster.id == self.cluster.id).ok_or_else(closed)?;
+        let status = node.clusters.iter().find(|cluster| cluster.id == self.cluster.id).ok_or_else(closed)?;
+        let cluster = &ClusterPresence::of(status);
         let notes = self.cluster.notes.borrow().clone();
         let at = (&*self.cluster.spec, clock::now());
         let situation = ClusterSituation::new(cluster, &notes.partners, at).ok_or_else(closed)?;
@@ -309,7 +311,7 @@ impl AbsenceTask {
                 if !others_told && !unasked.is_empty() {
                     return Err(UiError::value_refused(text!("drill.tellOthers")));
                 }
-                let obstacles = obstacles(node, cluster, failure, facts);
+                let obstacles = obstacles(node, status, failure, facts);
                 if !obstacles.is_empty() {
                     return Err(UiError {
                         message: text!("drill.notNow"),
@@ -324,8 +326,10 @@ impl AbsenceTask {
                 Some(self.planner.propose_drill(reason, now, epoch))
             }
             DrillChoice::Agree { operator: number } => {
-                let seat = cluster.seats.iter().find(|seat| !seat.me && seat.number == number);
-                let agreed = seat.and_then(operator).and_then(|by| self.planner.agree_to_drill(by, epoch));
+                let seat = cluster.others().find(|seat| seat.number == number);
+                let agreed = seat
+                    .and_then(OperatorPresence::index)
+                    .and_then(|by| self.planner.agree_to_drill(by, epoch));
                 Some(agreed.ok_or_else(|| UiError::value_refused(text!("drill.notProposed")))?)
             }
             DrillChoice::End => {
@@ -343,7 +347,7 @@ impl AbsenceTask {
             self.publish(output, now).await;
         }
         let off = self.planner.abstains().then(|| text!("absence.off"));
-        let obstacles = obstacles(node, cluster, DrillKind::Leave, facts);
+        let obstacles = obstacles(node, status, DrillKind::Leave, facts);
         Ok(DrillReply {
             current: self.drills(cluster, &situation),
             obstacles: off.into_iter().chain(obstacles).collect(),
@@ -376,13 +380,11 @@ fn drill_times(
 
 /// Numbers of the other operators that are online and cannot answer: their program lacks that, or they take no
 /// part in agreements.
-fn unasked(cluster: &ClusterView, situation: &ClusterSituation) -> Vec<u8> {
-    let is_unasked = |seat: &&OperatorStatus| {
-        !seat.me
-            && seat.may_sign()
-            && operator(seat).is_some_and(|operator| !situation.partners.contains(&operator))
+fn unasked(cluster: &ClusterPresence, situation: &ClusterSituation) -> Vec<u8> {
+    let is_unasked = |operator: &&OperatorPresence| {
+        operator.may_sign() && operator.index().is_some_and(|index| !situation.partners.contains(&index))
     };
-    cluster.seats.iter().filter(is_unasked).map(|seat| seat.number).collect()
+    cluster.others().filter(is_unasked).map(|operator| operator.number).collect()
 }
 
 /// Operators that can agree to a drill and have not done so.

@@ -5,11 +5,11 @@ use std::ops::Range;
 
 use hearth_api::drill::{DrillEnd, DrillFigures, DrillKind, DrillReport, DrillResult};
 use hearth_api::duty::{DutyRecord, Mark};
-use hearth_api::view::ClusterView;
 use hearth_duties::DrillEnd as End;
 use hearth_history::DutyHistory;
 use hearth_obol::absence::AbsenceId;
 use hearth_obol::wire::drill_note::DutyFigures;
+use hearth_status::ClusterPresence;
 use hearth_text::text;
 use hearth_types::{DutyKind, LockHash, OperatorIndex};
 
@@ -41,7 +41,7 @@ pub(super) fn figures(duties: &[DutyRecord], time: &Range<u64>) -> DutyFigures {
 }
 
 /// Results of all drills, newest first. Only the tested operator knows why its drill ended.
-pub(super) fn results(reported: &[ReportedDrill], cluster: &ClusterView) -> Vec<DrillResult> {
+pub(super) fn results(reported: &[ReportedDrill], cluster: &ClusterPresence) -> Vec<DrillResult> {
     let mut drills = BTreeMap::<AbsenceId, Vec<&ReportedDrill>>::new();
     for report in reported {
         drills.entry(report.drill).or_default().push(report);
@@ -52,15 +52,14 @@ pub(super) fn results(reported: &[ReportedDrill], cluster: &ClusterView) -> Vec<
     results
 }
 
-fn result(reports: &[&ReportedDrill], cluster: &ClusterView) -> Option<DrillResult> {
+fn result(reports: &[&ReportedDrill], cluster: &ClusterPresence) -> Option<DrillResult> {
     let tested = reports.iter().find(|report| report.result.end.is_some())?;
     let number = |operator: OperatorIndex| operator.share().get();
     let name = |operator| {
-        let seat = cluster.seats.iter().find(|seat| seat.number == number(operator));
-        seat.map_or_else(|| text!("operator.number", number = number(operator)), |seat| seat.called())
+        let seat = cluster.operator(number(operator));
+        seat.map_or_else(|| text!("operator.number", number = number(operator)), |seat| seat.name.clone())
     };
-    let is_own =
-        |report: &&&ReportedDrill| cluster.seats.iter().any(|seat| seat.me && seat.number == number(report.by));
+    let is_own = |report: &&&ReportedDrill| cluster.operator(number(report.by)).is_some_and(|seat| seat.is_me);
     let seen = reports.iter().find(is_own).unwrap_or(tested);
     let during = seen.result.during;
     let before = seen.result.before;
@@ -218,6 +217,7 @@ mod tests {
         };
         cluster.seats = vec![seat(1, "Sam"), seat(2, "Maya"), seat(3, "Priya")];
         let tested = report(1, Some(End::OperatorOffline(operator(2))), 6);
+        let cluster = ClusterPresence::of(&cluster);
         let found = results(&[report(0, None, 7), tested], &cluster);
         let [DrillResult { operator: 2, kind: DrillKind::Leave, at_ms: 8, reports, sentence }] = &found[..]
         else {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use hearth_api::view::{ClusterStage, ClusterView, OperatorStatus};
+use hearth_api::view::ClusterStage;
 use hearth_obol::absence::Situation;
-use hearth_status::{has_stopped, misses_attestations};
-use hearth_types::{ChainSpec, Epoch, OperatorIndex, ShareIndex, UnixMillis};
+use hearth_status::{ClusterPresence, OperatorPresence};
+use hearth_types::{ChainSpec, Epoch, OperatorIndex, UnixMillis};
 
 /// Operators and duties of a cluster at one moment.
 #[derive(Debug)]
@@ -26,38 +26,41 @@ pub(super) struct ClusterSituation {
 }
 
 impl ClusterSituation {
-    /// Reads the view. `connected`: other operators whose program can permit absences. `None` before genesis.
+    /// `connected`: other operators whose program can permit absences. `None` before genesis.
     pub(super) fn new(
-        cluster: &ClusterView,
+        cluster: &ClusterPresence,
         connected: &BTreeSet<OperatorIndex>,
         (spec, now): (&ChainSpec, UnixMillis),
     ) -> Option<Self> {
         let has_duties = !matches!(cluster.stage, ClusterStage::Queued | ClusterStage::Exited);
         // A cluster that fails confirms no operator. It must not wait for that before the restart that repairs it.
-        let is_failing = misses_attestations(cluster);
-        let is_present = |seat: &&OperatorStatus| if is_failing { seat.signs() } else { seat.may_sign() };
-        let reliable = cluster.seats.iter().filter(|seat| seat.signs() || !has_duties);
+        let is_failing = cluster.misses_attestations;
+        let is_present = |seat: &&OperatorPresence| if is_failing { seat.signs() } else { seat.may_sign() };
+        let reliable = cluster.operators.iter().filter(|seat| seat.signs() || !has_duties);
 
-        let me = cluster.seats.iter().find(|seat| seat.me).and_then(operator);
-        let mut present: BTreeSet<_> = cluster.seats.iter().filter(is_present).filter_map(operator).collect();
+        let me = cluster.operators.iter().find(|seat| seat.is_me).and_then(OperatorPresence::index);
+        let mut present: BTreeSet<_> =
+            cluster.operators.iter().filter(is_present).filter_map(OperatorPresence::index).collect();
         let is_partner = |operator: &&OperatorIndex| Some(**operator) == me || connected.contains(*operator);
         let partners = present.iter().filter(is_partner).copied().collect();
         // With too few present, this node would leave without a turn. The word of a peer is not enough for that.
-        let may_be_needed = has_duties && me.is_some_and(|me| present.contains(&me)) && !has_stopped(cluster);
-        if may_be_needed && present.len() < usize::from(cluster.needed) {
-            present.extend(cluster.seats.iter().filter(|seat| seat.self_report.is_some()).filter_map(operator));
+        let may_be_needed = has_duties && me.is_some_and(|me| present.contains(&me)) && !cluster.has_stopped;
+        if may_be_needed && present.len() < cluster.needed {
+            present.extend(
+                cluster.operators.iter().filter(|seat| seat.reports_idle).filter_map(OperatorPresence::index),
+            );
         }
 
-        let block = cluster.upcoming.block_ms.and_then(|due_ms| spec.slot_at(UnixMillis::new(due_ms)));
+        let block = cluster.next_block_ms.and_then(|due_ms| spec.slot_at(UnixMillis::new(due_ms)));
         Some(Self {
             now,
             epoch: spec.epoch_of(spec.slot_at(now)?),
             partners,
             present,
-            reliable: reliable.filter_map(operator).collect(),
+            reliable: reliable.filter_map(OperatorPresence::index).collect(),
             has_duties,
             next_block: block.map(|slot| spec.epoch_of(slot)),
-            signed: cluster.absences.signed.map(|slot| spec.epoch_of(slot)),
+            signed: cluster.last_signed.map(|slot| spec.epoch_of(slot)),
         })
     }
 
@@ -78,16 +81,11 @@ impl ClusterSituation {
     }
 }
 
-/// Operator of a seat.
-pub(super) fn operator(seat: &OperatorStatus) -> Option<OperatorIndex> {
-    ShareIndex::new(seat.number).map(ShareIndex::operator)
-}
-
 #[cfg(test)]
 mod tests {
     use hearth_api::duty::{DutyMark, Mark};
     use hearth_api::self_report::IdleReason;
-    use hearth_api::view::OperatorState;
+    use hearth_api::view::{ClusterView, OperatorState, OperatorStatus};
     use hearth_testkit::{chain_spec, cluster_view, operator};
     use hearth_types::{DutyKind, ForkName, Slot};
 
@@ -109,7 +107,9 @@ mod tests {
         cluster.upcoming.block_ms = Some(9 * epoch_ms);
         cluster.absences.signed = Some(Slot::new(5 * 32 + 1));
         let connected = [2, 3].map(operator).into();
-        let at = |cluster: &ClusterView, now| ClusterSituation::new(cluster, &connected, (&spec, now));
+        let at = |cluster: &ClusterView, now| {
+            ClusterSituation::new(&ClusterPresence::of(cluster), &connected, (&spec, now))
+        };
         let situation = at(&cluster, UnixMillis::new(7 * epoch_ms)).unwrap();
         let Situation { epoch, present, partners, next_block, signed, .. } = situation.with(0);
         assert_eq!(*present, [0, 1, 3].map(operator).into());
@@ -142,8 +142,12 @@ mod tests {
         for (mark, present) in [(Mark::Done, 3), (Mark::Missed, 2)] {
             cluster.strip =
                 vec![DutyMark { slot: Slot::new(0), kind: DutyKind::Attester, mark, delay: None }; 2];
-            let situation =
-                ClusterSituation::new(&cluster, &BTreeSet::new(), (&spec, UnixMillis::new(0))).unwrap();
+            let situation = ClusterSituation::new(
+                &ClusterPresence::of(&cluster),
+                &BTreeSet::new(),
+                (&spec, UnixMillis::new(0)),
+            )
+            .unwrap();
             assert_eq!((situation.present.len(), situation.reliable.len()), (present, 2), "{mark:?}");
         }
     }

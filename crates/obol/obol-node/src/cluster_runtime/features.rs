@@ -126,7 +126,7 @@ impl Features<'_> {
         ));
         let state = (Arc::clone(&charter), services.view.clone(), events.clone(), services.metrics.clone());
         self.tasks.start("the watch of the charter", state, |(charter, view, events, metrics)| {
-            Box::pin(Arc::clone(charter).run(view.clone(), events.clone(), metrics.clone()))
+            Box::pin(Arc::clone(charter).run(view.clone().into(), events.clone(), metrics.clone()))
         });
         self.watch_ssv();
         let keys = Arc::clone(&member.keys);

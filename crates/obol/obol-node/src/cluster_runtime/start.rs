@@ -51,6 +51,7 @@ pub struct ObolServices {
     pub contacts: Contacts,
     /// Invitations for the operators of a cluster that this node changes.
     pub requests: tokio::sync::watch::Receiver<hearth_setup::forming::ChangeRequests>,
+    pub update_trial: hearth_runtime::UpdateTrial,
     /// Receives all events.
     pub observer: Arc<dyn Observer>,
 }
@@ -233,7 +234,7 @@ impl OpenCluster {
         let mut protocols =
             PeerProtocols::open(self.path(), &self.installation, members, &self.settings, spec, events);
         protocols.requests.follow(node.requests.clone());
-        protocols.switch.follow(Arc::clone(beacon), view.clone());
+        protocols.switch.follow(Arc::clone(beacon), node.update_trial.clone());
         protocols.roots.follow(Arc::clone(beacon));
         protocols.peer_info.report_chain(OwnChain { statuses: beacon.status(), spec: Arc::clone(spec) });
         protocols.peer_info.follow(view.clone());

@@ -14,9 +14,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_api::publish::Watcher;
-use hearth_api::updates::UpdateState;
-use hearth_api::view::NodeView;
 use hearth_beacon::{BeaconNodes, is_finalizing};
 use hearth_cluster::{OldGeneration, Replacement};
 use hearth_crypto::k1::NodePublicKey;
@@ -30,6 +27,7 @@ use hearth_obol::wire::switch::{
 };
 use hearth_p2p::Reply;
 use hearth_runtime::UnwrittenContent;
+use hearth_runtime::UpdateTrial;
 use hearth_types::{ChainSpec, Epoch, LockHash, OperatorIndex, UnixMillis};
 use steps::{Found, StoredSteps};
 use tokio::sync::watch;
@@ -94,7 +92,7 @@ pub(crate) struct SwitchBook {
     /// Asked whether the chain finalizes.
     beacon: Option<Arc<BeaconNodes>>,
     /// State of this node.
-    view: Option<Watcher>,
+    update_trial: Option<UpdateTrial>,
     /// Whether a validator client has the key shares.
     has_client: bool,
     /// This cluster, as the old one of a switch.
@@ -130,7 +128,7 @@ impl SwitchBook {
             folder: folder.to_owned(),
             installation: Arc::clone(installation),
             beacon: None,
-            view: None,
+            update_trial: None,
             has_client,
             before: OldGeneration::all(folder).into_iter().filter_map(earlier).collect(),
             after: Vec::new(),
@@ -147,10 +145,10 @@ impl SwitchBook {
         book
     }
 
-    /// Sets the beacon nodes and the view of this node. No switch begins without them.
-    pub(crate) fn follow(&mut self, beacon: Arc<BeaconNodes>, view: Watcher) {
+    /// Sets the beacon nodes and the trial of this version. No switch begins without them.
+    pub(crate) fn follow(&mut self, beacon: Arc<BeaconNodes>, update_trial: UpdateTrial) {
         self.beacon = Some(beacon);
-        self.view = Some(view);
+        self.update_trial = Some(update_trial);
     }
 
     /// First epoch that these key shares may sign for. `None`: those of an earlier generation may still sign.
@@ -334,7 +332,7 @@ impl SwitchBook {
         let beacon = self.beacon.clone();
         let spec = Arc::clone(node.spec);
         let results = node.results.clone();
-        let is_proven = self.view.as_mut().is_some_and(|view| is_proven(&view.current()));
+        let is_proven = is_proven(self.update_trial.as_ref());
         node.tasks.spawn(async move {
             let found = tokio::task::spawn_blocking(move || Found::read(&folder, lock)).await;
             let Ok(found) = found else { return };
@@ -401,8 +399,8 @@ fn next_epoch(spec: &ChainSpec) -> Epoch {
 
 /// Whether this version stays. During its trial, an earlier one can return, and could let the new key shares
 /// sign while old ones still do.
-fn is_proven(view: &NodeView) -> bool {
-    !matches!(view.node.updates.state, UpdateState::Trial { .. })
+fn is_proven(trial: Option<&UpdateTrial>) -> bool {
+    trial.is_some_and(|trial| !trial.is_running())
 }
 
 /// Whether the chain finalizes.

@@ -24,12 +24,12 @@ pub(super) struct ClusterHandler {
 
 impl ClusterCommands for ClusterHandler {
     async fn charter(&self, request: CharterRequest) -> Result<CharterReply, UiError> {
-        self.clusters.running(request.cluster, Feature::Charter)?.charter.show(&self.publisher.current()).await
+        self.clusters.running(request.cluster, Feature::Charter)?.charter.show(&self.publisher.presence()).await
     }
 
     async fn change_charter(&self, request: ChangeCharterRequest) -> Result<CharterReply, UiError> {
         let handles = self.clusters.running(request.cluster, Feature::Charter)?;
-        handles.charter.change(request.change, &self.publisher.current()).await
+        handles.charter.change(request.change, &self.publisher.presence()).await
     }
 
     async fn monthly_report(&self, request: ReportRequest) -> Result<ReportReply, UiError> {

@@ -8,6 +8,7 @@ use hearth_api::commands::{
     SettingsReply, SettingsRequest, SetupChoiceReply, SkipStepRequest,
 };
 use hearth_api::error::UiError;
+use hearth_runtime::UpdateTrial;
 use hearth_settings::{DisplayHandle, SettingsHandle};
 use hearth_status::Publisher;
 
@@ -19,6 +20,7 @@ use crate::updates::settings_may_change;
 
 pub(super) struct SettingsHandler {
     pub(super) publisher: Publisher,
+    pub(super) update_trial: UpdateTrial,
     pub(super) clusters: ClusterHandles,
     pub(super) settings: SettingsHandle,
     pub(super) choices: Arc<SetupChoices>,
@@ -39,7 +41,7 @@ impl SettingsCommands for SettingsHandler {
     }
 
     async fn change_settings(&self, request: ChangeSettingsRequest) -> Result<SettingsReply, UiError> {
-        settings_may_change(&self.publisher.current())?;
+        settings_may_change(&self.update_trial)?;
         self.clusters.settings(request.cluster)?.unwrap_or_else(|| self.settings.clone()).change(request).await
     }
 
@@ -56,7 +58,7 @@ impl SettingsCommands for SettingsHandler {
     }
 
     async fn change_display(&self, request: ChangeDisplayRequest) -> Result<DisplaySettings, UiError> {
-        settings_may_change(&self.publisher.current())?;
+        settings_may_change(&self.update_trial)?;
         self.display.change(request, self.publisher.current().network_name()).await
     }
 }

@@ -270,7 +270,7 @@ impl ClusterSet<'_> {
         let of = receivers.clone();
         let saving = status.battery.clone().stop_clusters(
             move || of.ids(),
-            (events.clone(), status.watch()),
+            (events.clone(), status.watch().into()),
             ending.clone(),
         );
         let watching = status.task_monitor.spawn("the connection to the beacon nodes", async move {

@@ -12,7 +12,7 @@ use hearth_runtime::{Mailbox, TaskMonitor};
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_setup::ClusterImporter;
 use hearth_setup::forming::{FormingHandle, LobbyResources};
-use hearth_status::{Publisher, judge};
+use hearth_status::{Presence, Publisher, judge};
 use hearth_testkit::cluster_view;
 use hearth_types::{ClusterId, DutyKind, Slot};
 use hearth_update::{Before, Input, KnownVersions, Timing, UpdateTurn, Version};
@@ -152,13 +152,13 @@ fn install(first_slot: u64, duty_slot: u64, security: bool) -> Vec<(u64, u64)> {
         }
         let seats = seats(&nodes);
         for node in nodes.iter_mut().filter(|node| node.started_ms <= now_ms) {
-            let view = node.view(seats.clone(), now_ms);
-            let programs = programs(&view);
+            let presence = Presence::of(&node.view(seats.clone(), now_ms));
+            let programs = programs(&presence);
             node.known.see(&programs, now_ms);
             if node.version == BAD {
-                let seen = Seen { view: &view, battery_is_low: false, now_ms };
+                let seen = Seen { node: &presence, battery_is_low: false, now_ms };
                 let window = node.trial.update(BEFORE, seen);
-                if window.is_some_and(|window| window.succeeded(&view, &node.duties) == Some(false)) {
+                if window.is_some_and(|window| window.succeeded(&presence, &node.duties) == Some(false)) {
                     tries.push((node.started_ms, now_ms));
                     node.restart(GOOD, now_ms);
                 }
@@ -211,6 +211,7 @@ async fn restarts(seats: Vec<OperatorStatus>) -> bool {
         settings,
         forming: FormingHandle::open(lobby, &task_monitor, CancellationToken::new()).0,
         absences: NodeAbsences::default(),
+        update_trial: Default::default(),
     };
     let mut task = UpdateTask::new(updates.clone(), node, UpdatesHandle::new().1);
     for input in [Input::Installed(BAD), Input::Update(Timing::GoodTime), Input::Tick] {

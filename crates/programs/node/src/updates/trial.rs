@@ -4,14 +4,13 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use hearth_api::absence::AbsenceReason;
-use hearth_api::beacons::BeaconState;
 use hearth_api::commands::{DutiesRequest, MAX_DUTIES};
 use hearth_api::duty::{DutyOutcome, DutyRecord, Mark};
-use hearth_api::view::{ClusterStage, ClusterView, NetworkView, NodeView};
+use hearth_api::view::ClusterStage;
 use hearth_home::clock::SLEPT_MS;
+use hearth_status::{ChainTiming, ClusterPresence, OwnSigning, Presence};
 use hearth_types::{ClusterId, DutyKind};
-use hearth_update::Before;
+use hearth_update::{Before, Phase, Updater, Version};
 
 /// Length of an epoch on a chain that is not known.
 const EPOCH_MS: u64 = 384_000;
@@ -22,13 +21,17 @@ const JUDGED_EPOCHS: u64 = 2;
 /// Epochs after a start in which a node may have to wait before it signs.
 const FIRST_EPOCHS: u64 = 2;
 
+/// Version that returns if this one fails. `None`: this one is not on trial.
+pub(super) fn replaced_version(updater: &Updater) -> Option<&Version> {
+    let replacement = updater.memory().replacement.as_ref()?;
+    (updater.phase() == Phase::Idle).then_some(&replacement.from)
+}
+
 /// Duties of the node until now, before an update.
-pub(super) fn before(view: &NodeView) -> Before {
-    let epoch_ms = view.network.as_ref().map(|network| network.slot_ms.saturating_mul(network.slots_per_epoch));
-    let succeed = view.clusters.iter().any(|cluster| {
-        cluster.refuses.is_none()
-            && cluster.strip.iter().any(|duty| matches!(duty.mark, Mark::Done | Mark::Late))
-    });
+pub(super) fn before(node: &Presence) -> Before {
+    let epoch_ms = node.chain.map(|chain| chain.epoch_ms);
+    let succeed =
+        node.clusters.iter().any(|cluster| cluster.own_signing == OwnSigning::Signs && cluster.has_done_duty);
     Before { duties: succeed, epoch_ms: epoch_ms.filter(|ms| *ms > 0).unwrap_or(EPOCH_MS) }
 }
 
@@ -40,7 +43,7 @@ pub(super) fn request() -> DutiesRequest {
 /// Surroundings of the node at one moment.
 #[derive(Clone, Copy)]
 pub(super) struct Seen<'a> {
-    pub(super) view: &'a NodeView,
+    pub(super) node: &'a Presence,
     /// Whether the battery is nearly empty. The clusters are then stopped.
     pub(super) battery_is_low: bool,
     pub(super) now_ms: u64,
@@ -73,7 +76,7 @@ impl Trial {
     /// Adds the state of the node, at least every minute. Returns the next epochs to judge, once the results of
     /// their duties are known.
     pub(super) fn update(&mut self, before: Before, seen: Seen<'_>) -> Option<Window> {
-        let Seen { view, now_ms, .. } = seen;
+        let Seen { node, now_ms, .. } = seen;
         if now_ms.abs_diff(self.seen_ms) > SLEPT_MS {
             // The computer slept, and nothing is known about its duties.
             *self = Self::new(now_ms);
@@ -81,10 +84,10 @@ impl Trial {
         self.seen_ms = now_ms;
         let epoch_ms = before.epoch_ms.max(1);
         let is_early = now_ms < self.since_ms.saturating_add(epoch_ms.saturating_mul(FIRST_EPOCHS));
-        let unable = view.clusters.iter().filter(|cluster| is_unable(seen, cluster, is_early));
+        let unable = node.clusters.iter().filter(|cluster| is_unable(seen, cluster, is_early));
         self.unable_ms.extend(unable.map(|cluster| (cluster.id, now_ms)));
 
-        let from_ms = self.next_epoch_ms(view.network.as_ref(), epoch_ms);
+        let from_ms = self.next_epoch_ms(node.chain, epoch_ms);
         let until_ms = from_ms.saturating_add(epoch_ms.saturating_mul(JUDGED_EPOCHS));
         if now_ms < until_ms.saturating_add(RESULT_MS) {
             return None;
@@ -94,28 +97,25 @@ impl Trial {
     }
 
     /// Start of the first complete epoch that is not judged yet.
-    fn next_epoch_ms(&self, network: Option<&NetworkView>, epoch_ms: u64) -> u64 {
-        let genesis_ms = network.map_or(self.from_ms, |network| network.genesis_ms);
+    fn next_epoch_ms(&self, chain: Option<ChainTiming>, epoch_ms: u64) -> u64 {
+        let genesis_ms = chain.map_or(self.from_ms, |chain| chain.genesis_ms);
         let epochs = self.from_ms.saturating_sub(genesis_ms).div_ceil(epoch_ms);
         genesis_ms.saturating_add(epochs.saturating_mul(epoch_ms))
     }
 }
 
 /// Whether a cluster cannot sign at this moment with any version, or has no duties.
-fn is_unable(Seen { view, battery_is_low, .. }: Seen<'_>, cluster: &ClusterView, is_early: bool) -> bool {
-    let is_usable = |state: BeaconState| state.usable() == Some(true);
-    let has_no_chain = !view.beacons.is_empty() && !view.beacons.iter().any(|it| is_usable(it.state));
-    let own_absence = cluster.absences.request.as_ref();
-    let is_in_drill = own_absence.is_some_and(|own| own.granted && own.reason == AbsenceReason::Drill);
+fn is_unable(Seen { node, battery_is_low, .. }: Seen<'_>, cluster: &ClusterPresence, is_early: bool) -> bool {
+    let has_no_chain = !node.beacons.is_empty() && !node.beacons.iter().any(|it| it.is_usable == Some(true));
     battery_is_low
         || has_no_chain
-        || is_in_drill
-        || cluster.slashed > 0
-        || (cluster.refuses.is_some() && !cluster.silent && is_early)
+        || cluster.is_in_drill
+        || cluster.has_slashed_validator
+        || (cluster.own_signing == OwnSigning::Prevented && is_early)
         || match cluster.stage {
             // A version that confirms no operator may be the cause itself.
             ClusterStage::Active => {
-                cluster.seats.iter().filter(|seat| seat.may_sign()).count() < cluster.needed.into()
+                cluster.operators.iter().filter(|operator| operator.may_sign()).count() < cluster.needed
             }
             ClusterStage::Queued | ClusterStage::Exited => true,
             ClusterStage::Unknown => false,
@@ -125,12 +125,12 @@ fn is_unable(Seen { view, battery_is_low, .. }: Seen<'_>, cluster: &ClusterView,
 impl Window {
     /// Whether this node did its part of most duties. `None`: of half of them, or the new version is not the
     /// reason for the result.
-    pub(super) fn succeeded(&self, view: &NodeView, duties: &[DutyRecord]) -> Option<bool> {
+    pub(super) fn succeeded(&self, node: &Presence, duties: &[DutyRecord]) -> Option<bool> {
         if !self.before.duties || self.compare(duties, |_| true) == Ordering::Greater {
             return Some(true);
         }
         let is_able = |id: &ClusterId| self.unable_ms.get(id).is_none_or(|last_ms| *last_ms < self.time.start);
-        if !view.clusters.is_empty() && !view.clusters.iter().any(|cluster| is_able(&cluster.id)) {
+        if !node.clusters.is_empty() && !node.clusters.iter().any(|cluster| is_able(&cluster.id)) {
             return None;
         }
         match self.compare(duties, is_able) {
@@ -157,10 +157,10 @@ impl Window {
 
 #[cfg(test)]
 mod tests {
-    use hearth_api::absence::OwnAbsenceRequest;
-    use hearth_api::beacons::BeaconView;
+    use hearth_api::absence::{AbsenceReason, OwnAbsenceRequest};
+    use hearth_api::beacons::{BeaconState, BeaconView};
     use hearth_api::duty::Trace;
-    use hearth_api::view::{OperatorState, OperatorStatus};
+    use hearth_api::view::{ClusterView, NetworkView, NodeView, OperatorState, OperatorStatus};
     use hearth_testkit::cluster_view;
     use hearth_types::Slot;
 
@@ -195,15 +195,15 @@ mod tests {
         ClusterView { seats: vec![seat; here.into()], ..cluster_view() }
     }
 
-    fn running(clusters: Vec<ClusterView>) -> NodeView {
+    fn running(clusters: Vec<ClusterView>) -> Presence {
         let beacons = vec![BeaconView { state: BeaconState::Ready, ..BeaconView::default() }];
-        NodeView { clusters, beacons, ..NodeView::default() }
+        Presence::of(&NodeView { clusters, beacons, ..NodeView::default() })
     }
 
     /// Updates the trial until the next epochs can be judged.
-    fn next_window(trial: &mut Trial, view: &NodeView, battery_is_low: bool) -> Window {
+    fn next_window(trial: &mut Trial, node: &Presence, battery_is_low: bool) -> Window {
         let times = (1..1_000).map(|number| number * INTERVAL_MS + trial.seen_ms).collect::<Vec<_>>();
-        let mut updates = times.into_iter().map(|now_ms| Seen { view, battery_is_low, now_ms });
+        let mut updates = times.into_iter().map(|now_ms| Seen { node, battery_is_low, now_ms });
         updates.find_map(|seen| trial.update(BEFORE, seen)).expect("the epochs end")
     }
 
@@ -221,10 +221,10 @@ mod tests {
         for (name, network, first) in
             [("started within an epoch", Some(network), 250_000), ("unknown chain", None, 160_000)]
         {
-            let view = NodeView { network, ..running(vec![]) };
+            let node = Presence::of(&NodeView { network, ..NodeView::default() });
             let mut trial = Trial::new(160_000);
             for from in [first, first + 2 * EPOCH] {
-                let time = next_window(&mut trial, &view, false).time;
+                let time = next_window(&mut trial, &node, false).time;
                 assert_eq!(time, from..from + 2 * EPOCH, "{name}");
                 let waited = trial.seen_ms - time.end;
                 assert!((RESULT_MS..RESULT_MS + INTERVAL_MS).contains(&waited), "{name}: {waited}");
@@ -234,19 +234,19 @@ mod tests {
 
     #[test]
     fn trial_starts_over_after_a_sleep() {
-        let view = running(vec![cluster(4)]);
+        let node = running(vec![cluster(4)]);
         for (name, woke_up) in [("asleep for an hour", 3_600_000), ("the clock was set back", 1_000)] {
             let mut trial = Trial::new(500_000);
-            let seen = |now_ms| Seen { view: &view, battery_is_low: false, now_ms };
+            let seen = |now_ms| Seen { node: &node, battery_is_low: false, now_ms };
             assert!(trial.update(BEFORE, seen(510_000)).is_none());
             assert!(trial.update(BEFORE, seen(woke_up)).is_none(), "{name}");
-            assert_eq!(next_window(&mut trial, &view, false).time.start, woke_up, "{name}");
+            assert_eq!(next_window(&mut trial, &node, false).time.start, woke_up, "{name}");
         }
     }
 
     #[test]
     fn new_version_is_judged_by_its_own_part_of_the_duties() {
-        let view = running(vec![cluster(4)]);
+        let node = running(vec![cluster(4)]);
         let good = |due_ms| duty(due_ms, true);
         let bad = |due_ms| duty(due_ms, false);
         for (name, duties, expected) in [
@@ -258,8 +258,8 @@ mod tests {
             ("knows no duties", vec![], Some(false)),
             ("signs only at another time", vec![bad(10), good(2 * EPOCH), good(2 * EPOCH + 1)], Some(false)),
         ] {
-            let window = next_window(&mut Trial::new(0), &view, false);
-            assert_eq!(window.succeeded(&view, &duties), expected, "{name}");
+            let window = next_window(&mut Trial::new(0), &node, false);
+            assert_eq!(window.succeeded(&node, &duties), expected, "{name}");
         }
     }
 
@@ -272,7 +272,7 @@ mod tests {
             running(vec![cluster])
         };
         let mut no_beacon_node = can_sign();
-        no_beacon_node.beacons[0].state = BeaconState::Silent;
+        no_beacon_node.beacons[0].is_usable = Some(false);
         let waits = with(|cluster| cluster.refuses = Some("it waits".into()));
         let silent = with(|cluster| {
             cluster.refuses = Some("its signature is missing".into());
@@ -284,7 +284,7 @@ mod tests {
             cluster.absences.request = Some(OwnAbsenceRequest { reason, granted: true, sentence });
         });
         let failed = Some(false);
-        for (name, view, battery_is_low, expected) in [
+        for (name, node, battery_is_low, expected) in [
             ("nothing disturbs it", can_sign(), false, [failed, failed]),
             ("runs no cluster", running(vec![]), false, [failed, failed]),
             ("too few operators", running(vec![cluster(2)]), false, [None, None]),
@@ -297,14 +297,14 @@ mod tests {
             ("does not sign, and nothing keeps it from that", silent, false, [failed, failed]),
         ] {
             let mut trial = Trial::new(0);
-            let found = [(); 2].map(|()| next_window(&mut trial, &view, battery_is_low).succeeded(&view, &[]));
+            let found = [(); 2].map(|()| next_window(&mut trial, &node, battery_is_low).succeeded(&node, &[]));
             assert_eq!(found, expected, "{name}");
         }
         // A short problem in these epochs excuses missed duties, but not a lack of success.
         let mut trial = Trial::new(0);
         let offline = running(vec![cluster(2)]);
         assert!(
-            trial.update(BEFORE, Seen { view: &offline, battery_is_low: false, now_ms: INTERVAL_MS }).is_none()
+            trial.update(BEFORE, Seen { node: &offline, battery_is_low: false, now_ms: INTERVAL_MS }).is_none()
         );
         let window = next_window(&mut trial, &can_sign(), false);
         assert_eq!(window.succeeded(&can_sign(), &[duty(10, false)]), None);

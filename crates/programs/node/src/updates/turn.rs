@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use hearth_api::duty::{DutyRecord, Mark};
-use hearth_api::view::{ClusterStage, ClusterView, NodeView, OperatorState, OperatorStatus};
 use hearth_home::clock;
 use hearth_monitor::status::Question;
 use hearth_runtime::Mailbox;
+use hearth_status::{ClusterPresence, NodeProgram, OperatorPresence, OperatorSigning, Presence};
 use hearth_text::text;
 use hearth_types::{DutyKind, UnixMillis};
 use hearth_update::{ClusterPrograms, OperatorProgram, UpdateTurn, Updater, Version};
@@ -18,26 +18,28 @@ use super::trial;
 const COUNT_AGAIN: Duration = Duration::from_secs(60);
 
 /// Versions of the other operators that run Hearth, in clusters with duties.
-pub(super) fn programs(view: &NodeView) -> Vec<ClusterPrograms> {
-    let program = |seat: &OperatorStatus| {
-        let version =
-            seat.version.as_deref().filter(|_| !seat.me && seat.client.as_deref() == Some("hearth"))?;
+pub(super) fn programs(node: &Presence) -> Vec<ClusterPrograms> {
+    let program = |operator: &OperatorPresence| {
+        let NodeProgram::Hearth { version: Some(version) } = &operator.program else { return None };
         let version = Version::parse(version.trim_start_matches('v')).ok()?;
-        let is_known = seat.signs() || seat.state == OperatorState::NotSigning;
-        Some(OperatorProgram { number: seat.number, version, signs: is_known.then_some(seat.signs()) })
+        let signs = match operator.signing {
+            OperatorSigning::Signs => Some(true),
+            OperatorSigning::Idle => Some(false),
+            OperatorSigning::Unconfirmed | OperatorSigning::Unreached => None,
+        };
+        Some(OperatorProgram { number: operator.number, version, signs })
     };
-    let active = view.own_clusters().filter(|cluster| cluster.stage == ClusterStage::Active);
-    let of_cluster = |cluster: &ClusterView| ClusterPrograms {
+    let of_cluster = |cluster: &ClusterPresence| ClusterPrograms {
         cluster: cluster.id.to_string(),
-        operators: cluster.seats.iter().filter_map(program).collect(),
-        spare: cluster.seats.len().saturating_sub(usize::from(cluster.needed)),
+        operators: cluster.others().filter_map(program).collect(),
+        spare: cluster.operators.len().saturating_sub(cluster.needed),
     };
-    active.map(of_cluster).collect()
+    node.own_active_clusters().map(of_cluster).collect()
 }
 
 /// Whether it is this node's turn.
-pub(super) fn of(updater: &Updater, view: &NodeView) -> UpdateTurn {
-    updater.turn(&programs(view), clock::now().get(), trial::before(view).epoch_ms)
+pub(super) fn of(updater: &Updater, node: &Presence) -> UpdateTurn {
+    updater.turn(&programs(node), clock::now().get(), trial::before(node).epoch_ms)
 }
 
 /// Duties of the operator that tries a new version.
@@ -53,10 +55,10 @@ impl TriedByOthers {
     pub(super) async fn sentence(
         &mut self,
         updater: &Updater,
-        view: &NodeView,
+        node: &Presence,
         questions: &Mailbox<Question>,
     ) -> Option<String> {
-        let (cluster, number, since_ms, from_ms) = match of(updater, view) {
+        let (cluster, number, since_ms, from_ms) = match of(updater, node) {
             UpdateTurn::Own => return None,
             UpdateTurn::Untried => return Some(text!("update.turn.untried")),
             UpdateTurn::GivenUp => return Some(text!("update.turn.givenUp")),
@@ -64,7 +66,7 @@ impl TriedByOthers {
                 (cluster, operator, since_ms, from_ms)
             }
         };
-        let cluster = view.clusters.iter().find(|known| known.id.to_string() == cluster)?;
+        let cluster = node.clusters.iter().find(|known| known.id.to_string() == cluster)?;
         if self.counted.is_none_or(|counted| counted.elapsed() >= COUNT_AGAIN) {
             self.counted = Some(Instant::now());
             let duties = questions.request(|reply| Question::Duties(trial::request(), reply)).await;
@@ -79,9 +81,8 @@ impl TriedByOthers {
             self.all = during.len();
             self.done = during.iter().filter(|duty| duty.signers.contains(&number)).count();
         }
-        let seat = cluster.seats.iter().find(|seat| seat.number == number)?;
         let time = |at_ms| clock::time_of_day(UnixMillis::new(at_ms), clock::now());
-        let name = seat.called_first();
+        let name = &cluster.operator(number)?.leading_name;
         let since = time(since_ms);
         let from = time(from_ms);
         Some(text!("update.turn.later", name, since, done = self.done, all = self.all, from))

@@ -125,10 +125,17 @@ pub fn clients(view: &NodeView) -> SetupStep {
             with_command(step(Kind::Clients, state, clients.sentence.clone()), "hearth clients")
         }
         None if has(BeaconState::Syncing) => step(Kind::Clients, Running, text!("step.clients.syncing")),
-        None if has(BeaconState::Unknown) => step(Kind::Clients, Running, text!("step.clients.connecting")),
+        None if is_connecting(view) => step(Kind::Clients, Running, text!("step.clients.connecting")),
         None if view.beacons.is_empty() => step(Kind::Clients, Open, text!("step.clients.open")),
         None => unusable(),
     }
+}
+
+/// Whether that step only waits for the first answer of the owner's beacon nodes.
+pub fn is_connecting(view: &NodeView) -> bool {
+    let has = |state| view.beacons.iter().any(|beacon| beacon.state == state);
+    let has_answer = has(BeaconState::Ready) || has(BeaconState::OtherNetwork) || has(BeaconState::Syncing);
+    view.node.clients.is_none() && !has_answer && has(BeaconState::Unknown)
 }
 
 fn boot(start: AfterReboot) -> SetupStep {

@@ -350,10 +350,11 @@ async fn switch_waits_until_the_validator_client_has_no_old_key_shares() {
 
 #[test]
 fn no_switch_begins_during_the_trial_of_a_version() {
-    let mut view = NodeView::default();
-    assert!(is_proven(&view));
-    view.node.updates.state = UpdateState::Trial { from: "0.1.0".into() };
-    assert!(!is_proven(&view));
+    let trial = UpdateTrial::default();
+    assert!(is_proven(Some(&trial)));
+    trial.set_running(true);
+    assert!(!is_proven(Some(&trial)));
+    assert!(!is_proven(None));
 }
 
 // Shows: newer-backup

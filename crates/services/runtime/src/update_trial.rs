@@ -1,0 +1,18 @@
+//! Whether the running version of the program is on trial, so that an earlier one can return.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The task that updates the program sets it. Work that an earlier version must not meet waits for its end.
+#[derive(Clone, Debug, Default)]
+pub struct UpdateTrial(Arc<AtomicBool>);
+
+impl UpdateTrial {
+    pub fn set_running(&self, is_running: bool) {
+        self.0.store(is_running, Ordering::SeqCst);
+    }
+
+    pub fn is_running(&self) -> bool {
+        self.0.load(Ordering::SeqCst)
+    }
+}

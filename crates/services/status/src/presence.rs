@@ -1,0 +1,255 @@
+//! Who signs at this moment: the input of decisions about restarts, updates and absences.
+//!
+//! These types are in no message and no file, so they can change with the rules that read them.
+
+use std::collections::BTreeSet;
+
+use hearth_api::absence::AbsenceReason;
+use hearth_api::duty::Mark;
+use hearth_api::feature::Feature;
+use hearth_api::publish::Watcher;
+use hearth_api::view::{ClusterStage, ClusterView, ConnectionPath, NodeView, OperatorState, OperatorStatus};
+use hearth_types::{ClusterId, ManagedClient, OperatorIndex, ShareIndex, Slot};
+
+use crate::operator_state::{has_stopped, misses_attestations};
+
+/// The node, its beacon nodes, and the operators of its clusters.
+#[derive(Clone, Debug)]
+pub struct Presence {
+    /// `None` until a beacon node has reported it.
+    pub chain: Option<ChainTiming>,
+    pub beacons: Vec<BeaconPresence>,
+    pub clusters: Vec<ClusterPresence>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct ChainTiming {
+    pub genesis_ms: u64,
+    pub slot_ms: u64,
+    pub epoch_ms: u64,
+}
+
+#[derive(Clone, Debug)]
+pub struct BeaconPresence {
+    pub url: String,
+    /// `None` until it has answered or failed.
+    pub is_usable: Option<bool>,
+}
+
+#[derive(Clone, Debug)]
+pub struct ClusterPresence {
+    pub id: ClusterId,
+    pub stage: ClusterStage,
+    pub has_own_validators: bool,
+    pub has_slashed_validator: bool,
+    /// Operators that must be online to sign.
+    pub needed: usize,
+    pub operators: Vec<OperatorPresence>,
+    pub own_signing: OwnSigning,
+    /// Whether this node signs nothing for a live drill.
+    pub is_in_drill: bool,
+    /// Whether one of the latest duties was done.
+    pub has_done_duty: bool,
+    /// Whether the latest attestations were all missed.
+    pub misses_attestations: bool,
+    /// Whether too few operators sign.
+    pub has_stopped: bool,
+    pub next_block_ms: Option<u64>,
+    /// Latest slot in which this node has signed since its start.
+    pub last_signed: Option<Slot>,
+}
+
+/// Whether this node signs for a cluster.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum OwnSigning {
+    Signs,
+    /// Its signatures are missing, although nothing prevents them.
+    Silent,
+    Prevented,
+}
+
+#[derive(Clone, Debug)]
+pub struct OperatorPresence {
+    /// Counted from 1.
+    pub number: u8,
+    pub is_me: bool,
+    pub name: String,
+    /// The name at the start of a sentence.
+    pub leading_name: String,
+    pub signing: OperatorSigning,
+    /// Whether it reports that it does not sign.
+    pub reports_idle: bool,
+    pub has_connection: bool,
+    pub program: NodeProgram,
+    /// Names of its Ethereum clients, as far as they are known.
+    pub clients: BTreeSet<String>,
+    /// Clients that Hearth updates for it, by its own report.
+    pub managed_clients: Vec<ManagedClient>,
+}
+
+/// Whether an operator signs.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum OperatorSigning {
+    Signs,
+    /// It is online, and the next attestation has to show it.
+    Unconfirmed,
+    /// It is online, and does not sign.
+    Idle,
+    /// It is offline, or was not heard since the start.
+    Unreached,
+}
+
+/// Program of an operator's node.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum NodeProgram {
+    Hearth { version: Option<String> },
+    OtherOrUnknown,
+}
+
+impl Presence {
+    pub fn of(view: &NodeView) -> Self {
+        let chain = view.network.as_ref().map(|network| ChainTiming {
+            genesis_ms: network.genesis_ms,
+            slot_ms: network.slot_ms,
+            epoch_ms: network.slot_ms.saturating_mul(network.slots_per_epoch),
+        });
+        let beacons =
+            view.beacons.iter().map(|it| BeaconPresence { url: it.url.clone(), is_usable: it.state.usable() });
+        Self {
+            chain,
+            beacons: beacons.collect(),
+            clusters: view.clusters.iter().map(ClusterPresence::of).collect(),
+        }
+    }
+
+    pub fn cluster(&self, id: ClusterId) -> Option<&ClusterPresence> {
+        self.clusters.iter().find(|cluster| cluster.id == id)
+    }
+
+    pub fn active_clusters(&self) -> impl Iterator<Item = &ClusterPresence> {
+        self.clusters.iter().filter(|cluster| cluster.stage == ClusterStage::Active)
+    }
+
+    /// Any account can form a committee with this operator, and that must not hold back the node.
+    pub fn own_active_clusters(&self) -> impl Iterator<Item = &ClusterPresence> {
+        self.active_clusters().filter(|cluster| cluster.has_own_validators)
+    }
+}
+
+impl ClusterPresence {
+    pub fn of(cluster: &ClusterView) -> Self {
+        let own_absence = cluster.absences.request.as_ref();
+        Self {
+            id: cluster.id,
+            stage: cluster.stage,
+            has_own_validators: cluster.has(Feature::OwnValidators),
+            has_slashed_validator: cluster.slashed > 0,
+            needed: cluster.needed.into(),
+            operators: cluster.seats.iter().map(OperatorPresence::of).collect(),
+            own_signing: match cluster.refuses {
+                None => OwnSigning::Signs,
+                Some(_) if cluster.silent => OwnSigning::Silent,
+                Some(_) => OwnSigning::Prevented,
+            },
+            is_in_drill: own_absence.is_some_and(|own| own.granted && own.reason == AbsenceReason::Drill),
+            has_done_duty: cluster.strip.iter().any(|duty| matches!(duty.mark, Mark::Done | Mark::Late)),
+            misses_attestations: misses_attestations(cluster),
+            has_stopped: has_stopped(cluster),
+            next_block_ms: cluster.upcoming.block_ms,
+            last_signed: cluster.absences.signed,
+        }
+    }
+
+    pub fn operator(&self, number: u8) -> Option<&OperatorPresence> {
+        self.operators.iter().find(|operator| operator.number == number)
+    }
+
+    /// All operators except this one.
+    pub fn others(&self) -> impl Iterator<Item = &OperatorPresence> {
+        self.operators.iter().filter(|operator| !operator.is_me)
+    }
+}
+
+impl OperatorPresence {
+    fn of(seat: &OperatorStatus) -> Self {
+        let known_clients = seat.dependencies.iter().filter(|known| known.on.is_client());
+        let known_clients = known_clients.flat_map(|known| known.values.iter().flatten());
+        Self {
+            number: seat.number,
+            is_me: seat.me,
+            name: seat.called(),
+            leading_name: seat.called_first(),
+            signing: match seat.state {
+                OperatorState::Here | OperatorState::Slow => OperatorSigning::Signs,
+                OperatorState::NotSigning => OperatorSigning::Idle,
+                OperatorState::Unknown if seat.is_online() => OperatorSigning::Unconfirmed,
+                OperatorState::Unknown | OperatorState::Offline => OperatorSigning::Unreached,
+            },
+            reports_idle: seat.self_report.is_some(),
+            has_connection: seat.path != ConnectionPath::None,
+            program: match seat.client.as_deref() {
+                Some("hearth") => NodeProgram::Hearth { version: seat.version.clone() },
+                _ => NodeProgram::OtherOrUnknown,
+            },
+            clients: known_clients
+                .chain(seat.managed_clients.iter().map(|client| &client.name))
+                .cloned()
+                .collect(),
+            managed_clients: seat.managed_clients.clone(),
+        }
+    }
+
+    pub fn index(&self) -> Option<OperatorIndex> {
+        ShareIndex::new(self.number).map(ShareIndex::operator)
+    }
+
+    pub fn signs(&self) -> bool {
+        self.signing == OperatorSigning::Signs
+    }
+
+    pub const fn may_sign(&self) -> bool {
+        matches!(self.signing, OperatorSigning::Signs | OperatorSigning::Unconfirmed)
+    }
+}
+
+/// Follows the [`Presence`] of a running node.
+#[derive(Clone, Debug)]
+pub struct PresenceWatch(Watcher);
+
+impl From<Watcher> for PresenceWatch {
+    fn from(watcher: Watcher) -> Self {
+        Self(watcher)
+    }
+}
+
+impl PresenceWatch {
+    pub fn current(&mut self) -> Presence {
+        Presence::of(&self.0.current())
+    }
+
+    /// Waits until it may have changed. Returns `false` when the node stops. Dropping the future is safe.
+    pub async fn changed(&mut self) -> bool {
+        self.0.changed().await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn decisions_count_the_same_operators_as_the_status_shows() {
+        use OperatorState::{Here, NotSigning, Offline, Slow, Unknown};
+        for state in [Here, Slow, NotSigning, Offline, Unknown] {
+            for (me, connected) in [(true, None), (false, None), (false, Some(false)), (false, Some(true))] {
+                let seat = OperatorStatus { state, me, connected, ..OperatorStatus::default() };
+                let operator = OperatorPresence::of(&seat);
+                assert_eq!(
+                    (operator.signs(), operator.may_sign()),
+                    (seat.signs(), seat.may_sign()),
+                    "{seat:?}"
+                );
+            }
+        }
+    }
+}
