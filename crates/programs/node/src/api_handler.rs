@@ -22,6 +22,9 @@ use hearth_api::commands::{
     StakeCommands, StatusCommands,
 };
 use hearth_monitor::channels::ChannelsHandle;
+use hearth_runtime::ProgressBoard;
+use hearth_settings::DisplayHandle;
+use hearth_ssv_owner::SsvTasks;
 use hearth_stake::StakeService;
 
 use self::clients::ClientHandler;
@@ -35,7 +38,7 @@ use self::program::ProgramHandler;
 use self::settings::SettingsHandler;
 use self::signing_history::SigningHistoryHandler;
 use self::status::StatusHandler;
-use crate::features::Features;
+use crate::parts::Parts;
 use crate::stake::StakeHost;
 
 pub(crate) struct ApiHandler {
@@ -55,70 +58,80 @@ pub(crate) struct ApiHandler {
 }
 
 impl ApiHandler {
-    pub(crate) fn new(node: Features) -> Self {
+    pub(crate) fn new(node: &Parts) -> Self {
         let status = StatusHandler {
-            publisher: node.publisher.clone(),
-            questions: node.questions.clone(),
+            publisher: node.publisher(),
+            questions: node.monitor.view.questions.clone(),
             clusters: node.clusters.clone(),
-            checks: node.checks,
+            checks: node.monitor.checks.clone(),
         };
         let duties = DutyHandler {
-            publisher: node.publisher.clone(),
-            questions: node.questions,
-            history: node.history,
-            past_duties: node.past_duties,
-            watch_list: node.watch_list,
+            publisher: node.publisher(),
+            questions: node.monitor.view.questions.clone(),
+            history: node.history(),
+            past_duties: node.monitor.view.duty_finder(),
+            watch_list: node.monitor.watch_list.clone(),
             clusters: node.clusters.clone(),
         };
         let cluster = ClusterHandler {
-            publisher: node.publisher.clone(),
+            publisher: node.publisher(),
             clusters: node.clusters.clone(),
-            contacts: node.contacts,
+            contacts: node.contacts.clone(),
             status: status.clone(),
         };
         let settings = SettingsHandler {
-            publisher: node.publisher.clone(),
+            publisher: node.publisher(),
             clusters: node.clusters.clone(),
-            settings: node.settings.clone(),
-            update_trial: node.update_trial,
-            choices: node.choices,
-            display: node.display,
+            settings: node.settings().clone(),
+            update_trial: node.upkeep.update_trial.clone(),
+            choices: Arc::clone(&node.setup.choices),
+            display: DisplayHandle::new(node.base.path()),
         };
-        let clients = ClientHandler { clients: node.clients, folder: node.folder.clone() };
-        let channels = node.channels.clone();
+        let clients =
+            ClientHandler { clients: node.upkeep.clients.clone(), folder: node.base.path().to_owned() };
+        let channels = node.monitor.channels.clone();
         let keys = KeyHandler {
-            publisher: node.publisher.clone(),
+            publisher: node.publisher(),
             clusters: node.clusters.clone(),
-            settings: node.settings.clone(),
-            channels: node.channels,
-            importer: node.importer,
-            progress: node.progress,
-            home_seat: node.home_seat,
-            folder: node.folder,
-            installation: node.installation,
+            settings: node.settings().clone(),
+            channels: node.monitor.channels.clone(),
+            importer: node.setup.importer.clone(),
+            progress: ProgressBoard::default(),
+            home_seat: node.ssv.home_seat.clone(),
+            folder: node.base.path().to_owned(),
+            installation: Arc::clone(&node.base.installation),
             duties: duties.clone(),
         };
         let deposits = DepositHandler {
             clusters: node.clusters.clone(),
-            committee: Arc::clone(&node.committee),
+            committee: Arc::clone(&node.ssv.committee),
             stake: Arc::clone(&node.stake),
         };
         let stake = Arc::clone(&node.stake);
         let forming = FormingHandler {
-            publisher: node.publisher.clone(),
+            publisher: node.publisher(),
             clusters: node.clusters.clone(),
-            forming: node.forming,
-            committee: Arc::clone(&node.committee),
-            copies: node.copies,
-            stake: node.stake,
+            forming: node.setup.forming.clone(),
+            committee: Arc::clone(&node.ssv.committee),
+            copies: Arc::clone(&node.ssv.copies),
+            stake: Arc::clone(&node.stake),
         };
-        let committees = CommitteeHandler { ssv: node.ssv, committee: node.committee };
-        let signing_history = SigningHistoryHandler { clusters: node.clusters, settings: node.settings };
+        let committees = CommitteeHandler {
+            ssv: SsvTasks::new(
+                node.base.path(),
+                node.settings().clone(),
+                Arc::clone(&node.base.installation),
+                node.base.signer.program.clone(),
+            ),
+            committee: Arc::clone(&node.ssv.committee),
+        };
+        let signing_history =
+            SigningHistoryHandler { clusters: node.clusters.clone(), settings: node.settings().clone() };
         let program = ProgramHandler {
-            publisher: node.publisher,
-            updates: node.updates,
-            restart: node.restart,
-            stop_node: node.stop_node,
+            publisher: node.publisher(),
+            updates: node.upkeep.updates.clone(),
+            restart: node.upkeep.restart.clone(),
+            stop_node: node.base.stopped_by_owner.clone(),
         };
         Self {
             status,

@@ -28,7 +28,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::api_handler::ApiHandler;
 use crate::cluster_handles::ClusterHandles;
-use crate::features::Features;
+use crate::parts::Parts;
 use crate::setup_choices::SetupChoices;
 use crate::stake::StakeHost;
 
@@ -77,16 +77,16 @@ pub(crate) struct FactCollector {
 
 impl FactCollector {
     /// Collector with the same sources as the requests.
-    pub(crate) fn new(node: &Features, changed: &Arc<Notify>) -> Self {
+    pub(crate) fn new(node: &Parts, changed: &Arc<Notify>) -> Self {
         Self {
-            publisher: node.publisher.clone(),
+            publisher: node.publisher(),
             clusters: node.clusters.clone(),
-            settings: node.settings.clone(),
-            forming: node.forming.clone(),
-            committee: Arc::clone(&node.committee),
+            settings: node.settings().clone(),
+            forming: node.setup.forming.clone(),
+            committee: Arc::clone(&node.ssv.committee),
             stake: Arc::clone(&node.stake),
-            choices: Arc::clone(&node.choices),
-            folder: node.folder.clone(),
+            choices: Arc::clone(&node.setup.choices),
+            folder: node.base.path().to_owned(),
             changed: Arc::clone(changed),
             consolidation: watch::Sender::new(None),
         }

@@ -78,6 +78,7 @@ pub(crate) fn settings_may_change(trial: &UpdateTrial) -> Result<(), UiError> {
 }
 
 /// Parts of the node that this task observes.
+#[derive(Clone)]
 pub(crate) struct NodeHandles {
     pub(crate) view: Watcher,
     pub(crate) events: StatusSender,

@@ -7,31 +7,23 @@ use std::time::Duration;
 use futures::FutureExt;
 use hearth_cluster::{PreviousCluster, left_clusters, previous_clusters, start_changed_clusters};
 use hearth_history::ClusterReplacement;
-use hearth_home::Installation;
-use hearth_home::folder::DataFolder;
-use hearth_monitor::lifetime::Lifetime;
 use hearth_monitor::status::StatusEvent;
 use hearth_obol_node::ObolError;
-use hearth_setup::ClusterImporter;
 use tokio_util::sync::CancellationToken;
 
 use super::cluster_set::{Claims, ClusterSet, Ended, News};
 use super::waiting::{wait, wait_for_power};
 use crate::left_out::FailedClusters;
+use crate::parts::Parts;
 use crate::run_error::RunError;
 use crate::runner::{RunnerFolder, RunnerKind, runner_folders};
-use crate::status_service::StatusService;
 
 /// Parts shared by the clusters of a node, across all attempts to run them.
 pub(super) struct Attempts<'a> {
-    pub(super) folder: &'a Arc<DataFolder>,
-    pub(super) lifetime: &'a Lifetime,
-    pub(super) installation: &'a Arc<Installation>,
-    pub(super) importer: &'a ClusterImporter,
     pub(super) obol: Arc<dyn RunnerKind>,
     /// Other protocols.
     pub(super) others: Vec<Arc<dyn RunnerKind>>,
-    pub(super) status: &'a StatusService,
+    pub(super) node: &'a Parts,
     /// Whether the node keeps running without a working cluster.
     pub(super) stays_without_cluster: bool,
     pub(super) pause: &'a (dyn Fn(u32) -> Duration + Send + Sync),
@@ -42,8 +34,8 @@ impl Attempts<'_> {
     /// Returns the folder of a replaced cluster that does not continue, and whether a later attempt may change
     /// that.
     async fn follow_changes(&self, failed: &mut FailedClusters) -> (Option<PathBuf>, bool) {
-        let home = self.folder.path().to_owned();
-        let installation = Arc::clone(self.installation);
+        let home = self.node.base.path().to_owned();
+        let installation = Arc::clone(&self.node.base.installation);
         let read = tokio::task::spawn_blocking(move || {
             let started = start_changed_clusters(&home, &installation);
             (started, previous_clusters(&home), left_clusters(&home))
@@ -63,7 +55,7 @@ impl Attempts<'_> {
             }
         }
         // All of them, because the last attempt may have ended before it stored this.
-        previous.iter().for_each(|previous| self.status.follow(replacement(previous)));
+        previous.iter().for_each(|previous| self.node.follow(replacement(previous)));
         if !may_follow {
             for folder in &left {
                 failed.add(folder, ObolError::Replaced(folder.clone()).to_string());
@@ -74,10 +66,12 @@ impl Attempts<'_> {
 
     /// Runs the clusters until `stop`. `waits`: there is none at the start.
     pub(super) async fn run(self, waits: bool, stop: CancellationToken) -> Result<(), RunError> {
-        let Self { folder, importer, status, .. } = self;
-        let settings_handle = &status.settings;
+        let node = self.node;
+        let folder = &node.base.folder;
+        let importer = &node.setup.importer;
+        let settings_handle = node.settings();
         let kinds: Vec<_> = std::iter::once(&self.obol).chain(&self.others).cloned().collect();
-        let mut failed = FailedClusters::new(status.events.clone());
+        let mut failed = FailedClusters::new(node.events().clone());
         let mut attempts = 0_u32;
         loop {
             let (replaced, may_follow) = self.follow_changes(&mut failed).await;
@@ -85,7 +79,7 @@ impl Attempts<'_> {
             // The owner can change settings at once until a cluster signs.
             settings_handle.set_waiting(self.stays_without_cluster);
             if waits && !may_follow {
-                wait(list, importer, status, &stop).await?;
+                wait(list, importer, node, &stop).await?;
             }
             let listen = || (settings_handle.changed().boxed(), importer.arrived().boxed());
             let (changed, arrived) = listen();
@@ -103,7 +97,7 @@ impl Attempts<'_> {
             let set = ClusterSet {
                 home: folder,
                 settings: settings_handle.in_effect(),
-                status,
+                node,
                 pause: self.pause,
                 news: News { changed, arrived, importer, kinds: &kinds },
                 failed: &mut failed,
@@ -118,7 +112,7 @@ impl Attempts<'_> {
                 }
                 Ok(Ended::LowBattery(clusters)) => {
                     attempts = 0;
-                    wait_for_power(clusters, status, self.lifetime, &stop).await;
+                    wait_for_power(clusters, node, &node.base.lifetime, &stop).await;
                     continue;
                 }
                 Err(error) if self.stays_without_cluster && !matches!(error, RunError::Broken(_)) => {
@@ -132,7 +126,7 @@ impl Attempts<'_> {
             settings_handle.set_waiting(true);
             importer.set_open(false);
             // Last, because a change is possible as soon as the view shows this.
-            status.events.send(StatusEvent::Running);
+            node.events().send(StatusEvent::Running);
             tokio::select! {
                 () = stop.cancelled() => return Ok(()),
                 () = after_failure.0 => attempts = 0,

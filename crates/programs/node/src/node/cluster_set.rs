@@ -35,9 +35,9 @@ use tracing::Instrument;
 use super::beacon_connection::{Connection, confirm, watch};
 use crate::fork_restart;
 use crate::left_out::FailedClusters;
+use crate::parts::Parts;
 use crate::run_error::RunError;
 use crate::runner::{Clusters, Duties, Opening, Runner, RunnerFolder, RunnerKind};
-use crate::status_service::StatusService;
 
 /// Reason for the end of running clusters.
 pub(super) enum Ended {
@@ -53,7 +53,7 @@ pub(super) enum Ended {
 pub(super) struct ClusterSet<'a> {
     pub(super) home: &'a Arc<DataFolder>,
     pub(super) settings: Settings,
-    pub(super) status: &'a StatusService,
+    pub(super) node: &'a Parts,
     pub(super) pause: &'a (dyn Fn(u32) -> Duration + Send + Sync),
     pub(super) news: News<'a>,
     /// Clusters shown as failed.
@@ -120,11 +120,11 @@ struct Shared {
 
 impl Shared {
     /// Starts a cluster that the view already has. Removes it there after an error.
-    async fn start(&mut self, cluster: Admitted, status: &StatusService) -> Result<Work, RunError> {
+    async fn start(&mut self, cluster: Admitted, node: &Parts) -> Result<Work, RunError> {
         let id = cluster.id;
         let started = async {
-            let fits = cluster.check_network(&self.spec, &status.settings.in_effect());
-            fits.inspect_err(|_| status.clusters.keep_for_backups(id))?;
+            let fits = cluster.check_network(&self.spec, &node.settings().in_effect());
+            fits.inspect_err(|_| node.clusters.keep_for_backups(id))?;
             let Admitted { folder, name, runner, .. } = cluster;
             // Anyone can give work to a runner whose clusters come and go, so its failure must stop no other.
             let supervisor = name.is_none().then(|| Supervisor::new(folder.clone(), id, self));
@@ -137,13 +137,13 @@ impl Shared {
             let host = Arc::new(Admission {
                 runner: folder.path,
                 claims: self.claims.clone(),
-                events: status.events.clone(),
-                handles: status.clusters.clone(),
+                events: node.events().clone(),
+                handles: node.clusters.clone(),
                 registered: self.registered.clone(),
                 receivers: self.receivers.clone(),
-                lists_builders: !status.settings.in_effect().builder_urls.is_empty(),
+                lists_builders: !node.settings().in_effect().builder_urls.is_empty(),
             });
-            let services = status.services(id, metrics.clone(), &self.beacon, &self.spec, host);
+            let services = node.services(id, metrics.clone(), &self.beacon, &self.spec, host);
             let Duties { listener, work } = runner.start(services, stop).await?;
             self.receivers.add(id, listener, metrics);
             let span =
@@ -154,7 +154,7 @@ impl Shared {
             };
             Ok(work.instrument(span).boxed())
         };
-        started.await.inspect_err(|_| status.remove_cluster(id))
+        started.await.inspect_err(|_| node.remove_cluster(id))
     }
 }
 
@@ -164,8 +164,8 @@ impl ClusterSet<'_> {
         clusters: &[RunnerFolder],
         stop: CancellationToken,
     ) -> Result<Ended, RunError> {
-        let status = self.status;
-        let events = &self.status.events;
+        let node = self.node;
+        let events = self.node.events();
         events.send(StatusEvent::Starting(StartStep::KeyShares));
         let mut opened = Vec::new();
         for folder in clusters {
@@ -176,7 +176,7 @@ impl ClusterSet<'_> {
             };
             match cluster {
                 Ok(cluster) => {
-                    status.add_cluster(&*cluster.runner);
+                    node.add_cluster(&*cluster.runner);
                     opened.push(cluster);
                 }
                 Err(error) => self.leave_out(folder.clone(), error),
@@ -187,10 +187,10 @@ impl ClusterSet<'_> {
         }
 
         let mut registered = Registered::default();
-        registered.ssv(&status.ssv_runway);
-        registered.diversity(status.publisher());
-        registered.ssv_operator(status.publisher());
-        registered.status(&status.metrics);
+        registered.ssv(&node.ssv.runway);
+        registered.diversity(node.publisher());
+        registered.ssv_operator(node.publisher());
+        registered.status(&node.monitor.metrics);
         // Ends with this attempt, because the next one needs the address again.
         let serving = stop.child_token();
         let _ends = serving.clone().drop_guard();
@@ -200,7 +200,7 @@ impl ClusterSet<'_> {
                 what: format!("serving metrics on {address} (setting metrics)"),
                 source,
             };
-            let served = registered.serve(address, status.publisher(), &status.task_monitor, serving).await;
+            let served = registered.serve(address, node.publisher(), &node.base.task_monitor, serving).await;
             if let Err(error) = served.map_err(failed) {
                 return Err(self.give_up(&opened, error));
             }
@@ -211,7 +211,7 @@ impl ClusterSet<'_> {
             Ok(Some(connection)) => connection,
             Ok(None) if stop.is_cancelled() => return Ok(Ended::Stopped),
             Ok(None) => {
-                opened.iter().for_each(|cluster| status.remove_cluster(cluster.id));
+                opened.iter().for_each(|cluster| node.remove_cluster(cluster.id));
                 self.failed.settle();
                 return Ok(Ended::Restart);
             }
@@ -219,7 +219,7 @@ impl ClusterSet<'_> {
         };
         let beacon = Arc::new(beacon);
         let spec = Arc::new(spec);
-        status.beacons.send_replace(Arc::downgrade(&beacon));
+        node.beacons.send_replace(Arc::downgrade(&beacon));
         let ending = stop.child_token();
         let receivers = ClusterReceivers::default();
         let (failures, failed_runners) = mpsc::unbounded_channel();
@@ -244,7 +244,7 @@ impl ClusterSet<'_> {
                 }
             };
             let folder = cluster.folder.clone();
-            match shared.start(cluster, status).await {
+            match shared.start(cluster, node).await {
                 Ok(work) => {
                     running.push(work);
                     place_in_line.get_or_insert(fork_restart::PlaceInLine { me, operators });
@@ -255,12 +255,12 @@ impl ClusterSet<'_> {
         let Some(place_in_line) = place_in_line else { return Err(self.first_error()) };
 
         let (chain_search, wanted) = ChainSearch::new();
-        let watch_list = status.watch_list.subscribe();
+        let watch_list = node.monitor.watch_list.subscribe();
         let statuses = beacon.status();
         let watched = Arc::clone(&beacon);
         let chain = Arc::clone(&spec);
         let finds =
-            ResultReceivers { events: events.clone(), clusters: receivers.clone(), history: status.history() };
+            ResultReceivers { events: events.clone(), clusters: receivers.clone(), history: node.history() };
         events.send(StatusEvent::Chain(Followed { spec, statuses, chain_search: Some(chain_search) }));
         self.failed.settle();
         if is_confirmed {
@@ -268,12 +268,12 @@ impl ClusterSet<'_> {
         }
         let ends = ending.clone();
         let of = receivers.clone();
-        let saving = status.battery.clone().stop_clusters(
+        let saving = node.monitor.battery.clone().stop_clusters(
             move || of.ids(),
-            (events.clone(), status.watch().into()),
+            (events.clone(), node.watch().into()),
             ending.clone(),
         );
-        let watching = status.task_monitor.spawn("the connection to the beacon nodes", async move {
+        let watching = node.base.task_monitor.spawn("the connection to the beacon nodes", async move {
             let renewal = async {
                 if is_confirmed || confirm(&watched, &finds.events).await {
                     fork_restart::is_due(watched.status(), &chain, place_in_line).await;
@@ -297,10 +297,10 @@ impl ClusterSet<'_> {
             return Ok(Ended::Stopped);
         }
         let ids = receivers.ids();
-        if status.battery.is_low() {
+        if node.monitor.battery.is_low() {
             return Ok(Ended::LowBattery(ids));
         }
-        ids.into_iter().for_each(|id| status.remove_cluster(id));
+        ids.into_iter().for_each(|id| node.remove_cluster(id));
         Ok(Ended::Restart)
     }
 
@@ -331,7 +331,7 @@ impl ClusterSet<'_> {
     /// Marks all these clusters as failed with one error.
     fn give_up(self, opened: &[Admitted], error: RunError) -> RunError {
         for cluster in opened {
-            self.status.remove_cluster(cluster.id);
+            self.node.remove_cluster(cluster.id);
             self.failed.add(&cluster.folder.path, error.to_string());
         }
         error

@@ -13,20 +13,20 @@ use hearth_types::ClusterId;
 use tokio_util::sync::CancellationToken;
 
 use super::beacon_connection::{Connection, connect, watch};
+use crate::parts::Parts;
 use crate::run_error::RunError;
 use crate::runner::RunnerFolder;
-use crate::status_service::StatusService;
 
 /// Waits until the node has a cluster, or is stopped. Meanwhile it shows the state of its
 /// beacon nodes, compares watched validators, and applies new settings at once.
 pub(super) async fn wait(
     list: impl Fn() -> Result<Vec<RunnerFolder>, FolderError>,
     importer: &ClusterImporter,
-    status: &StatusService,
+    node: &Parts,
     stop: &CancellationToken,
 ) -> Result<(), RunError> {
-    let events = &status.events;
-    let settings_handle = &status.settings;
+    let events = node.events();
+    let settings_handle = node.settings();
     if !list()?.is_empty() {
         return Ok(());
     }
@@ -56,17 +56,17 @@ pub(super) async fn wait(
             let spec = Arc::new(spec);
             let statuses = beacon.status();
             let beacon = Arc::new(beacon);
-            status.beacons.send_replace(Arc::downgrade(&beacon));
+            node.beacons.send_replace(Arc::downgrade(&beacon));
             events.send(StatusEvent::Chain(Followed { spec: Arc::clone(&spec), statuses, chain_search: None }));
             let (_no_duties, wanted) = ChainSearch::new();
             let finds = ResultReceivers {
                 events: events.clone(),
                 clusters: ClusterReceivers::default(),
-                history: status.history(),
+                history: node.history(),
             };
             tokio::join!(
                 watch(&beacon, |_| {}),
-                Box::pin(run_searches(&beacon, spec, wanted, status.watch_list.subscribe(), &finds))
+                Box::pin(run_searches(&beacon, spec, wanted, node.monitor.watch_list.subscribe(), &finds))
             );
         };
         tokio::select! {
@@ -81,19 +81,19 @@ pub(super) async fn wait(
 /// Waits until the power is back or the node is stopped. These clusters stay in the view until then.
 pub(super) async fn wait_for_power(
     clusters: Vec<ClusterId>,
-    status: &StatusService,
+    node: &Parts,
     lifetime: &Lifetime,
     stop: &CancellationToken,
 ) {
-    clusters.iter().for_each(|id| status.keep_in_view(*id));
-    status.events.send(StatusEvent::Running);
+    clusters.iter().for_each(|id| node.keep_in_view(*id));
+    node.events().send(StatusEvent::Running);
     // If the computer turns off meanwhile, no exit was unexpected.
     lifetime.save(|record| record.stop(clock::now().get(), false)).await;
     tokio::select! {
-        () = status.battery.recovers() => {}
+        () = node.monitor.battery.recovers() => {}
         () = stop.cancelled() => return,
     }
     tracing::info!("power is back, starting clusters");
     lifetime.save(|record| record.begin(clock::now().get())).await;
-    clusters.into_iter().for_each(|id| status.remove_cluster(id));
+    clusters.into_iter().for_each(|id| node.remove_cluster(id));
 }

@@ -27,8 +27,8 @@ impl ClusterSet<'_> {
         opened: &[Admitted],
         stop: &CancellationToken,
     ) -> Result<Option<Connection>, RunError> {
-        let Self { settings, status, pause, home, news: News { changed, arrived, .. }, .. } = self;
-        let events = &status.events;
+        let Self { settings, node, pause, home, news: News { changed, arrived, .. }, .. } = self;
+        let events = node.events();
         let fits =
             |spec: &ChainSpec| opened.iter().all(|cluster| cluster.check_network(spec, settings).is_ok());
         let known = KnownChain::read(home.path(), fits);
@@ -58,7 +58,7 @@ impl ClusterSet<'_> {
                 () = &mut *arrived => Ok(None),
             }
         };
-        let view = status.publisher().watch();
+        let view = node.publisher().watch();
         let standby = async {
             if tokio::time::timeout(STANDBY_AFTER, waited.cancelled()).await.is_err() {
                 let mut clusters = Vec::new();
@@ -74,7 +74,7 @@ impl ClusterSet<'_> {
             return Ok(None);
         }
         if connection.is_some() {
-            status.settings.set_waiting(false);
+            node.settings().set_waiting(false);
             if changed.now_or_never().is_none() {
                 return Ok(connection);
             }

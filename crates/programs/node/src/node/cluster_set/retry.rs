@@ -30,7 +30,7 @@ impl ClusterSet<'_> {
             tokio::select! {
                 () = shared.stop.cancelled() => return,
                 () = tokio::time::sleep((self.pause)(attempts)), if !self.failures.is_empty() => {}
-                () = self.status.settings.execution_client_set() => {}
+                () = self.node.settings().execution_client_set() => {}
                 Some(failure) = failed_runners.recv() => {
                     attempts = if failure.was_stable { 0 } else { restarts };
                     restarts = attempts.saturating_add(1);
@@ -82,7 +82,7 @@ impl ClusterSet<'_> {
     /// Shows a runner that has failed as one that does not start, until the next attempt.
     fn await_restart(&mut self, Failure { folder, id, error, .. }: Failure, shared: &Shared) {
         shared.receivers.remove(id);
-        self.status.remove_cluster(id);
+        self.node.remove_cluster(id);
         self.failed.update(&folder.path, Some(text!("start.runnerFailed")));
         self.failures.push((folder, error.into()));
     }
@@ -99,7 +99,7 @@ impl ClusterSet<'_> {
             Ok(cluster) => cluster,
             Err(error) => return Some(Err(error)),
         };
-        self.status.add_cluster(&*cluster.runner);
-        Some(shared.start(cluster, self.status).await)
+        self.node.add_cluster(&*cluster.runner);
+        Some(shared.start(cluster, self.node).await)
     }
 }

@@ -2,40 +2,73 @@
 //! alert and keeps trying.
 
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use hearth_api::commands::Responder;
 use hearth_api::local::ListenError;
-use hearth_api::publish::Watcher;
 use hearth_api::server::Server;
 use hearth_monitor::status::{StatusEvent, StatusSender};
-use hearth_runtime::TaskMonitor;
+use hearth_runtime::Tasks;
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
+use crate::api_handler::ApiHandler;
+use crate::guide::{FactCollector, GuidedHandler};
+use crate::parts::Parts;
+use crate::practice::PracticeGuard;
+
 /// Time between two attempts to open the socket. The alert names this time.
 const AGAIN: Duration = Duration::from_secs(10);
 
-/// Serves the socket of `folder` with `handler` until `close`. Unless there is an error, the socket is open on
-/// return.
-pub(super) fn open<H: Responder>(
-    folder: &Path,
-    watcher: Watcher,
-    handler: H,
-    events: StatusSender,
-    task_monitor: &TaskMonitor,
-    close: CancellationToken,
-) -> JoinHandle<()> {
-    let first = Server::bind(folder);
-    let folder = folder.to_owned();
+/// The task that serves the socket, and those that work for its callers.
+pub(super) struct Socket {
+    serving: JoinHandle<()>,
+    tasks: Tasks,
+    closing: CancellationToken,
+}
+
+impl Socket {
+    /// Unless there is an error, the socket is open on return.
+    pub(super) fn open(node: &Parts) -> Self {
+        let mut tasks = Tasks::new(&node.base.task_monitor);
+        tasks.start("the plan of a committee", Arc::clone(&node.ssv.committee), |committee| {
+            Box::pin(Arc::clone(committee).run())
+        });
+        let changed = Arc::default();
+        tasks.start(
+            "the list of next steps",
+            (FactCollector::new(node, &changed), node.events().clone()),
+            |(facts, events)| Box::pin(facts.run(events.clone())),
+        );
+
+        let handler = GuidedHandler { handler: Arc::new(ApiHandler::new(node)), changed };
+        let serving = serve(node, PracticeGuard::new(handler, node.settings().in_effect()));
+        Self { serving, tasks, closing: node.base.closing.clone() }
+    }
+
+    pub(super) async fn close(self) {
+        self.closing.cancel();
+        let _ended = self.serving.await;
+        self.tasks.shutdown().await;
+    }
+}
+
+fn serve(node: &Parts, handler: impl Responder) -> JoinHandle<()> {
+    let folder = node.base.path().to_owned();
+    let events = node.events().clone();
+    let watcher = node.watch();
+    let closing = node.base.closing.clone();
+
+    let first = Server::bind(&folder);
     if let Err(error) = &first {
         tracing::warn!(%error, "cannot open the local socket, duties continue");
     }
-    task_monitor.spawn_finite("the local socket", async move {
+    node.base.task_monitor.spawn_finite("the local socket", async move {
         tokio::select! {
-            server = bound(first, &folder, &events) => server.serve(watcher, handler, close.clone()).await,
-            () = close.cancelled() => {}
+            server = bound(first, &folder, &events) => server.serve(watcher, handler, closing.clone()).await,
+            () = closing.cancelled() => {}
         }
     })
 }

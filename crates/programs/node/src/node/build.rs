@@ -1,0 +1,121 @@
+//! Builds a node, in the order of the drawing in `ARCHITECTURE.md`.
+
+use std::sync::{Arc, Weak};
+
+use hearth_beacon::BeaconNodes;
+use hearth_monitor::Observer;
+use hearth_obol_node::{Contacts, ObolServices};
+use hearth_runtime::Tasks;
+use hearth_ssv_owner::RegistrationCheck;
+use hearth_stake::StakeService;
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+
+use super::socket::Socket;
+use crate::cluster_handles::ClusterHandles;
+use crate::control::Updates;
+use crate::parts::{Base, Monitor, Parts, Setup, Ssv, Upkeep};
+use crate::runner::{ObolKind, SsvKind};
+use crate::service_manager;
+use crate::stake::StakeHost;
+
+/// A node that takes commands, and has not opened its clusters.
+pub(super) struct Node {
+    pub(super) parts: Parts,
+    pub(super) obol: ObolKind,
+    pub(super) ssv: SsvKind,
+    pub(super) tasks: Tasks,
+    pub(super) lobby: JoinHandle<()>,
+    pub(super) socket: Socket,
+}
+
+/// `waits`: the node has no cluster, and stays to get one.
+pub(super) async fn build(
+    base: Base,
+    updates: Option<Updates>,
+    observer: Arc<dyn Observer>,
+    waits: bool,
+) -> Node {
+    let mut tasks = Tasks::new(&base.task_monitor);
+
+    // Services
+    let (setup, lobby) = Setup::start(&base, waits).await;
+    let monitor = Monitor::start(&base, &mut tasks);
+    let clusters = ClusterHandles::new(setup.keys.clone());
+    let beacons = watch::Sender::new(Weak::new());
+
+    // Features
+    let contacts = Contacts::open(base.path(), monitor.channels.clone());
+    let ssv = Ssv::start(&base, &monitor, &mut tasks);
+    let stake = start_stake(&base, &monitor, &clusters, &ssv, beacons.subscribe(), &mut tasks);
+    let upkeep = Upkeep::start(&base, &setup, &monitor, &clusters, updates, &mut tasks);
+    let parts = Parts { base, setup, monitor, clusters, beacons, contacts, ssv, stake, upkeep };
+
+    // Runners
+    let obol = obol_runners(&parts, Arc::clone(&observer));
+    let ssv = ssv_runner(&parts, observer);
+
+    // Edge
+    let socket = Socket::open(&parts);
+    // After the socket, because the first report says that the node takes commands.
+    report_to_service_manager(&parts, &mut tasks);
+    Node { parts, obol, ssv, tasks, lobby, socket }
+}
+
+fn start_stake(
+    base: &Base,
+    monitor: &Monitor,
+    clusters: &ClusterHandles,
+    ssv: &Ssv,
+    beacons: watch::Receiver<Weak<BeaconNodes>>,
+    tasks: &mut Tasks,
+) -> Arc<StakeService<StakeHost>> {
+    let host = StakeHost {
+        publisher: monitor.view.publisher.clone(),
+        events: monitor.view.events.clone(),
+        questions: monitor.view.questions.clone(),
+        settings: base.settings.clone(),
+        clusters: clusters.clone(),
+        copies: Arc::clone(&ssv.copies),
+        registration: RegistrationCheck::new(base.settings.clone(), Arc::clone(&base.installation)),
+        lido_in_ssv_network: ssv.lido.clone(),
+        test_network: base.test_network(),
+        beacons,
+    };
+    let stake = Arc::new(StakeService::new(base.path(), host));
+    tasks.start("the watch for stake requests", Arc::clone(&stake), |stake| Box::pin(Arc::clone(stake).run()));
+    stake
+}
+
+fn obol_runners(parts: &Parts, observer: Arc<dyn Observer>) -> ObolKind {
+    ObolKind {
+        signer: parts.base.signer.clone(),
+        node: ObolServices {
+            settings: parts.settings().clone(),
+            contacts: parts.contacts.clone(),
+            requests: parts.setup.forming.requests(),
+            update_trial: parts.upkeep.update_trial.clone(),
+            observer,
+        },
+        commands: parts.clusters.clone(),
+        stake: Arc::clone(&parts.stake),
+    }
+}
+
+fn ssv_runner(parts: &Parts, observer: Arc<dyn Observer>) -> SsvKind {
+    SsvKind {
+        signer: parts.base.signer.clone(),
+        home_seat: parts.ssv.home_seat.clone(),
+        registry: parts.ssv.registry.clone(),
+        observer,
+        commands: parts.clusters.clone(),
+    }
+}
+
+fn report_to_service_manager(parts: &Parts, tasks: &mut Tasks) {
+    tasks.start(
+        "the reports to the service manager",
+        (parts.base.task_monitor.clone(), parts.watch()),
+        |(monitor, view)| Box::pin(service_manager::report(monitor.clone(), view.clone())),
+    );
+}

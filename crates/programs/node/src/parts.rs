@@ -1,0 +1,167 @@
+//! The parts of a running node. `node/build.rs` starts and joins them.
+
+mod monitor;
+mod setup;
+mod ssv;
+mod upkeep;
+
+use std::path::Path;
+use std::sync::{Arc, Weak};
+
+use hearth_api::publish::Watcher;
+use hearth_beacon::BeaconNodes;
+use hearth_cluster::VerifyOptions;
+use hearth_history::{ClusterReplacement, DutyHistory};
+use hearth_home::Installation;
+use hearth_home::folder::DataFolder;
+use hearth_monitor::lifetime::Lifetime;
+use hearth_monitor::metrics::Metrics;
+use hearth_monitor::status::{StatusEvent, StatusSender};
+use hearth_monitor::{ClusterHost, Services};
+use hearth_obol_node::{Contacts, SignerPlace};
+use hearth_runtime::TaskMonitor;
+use hearth_settings::SettingsHandle;
+use hearth_stake::StakeService;
+use hearth_status::Publisher;
+use hearth_types::{ChainSpec, ClusterId, Network};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+pub(crate) use self::monitor::Monitor;
+pub(crate) use self::setup::Setup;
+pub(crate) use self::ssv::Ssv;
+pub(crate) use self::upkeep::Upkeep;
+use crate::cluster_handles::ClusterHandles;
+use crate::runner::{Clusters, Runner};
+use crate::stake::StakeHost;
+
+/// Folders, settings and signals that all parts share.
+#[derive(Clone)]
+pub(crate) struct Base {
+    pub(crate) folder: Arc<DataFolder>,
+    pub(crate) installation: Arc<Installation>,
+    pub(crate) settings: SettingsHandle,
+    pub(crate) signer: SignerPlace,
+    pub(crate) lifetime: Lifetime,
+    pub(crate) task_monitor: TaskMonitor,
+    /// Cancelled when the owner stops the node over the socket.
+    pub(crate) stopped_by_owner: CancellationToken,
+    /// Cancelled when the node begins to end, for any reason.
+    pub(crate) ending: CancellationToken,
+    /// Cancelled after the last duty, when the socket closes.
+    pub(crate) closing: CancellationToken,
+}
+
+impl Base {
+    /// Path of the data folder.
+    pub(crate) fn path(&self) -> &Path {
+        self.folder.path()
+    }
+
+    pub(crate) fn test_network(&self) -> Option<Network> {
+        let options = VerifyOptions::of(&self.settings.in_effect());
+        options.testnet.as_ref().and_then(|own| options.networks().by_name(&own.name).cloned())
+    }
+}
+
+/// Everything that outlasts the runners.
+pub(crate) struct Parts {
+    pub(crate) base: Base,
+    pub(crate) setup: Setup,
+    pub(crate) monitor: Monitor,
+    pub(crate) clusters: ClusterHandles,
+    /// Beacon nodes in use.
+    pub(crate) beacons: watch::Sender<Weak<BeaconNodes>>,
+    pub(crate) contacts: Contacts,
+    pub(crate) ssv: Ssv,
+    pub(crate) stake: Arc<StakeService<StakeHost>>,
+    pub(crate) upkeep: Upkeep,
+}
+
+impl Parts {
+    pub(crate) const fn settings(&self) -> &SettingsHandle {
+        &self.base.settings
+    }
+
+    pub(crate) const fn events(&self) -> &StatusSender {
+        &self.monitor.view.events
+    }
+
+    /// Adds an opened cluster.
+    pub(crate) fn add_cluster(&self, runner: &dyn Runner) {
+        let Clusters::One(membership, _) = runner.clusters() else { return };
+        self.clusters.add(membership.facts.cluster, &membership.facts.name, membership.features);
+        runner.admitted();
+        // First, because the view loads the names when the cluster opens.
+        if let Some(history) = self.history() {
+            for (number, name) in self.setup.importer.take_names(membership.facts.cluster) {
+                history.set_nickname(membership.facts.cluster, number, name);
+            }
+        }
+        self.events().send(StatusEvent::ClusterOpened(membership));
+    }
+
+    /// Parts of the node for the runner of a cluster. Drop them before [`Self::close`].
+    pub(crate) fn services(
+        &self,
+        cluster: ClusterId,
+        metrics: Metrics,
+        beacon: &Arc<BeaconNodes>,
+        spec: &Arc<ChainSpec>,
+        host: Arc<dyn ClusterHost>,
+    ) -> Services {
+        Services {
+            host,
+            spec: Arc::clone(spec),
+            beacon: Arc::clone(beacon),
+            events: self.events().of(cluster),
+            metrics,
+            view: self.watch(),
+            history: self.history(),
+            duties: self.monitor.view.duty_finder(),
+            registrations: Arc::new(self.ssv.registry.clone()),
+            task_monitor: self.base.task_monitor.clone(),
+        }
+    }
+
+    /// Removes a cluster.
+    pub(crate) fn remove_cluster(&self, cluster: ClusterId) {
+        self.clusters.remove(cluster);
+        self.events().send(StatusEvent::ClusterClosed(cluster));
+    }
+
+    /// Keeps a stopped cluster in the view, with the last known state. Requests about it get an error.
+    pub(crate) fn keep_in_view(&self, cluster: ClusterId) {
+        self.clusters.remove(cluster);
+    }
+
+    /// Sender of the view, which also has the latest one.
+    pub(crate) fn publisher(&self) -> Publisher {
+        self.monitor.view.publisher.clone()
+    }
+
+    /// Results of past duties. `None`: the history cannot be opened.
+    pub(crate) fn history(&self) -> Option<DutyHistory> {
+        self.monitor.view.history()
+    }
+
+    /// Shows the history of a changed cluster as that of the new one, and ends its alerts.
+    pub(crate) fn follow(&self, replacement: ClusterReplacement) {
+        self.events().send(StatusEvent::Replaced(replacement.old));
+        if let Some(history) = self.monitor.view.history() {
+            history.follow(replacement);
+        }
+    }
+
+    /// Creates another observer of the view.
+    pub(crate) fn watch(&self) -> Watcher {
+        self.monitor.view.publisher.watch()
+    }
+
+    /// Observers learn that the view has ended.
+    pub(crate) async fn close(self) {
+        // The history ends with its last handle.
+        drop((self.setup, self.clusters, self.contacts, self.ssv, self.stake, self.upkeep));
+        self.monitor.close().await;
+    }
+}

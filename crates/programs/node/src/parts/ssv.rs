@@ -1,0 +1,78 @@
+//! The reader of SSV Network's contract, the node's own seat, and the features for owners.
+
+use std::sync::Arc;
+
+use hearth_api::lido::LidoValidator;
+use hearth_monitor::metrics::SsvRunway;
+use hearth_runtime::Tasks;
+use hearth_ssv_node::HomeSeat;
+use hearth_ssv_owner::committee::{CommitteeHost, CommitteeService};
+use hearth_ssv_owner::link::LinkResources;
+use hearth_ssv_owner::{CopyWatch, SsvFollow, SsvNames};
+use hearth_ssv_registry::Registry;
+use tokio::sync::watch;
+
+use super::{Base, Monitor};
+use crate::ssv_owner::SsvOwnerHost;
+
+pub(crate) struct Ssv {
+    pub(crate) registry: Registry,
+    pub(crate) home_seat: HomeSeat,
+    pub(crate) committee: Arc<CommitteeService>,
+    pub(crate) copies: Arc<CopyWatch>,
+    pub(crate) runway: SsvRunway,
+    /// Validators of Lido among the followed accounts.
+    pub(crate) lido: watch::Sender<Vec<LidoValidator>>,
+}
+
+impl Ssv {
+    pub(crate) fn start(base: &Base, monitor: &Monitor, tasks: &mut Tasks) -> Self {
+        let Base { installation, settings, .. } = base;
+        let events = &monitor.view.events;
+        let host = SsvOwnerHost(monitor.view.publisher.clone());
+
+        let copies =
+            CopyWatch::new(base.path(), settings.clone(), Arc::clone(installation), Arc::new(host.clone()));
+        let copies = Arc::new(copies);
+        tasks.start(
+            "the search for copied key shares",
+            (Arc::clone(&copies), events.clone()),
+            |(copies, events)| Box::pin(Arc::clone(copies).run(events.clone())),
+        );
+
+        let home_seat = HomeSeat::new(base.path(), settings.clone(), base.signer.clone());
+        let committee = Arc::new(committee(base, home_seat.clone(), host.clone()));
+        let names =
+            SsvNames::new(settings.clone(), Arc::clone(installation), Arc::new(host), Arc::clone(&committee));
+        tasks.start("the names of SSV operators", (names, events.clone()), |(names, events)| {
+            Box::pin(names.clone().run(events.clone()))
+        });
+
+        let runway = SsvRunway::default();
+        let lido = watch::Sender::new(Vec::new());
+        let following = SsvFollow {
+            folder: base.path().to_owned(),
+            settings: settings.clone(),
+            events: events.clone(),
+            runway: runway.clone(),
+            lido: lido.clone(),
+        };
+        tasks.start("the watch of accounts in SSV Network", following, |following| Box::pin(following.run()));
+        Self { registry: Registry::in_folder(base.path()), home_seat, committee, copies, runway, lido }
+    }
+}
+
+fn committee(base: &Base, seat: HomeSeat, host: SsvOwnerHost) -> CommitteeService {
+    CommitteeService::new(CommitteeHost {
+        node: LinkResources {
+            // Other programs get the paths of the committee's files.
+            home: std::path::absolute(base.path()).unwrap_or_else(|_| base.path().to_owned()),
+            settings: base.settings.clone(),
+            task_monitor: base.task_monitor.clone(),
+            stop: base.closing.clone(),
+        },
+        installation: Arc::clone(&base.installation),
+        seat,
+        home: Box::new(move || host.home()),
+    })
+}
