@@ -60,13 +60,15 @@ const HOMES: &[(&str, &[&str])] = &[
     ("prometheus-client", &["hearth-monitor"]),
     ("libfuzzer-sys", &["hearth-fuzz"]),
     ("tauri", &["hearth-app"]),
-    ("ts-rs", &[]),
+    // Only with a feature for development.
+    ("ts-rs", &["hearth-model"]),
 ];
 
 /// Crates without IO, clock and async runtime.
 const PURE: &[&str] = &[
     "hearth-types",
     "hearth-text",
+    "hearth-model",
     "hearth-crypto",
     "hearth-qbft",
     "hearth-dkg",
@@ -307,6 +309,10 @@ fn forbidden_packages_are_not_reached_through_others() {
         ("hearth-ssv-gossip", KEYS.to_vec()),
         ("hearth-qbft", KEYS.to_vec()),
         ("hearth-node", vec!["hearth-wallet", "hearth-sim"]),
+        // These know no status view, no command and no socket.
+        ("hearth-runtime", vec!["hearth-api"]),
+        ("hearth-settings", vec!["hearth-api"]),
+        ("hearth-cluster", vec!["hearth-api"]),
         // Tests of pure crates use it.
         ("hearth-sim", vec!["hearth-obol", "hearth-ssv"]),
     ];

@@ -13,13 +13,13 @@ use std::path::{Path, PathBuf};
 
 use age::secrecy::SecretString;
 use document::{CheckedDocument, Document, gather, settings_in};
-use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::secret::Secret;
 use hearth_files::passphrase::{UnclearPassphrase, readings, words};
 use hearth_files::state::{PREVIOUS, SWITCH_STEPS};
 use hearth_home::draft::{Draft, Unwritable, put, put_whole, refuse_occupied};
 use hearth_home::folder::{BACKUP_MARK, LOCK, RESTORED, cluster_folders, home_of};
 use hearth_home::{BackupNotes, Installation, LeftBehind, NodePart, channels_file, clock};
+use hearth_model::error::{ErrorCode, UiError};
+use hearth_model::secret::Secret;
 use hearth_settings::{add_missing, portable};
 use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, LoadError, Passwords, WriteError};
 use hearth_text::text;
@@ -272,7 +272,7 @@ pub fn has_usable_keys(folder: &Path, options: &VerifyOptions, installation: &In
 
 /// Shortens the reason, which may have several lines or quote the file.
 fn malformed(path: &Path, reason: impl ToString) -> BackupError {
-    let reason = hearth_api::text::plain(&reason.to_string(), LONGEST_REASON);
+    let reason = hearth_model::text::plain(&reason.to_string(), LONGEST_REASON);
     BackupError::Malformed { path: path.to_owned(), reason }
 }
 

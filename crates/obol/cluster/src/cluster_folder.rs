@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_api::error::ErrorCode;
 use hearth_crypto::k1::NodeKey;
 use hearth_home::folder::{DataFolder, FolderError, LOCK};
 use hearth_home::key_shares::KeyShareFolder;
 use hearth_home::{Installation, InstallationError};
+use hearth_model::error::ErrorCode;
 use hearth_obol::cluster::UsableLock;
 use hearth_signer::identity::{self, IdentityError};
 use hearth_text::text;

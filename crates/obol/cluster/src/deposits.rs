@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use hearth_api::deposit::{DepositDetail, DepositFile, DepositReply};
-use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::lido::Lido;
-use hearth_api::web_pages::LAUNCHPADS;
 use hearth_files::write::replace_private;
 use hearth_files::{names, read_json};
 use hearth_home::folder::LOCK;
+use hearth_model::deposit::{DepositDetail, DepositFile, DepositReply};
+use hearth_model::error::{ErrorCode, UiError};
+use hearth_model::lido::Lido;
+use hearth_model::web_pages::LAUNCHPADS;
 use hearth_obol::cluster::{Deposit, DepositFileError, deposit_files, file_name, read_deposit_file};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;

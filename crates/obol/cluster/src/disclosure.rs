@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
-use hearth_api::disclosure::{DisclosureChange, NodeFact};
 use hearth_files::state::{DISCLOSURE, StateFile};
+use hearth_model::disclosure::{DisclosureChange, NodeFact};
 use hearth_text::text;
 use serde::{Deserialize, Serialize};
 

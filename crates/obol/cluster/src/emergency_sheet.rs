@@ -1,6 +1,6 @@
 //! Text with which the owner of the withdrawal address exits validators without Hearth and without the operators.
 
-use hearth_api::stake::WITHDRAWAL_CONTRACT;
+use hearth_model::money::WITHDRAWAL_CONTRACT;
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 use hearth_types::typed::checksum_address;

@@ -457,7 +457,7 @@ mod tests {
             crate::leave_out_funded(&mut reply, first.amount, &needed).unwrap();
             assert_eq!(reply.files[0].deposits.iter().collect::<Vec<_>>(), expected);
             let file = fs::read_to_string(&reply.files[0].path).unwrap();
-            let has = |deposit: &&hearth_api::deposit::DepositDetail| {
+            let has = |deposit: &&hearth_model::deposit::DepositDetail| {
                 file.contains(&hex::encode(deposit.pubkey.as_bytes()))
             };
             assert_eq!([first, second].into_iter().filter(has).collect::<Vec<_>>(), expected);

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use hearth_api::error::{ErrorCode, UiError};
 use hearth_home::Installation;
 use hearth_home::draft::{CopyError, Draft, Unwritable, put, refuse_occupied};
 use hearth_home::folder::{DataFolder, LOCK, SIGNING_HISTORY};
 use hearth_home::key_shares::copies_in;
+use hearth_model::error::{ErrorCode, UiError};
 use hearth_obol::cluster::{Claimant, KEY_LOCK_FILE};
 use hearth_settings::Testnet;
 use hearth_signer::Progress;

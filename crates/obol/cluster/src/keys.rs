@@ -12,8 +12,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
-use hearth_api::secret::Secret;
 use hearth_crypto::SecretKey;
+use hearth_model::secret::Secret;
 use hearth_signer::keystore::KeystoreError;
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;

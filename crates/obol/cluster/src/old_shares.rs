@@ -6,12 +6,12 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
-use hearth_api::keys::DestroyOldSharesReply;
 use hearth_files::state::{BACKUP_PLACES, PREVIOUS, StateFile};
 use hearth_files::write::sync_folder;
 use hearth_home::Installation;
 use hearth_home::draft::Unwritable;
 use hearth_home::folder::{CHANGES, LOCK, folders_in, home_of};
+use hearth_model::keys::DestroyOldSharesReply;
 use hearth_signer::folder::FOLDER_NAME;
 use hearth_text::text;
 use hearth_types::LockHash;

@@ -2,12 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_api::earnings::REAL_MONEY_WARNING;
 use hearth_beacon::{DownloadError, InvalidNodeUrl, NodeUrl, block_on, download};
 use hearth_files::NotText;
 use hearth_files::read::clean_json;
 use hearth_home::draft::{Unwritable, put_whole};
 use hearth_home::{clock, resolve_path};
+use hearth_model::money::REAL_MONEY_WARNING;
 use hearth_obol::cluster::{
     Definition, DkgAlgorithm, LONG_MATCHING_WORDS, ParseError, Plan, PlanError, long_matching_words, new_uuid,
     threshold_warning, timestamp_text,

@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use hearth_api::charter::{MonthReport, OperatorReport, ReportFile, ReportNote, VoteBudget};
-use hearth_api::text::plain;
 use hearth_crypto::k1::NodePublicKey;
 use hearth_files::{ReadError, read_json};
+use hearth_model::charter::{MonthReport, OperatorReport, ReportFile, ReportNote, VoteBudget};
+use hearth_model::text::plain;
 use hearth_obol::charter::{ClusterSize, MonthlyReport, OperatorMonth, monthly_report};
 use hearth_obol::cluster::{UsableLock, matching_words};
 use hearth_obol::month::{DAY_HOURS, Month, date_of};

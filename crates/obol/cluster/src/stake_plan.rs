@@ -9,9 +9,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use hearth_api::deposit::DepositStep;
 use hearth_beacon::{PendingDeposit, ValidatorStake};
 use hearth_crypto::k1::checksum_address;
+use hearth_model::deposit::DepositStep;
 use hearth_obol::cluster::{
     AmountError, Deposit, Lock, UsableLock, amounts_to_sign, check_amounts, withdrawal_credentials,
 };

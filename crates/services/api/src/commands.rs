@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use hearth_types::{ClusterId, DutyKind, ExecutionAddress, Slot, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, Slot, ValidatorIndex};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -69,8 +69,8 @@ pub use crate::seats::{PlanSeatsRequest, SeatPlan};
 pub use crate::settings::{ChangeSettingsRequest, SettingsReply, SettingsRequest};
 pub use crate::setup::{PlanConsolidationRequest, SetupChoiceReply, SkipStepRequest};
 pub use crate::slashing::{
-    SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
-    SlashingRequest,
+    ResumeReply, ResumeRequest, SlashingExportReply, SlashingExportRequest, SlashingImportReply,
+    SlashingImportRequest, SlashingReply, SlashingRequest,
 };
 pub use crate::split::{FindKeystoresReply, FindKeystoresRequest, OpenKeystoresReply, OpenKeystoresRequest};
 pub use crate::ssv::{SsvReply, SsvRequest, SsvStartRequest, SsvStopRequest};
@@ -444,26 +444,6 @@ pub(crate) trait TypeScriptList {
     /// Receives one command.
     fn command<Request: ts_rs::TS + 'static, Reply: ts_rs::TS + 'static>(&mut self, name: &str, acts: bool);
 }
-
-/// Resumes validators that were stopped. The owner knows why they were slashed, or which program signed for
-/// them.
-#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
-#[serde(deny_unknown_fields, default)]
-pub struct ResumeRequest {
-    /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
-    pub cluster: Option<ClusterId>,
-    /// In committees of SSV Network: the account whose validators are resumed. Default: the only one that waits.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional, type = "string"))]
-    pub owner: Option<ExecutionAddress>,
-}
-
-/// Confirms that the validators were resumed.
-#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
-pub struct ResumeReply {}
 
 /// Requests the view.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]

@@ -3,12 +3,9 @@
 //! Amounts are in Gwei of the beacon chain. [`Coin`] converts them to the currency of the network. Tips of
 //! blocks are not included: they go to the fee recipient, and the beacon chain does not know them.
 
+pub use hearth_model::money::REAL_MONEY_WARNING;
 use hearth_types::Gwei;
 use serde::{Deserialize, Serialize};
-
-/// Warning wherever a network with real money is chosen or shown. `README.md` has the same sentence. `None`
-/// once it is removed there.
-pub const REAL_MONEY_WARNING: Option<&str> = Some("Do not use real money yet.");
 
 /// Billionths in a coin, and Gwei in an ether.
 const NANO: u64 = 1_000_000_000;

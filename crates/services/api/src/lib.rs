@@ -1,7 +1,8 @@
 //! Interface of a node: its view, its commands, and the local socket for the command line, the window and the tray.
 //!
 //! This crate performs no duties, has no keys and reads no files of the node. The node fills in a
-//! [`view::NodeView`] and implements [`commands::Handler`]. This crate has the rest, for both sides.
+//! [`view::NodeView`] and implements [`commands::Handler`]. This crate has the rest, for both sides. It also offers
+//! the modules of `hearth-model`, whose values are part of its messages.
 //!
 //! ```text
 //! view.rs           view of a node
@@ -17,7 +18,6 @@
 //! history.rs        totals of the duties of the last days
 //! earnings.rs       balance and earnings, and the next blocks and sync committees
 //! performance.rs    attestations and their rewards, compared with the network
-//! beacons.rs        beacon nodes, and the search for others
 //! channels.rs       notification channels
 //! diversity.rs      programs and surroundings that several operators share, and drills on past duties
 //! incidents.rs      unexpected exits of the node, and time offline
@@ -25,42 +25,27 @@
 //! absence.rs        absences of operators, one at a time
 //! drill.rs          live drills
 //! contact.rs        messages to operators whose nodes are offline
-//! cluster.rs        details of a cluster
 //! feature.rs        features of its runner
 //! selection.rs      the cluster that a request is about
 //! forming.rs        a cluster that is being formed
-//! split.rs          keystores of existing validators for it
-//! lido.rs           addresses of Lido's staking module
 //! seats.rs          effects of a choice of seats
 //! committee.rs      plan and checklist of a committee with homes and professionals
 //! ssv.rs            validators that operators of SSV Network run
 //! ssv_changes.rs    transactions of their owner
 //! ssv_directory.rs  names and claims of those operators
 //! reach.rs          how the other operators reach the node meanwhile
-//! deposit.rs        deposits for its validators
 //! stake.rs          transactions that change the stake of a validator
 //! wallet.rs         transactions for the owner's wallet
-//! exit.rs           exits of validators
 //! fee_recipient.rs  fee recipient of a cluster's blocks
-//! keys.rs           key shares and their backup
-//! slashing.rs       signing history, and its exchange with other programs
-//! slashings.rs      known slashings of distributed validators
-//! settings.rs       settings that a window can change
 //! updates.rs        updates of Hearth, and the versions of the other operators
-//! display.rs        names of validators, and links to an explorer
-//! disclosure.rs     facts about a node that the other operators see
-//! charter.rs        targets that the operators set themselves, and the monthly report
 //! logs.rs           latest lines of the node's log
-//! web_pages.rs      web pages that Hearth links to
 //! rehearsal.rs      lines between the app and a rehearsal
 //! commands.rs       the only list of commands
-//! error.rs          errors for people, in four parts
 //! publish.rs        shares the view with its observers
 //! follow.rs         updates of a view
 //! message.rs        messages, with hello and versions
 //! older.rs          translation of messages for programs of earlier versions
 //! frame.rs          frame of a message on a stream
-//! text.rs           text from outside, cleaned for display
 //! system.rs         operating systems, and the folders on each
 //! socket_path.rs    path of a node's socket
 //! local.rs          the socket on each system
@@ -83,26 +68,18 @@
 
 pub mod absence;
 pub mod alerts;
-pub mod beacons;
 pub mod channels;
-pub mod charter;
 pub mod checks;
 pub mod client;
 pub mod clients;
-pub mod cluster;
 pub mod commands;
 pub mod committee;
 pub mod contact;
 pub mod controller;
-pub mod deposit;
-pub mod disclosure;
-pub mod display;
 pub mod diversity;
 pub mod drill;
 pub mod duty;
 pub mod earnings;
-pub mod error;
-pub mod exit;
 pub mod explain;
 pub mod feature;
 pub mod fee_recipient;
@@ -112,8 +89,6 @@ pub mod frame;
 pub mod health;
 pub mod history;
 pub mod incidents;
-pub mod keys;
-pub mod lido;
 pub mod local;
 pub mod logs;
 pub mod message;
@@ -127,28 +102,26 @@ pub mod rehearsal;
 pub mod restart;
 pub mod runbook;
 pub mod seats;
-pub mod secret;
 pub mod selection;
 pub mod self_report;
 pub mod server;
-pub mod settings;
 pub mod setup;
 mod severity;
-pub mod slashing;
-pub mod slashings;
 pub mod socket_path;
-pub mod split;
 pub mod ssv;
 pub mod ssv_changes;
 pub mod ssv_directory;
 pub mod ssv_operator;
 pub mod stake;
 pub mod tasks;
-pub mod text;
 pub mod trends;
 #[cfg(test)]
 mod typescript;
 pub mod updates;
 pub mod view;
 pub mod wallet;
-pub mod web_pages;
+
+pub use hearth_model::{
+    beacons, charter, cluster, deposit, disclosure, display, error, exit, keys, lido, secret, settings,
+    slashing, slashings, split, text, web_pages,
+};

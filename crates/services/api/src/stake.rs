@@ -1,18 +1,12 @@
 //! The stake of a validator: its state, the transactions that change it, and their progress.
 
-use hearth_types::{ExecutionAddress, Gwei, Root, ValidatorIndex, ValidatorPubkey};
+pub use hearth_model::money::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
+use hearth_types::{Gwei, Root, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::payment::{AddressProof, FileReceiver, PreparedFile};
 use crate::severity::Severity;
 use crate::wallet::{Transaction, WalletResult};
-
-/// Contract for partial withdrawals and forced exits. Source: EIP-7002.
-pub const WITHDRAWAL_CONTRACT: ExecutionAddress =
-    ExecutionAddress::new(*b"\x00\x00\x09\x61\xEf\x48\x0E\xb5\x5e\x80\xD1\x9a\xd8\x35\x79\xA6\x4c\x00\x70\x02");
-/// Contract for consolidations and the switch to compounding. Source: EIP-7251.
-pub const CONSOLIDATION_CONTRACT: ExecutionAddress =
-    ExecutionAddress::new(*b"\x00\x00\xBB\xdD\xc7\xCE\x48\x86\x42\xfb\x57\x9F\x8B\x00\xf3\xa5\x90\x00\x72\x51");
 
 /// Kind of a transaction.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]

@@ -6,6 +6,7 @@
 //!
 //! The crate `hearth-status` computes the checks, the alerts and the [`Health`] from the rest.
 
+pub use hearth_model::mode::Mode;
 use hearth_text::{capitalized, text};
 use hearth_types::{ClusterId, DutyKind, ManagedClient, Slot};
 use serde::{Deserialize, Serialize};
@@ -129,22 +130,6 @@ pub struct NodeInfo {
     /// Transactions that change the stake.
     #[serde(default)]
     pub stake: StakeView,
-}
-
-/// Program or session that keeps a node running.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
-#[serde(rename_all = "snake_case")]
-pub enum Mode {
-    /// Not known.
-    #[default]
-    Unknown,
-    /// A terminal, or another program of the user.
-    Foreground,
-    /// The user's session.
-    WhileSignedIn,
-    /// The system, from boot on.
-    AlwaysOn,
 }
 
 /// State of a node.

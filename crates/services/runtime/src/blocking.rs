@@ -4,8 +4,8 @@ use std::path::PathBuf;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use hearth_api::error::{ErrorCode, UiError};
 use hearth_home::resolve_path;
+use hearth_model::error::{ErrorCode, UiError};
 use hearth_text::text;
 
 /// Runs blocking work on its own thread.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use hearth_api::error::{ErrorCode, UiError};
+use hearth_model::error::{ErrorCode, UiError};
 use hearth_text::text;
 use tokio::sync::{mpsc, oneshot};
 

@@ -2,10 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_api::display::{ChangeDisplayRequest, DisplaySettings, ValidatorLabel};
-use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::text::plain;
-use hearth_api::web_pages::EXPLORERS;
+use hearth_model::display::{ChangeDisplayRequest, DisplaySettings, ValidatorLabel};
+use hearth_model::error::{ErrorCode, UiError};
+use hearth_model::text::plain;
+use hearth_model::web_pages::EXPLORERS;
 use hearth_runtime::run_blocking;
 use hearth_text::text;
 use toml_edit::{DocumentMut, Item, Table, value};

@@ -4,10 +4,10 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
-use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::settings::{ChangeSettingsRequest, ExplainDuties, PeerAddresses};
 use hearth_beacon::{InvalidNodeUrl, NodeUrl};
 use hearth_files::write::replace_private;
+use hearth_model::error::{ErrorCode, UiError};
+use hearth_model::settings::{ChangeSettingsRequest, ExplainDuties, PeerAddresses};
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address};
 use hearth_text::text;
 use hearth_types::OwnerAddress;
@@ -190,7 +190,7 @@ fn change_addresses(file: &mut DocumentMut, request: &ChangeSettingsRequest) -> 
 /// Changes the name of the node, and what it does with its computer.
 fn change_node(file: &mut DocumentMut, request: &ChangeSettingsRequest) -> Result<(), UiError> {
     if let Some(nickname) = &request.nickname {
-        let nickname = hearth_api::text::plain(nickname.trim(), usize::MAX);
+        let nickname = hearth_model::text::plain(nickname.trim(), usize::MAX);
         if nickname.len() > NICKNAME_BYTES {
             return Err(UiError::value_refused(text!("settings.nickname")));
         }

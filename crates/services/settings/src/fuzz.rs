@@ -1,7 +1,7 @@
 //! Entry point for `hearth-fuzz`. No released program calls it.
 
-use hearth_api::error::UiError;
-use hearth_api::settings::ChangeSettingsRequest;
+use hearth_model::error::UiError;
+use hearth_model::settings::ChangeSettingsRequest;
 
 use crate::file::changed_text;
 use crate::settings::Settings;

@@ -4,8 +4,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::settings::{ChangeSettingsRequest, NodeSettings, PeerAddresses, SettingsReply};
+use hearth_model::error::{ErrorCode, UiError};
+use hearth_model::settings::{ChangeSettingsRequest, NodeSettings, PeerAddresses, SettingsReply};
 use hearth_runtime::run_blocking;
 use hearth_text::text;
 use hearth_types::OwnerAddress;
@@ -382,7 +382,7 @@ fn shown(settings: &Settings) -> NodeSettings {
 
 #[cfg(test)]
 mod tests {
-    use hearth_api::settings::ExplainDuties;
+    use hearth_model::settings::ExplainDuties;
 
     use super::*;
 

@@ -6,7 +6,7 @@
 use std::io;
 use std::path::Path;
 
-use hearth_api::error::{ErrorCode, UiError};
+use hearth_model::error::{ErrorCode, UiError};
 use toml::{Table, Value};
 use toml_edit::DocumentMut;
 

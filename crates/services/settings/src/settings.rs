@@ -10,13 +10,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use hearth_api::secret::Secret;
-use hearth_api::settings::ExplainDuties;
 use hearth_duties::LeaderMismatchPolicy;
 use hearth_files::read::read_stream;
 use hearth_files::write::replace_private;
 use hearth_files::{ReadError, decode, names};
 use hearth_home::folder::{FolderError, refuse_newer};
+use hearth_model::secret::Secret;
+use hearth_model::settings::ExplainDuties;
 use hearth_text::text;
 use hearth_types::typed::bare;
 use hearth_types::{Builder, Network, Networks, OwnerAddress, ValidatorPubkey};
@@ -129,7 +129,7 @@ pub struct Settings {
     pub wait_for_cluster: bool,
     /// Program that keeps the node running. Not in the file.
     #[serde(skip)]
-    pub mode: hearth_api::view::Mode,
+    pub mode: hearth_model::mode::Mode,
     /// Whether a temporary demo has started the node. Not in the file.
     #[serde(skip)]
     pub in_demo: bool,
@@ -183,7 +183,7 @@ impl Default for Settings {
             explorer: None,
             labels: BTreeMap::new(),
             wait_for_cluster: false,
-            mode: hearth_api::view::Mode::Unknown,
+            mode: hearth_model::mode::Mode::Unknown,
             in_demo: false,
         }
     }

@@ -6,8 +6,8 @@ mod chain;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_api::slashing::SlashingImportReply;
 use hearth_home::clock;
+use hearth_model::slashing::SlashingImportReply;
 use hearth_slashing::Interchange;
 use hearth_text::{joined, listed, text};
 use hearth_types::{ChainSpec, Epoch, Network, Root, UnixMillis, ValidatorPubkey};

@@ -3,8 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use hearth_api::error::{ErrorCode, UiError};
 use hearth_home::draft::Unwritable;
+use hearth_model::error::{ErrorCode, UiError};
 use hearth_slashing::{InterchangeError, StorageError};
 use hearth_text::text;
 use hearth_types::{Epoch, Network, Networks, Root};

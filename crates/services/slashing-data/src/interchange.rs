@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use hearth_api::slashing::{
+use hearth_home::clock;
+use hearth_home::draft::{Unwritable, put_whole};
+use hearth_model::slashing::{
     ImportedValidator, RecordKeys, RecordReach, RecordedValidator, SlashingExportReply, SlashingImportReply,
     SlashingReply,
 };
-use hearth_home::clock;
-use hearth_home::draft::{Unwritable, put_whole};
 use hearth_slashing::{EpochStart, Extent, Form, ImportSummary, Interchange, Overview, SlashingDb};
 use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, Network, Root, ScheduledFork, UnixMillis, ValidatorPubkey,
@@ -217,7 +217,7 @@ mod tests {
     use hearth_testkit::chain_spec;
     use hearth_types::{Root, Slot};
 
-    use hearth_api::error::{ErrorCode, UiError};
+    use hearth_model::error::{ErrorCode, UiError};
 
     use super::*;
 

@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use futures::lock::Mutex;
-use hearth_api::commands::{ResumeReply, ResumeRequest};
-use hearth_api::error::UiError;
-use hearth_api::slashing::{
-    SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
-};
 use hearth_home::clock;
+use hearth_model::error::UiError;
+use hearth_model::slashing::{
+    ResumeReply, ResumeRequest, SlashingExportReply, SlashingExportRequest, SlashingImportReply,
+    SlashingImportRequest, SlashingReply,
+};
 use hearth_runtime::quiet_time::until_quiet;
 use hearth_runtime::{absolute, run_blocking};
 use hearth_slashing::{ImportSummary, Interchange, Overview};

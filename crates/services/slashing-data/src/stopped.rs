@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use hearth_api::slashing::{
+use hearth_home::folder::{DataFolder, SIGNING_HISTORY};
+use hearth_model::slashing::{
     SlashingExportReply, SlashingExportRequest, SlashingImportReply, SlashingImportRequest, SlashingReply,
 };
-use hearth_home::folder::{DataFolder, SIGNING_HISTORY};
 use hearth_slashing::{OpenError, SlashingDb};
 use hearth_types::{Epoch, Network, ValidatorPubkey};
 use thiserror::Error;

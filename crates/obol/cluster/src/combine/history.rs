@@ -5,10 +5,10 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use hearth_api::slashing::RecordReach;
 use hearth_files::write::replace_private;
 use hearth_home::clock;
 use hearth_home::draft::Unwritable;
+use hearth_model::slashing::RecordReach;
 use hearth_obol::cluster::UsableLock;
 use hearth_slashing::{Interchange, SigningHistory};
 use hearth_slashing_data::{SlashingDataError, check_reach, first_in_the_future_of, stale_since};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use hearth_api::secret::Secret;
+use hearth_model::secret::Secret;
 use hearth_types::ValidatorPubkey;
 
 use super::found::Found;

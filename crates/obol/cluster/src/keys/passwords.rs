@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use hearth_api::secret::Secret;
 use hearth_crypto::SecretKey;
+use hearth_model::secret::Secret;
 use hearth_signer::keystore::{KeystoreError, Password};
 
 use super::encrypted::Encrypted;

@@ -5,7 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
-use hearth_api::split::{FoundHistory, KeystorePlace};
+use hearth_model::split::{FoundHistory, KeystorePlace};
 use hearth_slashing_data::{LODESTAR_EXPORT, PRYSM_EXPORT, export_needed_for, exports_in};
 
 /// Defaults of one program. Paths are in the home folder, for all systems. `{network}` is the name of the network, and

@@ -5,7 +5,7 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 
-use hearth_api::secret::Secret;
+use hearth_model::secret::Secret;
 use hearth_types::typed::{AddressError, Prefixed, bare, items};
 use hearth_types::{OwnerAddress, ValidatorPubkey};
 use serde::de::{Deserialize as _, Deserializer, Error, SeqAccess, Visitor};

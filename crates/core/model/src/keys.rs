@@ -7,17 +7,17 @@ use crate::secret::Secret;
 
 /// Requests the key shares.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct KeysRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
 }
 
 /// Public data of the key shares.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct KeysReply {
     /// One for each validator; none while the node has no cluster.
     pub shares: Vec<KeyShare>,
@@ -45,13 +45,13 @@ pub struct KeysReply {
     pub switch: Option<KeySwitch>,
     /// Key of the node's operator of SSV Network. It belongs to no cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub operator_key: Option<OperatorKeyFacts>,
 }
 
 /// Public data of an operator key.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct OperatorKeyFacts {
     /// Its folder.
     pub folder: String,
@@ -63,10 +63,10 @@ pub struct OperatorKeyFacts {
 
 /// Key shares that were replaced. Any `needed` of them always give the validator keys.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct KeyGeneration {
     /// Lock hash of their cluster.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub cluster: ClusterId,
     /// Time at which the node continued with newer ones.
     pub replaced_ms: u64,
@@ -104,7 +104,7 @@ impl KeyGeneration {
 
 /// This operator's key share of an earlier generation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum OldKeyShare {
     /// This operator had none, or its folder was moved.
@@ -117,10 +117,10 @@ pub enum OldKeyShare {
 
 /// New key shares that wait until all operators have them. The old ones continue.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct KeySwitch {
     /// Lock hash of the changed cluster.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub cluster: ClusterId,
     /// Whether all operators have agreed on an epoch. It begins within a quarter of an hour.
     pub agreed: bool,
@@ -132,22 +132,22 @@ pub struct KeySwitch {
 
 /// Confirms that the old key shares are removed from the validator client. The new ones wait for that.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct ConfirmClientRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
 }
 
 /// Confirms that the old key share of an operator is lost: it never signs again, on any computer and from any
 /// backup. The new ones do not wait for it.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct ConfirmLostShareRequest {
     /// Cluster that waits with newer ones, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// Number of the operator.
     pub operator: u8,
@@ -157,11 +157,11 @@ pub struct ConfirmLostShareRequest {
 
 /// Destroys this operator's replaced key shares, with their passwords and the backups at known places.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct DestroyOldSharesRequest {
     /// Cluster that continues with newer ones, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// Whether the owner has read the effect and confirms it.
     pub confirmed: bool,
@@ -169,7 +169,7 @@ pub struct DestroyOldSharesRequest {
 
 /// Result of destroying replaced key shares.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct DestroyOldSharesReply {
     /// Deleted backups.
     pub backups: Vec<String>,
@@ -179,56 +179,56 @@ pub struct DestroyOldSharesReply {
 
 /// A key share.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct KeyShare {
     /// Validator of the share.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub validator: ValidatorPubkey,
     /// Public key of the share.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub share: ValidatorPubkey,
 }
 
 /// Creates a backup.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct BackUpRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// Path of the new file, on the node's computer.
     pub path: String,
     /// Passphrase for the new file.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub passphrase: Secret,
 }
 
 /// Tests a backup: opens it in memory and checks it.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct TestBackupRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// Path of the file, on the node's computer.
     pub path: String,
     /// Passphrase of the file.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub passphrase: Secret,
 }
 
 /// Restores the cluster of a backup on a computer that replaces a lost one. Its node waits three epochs before
 /// it signs.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct RestoreBackupRequest {
     /// Path of the file, on the node's computer.
     pub path: String,
     /// Passphrase of the file.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub passphrase: Secret,
     /// Whether the owner has confirmed that the node of the backup never signs again.
     pub confirmed: bool,
@@ -236,7 +236,7 @@ pub struct RestoreBackupRequest {
 
 /// Imports the cluster of a Charon folder.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct ImportCharonRequest {
     /// Path of the folder, on the node's computer.
@@ -249,14 +249,14 @@ pub struct ImportCharonRequest {
 
 /// Cluster that was restored or imported.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct NewClusterReply {
     /// Its folder.
     pub folder: String,
     /// Its name; may be empty.
     pub name: String,
     /// Hash of its lock.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub cluster: ClusterId,
     /// Number of this node's operator in the cluster.
     pub operator: u8,
@@ -271,17 +271,17 @@ pub struct NewClusterReply {
     pub settings: Vec<String>,
     /// Sentences about the validators that an imported signing history protects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub history: Option<String>,
     /// Sentences about the parts of the old node that have not come with it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
+    #[cfg_attr(feature = "typescript", ts(optional, as = "Option<Vec<String>>"))]
     pub left_behind: Vec<String>,
 }
 
 /// Content of a backup.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct BackupReply {
     /// Path of the file.
     pub path: String,
@@ -290,7 +290,7 @@ pub struct BackupReply {
     /// The cluster's name.
     pub cluster: String,
     /// Hash of its lock.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub lock_hash: ClusterId,
     /// Number of the operator that made it.
     pub operator: u8,
@@ -303,6 +303,6 @@ pub struct BackupReply {
     pub sheet: Option<String>,
     /// Sentences about the parts of the node that it lacks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
+    #[cfg_attr(feature = "typescript", ts(optional, as = "Option<Vec<String>>"))]
     pub left_behind: Vec<String>,
 }

@@ -11,18 +11,18 @@ use crate::beacons::BeaconState;
 
 /// Requests the deposit files of a cluster.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct DepositRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
 }
 
 /// Deposit files of a cluster. Each was read and checked again: roots, signatures, validators and withdrawal
 /// addresses.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct DepositReply {
     /// Name of the network.
     pub network: String,
@@ -37,7 +37,7 @@ pub struct DepositReply {
     pub lido: Option<String>,
     /// Reason why the files are left out, in whole sentences.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub withheld: Option<String>,
     /// The files. There are none if they were not kept, for example on a restored node.
     pub files: Vec<DepositFile>,
@@ -45,7 +45,7 @@ pub struct DepositReply {
 
 /// Deposit file for the launchpad.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct DepositFile {
     /// Path of the file.
     pub path: String,
@@ -57,13 +57,13 @@ pub struct DepositFile {
 
 /// One deposit.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct DepositDetail {
     /// Key of the validator.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub pubkey: ValidatorPubkey,
     /// Amount in Gwei.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub amount: Gwei,
     /// Address that receives stake and rewards, if this is the first deposit for the validator.
     pub withdrawal_address: String,
@@ -71,26 +71,26 @@ pub struct DepositDetail {
 
 /// State of a cluster's deposit.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(default)]
 pub struct DepositView {
     /// Next step, according to the chain.
     pub step: DepositStep,
     /// Smallest stake of a validator, in Gwei.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub stake: Gwei,
     /// Announcements of operators that neither their author nor a final block has ended.
     pub said: Vec<DepositWord>,
     /// Progress of a deposit that the chain has received. `None`: there is none, or a validator has had duties.
     pub queue: Option<DepositQueue>,
     /// The first ten validators that need the next deposit.
-    #[cfg_attr(test, ts(type = "string[]"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string[]"))]
     pub validators: Vec<ValidatorPubkey>,
 }
 
 /// Progress of a deposit between the chain's queue and the first duty.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(default)]
 pub struct DepositQueue {
     /// Place in the queue, counted from 1. `None`: the chain has added the deposit to its validator.
@@ -101,7 +101,7 @@ pub struct DepositQueue {
 
 /// Next step of a deposit.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum DepositStep {
     /// Unknown: the chain was not queried yet, or the query failed.
@@ -112,7 +112,7 @@ pub enum DepositStep {
         /// Validators without a deposit.
         validators: u32,
         /// Amount for each, in Gwei.
-        #[cfg_attr(test, ts(type = "string"))]
+        #[cfg_attr(feature = "typescript", ts(type = "string"))]
         amount: Gwei,
         /// Whether this is the full planned stake, so that no smaller deposit can be tried first.
         whole: bool,
@@ -129,10 +129,10 @@ pub enum DepositStep {
         /// Validators that need more stake.
         validators: u32,
         /// Signed deposit for each, in Gwei.
-        #[cfg_attr(test, ts(type = "string"))]
+        #[cfg_attr(feature = "typescript", ts(type = "string"))]
         amount: Gwei,
         /// Largest missing stake of a validator, in Gwei.
-        #[cfg_attr(test, ts(type = "string"))]
+        #[cfg_attr(feature = "typescript", ts(type = "string"))]
         missing: Gwei,
     },
     /// The validators have the planned stake.
@@ -157,7 +157,7 @@ impl DepositStep {
 
 /// Announcement of an operator about the next deposit.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct DepositWord {
     /// Number of the operator.
     pub seat: u8,
@@ -169,7 +169,7 @@ pub struct DepositWord {
 
 /// Announcement of this operator about the next deposit.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum DepositProgress {
     /// No deposit, or a correction of an earlier announcement.
@@ -183,11 +183,11 @@ pub enum DepositProgress {
 
 /// Announces the state of this operator's deposit to the others.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct AnnounceDepositRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// State of the deposit.
     pub progress: DepositProgress,
@@ -195,16 +195,16 @@ pub struct AnnounceDepositRequest {
 
 /// Confirms the announcement. The others receive it when they are online.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct AnnounceDepositReply {}
 
 /// Confirms what the node of an operator cannot show: that it has the same lock, or a tested backup.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct ConfirmOperatorRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// Number of the operator.
     pub seat: u8,
@@ -213,67 +213,67 @@ pub struct ConfirmOperatorRequest {
     /// Whether it is about the backup. Default: it is about the lock.
     // Nodes of earlier versions reject unknown fields, so this one is left out without a value.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub backup: Option<bool>,
 }
 
 /// Confirms that the result is stored on this computer.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ConfirmOperatorReply {}
 
 /// Shows the deposits that `sign_deposits` would sign for the same values.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct PlanDepositsRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// Public keys of the validators. Default: all of the cluster.
-    #[cfg_attr(test, ts(type = "string[]"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string[]"))]
     pub validators: Vec<ValidatorPubkey>,
     /// Amounts in Gwei. Each validator gets one deposit of each.
-    #[cfg_attr(test, ts(type = "string[]"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string[]"))]
     pub amounts: Vec<Gwei>,
 }
 
 /// Deposits that the owner can sign.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct PlanDepositsReply {
     /// Sentences with their amounts and withdrawal addresses.
     pub sentences: Vec<String>,
     /// Identifies these deposits.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub hash: Root,
 }
 
 /// Signs deposits with this operator's key shares, and leaves the partial signatures at Obol's API. They go to
 /// the withdrawal address of the plan.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct SignDepositsRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// Public keys of the validators. Default: all of the cluster.
-    #[cfg_attr(test, ts(type = "string[]"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string[]"))]
     pub validators: Vec<ValidatorPubkey>,
     /// Amounts in Gwei. Each validator gets one deposit of each.
-    #[cfg_attr(test, ts(type = "string[]"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string[]"))]
     pub amounts: Vec<Gwei>,
     /// Hash from `plan_deposits`. The node signs nothing if the deposits have another one. Default: no check.
     // Nodes of earlier versions reject unknown fields, so this one is left out without a value.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional, type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(optional, type = "string"))]
     pub seen: Option<Root>,
 }
 
 /// Confirms that the service has the partial signatures.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct SignDepositsReply {
     /// Number of signed deposits.
     pub deposits: u32,
@@ -282,17 +282,17 @@ pub struct SignDepositsReply {
 /// Combines the partial signatures that the operators left at Obol's API, and adds the deposits to the files in
 /// the cluster's folder.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct FetchDepositsRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
 }
 
 /// Result of combining partial signatures.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct FetchDepositsReply {
     /// Deposit files with new deposits.
     pub files: Vec<String>,
@@ -304,7 +304,7 @@ pub struct FetchDepositsReply {
 
 /// Whether another operator has a tested backup.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum BackupCheck {
     /// Its node does not report that, such as Charon.
@@ -327,7 +327,7 @@ impl BackupCheck {
 
 /// Whether an operator has this cluster's lock and its key share.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum LockCheck {
     /// Its node has not reported yet, or is offline.
@@ -363,7 +363,7 @@ impl LockCheck {
 
 /// Whether an operator's node follows the chain, so that it can perform duties.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum ChainCheck {
     /// Its node has not reported yet.

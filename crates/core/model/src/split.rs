@@ -7,13 +7,13 @@ use crate::secret::Secret;
 
 /// Looks for keystores in the folders that validator clients and deposit tools use by default.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct FindKeystoresRequest {}
 
 /// Folders that were found.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct FindKeystoresReply {
     /// Those on the node's computer that its user can read.
     pub places: Vec<KeystorePlace>,
@@ -21,7 +21,7 @@ pub struct FindKeystoresReply {
 
 /// Folder with keystores.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct KeystorePlace {
     /// Program that uses it.
     pub program: String,
@@ -35,7 +35,7 @@ pub struct KeystorePlace {
 
 /// Origin of the keys that the organizer of a split must remove from the old validator client.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct KeysToRemove {
     /// Folder in which the node has opened their keystores.
     pub folder: String,
@@ -45,7 +45,7 @@ pub struct KeysToRemove {
 
 /// Signing history of the old validator client, as the organizer of a split sees it.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct OldHistoryView {
     /// The one next to the opened keystores.
     pub found: Option<FoundHistory>,
@@ -53,11 +53,11 @@ pub struct OldHistoryView {
     pub sent: Option<String>,
     /// Sentences about the validators that the sent history protects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub summary: Option<String>,
     /// Warning if the sent history lacks recent attestations.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub warning: Option<String>,
     /// Seats whose version of Hearth ignores it. Their operators import that file by hand.
     pub outdated: Vec<u8>,
@@ -65,7 +65,7 @@ pub struct OldHistoryView {
 
 /// Database with the signing history of a validator client.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct FoundHistory {
     /// Name of the client.
     pub program: String,
@@ -77,7 +77,7 @@ pub struct FoundHistory {
 
 /// Opens keystores for the next plan, or again for a planned cluster after a restart. The keys stay in the node.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct OpenKeystoresRequest {
     /// Folder with the keystores, and possibly their passwords.
@@ -85,13 +85,13 @@ pub struct OpenKeystoresRequest {
     /// Password to try besides those in the folder.
     pub password: Option<Secret>,
     /// Validator whose withdrawal address the cluster gets. Default: the first one that can be split.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub validator: Option<ValidatorPubkey>,
 }
 
 /// Validators of the keystores, as the chain shows them.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct OpenKeystoresReply {
     /// Those that can be split.
     pub validators: Vec<SplitValidator>,
@@ -103,18 +103,18 @@ pub struct OpenKeystoresReply {
     pub left_out: Vec<String>,
     /// Sentences about a check that the node could not make.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub warning: Option<String>,
 }
 
 /// Validator that can be split.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct SplitValidator {
     /// Its public key.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub pubkey: ValidatorPubkey,
     /// Its index.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub index: ValidatorIndex,
 }

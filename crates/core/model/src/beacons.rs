@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// A beacon node.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct BeaconView {
     /// Its address without secrets.
     pub url: String,
@@ -17,7 +17,7 @@ pub struct BeaconView {
     /// Whether it can be used.
     pub state: BeaconState,
     /// Slot of its head.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub head_slot: Option<Slot>,
     /// Response time of its sync status.
     pub latency_ms: Option<u64>,
@@ -27,17 +27,17 @@ pub struct BeaconView {
     pub last_error: Option<String>,
     /// Error with which each read of its blocks has failed for an epoch. It performs duties all the same.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub blocks_error: Option<String>,
     /// Starts of the network upgrades in its schedule. Empty: unknown.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[cfg_attr(test, ts(as = "Option<Vec<u64>>", optional))]
+    #[cfg_attr(feature = "typescript", ts(as = "Option<Vec<u64>>", optional))]
     pub forks_ms: Vec<u64>,
 }
 
 /// Whether a beacon node can be used.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum BeaconState {
     /// Not checked yet.
@@ -74,7 +74,7 @@ impl BeaconState {
 
 /// Reason why the lack of a working beacon node is not critical.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum BeaconExcuse {
     /// The clients that Hearth runs sync for the first time.
@@ -85,7 +85,7 @@ pub enum BeaconExcuse {
 
 /// Requests a search for beacon nodes.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct FindBeaconsRequest {
     /// Addresses to check, at most [`Self::MAX_ADDRESSES`]. If there are none, the usual ports of this computer are
@@ -100,7 +100,7 @@ impl FindBeaconsRequest {
 
 /// Result of the search.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct FindBeaconsReply {
     /// Beacon nodes that responded. For requested addresses, also those without a response.
     pub found: Vec<FoundBeacon>,
@@ -110,7 +110,7 @@ pub struct FindBeaconsReply {
 
 /// A beacon node, or a requested address without one.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct FoundBeacon {
     /// Its address without secrets.
     pub url: String,
@@ -130,7 +130,7 @@ pub struct FoundBeacon {
 ///
 /// The search ends when its caller requests no further part. So a node never searches by itself.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct SearchHomeRequest {
     /// Addresses that earlier parts have checked, from their reply.
@@ -139,7 +139,7 @@ pub struct SearchHomeRequest {
 
 /// Result of one part of the search.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(default)]
 pub struct SearchHomeReply {
     /// Beacon nodes that responded in this part.

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// Passphrase, password or token. It is sent to the node and nowhere else, never printed, and wiped on drop.
 #[derive(Clone, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(transparent)]
 pub struct Secret(String);
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// Code that a program can react to. The codes cover every error of a command.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum ErrorCode {
     /// No node responds at the address for this data folder.
@@ -48,7 +48,7 @@ pub enum ErrorCode {
 
 /// Error as shown to people. Only `details` may contain a raw error.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[error("{message}")]
 pub struct UiError {
     /// Code for programs.
@@ -63,13 +63,13 @@ pub struct UiError {
     pub details: Option<String>,
     /// Input that the owner must correct, if it is a single one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub field: Option<InputField>,
 }
 
 /// Field of a request that a refusal concerns.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum InputField {
     Name,

@@ -5,17 +5,17 @@ use serde::{Deserialize, Serialize};
 
 /// Requests the settings.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct SettingsRequest {
     /// Cluster with its own settings; `None` for those of the node.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
 }
 
 /// Clusters in which this node reports to the other operators when it passed each stage of a missed duty.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum ExplainDuties {
     /// None.
@@ -29,7 +29,7 @@ pub enum ExplainDuties {
 
 /// Addresses of another operator.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct PeerAddresses {
     /// The operator's number in the cluster.
@@ -40,12 +40,12 @@ pub struct PeerAddresses {
 
 /// Changes settings. Fields without a value stay as they are.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct ChangeSettingsRequest {
     /// Cluster to change. Only its own settings can be changed: where it listens, and the addresses of its
     /// operators.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// Beacon nodes in order of preference. An address as shown in [`NodeSettings`] stands for the stored one
     /// with its secrets.
@@ -65,54 +65,54 @@ pub struct ChangeSettingsRequest {
     /// Whether to keep the computer awake while validators are active. Takes effect at once.
     // Nodes of earlier versions reject unknown fields, so this and the next ones are left out without a value.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub keep_awake: Option<bool>,
     /// Charge of the battery in percent at which the clusters stop; 0: never. Takes effect at once.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub battery_limit: Option<u8>,
     /// URL of Obol's API; empty turns it off. Takes effect at once.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub obol_api: Option<String>,
     /// URL of an execution client, for contract wallets and SSV Network; empty removes it. An address as
     /// shown in [`NodeSettings`] stands for the stored one with its secrets.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub execution_client: Option<String>,
     /// Whether the node looks for releases of Hearth by itself. Takes effect at once.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub check_updates: Option<bool>,
     /// Whether it also uses previews of coming versions. Takes effect at once.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub preview_releases: Option<bool>,
     /// Clusters in which the operators explain missed duties to each other. Takes effect at once.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub explain_duties: Option<ExplainDuties>,
     /// Whether to use blocks from builders.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub builders: Option<bool>,
     /// URLs of the builders that are asked from Gloas on.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub builder_urls: Option<Vec<String>>,
     /// Gas limit that the cluster votes for from Gloas on; empty removes it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub gas_limit: Option<String>,
     /// Address at which the operator of SSV Network takes part in key ceremonies; empty turns that off.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub ssv_ceremonies: Option<String>,
 }
 
 /// The settings of a node.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct NodeSettings {
     /// Beacon nodes in order of preference, without secrets in their addresses.
     pub beacon_nodes: Vec<String>,
@@ -166,7 +166,7 @@ pub struct NodeSettings {
 
 /// Settings, and whether they are in effect.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct SettingsReply {
     /// Settings in the file.
     pub settings: NodeSettings,

@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 /// Signs the exits of validators for this operator. Once enough operators have signed, the validators exit, and
 /// nothing can reverse this.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct ExitRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// Public keys of the validators.
-    #[cfg_attr(test, ts(type = "string[]"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string[]"))]
     pub validators: Vec<ValidatorPubkey>,
     /// Nonce from the reply to the same request without one. Without a valid nonce nothing is signed, so a
     /// recorded request that is sent again has no effect.
@@ -22,7 +22,7 @@ pub struct ExitRequest {
 
 /// Reply to an exit request.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ExitReply {
     /// Whether this operator has signed the exits now. `false`: the request was not confirmed.
     pub agreed: bool,
@@ -32,7 +32,7 @@ pub struct ExitReply {
 
 /// State of a validator's exit.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ExitDetail {
     /// Numbers of the operators that have signed the exit.
     pub operators: Vec<u8>,
@@ -45,7 +45,7 @@ pub struct ExitDetail {
 
 /// Stage of an exit.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum ExitStage {
     /// Too few operators have signed it.

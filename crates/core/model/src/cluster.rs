@@ -7,20 +7,20 @@ use crate::exit::ExitDetail;
 
 /// Requests the details of a cluster. Default: the node's only one.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct ClusterRequest {
     /// Hash of its lock.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
 }
 
 /// Details of a cluster.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ClusterReply {
     /// Hash of its lock.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub cluster: ClusterId,
     /// Name from the cluster definition.
     pub name: String,
@@ -46,7 +46,7 @@ pub struct ClusterReply {
 
 /// Operator as listed in the lock.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct OperatorDetail {
     /// Number of the operator: its share index.
     pub number: u8,
@@ -58,13 +58,13 @@ pub struct OperatorDetail {
 
 /// Details of a validator.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ValidatorDetail {
     /// Its group public key.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub pubkey: ValidatorPubkey,
     /// Its index; `None` while the chain does not have the validator.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub index: Option<ValidatorIndex>,
     /// State of the validator.
     pub stage: ValidatorStage,
@@ -86,7 +86,7 @@ pub struct ValidatorDetail {
 
 /// State of a validator.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum ValidatorStage {
     /// The chain was not queried yet.

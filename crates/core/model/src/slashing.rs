@@ -1,21 +1,21 @@
 //! Signing history of attestations and blocks, and its exchange with other programs.
 
-use hearth_types::{ClusterId, Epoch, Slot, ValidatorPubkey};
+use hearth_types::{ClusterId, Epoch, ExecutionAddress, Slot, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 /// Requests a summary of the signing history.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct SlashingRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
 }
 
 /// Summary of the signing history.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct SlashingReply {
     /// Validators, in the order of their keys.
     pub validators: Vec<RecordedValidator>,
@@ -25,10 +25,10 @@ pub struct SlashingReply {
 
 /// Signing history of one validator.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct RecordedValidator {
     /// Public key of the validator.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub pubkey: ValidatorPubkey,
     /// Highest signed values.
     pub reach: RecordReach,
@@ -38,22 +38,22 @@ pub struct RecordedValidator {
 
 /// Highest signed values of a validator. Nothing that conflicts with them is signed. `None`: nothing is known.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct RecordReach {
     /// Highest source epoch of an attestation.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub source: Option<Epoch>,
     /// Highest target epoch of an attestation.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub target: Option<Epoch>,
     /// Highest slot of a block.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub block: Option<Slot>,
 }
 
 /// Keys that identify the validators in a file.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum RecordKeys {
     /// Group public keys, for another Hearth.
@@ -65,11 +65,11 @@ pub enum RecordKeys {
 
 /// Exports the signing history to a file (EIP-3076).
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct SlashingExportRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     #[serde(default)]
     pub cluster: Option<ClusterId>,
     /// Absolute path of the new file.
@@ -84,7 +84,7 @@ pub struct SlashingExportRequest {
 
 /// Result of an export.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct SlashingExportReply {
     /// Path of the file.
     pub path: String,
@@ -96,11 +96,11 @@ pub struct SlashingExportReply {
 
 /// Shows what a file (EIP-3076) adds to the signing history. Imports it if confirmed.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct SlashingImportRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     #[serde(default)]
     pub cluster: Option<ClusterId>,
     /// Absolute path of a file, a folder or a database. It identifies the validators by their group public keys or by
@@ -108,7 +108,7 @@ pub struct SlashingImportRequest {
     pub path: String,
     /// Further ones.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
+    #[cfg_attr(feature = "typescript", ts(optional, as = "Option<Vec<String>>"))]
     pub more_paths: Vec<String>,
     /// Whether the owner has read the effect and confirms it.
     #[serde(default)]
@@ -124,7 +124,7 @@ impl SlashingImportRequest {
 
 /// Effect of an import.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct SlashingImportReply {
     /// Whether the file was imported. `false`: the request was not confirmed.
     pub imported: bool,
@@ -137,11 +137,11 @@ pub struct SlashingImportReply {
     pub unknown_validators: u32,
     /// Sentences about the validators that the file protects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub summary: Option<String>,
     /// Sentences about those for which it is empty or old.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub warning: Option<String>,
 }
 
@@ -154,10 +154,10 @@ impl SlashingImportReply {
 
 /// Effect of an import on one validator. The highest values never decrease.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ImportedValidator {
     /// Public key of the validator.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub pubkey: ValidatorPubkey,
     /// Highest signed values without the file ...
     pub before: RecordReach,
@@ -167,3 +167,23 @@ pub struct ImportedValidator {
     /// slashed.
     pub slashable: u32,
 }
+
+/// Resumes validators that were stopped. The owner knows why they were slashed, or which program signed for
+/// them.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct ResumeRequest {
+    /// Cluster, by the hash of its lock. Default: the node's only one.
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
+    pub cluster: Option<ClusterId>,
+    /// In committees of SSV Network: the account whose validators are resumed. Default: the only one that waits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "typescript", ts(optional, type = "string"))]
+    pub owner: Option<ExecutionAddress>,
+}
+
+/// Confirms that the validators were resumed.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct ResumeReply {}

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// Content of a charter.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct CharterForm {
     /// Share of the cluster's votes that may be late or missing, in addition to the network's share. In
@@ -35,7 +35,7 @@ pub struct CharterForm {
 
 /// State of a charter for this operator.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum CharterState {
     /// It applies this month.
@@ -50,7 +50,7 @@ pub enum CharterState {
 
 /// Signature of an operator under a charter.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct CharterSigner {
     /// Number of the operator.
     pub operator: u8,
@@ -62,7 +62,7 @@ pub struct CharterSigner {
 
 /// Line of a charter in words.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct CharterLine {
     /// Its name.
     pub name: String,
@@ -72,10 +72,10 @@ pub struct CharterLine {
 
 /// Charter with its signatures.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct CharterView {
     /// Hash that identifies it.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub hash: Root,
     /// Six words of the hash. Operators compare them before they sign.
     pub words: Vec<String>,
@@ -91,17 +91,17 @@ pub struct CharterView {
 
 /// Requests the charters of a cluster.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct CharterRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
 }
 
 /// Charters of a cluster.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct CharterReply {
     /// The state of the charter as a sentence.
     pub sentence: String,
@@ -117,7 +117,7 @@ pub struct CharterReply {
 
 /// Change of the charter by this operator.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum CharterChange {
     /// Propose and sign a new charter.
@@ -128,7 +128,7 @@ pub enum CharterChange {
     /// Sign the charter of another operator.
     Sign {
         /// Its hash.
-        #[cfg_attr(test, ts(type = "string"))]
+        #[cfg_attr(feature = "typescript", ts(type = "string"))]
         hash: Root,
     },
     /// Leave all charters at the end of the month. The node no longer reports its observations.
@@ -137,12 +137,12 @@ pub enum CharterChange {
 
 /// Changes the charter of a cluster.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct ChangeCharterRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[serde(default)]
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// The change.
     pub change: CharterChange,
@@ -150,7 +150,7 @@ pub struct ChangeCharterRequest {
 
 /// Votes that may be late or missing, in thousandths of a vote.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct VoteBudget {
     /// All that the charter allows.
     pub allowed: u64,
@@ -167,7 +167,7 @@ impl VoteBudget {
 
 /// Budget of a cluster in the current month.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct BudgetStatus {
     /// Budget of the month so far, from the notes of all operators.
     pub month: VoteBudget,
@@ -177,12 +177,12 @@ pub struct BudgetStatus {
 
 /// Month of an operator.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct OperatorReport {
     /// Number of the operator.
     pub operator: u8,
     /// Charter that applies to the operator, by its hash.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub charter: Option<Root>,
     /// Share of duties that it has to sign, in hundredths of a percent.
     pub target: Option<u32>,
@@ -211,7 +211,7 @@ pub struct OperatorReport {
 
 /// Numbers of a month. They follow from the notes of the operators alone.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct MonthReport {
     /// The month in UTC, such as `2026-11`.
     pub month: String,
@@ -226,7 +226,7 @@ pub struct MonthReport {
     /// Attestations that would be late or missing with the network's share, in millionths.
     pub network_missed: u64,
     /// Charter of the cluster, by its hash.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub charter: Option<Root>,
     /// Its budget.
     pub budget: Option<VoteBudget>,
@@ -236,7 +236,7 @@ pub struct MonthReport {
 
 /// Signed note of an operator. Byte strings have the form `0x…`.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ReportNote {
     /// Number of the operator.
     pub operator: u8,
@@ -245,10 +245,10 @@ pub struct ReportNote {
     /// Its subject.
     pub subject: String,
     /// Its time.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub at_ms: UnixMillis,
     /// Its end.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub until_ms: UnixMillis,
     /// Its content.
     pub body: String,
@@ -269,11 +269,11 @@ pub struct ReportFile {
 
 /// Requests the report of a month.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct ReportRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// The month, such as `2026-11`. Default: the current one.
     pub month: Option<String>,
@@ -283,7 +283,7 @@ pub struct ReportRequest {
 
 /// Report of a month.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ReportReply {
     /// The numbers.
     pub report: MonthReport,

@@ -5,13 +5,13 @@ use serde::{Deserialize, Serialize};
 
 /// Requests the settings for display.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct DisplayRequest {}
 
 /// Settings for display.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct DisplaySettings {
     /// Names that the owner gave to validators.
     pub labels: Vec<ValidatorLabel>,
@@ -26,11 +26,11 @@ pub struct DisplaySettings {
 
 /// Name of a validator.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct ValidatorLabel {
     /// Public key of the validator.
-    #[cfg_attr(test, ts(type = "string"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub pubkey: ValidatorPubkey,
     /// Its name.
     pub label: String,
@@ -38,7 +38,7 @@ pub struct ValidatorLabel {
 
 /// Changes settings for display. The change applies at once.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct ChangeDisplayRequest {
     /// New names. An empty one removes the name. Validators that are not listed keep theirs.

@@ -10,7 +10,7 @@ pub const MAX_FACT_BYTES: usize = 64;
 
 /// Fact about a node.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum NodeFact {
     /// Programs of its beacon nodes.
@@ -112,7 +112,7 @@ impl NodeFact {
 
 /// Fact in words.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ReportedFact {
     /// The fact.
     pub fact: NodeFact,
@@ -124,7 +124,7 @@ pub struct ReportedFact {
 
 /// Condition of an operator's node, as that node reports it.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct NodeCondition {
     /// Time of the report, by the clock of that node.
     pub at_ms: u64,
@@ -138,13 +138,13 @@ pub struct NodeCondition {
     pub backup_tested: Option<bool>,
     /// Start of the newest network upgrade that one of its beacon nodes has. `None`: not reported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub newest_fork_ms: Option<u64>,
 }
 
 /// Fact about this node, and whether the other operators see it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct DisclosureLine {
     /// The fact.
     pub fact: NodeFact,
@@ -158,17 +158,17 @@ pub struct DisclosureLine {
 
 /// Requests the facts about this node that the other operators can see.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct DisclosureRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
 }
 
 /// Facts about this node that the other operators can see.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct DisclosureReply {
     /// One for each fact, in display order.
     pub lines: Vec<DisclosureLine>,
@@ -179,7 +179,7 @@ pub struct DisclosureReply {
 
 /// Decision about a fact.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct DisclosureChange {
     /// The fact.
@@ -193,18 +193,18 @@ pub struct DisclosureChange {
 
 /// Decides which facts about this node the other operators see. Afterwards the window does not ask again.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct DiscloseRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
-    #[cfg_attr(test, ts(type = "string | null"))]
+    #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// Decisions. All other facts stay as they are.
     pub changes: Vec<DisclosureChange>,
     /// Whether the node takes no part in agreements about restarts, absences and live drills.
     // Nodes of earlier versions reject unknown fields, so it is left out without a value.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub abstains: Option<bool>,
 }
 
