@@ -24,7 +24,7 @@ pub(crate) const UNSETTLED: u64 = 128;
 /// Execution client on the right chain.
 pub(crate) struct Contracts {
     pub(crate) client: ExecutionClient,
-    /// Its newest block at the connection.
+    /// Newest block of the client at the connection.
     pub(crate) head: u64,
 }
 
@@ -34,7 +34,10 @@ impl Contracts {
         let client = ExecutionClient::new(url?.parse().ok()?).ok()?;
         let answers = async { tokio::try_join!(client.chain_id(), client.block(None)) };
         let (id, head) = tokio::time::timeout(TIME, answers).await.ok()?.ok()?;
-        Some(Self { client, head: head.filter(|_| id == chain_id)?.block.number })
+        if id != chain_id {
+            return None;
+        }
+        Some(Self { client, head: head?.block.number })
     }
 
     /// The same if it is synced. Otherwise it would show an earlier owner, and no new event.

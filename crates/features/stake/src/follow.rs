@@ -218,10 +218,10 @@ impl Request {
         next.stage = match effect {
             Effect::Waiting(until) => {
                 // The owner must run the source until its exit.
-                let until = validator
-                    .filter(|_| next.duties_left && self.target.is_some())
-                    .map(|it| it.exit_epoch)
-                    .or(until);
+                let until = match validator {
+                    Some(source) if next.duties_left && self.target.is_some() => Some(source.exit_epoch),
+                    _ => until,
+                };
                 next.until_ms = until.and_then(|epoch| state.start_ms(epoch));
                 if is_certain { Queued } else { Accepted }
             }
@@ -235,7 +235,10 @@ impl Request {
                 next.before.looked = state.now;
                 next.before.stake = state.stake_of(self.validator);
                 let is_passed = self.stage == InBlock && logged.is_some();
-                next.seen = self.seen.filter(|_| is_passed).or(logged.and_then(|logged| logged.passed));
+                next.seen = match self.seen {
+                    Some(seen) if is_passed => Some(seen),
+                    _ => logged.and_then(|logged| logged.passed),
+                };
                 match logged {
                     Some(logged) if is_passed && is_final => next.without_effect(state, logged),
                     Some(_) => InBlock,
@@ -373,7 +376,7 @@ impl Request {
             at_ms: self.at_ms,
             stage: self.stage,
             text,
-            until_ms: self.until_ms.filter(|_| is_waiting),
+            until_ms: if is_waiting { self.until_ms } else { None },
             hash: self.hash,
         }
     }

@@ -110,9 +110,13 @@ impl Clusters {
 /// Reads an index or a public key, as people copy them.
 fn parse(typed: &str) -> Result<ValidatorName, UiError> {
     let typed = bare(typed).to_ascii_lowercase();
-    let index = typed.parse().ok().filter(|_| typed.len() < 20).map(ValidatorName::Index);
-    let key = || format!("0x{}", typed.trim_start_matches("0x")).parse().ok().map(ValidatorName::Key);
-    index.or_else(key).ok_or_else(|| UiError::value_refused(text!("stake.refusal.name")))
+    if typed.len() < 20
+        && let Ok(index) = typed.parse()
+    {
+        return Ok(ValidatorName::Index(index));
+    }
+    let key = format!("0x{}", typed.trim_start_matches("0x")).parse();
+    key.map(ValidatorName::Key).map_err(|_| UiError::value_refused(text!("stake.refusal.name")))
 }
 
 impl<H: Host> StakeService<H> {

@@ -113,10 +113,12 @@ impl Host for ClientsHost {
             self.node.questions.request(|reply| Question::Cluster(cluster.id, reply)).await.ok().flatten();
         ClusterPlace {
             seat: cluster.seats.iter().find(|seat| seat.me).map(|seat| seat.number),
-            fee_recipient: facts
-                .as_ref()
-                .filter(|_| cluster.has(Feature::OwnValidators))
-                .and_then(|facts| Some(facts.validators.first()?.fee_recipient.clone())),
+            fee_recipient: match &facts {
+                Some(facts) if cluster.has(Feature::OwnValidators) => {
+                    facts.validators.first().map(|validator| validator.fee_recipient.clone())
+                }
+                _ => None,
+            },
             network: view.network.as_ref().map(|network| network.name.clone()).or_else(|| facts?.network),
         }
     }
@@ -152,7 +154,7 @@ impl Host for ClientsHost {
         }
         let Ok(reply) = self.node.settings.change(request).await else { return false };
         let is_new_beacon_node = reply.restart_needed && is_used && layer == ClientLayer::Consensus;
-        if let Some(restart) = self.restart.as_ref().filter(|_| is_new_beacon_node) {
+        if is_new_beacon_node && let Some(restart) = &self.restart {
             let _stopping = restart.choose(RestartChoice::WhenSafe).await;
         }
         true

@@ -204,11 +204,9 @@ impl ClusterHandles {
             Some(_) => select(&self.each(), wanted)?.is_some_and(has_operator_key),
             None => self.each().iter().all(has_operator_key),
         };
-        match self.operator().filter(|_| is_of_operator) {
-            Some(operator) => Ok(operator),
-            None => {
-                self.running(wanted, Feature::SigningHistory).map(|handles| handles.signing_history.clone())
-            }
+        match self.operator() {
+            Some(operator) if is_of_operator => Ok(operator),
+            _ => self.running(wanted, Feature::SigningHistory).map(|handles| handles.signing_history.clone()),
         }
     }
 

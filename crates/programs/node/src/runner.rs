@@ -58,7 +58,7 @@ pub enum Clusters {
 
 /// Opened cluster of any protocol.
 pub trait Runner: Send + Sync {
-    /// Its operators, validators and features.
+    /// Operators, validators and features of the runner.
     fn clusters(&self) -> Clusters;
 
     /// Called once the host has admitted it, before the view shows it.

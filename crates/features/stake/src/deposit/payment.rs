@@ -105,7 +105,7 @@ impl Payment {
         Some(first)
     }
 
-    /// Its effects, with the withdrawal address and its controller.
+    /// Effects of the payment, with the withdrawal address and its controller.
     pub(crate) fn explain(&self, state: &ChainState) -> Explanation {
         let mut explanation = match &self.way {
             Way::Transaction(checked, _) => explain(checked, state),
@@ -137,7 +137,9 @@ impl Payment {
         } else {
             effects.push(controller.summary);
         }
-        if let Some(validator) = self.due.subject.index.filter(|_| !self.due.is_planned) {
+        if !self.due.is_planned
+            && let Some(validator) = self.due.subject.index
+        {
             warnings.push(text!("stake.warning.notOwn", validator, address));
         }
         warnings.extend(self.warnings.iter().cloned());
@@ -181,7 +183,7 @@ fn required_sender(
 }
 
 impl Batch {
-    /// Its file with the steps for the payer. `pages`: those of the network.
+    /// The deposit file with the steps for the payer. `pages`: those of the network.
     pub(crate) fn instruct(
         &self,
         file: DepositFile,

@@ -72,9 +72,12 @@ impl<H: Host> StakeService<H> {
             None => Vec::new(),
         };
         // This comes first, so that no advice to wait hides it.
-        let gaining = target
-            .filter(|_| kind == StakeKind::Move)
-            .and_then(|name| states.iter().flatten().find_map(|state| Some(state.named(name)?.pubkey)));
+        let gaining = match (kind, target) {
+            (StakeKind::Move, Some(name)) => {
+                states.iter().flatten().find_map(|state| Some(state.named(name)?.pubkey))
+            }
+            _ => None,
+        };
         let copy_warning = match gaining {
             Some(key) => {
                 self.host.check_copies(&[key], true).await.map_err(|it| Refusal::Quoted(it.reason()))?

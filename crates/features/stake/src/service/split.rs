@@ -33,7 +33,10 @@ impl<H: Host> StakeService<H> {
     /// Refuses to split these keys if a beacon node shows that the chain does not finalize. Returns the genesis
     /// validators root of that chain, if the beacon nodes that respond agree on one.
     pub async fn check_finality(&self, keys: &[ValidatorPubkey]) -> Result<Option<Root>, UiError> {
-        let Some(beacons) = self.host.beacons().filter(|_| !keys.is_empty()) else { return Ok(None) };
+        if keys.is_empty() {
+            return Ok(None);
+        }
+        let Some(beacons) = self.host.beacons() else { return Ok(None) };
         let states = of_each(&beacons, &Wanted::default()).await;
         check_finality(&states).map_err(|refusal| UiError::value_refused(refusal.to_string()))?;
 

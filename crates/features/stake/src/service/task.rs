@@ -95,7 +95,8 @@ impl<H: Host> StakeService<H> {
             queue.note_read(&states, epoch);
         }
 
-        let url = self.host.execution_client().filter(|_| book.open().any(|it| it.stage.blocks_another()));
+        let needs_contracts = book.open().any(|it| it.stage.blocks_another());
+        let url = if needs_contracts { self.host.execution_client() } else { None };
         let contracts = Contracts::connect(url, state.limits.chain_id).await;
         let mut steps = Vec::new();
         for request in book.open() {
@@ -214,9 +215,11 @@ async fn step(
     let first = states.first()?;
     let mut logged = None;
     let mut from_block = request.from_block;
-    let call = request.action.request(request.validator).filter(|_| request.stage.blocks_another());
     let mut is_searched = false;
-    if let Some((call, contracts)) = call.zip(contracts) {
+    if request.stage.blocks_another()
+        && let Some(call) = request.action.request(request.validator)
+        && let Some(contracts) = contracts
+    {
         let owner = first.validator(request.validator).and_then(ChainValidator::address);
         let search = contracts.find(&call, owner, from_block.unwrap_or(contracts.head), &first.spec);
         if let Ok(Some((found, from))) = timeout(SEARCH, search).await {

@@ -29,11 +29,9 @@ impl SigningHistoryCommands for SigningHistoryHandler {
 
     async fn resume(&self, request: ResumeRequest) -> Result<ResumeReply, UiError> {
         // Only committees have owners.
-        let of_owner =
-            self.clusters.operator().filter(|_| request.owner.is_some() && request.cluster.is_none());
-        let history = match of_owner {
-            Some(operator) => operator,
-            None => self.clusters.history(request.cluster)?,
+        let history = match self.clusters.operator() {
+            Some(operator) if request.owner.is_some() && request.cluster.is_none() => operator,
+            _ => self.clusters.history(request.cluster)?,
         };
         history.resume(request).await
     }

@@ -86,10 +86,12 @@ impl ClusterSet<'_> {
 
 /// Whether the node waits for another beacon node, because this one fits no cluster. Shows the reason.
 fn awaits_other(opened: &[Admitted], spec: &ChainSpec, settings: &Settings, events: &StatusSender) -> bool {
+    if !settings.wait_for_cluster {
+        return false;
+    }
     let errors: Option<Vec<RunError>> =
         opened.iter().map(|it| it.check_network(spec, settings).err()).collect();
-    let Some(error) = errors.filter(|_| settings.wait_for_cluster).and_then(|errors| errors.into_iter().next())
-    else {
+    let Some(error) = errors.and_then(|errors| errors.into_iter().next()) else {
         return false;
     };
     tracing::warn!(%error, "waiting for beacon node");
