@@ -27,13 +27,7 @@ fn called(state: &ChainState, key: ValidatorPubkey) -> String {
     state.validator(key).map_or_else(|| key.abbreviated(), |validator| validator.index.to_string())
 }
 
-pub(crate) fn explain(checked: &Checked, state: &ChainState) -> Explanation {
-    let mut explanation = explain_effects(checked.subject(), state);
-    explanation.effects.push(sender(checked));
-    explanation
-}
-
-/// The same without the account that sends it.
+/// Leaves out the account that sends the transaction, because that depends on its form.
 pub(crate) fn explain_effects(
     Subject { validator: key, action, .. }: Subject,
     state: &ChainState,
@@ -137,7 +131,6 @@ pub(crate) fn explain_blind(checked: &Checked) -> Explanation {
         text!("stake.effect.blindExit", validator),
         text!("stake.effect.penalties"),
         text!("stake.effect.permanent"),
-        sender(checked),
     ];
     Explanation {
         title: text!("stake.title.exit", validator),
@@ -146,7 +139,7 @@ pub(crate) fn explain_blind(checked: &Checked) -> Explanation {
     }
 }
 
-fn sender(checked: &Checked) -> String {
+pub(crate) fn explain_sender(checked: &Checked) -> String {
     match (&checked.sender, checked.action.deposited()) {
         (Some(address), _) => text!("stake.effect.sender", address = checksum_address(address)),
         (None, Some(_)) => text!("stake.effect.anySender"),

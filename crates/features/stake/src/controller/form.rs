@@ -16,7 +16,7 @@ use super::Controller;
 use super::manager::{CONSOLIDATION, WITHDRAWAL};
 use super::words::role_names;
 use crate::abi;
-use crate::explain::Explanation;
+use crate::explain::{Explanation, explain_sender};
 use crate::refusal::Refusal;
 use crate::transaction::{Action, Call, Checked, WORD_BYTES};
 
@@ -30,7 +30,7 @@ pub(crate) enum Form {
 }
 
 impl Form {
-    /// Chooses the form, and adds it to the explanation.
+    /// Chooses the form, and adds it and the sender to the explanation.
     ///
     /// Errors: the withdrawal address cannot send the request.
     pub(crate) fn choose(
@@ -38,23 +38,24 @@ impl Form {
         checked: &Checked,
         Explanation { effects, warnings, .. }: &mut Explanation,
     ) -> Result<Self, Refusal> {
-        match (sender, checked.sender) {
-            (Controller::Safe { .. }, _) => {
+        if let (Controller::Manager(_), Some(manager)) = (sender, checked.sender) {
+            let address = checksum_address(&manager);
+            let role = if checked.call.to == WITHDRAWAL_CONTRACT { WITHDRAWAL } else { CONSOLIDATION };
+            effects.push(text!("controller.request.manager", address, role = role_names(role)));
+            if let Action::Withdraw(_) = checked.action {
+                warnings.push(text!("controller.request.threshold"));
+            }
+            return Ok(Self::Manager(manager));
+        }
+
+        effects.push(explain_sender(checked));
+        match sender {
+            Controller::Safe { .. } => {
                 effects.push(text!("controller.request.safe"));
                 return Ok(Self::Safe);
             }
-            (Controller::Manager(_), Some(manager)) => {
-                let address = checksum_address(&manager);
-                let role = if checked.call.to == WITHDRAWAL_CONTRACT { WITHDRAWAL } else { CONSOLIDATION };
-                effects.retain(|effect| *effect != text!("stake.effect.sender", address));
-                effects.push(text!("controller.request.manager", address, role = role_names(role)));
-                if let Action::Withdraw(_) = checked.action {
-                    warnings.push(text!("controller.request.threshold"));
-                }
-                return Ok(Self::Manager(manager));
-            }
-            (Controller::Lido, _) => return Err(Refusal::SenderIsLido),
-            (Controller::Split(owner), _) => {
+            Controller::Lido => return Err(Refusal::SenderIsLido),
+            Controller::Split(owner) => {
                 let reason = match owner {
                     Some(_) => Refusal::SenderIsOwnedSplit,
                     None => Refusal::SenderIsFixedSplit,
@@ -64,7 +65,7 @@ impl Form {
                 }
                 warnings.push(reason.to_string());
             }
-            (Controller::Contract, _) => warnings.push(text!("controller.request.contract")),
+            Controller::Contract => warnings.push(text!("controller.request.contract")),
             _ => {}
         }
         Ok(Self::Direct)

@@ -11,7 +11,7 @@ use super::due::Batch;
 use super::{Due, PaymentVerdict};
 use crate::book::Book;
 use crate::controller::{Controller, Form};
-use crate::explain::{Explanation, explain, explain_effects};
+use crate::explain::{Explanation, explain_effects, explain_sender};
 use crate::follow::{InFile, Request};
 use crate::refusal::{Refusal, require};
 use crate::state::ChainState;
@@ -108,7 +108,11 @@ impl Payment {
     /// Effects of the payment, with the withdrawal address and its controller.
     pub(crate) fn explain(&self, state: &ChainState) -> Explanation {
         let mut explanation = match &self.way {
-            Way::Transaction(checked, _) => explain(checked, state),
+            Way::Transaction(checked, _) => {
+                let mut explanation = explain_effects(checked.subject(), state);
+                explanation.effects.push(explain_sender(checked));
+                explanation
+            }
             Way::File(..) => explain_effects(self.due.subject, state),
         };
         let Explanation { title, effects, warnings } = &mut explanation;

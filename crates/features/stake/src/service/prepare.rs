@@ -13,7 +13,7 @@ use crate::book::Book;
 use crate::check::{StakeOrder, all_refuse, blind_exit, by_all, check};
 use crate::contracts::Contracts;
 use crate::controller::Form;
-use crate::explain::{Explanation, explain, explain_blind};
+use crate::explain::{Explanation, explain_blind, explain_effects, explain_sender};
 use crate::follow::Request;
 use crate::read::{Wanted, of_each};
 use crate::refusal::Refusal;
@@ -30,7 +30,8 @@ pub fn exit_without_node(chain_id: u64, validator: &str) -> Result<PrepareStakeR
         ValidatorName::Index(_) => None,
     };
     let checked = checked.ok_or(Refusal::NeedsPublicKey)?;
-    let Explanation { title, effects, warnings } = explain_blind(&checked);
+    let Explanation { title, mut effects, warnings } = explain_blind(&checked);
+    effects.push(explain_sender(&checked));
     let transaction = Some(checked.transaction(title.clone(), None));
     Ok(PrepareStakeReply {
         title,
@@ -102,7 +103,8 @@ impl<H: Host> StakeService<H> {
         let (sender, fee) = tokio::join!(sender(checked.sender, checked.chain_id, contracts.as_ref()), async {
             requests?.fee(&checked.call.to).await
         });
-        let mut explanation = state.map_or_else(|| explain_blind(&checked), |state| explain(&checked, state));
+        let mut explanation =
+            state.map_or_else(|| explain_blind(&checked), |state| explain_effects(checked.subject(), state));
         let form = Form::choose(&sender, &checked, &mut explanation)?;
         let Explanation { title, effects, mut warnings } = explanation;
         warnings.extend(doubt.map(|refusal| refusal.to_string()));
