@@ -14,6 +14,7 @@ mod later_record;
 mod messages;
 mod metrics;
 mod older_programs;
+mod refusals;
 mod sealed;
 mod third_record;
 
