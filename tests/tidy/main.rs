@@ -9,4 +9,5 @@ mod module_circles;
 mod modules;
 mod tasks;
 mod texts;
+mod view_readers;
 mod workflows;
