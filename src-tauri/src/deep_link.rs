@@ -6,7 +6,10 @@ const LONGEST: usize = 4_096;
 
 /// Returns the route of the window for a link. `None` for links of other programs.
 pub(crate) fn route(link: &str) -> Option<String> {
-    let rest = link.strip_prefix("hearth://").filter(|_| link.len() <= LONGEST)?;
+    if link.len() > LONGEST {
+        return None;
+    }
+    let rest = link.strip_prefix("hearth://")?;
     let mut parts = rest.split(['/', '?', '#']);
     let route = match parts.next() {
         Some("join") => match (parts.next(), parts.next()) {

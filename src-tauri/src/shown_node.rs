@@ -76,8 +76,12 @@ pub(crate) fn leave_practice(app: &AppHandle, opens_waiting: bool) {
     let Some(left) = lock(&shown.practice).take() else { return };
     std::thread::spawn(move || left.practice.process.end());
 
-    let route = lock(&shown.waiting_route).take().filter(|_| opens_waiting);
-    window::load_new_page(app, false, route.as_deref().unwrap_or("/"));
+    let waiting = lock(&shown.waiting_route).take();
+    let route = match waiting.as_deref() {
+        Some(route) if opens_waiting => route,
+        _ => "/",
+    };
+    window::load_new_page(app, false, route);
 }
 
 /// Opens a route for the owner's node, such as an invitation. A practice never gets it, and offers to end instead.

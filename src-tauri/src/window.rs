@@ -37,7 +37,7 @@ impl PendingNavigation {
 /// Opens the window. It shows only the page that is built into the app.
 pub(crate) fn open(app: &AppHandle) -> tauri::Result<tauri::WebviewWindow> {
     // Only in a build for development: see the feature `screens-within`.
-    let served = app.config().build.dev_url.clone().filter(|_| tauri::is_dev());
+    let served = if tauri::is_dev() { app.config().build.dev_url.clone() } else { None };
     let window = WebviewWindowBuilder::new(app, LABEL, WebviewUrl::default())
         .title(title(app))
         .inner_size(1080.0, 720.0)

@@ -106,10 +106,10 @@ impl<'a> Translation<'a> {
                 continue;
             };
             if let Some(option) = self.declared(&name) {
-                match value.as_deref().filter(|_| is_flag(option)).and_then(boolean) {
-                    Some(true) => arguments.push(format!("--{name}").into()),
-                    Some(false) => {}
-                    None => arguments.push(argument),
+                match value.as_deref().and_then(boolean) {
+                    Some(true) if is_flag(option) => arguments.push(format!("--{name}").into()),
+                    Some(false) if is_flag(option) => {}
+                    _ => arguments.push(argument),
                 }
             } else if let Some(answer) = self.absent(&name) {
                 let value = match value {

@@ -110,7 +110,10 @@ pub(crate) fn folder_of(file: &str) -> Option<PathBuf> {
     let file = Path::new(file);
     let names = ["cluster-lock.json", "charon-enr-private-key", "validator_keys"];
     let is_in_folder = |name: &std::ffi::OsStr| names.iter().any(|known| name == *known);
-    let folder = file.parent().filter(|_| file.file_name().is_some_and(is_in_folder))?;
+    if !is_in_folder(file.file_name()?) {
+        return None;
+    }
+    let folder = file.parent()?;
     Some(if folder.as_os_str().is_empty() { ".".into() } else { folder.to_owned() })
 }
 

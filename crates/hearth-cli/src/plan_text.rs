@@ -76,7 +76,7 @@ pub(crate) fn plan_text(plan: &ClusterPlan, effect: &[String]) -> PlanText {
         lines.push(format!("For its duties, {quorum} operators must be online."));
     }
 
-    let money_warning = REAL_MONEY_WARNING.filter(|_| *real_money);
+    let money_warning = if *real_money { REAL_MONEY_WARNING } else { None };
     let lido_warning = lido_of(withdrawal_address).map(|_| LIDO_WARNING);
     let warnings = [money_warning, lido_warning, threshold_warning.as_deref(), address_warning.as_deref()];
     PlanText { facts: lines.join("\n"), warnings: warnings.into_iter().flatten().map(plain).collect() }

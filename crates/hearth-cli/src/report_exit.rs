@@ -33,7 +33,7 @@ const RUNNING: u8 = 2;
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let is_known = arguments.result != "unknown";
-    let reason = reason(&arguments.result, arguments.exit_status.as_deref()).filter(|_| is_known);
+    let reason = if is_known { reason(&arguments.result, arguments.exit_status.as_deref()) } else { None };
     if is_known && reason.is_none() {
         return Ok(ExitCode::SUCCESS);
     }

@@ -34,10 +34,9 @@ pub(crate) struct Start {
 /// Prepares the start of a node. `None`: it stays stopped, or the service runs it.
 pub(crate) fn prepare_start(folder: &Path, mode: Mode, is_automatic: bool) -> anyhow::Result<Option<Start>> {
     if mode == Mode::AlwaysOn {
-        let unit = Unit::of_this_node(mode).filter(|_| stop_reason(folder).is_some());
-        let is_by_owner = match unit {
-            Some(unit) => block_on(unit.is_started_by_command())?,
-            None => false,
+        let is_by_owner = match Unit::of_this_node(mode) {
+            Some(unit) if stop_reason(folder).is_some() => block_on(unit.is_started_by_command())?,
+            _ => false,
         };
         return Ok(Some(Start { is_automatic: !is_by_owner, is_signed_in: false }));
     }

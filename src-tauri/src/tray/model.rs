@@ -103,8 +103,9 @@ pub(crate) fn model(view: Option<&NodeView>, now_ms: u64, paused: bool) -> Model
         MenuLine::Item(text!("tray.settings"), MenuAction::Open("/settings/general".into())),
         MenuLine::Rule,
     ]);
-    let sentence = view.filter(|_| known).and_then(|view| view.restart_advice(now_ms));
-    menu.extend(sentence.map(|text| MenuLine::Item(text.to_owned(), MenuAction::Restart)));
+    if known && let Some(advice) = view.and_then(|view| view.restart_advice(now_ms)) {
+        menu.push(MenuLine::Item(advice.to_owned(), MenuAction::Restart));
+    }
     menu.extend([
         MenuLine::Item(text!("tray.stop"), MenuAction::Open("stop".into())),
         MenuLine::Item(text!("tray.quit"), MenuAction::Quit),
@@ -141,8 +142,9 @@ fn update(view: &NodeView) -> Option<MenuLine> {
 /// Status as a message for the other operators. It has only what they could see themselves.
 pub(crate) fn for_chat(view: Option<&NodeView>, now_ms: u64) -> String {
     let health = seen_at(view, now_ms);
-    let Some(view) = view.filter(|_| health.state != HealthState::Unknown) else {
-        return text!("chat.node", sentence = health.sentence);
+    let view = match view {
+        Some(view) if health.state != HealthState::Unknown => view,
+        _ => return text!("chat.node", sentence = health.sentence),
     };
     let clusters = view.without_customers().map(|cluster| {
         let offline =

@@ -248,7 +248,7 @@ fn limited_until(status: StatusCode, headers: &HeaderMap, now_ms: u64) -> Option
     let in_ms = |name| number(headers, name).map(|seconds| seconds.saturating_mul(1_000));
     // Each answer of GitHub has the time of the reset, also one that refuses for another reason.
     let has_requests_left = number(headers, "x-ratelimit-remaining").is_some_and(|left| left > 0);
-    let reset_ms = in_ms("x-ratelimit-reset").filter(|_| !has_requests_left);
+    let reset_ms = if has_requests_left { None } else { in_ms("x-ratelimit-reset") };
     let wait_ms = in_ms("retry-after").or(reset_ms.map(|reset_ms| reset_ms.saturating_sub(now_ms)));
     let wait_ms = match status {
         StatusCode::FORBIDDEN => wait_ms?,

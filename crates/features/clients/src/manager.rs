@@ -263,7 +263,9 @@ impl<H: Host> Manager<H> {
             return;
         }
         run.unsupervised_ms.get_or_insert(now_ms);
-        if let Some(hearth) = self.places.hearth.as_ref().filter(|_| run.supervisor.is_none()) {
+        if let Some(hearth) = &self.places.hearth
+            && run.supervisor.is_none()
+        {
             let mut command = apart(hearth, "run");
             command.args(["--while-needed", "--data-dir"]).arg(&self.places.data_folder);
             run.supervisor =

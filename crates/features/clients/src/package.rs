@@ -94,8 +94,10 @@ pub(crate) fn own_programs(paths: &[String], catalogue: &Catalogue) -> Result<Ve
         let given = Path::new(path);
         let name = given.file_name().unwrap_or_default().to_string_lossy();
         // Windows would run a script through its shell.
-        let real = given.canonicalize().ok().filter(|real| real.is_file() && name.ends_with(EXE_SUFFIX));
-        let real = real.filter(|_| given.is_absolute()).ok_or_else(|| text!("clients.noProgram", path))?;
+        let real = match given.canonicalize() {
+            Ok(real) if given.is_absolute() && real.is_file() && name.ends_with(EXE_SUFFIX) => real,
+            _ => return Err(text!("clients.noProgram", path)),
+        };
         let is_archive = [".zip", ".gz"].iter().any(|ending| name.to_lowercase().ends_with(ending));
         let recipe = catalogue.clients.iter().find(|recipe| !is_archive && recipe.is_called(&name));
         let recipe = recipe.ok_or_else(|| text!("clients.unknownProgram", path))?;

@@ -200,7 +200,10 @@ impl Maker {
 
 impl Signing {
     pub(crate) fn key_for(&self, system: &str) -> &str {
-        self.windows_key.as_ref().filter(|_| system.starts_with("windows")).unwrap_or(&self.key)
+        match &self.windows_key {
+            Some(key) if system.starts_with("windows") => key,
+            _ => &self.key,
+        }
     }
 }
 

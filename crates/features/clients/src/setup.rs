@@ -130,7 +130,8 @@ impl Installed {
     /// Version before one that has failed and still runs.
     pub(crate) fn way_back(&self) -> Option<&Package> {
         let has_failed = self.failed.is_some() && self.failed.as_ref() == self.package.version();
-        self.former.as_ref().filter(|_| has_failed).map(|former| &former.package)
+        let former = self.former.as_ref()?;
+        has_failed.then_some(&former.package)
     }
 }
 
@@ -275,11 +276,11 @@ impl Setup {
             } else if old != client.package {
                 client.failed = None;
                 // A version that has failed is no way back, so the one before it stays.
-                client.former = match client.former.take().filter(|_| has_failed) {
-                    Some(working) => {
+                client.former = match client.former.take() {
+                    Some(working) if has_failed => {
                         Some(Former { until_ms, ..working }).filter(|it| it.package != client.package)
                     }
-                    None => has_run.then_some(Former { package: old, options, until_ms }),
+                    _ => has_run.then_some(Former { package: old, options, until_ms }),
                 };
             }
             if next.resyncs {

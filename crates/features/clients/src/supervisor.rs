@@ -119,7 +119,7 @@ impl Supervisor<'_> {
         // The consensus client stops first, so that it does not see its execution client fail.
         let mut may_stop = true;
         for layer in ClientLayer::ALL.into_iter().rev() {
-            let wanted = orders.launches.get(&layer).filter(|_| runs);
+            let wanted = if runs { orders.launches.get(&layer) } else { None };
             let process = report.clients.entry(layer).or_default();
             if let Some(keeper) = keepers.get_mut(&layer) {
                 let _next_time = keeper.log.bound();
@@ -134,7 +134,9 @@ impl Supervisor<'_> {
                 } else {
                     may_stop &= keeper.stopping_since.is_none();
                 }
-            } else if let Some(launch) = wanted.filter(|_| process.may_start(now_ms())) {
+            } else if let Some(launch) = wanted
+                && process.may_start(now_ms())
+            {
                 if process.id != launch.id {
                     process.id = launch.id.clone();
                     process.exits = 0;

@@ -146,7 +146,10 @@ impl Certificates {
         let is_valid = self.0.iter().any(|one| built.verify_role(one).is_ok())
             && self.0.iter().zip(self.0.iter().skip(1)).all(follows)
             && self.0.iter().all(is_complete);
-        let newest = self.last().filter(|_| is_valid).ok_or(Untrusted::Forged)?;
+        if !is_valid {
+            return Err(Untrusted::Forged);
+        }
+        let newest = self.last().ok_or(Untrusted::Forged)?;
         if seen.is_some_and(|seen| !self.contains(seen)) {
             return Err(Untrusted::Revoked);
         }

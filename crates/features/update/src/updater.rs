@@ -413,7 +413,10 @@ impl Updater {
             self.phase = Phase::Waiting;
             return self.finish_if(moment, timing);
         }
-        let Some(release) = self.release.clone().filter(|_| self.replaces) else { return Vec::new() };
+        if !self.replaces {
+            return Vec::new();
+        }
+        let Some(release) = self.release.clone() else { return Vec::new() };
         match self.phase {
             Phase::Fetching(_, percent) => {
                 self.phase = Phase::Fetching(timing, percent);

@@ -57,7 +57,10 @@ impl Call {
     /// Withdrawal address in the data of a deposit. `None`: it is another call.
     pub fn withdrawal_address(&self) -> Option<String> {
         let data = hex::decode(self.transaction.data().strip_prefix("0x")?).ok()?;
-        let address = data.get(ADDRESS_AT..)?.first_chunk().filter(|_| data.starts_with(&DEPOSIT))?;
+        if !data.starts_with(&DEPOSIT) {
+            return None;
+        }
+        let address = data.get(ADDRESS_AT..)?.first_chunk()?;
         Some(checksum_address(&ExecutionAddress::new(*address)))
     }
 

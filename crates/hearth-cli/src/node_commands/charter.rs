@@ -120,8 +120,10 @@ fn hundredths(text: &str) -> Result<u32, String> {
     let (whole, part) = text.split_once(['.', ',']).unwrap_or((text, ""));
     let is_number = !whole.is_empty() && part.len() <= 2 && (whole.len() + part.len()) <= 5;
     let digits = format!("{whole}{part:0<2}");
-    let number = digits.parse().ok().filter(|_| is_number && digits.chars().all(|c| c.is_ascii_digit()));
-    number.ok_or_else(|| "a share has the form 97 or 97.5".into())
+    match digits.parse() {
+        Ok(number) if is_number && digits.chars().all(|c| c.is_ascii_digit()) => Ok(number),
+        _ => Err("a share has the form 97 or 97.5".into()),
+    }
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {

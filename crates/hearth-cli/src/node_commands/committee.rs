@@ -238,7 +238,7 @@ async fn begin(
     node: &NodeArguments,
 ) -> anyhow::Result<ExitCode> {
     let operators: Option<Vec<_>> = committee.seats.iter().map(|seat| seat.operator.clone()).collect();
-    let Some(operators) = operators.filter(|_| committee.due == Some(CommitteeAction::Begin)) else {
+    let (Some(CommitteeAction::Begin), Some(operators)) = (&committee.due, operators) else {
         bail!("the key ceremony is not due. For the next step: {}", node.command("hearth committee"));
     };
     output::stderr_line(text::summary(committee));

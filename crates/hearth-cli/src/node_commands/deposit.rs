@@ -155,7 +155,7 @@ async fn perform(
             let verdict = verdict(shown, node).await;
             // The files come last, so they lack each validator that the verdict has seen as paid.
             let known = ask(node, which).await?;
-            let verdict = verdict.filter(|_| is_due(&known.cluster) && known.reply.lido.is_none());
+            let verdict = if is_due(&known.cluster) && known.reply.lido.is_none() { verdict } else { None };
             (state_json(&known, verdict.as_ref()), text(&known, verdict.as_ref(), now_ms()))
         }
         Some(ClusterCommand::Done) => {

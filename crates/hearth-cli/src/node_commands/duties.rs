@@ -74,8 +74,11 @@ fn text(reply: &DutiesReply, clusters: &[ClusterView], misses: bool, now_ms: u64
     let has_several = reply.duties.iter().map(|duty| duty.cluster).collect::<BTreeSet<_>>().len() > 1;
     let named = |record: &DutyRecord| {
         let cluster = clusters.iter().find(|cluster| cluster.id == record.cluster);
-        let name = cluster.filter(|_| has_several).map(|cluster| format!("  {}", cluster.name));
-        record_lines(record, &name.unwrap_or_default(), &signers(record, cluster), now_ms)
+        let name = match cluster {
+            Some(cluster) if has_several => format!("  {}", cluster.name),
+            _ => String::new(),
+        };
+        record_lines(record, &name, &signers(record, cluster), now_ms)
     };
     let mut lines: Vec<String> = reply.duties.iter().map(named).collect();
     if reply.more {

@@ -8,7 +8,10 @@ use super::words::{moment, span};
 /// Lines about a cluster. There are none while its validators have no balance.
 pub(super) fn lines(cluster: &ClusterView, network: Option<&NetworkView>, now_ms: u64) -> Vec<String> {
     let ClusterView { earnings, upcoming, .. } = cluster;
-    let Some(network) = network.filter(|_| !earnings.headline.is_empty()) else { return Vec::new() };
+    let Some(network) = network else { return Vec::new() };
+    if earnings.headline.is_empty() {
+        return Vec::new();
+    }
     let mut lines = vec![format!("  Balance: {}", earnings.headline)];
     lines.extend(earned(earnings, &network.coin, now_ms));
     lines.extend(next(upcoming, cluster.resumes_ms, now_ms));

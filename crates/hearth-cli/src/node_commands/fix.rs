@@ -85,8 +85,9 @@ fn page(alert: &Alert, title: &str, node: &NodeArguments, now_ms: u64) -> String
         let next = open == Some(position);
         let done = step.done == Some(true);
         lines.push(format!("{} [{}] {}", if next { '>' } else { ' ' }, if done { 'x' } else { ' ' }, step.say));
-        let help = step.then.as_ref().filter(|_| !done);
-        lines.extend(help.map(|action| format!("        {}", shown(action, node))));
+        if !done && let Some(action) = &step.then {
+            lines.push(format!("        {}", shown(action, node)));
+        }
     }
     lines.join("\n")
 }

@@ -302,7 +302,10 @@ fn inviting(forming: &Forming) -> Vec<String> {
 /// Part of a text that is not on the screen. A plan is not repeated if only the operators change that it waits for.
 fn news<'a>(shown: &str, text: &'a str) -> &'a str {
     let above = |text: &str| text.rsplit_once('\n').map(|(above, _)| above.to_owned());
-    text.rsplit_once('\n').filter(|_| above(shown) == above(text)).map_or(text, |(_, last)| last)
+    match text.rsplit_once('\n') {
+        Some((_, last)) if above(shown) == above(text) => last,
+        _ => text,
+    }
 }
 
 /// The complete state in one line, which a script can read while the command runs.

@@ -66,11 +66,13 @@ impl Printer {
     /// Returns `false` if the output takes no more lines.
     fn print(&mut self, line: &LogLine) -> bool {
         let is_open = output::next_line(text(line));
-        let meaning = meaning(line).filter(|_| self.explains);
-        match meaning.filter(|meaning| self.printed.insert(*meaning)) {
-            Some(meaning) => output::next_line(format!("    {meaning}")),
-            None => is_open,
+        if self.explains
+            && let Some(meaning) = meaning(line)
+            && self.printed.insert(meaning)
+        {
+            return output::next_line(format!("    {meaning}"));
         }
+        is_open
     }
 }
 

@@ -234,8 +234,9 @@ impl Source {
                 let cluster = arguments.which.of(&mut client).await?;
                 let view = client.status(StatusRequest {}).await?;
                 let committee = view.clusters.iter().find(|cluster| cluster.has(Feature::OperatorKey));
-                if let Some(committee) =
-                    committee.filter(|_| cluster.is_none() && view.own_clusters().count() > 0)
+                if let Some(committee) = committee
+                    && cluster.is_none()
+                    && view.own_clusters().count() > 0
                 {
                     name_operator_history(&format!("--cluster \"{}\"", committee.name));
                 }
@@ -243,8 +244,9 @@ impl Source {
             }
             Err(UiError { code: ErrorCode::NotRunning, .. }) => {
                 let folder = &arguments.node.folder();
-                let operator = stopped_operator(folder).filter(|_| arguments.which.cluster.is_none());
-                if let Some(operator) = operator {
+                if arguments.which.cluster.is_none()
+                    && let Some(operator) = stopped_operator(folder)
+                {
                     return Ok((Self::Stopped(operator), None));
                 }
                 if let Some(operator) = operator_folder(folder) {

@@ -25,7 +25,7 @@ pub(crate) fn confirmed(prepared: SsvPrepared, yes: bool) -> anyhow::Result<Tran
     let SsvPrepared { effects, warnings, phrase, transaction } = prepared;
     output::stderr_line(format!("{}\n\n{}\n", transaction.title, effects.join("\n")));
     output::warnings(&warnings);
-    if let Some(phrase) = phrase.filter(|_| !yes) {
+    if !yes && let Some(phrase) = phrase {
         let question = format!("Type \"{phrase}\" to get the transaction:");
         ensure!(agreed(&question, &phrase), "you have not confirmed it, so there is no transaction");
     }

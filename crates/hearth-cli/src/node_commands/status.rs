@@ -62,16 +62,17 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                 .into_iter()
                 .for_each(output::line);
             // A node of an earlier version sends no tasks.
-            let unjudged = view.own_clusters().filter(|_| view.node.tasks.is_none());
-            for cluster in unjudged.filter(|cluster| cluster.stage != ClusterStage::Exited) {
-                // A node that is starting has no reply.
-                let keys = node.keys(KeysRequest { cluster: Some(cluster.id) }).await.unwrap_or_default();
-                if let Some((task, command)) = backup_task(&keys) {
-                    output::line(format!(
-                        "\nTo do for {}: {task}: {}",
-                        cluster.name,
-                        arguments.node.command(command)
-                    ));
+            if view.node.tasks.is_none() {
+                for cluster in view.own_clusters().filter(|cluster| cluster.stage != ClusterStage::Exited) {
+                    // A node that is starting has no reply.
+                    let keys = node.keys(KeysRequest { cluster: Some(cluster.id) }).await.unwrap_or_default();
+                    if let Some((task, command)) = backup_task(&keys) {
+                        output::line(format!(
+                            "\nTo do for {}: {task}: {}",
+                            cluster.name,
+                            arguments.node.command(command)
+                        ));
+                    }
                 }
             }
             if arguments.operators {
@@ -151,7 +152,9 @@ fn text(view: &NodeView, now_ms: u64) -> String {
     });
     lines.push(running + &chain.unwrap_or_default());
     lines.extend(view.restart_advice(now_ms).map(str::to_owned));
-    if let Some(warning) = REAL_MONEY_WARNING.filter(|_| view.network.as_ref().is_some_and(|it| !it.test)) {
+    if let Some(warning) = REAL_MONEY_WARNING
+        && view.network.as_ref().is_some_and(|it| !it.test)
+    {
         lines.push(format!("Warning: this network has real money. {warning}"));
     }
     lines.extend(view.node.clients.as_ref().map(super::clients::progress));

@@ -78,7 +78,7 @@ impl Arguments {
         for (subject, told) in &decisions {
             match subject {
                 Subject::Fact(fact) => {
-                    let value = self.value.clone().filter(|_| *told);
+                    let value = if *told { self.value.clone() } else { None };
                     request.changes.push(DisclosureChange { fact: *fact, told: *told, value });
                 }
                 Subject::Absences => request.abstains = Some(!*told),

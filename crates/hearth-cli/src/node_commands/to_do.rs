@@ -31,7 +31,9 @@ pub(super) fn lines(view: &NodeView, service: Service, complete: impl Fn(&str) -
         }
     }
 
-    if let Some(next) = setup.next.and_then(|kind| setup.step(kind)).filter(|_| setup.guided) {
+    if setup.guided
+        && let Some(next) = setup.next.and_then(|kind| setup.step(kind))
+    {
         let done = setup.steps.iter().filter(|step| step.state == SetupStepState::Done).count();
         lines.push(format!("\nNext step: {} ({done} of {} steps done)", next.title, setup.steps.len()));
         lines.push(line(&next.text, next.command.clone()));

@@ -565,7 +565,7 @@ mod tests {
             fs::write(world.path("b.hearthbackup"), seal(&document, PASSPHRASE).unwrap()).unwrap();
             let restored = world.restore(name);
             for file in [PREVIOUS, SWITCH_STEPS] {
-                let expected = fs::read(world.node.join(file)).ok().filter(|_| has_switch);
+                let expected = if has_switch { fs::read(world.node.join(file)).ok() } else { None };
                 assert_eq!(fs::read(restored.join(file)).ok(), expected, "{name}: {file}");
             }
             assert_eq!(fs::read(restored.join(RESTORED)).unwrap(), BACKUP_MARK, "{name}");

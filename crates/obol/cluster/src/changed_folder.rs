@@ -124,8 +124,8 @@ fn settings_text(old: &Path, network: &Network) -> io::Result<String> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
         read => read?,
     };
-    let testnet = Testnet::of(network).filter(|_| testnet_described_in(old).is_none());
-    Ok(match testnet {
+    Ok(match Testnet::of(network) {
+        Some(_) if testnet_described_in(old).is_some() => text,
         Some(testnet) if text.is_empty() => testnet.to_toml(),
         Some(testnet) => format!("{text}\n{}", testnet.to_toml()),
         None => text,

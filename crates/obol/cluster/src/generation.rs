@@ -309,7 +309,10 @@ impl StoredChange {
         // In this order, a change that is set aside meanwhile is not missed.
         let has_lock = folder.join(LOCK).exists();
         let is_set_aside = folder.join(REPLACED_LOCK).exists();
-        let previous = PreviousCluster::read(&folder).filter(|_| has_lock || is_set_aside).filter(is_wanted)?;
+        if !has_lock && !is_set_aside {
+            return None;
+        }
+        let previous = PreviousCluster::read(&folder).filter(is_wanted)?;
         let switch = stored_switch(&previous, &folder)?;
         Some(Self { folder, previous, switch, is_set_aside })
     }

@@ -55,7 +55,7 @@ pub struct ClusterOptions {
 impl ClusterOptions {
     /// Warnings about real money and the addresses. The zero address is only accepted on test networks.
     pub(super) fn warnings(&self) -> Vec<String> {
-        let real_money = REAL_MONEY_WARNING.filter(|_| self.network.holds_real_money());
+        let real_money = if self.network.holds_real_money() { REAL_MONEY_WARNING } else { None };
         let named =
             [("withdrawal address", &self.withdrawal_addresses), ("fee recipient", &self.fee_recipients)];
         let has_zero =

@@ -147,7 +147,10 @@ fn is_used(note: &Note, month: Month) -> bool {
 
 /// Name of a note, such as "operator 2, 12 November 2026".
 fn note_name(note: &ReportNote) -> String {
-    let day = bytes(&note.subject).filter(|_| note.kind == SEEN_NOTE).and_then(|subject| seen_day(&subject));
+    let day = match bytes(&note.subject) {
+        Some(subject) if note.kind == SEEN_NOTE => seen_day(&subject),
+        _ => None,
+    };
     let about = day.map_or_else(|| plain(&note.kind, KIND_BYTES), date_of);
     text!("reportError.noteName", operator = note.operator, about)
 }

@@ -106,8 +106,10 @@ impl ConnectionKey {
 
     /// The key, if this node has signed it for this cluster.
     pub fn of(&self, node: &NodePublicKey, cluster: LockHash) -> Option<NodePublicKey> {
-        let is_signed = verify_compact(node, &digest(&self.key, cluster), &self.signature);
-        NodePublicKey::from_bytes(&self.key).ok().filter(|_| is_signed)
+        if !verify_compact(node, &digest(&self.key, cluster), &self.signature) {
+            return None;
+        }
+        NodePublicKey::from_bytes(&self.key).ok()
     }
 }
 

@@ -472,7 +472,8 @@ impl Organizer {
     /// Creates a reply. `has` is the hash of the participant's definition and `basis` that of its draft.
     fn reply(&self, has: Option<[u8; 32]>, basis: Option<Bytes32>, now: UnixMillis) -> OrganizerReply {
         let hash = self.hash().map(|hash| *hash.as_bytes());
-        let contributions = self.contributions().filter(|_| hash.is_none() || has != hash);
+        let has_definition = hash.is_some() && has == hash;
+        let contributions = if has_definition { None } else { self.contributions() };
         let draft = contributions.and_then(|contributions| {
             let draft = match &self.draft {
                 Some(draft) => draft.definition.clone(),
@@ -488,7 +489,10 @@ impl Organizer {
             now_ms: now.get(),
             version: Some(VERSION),
             contributions: contributions.cloned(),
-            change: self.change.as_ref().filter(|_| has != hash).map(|planned| planned.change.clone().into()),
+            change: match &self.change {
+                Some(planned) if has != hash => Some(planned.change.clone().into()),
+                _ => None,
+            },
             history: self.history.clone(),
         }
     }

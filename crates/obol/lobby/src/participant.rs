@@ -145,7 +145,7 @@ impl Participant {
 
     /// Signing history of the split keys that the organizer sent. It is unchecked.
     pub fn history(&self) -> Option<&str> {
-        self.history.as_deref().filter(|_| self.invite.terms.split.is_some())
+        if self.invite.terms.split.is_some() { self.history.as_deref() } else { None }
     }
 
     /// Sets the hash of this node's own plan of the change.
@@ -311,8 +311,11 @@ impl Participant {
         let mut definition = Definition::from_json(json.as_bytes()).map_err(|_| JoinError::Unreadable)?;
         definition.rehash().map_err(|_| JoinError::Unreadable)?;
         self.check(&definition, key)?;
-        let basis = contributions.basis(&definition).filter(|_| definition.uuid.is_empty());
-        self.draft = Some(Draft { basis: basis.ok_or(JoinError::Unreadable)?, definition });
+        if !definition.uuid.is_empty() {
+            return Err(JoinError::Unreadable);
+        }
+        let basis = contributions.basis(&definition).ok_or(JoinError::Unreadable)?;
+        self.draft = Some(Draft { basis, definition });
         Ok(())
     }
 

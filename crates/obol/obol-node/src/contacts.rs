@@ -94,8 +94,12 @@ impl ContactTask {
             sleep(POLL_INTERVAL).await;
             let view = self.view.current();
             let node: &NodeView = &view;
-            let cluster = node.clusters.iter().find(|cluster| cluster.id == self.cluster);
-            let Some(cluster) = cluster.filter(|_| node.node.state == NodeState::Running) else { continue };
+            if node.node.state != NodeState::Running {
+                continue;
+            }
+            let Some(cluster) = node.clusters.iter().find(|cluster| cluster.id == self.cluster) else {
+                continue;
+            };
             let notes = self.notes.borrow_and_update().clone();
             self.poll(node, cluster, &notes, &mut outages).await;
             let informed: Vec<u8> = outages.informed().map(|operator| operator.share().get()).collect();
@@ -142,7 +146,10 @@ impl ContactTask {
             };
             let due = outages.update(&subject, &operators);
             let is_allowed = self.contacts.book.is_allowed(&contact.goes_to()) == Some(true);
-            let Some(due) = due.filter(|_| is_allowed) else { continue };
+            if !is_allowed {
+                continue;
+            }
+            let Some(due) = due else { continue };
             let time = |at: UnixMillis| local_time(at, wake.utc_offset_minutes);
             let message = match due {
                 Due::Offline => {

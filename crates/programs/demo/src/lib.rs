@@ -278,7 +278,8 @@ impl Demo {
         self.operators
             .iter()
             .map(|operator| {
-                operator.processor_ms().filter(|_| operator.is_running() && operator.instance() <= 1)
+                let is_first_run = operator.is_running() && operator.instance() <= 1;
+                if is_first_run { operator.processor_ms() } else { None }
             })
             .collect()
     }

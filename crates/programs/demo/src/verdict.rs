@@ -150,9 +150,9 @@ impl DemoVerdict {
             decide_ms: times(|seen| seen.decided_ms.values().copied().collect()),
             complete_ms: times(|seen| seen.completed_ms.values().copied().collect()),
             submit_ms: times(|seen| seen.submitted_ms.values().copied().collect()),
-            first_round_submit_ms: times(|seen| {
-                let first = seen.round == Some(1);
-                seen.submitted_ms.values().filter(|_| first).copied().collect()
+            first_round_submit_ms: times(|seen| match seen.round {
+                Some(1) => seen.submitted_ms.values().copied().collect(),
+                _ => Vec::new(),
             }),
         }
     }

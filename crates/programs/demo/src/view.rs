@@ -184,7 +184,9 @@ impl View {
             }
         }
         // Only attestations are shown.
-        let duty = duty.filter(|_| text("/duty/kind") == Some("attester"));
+        if text("/duty/kind") != Some("attester") {
+            return;
+        }
         let Some(slot) = duty.map(|slot: Slot| self.slots.entry(slot).or_default()) else { return };
         match kind {
             "decided" => {

@@ -634,7 +634,10 @@ impl NodeView {
 
     /// Good time for a restart, as a sentence. An outage has none, because duties are missed at any time.
     pub fn restart_advice(&self, now_ms: u64) -> Option<&str> {
-        self.node.restart.as_ref().filter(|_| self.health.state != HealthState::NotSigning)?.sentence_at(now_ms)
+        if self.health.state == HealthState::NotSigning {
+            return None;
+        }
+        self.node.restart.as_ref()?.sentence_at(now_ms)
     }
 
     /// Committees of the node's operator.
@@ -714,9 +717,11 @@ impl NodeView {
     /// Text of a task. If the node runs several clusters, it names the affected one.
     pub fn text_of(&self, task: &OwnerTask) -> String {
         let affected = self.clusters.iter().find(|cluster| task.cluster == Some(cluster.id));
-        match affected.filter(|_| self.clusters.len() > 1) {
-            Some(cluster) => text!("cluster.sentence", name = cluster.name, sentence = task.text),
-            None => task.text.clone(),
+        match affected {
+            Some(cluster) if self.clusters.len() > 1 => {
+                text!("cluster.sentence", name = cluster.name, sentence = task.text)
+            }
+            _ => task.text.clone(),
         }
     }
 

@@ -36,7 +36,9 @@ impl BeaconNodes {
         let in_time = |node: Arc<BeaconNode>| {
             // The second choices are asked after the others have failed, which must not take long.
             let [healthy, others] = choices(&self.statuses.borrow(), epoch);
-            ask(node.open_until(self.open_until(deadline).filter(|_| healthy.is_empty() || others.is_empty())))
+            let has_second_choice = !healthy.is_empty() && !others.is_empty();
+            let until = if has_second_choice { None } else { self.open_until(deadline) };
+            ask(node.open_until(until))
         };
         self.repeat_until(deadline, || self.compare_data(slot, in_time)).await
     }

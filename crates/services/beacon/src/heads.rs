@@ -47,7 +47,7 @@ impl HeadEvent {
         // `head_v2` has its fields next to the name of the fork.
         let Event { slot, depth, block, execution_optimistic } =
             Event::deserialize(event.get("data").unwrap_or(&event)).ok()?;
-        let root = Root::deserialize(block).ok().filter(|_| !execution_optimistic);
+        let root = if execution_optimistic { None } else { Root::deserialize(block).ok() };
         Some(depth.map_or(Self::Head(slot, root), |depth| Self::Reorganised { slot, depth }))
     }
 
@@ -76,10 +76,13 @@ impl HeadDelays {
             self.0.truncate(MAX_EVENTS - 1);
             self.0.push_front(now.millis_since(spec.slot_start(slot)));
         }
+        if self.0.len() < FEWEST {
+            return None;
+        }
         let mut sorted: Vec<u64> = self.0.iter().copied().collect();
         sorted.sort_unstable();
         let rank = (sorted.len() * 19).div_ceil(20).checked_sub(1)?;
-        sorted.get(rank).copied().filter(|_| sorted.len() >= FEWEST)
+        sorted.get(rank).copied()
     }
 }
 

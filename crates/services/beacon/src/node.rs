@@ -372,7 +372,7 @@ impl BeaconNode {
             if has_absent(HeadV2Topic) || has_absent(HeadTopic) {
                 continue;
             }
-            let mut absent = left_out.filter(|_| is_refused);
+            let mut absent = if is_refused { left_out } else { None };
             let on_line = |line: &str| {
                 let Some(event) = HeadEvent::of(line) else { return };
                 absent.take().into_iter().for_each(|topic| self.absent.insert(topic, period));

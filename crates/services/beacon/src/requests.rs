@@ -157,15 +157,15 @@ impl BeaconNodes {
                 BlockOrder { slot, randao_reveal, graffiti, builder_boost, builders },
             )
         };
-        match builders.filter(|_| builder) {
+        match builders {
             // A node that waits for its MEV relays is not silent: another node without relays would answer
             // first, and its own block would be used. Most nodes wait for relays in any case, so our own block
             // comes from the first node that has one.
-            Some((time, builders)) => {
+            Some((time, builders)) if builder => {
                 of_builders_or_own(wanted(100, builders, time), wanted(0, Vec::new(), Duration::ZERO), time)
                     .await
             }
-            None => wanted(0, Vec::new(), ASK_ANOTHER).await,
+            _ => wanted(0, Vec::new(), ASK_ANOTHER).await,
         }
     }
 
@@ -275,7 +275,10 @@ async fn those_found<K: Ord, V>(
             Err(error) => failure = Some(error),
         }
     }
-    failure.filter(|_| found.is_empty()).map_or(Ok(found), Err)
+    match failure {
+        Some(error) if found.is_empty() => Err(error),
+        _ => Ok(found),
+    }
 }
 
 /// Returns the block of a builder, or our own one if there is none within `time`. Our own block is requested

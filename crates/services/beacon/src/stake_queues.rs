@@ -72,7 +72,10 @@ impl ChainValidator {
     /// Its withdrawal address. `None`: it has credentials of type `0x00`.
     pub fn address(&self) -> Option<ExecutionAddress> {
         let credentials = self.withdrawal_credentials.as_bytes();
-        let address = credentials.last_chunk().filter(|_| matches!(credentials, [1 | 2, ..]))?;
+        if !matches!(credentials, [1 | 2, ..]) {
+            return None;
+        }
+        let address = credentials.last_chunk()?;
         Some(ExecutionAddress::new(*address))
     }
 

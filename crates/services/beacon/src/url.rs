@@ -64,8 +64,10 @@ pub fn builder_at(text: &str) -> Result<Builder, InvalidBuilderUrl> {
     if !url.username().is_empty() || url.password().is_some() {
         return Err(InvalidBuilderUrl::Login);
     }
-    let host =
-        url.host_str().filter(|_| url.as_str().len() <= BUILDER_URL_BYTES).ok_or(InvalidBuilderUrl::NotAUrl)?;
+    if url.as_str().len() > BUILDER_URL_BYTES {
+        return Err(InvalidBuilderUrl::NotAUrl);
+    }
+    let host = url.host_str().ok_or(InvalidBuilderUrl::NotAUrl)?;
     Ok(Builder { host: host.to_owned(), url: url.into() })
 }
 

@@ -38,7 +38,10 @@ impl Contact {
                 let url = Url::parse(text).ok()?;
                 let has_more = url.query().is_some() || url.fragment().is_some();
                 let is_bare = url.username().is_empty() && url.password().is_none() && !has_more;
-                let topic = url.path().strip_prefix('/').filter(|_| is_bare)?;
+                if !is_bare {
+                    return None;
+                }
+                let topic = url.path().strip_prefix('/')?;
                 let host = url.host_str()?.to_owned();
                 let port = url.port_or_known_default()?;
                 Self::Ntfy { host, port, topic: topic.to_owned() }

@@ -207,7 +207,7 @@ impl AlertDispatcher {
             let digest = (!quiet && self.digest.is_due(moment))
                 .then(|| self.digest.message(now_ms, moment, &view))
                 .flatten();
-            let digest = digest.filter(|_| self.telling.digest);
+            let digest = if self.telling.digest { digest } else { None };
             let policy = if quiet { QuietPolicy::AllButCritical } else { QuietPolicy::Nothing };
             let runs_again =
                 !self.channels.is_empty() && self.lifetime.with(|record| record.take_recovery(now_ms));

@@ -292,7 +292,8 @@ async fn review(
     if !search.awaits_finality() && finds.clusters.ids().is_empty() {
         return;
     }
-    let head_of = |status: &NodeStatus| status.head_slot.filter(|_| status.usable() && !status.stalled);
+    let head_of =
+        |status: &NodeStatus| if status.usable() && !status.stalled { status.head_slot } else { None };
     let head = beacon.status().borrow().iter().filter_map(head_of).min();
     let Some(finalized) = beacon.finalized_slot().await else { return };
     if search.awaits_finality() {
@@ -317,7 +318,9 @@ async fn add_proposals(search: &mut Search, balances: &BalanceSearch, beacon: &B
         let duty = Duty { slot: proposer.slot, kind: DutyKind::Proposer };
         let validator = proposer.validator_index;
         // The genesis has no block.
-        if let Some(cluster) = balances.cluster_of(validator).filter(|_| duty.slot.get() > 0) {
+        if let Some(cluster) = balances.cluster_of(validator)
+            && duty.slot.get() > 0
+        {
             search.add_unseen(unseen(cluster, duty, vec![validator]));
         }
     }
@@ -360,9 +363,10 @@ async fn search_epoch(
     finds: &ResultReceivers,
     balances: &BalanceSearch,
 ) {
-    let Some((cluster, epoch, validators)) = epochs.question(now).filter(|_| !search.has_unseen()) else {
+    let Some((cluster, epoch, validators)) = epochs.question(now) else { return };
+    if search.has_unseen() {
         return;
-    };
+    }
     if validators.is_empty() {
         add_proposals(search, balances, beacon, epoch).await;
         add_sync_messages(search, balances, beacon, cluster, epoch).await;
@@ -428,7 +432,10 @@ async fn read_past(
 ) {
     // Errors of beacon nodes that are offline do not show that old states are missing.
     let is_due = past.is_due(now) && beacon.status().borrow().iter().any(NodeStatus::usable);
-    let Some(history) = finds.history.as_ref().filter(|_| is_due) else { return };
+    if !is_due {
+        return;
+    }
+    let Some(history) = &finds.history else { return };
     let spec = balances.spec();
     let epoch = |at_ms: u64| spec.epoch_of(spec.slot_at(UnixMillis::new(at_ms)).unwrap_or_default());
     for validator in past.new_among(watched) {

@@ -529,8 +529,9 @@ impl StatusTask {
             if let Some(network) = &mut self.view.network {
                 // Without a usable beacon node, its last report still applies.
                 let is_reported = statuses.iter().any(NodeStatus::usable);
-                let known = network.unknown_from_ms.filter(|_| !is_reported);
-                network.unknown_from_ms = known.or_else(|| unknown_from(spec, &statuses));
+                if is_reported || network.unknown_from_ms.is_none() {
+                    network.unknown_from_ms = unknown_from(spec, &statuses);
+                }
             }
         }
         // The clock may have been ahead at the start.
@@ -652,7 +653,10 @@ fn beacon_state(status: &NodeStatus, epoch: Epoch) -> BeaconState {
 
 /// Starts of the forks of a beacon node on this chain, including the first that this version does not support.
 fn fork_starts(status: &NodeStatus, spec: &ChainSpec) -> Vec<u64> {
-    let Some(schedule) = status.forks.as_ref().filter(|_| status.network_ok) else { return Vec::new() };
+    if !status.network_ok {
+        return Vec::new();
+    }
+    let Some(schedule) = &status.forks else { return Vec::new() };
     let epochs = schedule.forks().iter().map(|fork| fork.epoch).chain([schedule.horizon()]);
     let scheduled = epochs.filter(|epoch| *epoch != Epoch::FAR_FUTURE);
     let mut starts = Vec::from_iter(scheduled.map(|epoch| spec.slot_start(spec.first_slot(epoch)).get()));

@@ -393,9 +393,9 @@ impl RequestStream {
 
 fn named(protocols: Vec<Protocol>) -> Result<Vec<Served>, StartError> {
     let mut seen = BTreeSet::new();
-    let name = |protocol: Protocol| {
-        let refused = StartError::InvalidProtocol { id: protocol.id };
-        Served::new(protocol).filter(|_| seen.insert(protocol.id)).ok_or(refused)
+    let name = |protocol: Protocol| match Served::new(protocol) {
+        Some(served) if seen.insert(protocol.id) => Ok(served),
+        _ => Err(StartError::InvalidProtocol { id: protocol.id }),
     };
     protocols.into_iter().map(name).collect()
 }

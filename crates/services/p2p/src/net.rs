@@ -431,7 +431,9 @@ impl Net {
         self.snapshot.send_modify(|snapshot| {
             let link = snapshot.links.entry(operator).or_default();
             changed = link.address != address;
-            link.rtt = link.rtt.filter(|_| address.is_some());
+            if address.is_none() {
+                link.rtt = None;
+            }
             if is_gone {
                 link.program = None;
                 link.addresses = Vec::new();

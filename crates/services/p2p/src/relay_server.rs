@@ -180,9 +180,9 @@ pub async fn serve_relay(
         }
     }
     for address in &announce {
-        let quic_address = address::quic_of_tcp(address).filter(|_| quic);
-        for address in std::iter::once(address.clone()).chain(quic_address) {
-            swarm.add_external_address(address);
+        swarm.add_external_address(address.clone());
+        if quic && let Some(quic_address) = address::quic_of_tcp(address) {
+            swarm.add_external_address(quic_address);
         }
     }
     let mut dial_backs = DialBacks::default();
@@ -305,7 +305,10 @@ fn shown<'a>(addresses: impl Iterator<Item = &'a Multiaddr>, id: PeerId) -> Vec<
     let sorted: BTreeSet<_> =
         addresses.map(|address| (order(address), address.clone().with(Part::P2p(id)).to_string())).collect();
     let has_tcp = sorted.first().is_some_and(|((is_quic, ..), _)| !is_quic);
-    sorted.into_iter().filter(|_| has_tcp).map(|(_, address)| address).collect()
+    if !has_tcp {
+        return Vec::new();
+    }
+    sorted.into_iter().map(|(_, address)| address).collect()
 }
 
 #[cfg(test)]

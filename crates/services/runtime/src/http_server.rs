@@ -236,8 +236,7 @@ fn refusal(headers: &HeaderMap, loopback: bool) -> Option<&'static str> {
         return Some("Hearth does not answer web pages.\n");
     }
     // On a network address, the owner may use any name for this computer.
-    let named = header(HOST.as_str()).filter(|_| loopback);
-    let foreign = named.is_some_and(|host| !is_private(host));
+    let foreign = loopback && header(HOST.as_str()).is_some_and(|host| !is_private(host));
     foreign.then_some("Hearth does not answer by this name. Use the IP address, for example 127.0.0.1.\n")
 }
 

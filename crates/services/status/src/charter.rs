@@ -72,8 +72,8 @@ fn lines(form: &CharterForm, epoch_ms: Option<u64>) -> Vec<CharterLine> {
 /// Adds the sentence and advice to a report. `name`: name of its month.
 pub fn describe_report(reply: &mut ReportReply, name: &str) {
     reply.sentence = report_sentence(&reply.report, name);
-    let advice = reply.report.budget.filter(VoteBudget::is_used_up).filter(|_| !reply.is_final);
-    reply.advice = advice.map(|_| text!("monthly.usedUp"));
+    let is_used_up = reply.report.budget.as_ref().is_some_and(VoteBudget::is_used_up);
+    reply.advice = (is_used_up && !reply.is_final).then(|| text!("monthly.usedUp"));
 }
 
 fn report_sentence(report: &MonthReport, month: &str) -> String {

@@ -37,7 +37,9 @@ pub fn duty_cause(
             return Some(cause);
         }
     }
-    if let Some(leader) = leader.filter(|_| round != Some(1)) {
+    if let Some(leader) = leader
+        && round != Some(1)
+    {
         return Some(failed_round(cluster, leader, operators));
     }
     let is_complete = told().any(|(trace, ..)| trace.complete_ms.is_some());

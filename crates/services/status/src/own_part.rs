@@ -12,7 +12,10 @@ use crate::checks::no_beacon_node;
 
 /// Health of the node, if its operator decides it. The clusters must have theirs.
 pub(crate) fn operator_health(view: &NodeView) -> Option<Health> {
-    let operator = view.node.ssv_operator.as_ref().filter(|_| view.node.state == NodeState::Running)?;
+    if view.node.state != NodeState::Running {
+        return None;
+    }
+    let operator = view.node.ssv_operator.as_ref()?;
     let (state, sentence) = verdict(operator, view);
     let decides = match view.without_customers().map(|cluster| cluster.health.state).max() {
         Some(worst) => operator.part.obstacle().is_some() && state > worst,

@@ -136,8 +136,9 @@ fn yearly(sums: &VoteSums, epoch_ms: Option<u64>) -> PerformanceResult {
 
 fn saved(sums: &VoteSums, coin: Option<&Coin>) -> PerformanceResult {
     let name = text!("performance.saved.name");
-    let Some(coin) = coin.filter(|_| sums.rewarded > 0) else {
-        return unknown(name, text!("performance.earned.none"));
+    let coin = match coin {
+        Some(coin) if sums.rewarded > 0 => coin,
+        _ => return unknown(name, text!("performance.earned.none")),
     };
     let value = coin.amount(u64::try_from(sums.saved).unwrap_or_default());
     PerformanceResult { name, value, detail: text!("performance.saved.detail") }

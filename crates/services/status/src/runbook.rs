@@ -287,8 +287,8 @@ impl Situation<'_> {
     }
 
     fn resume(&self) -> String {
-        let several = self.view.clusters.len() > 1;
-        commands::resume(self.system, self.cluster.filter(|_| several).map(|cluster| cluster.id))
+        let named = if self.view.clusters.len() > 1 { self.cluster } else { None };
+        commands::resume(self.system, named.map(|cluster| cluster.id))
     }
 
     fn cost_of_misses(&self) -> String {

@@ -37,7 +37,10 @@ pub fn read_record(text: &str, domain: [u8; 4]) -> Option<Found> {
 fn found(record: &Enr, domain: [u8; 4]) -> Option<Found> {
     let is_ours = record.get_decodable::<bool>("ssv")?.ok()?
         && record.get_decodable::<[u8; 4]>("domaintype")?.ok()? == domain;
-    let subnets = Subnets::from_bytes(record.get_decodable("subnets").filter(|_| is_ours)?.ok()?);
+    if !is_ours {
+        return None;
+    }
+    let subnets = Subnets::from_bytes(record.get_decodable("subnets")?.ok()?);
     let key = identity::secp256k1::PublicKey::try_from_bytes(&record.public_key().encode()).ok()?;
     let socket =
         record.tcp4_socket().map(SocketAddr::from).or_else(|| record.tcp6_socket().map(SocketAddr::from))?;

@@ -216,12 +216,12 @@ impl Network {
                 // A peer learns the subnets only once, so it must not learn that there are none.
                 let is_welcome = self.subnets != Subnets::default()
                     && self.peers.connect(peer_id, &endpoint, Instant::now());
-                match handshake::record(&self.keys, self.domain, self.subnets).filter(|_| is_welcome) {
-                    Some(record) if endpoint.is_dialer() => {
-                        _ = self.swarm.behaviour_mut().handshake.send_request(&peer_id, record)
+                if is_welcome && let Some(record) = handshake::record(&self.keys, self.domain, self.subnets) {
+                    if endpoint.is_dialer() {
+                        _ = self.swarm.behaviour_mut().handshake.send_request(&peer_id, record);
                     }
-                    Some(_) => {}
-                    None => _ = self.swarm.disconnect_peer_id(peer_id),
+                } else {
+                    _ = self.swarm.disconnect_peer_id(peer_id);
                 }
             }
             SwarmEvent::ConnectionClosed { peer_id, num_established: 0, cause, .. } => {
@@ -334,9 +334,10 @@ impl Network {
         let (peers, inbound) = self.peers.counts();
         let reached = self.subnets.iter().filter(|subnet| with(*subnet).next().is_some()).collect();
         let record = self.search.as_ref().map(Search::record);
-        let public =
-            self.search.as_ref().and_then(Search::address).filter(|_| self.listen.ip().is_unspecified());
-        let address = public.unwrap_or_else(|| multiaddr(self.listen));
+        let address = match self.search.as_ref().and_then(Search::address) {
+            Some(public) if self.listen.ip().is_unspecified() => public,
+            _ => multiaddr(self.listen),
+        };
         let address = address.with(Protocol::P2p(*self.swarm.local_peer_id())).to_string();
         self.report.send_if_modified(|status| {
             let new = Status { address, record, peers, inbound, reached };
@@ -370,10 +371,10 @@ impl Network {
             self.dial(peer, address, now);
         }
         let (at, pause) = self.next_search;
-        if let Some(search) = self
-            .search
-            .as_ref()
-            .filter(|_| lacking != Subnets::default() && now >= at && self.searches.is_empty())
+        if let Some(search) = &self.search
+            && lacking != Subnets::default()
+            && now >= at
+            && self.searches.is_empty()
         {
             self.searches.push(search.find(lacking));
             self.next_search = (now + pause, SEARCH_PAUSE.min(2 * pause));

@@ -22,8 +22,12 @@ impl<P: Copy + Eq + Hash> Waste<P> {
     /// Counts a message. Returns the peer to remove, if the limit is passed.
     pub(crate) fn add(&mut self, peer: P, bytes: usize) -> Option<P> {
         *self.0.entry(peer).or_default() += 1 + (bytes / UNIT_BYTES) as u64;
-        let worst = self.0.iter().max_by_key(|(_, waste)| **waste).map(|(peer, _)| *peer);
-        worst.filter(|_| self.0.values().sum::<u64>() > MAX_WASTE).inspect(|worst| _ = self.0.remove(worst))
+        if self.0.values().sum::<u64>() <= MAX_WASTE {
+            return None;
+        }
+        let (&worst, _) = self.0.iter().max_by_key(|(_, waste)| **waste)?;
+        self.0.remove(&worst);
+        Some(worst)
     }
 }
 

@@ -82,10 +82,11 @@ impl NodeConfig {
         // The name of that file is not shown, because it may be the password.
         let name = self.spelled("KeyStore.PasswordFile");
         let no_password = || refused(text!("ssvOperator.config.noPassword", name, path = self.path.display()));
-        let password = match self.file("KeyStore.PasswordFile").filter(|_| password.reveal().is_empty()) {
-            Some(path) => read_text(&path, MAX_BYTES).map_err(|_| no_password())?.trim().into(),
-            None if password.reveal().is_empty() => return Err(no_password()),
-            None => password.clone(),
+        let password = if password.reveal().is_empty() {
+            let path = self.file("KeyStore.PasswordFile").ok_or_else(no_password)?;
+            read_text(&path, MAX_BYTES).map_err(|_| no_password())?.trim().into()
+        } else {
+            password.clone()
         };
         OperatorKeyFile::read(&sealed).and_then(|file| file.open(&password)).map_err(refused)
     }

@@ -111,7 +111,11 @@ pub fn stopped_operator(folder: &Path) -> Option<StoppedNode> {
     let folder = if folder.join(OPERATOR_KEY).exists() {
         folder.to_owned()
     } else {
-        operator_folder(folder).filter(|_| cluster_folders(folder).is_ok_and(|clusters| clusters.is_empty()))?
+        let operator = operator_folder(folder)?;
+        if !cluster_folders(folder).ok()?.is_empty() {
+            return None;
+        }
+        operator
     };
     // Without the registry, the history still has its validators.
     let running = running_shares(&folder.join(REGISTRY)).unwrap_or_default();

@@ -28,7 +28,10 @@ pub(crate) fn read_public(der: &[u8]) -> Option<PublicKey> {
     // The modulus of some registered keys has only 2,047 bits, which makes the structure one byte shorter. The
     // exponent 65537 is at its end.
     let has_usual_size = matches!(der.len(), 293 | 294) && der.ends_with(&[2, 3, 1, 0, 1]);
-    PublicKey::from_public_key_der(der).ok().filter(|_| has_usual_size)
+    if !has_usual_size {
+        return None;
+    }
+    PublicKey::from_public_key_der(der).ok()
 }
 
 /// Decodes a private key in PKCS#1, and returns it with its public key as `SubjectPublicKeyInfo`.

@@ -60,7 +60,10 @@ struct AdoptiumVersion {
 
 /// Version of a tag such as `v1.2.3` or `1.2.3-rc.1`.
 pub(super) fn version_of(tag: &str) -> Option<Version> {
-    Version::parse(tag.strip_prefix('v').unwrap_or(tag)).ok().filter(|_| tag.len() <= MAX_TAG_BYTES)
+    if tag.len() > MAX_TAG_BYTES {
+        return None;
+    }
+    Version::parse(tag.strip_prefix('v').unwrap_or(tag)).ok()
 }
 
 /// Stable releases of a list, the highest version first. Some makers mark a prerelease only in its tag.
@@ -134,15 +137,16 @@ impl<'a> Sought<'a> {
 
     pub(super) fn of_adoptium(&self, release: &AdoptiumRelease) -> Option<Release> {
         let AdoptiumPackage { name, link, size, checksum, signature_link } = &release.binary.package;
+        if !name.ends_with(".tar.gz") {
+            return None;
+        }
         let signature = signature_link.clone().filter(|url| url.starts_with("https://"));
         let signature = signature.map(|url| SignatureFiles { url, checksums: None });
         Some(Release {
             version: version_of(&release.version.semver).filter(|version| version.pre.is_empty())?,
             published_ms: release.binary.updated_at.as_deref().and_then(time_ms),
             notes: Some(self.maker.page()),
-            file: self
-                .artifact(name, link, *size, Some(checksum), signature)
-                .filter(|_| name.ends_with(".tar.gz"))?,
+            file: self.artifact(name, link, *size, Some(checksum), signature)?,
         })
     }
 

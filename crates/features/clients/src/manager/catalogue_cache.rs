@@ -72,7 +72,10 @@ impl CatalogueCache {
 
     /// Forgets a catalogue whose keys a release has revoked since it was read.
     async fn drop_revoked(&mut self) {
-        let Some(publisher) = self.publisher.as_ref().filter(|_| self.signed.is_some()) else { return };
+        if self.signed.is_none() {
+            return;
+        }
+        let Some(publisher) = &self.publisher else { return };
         let known = KnownCertificates::new(&self.data_folder, publisher);
         let published = Arc::clone(&self.published);
         if let Ok(Err(error)) = blocking(move || known.check(&published)).await {

@@ -261,7 +261,9 @@ impl<H: Host> Manager<H> {
                 Outcome::interruption(text!("clients.effect.remove", path = setup.folder.display()))
             }
         };
-        outcome.effects.extend(on_cluster.filter(|_| outcome.interrupts));
+        if outcome.interrupts {
+            outcome.effects.extend(on_cluster);
+        }
         Ok(outcome)
     }
 }

@@ -38,8 +38,11 @@ fn awaits_operators(node: &Presence, checking_ms: u64, connecting_ms: u64) -> bo
 /// Ends the loading of a state.
 pub(super) async fn begin_check(setup: &mut Setup, web: &Web) {
     let Some(genesis) = web.genesis(setup).await else { return };
-    let source = setup.checkpoint.source(&setup.network).filter(|_| is_forged(&setup.network.name, genesis));
-    setup.checkpoint.contradicted.extend(source.map(str::to_owned));
+    if let Some(source) = setup.checkpoint.source(&setup.network)
+        && is_forged(&setup.network.name, genesis)
+    {
+        setup.checkpoint.contradicted.push(source.to_owned());
+    }
     setup.checkpoint.stage = CheckpointStage::Checking;
 }
 

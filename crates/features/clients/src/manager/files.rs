@@ -163,8 +163,8 @@ impl Files {
     /// Ends a download that is finished or not needed, and begins the next one. Returns a program for which
     /// another try is useless, with a sentence.
     pub(super) async fn download(&mut self, setup: &Setup, web: &Web, now_ms: u64) -> Option<(Piece, String)> {
-        let may = setup.wanted == Wanted::Running && !self.is_missing && !self.lacks_room;
-        let mut missing = Vec::from_iter(setup.wanted_pieces().into_iter().filter(|_| may));
+        let may_download = setup.wanted == Wanted::Running && !self.is_missing && !self.lacks_room;
+        let mut missing = if may_download { setup.wanted_pieces() } else { Vec::new() };
         missing.retain(|piece| !self.present.contains(&piece.target));
         if let Some(downloading) = self.downloading.take_if(|downloading| downloading.is_finished()) {
             let piece = downloading.piece.clone();

@@ -99,7 +99,8 @@ impl<H: Host> Manager<H> {
             }
             client.next.take_if(|next| next.in_turn && is_withdrawn(catalogue, &next.package));
             let follows = is_allowed && listed.is_some() && client.package.is_listed();
-            client.plan_unasked(client.news.newer.clone().filter(|_| follows));
+            let newer = if follows { client.news.newer.clone() } else { None };
+            client.plan_unasked(newer);
         }
     }
 }

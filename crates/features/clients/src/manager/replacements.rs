@@ -49,7 +49,10 @@ pub(super) fn resync_effect(layer: ClientLayer, name: &str) -> String {
 
 /// Warning that the replacement that waits deletes the data of a client that has run.
 fn loss_of_data(client: &Installed) -> Option<String> {
-    let next = client.next.as_ref().filter(|_| client.test == TestStart::Passed)?;
+    if client.test != TestStart::Passed {
+        return None;
+    }
+    let next = client.next.as_ref()?;
     let name = next.package.name();
     let from = client.package.name();
     let is_execution = next.package.client.recipe.layer == Layer::Execution;
@@ -65,8 +68,11 @@ pub(super) fn approve_updates(setup: &mut Setup, now: bool, seen: Option<&[Strin
     let mut outcome = Outcome { interrupts: now, ..Outcome::default() };
     for layer in ClientLayer::ALL {
         let client = setup.client_mut(layer);
-        let is_update = |next: &&Next| next.in_turn || client.news.newer.as_ref() == Some(&next.package);
-        let waiting = client.next.as_ref().filter(is_update).filter(|_| now).map(|next| &next.package);
+        let is_update = |next: &Next| next.in_turn || client.news.newer.as_ref() == Some(&next.package);
+        let waiting = match &client.next {
+            Some(next) if now && is_update(next) => Some(&next.package),
+            _ => None,
+        };
         let is_seen = |package: &&Package| seen.is_none_or(|seen| package.is_among(seen));
         let package = client.update().into_iter().chain(waiting).find(is_seen).cloned();
         if let Some(package) = package {

@@ -71,9 +71,8 @@ impl<H: Host> Manager<H> {
         let has_stopped = stage == ClientsStage::CatchingUp && run.following.has_stopped(now_ms);
         let (percent, left_ms) = match (stage, run.following.estimate(setup)) {
             (ClientsStage::Download, _) => (Some(run.files.percent(&setup.wanted_pieces())), None),
-            (ClientsStage::CatchingUp, Some((percent, left_ms))) => {
-                (Some(percent), left_ms.filter(|_| !has_stopped))
-            }
+            (ClientsStage::CatchingUp, Some((percent, _))) if has_stopped => (Some(percent), None),
+            (ClientsStage::CatchingUp, Some((percent, left_ms))) => (Some(percent), left_ms),
             _ => (None, None),
         };
         let mut problems = self.problems(setup, orders, now_ms);
@@ -160,8 +159,10 @@ impl<H: Host> Manager<H> {
         let next =
             client.next.as_ref().filter(|next| client.test == TestStart::Passed && !next.test.needs_owner())?;
         let name = next.package.title();
-        Some(match self.run.updating.turns.get(&layer).filter(|_| setup.wanted == Wanted::Running) {
-            None if setup.wanted != Wanted::Running => text!("clients.update.afterStart", name),
+        if setup.wanted != Wanted::Running {
+            return Some(text!("clients.update.afterStart", name));
+        }
+        Some(match self.run.updating.turns.get(&layer) {
             None if !self.run.files.has_package(&next.package) => text!("clients.update.download", name),
             None if next.test == TestStart::Due => text!("clients.stage.testing", names = name),
             None => text!("clients.update.unlisted", name),

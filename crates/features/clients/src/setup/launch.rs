@@ -30,8 +30,10 @@ impl Setup {
         let ports = self.ports.of(layer);
         let home = self.path_of(data);
         let own_home = self.own.as_ref().and(home_for(data)).map(|home| self.path_of(&home));
-        let source =
-            self.checkpoint.source(&self.network).filter(|_| self.checkpoint.stage == CheckpointStage::Loading);
+        let source = match self.checkpoint.stage {
+            CheckpointStage::Loading => self.checkpoint.source(&self.network),
+            _ => None,
+        };
         let hidden_port = self.hidden_port(layer);
         let path = |path: &Path| self.path_in_use(path).display().to_string();
         let value = |name: &str| match name {

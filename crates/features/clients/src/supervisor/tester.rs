@@ -29,7 +29,7 @@ impl Tester {
         orders: &Orders,
         is_ending: bool,
     ) -> Option<(u64, Option<StartVerdict>)> {
-        let wanted = orders.test.as_ref().filter(|_| !is_ending);
+        let wanted = if is_ending { None } else { orders.test.as_ref() };
         let number = wanted.map(|(number, _)| *number);
         if number != self.number {
             if let Some((thread, stop)) = self.running.take() {

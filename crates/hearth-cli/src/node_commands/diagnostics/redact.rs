@@ -176,7 +176,9 @@ impl Placeholders {
         let starts = std::iter::once(0).chain(word.match_indices(':').map(|(at, _)| at.saturating_add(1)));
         for (before, rest) in starts.filter_map(|start| word.split_at_checked(start)) {
             for address in [rest, rest.trim_end_matches([':', '.'])] {
-                if let Some(ip) = self.ip(address).filter(|_| address.contains(':')) {
+                if let Some(ip) = self.ip(address)
+                    && address.contains(':')
+                {
                     return format!("{before}{ip}{}", rest.get(address.len()..).unwrap_or_default());
                 }
             }

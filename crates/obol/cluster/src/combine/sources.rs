@@ -84,7 +84,7 @@ impl Reader {
         let file = read_sources(&[path.to_owned()], &self.keys.all(), self.chain)?;
         let operators = file.data.iter().filter_map(|entry| Some(self.shares.get(&entry.pubkey)?.0));
         let operators = BTreeSet::from_iter(operators);
-        let only = operators.first().filter(|_| operators.len() == 1);
+        let only = if operators.len() == 1 { operators.first() } else { None };
 
         let folder = if path.is_dir() { Some(path) } else { path.ends_with(HISTORY).then(|| parent(path)) };
         let has_gap = folder.is_some_and(|folder| export_has_gap(folder, warnings));
@@ -139,7 +139,10 @@ impl Reader {
         }
         let file = read_checked(&path, self.chain)?;
         // A split leaves the history from before the cluster under the same name, without signing roots.
-        let evidence = operator.filter(|_| !has_gap).map(|operator| self.evidence(&file, operator, has_root));
+        let evidence = match operator {
+            Some(operator) if !has_gap => Some(self.evidence(&file, operator, has_root)),
+            _ => None,
+        };
         self.source(&path, file, evidence)
     }
 
@@ -157,8 +160,10 @@ impl Reader {
 
         let signed =
             history.data.iter().filter_map(|entry| Some((entry.pubkey, last_target(entry, has_root)?)));
-        let operator = operator.filter(|_| marker.gap.is_none());
-        let evidence = operator.map(|operator| Evidence { operator, targets: signed.collect() });
+        let evidence = match operator {
+            Some(operator) if marker.gap.is_none() => Some(Evidence { operator, targets: signed.collect() }),
+            _ => None,
+        };
         self.source(path, history, evidence)
     }
 

@@ -43,7 +43,7 @@ pub(super) fn distinct_keys(
                 // A wallet is made from keystores, which may lie next to it.
                 let is_repeated = own.is_empty() && (file.is_copy || !matches!(content, Encrypted::Wallet(_)));
                 keys.extend(own);
-                original.filter(|_| is_repeated)
+                if is_repeated { original } else { None }
             }
             Some(Err(error)) if stated_original.is_none() => {
                 let Some(reason) = one.reason_to_skip(order) else { return Err(error) };

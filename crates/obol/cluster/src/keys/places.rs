@@ -133,7 +133,10 @@ pub fn history_near(keystores: &Path, network: &str) -> Option<FoundHistory> {
     let keystores = std::path::absolute(keystores).ok()?;
     let closest = keystores.ancestors().take(MAX_LEVELS).enumerate().find_map(|(level, folder)| {
         // `combine` writes it next to its keystores. A client may have signed since.
-        client_history_in(folder, network).or_else(|| combined_history_in(folder).filter(|_| level <= 1))
+        match client_history_in(folder, network) {
+            None if level <= 1 => combined_history_in(folder),
+            found => found,
+        }
     });
     // An export may be older than the database of a client.
     closest.or_else(|| [keystores.join("validator_keys"), keystores].iter().find_map(|it| exports_among(it)))

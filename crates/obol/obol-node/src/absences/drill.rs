@@ -264,7 +264,7 @@ impl AbsenceTask {
             let is_own = proposal.by == self.cluster.me;
             // The beacon nodes of the other operators are not known.
             let has_another = !is_own || self.cluster.beacon.status().borrow().len() > 1;
-            let own = self.drill.current.as_ref().filter(|_| is_own);
+            let own = if is_own { self.drill.current.as_ref() } else { None };
             let running = own.is_some() || (!is_own && drill.is_some());
             let last = drill.map_or(proposal.note.last, |drill| drill.note.last);
             let number = |operator: OperatorIndex| operator.share().get();
@@ -372,7 +372,10 @@ fn drill_times(
     let absences = notes.absences.all().filter_map(|known| {
         // Next to other programs, fewer operators agree than are needed.
         let is_agreed = known.by == me || known.permitted_by.contains(&me) || known.is_agreed(needed);
-        let last = known.note.end().filter(|_| is_agreed && known.note.reason == AbsenceReason::Drill)?;
+        if !is_agreed || known.note.reason != AbsenceReason::Drill {
+            return None;
+        }
+        let last = known.note.end()?;
         Some(show::start_of(known.note.first, spec).get()..show::start_of(last.next(), spec).get())
     });
     exact.chain(absences).collect()

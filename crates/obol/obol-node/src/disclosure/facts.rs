@@ -59,33 +59,33 @@ impl OwnFacts {
         let consensus = tells(NodeFact::ConsensusClient);
         let execution = tells(NodeFact::ExecutionClient);
         let beacon_nodes = clients.beacon_nodes.into_iter().map(|of| BeaconClients {
-            consensus: of.consensus.filter(|_| consensus),
-            execution: of.execution.filter(|_| execution),
+            consensus: if consensus { of.consensus } else { None },
+            execution: if execution { of.execution } else { None },
         });
         let about = AboutNote {
             clients: OperatorClients {
                 // Their number is a fact as well.
-                beacon_nodes: beacon_nodes.filter(|_| consensus || execution).collect(),
-                signer: clients.signer.filter(|_| tells(NodeFact::Signer)),
-                system: clients.system.filter(|_| tells(NodeFact::System)),
-                provider: clients.provider.filter(|_| tells(NodeFact::Provider)),
-                country: clients.country.filter(|_| tells(NodeFact::Country)),
+                beacon_nodes: if consensus || execution { beacon_nodes.collect() } else { Vec::new() },
+                signer: if tells(NodeFact::Signer) { clients.signer } else { None },
+                system: if tells(NodeFact::System) { clients.system } else { None },
+                provider: if tells(NodeFact::Provider) { clients.provider } else { None },
+                country: if tells(NodeFact::Country) { clients.country } else { None },
                 // Turns for updates belong to the agreements about absences.
                 managed: if settings.abstains { Vec::new() } else { clients.managed },
             },
-            connection: connection.filter(|_| tells(NodeFact::Connection)),
-            wake: wake.filter(|_| tells(NodeFact::Wake)),
+            connection: if tells(NodeFact::Connection) { connection } else { None },
+            wake: if tells(NodeFact::Wake) { wake } else { None },
             destroyed: if tells(NodeFact::OldKeyShares) { destroyed } else { Vec::new() },
         };
         let state = StateNote {
-            program: state.program.filter(|_| tells(NodeFact::Program)),
-            alerts: state.alerts.filter(|_| tells(NodeFact::Alerts)),
-            checks: state.checks.filter(|_| tells(NodeFact::Checks)),
-            beacon_nodes: state.beacon_nodes.filter(|_| tells(NodeFact::BeaconNodes)),
-            newest_fork: state.newest_fork.filter(|_| tells(NodeFact::BeaconNodes)),
-            disk_full_in_days: state.disk_full_in_days.filter(|_| tells(NodeFact::Disk)),
-            backup: state.backup.filter(|_| tells(NodeFact::Backup)),
-            unseen: state.unseen.filter(|_| tells(NodeFact::Unseen)),
+            program: if tells(NodeFact::Program) { state.program } else { None },
+            alerts: if tells(NodeFact::Alerts) { state.alerts } else { None },
+            checks: if tells(NodeFact::Checks) { state.checks } else { None },
+            beacon_nodes: if tells(NodeFact::BeaconNodes) { state.beacon_nodes } else { None },
+            newest_fork: if tells(NodeFact::BeaconNodes) { state.newest_fork } else { None },
+            disk_full_in_days: if tells(NodeFact::Disk) { state.disk_full_in_days } else { None },
+            backup: if tells(NodeFact::Backup) { state.backup } else { None },
+            unseen: if tells(NodeFact::Unseen) { state.unseen } else { None },
             informed: state.informed,
         };
         Self { about, state }
@@ -154,7 +154,7 @@ fn clients(own: &OperatorStatus) -> OperatorClients {
         beacon_nodes: (0..consensus.len().max(execution.len())).map(of_beacon).collect(),
         signer: one(Dependency::Signer),
         system: one(Dependency::System),
-        provider: one(Dependency::Provider).filter(|_| is_typed(Dependency::Provider)),
+        provider: if is_typed(Dependency::Provider) { one(Dependency::Provider) } else { None },
         country: one(Dependency::Country),
         managed: Vec::new(),
     }

@@ -85,7 +85,10 @@ impl Service {
     fn exit(&self, validator: &str) -> Option<Value> {
         let of_validator = self.exits.iter().filter(|(_, exit)| exit["public_key"] == validator);
         let signed: Vec<_> = of_validator.map(|(by, exit)| (*by, &exit["signed_exit_message"])).collect();
-        let message = &signed.first().filter(|_| signed.len() >= 3)?.1["message"];
+        if signed.len() < 3 {
+            return None;
+        }
+        let message = &signed.first()?.1["message"];
         let signature = |share| signed.iter().find(|(by, _)| *by == share).map(|(_, exit)| &exit["signature"]);
         let signatures: Vec<Value> =
             (1..=4).map(|share| signature(share).cloned().unwrap_or_else(|| "".into())).collect();

@@ -196,7 +196,7 @@ impl PeerInfoHandle {
         duplicate: Vec<u8>,
         peer_addresses: BTreeMap<OperatorIndex, Vec<String>>,
     ) -> Vec<u8> {
-        let presence = self.duplicates.presence(now).filter(|_| self.runs_cluster);
+        let presence = if self.runs_cluster { self.duplicates.presence(now) } else { None };
         let presence = presence.map(|presence| presence.sign(self.lock_hash, key));
         PeerInfo {
             version: announced_version(),

@@ -300,7 +300,10 @@ impl SwitchBook {
     /// because the others need their certificate after a restart.
     fn stop(&mut self, position: usize, node: &NodeContext<'_>) {
         let Some(Later { steps, holding, folder }) = self.after.get_mut(position) else { return };
-        let lock = folder.as_ref().filter(|_| *holding != Holding::SetAside).map(|folder| folder.join(LOCK));
+        let lock = match folder {
+            Some(folder) if *holding != Holding::SetAside => Some(folder.join(LOCK)),
+            _ => None,
+        };
         let by = steps.switch.new_lock();
         let steps = steps.content();
         self.key_shares = KeyShares::Stopping;
@@ -471,7 +474,9 @@ impl PeerProtocol for SwitchBook {
             self.poll(node);
         }
         for Earlier { steps, old } in &mut self.before {
-            if let Some(epoch) = old.cluster.stopped.filter(|_| old.cluster.was_member) {
+            if let Some(epoch) = old.cluster.stopped
+                && old.cluster.was_member
+            {
                 let step =
                     if old.is_destroyed() { SwitchStep::Destroyed(epoch) } else { SwitchStep::Stopped(epoch) };
                 steps.report(step, node.identity);

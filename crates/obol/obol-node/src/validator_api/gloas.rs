@@ -89,9 +89,10 @@ async fn envelope(
 ) -> Result<Response, Response> {
     check_accept(&headers)?;
     let proposal = agreed_block(&handle, slot).await?;
-    let envelope = proposal.block_and_envelope().1.filter(|_| proposal.header.root() == root);
-    let envelope =
-        envelope.ok_or_else(|| refuse(StatusCode::NOT_FOUND, "the agreed block has no such envelope"))?;
+    let envelope = match proposal.block_and_envelope().1 {
+        Some(envelope) if proposal.header.root() == root => envelope,
+        _ => return Err(refuse(StatusCode::NOT_FOUND, "the agreed block has no such envelope")),
+    };
     Ok(([(CONTENT_TYPE.as_str(), SSZ), VERSION], envelope.to_vec()).into_response())
 }
 

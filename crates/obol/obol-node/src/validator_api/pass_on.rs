@@ -59,7 +59,7 @@ pub(super) async fn forward(State(handle): State<ClientHandle>, request: Request
         path: renamed_text(names, path),
         query: head.uri.query().map(|query| renamed_text(names, query)),
         // Public keys can only be replaced in text.
-        accept: accept.filter(|_| !names_validators).map(str::to_owned),
+        accept: if names_validators { None } else { accept.map(str::to_owned) },
         body,
     };
     let ProxyResponse { status, headers, body } = match handle.0.beacon.pass_on(&question).await {

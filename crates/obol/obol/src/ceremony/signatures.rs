@@ -148,8 +148,10 @@ pub fn decode_partials<'a>(
     else {
         return Err(undecodable);
     };
-    let purpose = Purpose::of(slot, amounts).filter(|_| kind == i32::from(DutyKind::Signature.number()));
-    let purpose = purpose.ok_or(SignatureRejection::Purpose { slot, kind })?;
+    let purpose = match Purpose::of(slot, amounts) {
+        Some(purpose) if kind == i32::from(DutyKind::Signature.number()) => purpose,
+        _ => return Err(SignatureRejection::Purpose { slot, kind }),
+    };
     let validators = validators(purpose);
     let known: BTreeSet<_> = validators.iter().collect();
     let mut partials = BTreeMap::new();

@@ -44,7 +44,7 @@ impl Standing {
         let action = switch.next(me, holding == Holding::Latest { may_agree: true }, now);
         Self {
             // Those who have a later change follow only if the cluster is replaced. That takes a second operator.
-            action: action.filter(|_| holding != Holding::SetAside || switch.has_begun()),
+            action: if holding != Holding::SetAside || switch.has_begun() { action } else { None },
             has_files: holding != Holding::Nothing,
             has_agreed: matches!(switch.step_of(me), Some(SwitchStep::Agreed(_))),
             is_replaced: switch.is_replaced(),

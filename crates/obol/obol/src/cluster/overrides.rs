@@ -42,7 +42,10 @@ pub fn read_overrides(
             entry.into_iter().map(|(name, value)| (name.to_ascii_lowercase(), value)).collect();
         let version = entry.get("version").and_then(Value::as_str);
         let known = version.is_some_and(|version| version.eq_ignore_ascii_case("v1"));
-        let signed = entry.remove("v1").filter(|_| known).ok_or(OverridesError::Version(position + 1))?;
+        let signed = match entry.remove("v1") {
+            Some(signed) if known => signed,
+            _ => return Err(OverridesError::Version(position + 1)),
+        };
         let signed: SignedObject<ValidatorRegistration> = serde_json::from_value(signed)?;
         if holds(&signed, genesis) { Ok(signed) } else { Err(OverridesError::Signature(signed.message.pubkey)) }
     };

@@ -179,7 +179,7 @@ struct RawMessage {
 impl RawDefinition {
     fn into_definition(self) -> Result<Definition, ParseError> {
         let version = Version::parse(&self.version.unwrap_or_default())?;
-        let creator = object(self.creator.filter(|_| version.has_creator()));
+        let creator = object(if version.has_creator() { self.creator } else { None });
         let operators = entries(self.operators)
             .into_iter()
             .map(|Object(raw)| raw.into_entry(version))
@@ -197,13 +197,13 @@ impl RawDefinition {
             fee_recipient_address: self.fee_recipient_address,
             withdrawal_address: self.withdrawal_address,
         };
-        let deposit_amounts: Option<Vec<Gwei>> = self
-            .deposit_amounts
-            .filter(|_| version.has_partial_deposits())
-            .map(|amounts| {
-                amounts.0.iter().map(|text| decimal("deposit_amounts", text).map(Gwei::new)).collect()
-            })
-            .transpose()?;
+        let deposit_amounts: Option<Vec<Gwei>> = match self.deposit_amounts {
+            Some(amounts) if version.has_partial_deposits() => {
+                let amounts = amounts.0.iter().map(|text| decimal("deposit_amounts", text).map(Gwei::new));
+                Some(amounts.collect::<Result<_, _>>()?)
+            }
+            _ => None,
+        };
         let compounding = version.has_gas_limit() && self.compounding.unwrap_or_default();
         check_amounts(deposit_amounts.as_deref().unwrap_or_default(), compounding)?;
         Ok(Definition {
@@ -226,11 +226,14 @@ impl RawDefinition {
             dkg_algorithm: self.dkg_algorithm.unwrap_or_default(),
             fork_version: hex("fork_version", self.fork_version)?,
             deposit_amounts,
-            consensus_protocol: self
-                .consensus_protocol
-                .filter(|_| version >= Version::V1_9)
-                .unwrap_or_default(),
-            target_gas_limit: self.target_gas_limit.filter(|_| version.has_gas_limit()).unwrap_or_default(),
+            consensus_protocol: match self.consensus_protocol {
+                Some(protocol) if version >= Version::V1_9 => protocol,
+                _ => String::new(),
+            },
+            target_gas_limit: match self.target_gas_limit {
+                Some(limit) if version.has_gas_limit() => limit,
+                _ => 0,
+            },
             compounding,
             config_hash: bytes(version, "config_hash", self.config_hash)?,
             definition_hash: bytes(version, "definition_hash", self.definition_hash)?,
@@ -265,7 +268,8 @@ impl RawLock {
     fn into_lock(self) -> Result<Lock, ParseError> {
         let definition = object(self.cluster_definition).into_definition()?;
         let version = definition.version;
-        let node_signatures = entries(self.node_signatures.filter(|_| version.has_registrations()));
+        let node_signatures =
+            if version.has_registrations() { entries(self.node_signatures) } else { Vec::new() };
         Ok(Lock {
             definition,
             validators: entries(self.distributed_validators)
@@ -293,7 +297,7 @@ impl RawValidator {
             _ if version.has_one_deposit() => vec![self.deposit_data.unwrap_or_default()],
             _ => Vec::new(),
         };
-        let registration = object(self.builder_registration.filter(|_| version.has_registrations()));
+        let registration = object(if version.has_registrations() { self.builder_registration } else { None });
         Ok(DistributedValidator {
             public_key: hex("distributed_public_key", self.distributed_public_key)?,
             public_shares: entries(self.public_shares)
@@ -346,8 +350,10 @@ fn hex(field: &'static str, text: Option<String>) -> Result<Vec<u8>, ParseError>
 
 fn decimal(field: &'static str, text: &str) -> Result<u64, ParseError> {
     // The standard parser would also accept a plus sign.
-    let digits = text.bytes().all(|byte| byte.is_ascii_digit());
-    text.parse().ok().filter(|_| digits).ok_or(ParseError::Decimal(field))
+    if !text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Err(ParseError::Decimal(field));
+    }
+    text.parse().map_err(|_| ParseError::Decimal(field))
 }
 
 pub(super) fn entries<T, const MAX_LEN: usize>(list: Option<Bounded<T, MAX_LEN>>) -> Vec<T> {

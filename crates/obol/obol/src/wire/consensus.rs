@@ -263,18 +263,18 @@ impl ConsensusCodec {
         for bytes in commits {
             let SignedVote { duty, signed: VoteWithProof { vote, .. }, .. } =
                 self.verify(self.claim(bytes)?)?.into_inner();
-            let committed = vote
-                .value
-                .filter(|_| vote.kind == MessageKind::Commit)
-                .map(|digest| (duty, vote.round, digest));
-            if committed.is_none() || committed != *agreement.get_or_insert(committed) {
+            let (MessageKind::Commit, Some(digest)) = (vote.kind, vote.value) else {
+                return Err(NoAgreement::Mixed);
+            };
+            let committed = (duty, vote.round, digest);
+            if committed != *agreement.get_or_insert(committed) {
                 return Err(NoAgreement::Mixed);
             }
             authors.insert(vote.from);
         }
-        match agreement.flatten().filter(|_| authors.len() >= quorum) {
-            Some((duty, _, digest)) => Ok(Agreement { duty, digest }),
-            None => Err(NoAgreement::TooFew { authors: authors.len(), quorum }),
+        match agreement {
+            Some((duty, _, digest)) if authors.len() >= quorum => Ok(Agreement { duty, digest }),
+            _ => Err(NoAgreement::TooFew { authors: authors.len(), quorum }),
         }
     }
 

@@ -54,8 +54,10 @@ impl Presence {
 
     /// Decodes a statement; `None` if this operator did not sign it for this cluster.
     pub fn read(statement: &[u8], cluster: LockHash, operator: &NodePublicKey) -> Option<Self> {
-        let body = statement.get(..BODY_BYTES)?;
-        let signature = statement.get(BODY_BYTES..).filter(|_| statement.len() == STATEMENT_BYTES)?;
+        if statement.len() != STATEMENT_BYTES {
+            return None;
+        }
+        let (body, signature) = statement.split_at_checked(BODY_BYTES)?;
         let (number, moments) = body.split_first_chunk::<16>()?;
         let (started, said) = moments.split_first_chunk::<8>()?;
         let said = said.first_chunk::<8>()?;

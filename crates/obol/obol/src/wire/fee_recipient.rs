@@ -422,8 +422,10 @@ impl FeeRecipientVotes {
     ) -> Result<[u8; 65], FeeRecipientRejection> {
         let key = self.operators.get(operator.position());
         let signed = recover(digest, &entry.signature).is_ok_and(|signer| Some(&signer) == key);
-        let signature = <[u8; 65]>::try_from(entry.signature.as_slice()).ok().filter(|_| signed);
-        signature.ok_or(FeeRecipientRejection::NotSigned(operator.share()))
+        match <[u8; 65]>::try_from(entry.signature.as_slice()) {
+            Ok(signature) if signed => Ok(signature),
+            _ => Err(FeeRecipientRejection::NotSigned(operator.share())),
+        }
     }
 
     fn digest(&self, Change { number, fee_recipient }: &Change, revision: u64) -> [u8; 32] {

@@ -200,7 +200,9 @@ impl Notes {
         let limits = Limits::of(&kind);
         let note_key = (me, kind, subject);
         let before = self.kept.get(&note_key);
-        if let Some(before) = before.filter(|_| !limits.changes) {
+        if let Some(before) = before
+            && !limits.changes
+        {
             return if before.body == body { Ok(()) } else { Err(NoteFault::Fixed) };
         }
         // The others have rejected a note that was too far ahead.

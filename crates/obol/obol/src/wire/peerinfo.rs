@@ -290,6 +290,9 @@ fn write_moment(moment: UnixMillis) -> Timestamp {
 
 fn read_moment(moment: Option<Timestamp>) -> Option<UnixMillis> {
     let Timestamp { seconds, nanos } = moment?;
-    let millis = u64::try_from(nanos).ok().filter(|_| nanos < 1_000_000_000)? / 1_000_000;
+    if nanos >= 1_000_000_000 {
+        return None;
+    }
+    let millis = u64::try_from(nanos).ok()? / 1_000_000;
     u64::try_from(seconds).ok()?.checked_mul(1_000)?.checked_add(millis).map(UnixMillis::new)
 }

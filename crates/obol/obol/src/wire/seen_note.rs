@@ -93,8 +93,10 @@ impl SeenNote {
 
 /// Whether a note concerns a month whose report is final. An operator could otherwise change the report later.
 pub(super) fn is_closed(kind: &str, subject: &[u8], now: UnixMillis) -> bool {
-    let day = seen_day(subject).filter(|_| kind == SEEN_NOTE);
-    let start = day.map(|day| UnixMillis::new(day.saturating_mul(DAY_HOURS * HOUR_MS)));
+    if kind != SEEN_NOTE {
+        return false;
+    }
+    let start = seen_day(subject).map(|day| UnixMillis::new(day.saturating_mul(DAY_HOURS * HOUR_MS)));
     start.is_some_and(|start| now >= Month::of(start).closes())
 }
 

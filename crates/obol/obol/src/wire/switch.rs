@@ -216,8 +216,10 @@ impl SignedSwitch {
     /// Errors: [`SwitchRejection`]. Then nothing has changed.
     pub fn receive(&mut self, bytes: &[u8], now: Epoch) -> Result<bool, SwitchRejection> {
         let message = StepsMessage::decode(bytes).map_err(|_| SwitchRejection::Undecodable)?;
-        let new_lock = lock_of(&message.new_lock).filter(|_| message.old_lock == self.old.lock.as_bytes());
-        let Some(new_lock) = new_lock else { return Ok(false) };
+        if message.old_lock != self.old.lock.as_bytes() {
+            return Ok(false);
+        }
+        let Some(new_lock) = lock_of(&message.new_lock) else { return Ok(false) };
         let [steps, certificate, elsewhere] = [message.steps, message.certificate, message.elsewhere]
             .map(|entries| self.read(entries, new_lock, now));
         let mut next = self.clone();

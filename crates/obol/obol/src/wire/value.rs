@@ -192,7 +192,10 @@ pub(crate) fn write_key(key: &ValidatorPubkey) -> String {
 
 /// Decodes the result of [`write_key`]. Other spellings are rejected, because they would be different map keys.
 pub(crate) fn read_key(text: &str) -> Option<ValidatorPubkey> {
-    text.parse().ok().filter(|_| !text.bytes().any(|byte| byte.is_ascii_uppercase()))
+    if text.bytes().any(|byte| byte.is_ascii_uppercase()) {
+        return None;
+    }
+    text.parse().ok()
 }
 
 /// Type of the value for such a duty.

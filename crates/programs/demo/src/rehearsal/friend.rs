@@ -64,7 +64,7 @@ impl Friend {
                 Err(_) => None,
             };
             failures = if error.is_some() { failures.saturating_add(1) } else { 0 };
-            let lasting = error.filter(|_| failures > QUIET_FAILURES);
+            let lasting = if failures > QUIET_FAILURES { error } else { None };
             let problem =
                 lasting.map(|error| format!("{} {}", error.message, error.details.unwrap_or(error.remedy)));
             self.report.send_modify(|report| report.problem = problem);

@@ -23,7 +23,10 @@ pub struct ChainView {
 impl Chain {
     /// Answers a request, and takes what it submits.
     pub fn answer(&mut self, query: BeaconRequest, view: ChainView) -> BeaconResponse {
-        let branch = view.branch.or(self.before_reorg.filter(|_| view.old_history));
+        let branch = match view.branch {
+            None if view.old_history => self.before_reorg,
+            branch => branch,
+        };
         self.on(branch, |chain| chain.respond(query, view))
     }
 

@@ -148,8 +148,10 @@ impl Chain {
 
     /// Proposer of a slot's block. Blocks that the chain creates itself have no valid index.
     pub fn proposer_of(&self, slot: Slot) -> ValidatorIndex {
-        let ours = self.proposer(slot).filter(|_| self.service.proposals.contains_key(&slot));
-        ours.map_or(ValidatorIndex::new(u64::MAX), |duty| duty.validator_index)
+        match self.proposer(slot) {
+            Some(duty) if self.service.proposals.contains_key(&slot) => duty.validator_index,
+            _ => ValidatorIndex::new(u64::MAX),
+        }
     }
 
     /// Proposer duties of an epoch.
@@ -213,7 +215,7 @@ impl Chain {
             body_root: Root::new([0; 32]),
         };
         let registered = builders && self.service.registered.contains_key(&validator_index);
-        let builder = self.service.builder.filter(|_| registered);
+        let builder = if registered { self.service.builder } else { None };
         let paid = builder.or(self.service.paid.get(&validator_index).copied());
         let paid = paid.unwrap_or(ExecutionAddress::new([0; 20]));
         if self.spec.is_gloas(slot) {
@@ -316,7 +318,10 @@ impl Chain {
         let second = self.spec.preset.sync_subcommittee_size();
         let duty = |validator: &ValidatorIndex| {
             let has_seats = self.service.enabled && validator.get() < second;
-            let pubkey = self.pubkey_of(*validator).filter(|_| has_seats)?;
+            if !has_seats {
+                return None;
+            }
+            let pubkey = self.pubkey_of(*validator)?;
             let places = vec![validator.get(), validator.get() + second];
             Some(SyncDuty { pubkey, validator_index: *validator, places })
         };

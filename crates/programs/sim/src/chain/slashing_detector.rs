@@ -127,8 +127,11 @@ fn signing_root(object: Node, domain: Node) -> Node {
 
 /// Source: consensus-specs, phase0/beacon-chain.md, `get_domain`, `compute_domain`, `compute_fork_data_root`.
 fn domain(spec: &ChainSpec, kind: [u8; 4], epoch: Epoch) -> Option<Node> {
+    if epoch >= spec.forks.horizon() {
+        return None;
+    }
     let mut begun = spec.forks.forks().iter().filter(|fork| fork.epoch <= epoch);
-    let fork = begun.next_back().filter(|_| epoch < spec.forks.horizon())?;
+    let fork = begun.next_back()?;
     let mut version = Node::default();
     version.iter_mut().zip(fork.version.as_bytes()).for_each(|(to, from)| *to = *from);
     let data = tree(&[version, *spec.genesis_validators_root.as_bytes()]);

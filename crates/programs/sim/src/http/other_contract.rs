@@ -44,8 +44,10 @@ impl SharedChain {
 
     /// Result or error of `eth_call`. `None`: the request is no call of that contract.
     pub(super) fn answer_contract(&self, request: &Value) -> Option<Result<Value, Value>> {
-        let contract =
-            self.contract.filter(|_| request.get("method").is_some_and(|name| name == "eth_call"))?;
+        if request.get("method")? != "eth_call" {
+            return None;
+        }
+        let contract = self.contract?;
         let call = call_in(request.pointer("/params/0")?).ok().filter(|call| call.to == contract.address)?;
         let head = self.balances.with_contracts(|_, head| head);
         let slot = slot_in(request.pointer("/params/1")?.as_str()?, head).filter(|slot| *slot <= head)?;

@@ -444,7 +444,10 @@ impl BeaconNode {
             };
             rejections.extend(of_part.into_iter().map(|one| Rejection { index: first + one.index, ..one }));
         }
-        refusal.filter(|_| rejections.len() >= entries.len()).map_or(Ok(rejections), Err)
+        match refusal {
+            Some(error) if rejections.len() >= entries.len() => Err(error),
+            _ => Ok(rejections),
+        }
     }
 }
 

@@ -156,7 +156,10 @@ impl BalanceSearch {
             .into_iter()
             .find(|period| !self.chain.committees.contains_key(period));
         let has_balances = self.read >= Some(epoch.saturating_sub(1));
-        if let Some(period) = unknown.filter(|_| has_balances && !ours.is_empty()) {
+        if let Some(period) = unknown
+            && has_balances
+            && !ours.is_empty()
+        {
             let epoch = self.chain.first_epoch(period).max(epoch);
             return Some((BalanceQuestion::SyncCommittee(epoch), ours.into_iter().collect()));
         }

@@ -104,7 +104,7 @@ impl Store {
             if last >= number(at_ms) {
                 return Ok(());
             }
-            let result = result.filter(|_| last == number(*from_ms));
+            let result = if last == number(*from_ms) { *result } else { None };
             if result.is_some() {
                 super::trends::add_earnings(&transaction, cluster, *from_ms, each)?;
             }

@@ -55,7 +55,10 @@ pub async fn send_exit_alert(
     lifetime: &Lifetime,
 ) -> ExitReport {
     let latest = lifetime.with(|record| {
-        let (exit, times) = record.latest_exit().filter(|_| !record.exit_is_reported())?;
+        if record.exit_is_reported() {
+            return None;
+        }
+        let (exit, times) = record.latest_exit()?;
         let reason = exit.reason.clone().unwrap_or_else(|| text!("message.unknownReason"));
         Some(AlertMessage::exited(times, &reason))
     });

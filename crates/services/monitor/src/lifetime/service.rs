@@ -111,7 +111,10 @@ async fn service_folder() -> Option<PathBuf> {
         },
         System::MacOs | System::Windows => std::env::home_dir(),
     };
-    let variable = |name: &str| std::env::var_os(name).filter(|_| name == "LOCALAPPDATA").map(PathBuf::from);
+    let variable = |name: &str| match name {
+        "LOCALAPPDATA" => std::env::var_os(name).map(PathBuf::from),
+        _ => None,
+    };
     System::THIS.folder_of_app(variable, home)
 }
 

@@ -20,7 +20,10 @@ impl Unit {
     /// `None`: systemd did not start this node. A terminal or the app can be in a service too.
     pub fn of_this_node(mode: Mode) -> Option<Self> {
         let is_main = std::env::var("SYSTEMD_EXEC_PID").is_ok_and(|pid| pid == std::process::id().to_string());
-        Self::of_group(&control_group()?).filter(|_| is_main || mode == Mode::AlwaysOn)
+        if !is_main && mode != Mode::AlwaysOn {
+            return None;
+        }
+        Self::of_group(&control_group()?)
     }
 
     fn of_group(group: &str) -> Option<Self> {

@@ -60,8 +60,10 @@ impl Committees {
 
     /// Counts a finished duty, if it is an attestation of a committee.
     pub(super) fn count(&mut self, view: &NodeView, duty: &DutyRecord) {
-        let committee = view.committees().find(|committee| committee.id == duty.cluster);
-        let Some(committee) = committee.filter(|_| duty.kind == DutyKind::Attester) else { return };
+        if duty.kind != DutyKind::Attester {
+            return;
+        }
+        let Some(committee) = view.committees().find(|committee| committee.id == duty.cluster) else { return };
         let has_signed = duty.trace.signed_ms.is_some()
             || committee.seats.iter().any(|seat| seat.me && duty.signers.contains(&seat.number));
         let has_beacon_node = view.beacons.iter().any(|beacon| beacon.state.usable() == Some(true));
@@ -106,7 +108,9 @@ impl Committees {
     /// Passes the new counts to the history.
     pub(super) fn save(&mut self, history: Option<&DutyHistory>) {
         let hours = std::mem::take(&mut self.unsaved);
-        if let Some(history) = history.filter(|_| !hours.is_empty()) {
+        if let Some(history) = history
+            && !hours.is_empty()
+        {
             history.add_own_votes(hours);
         }
     }

@@ -472,7 +472,7 @@ impl AlertEngine {
                 delays: BEACON_DOWN,
                 explained: blind,
             });
-            let slow = beacon.latency_ms.filter(|_| usable(beacon) == Some(true));
+            let slow = if usable(beacon) == Some(true) { beacon.latency_ms } else { None };
             findings.push(Finding {
                 cause: Cause::BeaconNodeSlow(url.clone()),
                 cluster: None,

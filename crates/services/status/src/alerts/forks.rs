@@ -150,9 +150,12 @@ impl Claim<'_> {
 fn built_in_ms(network: &NetworkView) -> Option<u64> {
     let is_it =
         |public: Network| public.name == network.name && public.genesis_time_s * 1_000 == network.genesis_ms;
+    if !Network::public().any(is_it) {
+        return None;
+    }
     let (_, epoch) = NEWEST_FORKS.iter().find(|(name, _)| *name == network.name)?;
     let after_ms = epoch.checked_mul(network.slots_per_epoch)?.checked_mul(network.slot_ms)?;
-    network.genesis_ms.checked_add(after_ms).filter(|_| Network::public().any(is_it))
+    network.genesis_ms.checked_add(after_ms)
 }
 
 const fn urgency(now_ms: u64, from_ms: u64) -> Severity {

@@ -140,8 +140,11 @@ impl Track {
                 Some(Transition::Raised(alert))
             }
             AlertVerdict::Good => {
-                let spell = self.bad_since.take().filter(|_| self.alert.is_none());
-                self.spells.extend(spell.map(|since| (since, now_ms)));
+                if let Some(since) = self.bad_since.take()
+                    && self.alert.is_none()
+                {
+                    self.spells.push_back((since, now_ms));
+                }
                 self.is_gone(now_ms, finding.delays.clear_ms, true)
             }
         }
@@ -152,8 +155,12 @@ impl Track {
     fn settled(&mut self, now_ms: u64, before: Severity, finding: &Finding) -> Severity {
         let is_worse = finding.severity > before;
         let is_better = finding.severity < before;
-        self.worse_since = self.worse_since.filter(|_| is_worse);
-        self.better_since = self.better_since.filter(|_| is_better);
+        if !is_worse {
+            self.worse_since = None;
+        }
+        if !is_better {
+            self.better_since = None;
+        }
         if is_worse {
             let since = *self.worse_since.get_or_insert(now_ms);
             if now_ms.saturating_sub(since) < finding.delays.raise_ms {

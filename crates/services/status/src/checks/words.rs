@@ -99,7 +99,7 @@ pub(super) fn of(measured: &Measured) -> Words {
         },
         Measured::Reboot { starts, guarded_folder } => reboot(*starts, guarded_folder.as_deref()),
     };
-    Words { remedy: words.remedy.filter(|_| needs_remedy), ..words }
+    if needs_remedy { words } else { Words { remedy: None, ..words } }
 }
 
 fn reboot(starts: AfterReboot, guarded_folder: Option<&str>) -> Words {

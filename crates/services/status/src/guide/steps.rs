@@ -40,7 +40,7 @@ pub(super) fn setup(view: &NodeView, inputs: &GuideInputs) -> SetupView {
 
     let (mut cluster, mut of_cluster) = cluster_steps(view, inputs, guided);
     // People wait in a lobby, so its steps come first.
-    let committee = inputs.committee().filter(|_| inputs.lobby().is_none());
+    let committee = if inputs.lobby().is_some() { None } else { inputs.committee() };
     if let Some(committee) = committee {
         cluster = None;
         of_cluster.clone_from(&committee.steps);
@@ -51,8 +51,10 @@ pub(super) fn setup(view: &NodeView, inputs: &GuideInputs) -> SetupView {
     steps.sort_by_key(|step| step.kind);
 
     let in_ceremony = inputs.lobby().is_some_and(|forming| forming.stage == FormingStage::Ceremony);
-    let open = steps.iter().find(|step| step.state == Open).filter(|_| guided && !in_ceremony);
-    let next = open.map(|step| step.kind).or(current);
+    let next = match steps.iter().find(|step| step.state == Open) {
+        Some(open) if guided && !in_ceremony => Some(open.kind),
+        _ => current,
+    };
     SetupView { steps, next, guided, cluster, committee: committee.map(|_| true) }
 }
 
@@ -83,7 +85,10 @@ pub fn step(kind: Kind, state: SetupStepState, text: String) -> SetupStep {
         Kind::Deposit => (text!("step.deposit"), Some("hearth deposit")),
         Kind::FirstDuty => (text!("step.firstDuty"), None),
     };
-    let command = command.filter(|_| matches!(state, Open | Waiting)).map(str::to_owned);
+    let command = match state {
+        Open | Waiting => command.map(str::to_owned),
+        _ => None,
+    };
     SetupStep { kind, state, title, text, waiting_for: Vec::new(), can_skip: kind.is_about_computer(), command }
 }
 
@@ -131,7 +136,7 @@ pub fn clients(view: &NodeView) -> SetupStep {
     }
 }
 
-/// Whether that step only waits for the first answer of the owner's beacon nodes.
+/// Whether that step only waits for the first answer of beacon nodes that Hearth does not run.
 pub fn is_connecting(view: &NodeView) -> bool {
     let has = |state| view.beacons.iter().any(|beacon| beacon.state == state);
     let has_answer = has(BeaconState::Ready) || has(BeaconState::OtherNetwork) || has(BeaconState::Syncing);

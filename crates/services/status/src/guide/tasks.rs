@@ -366,7 +366,10 @@ fn deposit(
 
 fn operator_backup(view: &NodeView, inputs: &GuideInputs) -> Option<OwnerTask> {
     // Before the registration, a new key can replace it.
-    let key = inputs.owner.operator_key.as_ref().filter(|_| *view.own_part() != OwnPart::Unregistered)?;
+    if *view.own_part() == OwnPart::Unregistered {
+        return None;
+    }
+    let key = inputs.owner.operator_key.as_ref()?;
     match (key.backed_up_ms, key.tested_ms) {
         (None, None) => Some(of_node(Warning, Subject::Backup, text!("task.backUpOperator"))),
         (Some(_), None) => Some(of_node(Warning, Subject::BackupTest, text!("task.testOperatorBackup"))),

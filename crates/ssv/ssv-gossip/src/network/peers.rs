@@ -43,18 +43,14 @@ pub(super) struct Peers {
 impl Peers {
     /// Adds a connection. Returns whether it may stay.
     pub(super) fn connect(&mut self, peer: PeerId, endpoint: &ConnectedPoint, now: Instant) -> bool {
-        let inbound =
-            endpoint.get_remote_address().iter().next().filter(|_| endpoint.is_listener()).and_then(|part| {
-                match part {
-                    Protocol::Ip4(ip) => Some(IpAddr::V4(ip)),
-                    // One home has a whole prefix.
-                    Protocol::Ip6(ip) if !ip.is_loopback() => {
-                        Some(IpAddr::V6((ip.to_bits() >> 64 << 64).into()))
-                    }
-                    Protocol::Ip6(ip) => Some(IpAddr::V6(ip)),
-                    _ => None,
-                }
-            });
+        let inbound = match endpoint.get_remote_address().iter().next() {
+            _ if !endpoint.is_listener() => None,
+            Some(Protocol::Ip4(ip)) => Some(IpAddr::V4(ip)),
+            // One home has a whole prefix.
+            Some(Protocol::Ip6(ip)) if !ip.is_loopback() => Some(IpAddr::V6((ip.to_bits() >> 64 << 64).into())),
+            Some(Protocol::Ip6(ip)) => Some(IpAddr::V6(ip)),
+            _ => None,
+        };
         let is_crowded = |ip: IpAddr| {
             let others =
                 self.connected.iter().filter(|(other, known)| **other != peer && known.inbound == Some(ip));

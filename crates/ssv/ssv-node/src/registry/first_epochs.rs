@@ -93,7 +93,8 @@ impl FirstEpochs {
         let transaction = self.connection.transaction()?;
         let mut firsts = BTreeMap::new();
         for (validator, share) in shares {
-            let known = before.remove(&(validator, share)).filter(|_| !shared.contains(&share));
+            let stored = before.remove(&(validator, share));
+            let known = if shared.contains(&share) { None } else { stored };
             if known.is_none() {
                 transaction
                     .prepare_cached("REPLACE INTO running VALUES (?1, ?2)")?

@@ -127,8 +127,10 @@ impl Proofs {
     pub(super) fn check(&self, operators: &Operators, owner: &OwnerAddress) -> Result<SharedKey, ProofsError> {
         let proofs = self.0.len();
         let wanted = operators.set().ids().len();
-        let count = ProofsError::Count { proofs, operators: wanted };
-        let validator = self.validator().filter(|_| proofs == wanted).ok_or(count)?;
+        let validator = match self.validator() {
+            Some(validator) if proofs == wanted => validator,
+            _ => return Err(ProofsError::Count { proofs, operators: wanted }),
+        };
         let mut shares = BTreeMap::new();
         for ((operator, key), signed) in operators.iter().zip(&self.0) {
             let rule = match &signed.proof {

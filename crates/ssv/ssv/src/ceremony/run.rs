@@ -164,8 +164,10 @@ impl Run {
         }
         let found = public.len();
         let wanted = self.threshold.count();
-        let commitments = Commitments::new(public).filter(|_| found == wanted);
-        let commitments = commitments.ok_or(Rule::Degree { found, wanted })?;
+        let commitments = match Commitments::new(public) {
+            Some(commitments) if found == wanted => commitments,
+            _ => return Err(Rule::Degree { found, wanted }),
+        };
         match &self.existing {
             Some(key) if commitments.of_secret() != key.shares.get(&dealer) => Err(Rule::OldShare),
             _ => Ok(Dealing { commitments, deals }),
@@ -239,7 +241,10 @@ impl Run {
 /// Complaint in an operator's answer to the deals, which replaces its result.
 pub(super) fn complaint(answer: &SignedTransport) -> Option<Rule> {
     let message: KyberMessage = answer.open(Kind::Kyber).or_else(|_| answer.open(Kind::ReshareKyber)).ok()?;
-    let dealer = bundle::complaint(&message.data).filter(|_| message.kind == Kind::Responses.number())?;
+    if message.kind != Kind::Responses.number() {
+        return None;
+    }
+    let dealer = bundle::complaint(&message.data)?;
     OperatorId::new(u64::from(dealer) + 1).map(Rule::Complaint)
 }
 

@@ -259,8 +259,10 @@ impl Follower {
     fn start(&mut self, head: BlockRef, time: UnixMillis) -> Result<(), FollowError> {
         // On one chain, a lower block is an earlier one. A lower and later one is on a shorter chain.
         let is_later = self.newest_time.is_some_and(|known| time > known);
-        let known = self.state.position().filter(|_| !is_later);
-        let known = known.map_or(self.network.first_block, |known| known.number);
+        let known = match self.state.position() {
+            Some(position) if !is_later => position.number,
+            _ => self.network.first_block,
+        };
         if head.number < known {
             return Err(FollowError::Earlier { head: head.number, known });
         }

@@ -157,8 +157,8 @@ impl NetworkState {
 
     /// Changes that lead back to [`Self::saved_position`], in order.
     pub(super) fn reverting_changes(&self) -> impl Iterator<Item = &Change> {
-        let unsaved = self.undo.iter().filter(|_| !self.saves_newest_blocks());
-        unsaved.flat_map(|block| &block.changes).rev()
+        let unsaved_blocks = if self.saves_newest_blocks() { 0 } else { self.undo.len() };
+        self.undo.iter().take(unsaved_blocks).flat_map(|block| &block.changes).rev()
     }
 
     /// Validators of a state that watches some, if one of them ever had a registration with its signature, or with

@@ -101,8 +101,10 @@ impl<'a> Intake<'a> {
         self.checked += 1;
         let key = self.notes.operators.get(author.position());
         let signed = recover(&digest, &signature).is_ok_and(|signer| Some(&signer) == key);
-        let signature = <[u8; 65]>::try_from(signature).ok().filter(|_| signed);
-        let signature = signature.ok_or(NoteRejection::NotSigned(author.share()))?;
+        let signature = match <[u8; 65]>::try_from(signature) {
+            Ok(signature) if signed => signature,
+            _ => return Err(NoteRejection::NotSigned(author.share())),
+        };
         let note = SignedNote { at_ms, mark, until_ms, body, signature };
         if let Some(known) = contradicted {
             self.contradiction = Some(NoteContradiction::new((&note_key, known), (&note_key, &note)));

@@ -21,12 +21,14 @@ impl Metrics {
             return;
         }
         let mut awaited = self.awaited.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(code) = found.settled.then(|| awaited.remove(&duty)).flatten() {
-            self.ended(duty.kind, (!is_there(found)).then(|| code.unwrap_or(NOT_INCLUDED)));
-        }
-        for delay in found.delays.iter().filter(|_| found.settled) {
-            let included = if delay.is_some() { "yes" } else { "no" };
-            self.on_chain.get_or_create(&ChainLabel { duty: duty.kind.name(), included }).inc();
+        if found.settled {
+            if let Some(code) = awaited.remove(&duty) {
+                self.ended(duty.kind, (!is_there(found)).then(|| code.unwrap_or(NOT_INCLUDED)));
+            }
+            for delay in &found.delays {
+                let included = if delay.is_some() { "yes" } else { "no" };
+                self.on_chain.get_or_create(&ChainLabel { duty: duty.kind.name(), included }).inc();
+            }
         }
         let sums = VoteSums::of(found);
         if sums.votes > 0 {

@@ -33,7 +33,7 @@ impl ClusterState {
 
         let local = |at_ms| clock::time_of_day(UnixMillis::new(at_ms), now);
         for seat in &mut cluster.seats {
-            let received = seat.self_report.as_ref().filter(|_| seat.connected == Some(true));
+            let received = if seat.connected == Some(true) { seat.self_report.as_ref() } else { None };
             let report = if seat.me { own.as_ref() } else { received };
             seat.self_report = report.map(|report| describe_self_report(report, now.get(), local));
         }
@@ -41,14 +41,15 @@ impl ClusterState {
 
     /// Report of a node in a planned wait, with the end that its owner sees.
     fn wait_report(&self, cluster: &ClusterView) -> Option<SelfReport> {
-        let wait = self.wait.filter(|_| cluster.pause.is_some())?;
+        let (Some(wait), Some(_)) = (self.wait, &cluster.pause) else { return None };
         Some(SelfReport { until_ms: Some(wait.until.get()), ..IdleReason::SlashingProtection.into() })
     }
 
     /// Report of a node that must not sign.
     fn refusal_report(&self, spec: Option<&ChainSpec>) -> SelfReport {
         let has_fault = self.duplicate.is_some() || !self.obstacles.is_empty();
-        match self.readiness.filter(|_| !has_fault).map(|(readiness, _)| readiness) {
+        let readiness = if has_fault { None } else { self.readiness };
+        match readiness.map(|(readiness, _)| readiness) {
             Some(SigningReadiness::Waiting { last, .. } | SigningReadiness::Asking { last, .. }) => {
                 SelfReport {
                     until_ms: spec.map(|spec| spec.slot_start(spec.first_slot(last.next())).get()),

@@ -138,7 +138,10 @@ impl ClusterState {
             return Some(Wait { cause: Cause::Switch, until, is_shown: true, ..wait });
         }
 
-        let (readiness, _) = self.readiness.filter(|_| cluster.stage == ClusterStage::Active)?;
+        if cluster.stage != ClusterStage::Active {
+            return None;
+        }
+        let (readiness, _) = self.readiness?;
         let epoch = epoch_at(spec, now);
         if readiness.has_waited() || matches!(readiness, SigningReadiness::Watching { .. }) {
             // A later one comes from a clock that was ahead.

@@ -128,7 +128,7 @@ impl Device {
                 Err(_) => {}
             }
         }
-        without_address.filter(|_| is_gateway)
+        if is_gateway { without_address } else { None }
     }
 
     /// Reads its description, and selects the service that opens pinholes. This service is called at the IPv6

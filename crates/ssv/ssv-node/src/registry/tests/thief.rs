@@ -298,8 +298,10 @@ impl Accounts {
                 facts.is_registered = true;
             }
         }
-        for share in split.shares.values().filter(|_| facts.gives_key) {
-            self.firsts.entry(share.public_key).or_insert(at);
+        if facts.gives_key {
+            for share in split.shares.values() {
+                self.firsts.entry(share.public_key).or_insert(at);
+            }
         }
     }
 }
