@@ -10,6 +10,7 @@ use hearth_api::commands::StatusRequest;
 use hearth_api::earnings::Coin;
 use hearth_api::feature::Feature;
 use hearth_api::trends::{TrendsReply, TrendsRequest, ValidatorFigures};
+use hearth_api::view::NodeView;
 use hearth_types::ClusterId;
 use serde_json::{Value, json};
 
@@ -40,10 +41,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let coin = view.network.as_ref().map(|network| network.coin.clone()).unwrap_or_default();
         let labels = arguments.node.labels();
 
-        let is_about_one = wanted.is_some() || view.cluster(None).is_ok();
-        let has_own = view.clusters.iter().any(|cluster| cluster.has(Feature::OwnValidators));
-        let is_one_list = arguments.all || !(is_about_one || has_own);
-        if !is_one_list && (is_about_one || arguments.node.json) {
+        let layout = Layout::choose(arguments, wanted, &view);
+        if layout == Layout::OneCluster {
             let table = Table::read(&mut node, wanted).await?;
             if arguments.node.json {
                 print_json(&table.json());
@@ -59,7 +58,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
         if arguments.node.json {
             print_json(&json!({ "validators": tables.iter().flat_map(Table::json_rows).collect::<Vec<_>>() }));
-        } else if is_one_list {
+        } else if layout == Layout::OneList {
             print_one_list(&tables, &coin, &labels);
         } else {
             for table in &tables {
@@ -70,6 +69,31 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
         Ok(ExitCode::SUCCESS)
     })
+}
+
+#[derive(Eq, PartialEq)]
+enum Layout {
+    OneCluster,
+    /// The validators of all clusters, with a column for the cluster.
+    OneList,
+    TablePerCluster,
+}
+
+impl Layout {
+    fn choose(arguments: &Arguments, wanted: Option<ClusterId>, view: &NodeView) -> Self {
+        if arguments.all {
+            Self::OneList
+        } else if wanted.is_some() || view.cluster(None).is_ok() {
+            Self::OneCluster
+        } else if !view.clusters.iter().any(|cluster| cluster.has(Feature::OwnValidators)) {
+            Self::OneList
+        } else if arguments.node.json {
+            // JSON has no form for several tables.
+            Self::OneCluster
+        } else {
+            Self::TablePerCluster
+        }
+    }
 }
 
 fn print_one_list(tables: &[Table], coin: &Coin, labels: &Labels) {

@@ -23,7 +23,7 @@ use super::pedersen::{
     decode_receiver_share, encode_deals, encode_holder_key, encode_no_share, encode_node_key,
     encode_public_share, encode_responses, longest,
 };
-use super::runs::{FailureCause, RunInbox, Runs, Sent, session_of};
+use super::runs::{Confirmation, FailureCause, NextRun, RunInbox, RunProgress, Runs, Sent, session_of};
 use crate::change::{ChangeMember, ChangePlan};
 
 /// One participant in the runs of a reshare.
@@ -185,9 +185,9 @@ impl Runs for Resharing {
         }
     }
 
-    fn confirm(&mut self) -> Result<bool, FailureCause> {
+    fn confirm(&mut self) -> Result<Confirmation, FailureCause> {
         if self.finished.is_some() && self.unconfirmed().next().is_some() {
-            return Ok(false);
+            return Ok(Confirmation::Pending);
         }
         if let Some(shares) = self.finished.take() {
             for (receiver, claimed) in self.inbox.take_shares() {
@@ -197,16 +197,16 @@ impl Runs for Resharing {
             self.ended.clear();
             self.made.push(shares);
         }
-        Ok(true)
+        Ok(Confirmation::Complete)
     }
 
-    fn begin(&mut self, out: &mut Vec<Sent>) -> Result<bool, FailureCause> {
+    fn begin(&mut self, out: &mut Vec<Sent>) -> Result<NextRun, FailureCause> {
         if self.run.is_some() {
-            return Ok(true);
+            return Ok(NextRun::InProgress);
         }
         let validator = self.made.len();
         let plan = Arc::clone(&self.plan);
-        let Some(keys) = plan.lock().validators().get(validator) else { return Ok(false) };
+        let Some(keys) = plan.lock().validators().get(validator) else { return Ok(NextRun::NoneLeft) };
         let old = OldKey::new(&self.params, keys.group, &keys.shares).ok_or_else(mismatch)?;
         let member = self.member()?;
         let dealing = self.drawn.pop_front();
@@ -217,13 +217,13 @@ impl Runs for Resharing {
         }
         out.extend(deals.map(|deals| (DEALS_PROTOCOL, encode_deals(&deals))));
         self.run = Some(run);
-        Ok(true)
+        Ok(NextRun::InProgress)
     }
 
-    fn step(&mut self, out: &mut Vec<Sent>) -> Result<bool, FailureCause> {
-        let Some(run) = &mut self.run else { return Ok(false) };
+    fn step(&mut self, out: &mut Vec<Sent>) -> Result<RunProgress, FailureCause> {
+        let Some(run) = &mut self.run else { return Ok(RunProgress::Waiting) };
         match run.step().map_err(|error| (None, error.into()))? {
-            Step::Pending => return Ok(false),
+            Step::Pending => return Ok(RunProgress::Waiting),
             Step::SendResponses(bundle) => out.push((RESPONSES_PROTOCOL, encode_responses(&bundle))),
             Step::Done(shares) => {
                 let share = match &shares.share {
@@ -235,7 +235,7 @@ impl Runs for Resharing {
                 self.run = None;
             }
         }
-        Ok(true)
+        Ok(RunProgress::Advanced)
     }
 }
 

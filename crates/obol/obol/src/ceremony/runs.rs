@@ -74,29 +74,52 @@ pub(super) trait Runs {
     /// Receives a message of one of the Pedersen protocols.
     fn receive(&mut self, from: OperatorIndex, protocol: &str, bytes: &[u8]) -> Result<(), Reason>;
 
-    /// Compares the public shares of the last run; false while some are missing.
-    fn confirm(&mut self) -> Result<bool, FailureCause>;
+    /// Compares the public shares of the last run.
+    fn confirm(&mut self) -> Result<Confirmation, FailureCause>;
 
-    /// Starts the next run, unless one is in progress; false if there is none.
-    fn begin(&mut self, out: &mut Vec<Sent>) -> Result<bool, FailureCause>;
+    /// Starts the next run, unless one is in progress.
+    fn begin(&mut self, out: &mut Vec<Sent>) -> Result<NextRun, FailureCause>;
 
-    /// Advances the run; false if it has to wait.
-    fn step(&mut self, out: &mut Vec<Sent>) -> Result<bool, FailureCause>;
+    /// Advances the run by one step.
+    fn step(&mut self, out: &mut Vec<Sent>) -> Result<RunProgress, FailureCause>;
 
     /// Continues as far as possible. Returns whether all runs are complete.
     fn advance(&mut self, out: &mut Vec<Sent>) -> Result<bool, FailureCause> {
         loop {
-            if !self.confirm()? {
+            if self.confirm()? == Confirmation::Pending {
                 return Ok(false);
             }
-            if !self.begin(out)? {
+            if self.begin(out)? == NextRun::NoneLeft {
                 return Ok(true);
             }
-            if !self.step(out)? {
+            if self.step(out)? == RunProgress::Waiting {
                 return Ok(false);
             }
         }
     }
+}
+
+/// State of the public shares of the last run.
+#[derive(Eq, PartialEq)]
+pub(super) enum Confirmation {
+    /// Some are missing.
+    Pending,
+    /// None is left to compare.
+    Complete,
+}
+
+/// Result of [`Runs::begin`].
+#[derive(Eq, PartialEq)]
+pub(super) enum NextRun {
+    InProgress,
+    NoneLeft,
+}
+
+/// Result of [`Runs::step`].
+#[derive(Eq, PartialEq)]
+pub(super) enum RunProgress {
+    Advanced,
+    Waiting,
 }
 
 /// Messages for runs that this operator has not reached yet.

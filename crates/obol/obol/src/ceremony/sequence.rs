@@ -19,7 +19,7 @@ use super::pedersen::{
     decode_public_share, encode_deals, encode_justification, encode_node_key, encode_public_share,
     encode_responses, longest,
 };
-use super::runs::{FailureCause, RunInbox, Runs, Sent, session_of};
+use super::runs::{Confirmation, FailureCause, NextRun, RunInbox, RunProgress, Runs, Sent, session_of};
 
 /// Runs of a ceremony.
 pub(super) struct Sequence {
@@ -115,9 +115,9 @@ impl Runs for Sequence {
         Ok(())
     }
 
-    fn confirm(&mut self) -> Result<bool, FailureCause> {
+    fn confirm(&mut self) -> Result<Confirmation, FailureCause> {
         if self.key_made.is_some() && self.missing_shares().next().is_some() {
-            return Ok(false);
+            return Ok(Confirmation::Pending);
         }
         if let Some(key) = self.key_made.take() {
             for (operator, claimed) in self.inbox.take_shares() {
@@ -126,14 +126,14 @@ impl Runs for Sequence {
             }
             self.made.push(key);
         }
-        Ok(true)
+        Ok(Confirmation::Complete)
     }
 
-    fn begin(&mut self, out: &mut Vec<Sent>) -> Result<bool, FailureCause> {
+    fn begin(&mut self, out: &mut Vec<Sent>) -> Result<NextRun, FailureCause> {
         if self.run.is_some() {
-            return Ok(true);
+            return Ok(NextRun::InProgress);
         }
-        let Some((polynomial, ephemeral)) = self.drawn.pop_front() else { return Ok(false) };
+        let Some((polynomial, ephemeral)) = self.drawn.pop_front() else { return Ok(NextRun::NoneLeft) };
         let validator = self.validator();
         // Copied through its bytes, because each run wipes its own key.
         let key = SecretKey::from_bytes(&self.key.to_bytes()).map_err(|_| degenerate(validator))?;
@@ -143,16 +143,16 @@ impl Runs for Sequence {
         self.inbox.take_bundles(run.session()).into_iter().for_each(|bundle| run.receive(bundle));
         out.push((DEALS_PROTOCOL, encode_deals(&deals)));
         self.run = Some(run);
-        Ok(true)
+        Ok(NextRun::InProgress)
     }
 
-    fn step(&mut self, out: &mut Vec<Sent>) -> Result<bool, FailureCause> {
+    fn step(&mut self, out: &mut Vec<Sent>) -> Result<RunProgress, FailureCause> {
         let validator = self.validator();
-        let Some(run) = &mut self.run else { return Ok(false) };
+        let Some(run) = &mut self.run else { return Ok(RunProgress::Waiting) };
         let step = run.step(false);
         let fault = run.faults().next();
         match step.map_err(|why| failure_cause(why, validator))? {
-            Step::Pending => return Ok(false),
+            Step::Pending => return Ok(RunProgress::Waiting),
             Step::SendResponses(bundle) => out.push((RESPONSES_PROTOCOL, encode_responses(&bundle))),
             Step::SendJustification(Some(bundle)) => {
                 out.push((JUSTIFICATIONS_PROTOCOL, encode_justification(&bundle)))
@@ -170,7 +170,7 @@ impl Runs for Sequence {
                 self.run = None;
             }
         }
-        Ok(true)
+        Ok(RunProgress::Advanced)
     }
 }
 
