@@ -18,12 +18,12 @@ use hearth_types::{ClusterId, Duty, Epoch, ValidatorIndex};
 use tokio::sync::mpsc;
 
 use crate::history::{Balances, DutyOwner};
-pub use balances::{BalanceQuestion, BalanceSearch};
+pub use balances::{BalanceRequest, BalanceSearch};
 pub use epochs::{DETAILED_EPOCHS, EpochSearch};
 pub use inquiry::in_first_block;
 pub use past::PastSearch;
 pub use rewards::{DueRewards, RewardSearch};
-pub use search::{Found, Question, Search};
+pub use search::{ChainRequest, Found, Search};
 pub use watched::WatchSearch;
 
 /// Capacity of the channel for searches: an epoch of several clusters.

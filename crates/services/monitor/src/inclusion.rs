@@ -14,8 +14,8 @@ use hearth_api::performance::VoteSums;
 use hearth_beacon::{AttestationRewards, BeaconNodes, ChainEvent, NodeStatus, is_finalizing};
 use hearth_duties::BeaconFailure;
 use hearth_history::chain_search::{
-    BalanceQuestion, BalanceSearch, DETAILED_EPOCHS, DueRewards, DutyQuery, EpochSearch, Found, PastSearch,
-    Question, RewardSearch, Search, SearchRequest, WatchSearch, in_first_block,
+    BalanceRequest, BalanceSearch, ChainRequest, DETAILED_EPOCHS, DueRewards, DutyQuery, EpochSearch, Found,
+    PastSearch, RewardSearch, Search, SearchRequest, WatchSearch, in_first_block,
 };
 use hearth_history::{DutyHistory, DutyOwner};
 use hearth_home::clock;
@@ -174,7 +174,7 @@ pub async fn run_searches(
                         review(&mut search, &balances, beacon, epoch, finds).await;
                     }
                     balances.set_watched(&watched.borrow());
-                    let others = watches.question(epoch, &watched.borrow(), &balances.ours());
+                    let others = watches.next_request(epoch, &watched.borrow(), &balances.ours());
                     for query in duties_of(others, beacon, epoch).await {
                         rewards.add(&query);
                         search.add(query);
@@ -186,7 +186,7 @@ pub async fn run_searches(
                         }
                     }
                     search_epoch(&mut epochs, &mut search, beacon, epoch, finds, &balances).await;
-                    if let Some(due) = rewards.question(epoch) {
+                    if let Some(due) = rewards.next_request(epoch) {
                         read_rewards(&due, beacon, finds, &balances).await;
                     }
                     read_balances(&mut balances, beacon, slot, finds).await;
@@ -225,18 +225,18 @@ async fn search_chain(
     let newest = newest_block(now, beacon.status().borrow().iter().filter_map(|status| status.head_slot));
     let mut blocks = 0;
     let mut errors = 0;
-    while let Some(question) =
-        search.question(newest).or_else(|| balances.missing_block(newest).map(Question::Block))
+    while let Some(request) =
+        search.next_request(newest).or_else(|| balances.missing_block(newest).map(ChainRequest::Block))
     {
         if blocks == BLOCKS || errors == MAX_ERRORS {
             return;
         }
-        let answered = match question {
-            Question::Committees(slot) => beacon.committees(slot).await.map(|committees| {
+        let answered = match request {
+            ChainRequest::Committees(slot) => beacon.committees(slot).await.map(|committees| {
                 balances.committees(&committees);
                 search.committees(slot, &committees);
             }),
-            Question::SyncCommittee(epoch) => match search.known_members(epoch) {
+            ChainRequest::SyncCommittee(epoch) => match search.known_members(epoch) {
                 Some(members) => Ok(members),
                 None => {
                     let members = beacon.sync_committee(epoch, &Vec::from_iter(balances.ours())).await;
@@ -244,7 +244,7 @@ async fn search_chain(
                 }
             }
             .map(|members| search.sync_committee(epoch, members)),
-            Question::Block(slot) => {
+            ChainRequest::Block(slot) => {
                 blocks += 1;
                 beacon.block(slot).await.map(|block| {
                     balances.block(slot, block.as_ref());
@@ -256,9 +256,9 @@ async fn search_chain(
             }
         };
         if let Err(error) = answered {
-            tracing::debug!(%error, ?question, "chain search failed");
+            tracing::debug!(%error, ?request, "chain search failed");
             errors += 1;
-            search.unanswered(question);
+            search.unanswered(request);
         }
     }
 }
@@ -363,7 +363,7 @@ async fn search_epoch(
     finds: &ResultReceivers,
     balances: &BalanceSearch,
 ) {
-    let Some((cluster, epoch, validators)) = epochs.question(now) else { return };
+    let Some((cluster, epoch, validators)) = epochs.next_request(now) else { return };
     if search.has_unseen() {
         return;
     }
@@ -446,7 +446,7 @@ async fn read_past(
             past.add(validator, epoch(joined), known.map(epoch));
         }
     }
-    let Some((validator, epoch)) = past.question(now, watched) else { return };
+    let Some((validator, epoch)) = past.next_request(now, watched) else { return };
     let vote = past_vote(beacon, epoch, validator).await;
     if vote.is_err() && beacon.spares_old_states() {
         return past.end().into_iter().for_each(|validator| history.lacks_past(validator));
@@ -483,21 +483,21 @@ async fn past_vote(
 
 /// Requests balances or a sync committee, once an epoch, and reports the earnings.
 async fn read_balances(balances: &mut BalanceSearch, beacon: &BeaconNodes, now: Slot, finds: &ResultReceivers) {
-    if let Some((question, validators)) = balances.question(now) {
-        let answered = match question {
-            BalanceQuestion::Balances(slot) => beacon.balances(slot, &validators).await.map(|found| {
+    if let Some((request, validators)) = balances.next_request(now) {
+        let answered = match request {
+            BalanceRequest::Balances(slot) => beacon.balances(slot, &validators).await.map(|found| {
                 balances.balances(slot, &found);
                 let slashed = found.iter().filter(|(_, balance)| balance.slashed);
                 slashed.for_each(|(validator, _)| finds.slashed(*validator));
             }),
-            BalanceQuestion::SyncCommittee(epoch) => {
+            BalanceRequest::SyncCommittee(epoch) => {
                 let duties = beacon.sync_committee(epoch, &validators).await;
                 duties.map(|duties| balances.sync_committee(epoch, &duties))
             }
         };
         if let Err(error) = answered {
-            tracing::debug!(%error, ?question, "no balances");
-        } else if let BalanceQuestion::Balances(slot) = question
+            tracing::debug!(%error, ?request, "no balances");
+        } else if let BalanceRequest::Balances(slot) = request
             && balances.needs_withdrawal_queue(slot)
         {
             match beacon.pending_withdrawals_at(slot).await {

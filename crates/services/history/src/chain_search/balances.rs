@@ -29,7 +29,7 @@ const MAX_BLOCKS: u64 = 512;
 
 /// Request to a beacon node.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum BalanceQuestion {
+pub enum BalanceRequest {
     /// Balances in the state of this slot.
     Balances(Slot),
     /// Places in the sync committee of this epoch.
@@ -139,7 +139,7 @@ impl BalanceSearch {
 
     /// Next request, about these validators. There is at most one in an epoch, in its second half. By then, a
     /// reorg hardly changes the first block.
-    pub fn question(&mut self, now: Slot) -> Option<(BalanceQuestion, Vec<ValidatorIndex>)> {
+    pub fn next_request(&mut self, now: Slot) -> Option<(BalanceRequest, Vec<ValidatorIndex>)> {
         let spec = &self.chain.spec;
         let epoch = spec.epoch_of(now);
         let is_late = spec.epoch_of(now.saturating_add(spec.slots_per_epoch() / 2)) > epoch
@@ -161,12 +161,12 @@ impl BalanceSearch {
             && !ours.is_empty()
         {
             let epoch = self.chain.first_epoch(period).max(epoch);
-            return Some((BalanceQuestion::SyncCommittee(epoch), ours.into_iter().collect()));
+            return Some((BalanceRequest::SyncCommittee(epoch), ours.into_iter().collect()));
         }
         // The newest block may still change. With one slot in an epoch, it would be the first one.
         let slot = self.chain.spec.first_slot(epoch).min(now.saturating_sub(1));
         let all: BTreeSet<_> = ours.into_iter().chain(self.watched.iter().copied()).collect();
-        Some((BalanceQuestion::Balances(slot), all.into_iter().collect()))
+        Some((BalanceRequest::Balances(slot), all.into_iter().collect()))
     }
 
     /// Handles the balances in the state of a slot. Ignores old ones, and those that lack a known validator.

@@ -30,7 +30,7 @@ impl EpochSearch {
     }
 
     /// Next request. `None`: there is none yet.
-    pub fn question(&mut self, now: Epoch) -> Option<(ClusterId, Epoch, &[ValidatorIndex])> {
+    pub fn next_request(&mut self, now: Epoch) -> Option<(ClusterId, Epoch, &[ValidatorIndex])> {
         self.now = now;
         let is_due = |query: &EpochsQuery| query.epochs.end().saturating_add(REWARDS_FINAL_AFTER) <= now;
         let position = self.queries.iter().rposition(is_due)?;
@@ -118,8 +118,9 @@ mod tests {
     fn epochs_are_requested_newest_first_once_rewards_are_final() {
         let mut search = EpochSearch::default();
         search.add(query(4, 5));
-        let asked =
-            |search: &mut EpochSearch, now| search.question(Epoch::new(now)).map(|(_, epoch, _)| epoch.get());
+        let asked = |search: &mut EpochSearch, now| {
+            search.next_request(Epoch::new(now)).map(|(_, epoch, _)| epoch.get())
+        };
         assert_eq!((asked(&mut search, 6), asked(&mut search, 7)), (None, Some(5)));
         let answers = search.answer(Some(results(true, false)));
         let attested = EpochsResult {
@@ -137,7 +138,7 @@ mod tests {
     fn search_that_waits_for_its_rewards_delays_no_other() {
         let mut search = EpochSearch::default();
         [query(3, 3), query(6, 6)].into_iter().for_each(|query| search.add(query));
-        assert_eq!(search.question(Epoch::new(7)).map(|(_, epoch, _)| epoch.get()), Some(3));
+        assert_eq!(search.next_request(Epoch::new(7)).map(|(_, epoch, _)| epoch.get()), Some(3));
         assert_eq!(search.take_epoch(), Some(query(3, 3)));
     }
 
@@ -159,7 +160,7 @@ mod tests {
         assert_eq!([search.answer(None), search.answer(None)], [vec![], vec![]]);
         let unknown = EpochsResult { epochs: Epoch::new(4)..=Epoch::new(9), asked: 2, results: None };
         assert_eq!(search.answer(None), [(CLUSTER, unknown)]);
-        assert_eq!(search.question(Epoch::new(100)), None);
+        assert_eq!(search.next_request(Epoch::new(100)), None);
     }
 
     #[test]
@@ -170,10 +171,10 @@ mod tests {
         search.add(query(10, 50));
         let mut unknown = Vec::new();
         for _ in 0..MAX_ERRORS {
-            assert_eq!(search.question(now).map(|(_, epoch, _)| epoch.get()), Some(50));
+            assert_eq!(search.next_request(now).map(|(_, epoch, _)| epoch.get()), Some(50));
             unknown.extend(search.answer(None).into_iter().map(|(_, result)| result.epochs));
         }
         assert_eq!(unknown, [query(80, 83).epochs, query(10, 50).epochs]);
-        assert_eq!(search.question(now).map(|(_, epoch, _)| epoch.get()), Some(98));
+        assert_eq!(search.next_request(now).map(|(_, epoch, _)| epoch.get()), Some(98));
     }
 }

@@ -6,7 +6,7 @@ use hearth_api::duty::{NetworkVotes, OnChain};
 use hearth_beacon::{Block, Committee, Places, last_block_for};
 use hearth_types::{ChainSpec, Duty, DutyKind, Slot, SyncDuty, ValidatorIndex};
 
-use super::search::Question;
+use super::search::ChainRequest;
 
 /// Duty and its result so far.
 pub(super) struct Inquiry {
@@ -37,13 +37,13 @@ impl Inquiry {
     }
 
     /// Next request. `None`: the result is settled.
-    pub(super) fn question(&self, spec: &ChainSpec) -> Option<Question> {
+    pub(super) fn next_request(&self, spec: &ChainSpec) -> Option<ChainRequest> {
         (!self.found.settled).then(|| match self.duty.kind {
-            DutyKind::Attester if self.places.is_none() => Question::Committees(self.duty.slot),
+            DutyKind::Attester if self.places.is_none() => ChainRequest::Committees(self.duty.slot),
             DutyKind::SyncMessage if self.sync_places.is_none() => {
-                Question::SyncCommittee(spec.epoch_of(self.next))
+                ChainRequest::SyncCommittee(spec.epoch_of(self.next))
             }
-            _ => Question::Block(self.next),
+            _ => ChainRequest::Block(self.next),
         })
     }
 

@@ -56,7 +56,7 @@ impl PastSearch {
 
     /// Next request: a validator, and an epoch in which it had to vote. The search for validators that are no
     /// longer watched ends.
-    pub fn question(&mut self, now: Slot, watched: &[ValidatorIndex]) -> Option<(ValidatorIndex, Epoch)> {
+    pub fn next_request(&mut self, now: Slot, watched: &[ValidatorIndex]) -> Option<(ValidatorIndex, Epoch)> {
         self.asked = Some(now);
         self.validators.retain(|validator, _| watched.contains(validator));
         let next = |(validator, progress): (&ValidatorIndex, &Progress)| {
@@ -99,9 +99,9 @@ mod tests {
     /// Requested epochs of [`OURS`]. Each request has this result.
     fn asked(search: &mut PastSearch, is_known: bool) -> Vec<u64> {
         let mut asked = Vec::new();
-        while let Some(question) = search.question(Slot::new(0), &[OURS]) {
-            asked.push(question.1.get());
-            let has_ended = search.answer(question, is_known);
+        while let Some(request) = search.next_request(Slot::new(0), &[OURS]) {
+            asked.push(request.1.get());
+            let has_ended = search.answer(request, is_known);
             assert_eq!(has_ended, !is_known && asked.len() == 10, "after {} requests", asked.len());
         }
         asked
@@ -134,7 +134,7 @@ mod tests {
         search.add(OURS, JOINED, None);
         assert_eq!(asked(&mut search, false), [99_989; 10]);
         assert_eq!(search.new_among(&[OURS, OTHER]), [OTHER]);
-        assert_eq!(search.question(Slot::new(1), &[]), None);
+        assert_eq!(search.next_request(Slot::new(1), &[]), None);
         assert_eq!(search.new_among(&[OURS, OTHER]), [OURS, OTHER]);
     }
 
@@ -144,7 +144,7 @@ mod tests {
         search.add(OURS, JOINED, None);
         search.add(OTHER, JOINED, None);
         assert_eq!(search.end(), [OURS, OTHER]);
-        assert_eq!(search.question(Slot::new(0), &[OURS, OTHER]), None);
+        assert_eq!(search.next_request(Slot::new(0), &[OURS, OTHER]), None);
         assert!(search.new_among(&[OURS, OTHER]).is_empty());
     }
 
@@ -156,9 +156,9 @@ mod tests {
         let mut asked = Vec::new();
         for slot in (0..20).map(Slot::new) {
             if search.is_due(slot) {
-                let question = search.question(slot, &[OURS, OTHER]).unwrap();
-                let _continues = search.answer(question, true);
-                asked.push((slot.get(), question.0));
+                let request = search.next_request(slot, &[OURS, OTHER]).unwrap();
+                let _continues = search.answer(request, true);
+                asked.push((slot.get(), request.0));
             }
         }
         assert_eq!(asked, [(0, OURS), (5, OTHER), (10, OURS), (15, OTHER)]);

@@ -52,7 +52,7 @@ impl RewardSearch {
     }
 
     /// Next request. There is at most one in an epoch.
-    pub fn question(&mut self, now: Epoch) -> Option<DueRewards> {
+    pub fn next_request(&mut self, now: Epoch) -> Option<DueRewards> {
         if self.asked == Some(now) || now.get() < REWARDS_FINAL_AFTER {
             return None;
         }
@@ -154,7 +154,7 @@ mod tests {
         search.add(&DutyQuery { duty: block, ..query(CLUSTER, 13, 9, true) });
         let mut asked = Vec::new();
         for slot in 9..40 {
-            if let Some(due) = search.question(Epoch::new(slot / 4)) {
+            if let Some(due) = search.next_request(Epoch::new(slot / 4)) {
                 asked.push((slot, due.epoch.get(), due.validators()));
             }
         }
@@ -171,7 +171,7 @@ mod tests {
         {
             search.add(&query(owner, 5, validator, is_ours));
         }
-        let due = search.question(Epoch::new(3)).unwrap();
+        let due = search.next_request(Epoch::new(3)).unwrap();
         let found = rewards(&due.validators());
         // The stake of validator 4 is unknown.
         let sums = due.settle(&found, |validator| (validator.get() < 4).then_some(STAKE));

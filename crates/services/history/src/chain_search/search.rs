@@ -21,7 +21,7 @@ const MAX_FAILURES: u8 = 32;
 
 /// Request to a beacon node.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum Question {
+pub enum ChainRequest {
     /// The committees of this slot.
     Committees(Slot),
     /// The places of our validators in the sync committee of this epoch.
@@ -54,7 +54,7 @@ pub struct Search {
     /// Slot of the last finalized block: at the call of [`Search::finalize`] before the last one, and at the last one.
     finalized: [Option<Slot>; 2],
     /// Requests that failed since the last [`Search::begin_round`].
-    unanswered: BTreeSet<Question>,
+    unanswered: BTreeSet<ChainRequest>,
 }
 
 /// Search for one duty.
@@ -126,25 +126,25 @@ impl Search {
     }
 
     /// Next request, for no block after `newest`.
-    pub fn question(&self, newest: Slot) -> Option<Question> {
+    pub fn next_request(&self, newest: Slot) -> Option<ChainRequest> {
         let due = self.duties.values().filter(|entry| entry.inquiry.next <= newest);
-        let asked = due.filter_map(|entry| Some((entry.failures, entry.inquiry.question(&self.spec)?)));
+        let asked = due.filter_map(|entry| Some((entry.failures, entry.inquiry.next_request(&self.spec)?)));
         // Requests that keep failing come last. Committees before blocks, so that each block is asked for once.
-        asked.filter(|(_, question)| !self.unanswered.contains(question)).min().map(|(_, question)| question)
+        asked.filter(|(_, request)| !self.unanswered.contains(request)).min().map(|(_, request)| request)
     }
 
     /// Marks a request as failed in this round.
-    pub fn unanswered(&mut self, question: Question) {
-        self.unanswered.insert(question);
+    pub fn unanswered(&mut self, request: ChainRequest) {
+        self.unanswered.insert(request);
         for entry in self.duties.values_mut() {
-            let is_its = entry.inquiry.question(&self.spec) == Some(question);
+            let is_its = entry.inquiry.next_request(&self.spec) == Some(request);
             entry.failures = entry.failures.saturating_add(is_its.into());
         }
     }
 
     /// Handles the committees of a slot.
     pub fn committees(&mut self, slot: Slot, committees: &[Committee]) {
-        self.asking(Question::Committees(slot)).for_each(|inquiry| inquiry.set_committees(committees));
+        self.asking(ChainRequest::Committees(slot)).for_each(|inquiry| inquiry.set_committees(committees));
     }
 
     /// Places in the sync committee of an epoch, if they were read before.
@@ -154,14 +154,14 @@ impl Search {
 
     /// Handles the places of our validators in the sync committee of an epoch.
     pub fn sync_committee(&mut self, epoch: Epoch, members: Vec<SyncDuty>) {
-        self.asking(Question::SyncCommittee(epoch)).for_each(|inquiry| inquiry.set_members(&members));
+        self.asking(ChainRequest::SyncCommittee(epoch)).for_each(|inquiry| inquiry.set_members(&members));
         self.members.insert(epoch, members);
     }
 
-    fn asking(&mut self, question: Question) -> impl Iterator<Item = &mut Inquiry> {
+    fn asking(&mut self, request: ChainRequest) -> impl Iterator<Item = &mut Inquiry> {
         let spec = &self.spec;
         let inquiries = self.duties.values_mut().map(|entry| &mut entry.inquiry);
-        inquiries.filter(move |inquiry| inquiry.question(spec) == Some(question))
+        inquiries.filter(move |inquiry| inquiry.next_request(spec) == Some(request))
     }
 
     /// Handles the block of a slot. `None`: the slot is empty. Returns new results.
@@ -171,7 +171,7 @@ impl Search {
         let is_final = Some(slot) <= self.finalized[0];
         self.duties.retain(|(duty, owner), Entry { inquiry, settled, is_unseen, .. }| {
             // Without its committees, the block is requested again.
-            if inquiry.question(spec) != Some(Question::Block(slot)) {
+            if inquiry.next_request(spec) != Some(ChainRequest::Block(slot)) {
                 return true;
             }
             let before = inquiry.found.clone();

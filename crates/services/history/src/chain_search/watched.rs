@@ -17,7 +17,7 @@ pub struct WatchSearch {
 impl WatchSearch {
     /// Validators whose duties are requested, once in an epoch. Leaves out those of the node's clusters,
     /// because their duties are known. An epoch without an answer is not compared.
-    pub fn question(
+    pub fn next_request(
         &mut self,
         now: Epoch,
         watched: &[ValidatorIndex],
@@ -59,7 +59,7 @@ mod tests {
             (3, vec![2], None),
             (4, vec![1], Some(vec![1])),
         ] {
-            let asked = search.question(Epoch::new(epoch), &indexes(&watched), &ours);
+            let asked = search.next_request(Epoch::new(epoch), &indexes(&watched), &ours);
             assert_eq!(asked, expected.map(|all| indexes(&all)), "epoch {epoch}");
         }
     }

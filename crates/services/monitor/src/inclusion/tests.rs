@@ -128,7 +128,7 @@ async fn search_for_earlier_votes_ends_at_the_first_slow_answer_and_says_so() {
 
     let now = Slot::new(9_000);
     Box::pin(read_past(&mut past, &beacon, now, &[VALIDATOR], &finds, &BalanceSearch::new(spec))).await;
-    assert_eq!(past.question(now, &[VALIDATOR]), None);
+    assert_eq!(past.next_request(now, &[VALIDATOR]), None);
     let watched = history.watch(WatchRequest { add: vec![VALIDATOR], remove: Vec::new() }, 0).await;
     assert_eq!(watched.unwrap().unwrap()[0].result, hearth_text::text!("watch.noOldStates"));
 }

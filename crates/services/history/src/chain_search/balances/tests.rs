@@ -54,26 +54,26 @@ fn block(slot: u64, withdrawals: Option<&[(ValidatorIndex, u64)]>) -> Block {
 }
 
 /// Requests in these slots. Each has a response.
-fn asked(mut search: BalanceSearch, slots: std::ops::Range<u64>) -> Vec<(u64, BalanceQuestion)> {
+fn asked(mut search: BalanceSearch, slots: std::ops::Range<u64>) -> Vec<(u64, BalanceRequest)> {
     let mut asked = Vec::new();
     for slot in slots.map(Slot::new) {
-        let Some((question, validators)) = search.question(slot) else { continue };
+        let Some((request, validators)) = search.next_request(slot) else { continue };
         assert_eq!(validators, [OURS]);
-        match question {
-            BalanceQuestion::Balances(of) => {
+        match request {
+            BalanceRequest::Balances(of) => {
                 let _booking = read(&mut search, of.get(), STAKE);
             }
-            BalanceQuestion::SyncCommittee(epoch) => search.sync_committee(epoch, &[]),
+            BalanceRequest::SyncCommittee(epoch) => search.sync_committee(epoch, &[]),
         }
-        asked.push((slot.get(), question));
+        asked.push((slot.get(), request));
     }
     asked
 }
 
 #[test]
 fn each_epoch_has_one_request() {
-    let balances = |slot| BalanceQuestion::Balances(Slot::new(slot));
-    let committee = |epoch| BalanceQuestion::SyncCommittee(Epoch::new(epoch));
+    let balances = |slot| BalanceRequest::Balances(Slot::new(slot));
+    let committee = |epoch| BalanceRequest::SyncCommittee(Epoch::new(epoch));
     let expected = [
         (2, balances(0)),
         (6, committee(1)),
@@ -271,19 +271,19 @@ fn balances_of_watched_validators_need_no_further_request() {
     search.set_watched(&[watched]);
     let mut asked = Vec::new();
     for slot in (0..16).map(Slot::new) {
-        let Some((question, validators)) = search.question(slot) else { continue };
-        if let BalanceQuestion::Balances(of) = question {
+        let Some((request, validators)) = search.next_request(slot) else { continue };
+        if let BalanceRequest::Balances(of) = request {
             let _booking = read(&mut search, of.get(), STAKE);
         }
-        asked.push((matches!(question, BalanceQuestion::Balances(_)), validators));
+        asked.push((matches!(request, BalanceRequest::Balances(_)), validators));
     }
     let both = (true, vec![OURS, watched]);
     assert_eq!(asked[..2], [both, (false, vec![OURS])], "a sync committee matters only to a cluster");
     assert_eq!(asked.len(), 4, "one request in each epoch");
 
     search.clusters.clear();
-    let (question, validators) = search.question(Slot::new(18)).unwrap();
-    assert_eq!((question, validators), (BalanceQuestion::Balances(Slot::new(16)), vec![watched]));
+    let (request, validators) = search.next_request(Slot::new(18)).unwrap();
+    assert_eq!((request, validators), (BalanceRequest::Balances(Slot::new(16)), vec![watched]));
 }
 
 #[test]
@@ -291,7 +291,7 @@ fn blocks_are_stored_only_for_known_validators() {
     let mut search = new_search();
     search.clusters.clear();
     for slot in (0..1_000).map(Slot::new) {
-        assert_eq!(search.question(slot), None);
+        assert_eq!(search.next_request(slot), None);
         search.block(slot, Some(&block(slot.get(), Some(&[(OURS, 5)]))));
     }
     assert_eq!(search.chain.blocks.count(), 0);

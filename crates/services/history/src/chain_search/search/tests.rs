@@ -75,14 +75,14 @@ fn block(slot: u64, votes: &[(u64, &[u64])]) -> Block {
 }
 
 /// Responds to every request up to the block of `newest`. Returns the requests and the results.
-fn answer(search: &mut Search, newest: u64, blocks: &[Block]) -> (Vec<Question>, Vec<Found>) {
+fn answer(search: &mut Search, newest: u64, blocks: &[Block]) -> (Vec<ChainRequest>, Vec<Found>) {
     let mut asked = Vec::new();
     let mut found = Vec::new();
-    while let Some(question) = search.question(Slot::new(newest)) {
-        asked.push(question);
-        match question {
-            Question::Committees(slot) => search.committees(slot, &committees(slot.get())),
-            Question::SyncCommittee(epoch) => {
+    while let Some(request) = search.next_request(Slot::new(newest)) {
+        asked.push(request);
+        match request {
+            ChainRequest::Committees(slot) => search.committees(slot, &committees(slot.get())),
+            ChainRequest::SyncCommittee(epoch) => {
                 let member = |index: u64| SyncDuty {
                     pubkey: hearth_types::ValidatorPubkey::new([0; 48]),
                     validator_index: ValidatorIndex::new(index),
@@ -90,7 +90,7 @@ fn answer(search: &mut Search, newest: u64, blocks: &[Block]) -> (Vec<Question>,
                 };
                 search.sync_committee(epoch, (0..4).map(member).collect());
             }
-            Question::Block(slot) => {
+            ChainRequest::Block(slot) => {
                 found.extend(search.block(slot, blocks.iter().find(|block| block.slot == slot)));
             }
         }
@@ -115,12 +115,15 @@ fn attestation_is_found_in_the_first_block_that_includes_it() {
     let blocks = [block(6, &[(5, &[0, 1])]), block(7, &[(5, &[0, 2])])];
     let (asked, found) = answer(&mut search, 7, &blocks);
     let slot = Slot::new;
-    assert_eq!(asked, [Question::Committees(slot(5)), Question::Block(slot(6)), Question::Block(slot(7))]);
+    assert_eq!(
+        asked,
+        [ChainRequest::Committees(slot(5)), ChainRequest::Block(slot(6)), ChainRequest::Block(slot(7))]
+    );
     assert_eq!(
         summary(&found),
         [(5, vec![None, Some(1)], Some(1), false), (5, vec![Some(2), Some(1)], Some(1), true)]
     );
-    assert_eq!(search.question(slot(100)), None);
+    assert_eq!(search.next_request(slot(100)), None);
 }
 
 #[test]
@@ -148,13 +151,13 @@ fn network_with_three_late_attestations_of_a_hundred_is_three_points_behind() {
         let next = Slot::new(voted + 1);
         search.add(query(CLUSTER, voted, &[0]));
         // The search for our attestation needs the same two requests.
-        assert_eq!(search.question(next), Some(Question::Committees(slot)));
+        assert_eq!(search.next_request(next), Some(ChainRequest::Committees(slot)));
         committee[0].slot = slot;
         search.committees(slot, &committee);
-        assert_eq!(search.question(next), Some(Question::Block(next)));
+        assert_eq!(search.next_request(next), Some(ChainRequest::Block(next)));
         let attestations = vec![attestation(voted, &bits.to_le_bytes()[..13])];
         let found = search.block(next, Some(&Block { attestations, ..block(voted + 1, &[]) }));
-        assert_eq!(search.question(next), None);
+        assert_eq!(search.next_request(next), None);
         sums = found.iter().fold(sums, |sums, found| sums + VoteSums::of(&found.on_chain));
     }
     let mut reply = PerformanceReply { after: sums, ..PerformanceReply::default() };
@@ -181,7 +184,7 @@ fn comparison_with_the_network_adds_one_request_to_each_epoch() {
         assert!(found.iter().all(|found| found.on_chain.network.is_some()), "slot {slot}");
         for_votes += asked.len();
         let epoch = search.spec.epoch_of(Slot::new(slot));
-        for_rewards.extend(rewards.question(epoch).map(|_| epoch.get()));
+        for_rewards.extend(rewards.next_request(epoch).map(|_| epoch.get()));
     }
     // The search for an attestation reads its committees and the next block.
     assert_eq!(u64::try_from(for_votes).unwrap(), 2 * EPOCHS);
@@ -221,13 +224,13 @@ fn block_is_requested_again_after_the_missing_committees() {
     let mut search = search(0);
     search.add(query(CLUSTER, 4, &[0]));
     search.add(query(CLUSTER, 5, &[1]));
-    search.unanswered(Question::Committees(Slot::new(5)));
+    search.unanswered(ChainRequest::Committees(Slot::new(5)));
     // The attestation of slot 4 is late, so its search reads the block of slot 6.
     let blocks = [block(5, &[]), block(6, &[(4, &[0]), (5, &[1])])];
     assert_eq!(answer(&mut search, 6, &blocks).1.iter().filter(|found| found.on_chain.settled).count(), 1);
     search.begin_round(Slot::new(7));
     let (asked, found) = answer(&mut search, 6, &blocks);
-    assert_eq!(asked, [Question::Committees(Slot::new(5)), Question::Block(Slot::new(6))]);
+    assert_eq!(asked, [ChainRequest::Committees(Slot::new(5)), ChainRequest::Block(Slot::new(6))]);
     assert_eq!(summary(&found), [(5, vec![Some(1)], Some(1), true)]);
 }
 
@@ -237,7 +240,7 @@ fn searches_share_requests_and_no_block_is_requested_early() {
     search.add(query(CLUSTER, 5, &[0]));
     search.add(query(OTHER, 5, &[3]));
     search.add(query(OTHER, 6, &[1]));
-    assert_eq!(search.question(Slot::new(5)), None);
+    assert_eq!(search.next_request(Slot::new(5)), None);
     let blocks = [block(6, &[(5, &[0, 3])]), block(7, &[(6, &[1])])];
     let (asked, found) = answer(&mut search, 7, &blocks);
     assert_eq!((asked.len(), found.len()), (4, 3), "{asked:?}");
@@ -261,7 +264,7 @@ fn missing_attestation_is_settled_after_the_next_epoch() {
     let blocks: Vec<Block> = (6..=12).map(|slot| block(slot, &[(5, &[1])])).collect();
     assert_eq!(summary(&answer(&mut search, 10, &blocks).1), [(5, vec![None], Some(1), false)]);
     let (asked, found) = answer(&mut search, 12, &blocks);
-    assert_eq!(asked, [Question::Block(Slot::new(11))]);
+    assert_eq!(asked, [ChainRequest::Block(Slot::new(11))]);
     assert_eq!(summary(&found), [(5, vec![None], Some(1), true)]);
 }
 
@@ -270,20 +273,20 @@ fn failed_request_is_repeated_until_it_has_failed_too_often() {
     let mut search = search(0);
     search.add(query(CLUSTER, 5, &[0]));
     search.add(query(CLUSTER, 6, &[0]));
-    let question = Question::Committees(Slot::new(5));
-    assert_eq!(search.question(Slot::new(7)), Some(question));
-    search.unanswered(question);
+    let request = ChainRequest::Committees(Slot::new(5));
+    assert_eq!(search.next_request(Slot::new(7)), Some(request));
+    search.unanswered(request);
     let (asked, found) = answer(&mut search, 7, &[block(7, &[(6, &[0])])]);
-    assert_eq!((asked.contains(&question), found.len()), (false, 1), "the other search continues");
+    assert_eq!((asked.contains(&request), found.len()), (false, 1), "the other search continues");
     search.begin_round(Slot::new(8));
-    assert_eq!(search.question(Slot::new(7)), Some(question));
+    assert_eq!(search.next_request(Slot::new(7)), Some(request));
     search.begin_round(Slot::new(1_000));
     for _ in 1..MAX_FAILURES {
-        assert_eq!(search.question(Slot::new(7)), Some(question), "an outage does not end the search");
-        search.unanswered(question);
+        assert_eq!(search.next_request(Slot::new(7)), Some(request), "an outage does not end the search");
+        search.unanswered(request);
         search.begin_round(Slot::new(1_000));
     }
-    assert_eq!(search.question(Slot::new(7)), None, "removed without a result");
+    assert_eq!(search.next_request(Slot::new(7)), None, "removed without a result");
 }
 
 #[test]
@@ -291,9 +294,9 @@ fn no_search_before_electra_or_without_validators() {
     let mut search = search(3);
     search.add(query(CLUSTER, 11, &[0]));
     search.add(query(CLUSTER, 12, &[]));
-    assert_eq!(search.question(Slot::new(100)), None);
+    assert_eq!(search.next_request(Slot::new(100)), None);
     search.add(query(CLUSTER, 12, &[0]));
-    assert_eq!(search.question(Slot::new(100)), Some(Question::Committees(Slot::new(12))));
+    assert_eq!(search.next_request(Slot::new(100)), Some(ChainRequest::Committees(Slot::new(12))));
 }
 
 #[test]
@@ -324,7 +327,7 @@ fn repeated_search_keeps_its_progress() {
     answer(&mut search, 6, &blocks);
     search.add(query(CLUSTER, 5, &[0, 1]));
     let (asked, found) = answer(&mut search, 7, &blocks);
-    assert_eq!(asked, [Question::Block(Slot::new(7))]);
+    assert_eq!(asked, [ChainRequest::Block(Slot::new(7))]);
     assert_eq!(summary(&found), [(5, vec![Some(1), Some(2)], Some(1), true)]);
 }
 
@@ -350,7 +353,7 @@ fn result_is_settled_again_at_finality() {
             assert_eq!((settled.delays.as_slice(), settled.settled), (&[before][..], true), "{kind:?}");
             search.finalize(Slot::new(4));
             search.finalize(Slot::new(8));
-            assert_eq!(search.question(Slot::new(20)), None, "{kind:?}: its blocks have just become final");
+            assert_eq!(search.next_request(Slot::new(20)), None, "{kind:?}: its blocks have just become final");
             search.finalize(Slot::new(8));
             let (_, found) = answer(&mut search, 20, if is_replaced { &other } else { &first });
             let found: Vec<_> =
@@ -367,7 +370,7 @@ fn sync_committee_message_before_an_empty_slot_has_no_result() {
     search.add(of_kind(DutyKind::SyncMessage, 5, &[0]));
     let (_, found) = answer(&mut search, 9, &[Block { sync_bits: Some(vec![0xff; 2]), ..block(7, &[]) }]);
     assert_eq!(summary(&found), [(5, vec![None], None, false)]);
-    assert_eq!(search.question(Slot::new(20)), None);
+    assert_eq!(search.next_request(Slot::new(20)), None);
 }
 
 #[test]
