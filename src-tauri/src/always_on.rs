@@ -35,9 +35,9 @@ const ENDING_S: u32 = 60;
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Service {
-    /// It starts the node with the computer.
+    /// The service starts the node with the computer.
     On,
-    /// It does not.
+    /// The service does not start the node with the computer.
     Off,
     /// The system has no such service, because the app does not come from a package.
     Missing,

@@ -28,15 +28,9 @@ pub(crate) enum ConnectionEvent {
     /// A node has answered.
     Connected,
     /// The state of the node has changed.
-    Event {
-        /// The change.
-        event: ViewEvent,
-    },
+    Event { event: ViewEvent },
     /// No node answers.
-    Lost {
-        /// The reason.
-        error: UiError,
-    },
+    Lost { error: UiError },
 }
 
 /// Handle of the connection.

@@ -15,7 +15,7 @@ pub(crate) fn helper(program: impl AsRef<OsStr>) -> Command {
     command
 }
 
-/// The same in its own process group, so that the program outlives the app.
+/// Like [`helper`], in its own process group, so that the program outlives the app.
 pub(crate) fn detached(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(program);
     set_flags(&mut command, CREATE_NO_WINDOW | CREATE_NEW_PROCESS_GROUP);

@@ -15,7 +15,7 @@ pub(crate) fn installation() -> Installation {
     installation_with(&SystemKeychain)
 }
 
-/// The same with another way to the keychain.
+/// Like [`installation`], with another way to the keychain.
 pub(crate) fn installation_with(keychain: &dyn Keychain) -> Installation {
     // Service files do not expand `~`.
     let path = |value: OsString| value.to_str().map_or_else(|| PathBuf::from(&value), resolve_path);

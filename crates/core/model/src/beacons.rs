@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct BeaconView {
-    /// Its address without secrets.
+    /// The beacon node's address without secrets.
     pub url: String,
     /// Name and version, as it reports them.
     pub version: Option<String>,
@@ -23,7 +23,6 @@ pub struct BeaconView {
     pub latency_ms: Option<u64>,
     /// Delay from the start of a slot until the node has that slot's block, in 19 of the last 20 cases.
     pub head_delay_ms: Option<u64>,
-    /// Its latest error message.
     pub last_error: Option<String>,
     /// Error with which each read of its blocks has failed for an epoch. It performs duties all the same.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -43,21 +42,21 @@ pub enum BeaconState {
     /// Not checked yet.
     #[default]
     Unknown,
-    /// It follows the head of the chain.
+    /// The beacon node follows the head of the chain.
     Ready,
-    /// It has no execution client.
+    /// The beacon node has no execution client.
     NoExecution,
-    /// Its head has stopped moving. It is used only if no other one is ready.
+    /// The beacon node's head has stopped moving. It is used only if no other one is ready.
     Stalled,
-    /// It follows the head, but keeps failing a request that duties need.
+    /// The beacon node follows the head, but keeps failing a request that duties need.
     Refusing,
-    /// It does not follow the head of the chain.
+    /// The beacon node does not follow the head of the chain.
     Syncing,
-    /// It is on another chain.
+    /// The beacon node is on another chain.
     OtherNetwork,
-    /// It does not support the current network upgrade.
+    /// The beacon node does not support the current network upgrade.
     Outdated,
-    /// It does not respond.
+    /// The beacon node does not respond.
     Silent,
 }
 
@@ -112,17 +111,17 @@ pub struct FindBeaconsReply {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct FoundBeacon {
-    /// Its address without secrets.
+    /// The beacon node's address without secrets.
     pub url: String,
     /// Whether it can be used.
     pub state: BeaconState,
     /// Name and version, as it reports them.
     pub version: Option<String>,
-    /// Its network, if that has a name.
+    /// The beacon node's network, if that has a name.
     pub network: Option<String>,
     /// Response time.
     pub latency_ms: Option<u64>,
-    /// Its error message.
+    /// The beacon node's error message.
     pub error: Option<String>,
 }
 

@@ -17,7 +17,7 @@ pub struct CharterForm {
     pub signed_duties: u32,
     /// Hours after which an offline operator is back.
     pub answer_hours: u32,
-    /// The same while no other operator may go offline.
+    /// Replaces `answer_hours` while no other operator may go offline.
     pub urgent_answer_hours: u32,
     /// Hours of agreed absence in a month that do not count.
     pub absence_hours: u32,
@@ -38,13 +38,13 @@ pub struct CharterForm {
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum CharterState {
-    /// It applies this month.
+    /// The charter applies this month.
     Applies,
     /// Enough operators have signed it. It applies from the next month.
     Starts,
     /// More operators must sign it.
     Proposed,
-    /// It does not apply to this operator.
+    /// The charter does not apply to this operator.
     Past,
 }
 
@@ -64,9 +64,7 @@ pub struct CharterSigner {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct CharterLine {
-    /// Its name.
     pub name: String,
-    /// Its content.
     pub value: String,
 }
 
@@ -79,11 +77,10 @@ pub struct CharterView {
     pub hash: Root,
     /// Six words of the hash. Operators compare them before they sign.
     pub words: Vec<String>,
-    /// Its state for this operator.
+    /// The charter's state for this operator.
     pub state: CharterState,
-    /// Its content.
     pub form: CharterForm,
-    /// Its content in words.
+    /// The charter's content in words.
     pub lines: Vec<CharterLine>,
     /// All signatures.
     pub signatures: Vec<CharterSigner>,
@@ -121,13 +118,10 @@ pub struct CharterReply {
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum CharterChange {
     /// Propose and sign a new charter.
-    Propose {
-        /// Its content.
-        form: CharterForm,
-    },
+    Propose { form: CharterForm },
     /// Sign the charter of another operator.
     Sign {
-        /// Its hash.
+        /// The charter's hash.
         #[cfg_attr(feature = "typescript", ts(type = "string"))]
         hash: Root,
     },
@@ -144,7 +138,6 @@ pub struct ChangeCharterRequest {
     #[serde(default)]
     #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
-    /// The change.
     pub change: CharterChange,
 }
 
@@ -228,7 +221,6 @@ pub struct MonthReport {
     /// Charter of the cluster, by its hash.
     #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub charter: Option<Root>,
-    /// Its budget.
     pub budget: Option<VoteBudget>,
     /// All operators.
     pub operators: Vec<OperatorReport>,
@@ -242,15 +234,11 @@ pub struct ReportNote {
     pub operator: u8,
     /// Kind of the note.
     pub kind: String,
-    /// Its subject.
     pub subject: String,
-    /// Its time.
     #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub at_ms: UnixMillis,
-    /// Its end.
     #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub until_ms: UnixMillis,
-    /// Its content.
     pub body: String,
     /// Signature of the operator's node key.
     pub signature: String,
@@ -261,7 +249,6 @@ pub struct ReportNote {
 pub struct ReportFile {
     /// Cluster, by the hash of its lock.
     pub cluster: ClusterId,
-    /// The report.
     pub report: MonthReport,
     /// All notes that it is made from.
     pub notes: Vec<ReportNote>,
@@ -285,7 +272,6 @@ pub struct ReportRequest {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ReportReply {
-    /// The numbers.
     pub report: MonthReport,
     /// Whether they can no longer change.
     pub is_final: bool,

@@ -38,9 +38,9 @@ pub struct ClusterReply {
     /// Six words that identify its lock. All operators compare them before the first deposit. Not a secret.
     #[serde(default)]
     pub cluster_words: Vec<String>,
-    /// Its operators, in order.
+    /// The cluster's operators, in order.
     pub operators: Vec<OperatorDetail>,
-    /// Its validators, in the order of the lock.
+    /// The cluster's validators, in the order of the lock.
     pub validators: Vec<ValidatorDetail>,
 }
 
@@ -60,10 +60,10 @@ pub struct OperatorDetail {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ValidatorDetail {
-    /// Its group public key.
+    /// The validator's group public key.
     #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub pubkey: ValidatorPubkey,
-    /// Its index; `None` while the chain does not have the validator.
+    /// The validator's index; `None` while the chain does not have the validator.
     #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub index: Option<ValidatorIndex>,
     /// State of the validator.
@@ -98,8 +98,7 @@ pub enum ValidatorStage {
     Pending,
     /// The chain gives it no more duties.
     Inactive,
-    /// It has duties.
+    /// The validator has duties.
     Active,
-    /// It was slashed.
     Slashed,
 }

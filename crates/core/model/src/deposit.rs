@@ -307,14 +307,14 @@ pub struct FetchDepositsReply {
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum BackupCheck {
-    /// Its node does not report that, such as Charon.
+    /// The operator's node does not report backups, such as Charon.
     #[default]
     NotReported,
-    /// The same, but the owner has confirmed it.
+    /// The operator's node does not report it, but the owner has confirmed the backup.
     Confirmed,
-    /// Its node reports that it has none.
+    /// The operator's node reports that it has no tested backup.
     Missing,
-    /// Its node reports one.
+    /// The operator's node reports a tested backup.
     Tested,
 }
 
@@ -330,22 +330,22 @@ impl BackupCheck {
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum LockCheck {
-    /// Its node has not reported yet, or is offline.
+    /// The operator's node has not reported yet, or is offline.
     #[default]
     Unknown,
-    /// Its node has sent this lock's hash and signed with its key share.
+    /// The operator's node has sent this lock's hash and signed with its key share.
     Proven,
-    /// Its node cannot prove it, but the owner of this node has compared the hash with the operator.
+    /// The operator's node cannot prove it, but the owner of this node has compared the hash with the operator.
     Confirmed,
-    /// Its program is not Hearth and cannot prove it.
+    /// The operator's program is not Hearth and cannot prove it.
     NotReported,
-    /// Its version of Hearth cannot prove it.
+    /// The operator's version of Hearth cannot prove it.
     OlderVersion,
-    /// Its key share is in a validator client, which cannot prove it.
+    /// The operator's key share is in a validator client, which cannot prove it.
     InValidatorClient,
-    /// Its node has another lock.
+    /// The operator's node has another lock.
     OtherLock,
-    /// Its node has this lock, but not the matching key share.
+    /// The operator's node has this lock, but not the matching key share.
     NoKeyShare,
 }
 
@@ -366,24 +366,24 @@ impl LockCheck {
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum ChainCheck {
-    /// Its node has not reported yet.
+    /// The operator's node has not reported yet.
     #[default]
     Unknown,
-    /// It follows the chain.
+    /// The operator's node follows the chain.
     Following,
-    /// Its beacon node has no execution client.
+    /// The operator's beacon node has no execution client.
     NoExecution,
-    /// Its beacon node is syncing.
+    /// The operator's beacon node is syncing.
     Syncing,
     /// None of its beacon nodes can be used.
     NoBeaconNode,
-    /// It is not connected.
+    /// The operator is not connected.
     Offline,
-    /// Its version does not fit this node.
+    /// The operator's version does not fit this node.
     Incompatible,
-    /// Its program is not Hearth and does not report this.
+    /// The operator's program is not Hearth and does not report this.
     NotReported,
-    /// Its version of Hearth does not report this.
+    /// The operator's version of Hearth does not report this.
     OlderVersion,
 }
 

@@ -114,11 +114,9 @@ impl NodeFact {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ReportedFact {
-    /// The fact.
     pub fact: NodeFact,
-    /// Its name.
     pub title: String,
-    /// Its complete content. Empty: there is nothing to report.
+    /// The fact's complete content. Empty: there is nothing to report.
     pub text: String,
 }
 
@@ -146,9 +144,7 @@ pub struct NodeCondition {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct DisclosureLine {
-    /// The fact.
     pub fact: NodeFact,
-    /// Its name.
     pub title: String,
     /// Exact content that the others get. Empty: there is nothing to report.
     pub text: String,
@@ -182,7 +178,6 @@ pub struct DisclosureReply {
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct DisclosureChange {
-    /// The fact.
     pub fact: NodeFact,
     /// Whether the other operators see it.
     pub told: bool,

@@ -32,7 +32,6 @@ pub struct ValidatorLabel {
     /// Public key of the validator.
     #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub pubkey: ValidatorPubkey,
-    /// Its name.
     pub label: String,
 }
 

@@ -53,7 +53,6 @@ pub struct KeysReply {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct OperatorKeyFacts {
-    /// Its folder.
     pub folder: String,
     /// Time of the latest backup, as far as this folder has a record of it.
     pub backed_up_ms: Option<u64>,
@@ -109,9 +108,8 @@ impl KeyGeneration {
 pub enum OldKeyShare {
     /// This operator had none, or its folder was moved.
     None,
-    /// It has stopped, and still exists.
+    /// The old key share has stopped, and still exists.
     Stopped,
-    /// It is destroyed.
     Destroyed,
 }
 
@@ -251,9 +249,8 @@ pub struct ImportCharonRequest {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct NewClusterReply {
-    /// Its folder.
     pub folder: String,
-    /// Its name; may be empty.
+    /// The cluster's name; may be empty.
     pub name: String,
     /// Hash of its lock.
     #[cfg_attr(feature = "typescript", ts(type = "string"))]
@@ -285,7 +282,6 @@ pub struct NewClusterReply {
 pub struct BackupReply {
     /// Path of the file.
     pub path: String,
-    /// Its size.
     pub bytes: u64,
     /// The cluster's name.
     pub cluster: String,

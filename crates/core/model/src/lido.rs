@@ -14,7 +14,7 @@ pub struct Lido {
     pub chain_id: u64,
     /// Withdrawal address of all validators.
     pub vault: &'static str,
-    /// Their fee recipient. Lido punishes any other one.
+    /// Fee recipient of all validators. Lido punishes any other one.
     pub fee_recipient: &'static str,
     /// Contract whose events ask validators to exit.
     pub exit_bus: &'static str,
@@ -82,7 +82,6 @@ impl Lido {
 /// Validator whose stake is Lido's, or may become so.
 #[derive(Clone, Copy, Debug)]
 pub struct LidoValidator {
-    /// Its key.
     pub pubkey: ValidatorPubkey,
     /// Lido on its network.
     pub lido: Lido,

@@ -25,7 +25,6 @@ pub struct FindKeystoresReply {
 pub struct KeystorePlace {
     /// Program that uses it.
     pub program: String,
-    /// Its path.
     pub folder: String,
     /// Path of the signing history of that program, if it is at its usual place.
     pub history: Option<String>,
@@ -95,7 +94,7 @@ pub struct OpenKeystoresRequest {
 pub struct OpenKeystoresReply {
     /// Those that can be split.
     pub validators: Vec<SplitValidator>,
-    /// Their withdrawal address, with checksum.
+    /// The validators' withdrawal address, with checksum.
     pub withdrawal_address: Option<String>,
     /// Whether the rewards of all compound.
     pub compounding: bool,
@@ -111,10 +110,8 @@ pub struct OpenKeystoresReply {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct SplitValidator {
-    /// Its public key.
     #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub pubkey: ValidatorPubkey,
-    /// Its index.
     #[cfg_attr(feature = "typescript", ts(type = "string"))]
     pub index: ValidatorIndex,
 }

@@ -32,9 +32,8 @@ pub const LAUNCHPADS: [Launchpad; 3] = [
 /// Explorer of the chain. It has the pages `/validator/PUBKEY` and `/slot/SLOT`.
 #[derive(Clone, Copy, Debug)]
 pub struct Explorer {
-    /// Its name.
     pub name: &'static str,
-    /// Its address for each network.
+    /// The explorer's address for each network.
     pub addresses: &'static [(&'static str, &'static str)],
 }
 

@@ -25,7 +25,7 @@ pub struct Catalogue {
 /// Chain that the clients can follow.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Network {
-    /// Its name, which is also a condition of arguments.
+    /// The network's name, which is also a condition of arguments.
     pub name: String,
     /// Size of its data, compared with the mainnet.
     pub size_percent: u32,
@@ -42,9 +42,9 @@ pub struct Network {
 /// Scheduled change of the rules.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Fork {
-    /// Its name, as in [`Recipe::forks`].
+    /// The fork's name, as in [`Recipe::forks`].
     pub name: String,
-    /// Its start.
+    /// The fork's start.
     pub from_ms: u64,
 }
 

@@ -16,7 +16,7 @@ const CONFIRMATIONS: usize = 2;
 /// Longest time without the chain after which a state is still trusted. Gloas shortens the safe time to about seven
 /// days (EIP-8061).
 const TRUSTED_MS: u64 = 5 * DAY_MS;
-/// The same in slots of 12 s.
+/// [`TRUSTED_MS`] in slots of 12 s.
 const TRUSTED_SLOTS: u64 = TRUSTED_MS / 12_000;
 
 /// Trust in the data of the consensus client.

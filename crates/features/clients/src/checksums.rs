@@ -5,7 +5,7 @@
 pub(crate) enum BadList {
     /// No line has its name, as in the list of another release.
     NoEntry,
-    /// Its lines differ, or have no SHA-256.
+    /// The list's lines differ, or have no SHA-256.
     Ambiguous,
 }
 

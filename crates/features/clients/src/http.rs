@@ -24,7 +24,7 @@ pub(crate) async fn content(response: Response, most: usize) -> Result<Vec<u8>, 
     content_within(response, most).await?.ok_or_else(|| text!("clients.download.tooLong"))
 }
 
-/// The same as [`content`], but `None` for a longer answer.
+/// Like [`content`], but `None` for a longer answer.
 pub(crate) async fn content_within(mut response: Response, most: usize) -> Result<Option<Vec<u8>>, String> {
     if !response.status().is_success() {
         return Err(text!("clients.download.refused", status = response.status().as_u16()));

@@ -53,7 +53,6 @@ pub enum ReleaseQuery<'a> {
 pub struct NoRelease {
     /// The reason for the owner.
     pub sentence: String,
-    /// Its kind.
     pub kind: Lack,
 }
 

@@ -52,7 +52,7 @@ const COMMANDS_WAITING: usize = 4;
 /// The node, as far as the clients concern it.
 pub trait Host: Send + Sync + 'static {
     fn presence(&self) -> Presence;
-    /// What a stop of the node means for its clusters, as a sentence.
+    /// Effect of a stop of the node on its clusters, as a sentence.
     fn effect_of_stop(&self) -> Option<String>;
     /// Shows the state of the clients.
     fn show(&self, clients: Option<ClientsView>);
@@ -65,7 +65,7 @@ pub trait Host: Send + Sync + 'static {
     fn learn_chain(&self, url: &str) -> impl Future<Output = bool> + Send;
     /// Maps these ports at the router, in place of the last ones.
     fn open_ports(&self, ports: &[u16]);
-    /// Its first cluster, or its lobby.
+    /// The node's first cluster, or its lobby.
     fn place(&self) -> impl Future<Output = ClusterPlace> + Send;
     /// Root that each other operator of its first cluster has for the block of a slot. `None`: it has sent none.
     fn roots_of_operators(&self, slot: Slot) -> impl Future<Output = Vec<Option<Root>>> + Send;
@@ -91,7 +91,7 @@ pub struct ClusterPlace {
 /// Folders and programs of a node.
 #[derive(Clone, Debug)]
 pub struct Places {
-    /// Its data folder.
+    /// The node's data folder.
     pub data_folder: PathBuf,
     /// Folder of its installation, which has the key of its sealed files.
     pub state_folder: PathBuf,

@@ -26,7 +26,7 @@ const DIVERSE: usize = 4;
 pub(crate) struct Circumstances {
     /// Network of its cluster.
     pub(crate) network: Option<String>,
-    /// Its number there.
+    /// The node's operator number in its cluster.
     pub(crate) seat: Option<u8>,
     /// Numbers of other operators with the names of their clients.
     pub(crate) others: Vec<(u8, String)>,

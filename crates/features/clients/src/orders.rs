@@ -65,11 +65,11 @@ pub(crate) struct TestOrder {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StartVerdict {
-    /// It starts, and lists all options.
+    /// The program starts, and lists all options.
     Starts,
-    /// It starts, but does not list these options. Makers also hide options that they still accept.
+    /// The program starts, but does not list these options. Makers also hide options that they still accept.
     Lacks(Vec<String>),
-    /// It does not start. The sentence has its last lines.
+    /// The program does not start. The sentence has its last lines.
     Fails(String),
 }
 
@@ -87,7 +87,7 @@ pub(crate) struct Launch {
     pub(crate) environment: BTreeMap<String, String>,
     /// Folder of its database. Without the next one, it is also its home.
     pub(crate) home: PathBuf,
-    /// Its home, with its temporary files. It may write only there and to its database.
+    /// The client's home, with its temporary files. It may write only there and to its database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) own_home: Option<PathBuf>,
     /// Files that it may read, next to those of the system.

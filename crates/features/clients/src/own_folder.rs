@@ -14,10 +14,10 @@ use crate::volume::{is_unused, is_writable, runs_programs};
 
 /// Folders in it.
 pub(crate) const FOLDERS: [&str; 5] = [PROGRAMS, DOWNLOADS, NETWORK, LOGS, HOMES];
-/// Its name in the data folder, if it cannot be next to that.
+/// Name of the folder inside the data folder, if it cannot be next to that.
 const INSIDE: &str = "client-programs";
 
-/// Its usual place, which is also the default for the databases.
+/// The folder's usual place, which is also the default for the databases.
 pub(crate) fn usual_place(data_folder: &Path) -> PathBuf {
     let mut name = data_folder.as_os_str().to_owned();
     name.push("-clients");

@@ -29,7 +29,6 @@ pub struct Package {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(try_from = "StoredProgram", into = "StoredProgram")]
 pub struct Program {
-    /// Its recipe.
     pub recipe: Box<Recipe>,
     /// Source of its files.
     pub origin: Origin,
@@ -178,7 +177,7 @@ impl Program {
         }
     }
 
-    /// Its file, in the same way.
+    /// The program's file, relative in the same way as [`Self::home`].
     pub(crate) fn file(&self) -> PathBuf {
         match &self.origin {
             Origin::Release(_) => self.home().join(file_of(&self.recipe)),

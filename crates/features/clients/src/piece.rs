@@ -14,9 +14,9 @@ pub(crate) const KEYS: &str = "keys";
 /// File that must be on the disk.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Piece {
-    /// Its source.
     pub download: Artifact,
-    /// Its place, relative to the folder of the clients. It exists only when it is complete and has passed its proof.
+    /// The piece's place, relative to the folder of the clients. It exists only when it is complete and has
+    /// passed its proof.
     pub target: PathBuf,
     /// `None`: it is not unpacked.
     pub recipe: Option<Box<Recipe>>,

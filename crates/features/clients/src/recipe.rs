@@ -34,7 +34,7 @@ pub enum Layer {
     Execution,
     /// Consensus client.
     Consensus,
-    /// It runs a client, as Java does.
+    /// The program runs a client, as Java does.
     Runtime,
 }
 
@@ -52,14 +52,12 @@ impl From<ClientLayer> for Layer {
 pub struct Recipe {
     /// Name, of letters only.
     pub name: String,
-    /// Its job.
     pub layer: Layer,
     /// Version that a catalogue names.
     pub version: Option<Version>,
     /// Lowest version that Hearth offers by itself, by network.
     #[serde(default)]
     pub minimum: BTreeMap<String, Version>,
-    /// Its license.
     #[serde(default)]
     pub license: String,
     /// Address of terms of use that its arguments accept.
@@ -123,7 +121,7 @@ pub struct Recipe {
     /// Templates of environment variables.
     #[serde(default)]
     pub environment: BTreeMap<String, String>,
-    /// Its command line.
+    /// The program's command line.
     #[serde(default)]
     pub arguments: Templates,
     /// Command line that runs once for new data.
@@ -168,10 +166,10 @@ pub struct Maker {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Hosting {
-    /// They are assets of the releases on GitHub.
+    /// The files are assets of the releases on GitHub.
     #[default]
     Assets,
-    /// They are below this address, and GitHub has only the tags.
+    /// The files are below this address, and GitHub has only the tags.
     Store(String),
     /// Adoptium's API names them, at this address.
     Adoptium(String),
@@ -187,7 +185,7 @@ pub struct Signing {
     pub checksums: Option<String>,
     /// Fingerprint of the primary key.
     pub key: String,
-    /// The same for Windows, if it differs.
+    /// Fingerprint of the key for Windows, if it differs.
     pub windows_key: Option<String>,
 }
 

@@ -12,24 +12,21 @@ pub(crate) const MAX_PROOF_BYTES: usize = 1 << 20;
 /// Version of a program for one system.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Release {
-    /// Its number.
     pub version: Version,
     /// Time at which the maker has published it.
     pub published_ms: Option<u64>,
     /// Address of the maker's notes.
     pub notes: Option<String>,
-    /// Its archive, or the program itself.
+    /// The release's archive, or the program itself.
     pub file: Artifact,
 }
 
 /// File on a server.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Artifact {
-    /// Its name, whose ending tells the kind of archive.
+    /// The file's name, whose ending tells the kind of archive.
     pub name: String,
-    /// Its address.
     pub url: String,
-    /// Its length.
     pub bytes: u64,
     /// Proof that the download must pass.
     pub evidence: Evidence,
@@ -51,7 +48,7 @@ pub enum Evidence {
     },
     /// The maker has signed it with OpenPGP.
     Signature {
-        /// Its hash, if the list of releases has one.
+        /// The file's hash, if the list of releases has one.
         sha256: Option<String>,
         /// Address of the detached signature.
         url: String,
@@ -77,7 +74,7 @@ impl From<Download> for Artifact {
 }
 
 impl Artifact {
-    /// Its hash, if that is known before the download.
+    /// The file's hash, if that is known before the download.
     pub(crate) fn sha256(&self) -> Option<&str> {
         match &self.evidence {
             Evidence::Catalogue { sha256 } | Evidence::Digest { sha256 } => Some(sha256),

@@ -85,7 +85,7 @@ pub(crate) enum Wanted {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(crate) struct Installed {
     pub(crate) package: Package,
-    /// Its data folder, relative to the folder of the clients.
+    /// The client's data folder, relative to the folder of the clients.
     pub(crate) data: PathBuf,
     /// Package that replaces it after its download and its test start.
     pub(crate) next: Option<Next>,

@@ -27,11 +27,11 @@ pub(crate) struct MakerKey(SignedPublicKey);
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum BadSignature {
     Unreadable,
-    /// Its hash function is weaker than SHA-256.
+    /// The signature's hash function is weaker than SHA-256.
     Weak,
-    /// It is by another key, or by a revoked one.
+    /// The signature is by another key, or by a revoked one.
     OtherKey,
-    /// It names the maker's key, but does not fit the file.
+    /// The signature names the maker's key, but does not fit the file.
     OtherFile,
 }
 

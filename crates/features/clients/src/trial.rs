@@ -35,7 +35,6 @@ pub struct Trial {
     pub hearth: PathBuf,
     /// Folder with the programs.
     pub folder: PathBuf,
-    /// The client.
     pub package: Package,
     /// Name of its network.
     pub network: String,

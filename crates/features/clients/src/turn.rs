@@ -44,7 +44,7 @@ pub(crate) enum Turn {
     Own,
     /// This operator tries it until this time. `None`: it does not sign.
     Later(String, Option<u64>),
-    /// It has failed for this operator.
+    /// The version has failed for this operator.
     Failed(String),
 }
 

@@ -27,16 +27,15 @@ const SUFFIX: &str = std::env::consts::EXE_SUFFIX;
 /// Step of a program after its start or its end.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Next {
-    /// It continues.
+    /// The running program continues.
     Continue,
-    /// Its file has changed, and the new one must run instead.
+    /// The program's file has changed, and the new one must run instead.
     RunAgain,
 }
 
 /// Programs of a version.
 #[derive(Clone, Copy, Debug)]
 pub struct Release<'a> {
-    /// The version.
     pub version: &'a Version,
     /// Programs for this system.
     pub programs: &'a [Download],

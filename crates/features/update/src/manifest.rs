@@ -45,7 +45,7 @@ pub struct Manifest {
     pub latest_fork: u64,
     /// Format of the data folder that it writes: `hearth_files::data_format::WRITES`.
     pub writes: u32,
-    /// Its programs, by system, such as `linux-x86_64`.
+    /// The release's programs, by system, such as `linux-x86_64`.
     pub systems: BTreeMap<String, SystemRelease>,
 }
 
@@ -65,11 +65,9 @@ pub struct SystemRelease {
 pub struct Download {
     /// Name of the program, `hearth` or `hearth-app`, or of the package.
     pub name: String,
-    /// Its address.
     pub url: String,
-    /// Its length.
     pub bytes: u64,
-    /// Its SHA-256 hash, in hexadecimal digits.
+    /// The file's SHA-256 hash, in hexadecimal digits.
     pub sha256: String,
 }
 
@@ -98,22 +96,22 @@ impl Download {
 /// Reason for not using a manifest. It changes nothing.
 #[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
 pub enum Rejection {
-    /// It is cut off, or no manifest at all.
+    /// The manifest is cut off, or no manifest at all.
     #[error("{}", text!("update.rejected.unreadable"))]
     Unreadable,
-    /// Its signature is not valid.
+    /// The manifest's signature is not valid.
     #[error(transparent)]
     Untrusted(#[from] Untrusted),
-    /// Its own time is over.
+    /// The manifest's own time is over.
     #[error("{}", text!("update.rejected.expired"))]
     Expired,
     /// A newer one was seen before.
     #[error("{}", text!("update.rejected.older"))]
     Older,
-    /// It is about a preview.
+    /// The manifest is about a preview.
     #[error("{}", text!("update.rejected.preview"))]
     Preview,
-    /// It has nothing for this system.
+    /// The manifest has nothing for this system.
     #[error("{}", text!("update.rejected.otherSystem"))]
     OtherSystem,
     /// After a failed update, this program could not read the data folder.

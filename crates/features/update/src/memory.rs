@@ -21,7 +21,7 @@ pub struct Memory {
     pub certificate: Option<String>,
     /// Counter of the newest manifest under that certificate. Older ones are refused.
     pub counter: u64,
-    /// The same for previews, whose manifests have another address.
+    /// Like `counter`, for previews, whose manifests have another address.
     pub preview_counter: u64,
     /// Version that the owner does not want.
     pub skipped: Option<Version>,
@@ -85,7 +85,7 @@ pub struct Before {
 /// State of a trial.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum TrialVerdict {
-    /// It continues.
+    /// The trial continues.
     Open,
     /// The new version stays.
     Keep,

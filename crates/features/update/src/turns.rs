@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 /// Time after which all operators may use a version.
 const TRIED_MS: u64 = 86_400_000;
-/// The same for a release that closes a security hole, in epochs. A failing version is replaced after two complete
+/// [`TRIED_MS`] for a release that closes a security hole, in epochs. A failing version is replaced after two complete
 /// ones. Part of another one is over before them, and the replacement takes some time.
 const TRIED_EPOCHS: u64 = 4;
 
@@ -19,7 +19,6 @@ const TRIED_EPOCHS: u64 = 4;
 pub struct OperatorProgram {
     /// Number of the operator.
     pub number: u8,
-    /// Its version.
     pub version: Version,
     /// Whether it signs. `None`: it is offline, or that is unknown.
     pub signs: Option<bool>,
@@ -70,11 +69,10 @@ struct SeenProgram {
 /// Whether it is this node's turn to use a version.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum UpdateTurn {
-    /// It may use it.
+    /// This node may use the version.
     Own,
     /// Others try it first.
     Later {
-        /// The cluster.
         cluster: String,
         /// Number of the operator that tries it.
         operator: u8,

@@ -118,9 +118,9 @@ pub enum Phase {
     Idle,
     /// The programs arrive.
     Fetching(Timing, u8),
-    /// They are complete. The node waits for a good time.
+    /// The programs are complete. The node waits for a good time.
     Waiting,
-    /// They are being replaced or put back.
+    /// The programs are being replaced or put back.
     Replacing,
     /// The node ends.
     Restarting,

@@ -43,7 +43,7 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 /// Page for one fixed transaction. It responds only during [`WalletPage::result`].
 pub struct WalletPage {
-    /// It is dropped before the listener, so that it never leads to a port that is free.
+    /// The redirect is dropped before the listener, so that it never leads to a port that is free.
     redirect: Option<Redirect>,
     listener: TcpListener,
     port: u16,

@@ -24,9 +24,9 @@ pub struct QueueState {
 
 /// Deposits that count for one validator.
 pub(crate) struct Deposited<'a> {
-    /// Its stake, if the chain knows the validator.
+    /// The validator's stake, if the chain knows the validator.
     pub(crate) known: Option<&'a ValidatorStake>,
-    /// Its pending deposits, in queue order.
+    /// The validator's pending deposits, in queue order.
     pub(crate) pending: Vec<&'a PendingDeposit>,
 }
 

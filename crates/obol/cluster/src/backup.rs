@@ -62,20 +62,10 @@ pub enum BackupError {
     RealInRehearsal,
     /// The file is not a backup, or it is damaged.
     #[error("{}", text!("backupError.malformed", path = path.display(), reason))]
-    Malformed {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        reason: String,
-    },
+    Malformed { path: PathBuf, reason: String },
     /// A file is not readable.
     #[error("{}", text!("file.unreadable", path = path.display(), source))]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: std::io::Error,
-    },
+    Unreadable { path: PathBuf, source: std::io::Error },
     /// Node key, cluster lock or keystore passwords are not usable.
     #[error(transparent)]
     Open(#[from] OpenClusterError),

@@ -29,7 +29,7 @@ pub(super) fn copy_open_files(from: &Path, to: &Path) -> Result<(), CopyError> {
     copy_files(from, to, |_| true)
 }
 
-/// The same, but only those files whose names are `wanted`.
+/// Like [`copy_open_files`], but only the files whose names are `wanted`.
 pub(super) fn copy_files(from: &Path, to: &Path, wanted: impl Fn(&str) -> bool) -> Result<(), CopyError> {
     let unreadable = |path: &Path, source| CopyError::Unreadable { path: path.to_owned(), source };
     let names = file_names(from).map_err(|source| unreadable(from, source))?;

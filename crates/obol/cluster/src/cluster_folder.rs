@@ -71,7 +71,7 @@ impl ClusterFolder {
         Self::open_with(path, LOCK, options)
     }
 
-    /// The same with the lock in a file of this name.
+    /// Opens a folder whose lock is in a file of this name.
     pub(crate) fn open_with(
         path: &Path,
         lock: &str,
@@ -84,7 +84,7 @@ impl ClusterFolder {
         Ok(Self { path: path.to_owned(), identity, lock, me, warnings })
     }
 
-    /// The same for a stopped node. No node starts on the folder until the [`DataFolder`] is dropped.
+    /// Opens the folder of a stopped node. No node starts on the folder until the [`DataFolder`] is dropped.
     pub(crate) fn open_stopped(
         path: &Path,
         options: &VerifyOptions,

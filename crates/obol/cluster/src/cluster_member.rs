@@ -81,7 +81,7 @@ impl ClusterMember {
         })
     }
 
-    /// The same without the key shares. A signer or a validator client opens them.
+    /// Like [`Self::open`], without the key shares. A signer or a validator client opens them.
     pub fn without_shares(
         folder: &DataFolder,
         verify: &VerifyOptions,

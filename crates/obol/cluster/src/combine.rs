@@ -50,7 +50,6 @@ pub struct Combined {
     pub validators: Vec<PublicKey>,
     /// Operator folders that were used.
     pub folders: Vec<PathBuf>,
-    /// Their signing history.
     pub history: CombinedHistory,
     /// Warnings for the owner.
     pub warnings: Vec<String>,
@@ -61,23 +60,13 @@ pub struct Combined {
 pub enum CombineError {
     /// The folder is not readable.
     #[error("cannot read {}: {source}", path.display())]
-    Unreadable {
-        /// The folder.
-        path: PathBuf,
-        /// The cause.
-        source: std::io::Error,
-    },
+    Unreadable { path: PathBuf, source: std::io::Error },
     /// There is no operator folder.
     #[error("{} contains no operator folder (one with cluster-lock.json and validator_keys)", .0.display())]
     NoOperators(PathBuf),
     /// The folders belong to different clusters.
     #[error("{} and {} belong to different clusters. Keep only the folders of one cluster", first.display(), second.display())]
-    OtherCluster {
-        /// One folder.
-        first: PathBuf,
-        /// The other.
-        second: PathBuf,
-    },
+    OtherCluster { first: PathBuf, second: PathBuf },
     /// A cluster lock is not usable.
     #[error(transparent)]
     Lock(#[from] ClusterFileError),
@@ -99,7 +88,7 @@ pub enum CombineError {
         number: usize,
         /// Distinct key shares that were found.
         have: usize,
-        /// The threshold.
+        /// Threshold of the cluster.
         need: Threshold,
     },
     /// The combined key differs from the one in the lock.

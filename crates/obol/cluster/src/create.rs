@@ -48,7 +48,6 @@ pub enum Blueprint {
     },
     /// Existing definition. New nodes replace the operators that it names.
     Definition {
-        /// The definition.
         definition: Box<Definition>,
         /// Options for verifying the definition.
         verify: VerifyOptions,

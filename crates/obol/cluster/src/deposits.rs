@@ -33,16 +33,10 @@ const MAX_BYTES: u64 = 64 << 20;
 pub enum DepositsError {
     /// The file is not readable.
     #[error("{}", text!("file.unreadable", path = path.display(), source))]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: io::Error,
-    },
+    Unreadable { path: PathBuf, source: io::Error },
     /// A deposit with this file would lose money.
     #[error("{}", text!("depositsError.refused", path = path.display(), source))]
     Refused {
-        /// The file.
         path: PathBuf,
         /// The failed check.
         source: DepositFileError,

@@ -48,7 +48,6 @@ pub enum ExitFileError {
     Unusable {
         /// The file or folder.
         path: PathBuf,
-        /// The cause.
         reason: String,
     },
     /// No beacon node can be used.
@@ -82,9 +81,8 @@ struct PartialExit {
 /// Validator that has not begun to exit.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct ActiveValidator {
-    /// Its public key.
     pub pubkey: ValidatorPubkey,
-    /// Its index on the chain.
+    /// The validator's index on the chain.
     pub index: ValidatorIndex,
 }
 

@@ -57,12 +57,7 @@ pub enum ExportError {
     History(#[from] StorageError),
     /// A file is not readable.
     #[error("cannot read {}: {source}", path.display())]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: std::io::Error,
-    },
+    Unreadable { path: PathBuf, source: std::io::Error },
     /// The caller stopped the command.
     #[error("stopped; nothing was written")]
     Interrupted,

@@ -44,12 +44,7 @@ pub enum SaveError {
     Occupied(#[from] hearth_home::draft::Occupied),
     /// A file of the old cluster cannot be copied.
     #[error("{}", text!("file.unreadable", path = path.display(), source))]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: io::Error,
-    },
+    Unreadable { path: PathBuf, source: io::Error },
     /// The node key cannot be copied to the folder of a changed cluster.
     #[error(transparent)]
     Identity(#[from] IdentityError),
@@ -61,7 +56,6 @@ pub enum SaveError {
         "formedError.full", path = path.display(), needed = needed.div_ceil(1 << 10), free = free >> 10
     ))]
     Full {
-        /// The folder.
         path: PathBuf,
         /// Bytes that the files need.
         needed: u64,

@@ -142,7 +142,7 @@ pub struct PreviousOperator {
 /// Old key share that is lost, as the owner of this node has confirmed. The new ones do not wait for it.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct LostKeyShare {
-    /// Its operator in the old cluster.
+    /// Operator of the key share in the old cluster.
     pub share: ShareIndex,
     /// Time of the confirmation, in Unix milliseconds.
     pub confirmed_ms: u64,
@@ -157,7 +157,7 @@ pub struct PreviousCluster {
     pub next: LockHash,
     /// Partial signatures needed.
     pub threshold: u8,
-    /// Its operators, in order.
+    /// Operators of the old cluster, in order.
     pub operators: Vec<PreviousOperator>,
     /// Whether this operator had old key shares.
     pub was_member: bool,
@@ -201,7 +201,7 @@ impl PreviousCluster {
         StateFile::new(folder, PREVIOUS).read().ok()?
     }
 
-    /// The same for a cluster that is about to sign. `None`: it was never changed.
+    /// Reads the description for a cluster that is about to sign. `None`: it was never changed.
     ///
     /// Errors: the file is unreadable or damaged. Without it, nothing shows whether old key shares still sign.
     pub fn of_running(folder: &Path) -> io::Result<Option<Self>> {

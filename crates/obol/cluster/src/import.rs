@@ -57,7 +57,7 @@ pub struct Imported {
 /// Signing history of the previous validator client.
 #[derive(Clone, Copy, Debug)]
 pub struct ClientHistory<'a> {
-    /// Its files, folders or databases.
+    /// The client's files, folders or databases.
     pub paths: &'a [PathBuf],
     /// Cluster locks from before the operators changed. The client kept its history under the key shares of
     /// that time.
@@ -90,12 +90,7 @@ pub enum ImportError {
     Keys(#[from] TransferError),
     /// A file is not readable.
     #[error("{}", text!("file.unreadable", path = path.display(), source))]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: std::io::Error,
-    },
+    Unreadable { path: PathBuf, source: std::io::Error },
     /// A deposit file would lose money or belongs to another cluster.
     #[error("{}", text!("importError.deposits", reason = .0))]
     Deposits(#[from] DepositsError),

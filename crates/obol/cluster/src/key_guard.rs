@@ -35,7 +35,6 @@ pub enum KeyGuardError {
     Io {
         /// Attempted operation.
         action: &'static str,
-        /// The file.
         path: PathBuf,
         /// Cause.
         source: io::Error,

@@ -40,13 +40,11 @@ pub enum KeysError {
     Unreadable {
         /// The file or folder.
         path: PathBuf,
-        /// The cause.
         source: std::io::Error,
     },
     /// There is no keystore.
     #[error("{} contains no keystore (a .json file, with its password in a .txt file next to it){reasons}", folder.display())]
     None {
-        /// The folder.
         folder: PathBuf,
         /// Files that were not used, with the reasons.
         reasons: String,
@@ -54,9 +52,7 @@ pub enum KeysError {
     /// No usable keystore has a validator that the owner has named.
     #[error("{} has no usable keystore of the validator {validator}{reasons}. Check the validator and the folder", folder.display())]
     Absent {
-        /// The folder.
         folder: PathBuf,
-        /// The validator.
         validator: ValidatorPubkey,
         /// Files that were not used, with the reasons.
         reasons: String,
@@ -75,9 +71,8 @@ pub enum KeysError {
     /// A keystore is damaged.
     #[error("{}: {source}", path.display())]
     Keystore {
-        /// The keystore.
+        /// Path of the keystore.
         path: PathBuf,
-        /// The cause.
         source: KeystoreError,
     },
     /// Keystores are not numbered, so they cannot be matched with addresses.
@@ -99,7 +94,7 @@ pub enum KeysError {
     NoPassword {
         /// Folder that was searched for passwords.
         folder: PathBuf,
-        /// The keystore.
+        /// Path of the keystore.
         path: PathBuf,
         /// Password files that are missing or invalid, with the reasons.
         unread: String,

@@ -76,12 +76,12 @@ impl OldHistory {
         self.0.data.iter().any(|history| history.pubkey == *validator)
     }
 
-    /// Its protection of these validators.
+    /// The history's protection of these validators.
     pub fn coverage(&self, validators: &[ValidatorPubkey]) -> Coverage {
         Coverage::of(&self.0, validators.iter().copied())
     }
 
-    /// Its interchange file, with at most 300 bytes for each validator.
+    /// The history's interchange file, with at most 300 bytes for each validator.
     pub fn to_json(&self) -> String {
         // Lists and texts can always be encoded.
         serde_json::to_string(&self.0).unwrap_or_default()

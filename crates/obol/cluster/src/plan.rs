@@ -127,7 +127,6 @@ pub enum DefinitionError {
     NotText {
         /// The address, without credentials.
         url: String,
-        /// The cause.
         source: NotText,
     },
     /// The server did not send a definition.
@@ -135,7 +134,6 @@ pub enum DefinitionError {
     Foreign {
         /// The address, without credentials.
         url: String,
-        /// The cause.
         source: ParseError,
     },
     /// The URL leads to a web page.
@@ -157,7 +155,6 @@ pub enum DefinitionError {
 /// The new definition.
 #[derive(Debug)]
 pub struct Planned {
-    /// The file.
     pub path: PathBuf,
     /// Number of operators.
     pub operators: u8,

@@ -25,7 +25,6 @@ pub enum RegistrationFileError {
     /// The file is unusable. Without it, blocks would pay the earlier fee recipients.
     #[error("{}", text!("clusterMemberError.overrides", path = path.display(), source))]
     Invalid {
-        /// The file.
         path: PathBuf,
         /// Cause.
         source: OverridesError,
@@ -33,7 +32,6 @@ pub enum RegistrationFileError {
     /// The file cannot be written.
     #[error("{}", text!("file.unwritable", path = path.display(), source))]
     Unwritable {
-        /// The file.
         path: PathBuf,
         /// Cause.
         source: io::Error,

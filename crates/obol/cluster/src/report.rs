@@ -30,20 +30,10 @@ const KIND_BYTES: usize = 16;
 pub enum ReportError {
     /// The file is not readable.
     #[error("{}", text!("file.unreadable", path = path.display(), source))]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: std::io::Error,
-    },
+    Unreadable { path: PathBuf, source: std::io::Error },
     /// The content is not a report.
     #[error("{}", text!("reportError.malformed", path = path.display(), source))]
-    Malformed {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: serde_json::Error,
-    },
+    Malformed { path: PathBuf, source: serde_json::Error },
     /// The lock of the cluster cannot be used.
     #[error(transparent)]
     Lock(#[from] ClusterFileError),

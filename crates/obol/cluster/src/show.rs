@@ -34,7 +34,6 @@ pub struct ClusterFacts {
     pub may_be_offline: u64,
     /// Warning if another threshold would protect better.
     pub threshold_warning: Option<String>,
-    /// The operators.
     pub operators: Vec<OperatorFacts>,
     /// Number of planned validators.
     pub planned_validators: u64,

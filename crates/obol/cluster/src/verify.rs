@@ -29,20 +29,13 @@ pub struct VerifyOptions {
 pub enum ClusterFileError {
     /// The file is not readable.
     #[error("{}", text!("file.unreadable", path = path.display(), source))]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: std::io::Error,
-    },
+    Unreadable { path: PathBuf, source: std::io::Error },
     /// The content is not a cluster file.
     #[error("{}", text!("verifyError.malformed", path = path.display(), kind = kind.name(), source))]
     Malformed {
-        /// The file.
         path: PathBuf,
         /// The expected kind.
         kind: FileKind,
-        /// The cause.
         source: ParseError,
     },
     /// The file is a web page, saved in place of the cluster file.
@@ -51,19 +44,13 @@ pub enum ClusterFileError {
     /// The file failed a check.
     #[error("{}", text!("verifyError.refused", path = path.display(), reason))]
     Refused {
-        /// The file.
         path: PathBuf,
         /// The first check that failed.
         reason: String,
     },
     /// The file cannot work, even with checks disabled.
     #[error("{}", text!("verifyError.unusable", path = path.display(), source))]
-    Unusable {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: Unusable,
-    },
+    Unusable { path: PathBuf, source: Unusable },
     /// The URL of the execution client is not valid.
     #[error("{}", text!("verifyError.executionUrl", reason = .0))]
     ExecutionUrl(#[from] InvalidNodeUrl),

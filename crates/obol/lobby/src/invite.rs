@@ -117,13 +117,12 @@ pub enum InviteError {
     /// A newer version of Hearth created it.
     #[error("{}", text!("invite.newer"))]
     Newer,
-    /// It is for a committee of SSV Network, and the caller can only join a cluster.
+    /// The invitation is for a committee of SSV Network, and the caller can only join a cluster.
     #[error("{}", text!("invite.committee"))]
     Committee,
-    /// It is incomplete or changed.
+    /// The invitation is incomplete or changed.
     #[error("{}", text!("invite.damaged"))]
     Damaged,
-    /// It has expired.
     #[error("{}", text!("invite.expired"))]
     Expired,
 }

@@ -63,7 +63,6 @@ pub enum CheckKind {
 #[derive(Clone, Debug, Eq, PartialEq, Encode, Decode)]
 #[cbor(map)]
 pub struct Check {
-    /// The check.
     #[n(0)]
     pub kind: CheckKind,
     /// Whether the ceremony may start.
@@ -135,7 +134,7 @@ pub struct Report {
     /// Hash of its definition.
     #[cbor(n(3), with = "minicbor::bytes")]
     pub has: Option<[u8; 32]>,
-    /// Its clock, in Unix milliseconds.
+    /// The node's clock, in Unix milliseconds.
     #[n(4)]
     pub sent_ms: u64,
     /// Whether it leaves its seat.

@@ -94,7 +94,6 @@ pub enum CannotStart {
     /// A check on the operator's computer failed.
     #[error("{}", text!("seat.notFit", seat, detail))]
     NotFit {
-        /// The seat.
         seat: u8,
         /// The failed check.
         detail: String,

@@ -22,7 +22,7 @@ const GAS_LIMIT: u64 = 60_000_000;
 #[derive(Clone, Debug, Eq, PartialEq, Encode, Decode)]
 #[cbor(map)]
 pub struct ClusterTerms {
-    /// Its name; at most [`NAME_BYTES`].
+    /// The cluster's name; at most [`NAME_BYTES`].
     #[n(0)]
     pub name: String,
     /// Genesis fork version of the network.
@@ -68,7 +68,7 @@ impl SplitTerms {
         Self { validators: validators.into_iter().map(ByteArray::from).collect(), planned_s }
     }
 
-    /// Their public keys, without invalid ones.
+    /// The validators' public keys, without invalid ones.
     pub fn validators(&self) -> Vec<PublicKey> {
         self.validators.iter().filter_map(|key| PublicKey::from_bytes(key).ok()).collect()
     }
@@ -85,9 +85,7 @@ impl SplitTerms {
 /// A parameter that is compared.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Field {
-    /// The name.
     Name,
-    /// The network.
     Network,
     /// The number of operators.
     Operators,
@@ -147,7 +145,6 @@ impl Field {
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
 #[error("{}", text!("difference.text", field = field.words(), invited, found))]
 pub struct Difference {
-    /// The parameter.
     pub field: Field,
     /// Value in the invitation.
     pub invited: String,

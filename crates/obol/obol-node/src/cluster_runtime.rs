@@ -147,7 +147,7 @@ impl OpenCluster {
         self.member.lock_hash
     }
 
-    /// Its operators and validators.
+    /// The cluster's operators and validators.
     pub fn membership(&self) -> Membership {
         let Cluster { me, operators, .. } = self.member.cluster;
         let nickname = self.settings.nickname.clone();

@@ -23,7 +23,7 @@ use crate::peer_protocols::PeerProtocolsHandle;
 struct ConfirmedOperators {
     /// Numbers of the operators that have the same lock, as confirmed by the owner.
     operators: BTreeSet<u8>,
-    /// The same for a tested backup.
+    /// Numbers of the operators that have a tested backup, as confirmed by the owner.
     #[serde(default)]
     backups: BTreeSet<u8>,
 }

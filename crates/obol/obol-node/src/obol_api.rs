@@ -55,7 +55,7 @@ pub(crate) enum ObolApiError {
     NoTrustRoots(#[from] NoTrustRoots),
     #[error(transparent)]
     Service(#[from] BeaconError),
-    /// It does not know the cluster after its lock was published.
+    /// The API does not know the cluster after its lock was published.
     #[error("{}", text!("obolApi.unknownCluster"))]
     UnknownCluster,
     #[error(transparent)]

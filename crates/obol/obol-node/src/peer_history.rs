@@ -24,7 +24,6 @@ const MAX_PROOFS: usize = 2 * SLOTS_KEPT as usize;
 /// Data to verify a reply.
 #[derive(Clone, Copy, Debug)]
 pub struct HistoryVerifier<'a> {
-    /// The chain.
     pub spec: &'a ChainSpec,
     /// Cluster, with this node as a member.
     pub cluster: &'a Cluster,

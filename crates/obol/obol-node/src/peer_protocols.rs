@@ -120,7 +120,7 @@ impl NodeContext<'_> {
         self.tasks.spawn(self.exchange(peer, protocol, question.into()));
     }
 
-    /// The same as a future. It ends after the reply, or once it is clear that none will arrive.
+    /// Sends a request. The future ends after the reply, or once it is clear that none will arrive.
     fn exchange(
         &self,
         peer: OperatorIndex,

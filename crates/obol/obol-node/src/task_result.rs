@@ -39,7 +39,7 @@ pub(crate) enum DrillOrder {
 pub(crate) struct DrillProgress {
     /// Number of attestation duties so far.
     pub(crate) duties: u32,
-    /// Its end, with the reason.
+    /// The drill's end, with the reason.
     pub(crate) ended: Option<(UnixMillis, DrillEnd)>,
 }
 

@@ -40,9 +40,8 @@ const PROPOSAL_MS: u64 = 24 * 3_600_000;
 /// Absence that this operator wants.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct AbsenceRequest {
-    /// Its reason.
     pub reason: AbsenceReason,
-    /// Its last epoch. `None`: the usual length for this reason.
+    /// The absence's last epoch. `None`: the usual length for this reason.
     pub last: Option<Epoch>,
 }
 

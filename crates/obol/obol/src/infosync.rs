@@ -75,7 +75,6 @@ pub enum Input {
     Consensus {
         /// Peer that delivered the message.
         via: OperatorIndex,
-        /// The message.
         message: ConsensusMessage,
     },
     /// An alarm fired.

@@ -56,7 +56,7 @@ impl Month {
         Self { first_day: self.first_day.saturating_sub(1.month()).first_of_month() }
     }
 
-    /// Its first moment.
+    /// The month's first moment.
     pub fn start(self) -> UnixMillis {
         let start = Offset::UTC.to_timestamp(self.first_day.to_datetime(Time::midnight()));
         UnixMillis::new(start.map_or(0, |start| u64::try_from(start.as_millisecond()).unwrap_or_default()))
@@ -67,12 +67,12 @@ impl Month {
         self.next().start().saturating_add(OPEN_DAYS * DAY_HOURS * HOUR_MS)
     }
 
-    /// Its hours, counted since 1970.
+    /// The month's hours, counted since 1970.
     pub fn hours(self) -> Range<u64> {
         self.start().get() / HOUR_MS..self.next().start().get() / HOUR_MS
     }
 
-    /// Its name without the year, in English.
+    /// The month's name without the year, in English.
     pub fn name(self) -> String {
         self.first_day.strftime("%B").to_string()
     }

@@ -34,9 +34,8 @@ fn failed(error: impl ToString) -> DemoError {
 
 /// SSV network on a simulated chain, in which one account owns everything.
 pub struct Registry {
-    /// Its events.
     pub events: SimulatedEvents,
-    /// Its operators, by their numbers from 1.
+    /// The registry's operators, by their numbers from 1.
     operators: Vec<Operator>,
     registrations: u64,
 }

@@ -107,7 +107,6 @@ pub enum DemoError {
     System {
         /// The attempted step.
         what: &'static str,
-        /// The cause.
         source: std::io::Error,
     },
 }

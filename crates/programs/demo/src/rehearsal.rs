@@ -350,7 +350,7 @@ impl Operator {
         }
     }
 
-    /// The same for a seat of a committee.
+    /// Whether the operator has taken this seat of a committee, or is about to.
     fn holds(&self, seat: &CommitteeSeat) -> bool {
         seat.name == self.name || (seat.link.is_some() && seat.link == self.invitation)
     }

@@ -42,7 +42,6 @@ pub enum Rejection {
     /// The validator attests in another slot or committee.
     #[error("validator {validator} has no duty in slot {slot} and committee {committee}")]
     NotItsDuty {
-        /// The validator.
         validator: ValidatorIndex,
         /// The slot of the attestation.
         slot: Slot,
@@ -54,12 +53,7 @@ pub enum Rejection {
     NotAMember(ValidatorIndex),
     /// Another validator proposes in this slot.
     #[error("validator {validator} does not propose in slot {slot}")]
-    NotItsTurn {
-        /// The validator.
-        validator: ValidatorIndex,
-        /// The slot.
-        slot: Slot,
-    },
+    NotItsTurn { validator: ValidatorIndex, slot: Slot },
     /// The selection proof does not select the validator.
     #[error("validator {0} is not an aggregator")]
     NoAggregator(ValidatorIndex),
@@ -83,7 +77,6 @@ pub enum Rejection {
 /// Two messages of one validator that are slashable together.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct SlashablePair {
-    /// The validator.
     pub validator: ValidatorIndex,
     /// Target epochs of the two attestations, or epochs of the two blocks.
     pub targets: (Epoch, Epoch),

@@ -57,9 +57,9 @@ pub struct SharedChain {
     /// Only a practice chain has one.
     wallet: Option<practice::Wallet>,
     contract: Option<other_contract::OtherContract>,
-    /// It belongs to one beacon node: the head at which that has stopped.
+    /// Head at which one beacon node has stopped. The others do not share it.
     stalled_at: Arc<Mutex<Option<Slot>>>,
-    /// It belongs to one beacon node too.
+    /// Conduct of one beacon node. The others do not share it.
     conduct: Arc<Conduct>,
 }
 

@@ -77,14 +77,11 @@ impl Constants {
 /// Validator in a state, as in the beacon API.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Validator {
-    /// Its public key.
     pub pubkey: ValidatorPubkey,
-    /// Its withdrawal credentials.
     pub withdrawal_credentials: Root,
-    /// Its balance, which the API has next to the validator.
+    /// The validator's balance, which the API has next to the validator.
     #[serde(skip)]
     pub balance: u64,
-    /// Its effective balance.
     pub effective_balance: Gwei,
     /// Whether it was slashed.
     pub slashed: bool,

@@ -329,12 +329,10 @@ export type AlertKind = { "code": "not_signing",
   /** Number of operators needed. */
   needed: number, } | { "code": "change_requested",
   /** Number of the operator. */
-  seat: number,
-  /** Its name. */
-  name: string, } | { "code": "new_rules",
+  seat: number, name: string, } | { "code": "new_rules",
   /** Whole days until the upgrade. */
   days: number,
-  /** Its start. */
+  /** Start of the new rules. */
   from_ms: number,
   /** Version of a release that supports it. */
   release: string | null,
@@ -485,14 +483,12 @@ export type AnnounceDepositRequest = {
   /** State of the deposit. */
   progress: DepositProgress, };
 
-export type AssignSeatRequest = {
-  /** The seat. */
-  seat: number,
+export type AssignSeatRequest = { seat: number,
   /** ENR of the node, which begins with `enr:`. */
   record: string,
   /** Name of its operator. */
   nickname: string,
-  /** Its address in the ceremony, `host:port`; may be empty. */
+  /** The seat's address in the ceremony, `host:port`; may be empty. */
   address: string,
   /** Whether it runs Charon 1.10, which reads older cluster definitions only. Default: no. */
   charon_1_10?: boolean, };
@@ -502,7 +498,7 @@ export type AwayReply = {
   sentence: string, };
 
 export type AwayRequest = {
-  /** Its end, at most 72 hours ahead. `None`: the operator is back. */
+  /** The absence's end, at most 72 hours ahead. `None`: the operator is back. */
   until_ms: number | null, };
 
 export type BackUpRequest = {
@@ -517,9 +513,7 @@ export type BackupCheck = "not_reported" | "confirmed" | "missing" | "tested";
 
 export type BackupReply = {
   /** Path of the file. */
-  path: string,
-  /** Its size. */
-  bytes: number,
+  path: string, bytes: number,
   /** The cluster's name. */
   cluster: string,
   /** Hash of its lock. */
@@ -540,7 +534,7 @@ export type BeaconExcuse = "first_sync" | "no_cluster";
 export type BeaconState = "unknown" | "ready" | "no_execution" | "stalled" | "refusing" | "syncing" | "other_network" | "outdated" | "silent";
 
 export type BeaconView = {
-  /** Its address without secrets. */
+  /** The beacon node's address without secrets. */
   url: string,
   /** Name and version, as it reports them. */
   version: string | null,
@@ -553,9 +547,7 @@ export type BeaconView = {
   /** Response time of its sync status. */
   latency_ms: number | null,
   /** Delay from the start of a slot until the node has that slot's block, in 19 of the last 20 cases. */
-  head_delay_ms: number | null,
-  /** Its latest error message. */
-  last_error: string | null,
+  head_delay_ms: number | null, last_error: string | null,
   /** Error with which each read of its blocks has failed for an epoch. It performs duties all the same. */
   blocks_error?: string,
   /** Starts of the network upgrades in its schedule. Empty: unknown. */
@@ -581,21 +573,17 @@ export type Change = { "part": "node", "now": NodeInfo } | { "part": "network", 
 
 export type ChangeCharterRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
-  cluster: string | null,
-  /** The change. */
-  change: CharterChange, };
+  cluster: string | null, change: CharterChange, };
 
 export type ChangeClientsReply = {
-  /** Its effects on the data and on the clusters, a sentence each. Empty: it disturbs nothing. */
+  /** The change's effects on the data and on the clusters, a sentence each. Empty: it disturbs nothing. */
   effects: Array<string>,
   /** Ids of the files that it installs; `None` if there are none. */
   files?: Array<string>,
   /** The new state; `None` without clients. */
   clients: ClientsView | null, };
 
-export type ChangeClientsRequest = {
-  /** The decision. */
-  order: ClientsOrder,
+export type ChangeClientsRequest = { order: ClientsOrder,
   /** Whether to apply it. Otherwise it is only checked. */
   confirmed: boolean,
   /** Ids of the files that the owner has seen in an offer or a reply. The decision then installs no others. */
@@ -672,9 +660,7 @@ export type ChannelTarget = { "kind": "webhook",
   /** Protection of the connection. */
   security: MailSecurity,
   /** Account on the server, if it requires one. */
-  user: string | null,
-  /** Its password. */
-  password: string | null,
+  user: string | null, password: string | null,
   /** The sender's address. */
   from: string,
   /** Address of the recipient. */
@@ -702,10 +688,8 @@ export type ChannelsReply = {
 
 export type ChannelsRequest = Record<symbol, never>;
 
-export type CharterChange = { "kind": "propose",
-  /** Its content. */
-  form: CharterForm, } | { "kind": "sign",
-  /** Its hash. */
+export type CharterChange = { "kind": "propose", form: CharterForm, } | { "kind": "sign",
+  /** The charter's hash. */
   hash: string, } | { "kind": "leave" };
 
 export type CharterForm = {
@@ -716,7 +700,7 @@ export type CharterForm = {
   signed_duties: number,
   /** Hours after which an offline operator is back. */
   answer_hours: number,
-  /** The same while no other operator may go offline. */
+  /** Replaces `answer_hours` while no other operator may go offline. */
   urgent_answer_hours: number,
   /** Hours of agreed absence in a month that do not count. */
   absence_hours: number,
@@ -731,11 +715,7 @@ export type CharterForm = {
   /** Costs and earnings, each with its operator. Hearth moves no money. */
   money: Array<string>, };
 
-export type CharterLine = {
-  /** Its name. */
-  name: string,
-  /** Its content. */
-  value: string, };
+export type CharterLine = { name: string, value: string, };
 
 export type CharterReply = {
   /** The state of the charter as a sentence. */
@@ -768,20 +748,14 @@ export type CharterView = {
   hash: string,
   /** Six words of the hash. Operators compare them before they sign. */
   words: Array<string>,
-  /** Its state for this operator. */
-  state: CharterState,
-  /** Its content. */
-  form: CharterForm,
-  /** Its content in words. */
+  /** The charter's state for this operator. */
+  state: CharterState, form: CharterForm,
+  /** The charter's content in words. */
   lines: Array<CharterLine>,
   /** All signatures. */
   signatures: Array<CharterSigner>, };
 
-export type Check = {
-  /** The measurement. */
-  measured: Measured,
-  /** Its grade. */
-  grade: Grade,
+export type Check = { measured: Measured, grade: Grade,
   /** Name of the check, in a word or two. */
   title: string,
   /** Result as a sentence. */
@@ -809,9 +783,7 @@ export type ClientLogReply = {
   /** The lines, the oldest one first. */
   lines: Array<string>, };
 
-export type ClientLogRequest = {
-  /** The client. */
-  layer: ClientLayer,
+export type ClientLogRequest = { layer: ClientLayer,
   /** Number of lines. A reply has those of the last 256 KiB at most. */
   lines: number, };
 
@@ -825,36 +797,30 @@ export type ClientMessage = { "hello": Hello } | { "call": {
   /** Number that the program chooses. The events have the same one. */
   id: number, } };
 
-export type ClientRelease = {
-  /** The version. */
-  version: string,
+export type ClientRelease = { version: string,
   /** Time of its publication. */
   published_ms: number | null,
   /** Address of its release notes. */
   notes: string | null,
-  /** Its age and its kind of proof, in whole sentences. */
+  /** The release's age and its kind of proof, in whole sentences. */
   description: string,
   /** Ids of its file and of that of its runtime, for [`ChangeClientsRequest::files`]. */
   files: Array<string>, };
 
 export type ClientRemedy = { "kind": "switch",
-  /** Its name. */
+  /** The client's name. */
   client: string, } | { "kind": "go_back",
   /** That version. */
   version: string, } | { "kind": "proceed" };
 
-export type ClientView = {
-  /** Its name. */
-  name: string,
-  /** Its job. */
-  layer: ClientLayer,
-  /** Its version; `None` for a download of the owner. */
+export type ClientView = { name: string, layer: ClientLayer,
+  /** The client's version; `None` for a download of the owner. */
   version: string | null,
   /** Version that kept exiting on this computer. */
   failed_version: string | null,
   /** Whether its process runs. */
   running: boolean,
-  /** Its peers; `None` if it does not answer. */
+  /** The client's peers; `None` if it does not answer. */
   peers: number | null,
   /** Clients that can replace it on this system. */
   alternatives: Array<string>,
@@ -915,9 +881,7 @@ export type ClientsOptions = {
   /** Whether the owner needs all logs of the chain, for SSV Network. Default: if the node uses that network. */
   for_ssv?: boolean, };
 
-export type ClientsOrder = { "kind": "install",
-  /** The choices. */
-  options: ClientsOptions,
+export type ClientsOrder = { "kind": "install", options: ClientsOptions,
   /** Whether the owner overrules the doubts. */
   anyway: boolean, } | { "kind": "start" } | { "kind": "stop" } | { "kind": "update",
   /** Whether to install them at once, instead of in turn with the other operators. */
@@ -927,27 +891,15 @@ export type ClientsOrder = { "kind": "install",
   /** Paths of programs that the owner has downloaded. */
   programs: Array<string>,
   /** Whether the client syncs again, because that version cannot read the data. */
-  resync?: boolean, } | { "kind": "options",
-  /** The client. */
-  layer: ClientLayer,
+  resync?: boolean, } | { "kind": "options", layer: ClientLayer,
   /** Options to add, each as `--name` or `--name=value`. One replaces those with the same name. */
   add: Array<string>,
   /** Names of options to leave out. */
   drop: Array<string>,
   /** Whether to undo all earlier changes first. */
-  reset: boolean, } | { "kind": "proceed",
-  /** The client. */
-  layer: ClientLayer, } | { "kind": "cancel",
-  /** The client. */
-  layer: ClientLayer, } | { "kind": "resync",
-  /** The client. */
-  layer: ClientLayer, } | { "kind": "remove" };
+  reset: boolean, } | { "kind": "proceed", layer: ClientLayer, } | { "kind": "cancel", layer: ClientLayer, } | { "kind": "resync", layer: ClientLayer, } | { "kind": "remove" };
 
-export type ClientsProblem = {
-  /** Its kind. */
-  topic: ClientsTopic,
-  /** Its severity. */
-  severity: Severity,
+export type ClientsProblem = { topic: ClientsTopic, severity: Severity,
   /** The problem in whole sentences. */
   reason: string, };
 
@@ -1004,7 +956,7 @@ export type ClusterChangeView = {
   shares_to_destroy: number, };
 
 export type ClusterPlan = {
-  /** Its name. */
+  /** The cluster's name. */
   name: string,
   /** Name of its network, or the fork version of an unknown one. */
   network: string,
@@ -1051,9 +1003,9 @@ export type ClusterReply = {
   words: string,
   /** Six words that identify its lock. All operators compare them before the first deposit. Not a secret. */
   cluster_words: Array<string>,
-  /** Its operators, in order. */
+  /** The cluster's operators, in order. */
   operators: Array<OperatorDetail>,
-  /** Its validators, in the order of the lock. */
+  /** The cluster's validators, in the order of the lock. */
   validators: Array<ValidatorDetail>, };
 
 export type ClusterRequest = {
@@ -1078,7 +1030,7 @@ export type ClusterView = {
   /** Partial signatures needed for a group signature. As many operators must sign an exit. 0 from a node of
  * an earlier version. */
   threshold: number,
-  /** Its operators, in the order of the cluster definition. */
+  /** The cluster's operators, in the order of the cluster definition. */
   seats: Array<OperatorStatus>,
   /** Validators of the cluster. */
   validators: number,
@@ -1137,15 +1089,11 @@ export type ClusterView = {
   /** End of the last possible duty, if all validators have an exit on the chain. */
   needed_until_ms: number | null, };
 
-export type Coin = {
-  /** Its symbol. */
-  symbol: string,
+export type Coin = { symbol: string,
   /** Gwei of the beacon chain in one coin. */
   gwei: number, };
 
-export type Committee = {
-  /** Its terms. */
-  terms: CommitteeTerms,
+export type Committee = { terms: CommitteeTerms,
   /** Name that the owner chose. `None`: this node is the owner. */
   invited_by: string | null,
   /** All seats, by number. */
@@ -1158,7 +1106,7 @@ export type Committee = {
   due: CommitteeAction | null,
   /** Verdict on the parts that the operators share, once all are known. */
   verdict: string | null,
-  /** Their yearly price and the expected rewards, in sentences. */
+  /** The operators' yearly price and the expected rewards, in sentences. */
   price: string | null,
   /** Warnings about these operators. */
   warnings: Array<string>,
@@ -1183,23 +1131,15 @@ export type CommitteeReply = {
   /** The transaction, after `prepare`. */
   prepared: SsvPrepared | null, };
 
-export type CommitteeRequest = { "action": "show" } | { "action": "refresh" } | { "action": "plan",
-  /** Its terms. */
-  terms: CommitteeTerms,
+export type CommitteeRequest = { "action": "show" } | { "action": "refresh" } | { "action": "plan", terms: CommitteeTerms,
   /** Name and addresses of this node, for friends. */
-  seat: OwnSeat, } | { "action": "join",
-  /** The link. */
-  link: string,
+  seat: OwnSeat, } | { "action": "join", link: string,
   /** Name and addresses of this node. */
   seat: OwnSeat, } | { "action": "reopen",
   /** Number of the seat. */
   seat: number, } | { "action": "confirm_words",
   /** Number of the friend's seat. */
-  seat: number,
-  /** The words. */
-  words: Array<string>, } | { "action": "set_account",
-  /** The account. */
-  account: string, } | { "action": "choose",
+  seat: number, words: Array<string>, } | { "action": "set_account", account: string, } | { "action": "choose",
   /** One for each of their seats. The accounts come from the chain. */
   professionals: Array<SsvServer>, } | { "action": "begin",
   /** Numbers and accounts as the owner saw them, in the order of the seats. */
@@ -1212,15 +1152,15 @@ export type CommitteeRequest = { "action": "show" } | { "action": "refresh" } | 
   confirmed: boolean, };
 
 export type CommitteeSeat = {
-  /** Its number, from one. */
+  /** The seat's number, from one. */
   number: number,
-  /** Its kind, as this node sees it: for a friend, the owner is a friend. */
+  /** The seat's kind, as this node sees it: for a friend, the owner is a friend. */
   kind: SeatKind,
   /** Name that its operator claims. Empty if unknown. */
   name: string,
-  /** Its operator, once the chain has it. */
+  /** The seat's operator, once the chain has it. */
   operator: SeatOperator | null,
-  /** Its state in a few words. Empty if unknown. */
+  /** The seat's state in a few words. Empty if unknown. */
   state: string,
   /** Whether it is ready for the key ceremony. */
   ready: boolean,
@@ -1295,9 +1235,7 @@ export type CreateEnrRequest = {
 
 export type DataPart = {
   /** Hex digits without `0x`. */
-  digits: string,
-  /** Their meaning. */
-  meaning: string, };
+  digits: string, meaning: string, };
 
 export type Delivery = {
   /** Time of the attempt. */
@@ -1377,19 +1315,7 @@ export type DepositStep = { "kind": "unknown" } | { "kind": "first",
   /** Address in the plan. */
   planned: string, };
 
-export type DepositVerdict = { "kind": "pay",
-  /** The deposit. */
-  next: NextDeposit, } | { "kind": "manager",
-  /** The deposit. */
-  next: NextDeposit,
-  /** The reason. */
-  reason: string, } | { "kind": "lido",
-  /** The reason. */
-  reason: string, } | { "kind": "refuse",
-  /** The reason. */
-  reason: string, } | { "kind": "unknown",
-  /** The reason. */
-  reason: string, };
+export type DepositVerdict = { "kind": "pay", next: NextDeposit, } | { "kind": "manager", next: NextDeposit, reason: string, } | { "kind": "lido", reason: string, } | { "kind": "refuse", reason: string, } | { "kind": "unknown", reason: string, };
 
 export type DepositView = {
   /** Next step, according to the chain. */
@@ -1417,10 +1343,8 @@ export type DescribeOperatorRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
   cluster: string | null,
   /** Number of the operator. */
-  operator: number,
-  /** The part. */
-  on: Dependency,
-  /** Its name, or several with a comma between them. Empty: not known. */
+  operator: number, on: Dependency,
+  /** The part's name, or several with a comma between them. Empty: not known. */
   value: string, };
 
 export type DestroyOldSharesReply = {
@@ -1443,19 +1367,13 @@ export type DiscloseRequest = {
   /** Whether the node takes no part in agreements about restarts, absences and live drills. */
   abstains?: boolean, };
 
-export type DisclosureChange = {
-  /** The fact. */
-  fact: NodeFact,
+export type DisclosureChange = { fact: NodeFact,
   /** Whether the other operators see it. */
   told: boolean,
   /** New content, if the owner types it in. `None`: it stays as it is. */
   value: string | null, };
 
-export type DisclosureLine = {
-  /** The fact. */
-  fact: NodeFact,
-  /** Its name. */
-  title: string,
+export type DisclosureLine = { fact: NodeFact, title: string,
   /** Exact content that the others get. Empty: there is nothing to report. */
   text: string,
   /** Whether the others see it. */
@@ -1568,9 +1486,7 @@ export type DrillReport = {
 
 export type DrillRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
-  cluster: string | null,
-  /** The decision. */
-  choice: DrillChoice, };
+  cluster: string | null, choice: DrillChoice, };
 
 export type DrillResult = {
   /** Operator whose node was tested. */
@@ -1622,22 +1538,16 @@ export type DutiesRequest = {
 
 export type DutyCause = {
   /** Number of the operator; `None` if it is no single one. */
-  operator: number | null,
-  /** The stage. */
-  stage: DutyStage,
+  operator: number | null, stage: DutyStage,
   /** The cause as a sentence. */
   sentence: string, };
 
 export type DutyKind = "proposer" | "attester" | "signature" | "exit" | "builder_registration" | "randao" | "prepare_aggregator" | "aggregator" | "sync_message" | "prepare_sync_contribution" | "sync_contribution" | "info_sync" | "payload_vote" | "proposer_preferences" | "payload" | "builder_auth";
 
-export type DutyMark = {
-  /** The slot. */
-  slot: string,
+export type DutyMark = { slot: string,
   /** Kind of the duty. */
-  kind: DutyKind,
-  /** Its result. */
-  mark: Mark,
-  /** Its largest inclusion delay in slots, if known: see [`OnChain`]. */
+  kind: DutyKind, mark: Mark,
+  /** The duty's largest inclusion delay in slots, if known: see [`OnChain`]. */
   delay: number | null, };
 
 export type DutyOutcome = { "kind": "waiting" } | { "kind": "sent" } | { "kind": "missed",
@@ -1654,9 +1564,7 @@ export type DutyOutcome = { "kind": "waiting" } | { "kind": "sent" } | { "kind":
 
 export type DutyRecord = {
   /** Cluster that had the duty. */
-  cluster: string,
-  /** The slot. */
-  slot: string,
+  cluster: string, slot: string,
   /** Kind of the duty. */
   kind: DutyKind,
   /** Latest time at which it was due. */
@@ -1680,9 +1588,7 @@ export type DutyRecord = {
 
 export type DutyStage = "fetch" | "agree" | "sign" | "collect" | "submit";
 
-export type DutyUnderWay = {
-  /** The slot. */
-  slot: string,
+export type DutyUnderWay = { slot: string,
   /** Kind of the duty. */
   kind: DutyKind, };
 
@@ -1704,9 +1610,7 @@ export type EarnedDay = {
   /** Start of the day. */
   from_ms: number,
   /** Start of the first hour that they cover. It is before that day if the node was off. */
-  since_ms: number,
-  /** Its earnings. */
-  earned: Earned, };
+  since_ms: number, earned: Earned, };
 
 export type EarningsView = {
   /** Balance of all validators in Gwei; `None` until a beacon node has reported it. */
@@ -1788,9 +1692,7 @@ export type ExplainDutyReply = {
 
 export type ExplainDutyRequest = {
   /** Cluster that had the duty. */
-  cluster: string,
-  /** The slot. */
-  slot: string,
+  cluster: string, slot: string,
   /** Kind of the duty. */
   kind: DutyKind, };
 
@@ -1853,19 +1755,11 @@ export type FindKeystoresRequest = Record<symbol, never>;
 
 export type Fit = "works" | "too_old" | "unknown";
 
-export type FollowedRequest = {
-  /** Its number. */
-  id: number,
-  /** Its kind. */
-  kind: StakeKind,
-  /** Its validator. */
-  validator: string,
-  /** Its purpose in a few words. */
+export type FollowedRequest = { id: number, kind: StakeKind, validator: string,
+  /** The request's purpose in a few words. */
   title: string,
   /** Time at which the owner has received it. */
-  at_ms: number,
-  /** Its progress. */
-  stage: RequestStage,
+  at_ms: number, stage: RequestStage,
   /** The progress and the next step, in whole sentences. */
   text: string,
   /** Expected time of its effect. */
@@ -1927,7 +1821,7 @@ export type Forming = {
   saving: [number, number] | null,
   /** The new cluster. */
   formed: FormedCluster | null,
-  /** Its folder. */
+  /** The cluster's folder. */
   folder: string, };
 
 export type FormingReply = {
@@ -1939,7 +1833,7 @@ export type FormingRequest = {
   code_of: number | null, };
 
 export type FormingSeat = {
-  /** Its number, from one. */
+  /** The seat's number, from one. */
   number: number,
   /** Number of its operator in the cluster that is changed. A new operator has the one that it gets. `None`: the
  * cluster is new, or the organizer's node does not tell. */
@@ -1978,17 +1872,17 @@ export type FormingSeat = {
 export type FormingStage = "inviting" | "defining" | "agreeing" | "gathering" | "ceremony" | "formed" | "refused";
 
 export type FoundBeacon = {
-  /** Its address without secrets. */
+  /** The beacon node's address without secrets. */
   url: string,
   /** Whether it can be used. */
   state: BeaconState,
   /** Name and version, as it reports them. */
   version: string | null,
-  /** Its network, if that has a name. */
+  /** The beacon node's network, if that has a name. */
   network: string | null,
   /** Response time. */
   latency_ms: number | null,
-  /** Its error message. */
+  /** The beacon node's error message. */
   error: string | null, };
 
 export type FoundHistory = {
@@ -2011,9 +1905,7 @@ export type GloasView = {
 
 export type Grade = "good" | "unknown" | "amber" | "red";
 
-export type Health = {
-  /** The state. */
-  flame: HealthState,
+export type Health = { flame: HealthState,
   /** The state in a sentence. */
   sentence: string,
   /** Operators that are online. */
@@ -2084,9 +1976,7 @@ export type ImportedValidator = {
 
 export type InputField = "name" | "network" | "operators" | "validators" | "withdrawal_address" | "fee_recipient";
 
-export type Installation = { "kind": "by_itself" } | { "kind": "command",
-  /** The command. */
-  command: string, } | { "kind": "by_hand" };
+export type Installation = { "kind": "by_itself" } | { "kind": "command", command: string, } | { "kind": "by_hand" };
 
 export type InviteReply = {
   /** The link alone, which takes the seat. */
@@ -2110,9 +2000,7 @@ export type InviteReply = {
   /** Effect of the invitation's relay on privacy, if there is one. This node would use the relay as well. */
   relay_learns: string | null, };
 
-export type KeepAwake = { "kind": "not_needed" } | { "kind": "turned_off" } | { "kind": "held" } | { "kind": "refused",
-  /** Its reason. */
-  reason: string, };
+export type KeepAwake = { "kind": "not_needed" } | { "kind": "turned_off" } | { "kind": "held" } | { "kind": "refused", reason: string, };
 
 export type KeyGeneration = {
   /** Lock hash of their cluster. */
@@ -2190,18 +2078,14 @@ export type KeysToRemove = {
 
 export type KeystorePlace = {
   /** Program that uses it. */
-  program: string,
-  /** Its path. */
-  folder: string,
+  program: string, folder: string,
   /** Path of the signing history of that program, if it is at its usual place. */
   history: string | null,
   /** Command that exports that history to a file (EIP-3076). */
   export: string | null, };
 
-export type KnownDependency = {
-  /** The part. */
-  on: Dependency,
-  /** Its name. An operator with several beacon nodes has one for each of them, or `None` where it is unknown. */
+export type KnownDependency = { on: Dependency,
+  /** The part's name. An operator with several beacon nodes has one for each of them, or `None` where it is unknown. */
   values: Array<string | null>,
   /** Source of the names. */
   source: DependencySource, };
@@ -2227,7 +2111,7 @@ export type LockCheck = "unknown" | "proven" | "confirmed" | "not_reported" | "o
 export type LogExplanation = {
   /** [`LogLine::message`], or its start in lines from a log file. */
   event: string,
-  /** Its meaning, and what to do. */
+  /** The event's meaning, and what to do. */
   text: string, };
 
 export type LogLevel = "error" | "warn" | "info" | "debug" | "trace";
@@ -2236,14 +2120,10 @@ export type LogLine = {
   /** Number of the line since the node's start, from 1. */
   number: number,
   /** Time of the event. */
-  at_ms: number,
-  /** Its severity. */
-  level: LogLevel,
+  at_ms: number, level: LogLevel,
   /** Part of the program, such as `p2p`. */
-  component: string,
-  /** The event. */
-  message: string,
-  /** Its data: `key=value`, separated by spaces. */
+  component: string, message: string,
+  /** The event's data: `key=value`, separated by spaces. */
   fields: string, };
 
 export type LogsReply = {
@@ -2283,7 +2163,7 @@ export type Measured = { "check": "clock",
   offset_ms: number | null,
   /** Source of the true time. */
   source: ClockSource, } | { "check": "beacon_node",
-  /** Its address; `None` if none is set. */
+  /** The beacon node's address; `None` if none is set. */
   url: string | null,
   /** Whether it can be used. */
   state: BeaconState,
@@ -2311,9 +2191,9 @@ export type Measured = { "check": "clock",
   inbound: number,
   /** Whether it has validators. Without any, it searches no peers. */
   needed: boolean,
-  /** Its TCP port. */
+  /** The node's TCP port. */
   port: number,
-  /** Its UDP port. 0: discovery is off. */
+  /** The node's UDP port. 0: discovery is off. */
   discovery_port: number, } | { "check": "ssv_registry",
   /** Whether the node has found the operator in it. */
   registered: boolean,
@@ -2335,7 +2215,7 @@ export type Measured = { "check": "clock",
   source: PowerSource,
   /** Minutes until the battery is empty. */
   minutes_left: number | null, } | { "check": "reboot",
-  /** Its next start. */
+  /** The node's next start. */
   starts: AfterReboot,
   /** Folder of its clients that the service may be unable to open. */
   guarded_folder?: string, };
@@ -2364,9 +2244,7 @@ export type MonthReport = {
   /** Attestations that would be late or missing with the network's share, in millionths. */
   network_missed: number,
   /** Charter of the cluster, by its hash. */
-  charter: string | null,
-  /** Its budget. */
-  budget: VoteBudget | null,
+  charter: string | null, budget: VoteBudget | null,
   /** All operators. */
   operators: Array<OperatorReport>, };
 
@@ -2376,9 +2254,7 @@ export type MuteKindRequest = {
   /** Whether it is muted. */
   muted: boolean, };
 
-export type NetworkView = {
-  /** Its name. */
-  name: string,
+export type NetworkView = { name: string,
   /** Whether its ether has no value. */
   test: boolean,
   /** Start of slot 0. */
@@ -2399,10 +2275,8 @@ export type NetworkVotes = {
   /** Validators with a duty in the slot. */
   of: number, };
 
-export type NewClusterReply = {
-  /** Its folder. */
-  folder: string,
-  /** Its name; may be empty. */
+export type NewClusterReply = { folder: string,
+  /** The cluster's name; may be empty. */
   name: string,
   /** Hash of its lock. */
   cluster: string,
@@ -2421,9 +2295,7 @@ export type NewClusterReply = {
   /** Sentences about the parts of the old node that have not come with it. */
   left_behind?: Array<string>, };
 
-export type NextDeposit = {
-  /** Its validator. */
-  validator: string,
+export type NextDeposit = { validator: string,
   /** Whether Hearth can make a transaction of it. Otherwise there is only the deposit file. */
   has_transaction: boolean,
   /** Amount of each deposit in its file, in Gwei. `None`: the node has an earlier version. */
@@ -2431,9 +2303,7 @@ export type NextDeposit = {
   /** Controller of its withdrawal address. */
   controller: StakeAddressReply, };
 
-export type NextDuty = {
-  /** The slot. */
-  slot: string,
+export type NextDuty = { slot: string,
   /** Kind of the duty. */
   kind: DutyKind,
   /** Due time. */
@@ -2556,7 +2426,7 @@ export type NodeView = {
   node: NodeInfo,
   /** Chain of the node; `None` until a beacon node has reported it. */
   network: NetworkView | null,
-  /** Its beacon nodes, in order of preference. */
+  /** The node's beacon nodes, in order of preference. */
   beacons: Array<BeaconView>,
   /** Clusters of the node. */
   clusters: Array<ClusterView>,
@@ -2581,15 +2451,9 @@ export type NotificationSettings = {
   /** Codes of the muted kinds, in alphabetical order. */
   muted: Array<string>, };
 
-export type OfferedClient = {
-  /** Its name. */
-  name: string,
-  /** Its job. */
-  layer: ClientLayer,
-  /** Its version; `None` for a download of the owner. */
-  version: string | null,
-  /** Its license. */
-  license: string,
+export type OfferedClient = { name: string, layer: ClientLayer,
+  /** The client's version; `None` for a download of the owner. */
+  version: string | null, license: string,
   /** Address of terms of use that the installation accepts. */
   terms: string | null,
   /** Clients that can replace it on this system. */
@@ -2598,11 +2462,11 @@ export type OfferedClient = {
   needs_program: boolean,
   /** Name of another program that it runs on, such as Java. */
   runtime: string | null,
-  /** Its release; `None` for a download of the owner. */
+  /** The client's release; `None` for a download of the owner. */
   release: ClientRelease | null, };
 
 export type OfflineTogether = {
-  /** Their numbers. */
+  /** The operators' numbers. */
   operators: Array<number>,
   /** Outages that began together in the last 30 days. */
   outages: number,
@@ -2641,7 +2505,7 @@ export type OnChain = {
 export type OpenKeystoresReply = {
   /** Those that can be split. */
   validators: Array<SplitValidator>,
-  /** Their withdrawal address, with checksum. */
+  /** The validators' withdrawal address, with checksum. */
   withdrawal_address: string | null,
   /** Whether the rewards of all compound. */
   compounding: boolean,
@@ -2660,12 +2524,8 @@ export type OpenKeystoresRequest = {
 
 export type OperatorAbsence = {
   /** Number of the operator. */
-  operator: number,
-  /** The reason. */
-  reason: AbsenceReason,
-  /** Its beginning. */
-  from_ms: number,
-  /** Its latest end. */
+  operator: number, reason: AbsenceReason, from_ms: number,
+  /** The absence's latest end. */
   until_ms: number,
   /** Whether enough operators agreed. Otherwise it is a request. */
   agreed: boolean, };
@@ -2673,22 +2533,14 @@ export type OperatorAbsence = {
 export type OperatorAccount = {
   /** Number of the operator. */
   number: number,
-  /** Its account, or the reason why there is none. */
+  /** The operator's account, or the reason why there is none. */
   account: Account, };
 
 export type OperatorChange = { "kind": "register",
   /** Account that owns it, and gets its earnings. */
-  owner: string,
-  /** Its fee. */
-  yearly_fee: string,
+  owner: string, yearly_fee: string,
   /** Whether any account may register validators with it. */
-  is_public: boolean, } | { "kind": "admit",
-  /** The account. */
-  account: string, } | { "kind": "dismiss",
-  /** The account. */
-  account: string, } | { "kind": "set_fee",
-  /** The fee. */
-  yearly_fee: string, } | { "kind": "withdraw" };
+  is_public: boolean, } | { "kind": "admit", account: string, } | { "kind": "dismiss", account: string, } | { "kind": "set_fee", yearly_fee: string, } | { "kind": "withdraw" };
 
 export type OperatorDay = {
   /** Start of the day. */
@@ -2710,9 +2562,7 @@ export type OperatorDetail = {
   /** ENR of its node. */
   enr: string, };
 
-export type OperatorKeyFacts = {
-  /** Its folder. */
-  folder: string,
+export type OperatorKeyFacts = { folder: string,
   /** Time of the latest backup, as far as this folder has a record of it. */
   backed_up_ms: number | null,
   /** Time of the latest backup test. */
@@ -2767,7 +2617,7 @@ export type OperatorStatus = {
   state: OperatorState,
   /** Whether messages of another operator arrive; `None` until that is known. */
   connected?: boolean,
-  /** Its own report that it does not sign. */
+  /** The operator's own report that it does not sign. */
   self_report?: SelfReport,
   /** Connection with it. */
   path: ConnectionPath,
@@ -2777,11 +2627,11 @@ export type OperatorStatus = {
   rtt_ms: number | null,
   /** Time of the last message from it. */
   last_seen_ms: number | null,
-  /** Its program. */
+  /** The operator's program. */
   client: string | null,
   /** Version of its program. */
   version: string | null,
-  /** Its clock minus the local one. */
+  /** The operator's clock minus the local one. */
   clock_offset_ms: number | null,
   /** Start time of its node, by its own clock. */
   started_ms: number | null,
@@ -2846,19 +2696,15 @@ export type OtherPart = {
   /** Name of the new one. */
   value: string, };
 
-export type OwnAbsenceRequest = {
-  /** The reason. */
-  reason: AbsenceReason,
+export type OwnAbsenceRequest = { reason: AbsenceReason,
   /** Whether the operator may be absent now. */
   granted: boolean,
-  /** Its progress in a sentence. */
+  /** The request's progress in a sentence. */
   sentence: string, };
 
 export type OwnMonth = {
   /** The month, such as `2026-11`. */
-  month: string,
-  /** Its attestations. */
-  votes: OwnVotes, };
+  month: string, votes: OwnVotes, };
 
 export type OwnPart = { "kind": "unregistered" } | { "kind": "works" } | { "kind": "waits",
   /** The cause as a sentence without its full stop. */
@@ -2878,17 +2724,17 @@ export type OwnSeat = {
   relay: string | null, };
 
 export type OwnVotes = {
-  /** It signed them. */
+  /** The operator signed them. */
   signed: number,
-  /** It did not sign them while other operators did, or while it was off or could not sign. */
+  /** The operator did not sign them while other operators did, or while it was off or could not sign. */
   missed: number,
-  /** It was ready, but no operator of the committee signed. */
+  /** The operator was ready, but no operator of the committee signed. */
   undecided: number, };
 
 export type OwnerTask = {
-  /** Its urgency. */
+  /** The task's urgency. */
   rank: TaskRank,
-  /** Its cluster; `None` for the whole node. */
+  /** The task's cluster; `None` for the whole node. */
   cluster: string | null,
   /** The task in whole sentences. */
   text: string,
@@ -2910,7 +2756,7 @@ export type PendingChange = {
 export type PerformanceReply = {
   /** Start of the time that is shown: a full hour. 0 if nothing is known. */
   since_ms: number,
-  /** Its end: now. */
+  /** The period's end: now. */
   until_ms: number,
   /** Sums of that time. */
   after: VoteSums,
@@ -2932,9 +2778,9 @@ export type PerformanceRequest = {
   since_ms: number | null, };
 
 export type PerformanceResult = {
-  /** Its name, such as "Before and after". */
+  /** The result's name, such as "Before and after". */
   name: string,
-  /** Its value, such as "+1.31 points". */
+  /** The result's value, such as "+1.31 points". */
   value: string,
   /** The numbers behind it, or why there is none, as a sentence without its full stop. */
   detail: string, };
@@ -2952,7 +2798,7 @@ export type PlanChangeRequest = {
   seat: OwnSeat, };
 
 export type PlanClusterRequest = {
-  /** Its name. */
+  /** The cluster's name. */
   name: string,
   /** Name of its network. */
   network: string,
@@ -2974,7 +2820,7 @@ export type PlanClusterRequest = {
   seat: OwnSeat, };
 
 export type PlanConsolidationRequest = {
-  /** Its index or public key. `None` cancels the plan. */
+  /** The validator's index or public key. `None` cancels the plan. */
   validator: string | null, };
 
 export type PlanDepositsReply = {
@@ -3012,9 +2858,9 @@ export type PracticeOperator = {
 export type PracticeOperatorState = "running" | "stopped" | "lost";
 
 export type PrepareStakeReply = {
-  /** Its purpose in a few words. */
+  /** The request's purpose in a few words. */
   title: string,
-  /** Its amounts, times and permanence, and the account that must send it. */
+  /** The request's amounts, times and permanence, and the account that must send it. */
   effects: Array<string>,
   /** Reasons to think again. */
   warnings: Array<string>,
@@ -3027,9 +2873,7 @@ export type PrepareStakeReply = {
   /** The deposit file, if that was asked for instead. */
   file?: PreparedFile, };
 
-export type PrepareStakeRequest = {
-  /** Its kind. */
-  kind: StakeKind,
+export type PrepareStakeRequest = { kind: StakeKind,
   /** Index or public key of the validator. */
   validator: string,
   /** Amount of a top-up or a partial withdrawal, in Gwei. */
@@ -3117,27 +2961,19 @@ export type RehearsalCommand = { "kind": "invite" } | { "kind": "stop",
   /** Id of its operator. */
   operator: number, } | { "kind": "lose",
   /** Id of its operator. */
-  operator: number, } | { "kind": "lose_computer" } | { "kind": "pay",
-  /** The transaction. */
-  transaction: Transaction, };
+  operator: number, } | { "kind": "lose_computer" } | { "kind": "pay", transaction: Transaction, };
 
-export type RehearsalMessage = { "kind": "state",
-  /** The state. */
-  state: RehearsalState, } | { "kind": "done",
+export type RehearsalMessage = { "kind": "state", state: RehearsalState, } | { "kind": "done",
   /** Number of the request. */
   id: number,
   /** Hash of a transaction. */
   hash: string | null, } | { "kind": "failed",
   /** Number of the request, or 0 if the line is none. */
-  id: number,
-  /** The reason. */
-  error: UiError, };
+  id: number, error: UiError, };
 
 export type RehearsalRequest = {
   /** Number that the reply repeats. */
-  id: number,
-  /** The command. */
-  command: RehearsalCommand, };
+  id: number, command: RehearsalCommand, };
 
 export type RehearsalState = {
   /** Data folder of the own node. */
@@ -3151,9 +2987,7 @@ export type RehearsalState = {
   /** The practice operators. */
   operators: Array<PracticeOperator>, };
 
-export type ReleaseView = {
-  /** Its version. */
-  version: string,
+export type ReleaseView = { version: string,
   /** Changes that matter to owners, in plain words. */
   notes: Array<string>,
   /** Whether it closes a security hole. */
@@ -3167,29 +3001,17 @@ export type RemoveChannelRequest = {
   /** Number of the channel. */
   id: number, };
 
-export type ReopenSeatRequest = {
-  /** The seat. */
-  seat: number, };
+export type ReopenSeatRequest = { seat: number, };
 
 export type ReportNote = {
   /** Number of the operator. */
   operator: number,
   /** Kind of the note. */
-  kind: string,
-  /** Its subject. */
-  subject: string,
-  /** Its time. */
-  at_ms: string,
-  /** Its end. */
-  until_ms: string,
-  /** Its content. */
-  body: string,
+  kind: string, subject: string, at_ms: string, until_ms: string, body: string,
   /** Signature of the operator's node key. */
   signature: string, };
 
-export type ReportReply = {
-  /** The numbers. */
-  report: MonthReport,
+export type ReportReply = { report: MonthReport,
   /** Whether they can no longer change. */
   is_final: boolean,
   /** The result as a sentence. */
@@ -3212,17 +3034,11 @@ export type ReportRequest = {
   notes_from: number | null, };
 
 export type ReportStakeRequest = {
-  /** Its number. */
-  request: number,
-  /** The result. */
-  result: WalletResult, };
+  /** The request's number. */
+  request: number, result: WalletResult, };
 
-export type ReportedFact = {
-  /** The fact. */
-  fact: NodeFact,
-  /** Its name. */
-  title: string,
-  /** Its complete content. Empty: there is nothing to report. */
+export type ReportedFact = { fact: NodeFact, title: string,
+  /** The fact's complete content. Empty: there is nothing to report. */
   text: string, };
 
 export type RequestStage = "prepared" | "sent" | "in_block" | "accepted" | "queued" | "done" | "ignored" | "unknown";
@@ -3237,9 +3053,7 @@ export type RestartReply = {
   /** Effect of a restart at this moment, with a sentence for each cluster. */
   consequence: string, };
 
-export type RestartRequest = {
-  /** The decision. */
-  choice: RestartChoice, };
+export type RestartRequest = { choice: RestartChoice, };
 
 export type RestartTime = {
   /** Whether a restart disturbs no duty at the moment. */
@@ -3268,9 +3082,9 @@ export type ResumeRequest = {
 export type Role = "node" | "cli" | "window" | "tray" | "other";
 
 export type RouterState = { "state": "unknown" } | { "state": "silent" } | { "state": "refuses",
-  /** Its reason. */
+  /** The router's reason. */
   reason: string, } | { "state": "nested",
-  /** Its own address, which is not reachable from the internet. */
+  /** The router's own address, which is not reachable from the internet. */
   address: string, } | { "state": "open",
   /** Addresses on the internet, as `ip:port`. */
   outside: Array<string>, };
@@ -3283,9 +3097,7 @@ export type RunbookStep = {
   /** Help for the step; `None` if it only takes time. */
   then: StepAction | null, };
 
-export type SaveInviteRequest = {
-  /** The seat. */
-  seat: number,
+export type SaveInviteRequest = { seat: number,
   /** Path of the new file. */
   path: string, };
 
@@ -3307,26 +3119,22 @@ export type SeatCheck = {
   /** Kind of the check. */
   kind: SeatCheckKind,
   /** Whether the result is good. */
-  good: boolean,
-  /** The result. */
-  detail: string, };
+  good: boolean, detail: string, };
 
 export type SeatCheckKind = "clock" | "disk" | "folder" | "version" | "reach";
 
 export type SeatKind = "me" | "friend" | "professional" | "charon";
 
 export type SeatOperator = {
-  /** Its number in SSV Network. */
+  /** The operator's number in SSV Network. */
   number: number,
   /** Account that it belongs to. */
   account: string, };
 
-export type SeatPlan = {
-  /** Its protocol. */
-  protocol: SeatProtocol,
+export type SeatPlan = { protocol: SeatProtocol,
   /** Operators needed to sign. */
   needed: number,
-  /** Its cost, in a sentence. */
+  /** The seat's cost, in a sentence. */
   cost: string,
   /** The operators that the owner must trust, in a sentence. */
   trust: string,
@@ -3337,9 +3145,7 @@ export type SeatProtocol = "obol" | "ssv";
 
 export type Secret = string;
 
-export type SelfReport = {
-  /** The reason. */
-  reason: IdleReason,
+export type SelfReport = { reason: IdleReason,
   /** Expected end. */
   until_ms: number | null,
   /** Progress of its clients. */
@@ -3353,13 +3159,9 @@ export type ServerMessage = { "hello": Hello } | { "reply": {
   /** The reply of that command. */
   reply: unknown, } } | { "failed": {
   /** Number of the call; `None` if the connection ends. */
-  id: number | null,
-  /** The error. */
-  error: UiError, } } | { "event": {
+  id: number | null, error: UiError, } } | { "event": {
   /** Number of the subscription. */
-  id: number,
-  /** The event. */
-  event: ViewEvent, } };
+  id: number, event: ViewEvent, } };
 
 export type SetCauseRequest = {
   /** [`Alert::kind`] of the alert, ... */
@@ -3451,14 +3253,8 @@ export type SettingsRequest = {
 
 export type SetupChoiceReply = Record<symbol, never>;
 
-export type SetupStep = {
-  /** Its kind. */
-  kind: SetupStepKind,
-  /** Its state. */
-  state: SetupStepState,
-  /** Its name. */
-  title: string,
-  /** Its state in whole sentences. Empty if the state says everything. */
+export type SetupStep = { kind: SetupStepKind, state: SetupStepState, title: string,
+  /** The step's state in whole sentences. Empty if the state says everything. */
   text: string,
   /** Names of the operators that it waits for. */
   waiting_for: Array<string>,
@@ -3485,10 +3281,8 @@ export type SetupView = {
 
 export type Severity = "info" | "warning" | "critical";
 
-export type SharedRisk = {
-  /** The part. */
-  on: Dependency,
-  /** Its name. */
+export type SharedRisk = { on: Dependency,
+  /** The part's name. */
   value: string,
   /** Effect of its failure. */
   effect: FailureEffect,
@@ -3511,9 +3305,7 @@ export type SignDepositsRequest = {
   /** Hash from `plan_deposits`. The node signs nothing if the deposits have another one. Default: no check. */
   seen?: string, };
 
-export type SkipStepRequest = {
-  /** The step. */
-  step: SetupStepKind,
+export type SkipStepRequest = { step: SetupStepKind,
   /** `false` opens it again. */
   skipped: boolean, };
 
@@ -3582,11 +3374,7 @@ export type SnoozeRequest = {
   /** End of the snooze; `None` ends it at once. */
   until_ms: number | null, };
 
-export type SplitValidator = {
-  /** Its public key. */
-  pubkey: string,
-  /** Its index. */
-  index: string, };
+export type SplitValidator = { pubkey: string, index: string, };
 
 export type SsvCeremony = {
   /** Address of each operator's server for ceremonies. */
@@ -3616,9 +3404,7 @@ export type SsvChange = { "kind": "add_balance",
   /** The address, as the owner entered it. */
   address: string, } | { "kind": "exit" } | { "kind": "remove" } | { "kind": "withdraw" };
 
-export type SsvChecked = {
-  /** The file. */
-  file: string,
+export type SsvChecked = { file: string,
   /** Owner, operators and the validators to register next. No validators: all are registered. */
   shares: SsvShares,
   /** Number of validators that need another registration afterwards. */
@@ -3682,21 +3468,15 @@ export type SsvDirectoryRequest = {
   /** Operators to return whatever the search finds. */
   numbers: Array<number>, };
 
-export type SsvDuties = {
-  /** Its public key. */
-  pubkey: string,
-  /** Its progress on the chain. */
+export type SsvDuties = { pubkey: string,
+  /** The validator's progress on the chain. */
   state: SsvValidatorState,
   /** Number of attestations on the chain, in the latest epochs. */
   attested: number,
   /** Number of attestations that were due. */
   due: number, };
 
-export type SsvFailure = {
-  /** The task. */
-  task: SsvTaskKind,
-  /** The reason. */
-  error: UiError,
+export type SsvFailure = { task: SsvTaskKind, error: UiError,
   /** Time from which another attempt can succeed, if only waiting helps. */
   retry_ms: number | null, };
 
@@ -3705,7 +3485,7 @@ export type SsvKeys = {
   keystores: string,
   /** Validators to split. Default: all of the folder. */
   validators?: Array<string>,
-  /** Their password. Empty: it is in text files next to them. */
+  /** The keystores' password. Empty: it is in text files next to them. */
   password: string,
   /** Signing history of the program that ran the validators (EIP-3076). Not needed if they never signed. */
   history: string | null,
@@ -3719,16 +3499,12 @@ export type SsvKeys = {
 
 export type SsvKnownPart = {
   /** Number of the operator. */
-  operator: number,
-  /** The part. */
-  on: Dependency,
-  /** Its name, or several clients with a comma between them. */
+  operator: number, on: Dependency,
+  /** The part's name, or several clients with a comma between them. */
   value: string, };
 
-export type SsvListed = {
-  /** Its number. */
-  number: number,
-  /** Its name. Show it only with the number, because any operator can take any name. */
+export type SsvListed = { number: number,
+  /** The operator's name. Show it only with the number, because any operator can take any name. */
   name: string,
   /** Whether SSV Network has verified it. */
   verified: boolean,
@@ -3740,7 +3516,7 @@ export type SsvListed = {
   fee: string,
   /** Number of its validators. */
   validators: number,
-  /** Its clients, provider and country. */
+  /** The operator's clients, provider and country. */
   parts: Array<string>,
   /** Address of its server for key ceremonies. */
   server: string, };
@@ -3755,9 +3531,7 @@ export type SsvMade = {
   /** Warnings for the owner, such as keystores that were not used. */
   warnings: Array<string>, };
 
-export type SsvOperator = {
-  /** Its number. */
-  number: number,
+export type SsvOperator = { number: number,
   /** Name that it claims in the directory. */
   name?: string,
   /** Account that it belongs to. */
@@ -3783,34 +3557,24 @@ export type SsvOperatorReply = {
 
 export type SsvOperatorRequest = { "action": "create",
   /** New file for the backup. */
-  file: string,
-  /** Its password. */
-  password: string, } | { "action": "import",
+  file: string, password: string, } | { "action": "import",
   /** A backup, `encrypted_private_key.json` of another program, the key as text, or the settings of the SSV node. */
   file: string,
-  /** Its password, if it has one. */
+  /** Password of the file, if it has one. */
   password: string, } | { "action": "backup",
   /** New file. */
-  file: string,
-  /** Its password. */
-  password: string, } | { "action": "backup_with_settings",
+  file: string, password: string, } | { "action": "backup_with_settings",
   /** New file. */
-  file: string,
-  /** Its password. */
-  password: string, } | { "action": "test_backup",
-  /** The backup. */
-  file: string,
-  /** Its password. */
-  password: string, } | { "action": "prepare",
-  /** Its effect. */
-  change: OperatorChange, };
+  file: string, password: string, } | { "action": "test_backup",
+  /** Path of the backup. */
+  file: string, password: string, } | { "action": "prepare", change: OperatorChange, };
 
 export type SsvOperatorView = {
-  /** Its state in a sentence. */
+  /** The operator's state in a sentence. */
   sentence: string,
-  /** Its public key, as the contract has it. */
+  /** The operator's public key, as the contract has it. */
   public_key: string,
-  /** Its number. `None`: it is not registered, or the registry is not read yet. */
+  /** The operator's number. `None`: it is not registered, or the registry is not read yet. */
   number: number | null,
   /** Account that has registered it. */
   owner: string | null,
@@ -3824,7 +3588,7 @@ export type SsvOperatorView = {
   inbound_peers: number,
   /** Address at which other nodes can name it as a peer. */
   address: string,
-  /** Its terms and earnings. `None`: the contract has not answered. */
+  /** The operator's terms and earnings. `None`: the contract has not answered. */
   terms: OperatorTerms | null,
   /** Reason why the registry cannot be read, or is incomplete. */
   problem: string | null,
@@ -3838,7 +3602,7 @@ export type SsvOperatorView = {
   liquidated: number,
   /** Those of them that its own account has registered. */
   own_liquidated: Array<LiquidatedValidators>,
-  /** Its signatures in all committees. */
+  /** The operator's signatures in all committees. */
   record: OperatorRecord, };
 
 export type SsvOperators = {
@@ -3860,19 +3624,17 @@ export type SsvOperators = {
 export type SsvOrder = "record" | "fee" | "validators" | "name";
 
 export type SsvPrepared = {
-  /** Its effects, as sentences. */
+  /** The change's effects, as sentences. */
   effects: Array<string>,
-  /** Its risks, as sentences. */
+  /** The change's risks, as sentences. */
   warnings: Array<string>,
   /** Words that the owner types to get it. `None`: it endangers no duty. */
   phrase: string | null,
   /** The transaction for the owner's wallet. */
   transaction: Transaction, };
 
-export type SsvProgress = {
-  /** The task. */
-  task: SsvTaskKind,
-  /** Its current step. */
+export type SsvProgress = { task: SsvTaskKind,
+  /** The task's current step. */
   step: SsvStep,
   /** Finished parts of the step. */
   done: number,
@@ -3900,7 +3662,8 @@ export type SsvRequest = Record<symbol, never>;
 export type SsvServer = {
   /** Number of the operator. */
   operator: number,
-  /** Its address, such as `https://dkg.example.org:3030`. Empty: that of the directory, which needs `account`. */
+  /** The server's address, such as `https://dkg.example.org:3030`. Empty: that of the directory, which needs
+ * `account`. */
   address: string,
   /** Account of the operator, as the owner has confirmed it. The chain must have the same one. */
   account?: string, };
@@ -3917,33 +3680,29 @@ export type SsvShares = {
 
 export type SsvStartRequest = {
   /** Ethereum network, `mainnet` or `hoodi`. */
-  network: string,
-  /** The task. */
-  task: SsvTask, };
+  network: string, task: SsvTask, };
 
 export type SsvStep = "chain" | "directory" | "candidates" | "ceremony" | "keystores" | "duties" | "encryption";
 
 export type SsvStopRequest = Record<symbol, never>;
 
 export type SsvTask = { "kind": "operators",
-  /** Their numbers. Empty: those with the most validators. */
+  /** The operators' numbers. Empty: those with the most validators. */
   numbers: Array<number>,
-  /** Their parts that the owner knows. */
+  /** Parts of the operators that the owner knows. */
   known: Array<SsvKnownPart>, } | { "kind": "load_directory" } | { "kind": "suggest",
   /** Number of all seats. */
   seats: number,
   /** Operators that have a seat already. */
   numbers: Array<number>,
-  /** Their parts that the owner knows. */
+  /** Parts of the operators that the owner knows. */
   known: Array<SsvKnownPart>, } | { "kind": "create",
   /** Operators and owner. */
   registration: SsvTerms,
   /** The new validators. */
   ceremony: SsvCeremony, } | { "kind": "split",
   /** Operators and owner. */
-  registration: SsvTerms,
-  /** The keys. */
-  keys: SsvKeys, } | { "kind": "check",
+  registration: SsvTerms, keys: SsvKeys, } | { "kind": "check",
   /** Path of the file, on the node's computer. */
   file: string,
   /** Time and stake that the balance must cover. */
@@ -3953,9 +3712,7 @@ export type SsvTask = { "kind": "operators",
   /** Public key of a validator, or an account for all its validators with these operators. */
   subject: string,
   /** Numbers of the operators. Empty: the only group that the subject has. */
-  operators: Array<number>,
-  /** The change. */
-  change: SsvChange, };
+  operators: Array<number>, change: SsvChange, };
 
 export type SsvTaskKind = "operators" | "make" | "check" | "watch";
 
@@ -3970,7 +3727,7 @@ export type SsvTerms = {
 export type SsvTransaction = {
   /** Contract that receives it. */
   contract: string,
-  /** Its value in ETH, for fees and collateral. */
+  /** The transaction's value in ETH, for fees and collateral. */
   value: string,
   /** Days that this value lasts. */
   days: number,
@@ -3983,9 +3740,7 @@ export type SsvTransaction = {
   /** The transaction for the owner's wallet. */
   transaction: Transaction | null, };
 
-export type SsvValidator = {
-  /** Its public key. */
-  pubkey: string,
+export type SsvValidator = { pubkey: string,
   /** Only registration of the owner for which its key shares are valid. */
   nonce: number, };
 
@@ -4021,30 +3776,24 @@ export type StakeAddressReply = {
   /** Synced execution client next to a beacon node, if the settings name none. The owner decides about its use. */
   found_client?: string, };
 
-export type StakeAddressRequest = {
-  /** The address. */
-  address: string,
+export type StakeAddressRequest = { address: string,
   /** Name of its network. `None`: that of the node. */
   network: string | null, };
 
 export type StakeKind = "deposit" | "add" | "compound" | "withdraw" | "force_exit" | "move";
 
-export type StakeOffer = {
-  /** The kind. */
-  kind: StakeKind,
+export type StakeOffer = { kind: StakeKind,
   /** Reason why it is impossible, in whole sentences. */
   refusal: string | null,
   /** Largest amount of a top-up or a partial withdrawal, in Gwei. */
   most: string | null, };
 
-export type StakeReply = {
-  /** Its public key. */
-  pubkey: string,
-  /** Its index, if that is known. */
+export type StakeReply = { pubkey: string,
+  /** The validator's index, if that is known. */
   index: string | null,
-  /** Its balance and kind, or the reason why they are unknown, in whole sentences. */
+  /** The validator's balance and kind, or the reason why they are unknown, in whole sentences. */
   summary: string,
-  /** Its withdrawal address, by the chain or else by the plan. */
+  /** The validator's withdrawal address, by the chain or else by the plan. */
   withdrawal_address: string | null,
   /** Changes that wait in the queues of the chain, also those that Hearth has not prepared. */
   pending: Array<PendingChange>,
@@ -4056,7 +3805,7 @@ export type StakeReply = {
   emergency_sheet: string, };
 
 export type StakeRequest = {
-  /** Its index or public key. */
+  /** The validator's index or public key. */
   validator: string, };
 
 export type StakeView = {
@@ -4079,13 +3828,9 @@ export type Step = {
   /** Duties in the step. */
   tally: Tally, };
 
-export type StepAction = { "kind": "open",
-  /** The place. */
-  place: StepPlace, } | { "kind": "run",
+export type StepAction = { "kind": "open", place: StepPlace, } | { "kind": "run",
   /** The command, quoted for the shell. */
-  command: string, } | { "kind": "copy",
-  /** The message. */
-  text: string, } | { "kind": "measure" };
+  command: string, } | { "kind": "copy", text: string, } | { "kind": "measure" };
 
 export type StepPlace = "cluster" | "misses" | "beacons" | "log" | "exit";
 
@@ -4119,17 +3864,11 @@ export type Suppression = { "kind": "snoozed",
   /** End of the snooze. */
   until_ms: number, } | { "kind": "muted" };
 
-export type SyncCommitteeTerm = {
-  /** Its start. */
-  from_ms: number,
-  /** Its end. */
-  until_ms: number,
+export type SyncCommitteeTerm = { from_ms: number, until_ms: number,
   /** Validators of the cluster in it. */
   validators: number, };
 
-export type TakeSeatRequest = {
-  /** The link. */
-  link: string,
+export type TakeSeatRequest = { link: string,
   /** Name and addresses of this operator. */
   seat: OwnSeat, };
 
@@ -4144,22 +3883,20 @@ export type Tally = {
   mean_sent_ms: number | null,
   /** Attestations that a block includes. */
   included: number,
-  /** Their mean inclusion delay in thousandths of a slot, 1,000 at best; `None` if there are none. */
+  /** Mean delay of the included attestations in thousandths of a slot, 1,000 at best; `None` if there are none. */
   mean_delay_milli: number | null, };
 
 export type TaskRank = "critical" | "wait" | "warning" | "note" | "question";
 
 export type TaskSubject = { "kind": "pause" } | { "kind": "stopped" } | { "kind": "own_part" } | { "kind": "lobby" } | { "kind": "committee" } | { "kind": "beacon_node" } | { "kind": "clients" } | { "kind": "absent",
-  /** Its number. */
+  /** The operator's number. */
   seat: number, } | { "kind": "selections" } | { "kind": "change",
-  /** Its number. */
+  /** The operator's number. */
   seat: number, } | { "kind": "exit" } | { "kind": "fee_recipient" } | { "kind": "alert",
   /** Code of its kind. */
   code: string, } | { "kind": "backup" } | { "kind": "backup_test" } | { "kind": "old_shares" } | { "kind": "deposit" } | { "kind": "activation" } | { "kind": "consolidation",
   /** Index of the validator whose stake moves. */
-  validator: string, } | { "kind": "step",
-  /** The step. */
-  step: SetupStepKind, } | { "kind": "awake" } | { "kind": "disclosure" } | { "kind": "setting" } | { "kind": "unknown" };
+  validator: string, } | { "kind": "step", step: SetupStepKind, } | { "kind": "awake" } | { "kind": "disclosure" } | { "kind": "setting" } | { "kind": "unknown" };
 
 export type TestBackupRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
@@ -4186,7 +3923,7 @@ export type Trace = {
   sent_ms: number | null, };
 
 export type Transaction = {
-  /** Its purpose in a few words, such as `Withdraw 1.5 ETH from validator 7`. */
+  /** The transaction's purpose in a few words, such as `Withdraw 1.5 ETH from validator 7`. */
   title: string,
   /** Id of its chain. */
   chain_id: number,
@@ -4196,11 +3933,11 @@ export type Transaction = {
   from_safe: boolean,
   /** Contract that receives it. */
   to: string,
-  /** Its value in wei, as a decimal number. */
+  /** The transaction's value in wei, as a decimal number. */
   value_wei: string,
   /** Whether the value is a guess, because Hearth could not read the fee. `to` returns it for a call without data. */
   fee_unread: boolean,
-  /** Its data, in order. */
+  /** The transaction's data, in order. */
   parts: Array<DataPart>, };
 
 export type TrendsReply = {
@@ -4278,9 +4015,7 @@ export type Update = {
 
 export type UpdateChoice = "check" | "at_good_time" | "now" | "cancel" | "skip";
 
-export type UpdateRequest = {
-  /** The decision. */
-  choice: UpdateChoice, };
+export type UpdateRequest = { choice: UpdateChoice, };
 
 export type UpdateState = { "kind": "unavailable" } | { "kind": "current" } | { "kind": "available" } | { "kind": "skipped" } | { "kind": "fetching",
   /** Part that has arrived. */
@@ -4316,9 +4051,9 @@ export type UpdatesView = {
   turn: string | null, };
 
 export type ValidatorDetail = {
-  /** Its group public key. */
+  /** The validator's group public key. */
   pubkey: string,
-  /** Its index; `None` while the chain does not have the validator. */
+  /** The validator's index; `None` while the chain does not have the validator. */
   index: string | null,
   /** State of the validator. */
   stage: ValidatorStage,
@@ -4335,11 +4070,7 @@ export type ValidatorDetail = {
   /** State of its exit, once an operator has signed it. */
   exit: ExitDetail | null, };
 
-export type ValidatorFigures = {
-  /** The validator. */
-  index: string,
-  /** Its balance. */
-  balance: string,
+export type ValidatorFigures = { index: string, balance: string,
   /** Rewards minus penalties in Gwei. `None`: they are not known. */
   earned: number | null,
   /** Attestations of the last 30 days that were done. */
@@ -4349,17 +4080,11 @@ export type ValidatorFigures = {
 
 export type ValidatorLabel = {
   /** Public key of the validator. */
-  pubkey: string,
-  /** Its name. */
-  label: string, };
+  pubkey: string, label: string, };
 
 export type ValidatorStage = "unknown" | "not_deposited" | "pending" | "inactive" | "active" | "slashed";
 
-export type ValidatorTally = {
-  /** The validator. */
-  validator: string,
-  /** Its duties. */
-  tally: Tally, };
+export type ValidatorTally = { validator: string, tally: Tally, };
 
 export type ViewEvent = { "snapshot": NodeView } | { "update": Update };
 
@@ -4371,9 +4096,7 @@ export type VoteBudget = {
 
 export type VoteStep = {
   /** Start of the step. */
-  from_ms: number,
-  /** Its sums. */
-  sums: VoteSums, };
+  from_ms: number, sums: VoteSums, };
 
 export type VoteSums = {
   /** Attestations that are compared with the network. */
@@ -4386,7 +4109,7 @@ export type VoteSums = {
   network_on_time: number,
   /** Attestations whose rewards are known, also missed ones. */
   rewarded: number,
-  /** Their rewards minus penalties, in Gwei. */
+  /** Rewards minus penalties of the `rewarded` attestations, in Gwei. */
   earned: number,
   /** The highest possible rewards for them, in Gwei. */
   ideal: number,
@@ -4396,7 +4119,7 @@ export type VoteSums = {
   stake: number, };
 
 export type WalletResult = { "kind": "unknown" } | { "kind": "sent",
-  /** Its hash, if the wallet has told it. */
+  /** The transaction's hash, if the wallet has told it. */
   hash: string | null, } | { "kind": "not_sent" };
 
 export type WatchReply = {
@@ -4409,9 +4132,7 @@ export type WatchRequest = {
   /** Validators to watch no longer. Their votes stay stored. */
   remove: Array<string>, };
 
-export type WatchedValidator = {
-  /** Its index. */
-  index: string,
+export type WatchedValidator = { index: string,
   /** Start of the watch. */
   since_ms: number,
   /** Whether the chain has slashed it. */

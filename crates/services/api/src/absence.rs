@@ -40,11 +40,9 @@ impl AbsenceReason {
 pub struct OperatorAbsence {
     /// Number of the operator.
     pub operator: u8,
-    /// The reason.
     pub reason: AbsenceReason,
-    /// Its beginning.
     pub from_ms: u64,
-    /// Its latest end.
+    /// The absence's latest end.
     pub until_ms: u64,
     /// Whether enough operators agreed. Otherwise it is a request.
     pub agreed: bool,
@@ -61,11 +59,10 @@ impl OperatorAbsence {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct OwnAbsenceRequest {
-    /// The reason.
     pub reason: AbsenceReason,
     /// Whether the operator may be absent now.
     pub granted: bool,
-    /// Its progress in a sentence.
+    /// The request's progress in a sentence.
     pub sentence: String,
 }
 
@@ -101,7 +98,7 @@ impl AbsencesView {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct AwayRequest {
-    /// Its end, at most 72 hours ahead. `None`: the operator is back.
+    /// The absence's end, at most 72 hours ahead. `None`: the operator is back.
     pub until_ms: Option<u64>,
 }
 
@@ -118,7 +115,6 @@ pub struct AwayReply {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct RestartRequest {
-    /// The decision.
     pub choice: RestartChoice,
 }
 

@@ -336,14 +336,13 @@ pub enum AlertKind {
     ChangeRequested {
         /// Number of the operator.
         seat: u8,
-        /// Its name.
         name: String,
     },
     /// The chain will have a network upgrade that this version does not support.
     NewRules {
         /// Whole days until the upgrade.
         days: u32,
-        /// Its start.
+        /// Start of the new rules.
         #[serde(default)]
         from_ms: u64,
         /// Version of a release that supports it.

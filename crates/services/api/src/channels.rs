@@ -48,7 +48,6 @@ pub enum ChannelTarget {
         security: MailSecurity,
         /// Account on the server, if it requires one.
         user: Option<String>,
-        /// Its password.
         #[cfg_attr(test, ts(type = "string | null"))]
         password: Option<Secret>,
         /// The sender's address.

@@ -11,9 +11,7 @@ use crate::beacons::BeaconState;
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Check {
-    /// The measurement.
     pub measured: Measured,
-    /// Its grade.
     pub grade: Grade,
     /// Name of the check, in a word or two.
     pub title: String,
@@ -34,7 +32,7 @@ pub enum Grade {
     Good,
     /// Not measured, or not measurable.
     Unknown,
-    /// It works, but could be better.
+    /// The checked part works, but could be better.
     Amber,
     /// No node can work like this.
     Red,
@@ -54,7 +52,7 @@ pub enum Measured {
     },
     /// A beacon node, or the fact that none is set.
     BeaconNode {
-        /// Its address; `None` if none is set.
+        /// The beacon node's address; `None` if none is set.
         url: Option<String>,
         /// Whether it can be used.
         state: BeaconState,
@@ -92,9 +90,9 @@ pub enum Measured {
         inbound: u32,
         /// Whether it has validators. Without any, it searches no peers.
         needed: bool,
-        /// Its TCP port.
+        /// The node's TCP port.
         port: u16,
-        /// Its UDP port. 0: discovery is off.
+        /// The node's UDP port. 0: discovery is off.
         discovery_port: u16,
     },
     /// Registry of such an operator.
@@ -135,7 +133,7 @@ pub enum Measured {
     },
     /// Whether a node with validators returns after a restart of the computer.
     Reboot {
-        /// Its next start.
+        /// The node's next start.
         starts: AfterReboot,
         /// Folder of its clients that the service may be unable to open.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -208,10 +206,7 @@ pub enum KeepAwake {
     /// The node keeps it awake until no validator is active.
     Held,
     /// The system does not allow it.
-    Refused {
-        /// Its reason.
-        reason: String,
-    },
+    Refused { reason: String },
 }
 
 /// Power supply of a computer.
@@ -242,12 +237,12 @@ pub enum RouterState {
     Silent,
     /// The router rejects the port mapping.
     Refuses {
-        /// Its reason.
+        /// The router's reason.
         reason: String,
     },
     /// The router is behind another router.
     Nested {
-        /// Its own address, which is not reachable from the internet.
+        /// The router's own address, which is not reachable from the internet.
         address: String,
     },
     /// The port is open.

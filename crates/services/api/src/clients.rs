@@ -11,9 +11,9 @@ use crate::severity::Severity;
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum ClientLayer {
-    /// It executes transactions.
+    /// The client executes transactions.
     Execution,
-    /// It is the beacon node.
+    /// The client is the beacon node.
     Consensus,
 }
 
@@ -63,18 +63,18 @@ pub struct ClientsView {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum ClientsStage {
-    /// Their programs are downloaded, and get a test start.
+    /// The clients' programs are downloaded, and get a test start.
     Download,
     /// The consensus client loads a recent state, and other providers confirm it.
     Checkpoint,
-    /// They do not follow the head of the chain.
+    /// The clients do not follow the head of the chain.
     CatchingUp,
-    /// They follow it.
+    /// The clients follow the head of the chain.
     Ready,
     /// The owner or a full disk has stopped them, or one has not passed its test start.
     #[default]
     Stopped,
-    /// Their files are deleted.
+    /// The clients' files are deleted.
     Removing,
 }
 
@@ -89,17 +89,15 @@ impl ClientsStage {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ClientView {
-    /// Its name.
     pub name: String,
-    /// Its job.
     pub layer: ClientLayer,
-    /// Its version; `None` for a download of the owner.
+    /// The client's version; `None` for a download of the owner.
     pub version: Option<String>,
     /// Version that kept exiting on this computer.
     pub failed_version: Option<String>,
     /// Whether its process runs.
     pub running: bool,
-    /// Its peers; `None` if it does not answer.
+    /// The client's peers; `None` if it does not answer.
     pub peers: Option<u32>,
     /// Clients that can replace it on this system.
     pub alternatives: Vec<String>,
@@ -131,7 +129,7 @@ pub struct ClientView {
 pub enum ClientRemedy {
     /// Switch to the next best client.
     Switch {
-        /// Its name.
+        /// The client's name.
         client: String,
     },
     /// Switch to the version before, and sync again.
@@ -147,13 +145,12 @@ pub enum ClientRemedy {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ClientRelease {
-    /// The version.
     pub version: String,
     /// Time of its publication.
     pub published_ms: Option<u64>,
     /// Address of its release notes.
     pub notes: Option<String>,
-    /// Its age and its kind of proof, in whole sentences.
+    /// The release's age and its kind of proof, in whole sentences.
     pub description: String,
     /// Ids of its file and of that of its runtime, for [`ChangeClientsRequest::files`].
     pub files: Vec<String>,
@@ -163,9 +160,7 @@ pub struct ClientRelease {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ClientsProblem {
-    /// Its kind.
     pub topic: ClientsTopic,
-    /// Its severity.
     pub severity: Severity,
     /// The problem in whole sentences.
     pub reason: String,
@@ -178,7 +173,7 @@ pub struct ClientsProblem {
 pub enum ClientsTopic {
     /// A client cannot be installed or started.
     Program,
-    /// Their disk fills.
+    /// The clients' disk fills.
     Disk,
     /// The checkpoint is not confirmed.
     Checkpoint,
@@ -251,13 +246,10 @@ pub struct ClientsOffer {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct OfferedClient {
-    /// Its name.
     pub name: String,
-    /// Its job.
     pub layer: ClientLayer,
-    /// Its version; `None` for a download of the owner.
+    /// The client's version; `None` for a download of the owner.
     pub version: Option<String>,
-    /// Its license.
     pub license: String,
     /// Address of terms of use that the installation accepts.
     pub terms: Option<String>,
@@ -267,7 +259,7 @@ pub struct OfferedClient {
     pub needs_program: bool,
     /// Name of another program that it runs on, such as Java.
     pub runtime: Option<String>,
-    /// Its release; `None` for a download of the owner.
+    /// The client's release; `None` for a download of the owner.
     #[serde(default)]
     pub release: Option<ClientRelease>,
 }
@@ -279,7 +271,6 @@ pub struct OfferedClient {
 pub enum ClientsOrder {
     /// Install and start the clients of the offer for these options.
     Install {
-        /// The choices.
         options: ClientsOptions,
         /// Whether the owner overrules the doubts.
         anyway: bool,
@@ -306,7 +297,6 @@ pub enum ClientsOrder {
     },
     /// Change the command line of a client, or of the replacement that waits.
     Options {
-        /// The client.
         layer: ClientLayer,
         /// Options to add, each as `--name` or `--name=value`. One replaces those with the same name.
         add: Vec<String>,
@@ -316,20 +306,11 @@ pub enum ClientsOrder {
         reset: bool,
     },
     /// Start a program although its help does not list all of its options.
-    Proceed {
-        /// The client.
-        layer: ClientLayer,
-    },
+    Proceed { layer: ClientLayer },
     /// Keep a client, and forget the replacement that the owner has asked for.
-    Cancel {
-        /// The client.
-        layer: ClientLayer,
-    },
+    Cancel { layer: ClientLayer },
     /// Delete the data of a client, and load it again.
-    Resync {
-        /// The client.
-        layer: ClientLayer,
-    },
+    Resync { layer: ClientLayer },
     /// Stop them, and delete everything that Hearth has created for them.
     Remove,
 }
@@ -339,7 +320,6 @@ pub enum ClientsOrder {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct ChangeClientsRequest {
-    /// The decision.
     pub order: ClientsOrder,
     /// Whether to apply it. Otherwise it is only checked.
     pub confirmed: bool,
@@ -353,7 +333,7 @@ pub struct ChangeClientsRequest {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ChangeClientsReply {
-    /// Its effects on the data and on the clusters, a sentence each. Empty: it disturbs nothing.
+    /// The change's effects on the data and on the clusters, a sentence each. Empty: it disturbs nothing.
     pub effects: Vec<String>,
     /// Ids of the files that it installs; `None` if there are none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -368,7 +348,6 @@ pub struct ChangeClientsReply {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct ClientLogRequest {
-    /// The client.
     pub layer: ClientLayer,
     /// Number of lines. A reply has those of the last 256 KiB at most.
     pub lines: u16,

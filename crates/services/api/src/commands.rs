@@ -550,7 +550,6 @@ pub struct StopReply {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct DutyUnderWay {
-    /// The slot.
     #[cfg_attr(test, ts(type = "string"))]
     pub slot: Slot,
     /// Kind of the duty.

@@ -24,14 +24,12 @@ pub enum CommitteeRequest {
     Refresh,
     /// Stores a plan. This node becomes its owner.
     Plan {
-        /// Its terms.
         terms: CommitteeTerms,
         /// Name and addresses of this node, for friends.
         seat: OwnSeat,
     },
     /// Accepts an invitation.
     Join {
-        /// The link.
         link: String,
         /// Name and addresses of this node.
         seat: OwnSeat,
@@ -45,14 +43,10 @@ pub enum CommitteeRequest {
     ConfirmWords {
         /// Number of the friend's seat.
         seat: u8,
-        /// The words.
         words: Vec<String>,
     },
     /// Sets the account of this node's operator. That of the owner defaults to the account of the terms.
-    SetAccount {
-        /// The account.
-        account: String,
-    },
+    SetAccount { account: String },
     /// Sets or replaces all professionals.
     Choose {
         /// One for each of their seats. The accounts come from the chain.
@@ -94,7 +88,6 @@ pub struct CommitteeReply {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Committee {
-    /// Its terms.
     pub terms: CommitteeTerms,
     /// Name that the owner chose. `None`: this node is the owner.
     pub invited_by: Option<String>,
@@ -108,7 +101,7 @@ pub struct Committee {
     pub due: Option<CommitteeAction>,
     /// Verdict on the parts that the operators share, once all are known.
     pub verdict: Option<String>,
-    /// Their yearly price and the expected rewards, in sentences.
+    /// The operators' yearly price and the expected rewards, in sentences.
     pub price: Option<String>,
     /// Warnings about these operators.
     pub warnings: Vec<String>,
@@ -131,15 +124,15 @@ pub struct Committee {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct CommitteeSeat {
-    /// Its number, from one.
+    /// The seat's number, from one.
     pub number: u8,
-    /// Its kind, as this node sees it: for a friend, the owner is a friend.
+    /// The seat's kind, as this node sees it: for a friend, the owner is a friend.
     pub kind: SeatKind,
     /// Name that its operator claims. Empty if unknown.
     pub name: String,
-    /// Its operator, once the chain has it.
+    /// The seat's operator, once the chain has it.
     pub operator: Option<SeatOperator>,
-    /// Its state in a few words. Empty if unknown.
+    /// The seat's state in a few words. Empty if unknown.
     pub state: String,
     /// Whether it is ready for the key ceremony.
     pub ready: bool,
@@ -156,7 +149,7 @@ pub struct CommitteeSeat {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct SeatOperator {
-    /// Its number in SSV Network.
+    /// The operator's number in SSV Network.
     pub number: u64,
     /// Account that it belongs to.
     pub account: String,

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct StakeAddressRequest {
-    /// The address.
     pub address: String,
     /// Name of its network. `None`: that of the node.
     #[serde(default)]
@@ -21,7 +20,7 @@ pub struct StakeAddressRequest {
 pub enum ControllerKind {
     /// No execution client of its network has answered.
     Unknown,
-    /// It has no code.
+    /// The address has no code.
     Account,
     /// Account that runs the code of a contract (EIP-7702).
     DelegatedAccount,

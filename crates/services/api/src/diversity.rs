@@ -76,9 +76,8 @@ impl Dependency {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct KnownDependency {
-    /// The part.
     pub on: Dependency,
-    /// Its name. An operator with several beacon nodes has one for each of them, or `None` where it is unknown.
+    /// The part's name. An operator with several beacon nodes has one for each of them, or `None` where it is unknown.
     pub values: Vec<Option<String>>,
     /// Source of the names.
     pub source: DependencySource,
@@ -115,9 +114,8 @@ pub enum FailureEffect {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SharedRisk {
-    /// The part.
     pub on: Dependency,
-    /// Its name.
+    /// The part's name.
     pub value: String,
     /// Effect of its failure.
     pub effect: FailureEffect,
@@ -212,7 +210,7 @@ pub struct DiversityReply {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct OfflineTogether {
-    /// Their numbers.
+    /// The operators' numbers.
     pub operators: Vec<u8>,
     /// Outages that began together in the last 30 days.
     pub outages: u32,
@@ -264,9 +262,8 @@ pub struct DescribeOperatorRequest {
     pub cluster: Option<ClusterId>,
     /// Number of the operator.
     pub operator: u8,
-    /// The part.
     pub on: Dependency,
-    /// Its name, or several with a comma between them. Empty: not known.
+    /// The part's name, or several with a comma between them. Empty: not known.
     pub value: String,
 }
 

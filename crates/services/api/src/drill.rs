@@ -45,7 +45,6 @@ pub struct DrillRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
-    /// The decision.
     pub choice: DrillChoice,
 }
 

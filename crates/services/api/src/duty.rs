@@ -20,7 +20,6 @@ pub struct DutyRecord {
     /// Cluster that had the duty.
     #[cfg_attr(test, ts(type = "string"))]
     pub cluster: ClusterId,
-    /// The slot.
     #[cfg_attr(test, ts(type = "string"))]
     pub slot: Slot,
     /// Kind of the duty.
@@ -51,15 +50,13 @@ pub struct DutyRecord {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct DutyMark {
-    /// The slot.
     #[cfg_attr(test, ts(type = "string"))]
     pub slot: Slot,
     /// Kind of the duty.
     #[cfg_attr(test, ts(type = "DutyKind"))]
     pub kind: DutyKind,
-    /// Its result.
     pub mark: Mark,
-    /// Its largest inclusion delay in slots, if known: see [`OnChain`].
+    /// The duty's largest inclusion delay in slots, if known: see [`OnChain`].
     pub delay: Option<u8>,
 }
 
@@ -74,7 +71,7 @@ pub enum Mark {
     Done,
     /// The chain has it, but later than possible.
     Late,
-    /// It was not done, or the chain does not have it.
+    /// The duty was not done, or the chain does not have it.
     Missed,
 }
 

@@ -18,7 +18,6 @@ const FOUR_DECIMALS: u128 = 1_000_000;
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Coin {
-    /// Its symbol.
     pub symbol: String,
     /// Gwei of the beacon chain in one coin.
     pub gwei: u64,
@@ -181,9 +180,7 @@ pub struct UpcomingDuties {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SyncCommitteeTerm {
-    /// Its start.
     pub from_ms: u64,
-    /// Its end.
     pub until_ms: u64,
     /// Validators of the cluster in it.
     pub validators: u32,

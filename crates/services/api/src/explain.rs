@@ -13,7 +13,6 @@ pub struct ExplainDutyRequest {
     /// Cluster that had the duty.
     #[cfg_attr(test, ts(type = "string"))]
     pub cluster: ClusterId,
-    /// The slot.
     #[cfg_attr(test, ts(type = "string"))]
     pub slot: Slot,
     /// Kind of the duty.
@@ -39,7 +38,6 @@ pub struct ExplainDutyReply {
 pub struct DutyCause {
     /// Number of the operator; `None` if it is no single one.
     pub operator: Option<u8>,
-    /// The stage.
     pub stage: DutyStage,
     /// The cause as a sentence.
     pub sentence: String,
@@ -51,7 +49,7 @@ pub struct DutyCause {
 pub struct OperatorAccount {
     /// Number of the operator.
     pub number: u8,
-    /// Its account, or the reason why there is none.
+    /// The operator's account, or the reason why there is none.
     pub account: Account,
 }
 
@@ -75,10 +73,10 @@ pub enum Account {
         /// True time minus that of its computer, if the node knows it.
         clock_offset_ms: Option<i64>,
     },
-    /// Its program does not have this exchange.
+    /// The operator's program does not have this exchange.
     Unsupported,
-    /// It does not report: its owner has turned that off, or it no longer knows the duty.
+    /// The operator does not report: its owner has turned that off, or it no longer knows the duty.
     Silent,
-    /// It is not reachable.
+    /// The operator is not reachable.
     Offline,
 }

@@ -50,7 +50,6 @@ pub struct Update {
 pub enum Change {
     /// The node itself.
     Node(Box<NodeInfo>),
-    /// The chain.
     Network(Option<NetworkView>),
     /// The beacon nodes.
     Beacons(Vec<BeaconView>),
@@ -60,15 +59,12 @@ pub enum Change {
     Clusters(Vec<ClusterView>),
     /// Clusters that do not run.
     LeftOut(Vec<FailedCluster>),
-    /// The checks.
     Checks(Vec<Check>),
     /// The notification channels.
     Channels(Vec<ChannelView>),
     /// The settings for notifications.
     Telling(NotificationSettings),
-    /// The alerts.
     Alerts(Vec<Alert>),
-    /// The health.
     Health(Health),
 }
 

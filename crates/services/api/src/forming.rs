@@ -80,7 +80,7 @@ pub struct Forming {
     pub saving: Option<(u32, u32)>,
     /// The new cluster.
     pub formed: Option<FormedCluster>,
-    /// Its folder.
+    /// The cluster's folder.
     pub folder: String,
 }
 
@@ -133,7 +133,7 @@ pub enum FormingStage {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ClusterPlan {
-    /// Its name.
+    /// The cluster's name.
     pub name: String,
     /// Name of its network, or the fork version of an unknown one.
     pub network: String,
@@ -183,7 +183,7 @@ pub struct AddressShare {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct FormingSeat {
-    /// Its number, from one.
+    /// The seat's number, from one.
     pub number: u8,
     /// Number of its operator in the cluster that is changed. A new operator has the one that it gets. `None`: the
     /// cluster is new, or the organizer's node does not tell.
@@ -242,7 +242,6 @@ pub struct SeatCheck {
     pub kind: SeatCheckKind,
     /// Whether the result is good.
     pub good: bool,
-    /// The result.
     pub detail: String,
 }
 
@@ -251,7 +250,6 @@ pub struct SeatCheck {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum SeatCheckKind {
-    /// The clock.
     Clock,
     /// Free disk space.
     Disk,
@@ -284,7 +282,7 @@ pub struct FormedCluster {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct PlanClusterRequest {
-    /// Its name.
+    /// The cluster's name.
     pub name: String,
     /// Name of its network.
     pub network: String,
@@ -404,7 +402,6 @@ pub struct InviteReply {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct TakeSeatRequest {
-    /// The link.
     pub link: String,
     /// Name and addresses of this operator.
     pub seat: OwnSeat,
@@ -440,13 +437,12 @@ pub struct SetDefinitionRequest {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct AssignSeatRequest {
-    /// The seat.
     pub seat: u8,
     /// ENR of the node, which begins with `enr:`.
     pub record: String,
     /// Name of its operator.
     pub nickname: String,
-    /// Its address in the ceremony, `host:port`; may be empty.
+    /// The seat's address in the ceremony, `host:port`; may be empty.
     pub address: String,
     /// Whether it runs Charon 1.10, which reads older cluster definitions only. Default: no.
     // Nodes of earlier versions reject unknown fields, so this one is left out without a value.
@@ -460,7 +456,6 @@ pub struct AssignSeatRequest {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct ReopenSeatRequest {
-    /// The seat.
     pub seat: u8,
 }
 
@@ -469,7 +464,6 @@ pub struct ReopenSeatRequest {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields, default)]
 pub struct SaveInviteRequest {
-    /// The seat.
     pub seat: u8,
     /// Path of the new file.
     pub path: String,

@@ -23,7 +23,7 @@ pub enum FrameError {
     /// The message is longer than [`MAX_FRAME_BYTES`].
     #[error("a message of {announced} bytes, {MAX_FRAME_BYTES} allowed")]
     TooLong {
-        /// Its actual or announced length.
+        /// The frame's actual or announced length.
         announced: usize,
     },
     /// The stream ended within a message.

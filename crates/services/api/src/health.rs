@@ -34,7 +34,6 @@ pub enum HealthState {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Health {
-    /// The state.
     #[serde(rename = "flame")]
     pub state: HealthState,
     /// The state in a sentence.

@@ -72,7 +72,7 @@ pub struct Tally {
     pub mean_sent_ms: Option<u32>,
     /// Attestations that a block includes.
     pub included: u32,
-    /// Their mean inclusion delay in thousandths of a slot, 1,000 at best; `None` if there are none.
+    /// Mean delay of the included attestations in thousandths of a slot, 1,000 at best; `None` if there are none.
     pub mean_delay_milli: Option<u32>,
 }
 
@@ -99,10 +99,8 @@ pub struct Step {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ValidatorTally {
-    /// The validator.
     #[cfg_attr(test, ts(type = "string"))]
     pub validator: ValidatorIndex,
-    /// Its duties.
     pub tally: Tally,
 }
 

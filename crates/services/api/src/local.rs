@@ -19,12 +19,7 @@ pub enum ListenError {
     InTheWay(PathBuf),
     /// The operating system returned an error.
     #[error("{}", text!("socket.system", path = path.display(), source))]
-    System {
-        /// The address.
-        path: PathBuf,
-        /// The error.
-        source: io::Error,
-    },
+    System { path: PathBuf, source: io::Error },
 }
 
 /// Connection over any kind of stream.

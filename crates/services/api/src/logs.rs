@@ -99,7 +99,7 @@ pub struct LogsReply {
 pub struct LogExplanation {
     /// [`LogLine::message`], or its start in lines from a log file.
     pub event: String,
-    /// Its meaning, and what to do.
+    /// The event's meaning, and what to do.
     pub text: String,
 }
 
@@ -117,13 +117,11 @@ pub struct LogLine {
     pub number: u64,
     /// Time of the event.
     pub at_ms: u64,
-    /// Its severity.
     pub level: LogLevel,
     /// Part of the program, such as `p2p`.
     pub component: String,
-    /// The event.
     pub message: String,
-    /// Its data: `key=value`, separated by spaces.
+    /// The event's data: `key=value`, separated by spaces.
     pub fields: String,
 }
 

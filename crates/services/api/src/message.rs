@@ -20,7 +20,6 @@ pub const PROTOCOL: u32 = 1;
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
-    /// The node.
     Node,
     /// The command line.
     Cli,
@@ -121,14 +120,12 @@ pub enum ServerMessage {
     Failed {
         /// Number of the call; `None` if the connection ends.
         id: Option<u32>,
-        /// The error.
         error: UiError,
     },
     /// Event of a subscription.
     Event {
         /// Number of the subscription.
         id: u32,
-        /// The event.
         event: ViewEvent,
     },
 }

@@ -24,32 +24,15 @@ pub struct CheckDepositRequest {
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum DepositVerdict {
     /// The owner can pay it.
-    Pay {
-        /// The deposit.
-        next: NextDeposit,
-    },
+    Pay { next: NextDeposit },
     /// The data goes to an Obol Validator Manager. No one may pay directly.
-    Manager {
-        /// The deposit.
-        next: NextDeposit,
-        /// The reason.
-        reason: String,
-    },
+    Manager { next: NextDeposit, reason: String },
     /// The data goes to Lido. No one may pay directly.
-    Lido {
-        /// The reason.
-        reason: String,
-    },
+    Lido { reason: String },
     /// No one may pay.
-    Refuse {
-        /// The reason.
-        reason: String,
-    },
+    Refuse { reason: String },
     /// An answer is missing or late. No one may pay until it is there.
-    Unknown {
-        /// The reason.
-        reason: String,
-    },
+    Unknown { reason: String },
 }
 
 impl DepositVerdict {
@@ -66,7 +49,6 @@ impl DepositVerdict {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct NextDeposit {
-    /// Its validator.
     #[cfg_attr(test, ts(type = "string"))]
     pub validator: ValidatorPubkey,
     /// Whether Hearth can make a transaction of it. Otherwise there is only the deposit file.

@@ -27,7 +27,7 @@ pub struct VoteSums {
     pub network_on_time: i64,
     /// Attestations whose rewards are known, also missed ones.
     pub rewarded: i64,
-    /// Their rewards minus penalties, in Gwei.
+    /// Rewards minus penalties of the `rewarded` attestations, in Gwei.
     pub earned: i64,
     /// The highest possible rewards for them, in Gwei.
     pub ideal: i64,
@@ -104,7 +104,7 @@ pub struct PerformanceRequest {
 pub struct PerformanceReply {
     /// Start of the time that is shown: a full hour. 0 if nothing is known.
     pub since_ms: u64,
-    /// Its end: now.
+    /// The period's end: now.
     pub until_ms: u64,
     /// Sums of that time.
     pub after: VoteSums,
@@ -127,7 +127,6 @@ pub struct PerformanceReply {
 pub struct VoteStep {
     /// Start of the step.
     pub from_ms: u64,
-    /// Its sums.
     pub sums: VoteSums,
 }
 
@@ -135,9 +134,9 @@ pub struct VoteStep {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct PerformanceResult {
-    /// Its name, such as "Before and after".
+    /// The result's name, such as "Before and after".
     pub name: String,
-    /// Its value, such as "+1.31 points".
+    /// The result's value, such as "+1.31 points".
     pub value: String,
     /// The numbers behind it, or why there is none, as a sentence without its full stop.
     pub detail: String,
@@ -168,7 +167,6 @@ pub struct WatchReply {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct WatchedValidator {
-    /// Its index.
     #[cfg_attr(test, ts(type = "string"))]
     pub index: ValidatorIndex,
     /// Start of the watch.

@@ -19,7 +19,6 @@ pub const OWN_NODE: u8 = 1;
 pub struct RehearsalRequest {
     /// Number that the reply repeats.
     pub id: u64,
-    /// The command.
     pub command: RehearsalCommand,
 }
 
@@ -48,10 +47,7 @@ pub enum RehearsalCommand {
     /// Replaces the owner's node by an empty one at the same path.
     LoseComputer,
     /// Sends a transaction with the practice wallet.
-    Pay {
-        /// The transaction.
-        transaction: Transaction,
-    },
+    Pay { transaction: Transaction },
 }
 
 /// Line from the rehearsal.
@@ -60,10 +56,7 @@ pub enum RehearsalCommand {
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum RehearsalMessage {
     /// The first line, once the owner's node responds. It is repeated after each change.
-    State {
-        /// The state.
-        state: RehearsalState,
-    },
+    State { state: RehearsalState },
     /// A command has succeeded.
     Done {
         /// Number of the request.
@@ -76,7 +69,6 @@ pub enum RehearsalMessage {
     Failed {
         /// Number of the request, or 0 if the line is none.
         id: u64,
-        /// The reason.
         error: UiError,
     },
 }
@@ -118,10 +110,10 @@ pub struct PracticeOperator {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum PracticeOperatorState {
-    /// It runs.
+    /// The operator runs.
     Running,
-    /// It can start again.
+    /// The operator can start again.
     Stopped,
-    /// It never starts again.
+    /// The operator never starts again.
     Lost,
 }

@@ -20,20 +20,14 @@ pub struct RunbookStep {
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum StepAction {
     /// Open a place in the window.
-    Open {
-        /// The place.
-        place: StepPlace,
-    },
+    Open { place: StepPlace },
     /// Run a command in a terminal of this computer. On Windows it is for PowerShell.
     Run {
         /// The command, quoted for the shell.
         command: String,
     },
     /// Send a message to other operators.
-    Copy {
-        /// The message.
-        text: String,
-    },
+    Copy { text: String },
     /// Measure again.
     Measure,
 }

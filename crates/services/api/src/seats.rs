@@ -41,11 +41,10 @@ pub enum SeatProtocol {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SeatPlan {
-    /// Its protocol.
     pub protocol: SeatProtocol,
     /// Operators needed to sign.
     pub needed: u8,
-    /// Its cost, in a sentence.
+    /// The seat's cost, in a sentence.
     pub cost: String,
     /// The operators that the owner must trust, in a sentence.
     pub trust: String,

@@ -8,10 +8,8 @@ use crate::feature::Feature;
 
 /// Cluster that a request can name.
 pub trait Selectable {
-    /// Its id.
     fn id(&self) -> ClusterId;
 
-    /// Its name.
     fn name(&self) -> &str;
 
     /// Whether its runner has a feature.

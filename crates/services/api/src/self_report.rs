@@ -8,7 +8,6 @@ use crate::deposit::ChainCheck;
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SelfReport {
-    /// The reason.
     pub reason: IdleReason,
     /// Expected end.
     pub until_ms: Option<u64>,
@@ -29,19 +28,19 @@ impl From<IdleReason> for SelfReport {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum IdleReason {
-    /// It has no beacon node that works.
+    /// The node has no beacon node that works.
     BeaconNode,
     /// The execution client of its beacon node is down.
     ExecutionClient,
-    /// Its clients sync.
+    /// The node's clients sync.
     Syncing,
-    /// It waits until no earlier signature can conflict with a new one.
+    /// The node waits until no earlier signature can conflict with a new one.
     SlashingProtection,
-    /// It waits until no other program signs for the validators.
+    /// The node waits until no other program signs for the validators.
     OtherProgram,
-    /// It is in a live drill.
+    /// The node is in a live drill.
     Drill,
-    /// It cannot sign until its owner acts.
+    /// The node cannot sign until its owner acts.
     Fault,
 }
 

@@ -33,13 +33,10 @@ impl SetupView {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SetupStep {
-    /// Its kind.
     pub kind: SetupStepKind,
-    /// Its state.
     pub state: SetupStepState,
-    /// Its name.
     pub title: String,
-    /// Its state in whole sentences. Empty if the state says everything.
+    /// The step's state in whole sentences. Empty if the state says everything.
     pub text: String,
     /// Names of the operators that it waits for.
     pub waiting_for: Vec<String>,
@@ -98,17 +95,17 @@ impl SetupStepKind {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum SetupStepState {
-    /// Its result exists.
+    /// The step's result exists.
     Done,
-    /// It continues by itself.
+    /// The step continues by itself.
     Running,
-    /// It needs the owner.
+    /// The step needs the owner.
     Open,
-    /// It needs the owner, who has postponed it.
+    /// The step needs the owner, who has postponed it.
     Skipped,
-    /// It needs other operators.
+    /// The step needs other operators.
     Waiting,
-    /// It needs an earlier step.
+    /// The step needs an earlier step.
     Later,
 }
 
@@ -117,7 +114,6 @@ pub enum SetupStepState {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct SkipStepRequest {
-    /// The step.
     pub step: SetupStepKind,
     /// `false` opens it again.
     pub skipped: bool,
@@ -128,7 +124,7 @@ pub struct SkipStepRequest {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct PlanConsolidationRequest {
-    /// Its index or public key. `None` cancels the plan.
+    /// The validator's index or public key. `None` cancels the plan.
     pub validator: Option<String>,
 }
 

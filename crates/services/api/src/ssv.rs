@@ -31,7 +31,6 @@ pub struct SsvStopRequest {}
 pub struct SsvStartRequest {
     /// Ethereum network, `mainnet` or `hoodi`.
     pub network: String,
-    /// The task.
     pub task: SsvTask,
 }
 
@@ -42,9 +41,9 @@ pub struct SsvStartRequest {
 pub enum SsvTask {
     /// Reads operators from the chain.
     Operators {
-        /// Their numbers. Empty: those with the most validators.
+        /// The operators' numbers. Empty: those with the most validators.
         numbers: Vec<u64>,
-        /// Their parts that the owner knows.
+        /// Parts of the operators that the owner knows.
         #[serde(default)]
         known: Vec<SsvKnownPart>,
     },
@@ -56,7 +55,7 @@ pub enum SsvTask {
         seats: u8,
         /// Operators that have a seat already.
         numbers: Vec<u64>,
-        /// Their parts that the owner knows.
+        /// Parts of the operators that the owner knows.
         known: Vec<SsvKnownPart>,
     },
     /// Lets operators create new validators in a key ceremony.
@@ -70,7 +69,6 @@ pub enum SsvTask {
     Split {
         /// Operators and owner.
         registration: SsvTerms,
-        /// The keys.
         keys: SsvKeys,
     },
     /// Checks a file of key shares immediately before its registration, and returns the values to compare.
@@ -91,7 +89,6 @@ pub enum SsvTask {
         subject: String,
         /// Numbers of the operators. Empty: the only group that the subject has.
         operators: Vec<u64>,
-        /// The change.
         change: SsvChange,
     },
 }
@@ -147,7 +144,8 @@ pub struct SsvCeremony {
 pub struct SsvServer {
     /// Number of the operator.
     pub operator: u64,
-    /// Its address, such as `https://dkg.example.org:3030`. Empty: that of the directory, which needs `account`.
+    /// The server's address, such as `https://dkg.example.org:3030`. Empty: that of the directory, which needs
+    /// `account`.
     pub address: String,
     /// Account of the operator, as the owner has confirmed it. The chain must have the same one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -166,7 +164,7 @@ pub struct SsvKeys {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
     pub validators: Option<Vec<ValidatorPubkey>>,
-    /// Their password. Empty: it is in text files next to them.
+    /// The keystores' password. Empty: it is in text files next to them.
     #[cfg_attr(test, ts(type = "string"))]
     pub password: Secret,
     /// Signing history of the program that ran the validators (EIP-3076). Not needed if they never signed.
@@ -224,9 +222,8 @@ pub enum SsvTaskKind {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SsvProgress {
-    /// The task.
     pub task: SsvTaskKind,
-    /// Its current step.
+    /// The task's current step.
     pub step: SsvStep,
     /// Finished parts of the step.
     pub done: u64,
@@ -259,9 +256,7 @@ pub enum SsvStep {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SsvFailure {
-    /// The task.
     pub task: SsvTaskKind,
-    /// The reason.
     pub error: UiError,
     /// Time from which another attempt can succeed, if only waiting helps.
     pub retry_ms: Option<u64>,
@@ -295,7 +290,6 @@ pub struct SsvOperators {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SsvOperator {
-    /// Its number.
     pub number: u64,
     /// Name that it claims in the directory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -353,7 +347,6 @@ pub struct SsvShares {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SsvValidator {
-    /// Its public key.
     #[cfg_attr(test, ts(type = "string"))]
     pub pubkey: ValidatorPubkey,
     /// Only registration of the owner for which its key shares are valid.
@@ -364,7 +357,6 @@ pub struct SsvValidator {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SsvChecked {
-    /// The file.
     pub file: String,
     /// Owner, operators and the validators to register next. No validators: all are registered.
     pub shares: SsvShares,
@@ -384,7 +376,7 @@ pub struct SsvChecked {
 pub struct SsvTransaction {
     /// Contract that receives it.
     pub contract: String,
-    /// Its value in ETH, for fees and collateral.
+    /// The transaction's value in ETH, for fees and collateral.
     pub value: String,
     /// Days that this value lasts.
     pub days: u32,
@@ -470,10 +462,9 @@ pub enum SsvClusterState {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SsvDuties {
-    /// Its public key.
     #[cfg_attr(test, ts(type = "string"))]
     pub pubkey: ValidatorPubkey,
-    /// Its progress on the chain.
+    /// The validator's progress on the chain.
     pub state: SsvValidatorState,
     /// Number of attestations on the chain, in the latest epochs.
     pub attested: u32,
@@ -488,11 +479,11 @@ pub struct SsvDuties {
 pub enum SsvValidatorState {
     /// The chain has no deposit for it, or has not processed it yet.
     Unknown,
-    /// It waits for its activation.
+    /// The validator waits for its activation.
     Waiting,
-    /// It has duties.
+    /// The validator has duties.
     Active,
-    /// It has no duties after its exit.
+    /// The validator has no duties after its exit.
     Exited,
 }
 

@@ -36,9 +36,9 @@ pub enum SsvChange {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SsvPrepared {
-    /// Its effects, as sentences.
+    /// The change's effects, as sentences.
     pub effects: Vec<String>,
-    /// Its risks, as sentences.
+    /// The change's risks, as sentences.
     pub warnings: Vec<String>,
     /// Words that the owner types to get it. `None`: it endangers no duty.
     pub phrase: Option<String>,

@@ -56,9 +56,8 @@ pub struct SsvDirectoryReply {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SsvListed {
-    /// Its number.
     pub number: u64,
-    /// Its name. Show it only with the number, because any operator can take any name.
+    /// The operator's name. Show it only with the number, because any operator can take any name.
     pub name: String,
     /// Whether SSV Network has verified it.
     pub verified: bool,
@@ -70,7 +69,7 @@ pub struct SsvListed {
     pub fee: String,
     /// Number of its validators.
     pub validators: u32,
-    /// Its clients, provider and country.
+    /// The operator's clients, provider and country.
     pub parts: Vec<String>,
     /// Address of its server for key ceremonies.
     pub server: String,
@@ -83,9 +82,8 @@ pub struct SsvListed {
 pub struct SsvKnownPart {
     /// Number of the operator.
     pub operator: u64,
-    /// The part.
     pub on: Dependency,
-    /// Its name, or several clients with a comma between them.
+    /// The part's name, or several clients with a comma between them.
     pub value: String,
 }
 

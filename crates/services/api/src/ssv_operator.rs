@@ -11,11 +11,11 @@ use crate::wallet::Transaction;
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(default)]
 pub struct SsvOperatorView {
-    /// Its state in a sentence.
+    /// The operator's state in a sentence.
     pub sentence: String,
-    /// Its public key, as the contract has it.
+    /// The operator's public key, as the contract has it.
     pub public_key: String,
-    /// Its number. `None`: it is not registered, or the registry is not read yet.
+    /// The operator's number. `None`: it is not registered, or the registry is not read yet.
     pub number: Option<u64>,
     /// Account that has registered it.
     pub owner: Option<String>,
@@ -29,7 +29,7 @@ pub struct SsvOperatorView {
     pub inbound_peers: u32,
     /// Address at which other nodes can name it as a peer.
     pub address: String,
-    /// Its terms and earnings. `None`: the contract has not answered.
+    /// The operator's terms and earnings. `None`: the contract has not answered.
     pub terms: Option<OperatorTerms>,
     /// Reason why the registry cannot be read, or is incomplete.
     pub problem: Option<String>,
@@ -46,7 +46,7 @@ pub struct SsvOperatorView {
     pub liquidated: u32,
     /// Those of them that its own account has registered.
     pub own_liquidated: Vec<LiquidatedValidators>,
-    /// Its signatures in all committees.
+    /// The operator's signatures in all committees.
     pub record: OperatorRecord,
 }
 
@@ -58,14 +58,14 @@ pub enum OwnPart {
     /// The node knows no registration of the operator, and has never signed for it.
     #[default]
     Unregistered,
-    /// It performs the duties that it has.
+    /// The operator performs the duties that it has.
     Works,
-    /// It signs nothing, and will resume by itself.
+    /// The operator signs nothing, and will resume by itself.
     Waits {
         /// The cause as a sentence without its full stop.
         reason: String,
     },
-    /// It signs nothing because of a fault.
+    /// The operator signs nothing because of a fault.
     Fails {
         /// The cause as a sentence without its full stop.
         reason: String,
@@ -108,7 +108,6 @@ pub struct OperatorRecord {
 pub struct OwnMonth {
     /// The month, such as `2026-11`.
     pub month: String,
-    /// Its attestations.
     pub votes: OwnVotes,
 }
 
@@ -116,11 +115,11 @@ pub struct OwnMonth {
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct OwnVotes {
-    /// It signed them.
+    /// The operator signed them.
     pub signed: u32,
-    /// It did not sign them while other operators did, or while it was off or could not sign.
+    /// The operator did not sign them while other operators did, or while it was off or could not sign.
     pub missed: u32,
-    /// It was ready, but no operator of the committee signed.
+    /// The operator was ready, but no operator of the committee signed.
     pub undecided: u32,
 }
 
@@ -173,25 +172,17 @@ pub enum OperatorChange {
     Register {
         /// Account that owns it, and gets its earnings.
         owner: String,
-        /// Its fee.
         #[cfg_attr(test, ts(type = "string"))]
         yearly_fee: Gwei,
         /// Whether any account may register validators with it.
         is_public: bool,
     },
     /// Let an account register validators with it.
-    Admit {
-        /// The account.
-        account: String,
-    },
+    Admit { account: String },
     /// Revert that. The validators of the account stay.
-    Dismiss {
-        /// The account.
-        account: String,
-    },
+    Dismiss { account: String },
     /// Change its fee. A higher one is announced first, and confirmed by the same change after the contract's wait.
     SetFee {
-        /// The fee.
         #[cfg_attr(test, ts(type = "string"))]
         yearly_fee: Gwei,
     },
@@ -208,7 +199,6 @@ pub enum SsvOperatorRequest {
     Create {
         /// New file for the backup.
         file: String,
-        /// Its password.
         #[cfg_attr(test, ts(type = "string"))]
         password: Secret,
     },
@@ -216,7 +206,7 @@ pub enum SsvOperatorRequest {
     Import {
         /// A backup, `encrypted_private_key.json` of another program, the key as text, or the settings of the SSV node.
         file: String,
-        /// Its password, if it has one.
+        /// Password of the file, if it has one.
         #[cfg_attr(test, ts(type = "string"))]
         password: Secret,
     },
@@ -224,7 +214,6 @@ pub enum SsvOperatorRequest {
     Backup {
         /// New file.
         file: String,
-        /// Its password.
         #[cfg_attr(test, ts(type = "string"))]
         password: Secret,
     },
@@ -232,23 +221,18 @@ pub enum SsvOperatorRequest {
     BackupWithSettings {
         /// New file.
         file: String,
-        /// Its password.
         #[cfg_attr(test, ts(type = "string"))]
         password: Secret,
     },
     /// Check that a backup opens, and has the key of this operator.
     TestBackup {
-        /// The backup.
+        /// Path of the backup.
         file: String,
-        /// Its password.
         #[cfg_attr(test, ts(type = "string"))]
         password: Secret,
     },
     /// Prepare a transaction.
-    Prepare {
-        /// Its effect.
-        change: OperatorChange,
-    },
+    Prepare { change: OperatorChange },
 }
 
 /// Reply to [`SsvOperatorRequest`].

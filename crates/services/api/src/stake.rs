@@ -39,7 +39,7 @@ impl StakeKind {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct StakeRequest {
-    /// Its index or public key.
+    /// The validator's index or public key.
     pub validator: String,
 }
 
@@ -47,15 +47,14 @@ pub struct StakeRequest {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct StakeReply {
-    /// Its public key.
     #[cfg_attr(test, ts(type = "string"))]
     pub pubkey: ValidatorPubkey,
-    /// Its index, if that is known.
+    /// The validator's index, if that is known.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub index: Option<ValidatorIndex>,
-    /// Its balance and kind, or the reason why they are unknown, in whole sentences.
+    /// The validator's balance and kind, or the reason why they are unknown, in whole sentences.
     pub summary: String,
-    /// Its withdrawal address, by the chain or else by the plan.
+    /// The validator's withdrawal address, by the chain or else by the plan.
     pub withdrawal_address: Option<String>,
     /// Changes that wait in the queues of the chain, also those that Hearth has not prepared.
     pub pending: Vec<PendingChange>,
@@ -82,7 +81,6 @@ pub struct PendingChange {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct StakeOffer {
-    /// The kind.
     pub kind: StakeKind,
     /// Reason why it is impossible, in whole sentences.
     pub refusal: Option<String>,
@@ -96,7 +94,6 @@ pub struct StakeOffer {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct PrepareStakeRequest {
-    /// Its kind.
     pub kind: StakeKind,
     /// Index or public key of the validator.
     pub validator: String,
@@ -150,9 +147,9 @@ impl PrepareStakeRequest {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct PrepareStakeReply {
-    /// Its purpose in a few words.
+    /// The request's purpose in a few words.
     pub title: String,
-    /// Its amounts, times and permanence, and the account that must send it.
+    /// The request's amounts, times and permanence, and the account that must send it.
     pub effects: Vec<String>,
     /// Reasons to think again.
     pub warnings: Vec<String>,
@@ -174,9 +171,8 @@ pub struct PrepareStakeReply {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct ReportStakeRequest {
-    /// Its number.
+    /// The request's number.
     pub request: u32,
-    /// The result.
     pub result: WalletResult,
 }
 
@@ -203,18 +199,14 @@ pub struct StakeView {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct FollowedRequest {
-    /// Its number.
     pub id: u32,
-    /// Its kind.
     pub kind: StakeKind,
-    /// Its validator.
     #[cfg_attr(test, ts(type = "string"))]
     pub validator: ValidatorPubkey,
-    /// Its purpose in a few words.
+    /// The request's purpose in a few words.
     pub title: String,
     /// Time at which the owner has received it.
     pub at_ms: u64,
-    /// Its progress.
     pub stage: RequestStage,
     /// The progress and the next step, in whole sentences.
     pub text: String,
@@ -245,9 +237,9 @@ pub enum RequestStage {
     InBlock,
     /// The beacon chain shows its effect, in a block that is not final.
     Accepted,
-    /// It waits in a queue of the beacon chain.
+    /// The request waits in a queue of the beacon chain.
     Queued,
-    /// It has had its effect.
+    /// The request has had its effect.
     Done,
     /// The beacon chain has ignored it.
     Ignored,
@@ -289,9 +281,7 @@ pub struct UnannouncedRequest {
 /// Request that an operator has prepared, as it tells the others.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct StakeAnnouncement {
-    /// Its validator.
     pub validator: ValidatorIndex,
-    /// Its kind.
     pub kind: StakeKind,
     /// Gwei of a partial withdrawal, or the index of the target of a consolidation. Otherwise 0.
     pub detail: u64,

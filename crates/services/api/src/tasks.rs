@@ -9,9 +9,9 @@ use crate::setup::SetupStepKind;
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct OwnerTask {
-    /// Its urgency.
+    /// The task's urgency.
     pub rank: TaskRank,
-    /// Its cluster; `None` for the whole node.
+    /// The task's cluster; `None` for the whole node.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
     /// The task in whole sentences.
@@ -33,7 +33,7 @@ pub enum TaskRank {
     Warning,
     /// Progress.
     Note,
-    /// It can wait, and is never the first task.
+    /// The task can wait, and is never the first task.
     Question,
 }
 
@@ -58,14 +58,14 @@ pub enum TaskSubject {
     Clients,
     /// Signatures of an operator are missing.
     Absent {
-        /// Its number.
+        /// The operator's number.
         seat: u8,
     },
     /// Validator clients send no selection proofs.
     Selections,
     /// An operator asks for a change of the cluster.
     Change {
-        /// Its number.
+        /// The operator's number.
         seat: u8,
     },
     /// Other operators have signed an exit.
@@ -93,10 +93,7 @@ pub enum TaskSubject {
         validator: String,
     },
     /// A step of the setup is open or skipped.
-    Step {
-        /// The step.
-        step: SetupStepKind,
-    },
+    Step { step: SetupStepKind },
     /// The owner has not decided whether the computer may sleep.
     Awake,
     /// The owner has not decided which facts the other operators see.

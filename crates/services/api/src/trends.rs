@@ -40,7 +40,6 @@ pub struct EarnedDay {
     pub from_ms: u64,
     /// Start of the first hour that they cover. It is before that day if the node was off.
     pub since_ms: u64,
-    /// Its earnings.
     pub earned: Earned,
 }
 
@@ -64,10 +63,8 @@ pub struct OperatorDay {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ValidatorFigures {
-    /// The validator.
     #[cfg_attr(test, ts(type = "string"))]
     pub index: ValidatorIndex,
-    /// Its balance.
     #[cfg_attr(test, ts(type = "string"))]
     pub balance: Gwei,
     /// Rewards minus penalties in Gwei. `None`: they are not known.

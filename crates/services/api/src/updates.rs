@@ -73,7 +73,6 @@ pub enum UpdateState {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ReleaseView {
-    /// Its version.
     pub version: String,
     /// Changes that matter to owners, in plain words.
     pub notes: Vec<String>,
@@ -95,10 +94,7 @@ pub enum Installation {
     #[default]
     ByItself,
     /// The owner runs a command, because the programs belong to a package manager or to another user.
-    Command {
-        /// The command.
-        command: String,
-    },
+    Command { command: String },
     /// The owner installs it the way Hearth was installed.
     ByHand,
 }
@@ -124,7 +120,6 @@ pub struct OperatorVersion {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum Fit {
-    /// They do.
     Works,
     /// The other operator must update first.
     TooOld,
@@ -138,7 +133,6 @@ pub enum Fit {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct UpdateRequest {
-    /// The decision.
     pub choice: UpdateChoice,
 }
 

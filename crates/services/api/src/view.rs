@@ -61,7 +61,7 @@ pub struct NodeView {
     pub node: NodeInfo,
     /// Chain of the node; `None` until a beacon node has reported it.
     pub network: Option<NetworkView>,
-    /// Its beacon nodes, in order of preference.
+    /// The node's beacon nodes, in order of preference.
     pub beacons: Vec<BeaconView>,
     /// Clusters of the node.
     pub clusters: Vec<ClusterView>,
@@ -187,7 +187,6 @@ impl From<StartStep> for NodeState {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct NetworkView {
-    /// Its name.
     pub name: String,
     /// Whether its ether has no value.
     pub test: bool,
@@ -242,7 +241,7 @@ pub struct ClusterView {
     /// an earlier version.
     #[serde(default)]
     pub threshold: u8,
-    /// Its operators, in the order of the cluster definition.
+    /// The cluster's operators, in the order of the cluster definition.
     pub seats: Vec<OperatorStatus>,
     /// Validators of the cluster.
     pub validators: u32,
@@ -456,7 +455,7 @@ pub struct OperatorStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub connected: Option<bool>,
-    /// Its own report that it does not sign.
+    /// The operator's own report that it does not sign.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub self_report: Option<SelfReport>,
@@ -469,11 +468,11 @@ pub struct OperatorStatus {
     pub rtt_ms: Option<u32>,
     /// Time of the last message from it.
     pub last_seen_ms: Option<u64>,
-    /// Its program.
+    /// The operator's program.
     pub client: Option<String>,
     /// Version of its program.
     pub version: Option<String>,
-    /// Its clock minus the local one.
+    /// The operator's clock minus the local one.
     pub clock_offset_ms: Option<i64>,
     /// Start time of its node, by its own clock.
     #[serde(default)]
@@ -558,7 +557,7 @@ impl OperatorStatus {
         }
     }
 
-    /// The same for the start of a sentence. A nickname stays as it is.
+    /// Name for display, for the start of a sentence. A nickname stays as it is.
     pub fn called_first(&self) -> String {
         if self.nickname.as_ref().is_some_and(|name| !name.is_empty()) {
             return self.called();
@@ -572,13 +571,13 @@ impl OperatorStatus {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum OperatorState {
-    /// It has signed the latest attestation. While no signature can be expected, it only has to respond.
+    /// The operator has signed the latest attestation. While no signature can be expected, it only has to respond.
     Here,
-    /// The same, but it responds slowly.
+    /// Like `Here`, but the operator responds slowly.
     Slow,
-    /// It responds, but its signatures are missing, or it has a [`SelfReport`]. It counts as absent.
+    /// The operator responds, but its signatures are missing, or it has a [`SelfReport`]. It counts as absent.
     NotSigning,
-    /// It does not respond.
+    /// The operator does not respond.
     #[serde(rename = "dark")]
     Offline,
     /// Not known yet.
@@ -604,7 +603,6 @@ pub enum ConnectionPath {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct NextDuty {
-    /// The slot.
     #[cfg_attr(test, ts(type = "string"))]
     pub slot: Slot,
     /// Kind of the duty.

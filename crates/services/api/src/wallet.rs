@@ -13,7 +13,7 @@ pub const MAX_REQUEST_WEI: u128 = 10_000_000_000_000_000;
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct Transaction {
-    /// Its purpose in a few words, such as `Withdraw 1.5 ETH from validator 7`.
+    /// The transaction's purpose in a few words, such as `Withdraw 1.5 ETH from validator 7`.
     pub title: String,
     /// Id of its chain.
     pub chain_id: u64,
@@ -23,11 +23,11 @@ pub struct Transaction {
     pub from_safe: bool,
     /// Contract that receives it.
     pub to: String,
-    /// Its value in wei, as a decimal number.
+    /// The transaction's value in wei, as a decimal number.
     pub value_wei: String,
     /// Whether the value is a guess, because Hearth could not read the fee. `to` returns it for a call without data.
     pub fee_unread: bool,
-    /// Its data, in order.
+    /// The transaction's data, in order.
     pub parts: Vec<DataPart>,
 }
 
@@ -38,7 +38,6 @@ pub struct Transaction {
 pub struct DataPart {
     /// Hex digits without `0x`.
     pub digits: String,
-    /// Their meaning.
     pub meaning: String,
 }
 
@@ -57,9 +56,9 @@ pub enum WalletResult {
     /// The wallet may have the transaction.
     #[default]
     Unknown,
-    /// It was sent.
+    /// The transaction was sent.
     Sent {
-        /// Its hash, if the wallet has told it.
+        /// The transaction's hash, if the wallet has told it.
         #[cfg_attr(test, ts(type = "string | null"))]
         hash: Option<Root>,
     },

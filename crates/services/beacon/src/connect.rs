@@ -41,14 +41,12 @@ pub enum ConnectError {
 pub enum Progress {
     /// A request to a node failed. It will be repeated.
     Waiting {
-        /// The node.
         node: RedactedUrl,
         /// Error message.
         reason: String,
     },
     /// A node answered.
     Found {
-        /// The node.
         node: RedactedUrl,
         /// Name and version that the node reports.
         version: Option<String>,

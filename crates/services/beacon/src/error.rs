@@ -135,7 +135,6 @@ pub enum WrongAnswer {
     /// A duty in another epoch.
     #[error("validator {validator} has its duty in slot {slot}, outside epoch {epoch}")]
     DutyOutsideEpoch {
-        /// The validator.
         validator: ValidatorIndex,
         /// Slot in the response.
         slot: Slot,

@@ -41,7 +41,6 @@ pub struct ExecutionClient {
 /// Events of a contract in a range of blocks.
 #[derive(Clone, Debug)]
 pub struct LogFilter {
-    /// The contract.
     pub contract: ExecutionAddress,
     /// Kinds of events.
     pub topics: Vec<LogTopic>,

@@ -27,7 +27,6 @@ const CONNECT: Duration = Duration::from_millis(500);
 /// Result of a check at one address.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct FoundNode {
-    /// The address.
     pub url: RedactedUrl,
     /// Name and version that the node reports.
     pub version: Option<String>,

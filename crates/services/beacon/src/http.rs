@@ -81,7 +81,6 @@ pub(crate) struct Http {
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
 #[error("{node}: no encrypted connection is possible: {reason}")]
 pub struct NoTrustRoots {
-    /// The node.
     pub node: RedactedUrl,
     /// Message of the TLS library.
     pub reason: String,

@@ -17,7 +17,6 @@ pub enum NotCounted {
     UnknownCommittee {
         /// Slot of the attestation.
         slot: Slot,
-        /// The committee.
         committee: CommitteeIndex,
     },
     /// The bitlist has no length bit.

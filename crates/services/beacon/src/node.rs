@@ -341,7 +341,7 @@ impl BeaconNode {
         self.committees_in(&slot.to_string(), slot, &format!("slot={slot}")).await
     }
 
-    /// The same for a slot of the head's epoch or of the one before, for which the node needs no old state.
+    /// Committees of a slot of the head's epoch or of the one before, for which the node needs no old state.
     pub(crate) async fn recent_committees(
         &self,
         spec: &ChainSpec,

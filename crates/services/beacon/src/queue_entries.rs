@@ -6,9 +6,7 @@ use serde::{Deserialize, Serialize};
 /// Partial withdrawal that the chain has accepted.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct PendingWithdrawal {
-    /// Its validator.
     pub validator_index: ValidatorIndex,
-    /// Its amount.
     pub amount: Gwei,
     /// Epoch from which it is paid.
     pub withdrawable_epoch: Epoch,

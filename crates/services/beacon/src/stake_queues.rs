@@ -41,13 +41,10 @@ pub enum ValidatorName {
 /// Validator in a state of the chain.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq)]
 pub struct ChainValidator {
-    /// Its index.
     #[serde(skip)]
     pub index: ValidatorIndex,
-    /// Its balance.
     #[serde(skip)]
     pub balance: Gwei,
-    /// Its public key.
     pub pubkey: ValidatorPubkey,
     /// A type byte, 11 zero bytes and an execution address.
     pub withdrawal_credentials: Root,
@@ -69,7 +66,7 @@ impl ChainValidator {
         name == ValidatorName::Index(self.index) || name == ValidatorName::Key(self.pubkey)
     }
 
-    /// Its withdrawal address. `None`: it has credentials of type `0x00`.
+    /// The validator's withdrawal address. `None`: it has credentials of type `0x00`.
     pub fn address(&self) -> Option<ExecutionAddress> {
         let credentials = self.withdrawal_credentials.as_bytes();
         if !matches!(credentials, [1 | 2, ..]) {
@@ -89,7 +86,7 @@ impl ChainValidator {
         self.exit_epoch != Epoch::FAR_FUTURE
     }
 
-    /// Its stake in this epoch.
+    /// The validator's stake in this epoch.
     pub fn stake(&self, now: Epoch) -> ValidatorStake {
         ValidatorStake {
             pubkey: self.pubkey,

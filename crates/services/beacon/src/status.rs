@@ -12,7 +12,6 @@ use crate::wire::Syncing;
 /// Last known status of one node.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeStatus {
-    /// The node.
     pub url: RedactedUrl,
     /// Name and version that the node reports.
     pub version: Option<String>,

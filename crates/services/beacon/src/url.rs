@@ -51,7 +51,7 @@ pub enum InvalidBuilderUrl {
     /// Not a URL of HTTP.
     #[error("the address of a builder is a URL such as https://builder.example, without a part after ? or #")]
     NotAUrl,
-    /// It has a user or a password.
+    /// The address has a user or a password.
     #[error(
         "the address of a builder has no part before @. Such an address belongs to an MEV relay, which is not asked from Gloas on"
     )]
@@ -134,7 +134,6 @@ impl std::fmt::Debug for NodeUrl {
 pub struct RedactedUrl(String);
 
 impl RedactedUrl {
-    /// The text.
     pub fn as_str(&self) -> &str {
         &self.0
     }

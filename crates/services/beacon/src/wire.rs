@@ -22,9 +22,8 @@ pub type Config = BTreeMap<String, serde_json::Value>;
 /// Validator on the chain, with the epochs in which it attests.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ValidatorDuties {
-    /// Its public key.
     pub pubkey: ValidatorPubkey,
-    /// Its index in committees and rewards.
+    /// The validator's index in committees and rewards.
     pub index: ValidatorIndex,
     /// Epochs from its activation to its exit.
     pub active: Range<Epoch>,
@@ -73,7 +72,6 @@ pub struct Syncing {
 pub struct BlockHeader {
     /// Root of the block.
     pub root: Root,
-    /// Its slot.
     pub slot: Slot,
     /// Root of the block before it.
     pub parent_root: Root,
@@ -84,7 +82,6 @@ pub struct BlockHeader {
 /// Proposer, votes and withdrawals of a block. All other fields are skipped.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Block {
-    /// Its slot.
     pub slot: Slot,
     /// Validator that proposed it.
     pub proposer_index: ValidatorIndex,
@@ -119,7 +116,6 @@ pub struct PayloadBid {
 /// Payment from a validator's balance to its withdrawal address.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq)]
 pub struct Withdrawal {
-    /// The validator.
     pub validator_index: ValidatorIndex,
     /// Amount.
     pub amount: Gwei,
@@ -146,9 +142,8 @@ pub struct BlockAttestation {
 /// One committee of one slot.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq)]
 pub struct Committee {
-    /// Its number in the slot.
+    /// The committee's number in the slot.
     pub index: CommitteeIndex,
-    /// The slot.
     pub slot: Slot,
     /// Members, in the order of the aggregation bits.
     pub validators: Vec<ValidatorIndex>,

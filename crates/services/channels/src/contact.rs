@@ -20,9 +20,7 @@ pub enum Contact {
     Ntfy {
         /// Name or address of the server.
         host: String,
-        /// Its port.
         port: u16,
-        /// The topic.
         topic: String,
     },
     /// Email address.

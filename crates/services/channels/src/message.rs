@@ -29,7 +29,6 @@ pub enum AlertMessageKind {
 /// Message to the owner.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AlertMessage {
-    /// Its kind.
     pub kind: AlertMessageKind,
     /// Summary in a few words.
     pub title: String,

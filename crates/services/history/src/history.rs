@@ -87,7 +87,8 @@ impl DutyHistory {
         Self::open_supervised(folder, || {})
     }
 
-    /// The same for a node. After a panic, the thread calls `restarted`, and opens the file again for the next request.
+    /// Opens a node's history. After a panic, the thread calls `restarted`, and opens the file again for the
+    /// next request.
     pub fn open_supervised(
         folder: &Path,
         restarted: impl Fn() + Send + 'static,

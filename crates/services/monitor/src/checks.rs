@@ -31,7 +31,8 @@ const SLEPT: Duration = Duration::from_secs(60);
 const MEASURE: Duration = Duration::from_secs(60);
 /// Time between two queries of the public time servers.
 const ASK_TIME: Duration = Duration::from_secs(600);
-/// The same while the clock is off, so that the alert ends soon after a correction. It doubles with each query.
+/// Replaces [`ASK_TIME`] while the clock is off, so that the alert ends soon after a correction.
+/// It doubles with each query.
 const ASK_TIME_AGAIN: Duration = Duration::from_secs(64);
 /// Shortest time between two measurements on request.
 const MIN_INTERVAL: Duration = Duration::from_secs(5);

@@ -20,15 +20,9 @@ pub enum NodeEvent {
         listening: Vec<String>,
     },
     /// A peer connected.
-    PeerConnected {
-        /// The peer.
-        operator: OperatorIndex,
-    },
+    PeerConnected { operator: OperatorIndex },
     /// A peer disconnected.
-    PeerDisconnected {
-        /// The peer.
-        operator: OperatorIndex,
-    },
+    PeerDisconnected { operator: OperatorIndex },
     /// The nodes agreed on common versions and features.
     #[serde(rename = "compared")]
     InfosyncDone {

@@ -21,9 +21,7 @@ pub trait RegistrationSource: Send + Sync {
 /// Cluster whose validators no other operators may run.
 #[derive(Clone)]
 pub struct GuardedCluster {
-    /// Its folder.
     pub folder: PathBuf,
-    /// Its validators.
     pub validators: BTreeSet<ValidatorPubkey>,
     /// Fork version of its chain at genesis.
     pub genesis: ForkVersion,

@@ -15,7 +15,6 @@ use crate::status::{ClusterStatusSender, DutyFinder, Membership};
 
 /// Parts of the node for the runner of one cluster. The history stays open until the runner drops them.
 pub struct Services {
-    /// The chain.
     pub spec: Arc<ChainSpec>,
     /// Beacon nodes, shared by all runners.
     pub beacon: Arc<BeaconNodes>,

@@ -21,7 +21,6 @@ pub enum Event {
         from: OperatorIndex,
         /// Protocol of the message.
         protocol: &'static str,
-        /// The message.
         bytes: Vec<u8>,
     },
     /// A request arrived, and its sender waits for an answer.
@@ -30,26 +29,20 @@ pub enum Event {
         from: OperatorIndex,
         /// Protocol of the message.
         protocol: &'static str,
-        /// The message.
         bytes: Vec<u8>,
         /// Channel for the answer. Dropping it closes the stream without an answer.
         reply: Reply,
     },
     /// A peer is connected: it answered a first ping. Also sent when messages take another route to it.
     Connected {
-        /// The peer.
         operator: OperatorIndex,
         /// Address of the peer; a multiaddr.
         address: String,
     },
     /// The last working connection of a peer has ended.
-    Disconnected {
-        /// The peer.
-        operator: OperatorIndex,
-    },
+    Disconnected { operator: OperatorIndex },
     /// A peer could not be dialed.
     DialFailed {
-        /// The peer.
         operator: OperatorIndex,
         /// Error of each address.
         reason: String,
@@ -57,20 +50,13 @@ pub enum Event {
         retry_in: Duration,
     },
     /// A peer keeps closing new connections at once. It does not know this host as an operator.
-    Rejected {
-        /// The peer.
-        operator: OperatorIndex,
-    },
+    Rejected { operator: OperatorIndex },
     /// State of the port mapping at the home router.
     Router(PortMappingState),
     /// Hole punching to a peer failed. Messages go through a relay until one of the two hosts can be reached.
-    HolePunchFailed {
-        /// The peer.
-        operator: OperatorIndex,
-    },
+    HolePunchFailed { operator: OperatorIndex },
     /// A peer answered a ping.
     Ping {
-        /// The peer.
         operator: OperatorIndex,
         /// Round-trip time.
         rtt: Duration,
@@ -79,14 +65,12 @@ pub enum Event {
     },
     /// Two pings in a row were lost, and their connection is closed.
     PingFailed {
-        /// The peer.
         operator: OperatorIndex,
         /// Error of the second ping.
         reason: String,
     },
     /// A message sent with [`crate::Host::send`] did not reach its peer, or its delivery is unknown.
     SendFailed {
-        /// The recipient.
         to: OperatorIndex,
         /// Protocol of the message.
         protocol: &'static str,
@@ -95,7 +79,6 @@ pub enum Event {
     },
     /// A stream of a peer was aborted.
     ReceiveFailed {
-        /// The peer.
         from: OperatorIndex,
         /// Protocol of the stream.
         protocol: &'static str,

@@ -51,7 +51,7 @@ pub fn home_network(address: IpAddr) -> IpAddr {
     }
 }
 
-/// The same for the address of a host. `None`: it is behind a relay.
+/// Home network of a host's address. `None`: it is behind a relay.
 pub(crate) fn home_of(address: &Multiaddr) -> Option<IpAddr> {
     ip_of(address).map(home_network)
 }

@@ -194,7 +194,7 @@ struct MappingTask {
     /// Random number of the mappings. A router with PCP renews a mapping only for the number that created it.
     /// So the number stays the same after a missed answer.
     ipv4_nonce: [u32; 3],
-    /// The same for pinholes.
+    /// Like `ipv4_nonce`, for pinholes.
     ipv6_nonce: [u8; 12],
 }
 

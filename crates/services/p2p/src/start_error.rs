@@ -50,8 +50,5 @@ pub enum StartError {
     },
     /// A protocol name has no slash, or appears twice.
     #[error("{id:?} is no protocol name, or is listed twice")]
-    InvalidProtocol {
-        /// The name.
-        id: &'static str,
-    },
+    InvalidProtocol { id: &'static str },
 }

@@ -198,7 +198,6 @@ pub enum SettingsError {
     /// The file cannot be read.
     #[error("{}", text!("file.unreadable", path = path.display(), source))]
     Unreadable {
-        /// The file.
         path: PathBuf,
         /// Why.
         source: std::io::Error,
@@ -206,7 +205,6 @@ pub enum SettingsError {
     /// The file contains invalid settings.
     #[error("{}", text!("settingsError.invalid", path = path.display(), reason, copy = COPY_NAME))]
     Invalid {
-        /// The file.
         path: PathBuf,
         /// The first errors with their lines.
         reason: String,

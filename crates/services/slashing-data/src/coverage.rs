@@ -138,7 +138,7 @@ impl Coverage {
         joined([absent, old, behind])
     }
 
-    /// The same with the advice to export again, or to wait.
+    /// Sentences of [`Self::gaps`] with the advice to export again, or to wait.
     pub fn warning(&self, now: UnixMillis) -> Option<String> {
         self.gaps(now).map(|gaps| text!("oldHistory.exportOrWait", gaps, wait = text!("oldHistory.wait")))
     }

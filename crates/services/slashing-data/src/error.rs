@@ -16,7 +16,6 @@ pub enum SlashingDataError {
     /// The file cannot be read.
     #[error("{}", text!("file.unreadable", path = path.display(), source))]
     Unreadable {
-        /// The file.
         path: PathBuf,
         /// Why.
         source: io::Error,
@@ -24,7 +23,6 @@ pub enum SlashingDataError {
     /// The file is no interchange file.
     #[error("{}", text!("file.fault", path = path.display(), source))]
     Malformed {
-        /// The file.
         path: PathBuf,
         /// Cause.
         source: InterchangeError,
@@ -32,7 +30,7 @@ pub enum SlashingDataError {
     /// Only the client itself reads this database.
     #[error("{}", text!("oldHistory.needsExport", path = path.display(), program, command))]
     NeedsExport {
-        /// The database.
+        /// Path of the database.
         path: PathBuf,
         /// Name of the client.
         program: &'static str,
@@ -45,9 +43,8 @@ pub enum SlashingDataError {
     /// The database is damaged, or has an unknown form.
     #[error("{}", text!("oldHistory.unreadable", path = path.display(), reason))]
     Database {
-        /// The database.
+        /// Path of the database.
         path: PathBuf,
-        /// The cause.
         reason: String,
     },
     /// The file is compressed.
@@ -68,7 +65,6 @@ pub enum SlashingDataError {
     /// The file names no chain.
     #[error("{}", text!("slashingDataError.noChain", path = path.display(), root = root_of(*expected)))]
     NoChain {
-        /// The file.
         path: PathBuf,
         /// Genesis validators root of the cluster's chain, if known.
         expected: Option<Root>,
@@ -78,7 +74,6 @@ pub enum SlashingDataError {
         "slashingDataError.otherChain", path = path.display(), found = chain(*found), expected = chain(*expected)
     ))]
     OtherChain {
-        /// The file.
         path: PathBuf,
         /// Genesis validators root in the file.
         found: Root,

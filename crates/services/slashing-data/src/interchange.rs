@@ -131,7 +131,8 @@ pub fn first_in_the_future(spec: &ChainSpec, now: UnixMillis) -> Horizon {
     Horizon::of(spec, epoch.saturating_add(AHEAD_EPOCHS))
 }
 
-/// The same for a public network without a running node. `None`: the slot time of the network is unknown.
+/// Like [`Self::first_in_the_future`], for a public network without a running node.
+/// `None`: the slot time of the network is unknown.
 pub fn first_in_the_future_of(network: &Network, chain: Root) -> Option<Horizon> {
     network.genesis_validators_root()?;
     let genesis = UnixMillis::new(network.genesis_time_s.saturating_mul(1_000));

@@ -32,7 +32,7 @@ struct ClusterSize {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 struct Dependent {
     number: u8,
-    /// Its beacon nodes that depend on the part. 1 for parts that are not clients.
+    /// The operator's beacon nodes that depend on the part. 1 for parts that are not clients.
     with: usize,
     /// All its beacon nodes, or 1.
     of: usize,
@@ -58,7 +58,7 @@ pub fn diversity(cluster: &ClusterView) -> DiversityView {
     diversity_of_seats(&cluster.seats, cluster.needed.into())
 }
 
-/// The same for any operators, of which `needed` must sign.
+/// Like [`diversity`], for any operators, of which `needed` must sign.
 pub fn diversity_of_seats(seats: &[OperatorStatus], needed: usize) -> DiversityView {
     if seats.is_empty() {
         return DiversityView::default();

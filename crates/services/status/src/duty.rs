@@ -44,7 +44,7 @@ impl Miss<'_> {
         self.outcome_among(&[])
     }
 
-    /// The same in a cluster with these operators. The suggestion names known faults of their clients.
+    /// Outcome of the duty in a cluster with these operators. The suggestion names known faults of their clients.
     pub fn outcome_among(&self, seats: &[OperatorStatus]) -> DutyOutcome {
         let Miss { needed, arrived, .. } = self;
         let names = plain(&self.missing.join(", "), DETAIL_BYTES);

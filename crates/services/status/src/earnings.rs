@@ -174,7 +174,8 @@ impl RewardRates {
         Some(Settlement { earned: usual, withdrawn, moved: Gwei::new(out), deposited, is_estimate })
     }
 
-    /// The same with a known sum of deposits. `None`: rewards and penalties do not explain the rest of the change.
+    /// Like [`Self::settle`], with a known sum of deposits.
+    /// `None`: rewards and penalties do not explain the rest of the change.
     pub fn settle_with_deposit(
         &self,
         before: Gwei,

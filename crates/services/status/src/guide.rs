@@ -50,7 +50,7 @@ pub struct OwnerFacts {
 pub struct DoubtfulSettings {
     /// Sentences about addresses to listen on that it does not have.
     pub foreign_addresses: Vec<String>,
-    /// Its port that the execution client should have, if no program listens there.
+    /// Port of this computer that the execution client should have, if no program listens there.
     pub closed_execution_port: Option<u16>,
     /// Address that the operator of SSV Network announces in place of the one that its peers see.
     pub public_ip: Option<std::net::IpAddr>,

@@ -22,7 +22,7 @@ pub const fn proof_slots(slots_per_epoch: u64) -> u64 {
 /// Partial signatures of an operator, as this node has received them.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Signatures {
-    /// It has signed the latest attestation, and was connected since.
+    /// The operator has signed the latest attestation, and was connected since.
     Recent,
     /// None can be expected: the cluster has no duties, or too few operators for consensus.
     NotDue,

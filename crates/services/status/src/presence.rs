@@ -1,4 +1,4 @@
-//! Who signs at this moment: the input of decisions about restarts, updates and absences.
+//! Operators that sign at this moment: the input of decisions about restarts, updates and absences.
 //!
 //! These types are in no message and no file, so they can change with the rules that read them.
 
@@ -63,7 +63,7 @@ pub struct ClusterPresence {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum OwnSigning {
     Signs,
-    /// Its signatures are missing, although nothing prevents them.
+    /// The node's signatures are missing, although nothing prevents them.
     Silent,
     Prevented,
 }
@@ -91,11 +91,11 @@ pub struct OperatorPresence {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum OperatorSigning {
     Signs,
-    /// It is online, and the next attestation has to show it.
+    /// The operator is online, and the next attestation has to show it.
     Unconfirmed,
-    /// It is online, and does not sign.
+    /// The operator is online, and does not sign.
     Idle,
-    /// It is offline, or was not heard since the start.
+    /// The operator is offline, or was not heard since the start.
     Unreached,
 }
 

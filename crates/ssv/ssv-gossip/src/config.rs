@@ -13,7 +13,7 @@ use thiserror::Error;
 pub struct Config {
     /// Key of this node, on secp256k1. It is not that of the operator.
     pub secret_key: [u8; 32],
-    /// The network.
+    /// Identifies the network.
     pub domain: [u8; 4],
     /// Address for connections, by TCP.
     pub listen: SocketAddr,
@@ -30,7 +30,7 @@ pub struct Config {
 /// Settings of the search for peers.
 #[derive(Clone, Debug)]
 pub struct Discovery {
-    /// Its port, by UDP.
+    /// UDP port.
     pub port: u16,
     /// Public address of this node. `None`: peers report it.
     pub address: Option<IpAddr>,
@@ -61,11 +61,11 @@ pub fn is_secret_key(bytes: &[u8; 32]) -> bool {
 /// Fate of a message.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum MessageVerdict {
-    /// It is relayed.
+    /// The message is relayed.
     Accept,
-    /// It is dropped.
+    /// The message is dropped.
     Ignore,
-    /// It is dropped, and counts against its peer.
+    /// The message is dropped, and counts against its peer.
     Reject,
 }
 
@@ -95,7 +95,7 @@ impl Subnets {
         self.0 & other.0 != 0
     }
 
-    /// Its subnets, ascending.
+    /// Subnets in ascending order.
     pub fn iter(self) -> impl Iterator<Item = u8> {
         (0..Self::COUNT).filter(move |subnet| self.0 >> subnet & 1 == 1)
     }

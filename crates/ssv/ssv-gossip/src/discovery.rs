@@ -21,11 +21,9 @@ const WANTED: usize = 16;
 /// Node of a network, by its record.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Found {
-    /// The node.
     pub peer: PeerId,
-    /// Its address for connections.
+    /// The node's address for connections.
     pub address: Multiaddr,
-    /// Its subnets.
     pub subnets: Subnets,
 }
 

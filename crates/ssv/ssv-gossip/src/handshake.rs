@@ -37,11 +37,9 @@ struct Metadata {
 /// Statement of a node about itself.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeInfo {
-    /// The node.
     pub peer: PeerId,
-    /// Its network.
+    /// The node's network.
     pub domain: [u8; 4],
-    /// Its subnets.
     pub subnets: Subnets,
 }
 

@@ -76,7 +76,7 @@ pub async fn run_ssv_operator(
     serve_ceremonies(SeatSigner::new(SignerHandle::Here(Box::new(signer))), listener, stop).await
 }
 
-/// The same with a signer that has opened the key for ceremonies.
+/// Takes part in key ceremonies with a signer that has opened the key for ceremonies.
 pub(crate) async fn serve_ceremonies(
     signer: SeatSigner,
     listener: TcpListener,

@@ -38,7 +38,7 @@ pub(crate) struct EventLoop {
     pub(crate) status: StatusReporter,
     /// Number of the operator, for its key ceremonies.
     pub(crate) number: watch::Sender<Option<OperatorId>>,
-    /// Its entry in the registry, for its seat.
+    /// The operator's entry in the registry, for its seat.
     pub(crate) listing: watch::Sender<Listing>,
 }
 

@@ -36,7 +36,6 @@ pub struct HomeSeat {
 /// Registration of this node's key.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct SeatOperator {
-    /// Its number.
     pub number: OperatorId,
     /// Account that has sent it.
     pub account: ExecutionAddress,
@@ -55,7 +54,7 @@ pub enum SeatStanding {
     Taken(SeatOperator),
     /// The operator does not accept the owner.
     NotAdmitted(SeatOperator),
-    /// It accepts the owner.
+    /// The operator accepts the owner.
     Ready(SeatOperator),
 }
 

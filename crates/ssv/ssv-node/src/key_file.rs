@@ -18,20 +18,10 @@ pub(crate) const MAX_KEY_BYTES: u64 = 64 << 10;
 pub enum KeyFileError {
     /// A file is not readable.
     #[error("cannot read {}: {source}", path.display())]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: io::Error,
-    },
+    Unreadable { path: PathBuf, source: io::Error },
     /// The private key of an operator is not usable.
     #[error("{}: {source}", path.display())]
-    PrivateKey {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: SealedKeyError,
-    },
+    PrivateKey { path: PathBuf, source: SealedKeyError },
 }
 
 /// File with the private key of an operator. It may be sealed with a password.

@@ -91,7 +91,8 @@ impl NodeConfig {
         OperatorKeyFile::read(&sealed).and_then(|file| file.open(&password)).map_err(refused)
     }
 
-    /// Its settings in the form of `settings.toml`. Those of the whole node would change its clusters, if it has some.
+    /// The configuration's settings in the form of `settings.toml`. Those of the whole node would change its
+    /// clusters, if it has some.
     pub(crate) fn settings(&self, own: &Settings, has_clusters: bool) -> Result<Table, OperatorError> {
         let text_if =
             |name, fits: fn(&str) -> bool| self.parsed(name, |text| fits(text).then(|| Value::from(text)));

@@ -26,7 +26,6 @@ impl OperatorId {
         }
     }
 
-    /// The number.
     pub const fn get(self) -> u64 {
         self.0.get()
     }
@@ -116,9 +115,7 @@ impl OperatorSet {
 /// Operator with its public key.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Operator {
-    /// Its id.
     pub id: OperatorId,
-    /// Its public key.
     pub key: OperatorPublicKey,
 }
 
@@ -166,7 +163,6 @@ impl Operators {
         Self::new(operators)
     }
 
-    /// Their ids.
     pub const fn set(&self) -> &OperatorSet {
         &self.set
     }

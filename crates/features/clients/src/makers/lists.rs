@@ -93,7 +93,7 @@ impl GitHubRelease {
 /// File of one program for one system.
 pub(super) struct Sought<'a> {
     pub(super) maker: &'a Maker,
-    /// Its entry in [`Recipe::sources`].
+    /// The program's entry in [`Recipe::sources`].
     pub(super) source: &'a str,
     system: &'a str,
 }

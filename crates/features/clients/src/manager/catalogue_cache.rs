@@ -20,12 +20,12 @@ pub(super) struct CatalogueCache {
     writes_seen: bool,
     web: Option<Web>,
     signed: Option<Arc<Catalogue>>,
-    /// The same as it was published, with its certificates.
+    /// The signed catalogue as it was published, with its certificates.
     published: Arc<[u8]>,
     built_in: std::sync::OnceLock<Arc<Catalogue>>,
     /// Time of the last request.
     asked_ms: Option<u64>,
-    /// Its error, as a sentence.
+    /// Error of the last request, as a sentence.
     pub(super) error: Option<String>,
 }
 

@@ -16,9 +16,9 @@ pub(crate) enum TestStart {
     #[default]
     Due,
     Passed,
-    /// Its help does not list these options. The owner decides.
+    /// The program's help does not list these options. The owner decides.
     Lacks(Vec<String>),
-    /// It does not start, or its download is refused. Has a sentence.
+    /// The program does not start, or its download is refused. Has a sentence.
     Failed(String),
 }
 

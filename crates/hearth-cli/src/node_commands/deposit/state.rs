@@ -16,7 +16,7 @@ use crate::output;
 /// Advice to an operator who reported this deposit as sent. The chain may not have it yet.
 const SENT: &str = "You sent a deposit. Wait until the chain has it. If you did not send it, or a final block has it, run: hearth deposit \
      undo";
-/// The same before that report.
+/// Advice to an operator who announced this deposit, and has not reported it as sent.
 const BEGUN: &str = "You announced this deposit. To see it: hearth stake. If you sent its file, run: hearth deposit \
                      done. Otherwise, run: hearth deposit undo";
 

@@ -31,7 +31,7 @@ const FORMS: [(&str, Replace); 11] = [
 pub(super) struct Redactor {
     /// Texts that no form describes, if there are any.
     known: Option<Regex>,
-    /// Their replacements, by the text in small letters.
+    /// Replacements of the known texts, by the text in small letters.
     replacements: BTreeMap<String, String>,
     forms: Vec<(Regex, Replace)>,
     seen: Placeholders,

@@ -32,7 +32,7 @@ pub struct CombinedHistory {
 /// State of the slashing protection file of the full keys.
 #[derive(Debug, Eq, PartialEq)]
 pub enum HistoryFile {
-    /// It is at this path.
+    /// The file is at this path.
     At(PathBuf),
     /// No operator had a history.
     NoHistory,
@@ -54,38 +54,22 @@ pub struct ValidatorHistory {
 pub enum MergeError {
     /// A file that the owner has named is not usable.
     #[error("--slashing-protection {}: {source}", path.display())]
-    Named {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: Box<UnusableHistory>,
-    },
+    Named { path: PathBuf, source: Box<UnusableHistory> },
     /// A history reaches into the future. Only the owner can decide whether the cluster has signed that.
     #[error("{}: {source}. If that history is false, move it away and run the command again", path.display())]
     Future {
-        /// The history.
+        /// Path of the history.
         path: PathBuf,
-        /// The cause.
         source: Box<SlashingDataError>,
     },
     /// The histories of a private network name two chains.
     #[error(
         "{} and {} are signing histories of different chains. Move the wrong one away", first.display(), second.display()
     )]
-    Chains {
-        /// One history.
-        first: PathBuf,
-        /// The other.
-        second: PathBuf,
-    },
+    Chains { first: PathBuf, second: PathBuf },
     /// The file at the output cannot be extended, and replacing it could lower a watermark.
     #[error("cannot add to {}: {source}. Move that file away, or choose another one with --output-history", path.display())]
-    Existing {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: Box<UnusableHistory>,
-    },
+    Existing { path: PathBuf, source: Box<UnusableHistory> },
     /// Validator clients take each JSON file in that folder for a keystore.
     #[error("{} is in the folder of the keystores. Choose a file outside of it with --output-history", .0.display())]
     AmongKeystores(PathBuf),

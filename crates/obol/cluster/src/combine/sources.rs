@@ -30,7 +30,7 @@ pub(super) struct Source {
 /// Reason why one signing history cannot be used.
 #[derive(Debug, Error)]
 pub enum UnusableHistory {
-    /// It is damaged, is from another chain, or reaches into the future.
+    /// The history is damaged, is from another chain, or reaches into the future.
     #[error(transparent)]
     File(Box<SlashingDataError>),
     /// The database cannot be opened.
@@ -39,7 +39,7 @@ pub enum UnusableHistory {
     /// The database cannot be read.
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// It has entries, but none of this cluster.
+    /// The history has entries, but none of this cluster.
     #[error(
         "it names no validator and no key share of this cluster lock. If it is from before a change of operators, \
          compare its last entries with those of the combined history"

@@ -64,7 +64,6 @@ pub struct RunningHandles {
     pub disclosure: DisclosureHandle,
     /// Absences and live drills.
     pub absence: AbsenceHandle,
-    /// The deposit.
     pub deposits: DepositHandle,
     /// The planned stake.
     pub stake_plan: StakePlan,
@@ -92,7 +91,7 @@ pub(super) struct Features<'a> {
     pub(super) peers: PeerProtocolsHandle,
     pub(super) driver: mpsc::Sender<TaskResult>,
     pub(super) signing: mpsc::WeakSender<Work>,
-    /// They end when this is dropped.
+    /// The tasks end when this is dropped.
     pub(super) tasks: &'a mut Tasks,
 }
 

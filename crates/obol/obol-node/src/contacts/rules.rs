@@ -46,7 +46,7 @@ pub(super) struct Subject {
 pub(super) enum Due {
     /// The node is offline.
     Offline,
-    /// It is online again since this time.
+    /// The operator is online again since this time.
     Back(UnixMillis),
 }
 

@@ -20,7 +20,7 @@ use super::{ObolApi, ObolApiError, call};
 
 /// Time between two requests.
 const PAUSE: Duration = Duration::from_secs(3_600);
-/// The same while a change needs more signatures.
+/// Time between two requests while a change needs more signatures.
 const SHORT_PAUSE: Duration = Duration::from_secs(600);
 /// How far the clock of another operator may be ahead.
 const AHEAD_S: u64 = 3_600;

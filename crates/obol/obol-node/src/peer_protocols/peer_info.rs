@@ -98,7 +98,7 @@ impl PeerInfoHandle {
         Self::with_quiet_time(profile, quiet_ms(spec), instance)
     }
 
-    /// The same for a node that knows no chain, and so signs nothing.
+    /// Handle for a node that knows no chain, and so signs nothing.
     pub(crate) fn without_chain(profile: OwnProfile, instance: InstanceId) -> Self {
         let quiet_ms = QUIET_ROUNDS * 1_000 * ROUND.as_secs();
         Self { runs_cluster: false, ..Self::with_quiet_time(profile, quiet_ms, instance) }

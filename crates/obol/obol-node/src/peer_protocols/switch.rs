@@ -79,9 +79,9 @@ struct Later {
 enum KeyShares {
     InUse,
     Stopping,
-    /// They could not be stopped. The next check of the disk allows another attempt.
+    /// The key shares could not be stopped. The next check of the disk allows another attempt.
     NotStopped,
-    /// They have stopped permanently, for the cluster with this lock.
+    /// The key shares have stopped permanently, for the cluster with this lock.
     Stopped(LockHash),
 }
 

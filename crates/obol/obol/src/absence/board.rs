@@ -39,7 +39,6 @@ impl AbsenceNote {
 pub struct KnownAbsence<'a> {
     /// Operator that is absent.
     pub by: OperatorIndex,
-    /// The absence.
     pub note: &'a AbsenceNote,
     /// Operators that permit it.
     pub permitted_by: &'a BTreeSet<OperatorIndex>,

@@ -24,11 +24,11 @@ use crate::enr::Enr;
 /// Existing validators whose keys a ceremony splits. The first operator has these keys.
 #[derive(Clone, Debug)]
 pub struct Split {
-    /// Their public keys, in the order of the lock.
+    /// The validators' public keys, in the order of the lock.
     pub validators: Vec<PublicKey>,
     /// Time of their registrations, in Unix seconds. Only a newer one replaces that of their old signer.
     pub registered_at_s: u64,
-    /// Their keys. Empty for the other operators.
+    /// The validators' keys. Empty for the other operators.
     pub keys: Arc<[SecretKey]>,
 }
 

@@ -170,7 +170,7 @@ impl Ceremony {
         Self::with(setup, networks)
     }
 
-    /// The same for a cluster of existing validators. Charon has no such ceremony.
+    /// Like [`Self::new`], for a cluster of existing validators. Charon has no such ceremony.
     pub fn split(
         definition: Definition,
         networks: &Networks,

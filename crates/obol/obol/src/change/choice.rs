@@ -16,9 +16,9 @@ use super::{Switch, SwitchAction, SwitchStep};
 pub enum Holding {
     /// No files: the operator leaves, or has lost them.
     Nothing,
-    /// Its files, but the operators have begun another change since.
+    /// The files of the change, but the operators have begun another one since.
     SetAside,
-    /// Its files, and it is the latest one.
+    /// The files of the change, which is the latest one.
     Latest {
         /// Whether this is a good time for the switch.
         may_agree: bool,

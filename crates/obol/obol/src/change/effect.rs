@@ -16,7 +16,7 @@ pub struct ChangeEffect {
     pub joining: u8,
     /// Threshold and number of operators of the old cluster.
     pub before: (Threshold, u8),
-    /// The same for the new one.
+    /// Threshold and number of operators of the new cluster.
     pub after: (Threshold, u8),
     pub(super) real_money: bool,
 }

@@ -50,7 +50,6 @@ impl ChangeMember {
         }
     }
 
-    /// The change.
     pub const fn plan(&self) -> &Arc<ChangePlan> {
         &self.plan
     }

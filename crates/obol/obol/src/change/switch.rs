@@ -43,7 +43,7 @@ pub enum SwitchStep {
     Agreed(Epoch),
     /// The old key share signs nothing for this epoch and all later ones.
     Stopped(Epoch),
-    /// The same, and the old key share is destroyed.
+    /// Like `Stopped`, and the old key share is destroyed.
     Destroyed(Epoch),
 }
 
@@ -251,7 +251,8 @@ impl Switch {
         stopped.get(self.stops_needed().saturating_sub(1)).map(|last| last.saturating_add(PAUSE))
     }
 
-    /// The same if the old key shares of some operators are lost. Each has an epoch from which it signs nothing.
+    /// Like [`Self::starts_at`], if the old key shares of some operators are lost. Each has an epoch from which
+    /// it signs nothing.
     ///
     /// The owner who confirms this can be wrong. So it replaces only the margin for dishonest operators: those
     /// that have not stopped must be too few to sign.

@@ -15,11 +15,8 @@ use crate::wire::notes::Note;
 /// Agreed absence of an operator.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct AgreedAbsence {
-    /// The operator.
     pub(super) operator: OperatorIndex,
-    /// Its begin.
     pub(super) from: UnixMillis,
-    /// Its end.
     pub(super) until: UnixMillis,
     /// Whether it was a drill.
     pub(super) is_drill: bool,

@@ -19,7 +19,6 @@ const HASHED_PREFIX: &[u8] = b"hearth: report\n1\n";
 /// Report of a month. Operators with the same notes have the same one.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct MonthlyReport {
-    /// The month.
     pub month: Month,
     /// Operators with observations.
     pub observers: BTreeSet<OperatorIndex>,
@@ -36,7 +35,6 @@ pub struct MonthlyReport {
 /// Month of one operator.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct OperatorMonth {
-    /// The operator.
     pub operator: OperatorIndex,
     /// Charter that applies to the operator, by its hash.
     pub charter: Option<Root>,

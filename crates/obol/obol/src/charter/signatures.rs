@@ -23,7 +23,6 @@ const NEVER: UnixMillis = UnixMillis::new(u64::MAX);
 /// Charter with its merged signatures.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct SignedCharter {
-    /// The charter.
     pub charter: Charter,
     /// Operators that signed it.
     pub signatures: BTreeMap<OperatorIndex, CharterSignature>,

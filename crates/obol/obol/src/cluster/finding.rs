@@ -75,9 +75,7 @@ pub enum Outcome {
 /// Check with its result.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Finding {
-    /// The check.
     pub check: Check,
-    /// Its result.
     pub outcome: Outcome,
 }
 

@@ -25,7 +25,6 @@ pub enum Unusable {
     /// The ENR of an operator is invalid, so its node cannot be identified.
     #[error("the ENR of {operator}: {error}")]
     Enr {
-        /// The operator.
         operator: OperatorIndex,
         /// Problem with the ENR.
         error: EnrError,

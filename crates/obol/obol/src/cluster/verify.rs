@@ -120,7 +120,7 @@ pub(super) fn network_of<'a>(plan: &Definition, networks: &'a Networks) -> Resul
 }
 
 impl Definition {
-    /// Its network, if that is one of these.
+    /// The definition's network, if that is one of these.
     pub fn network_in<'a>(&self, networks: &'a Networks) -> Option<&'a Network> {
         networks.by_fork_version(fork_version(self)?)
     }

@@ -48,7 +48,7 @@ pub enum AbsenceReason {
     Drill,
     /// No absence: asks the owners of the other nodes whether they agree to a drill.
     DrillProposal,
-    /// The same for a drill without the first beacon node.
+    /// Like `DrillProposal`, for a drill without the first beacon node.
     UnplugProposal,
     /// No absence: ends the drills of all operators.
     DrillStop,
@@ -92,11 +92,11 @@ impl AbsenceReason {
 /// Progress of an absence.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum AbsenceStage {
-    /// It is requested, and counts if enough operators permit it.
+    /// The absence is requested, and counts if enough operators permit it.
     Open,
     /// The operator does not use it, even if the others permit it later.
     Withdrawn,
-    /// It ends early, with this epoch.
+    /// The absence ends early, with this epoch.
     Over(Epoch),
 }
 
@@ -105,7 +105,6 @@ pub enum AbsenceStage {
 pub struct AbsenceNote {
     /// Number of the absence. A later request with the same number replaces it.
     pub number: u32,
-    /// Its reason.
     pub reason: AbsenceReason,
     /// First epoch.
     pub first: Epoch,
@@ -113,7 +112,6 @@ pub struct AbsenceNote {
     pub last: Epoch,
     /// Time of the request.
     pub asked: UnixMillis,
-    /// Its progress.
     pub stage: AbsenceStage,
 }
 

@@ -39,7 +39,7 @@ pub struct Charter {
     pub signed_duties: u32,
     /// Hours after which an offline operator is back.
     pub answer_hours: u32,
-    /// The same while no other operator may go offline.
+    /// Replaces `answer_hours` while no other operator may go offline.
     pub urgent_answer_hours: u32,
     /// Hours of agreed absence in a month that do not count.
     pub absence_hours: u32,

@@ -45,7 +45,6 @@ pub struct DrillNote {
     pub end: Option<DrillEnd>,
     /// Beginning of the drill.
     pub began: UnixMillis,
-    /// Its end.
     pub ended: UnixMillis,
     /// Duties of the drill.
     pub during: DutyFigures,

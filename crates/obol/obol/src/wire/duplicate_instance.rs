@@ -37,7 +37,6 @@ pub struct InstanceId {
 /// Statement that an instance was running at a certain time.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Presence {
-    /// The instance.
     pub instance: InstanceId,
     /// Time of the statement by the instance's clock.
     pub said: UnixMillis,

@@ -59,7 +59,7 @@ impl Change {
 pub enum NotWithdrawn {
     /// The operator has no open vote.
     NoVote,
-    /// Its node has confirmed the vote. The others can complete the change with that.
+    /// The operator's node has confirmed the vote. The others can complete the change with that.
     Confirmed,
 }
 

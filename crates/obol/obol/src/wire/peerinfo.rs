@@ -37,11 +37,11 @@ pub fn announced_version() -> String {
 /// Whether a node follows the chain through its beacon nodes. Without it, the node performs no duties.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ChainAccess {
-    /// It follows the chain.
+    /// The node follows the chain.
     Following,
-    /// It follows the chain, but without an execution client.
+    /// The node follows the chain, but without an execution client.
     NoExecution,
-    /// Its beacon nodes are syncing.
+    /// The node's beacon nodes are syncing.
     Syncing,
     /// None of its beacon nodes can be used.
     NoBeaconNode,
@@ -110,11 +110,11 @@ pub struct IdleReport {
 /// How a program takes part from Gloas on.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum GloasSupport {
-    /// It stops, or signs in forms that this version does not use.
+    /// The program stops, or signs in forms that this version does not use.
     Lacking,
-    /// It has the same forms as this node.
+    /// The program has the same forms as this node.
     Hearth,
-    /// It has Obol's forms. Those of blocks differ from Hearth's.
+    /// The program has Obol's forms. Those of blocks differ from Hearth's.
     Obol,
 }
 

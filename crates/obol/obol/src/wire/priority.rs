@@ -57,7 +57,6 @@ pub struct Preferences {
 pub struct SignedPreferences {
     /// Author of the preferences.
     pub operator: OperatorIndex,
-    /// The preferences.
     pub preferences: Preferences,
     /// Encoded message, including the signature.
     pub bytes: Vec<u8>,

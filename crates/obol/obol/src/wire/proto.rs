@@ -256,7 +256,6 @@ pub(crate) struct PriorityTopicResult {
 /// Entry with its score.
 #[derive(Clone, Eq, PartialEq, prost::Message)]
 pub(crate) struct PriorityScoredResult {
-    /// The entry.
     #[prost(message, optional, tag = "1")]
     pub(crate) priority: Option<Any>,
     /// Score of the entry.
@@ -267,7 +266,6 @@ pub(crate) struct PriorityScoredResult {
 /// `google.protobuf.Value` with a text in it.
 #[derive(Clone, Eq, PartialEq, prost::Message)]
 pub(crate) struct StringValue {
-    /// The text.
     #[prost(string, tag = "3")]
     pub(crate) string_value: String,
 }

@@ -38,7 +38,7 @@ pub struct SeenHour {
 pub struct SeenNote {
     /// Days since 1970, in UTC.
     pub day: u64,
-    /// Its 24 hours.
+    /// The day's 24 hours.
     pub hours: Vec<SeenHour>,
 }
 
@@ -85,7 +85,7 @@ impl SeenNote {
         is_day.then_some(Self { day, hours })
     }
 
-    /// Its hours, counted since 1970.
+    /// The day's hours, counted since 1970.
     pub fn numbered_hours(&self) -> impl Iterator<Item = (u64, &SeenHour)> {
         (self.day.saturating_mul(DAY_HOURS)..).zip(&self.hours)
     }

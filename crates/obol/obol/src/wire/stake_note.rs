@@ -28,7 +28,6 @@ pub struct NotedRequest {
 /// All current requests of an operator, newest first.
 #[derive(Clone, Eq, PartialEq, prost::Message)]
 pub struct StakeNote {
-    /// The requests.
     #[prost(message, repeated, tag = "1")]
     pub requests: Vec<NotedRequest>,
 }

@@ -95,7 +95,6 @@ pub struct OldCluster {
     pub lock: LockHash,
     /// Node keys of its operators, in order.
     pub operators: Vec<NodePublicKey>,
-    /// Its threshold.
     pub threshold: Threshold,
 }
 

@@ -96,7 +96,6 @@ pub enum OutsideDutyWindow {
     /// The duty is more than two epochs ahead.
     #[error("duty {duty} is more than {EPOCHS_AHEAD} epochs after epoch {now}")]
     TooFarAhead {
-        /// The duty.
         duty: Duty,
         /// Current epoch.
         now: Epoch,
@@ -104,17 +103,13 @@ pub enum OutsideDutyWindow {
     /// The deadline of the duty has passed.
     #[error("duty {duty} expired at {deadline} ms")]
     Expired {
-        /// The duty.
         duty: Duty,
         /// Deadline of the duty.
         deadline: UnixMillis,
     },
     /// The duty never expires, and the cluster does not use consensus for it.
     #[error("there is no consensus for {duty}")]
-    NoConsensus {
-        /// The duty.
-        duty: Duty,
-    },
+    NoConsensus { duty: Duty },
 }
 
 impl<'a> DutyGater<'a> {

@@ -32,7 +32,7 @@ pub(super) struct Computer {
     program: PathBuf,
     /// Folder with all files of this computer.
     disk: PathBuf,
-    /// Its simulated clients.
+    /// The computer's simulated clients.
     clients: Server,
     /// Port for its peers in SSV Network.
     port: u16,

@@ -28,7 +28,7 @@ const COMPANIES: [(&str, &str, &str, u128); 5] = [
     ("Fictional Operators", "Sandcastle Servers", "Ruritania", 1_500_000_000),
     ("Made-Up Infrastructure", "Paper Cloud", "Atlantis", 700_000_000),
 ];
-/// Their operator keys. They protect nothing, and new ones would delay each rehearsal by seconds.
+/// The professionals' operator keys. They protect nothing, and new ones would delay each rehearsal by seconds.
 const KEYS: &str = include_str!("practice_keys.txt");
 /// Id of a professional in commands, less its number in SSV Network.
 const ID_OFFSET: u8 = 100;
@@ -40,7 +40,7 @@ pub(super) struct Professional {
     pub(super) name: &'static str,
     pub(super) key: OperatorPrivateKey,
     pub(super) ceremony_port: u16,
-    /// Its entry in the directory.
+    /// The operator's entry in the directory.
     entry: Value,
 }
 

@@ -63,7 +63,7 @@ struct Ledger {
     records: BTreeMap<Slot, BTreeMap<ValidatorIndex, Validator>>,
     withdrawal_queues: BTreeMap<Slot, VecDeque<PendingWithdrawal>>,
     withdrawals: BTreeMap<Slot, Vec<(ValidatorIndex, u64)>>,
-    /// Its balances are copies. [`Self::update_records`] renews them before each use.
+    /// The state's balances are copies. [`Self::update_records`] renews them before each use.
     state: State,
     contracts: Contracts,
 }

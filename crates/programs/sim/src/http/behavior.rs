@@ -14,22 +14,23 @@ use super::{SharedChain, refuse};
 /// Way in which a beacon node differs from the plain simulated one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Behavior {
-    /// It answers 400 for the second version of the routes for proposers and for its own version.
+    /// The beacon node answers 400 for the second version of the routes for proposers and for its own version.
     UnknownVersionIsBadRequest,
-    /// It refuses a stream of events with the topic `head_v2`.
+    /// The beacon node refuses a stream of events with the topic `head_v2`.
     UnknownTopicIsBadRequest,
-    /// It lacks the route for attestation rewards, and answers 404 without a body.
+    /// The beacon node lacks the route for attestation rewards, and answers 404 without a body.
     NoAttestationRewards,
-    /// It answers 500 for liveness.
+    /// The beacon node answers 500 for liveness.
     NoLiveness,
-    /// It answers 202 without a reason for a block that it is importing. The first request for that header fails.
+    /// The beacon node answers 202 without a reason for a block that it is importing. The first request for
+    /// that header fails.
     NoReasonForKnownBlock,
     /// Without sync committee messages, it answers with a contribution that has none.
     EmptyContribution,
-    /// It lacks the states before this slot. After a start from a checkpoint, that is the slot of the checkpoint with
-    /// Grandine, and the newest finalized one with Lighthouse.
+    /// The beacon node lacks the states before this slot. After a start from a checkpoint, that is the slot of
+    /// the checkpoint with Grandine, and the newest finalized one with Lighthouse.
     NoStatesBefore(Slot),
-    /// It lacks the blocks before this slot. By default, Grandine loads none from before its checkpoint.
+    /// The beacon node lacks the blocks before this slot. By default, Grandine loads none from before its checkpoint.
     NoBlocksBefore(Slot),
 }
 
@@ -45,7 +46,7 @@ impl Behavior {
         Self::EmptyContribution,
     ];
 
-    /// Its refusal of a request.
+    /// Refusal of a request by a beacon node with this behavior.
     fn refusal(self, uri: &Uri, chain: &SharedChain) -> Option<Response> {
         let path = uri.path();
         let is_newer = path == "/eth/v2/node/version" || path.starts_with("/eth/v2/validator/duties/proposer/");

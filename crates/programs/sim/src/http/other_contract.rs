@@ -14,7 +14,6 @@ pub type Outcome = Result<(Vec<u8>, Vec<ContractLog>), Vec<u8>>;
 /// Contract in addition to those of the protocol.
 #[derive(Clone, Copy, Debug)]
 pub struct OtherContract {
-    /// Its address.
     pub address: ExecutionAddress,
     /// Performs a call after these events, in this block.
     pub rules: fn(&[ContractLog], BlockRef, &ContractCall) -> Outcome,

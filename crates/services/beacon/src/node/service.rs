@@ -216,7 +216,7 @@ impl BeaconNode {
         self.late(PUBLISH, within)
     }
 
-    /// The same for a node that did not make a block in time.
+    /// Returns the error for a node that did not make a block in time.
     pub(crate) fn makes_late(&self, within: Duration) -> BeaconError {
         self.late(PRODUCE, within)
     }

@@ -79,7 +79,7 @@ impl Search {
         self.insert(query, false);
     }
 
-    /// The same for a duty that this node learns of afterwards. It has only a settled result.
+    /// Starts the search for a duty that this node learns of afterwards. It has only a settled result.
     pub fn add_unseen(&mut self, query: DutyQuery) {
         self.insert(query, true);
     }

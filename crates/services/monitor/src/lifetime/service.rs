@@ -12,9 +12,9 @@ const WINDOWS_TASK: &str = "Hearth node";
 /// State of the service.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Service {
-    /// It starts the node with the computer.
+    /// The service starts the node with the computer.
     On,
-    /// It does not.
+    /// The service does not start the node with the computer.
     Off,
     /// There is no such service.
     Missing,

@@ -11,11 +11,11 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// Result of a command.
 #[derive(Debug)]
 pub(super) enum Reply {
-    /// It succeeded with this output.
+    /// The tool succeeded with this output.
     Output(String),
-    /// It failed with this message.
+    /// The tool failed with this message.
     Failure(String),
-    /// It did not start, or did not end in time.
+    /// The tool did not start, or did not end in time.
     Unknown,
 }
 

@@ -13,7 +13,6 @@ use super::beacon_state;
 pub struct OwnChain {
     /// State of each beacon node.
     pub statuses: watch::Receiver<Vec<NodeStatus>>,
-    /// Their chain.
     pub spec: Arc<ChainSpec>,
 }
 

@@ -262,7 +262,7 @@ impl DutyLog {
         self.records.get(&duty).map_or_else(|| self.is_foreign(spec.due(duty)), |record| !counts(record))
     }
 
-    /// The same for all attestations of an epoch.
+    /// Like [`Self::skips_duty`], for all attestations of an epoch.
     pub(super) fn skips_epoch(&self, spec: &ChainSpec, epoch: Epoch) -> bool {
         let records = self.records.values();
         let mut votes = records

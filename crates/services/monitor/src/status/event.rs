@@ -114,7 +114,6 @@ impl StatusEvent {
 
 /// Chain that the node follows.
 pub struct Followed {
-    /// Its parameters.
     pub spec: Arc<ChainSpec>,
     /// State of each beacon node.
     pub statuses: watch::Receiver<Vec<NodeStatus>>,
@@ -147,12 +146,7 @@ pub enum ClusterEvent {
     /// Progress of a duty.
     Duty(DutyEvent),
     /// Next duty and next block, with their times.
-    Next {
-        /// The duty.
-        duty: Option<(Duty, UnixMillis)>,
-        /// The block.
-        block: Option<(Duty, UnixMillis)>,
-    },
+    Next { duty: Option<(Duty, UnixMillis)>, block: Option<(Duty, UnixMillis)> },
     /// All validators of a cluster whose validators come and go.
     Members(Vec<ValidatorDetail>),
     /// Numbers of the operators in the registry of their network, in their order.

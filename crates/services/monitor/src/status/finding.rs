@@ -32,7 +32,7 @@ pub enum Finding {
     Outlook(UpcomingDuties),
     /// Result of a duty on the chain.
     OnChain(Duty, OnChain),
-    /// The same for a duty of these validators in which this node took no part.
+    /// Result on the chain of a duty of these validators in which this node took no part.
     Unseen(Duty, Vec<ValidatorIndex>, OnChain),
     /// Result for the sums, with the metrics of the cluster if it runs.
     Tally(Box<Tally>, Option<Box<Metrics>>),

@@ -9,7 +9,7 @@ use hearth_types::{OperatorIndex, UnixMillis};
 
 /// Silence after which a peer counts as offline.
 const SILENCE_MS: u64 = 60_000;
-/// The same for a peer that was never connected since the start.
+/// Replaces [`SILENCE_MS`] for a peer that was never connected since the start.
 const FIRST_SEARCH_MS: u64 = 30_000;
 
 fn seat(cluster: &mut ClusterView, operator: OperatorIndex) -> Option<&mut OperatorStatus> {
@@ -71,7 +71,6 @@ pub(super) fn ping(
 pub struct PeerProgram {
     /// Name of the program.
     pub client: String,
-    /// Its version.
     pub version: String,
     /// Name of the operator. May be empty.
     pub nickname: String,
@@ -85,7 +84,7 @@ pub struct PeerProgram {
     pub misfit: Option<String>,
     /// Whether it follows the chain. `None`: it does not report that.
     pub chain: Option<ChainCheck>,
-    /// Its support for Gloas.
+    /// The program's support for Gloas.
     pub gloas: GloasFit,
 }
 
@@ -95,9 +94,9 @@ pub enum GloasFit {
     /// No problem is known.
     #[default]
     Fits,
-    /// It needs an update.
+    /// The program needs an update.
     Outdated,
-    /// It exchanges blocks in another form.
+    /// The program exchanges blocks in another form.
     OtherBlocks,
 }
 

@@ -60,11 +60,11 @@ pub enum ViewPart {
 pub enum KeyShareCheck {
     /// The operator has proved its key shares.
     Held,
-    /// It has those of another cluster.
+    /// The operator has the key shares of another cluster.
     OfAnotherCluster,
-    /// It has none.
+    /// The operator has no key shares.
     Missing,
-    /// Its validator client has them.
+    /// The operator's validator client has the key shares.
     InValidatorClient,
     /// The operator's program does not support challenges.
     Unable,

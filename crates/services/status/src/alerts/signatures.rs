@@ -15,9 +15,10 @@ use crate::operator_state::{Signatures, operator_state};
 
 /// Attestation duties in a row without an operator's signature after which it counts as absent.
 const ABSENT_AFTER: u32 = 2;
-/// The same until an alert, and until a new connection no longer makes its state unknown.
+/// Unsigned attestation duties in a row until an alert, and until a new connection no longer makes the operator's
+/// state unknown.
 const MISSING: u32 = 8;
-/// The same for this node, whose own signatures need no message.
+/// Replaces [`MISSING`] for this node, whose own signatures need no message.
 const OWN_MISSING: u32 = 2;
 /// Time without a signature after which there is an alert. A restarted node may have to wait for two epochs.
 pub(super) const TOLD_AFTER_MS: u64 = 15 * MINUTE;
@@ -49,7 +50,7 @@ struct Operator {
     signed_ms: Option<u64>,
     /// Duties in a row that others signed without it, since it is connected. Those during a report do not count.
     skipped: u32,
-    /// The same for duties without a decision, in which it sent no consensus message.
+    /// Like `skipped`, for duties without a decision in which the operator sent no consensus message.
     unheard: u32,
     /// Start of its latest connection, or end of a wait that it reported in time.
     expected_since_ms: u64,

@@ -15,7 +15,7 @@ const UNKNOWN: Delays = Delays { raise_ms: 60 * MINUTE, clear_ms: 0 };
 /// Accounts in SSV Network that the owner follows. The default follows none.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct SsvStatus {
-    /// Their validators. Those with the same operators have one balance.
+    /// Validators of the accounts. Those with the same operators have one balance.
     pub clusters: Vec<SsvCluster>,
     /// Operators of these validators.
     pub operators: Vec<SsvOperator>,
@@ -30,13 +30,11 @@ pub struct SsvStatus {
 /// Validators of one account with the same operators.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct SsvCluster {
-    /// The account.
     pub owner: String,
     /// Numbers of the operators.
     pub operators: Vec<u64>,
     /// Number of validators.
     pub validators: u32,
-    /// Their balance.
     pub balance: SsvBalance,
     /// Number of validators that were removed within a day.
     pub removed: u32,
@@ -47,16 +45,15 @@ pub struct SsvCluster {
 pub enum SsvBalance {
     /// The validators can be liquidated from this time on.
     LastsUntil(u64),
-    /// It has no costs.
+    /// The cluster has no costs.
     Unlimited,
-    /// It was too low, and the operators have stopped.
+    /// The balance was too low, and the operators have stopped.
     Liquidated,
 }
 
 /// Operator of validators.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct SsvOperator {
-    /// Its number.
     pub number: u64,
     /// Whether it has left the network.
     pub has_left: bool,
@@ -67,7 +64,6 @@ pub struct SsvOperator {
 /// Validator of the owner whose key shares appear under another key.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct SsvCopy {
-    /// Its key.
     pub validator: ValidatorPubkey,
     /// Whether it can be slashed or miss its duties as it runs.
     pub is_acute: bool,

@@ -24,7 +24,7 @@ const FLAPPING_CLEAR_MS: u64 = 30 * MINUTE;
 pub enum Transition {
     /// The alert started.
     Raised(Alert),
-    /// Its severity changed.
+    /// The alert's severity changed.
     Changed(Alert),
     /// The alert ended.
     Resolved(Alert),

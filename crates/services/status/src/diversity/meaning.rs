@@ -32,9 +32,9 @@ static CITIES: LazyLock<Names> = LazyLock::new(|| Names::new(names::CITIES.iter(
 /// One thing that a text names.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Meaning {
-    /// The same for all its spellings.
+    /// Equal for all spellings of the thing.
     pub key: String,
-    /// Its usual name, or the text itself for an unknown thing.
+    /// Usual name, or the text itself for an unknown thing.
     pub name: String,
 }
 

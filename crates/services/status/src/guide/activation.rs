@@ -17,7 +17,7 @@ pub(super) enum Activation {
     Due,
     /// The operators with these names have.
     Announced(Vec<String>),
-    /// It is sent, and not final.
+    /// The deposit is sent, and not final.
     Sent,
     /// The validators have their stake.
     Paid,

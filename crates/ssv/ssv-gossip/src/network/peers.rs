@@ -20,7 +20,7 @@ const MAX_BANS: usize = 10_000;
 
 struct Peer {
     since: Instant,
-    /// Its address, if it has opened the connection.
+    /// The peer's address, if it has opened the connection.
     inbound: Option<IpAddr>,
     has_greeted: bool,
 }

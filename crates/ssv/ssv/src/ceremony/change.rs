@@ -53,7 +53,6 @@ pub enum InvalidChange {
     Proofs {
         /// Number of the validator, from one.
         number: usize,
-        /// The cause.
         source: ProofsError,
     },
     /// The operators stay the same.

@@ -39,7 +39,6 @@ pub(super) const PAUSE_MS: u64 = 300_000;
 /// Time and source of a request.
 #[derive(Clone, Copy, Debug)]
 pub struct Arrival {
-    /// The time.
     pub now: UnixMillis,
     /// Address that stands for the network of its sender.
     pub home: IpAddr,

@@ -9,7 +9,6 @@ use crate::operators::OperatorId;
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
 #[error("operator {operator} {rule}")]
 pub struct Violation {
-    /// The operator.
     pub operator: OperatorId,
     /// The broken rule.
     pub rule: Rule,

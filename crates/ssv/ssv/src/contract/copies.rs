@@ -30,7 +30,6 @@ use crate::shares_data::SharesData;
     .other.abbreviated()
 )]
 pub struct CopiedShares {
-    /// The validator.
     pub validator: ValidatorPubkey,
     /// The other validator.
     pub other: ValidatorPubkey,
@@ -53,7 +52,6 @@ pub enum CopyRisk {
 pub struct FoundCopy {
     /// Both validators.
     pub shares: CopiedShares,
-    /// Its danger.
     pub risk: CopyRisk,
     /// Whether one of the given accounts has ever registered the validator.
     pub is_of_owner: bool,
@@ -86,13 +84,13 @@ impl NetworkState {
         self.find_copies(&own).into_iter().map(|(shares, _)| shares).collect()
     }
 
-    /// The same for all validators that an account has ever registered.
+    /// Like [`Self::copies`], for all validators that an account has ever registered.
     pub fn copies_of_owner(&self, owner: OwnerAddress) -> Vec<CopiedShares> {
         let own = self.tables.published.keys().filter(|(_, account)| *account == owner);
         self.copies(&Vec::from_iter(own.map(|(validator, _)| *validator)), Some(owner))
     }
 
-    /// The same for all validators of the network. `owners` are the accounts of the caller.
+    /// Like [`Self::copies`], for all validators of the network. `owners` are the accounts of the caller.
     pub fn all_copies(&self, owners: &[OwnerAddress]) -> Vec<FoundCopy> {
         let mut all = Fingerprints::new();
         let mut of_owners = BTreeSet::new();
@@ -114,7 +112,7 @@ impl NetworkState {
             .collect()
     }
 
-    /// The same for the validators of a file. Its key shares may have been copied before their registration.
+    /// Copies among the validators of a file. Its key shares may have been copied before their registration.
     pub(super) fn copies_of_file(&self, file: &[KeyShares]) -> Vec<CopiedShares> {
         let mut own = self.shares_of(&file.iter().map(|one| (one.validator(), Some(one.owner()))).collect());
         for one in file {

@@ -26,9 +26,8 @@ pub struct ClusterEvent {
 pub enum Event {
     /// An operator registered.
     OperatorAdded {
-        /// Its number.
         operator: OperatorId,
-        /// Its account.
+        /// The operator's account.
         owner: ExecutionAddress,
         /// Text of its public key. It may be no key, and is empty if the bytes are no text.
         key: String,
@@ -39,7 +38,6 @@ pub enum Event {
     OperatorRemoved(OperatorId),
     /// An owner registered a validator. The contract does not check the content.
     ValidatorAdded {
-        /// Its cluster.
         cluster: ClusterEvent,
         /// Public key of the validator.
         validator: Vec<u8>,
@@ -48,7 +46,6 @@ pub enum Event {
     },
     /// An owner removed a validator.
     ValidatorRemoved {
-        /// Its cluster.
         cluster: ClusterEvent,
         /// Public key of the validator.
         validator: Vec<u8>,
@@ -66,7 +63,6 @@ pub enum Event {
     ClusterChanged(ClusterEvent),
     /// An owner chose the fee recipient of all its validators.
     FeeRecipientChanged {
-        /// The owner.
         owner: OwnerAddress,
         /// The fee recipient.
         recipient: ExecutionAddress,

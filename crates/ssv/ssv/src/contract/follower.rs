@@ -185,7 +185,7 @@ impl Follower {
         self.state.take_rows()
     }
 
-    /// The same as a value.
+    /// Ends the follower, and returns its state.
     pub fn into_state(self) -> NetworkState {
         self.state
     }

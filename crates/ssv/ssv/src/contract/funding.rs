@@ -50,7 +50,7 @@ impl Funding {
         self.balance.saturating_sub(self.collateral()).checked_div(self.burn_rate)
     }
 
-    /// The same in full days.
+    /// [`Self::runway_blocks`] in full days.
     pub fn runway_days(&self) -> Option<u64> {
         let blocks = self.runway_blocks()?;
         Some(u64::try_from(blocks / BLOCKS_A_DAY).unwrap_or(u64::MAX))

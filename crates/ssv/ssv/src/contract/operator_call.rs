@@ -21,9 +21,8 @@ pub const FEE_STEP: u128 = 100_000;
 pub enum OperatorAction<'a> {
     /// Register an operator with this key and fee. A private one accepts only accounts that it has admitted.
     Register {
-        /// Its public key.
         key: &'a OperatorPublicKey,
-        /// Its fee. A fee of 0 can never be raised.
+        /// The operator's fee. A fee of 0 can never be raised.
         fee: u128,
         /// Whether it is private.
         is_private: bool,
@@ -103,7 +102,7 @@ impl Contracts {
         self.number(&abi::getOperatorEarningsCall { operatorId: operator.get() })
     }
 
-    /// The same for SSV tokens, which also have 18 decimals.
+    /// Like [`Self::earnings`], for SSV tokens, which also have 18 decimals.
     pub fn token_earnings(&self, operator: OperatorId) -> View<u128> {
         self.number(&abi::getOperatorEarningsSSVCall { operatorId: operator.get() })
     }

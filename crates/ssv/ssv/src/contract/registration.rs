@@ -94,7 +94,6 @@ pub enum RegistrationProblem {
     Undecryptable {
         /// Number of the validator in the file, from one.
         number: usize,
-        /// The operator.
         operator: OperatorId,
     },
     /// The registration has the nonce and the operators of the file, but other key shares.
@@ -123,7 +122,6 @@ pub enum RegistrationProblem {
         wait(.minutes)
     )]
     RecentlyRemoved {
-        /// The validator.
         validator: ValidatorPubkey,
         /// Expected wait. Zero: finality is overdue.
         minutes: u64,
@@ -144,12 +142,7 @@ pub enum RegistrationProblem {
         "the validator {} is registered by the account {owner}. Remove it from SSV Network first",
         .validator.abbreviated()
     )]
-    Registered {
-        /// The validator.
-        validator: ValidatorPubkey,
-        /// The account.
-        owner: OwnerAddress,
-    },
+    Registered { validator: ValidatorPubkey, owner: OwnerAddress },
 }
 
 fn wait(minutes: &u64) -> String {

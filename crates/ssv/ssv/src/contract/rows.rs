@@ -13,9 +13,9 @@ use crate::shares_data::SharesData;
 /// Entry of the state.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Row {
-    /// Its name. A later row with the same name replaces it.
+    /// The row's name. A later row with the same name replaces it.
     pub key: String,
-    /// Its content. `None`: it is removed.
+    /// The row's content. `None`: it is removed.
     pub value: Option<String>,
     /// Validators that it removes, and those of this operator that it liquidates. A later row may bring them back.
     pub interrupted: Vec<ValidatorPubkey>,

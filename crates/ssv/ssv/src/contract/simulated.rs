@@ -43,7 +43,7 @@ impl SimulatedEvents {
         self.add_operator_with_fee(id, key, 0);
     }
 
-    /// The same with a fee for each block and 32 ETH, in wei.
+    /// Registers an operator with a fee for each block and 32 ETH, in wei.
     pub fn add_operator_with_fee(&mut self, id: OperatorId, key: &str, fee: u128) {
         self.emit(&abi::OperatorAdded {
             operatorId: id.get(),

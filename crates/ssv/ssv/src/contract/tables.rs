@@ -16,7 +16,7 @@ use crate::shares_data::SharesData;
 /// Operator that registered and has not left.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct RegisteredOperator {
-    /// Its account.
+    /// The operator's account.
     pub owner: ExecutionAddress,
     /// Text of its public key. It may be no key.
     pub key: String,

@@ -49,7 +49,7 @@ impl Currency {
 /// Operator as the contract has it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct OperatorFacts {
-    /// Its account.
+    /// The operator's account.
     pub owner: ExecutionAddress,
     /// Fee for each block and each 32 ETH of stake, in wei.
     pub fee: u128,

@@ -82,12 +82,7 @@ pub enum SharesError {
     NoOperatorKey(OperatorId),
     /// The public key of an operator is not usable.
     #[error("the public key of operator {operator} is not usable: {source}")]
-    OperatorKey {
-        /// The operator.
-        operator: OperatorId,
-        /// The cause.
-        source: InvalidOperatorKey,
-    },
+    OperatorKey { operator: OperatorId, source: InvalidOperatorKey },
     /// The operators are not allowed.
     #[error(transparent)]
     Operators(#[from] InvalidOperators),
@@ -108,12 +103,7 @@ pub enum SharesError {
     Length(#[from] SharesLength),
     /// The public key of a key share is no key.
     #[error("the key share of operator {operator} is damaged: {source}")]
-    ShareKey {
-        /// The operator.
-        operator: OperatorId,
-        /// The cause.
-        source: InvalidPoint,
-    },
+    ShareKey { operator: OperatorId, source: InvalidPoint },
     /// Two operators have one key share.
     #[error("operators {first} and {second} have the same key share. Make a new file")]
     SameShare {
@@ -143,10 +133,7 @@ pub enum SharesError {
     #[error(
         "the key share of operator {operator} does not fit the others, so it could not sign. Make a new file"
     )]
-    Stray {
-        /// The operator.
-        operator: OperatorId,
-    },
+    Stray { operator: OperatorId },
 }
 
 /// Reason why an operator cannot use its key share.
@@ -159,14 +146,8 @@ pub enum OwnShareError {
     NotAnOperator,
     /// The key share does not open.
     #[error("operator {operator} cannot decrypt its key share. Make a new file")]
-    Undecryptable {
-        /// The operator.
-        operator: OperatorId,
-    },
+    Undecryptable { operator: OperatorId },
     /// The key share opens, but has another public key than stated.
     #[error("operator {operator} has a wrong key share, with which it cannot sign. Make a new file")]
-    WrongShare {
-        /// The operator.
-        operator: OperatorId,
-    },
+    WrongShare { operator: OperatorId },
 }

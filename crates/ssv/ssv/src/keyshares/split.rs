@@ -48,10 +48,7 @@ pub enum SplitError {
     },
     /// The public key of an operator cannot encrypt.
     #[error("the public key of operator {operator} cannot encrypt a key share. Check the key")]
-    Encryption {
-        /// The operator.
-        operator: OperatorId,
-    },
+    Encryption { operator: OperatorId },
     /// The caller stopped the work.
     #[error("stopped")]
     Interrupted,

@@ -13,7 +13,6 @@ use super::{Note, NoteKey, Notes, SignedNote};
 pub struct ExportedNote {
     /// Operator that signed it.
     pub author: OperatorIndex,
-    /// Its content.
     pub note: Note,
     /// Signature of the author's node key.
     pub signature: Vec<u8>,

@@ -18,7 +18,7 @@ use crate::requests::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
 /// Address of the practice wallet.
 pub const WALLET: ExecutionAddress = hearth_types::typed::PRACTICE_WALLET;
 
-/// Its balance at genesis.
+/// The wallet's balance at genesis.
 pub(super) const FUNDS_WEI: u128 = 10_000 * GWEI * GWEI;
 /// Most transactions. The chain keeps all of them.
 pub(super) const MAX_TRANSACTIONS: usize = 1_000;

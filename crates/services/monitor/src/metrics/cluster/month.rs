@@ -41,7 +41,6 @@ impl MonthMetrics {
 pub struct Fraction {
     /// The part, which may be negative.
     pub part: i128,
-    /// The whole.
     pub whole: u64,
 }
 

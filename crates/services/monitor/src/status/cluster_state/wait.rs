@@ -48,7 +48,7 @@ enum Cause {
 enum Standstill {
     /// The waits of enough operators are over then.
     Until(UnixMillis),
-    /// It also needs operators that have named no end.
+    /// The cluster also needs operators that have named no end.
     AtLeastUntil(UnixMillis),
 }
 

@@ -133,7 +133,7 @@ impl World {
         self.run_with(epochs, |folder, epoch| folder.read(logs, epoch).0.shares)
     }
 
-    /// The same with any roster. Each signer is asked for the votes of all validators, each in its own slot.
+    /// Runs epochs with any roster. Each signer is asked for the votes of all validators, each in its own slot.
     fn run_with(&mut self, epochs: u64, roster: impl Fn(&Folder, u64) -> Shares) -> Vec<BTreeSet<u64>> {
         let mut signers = Vec::new();
         for _ in 0..epochs {

@@ -52,7 +52,7 @@ fn bound_folder(logs: &[ContractLog], running: &[&Split]) -> Folder {
     folder
 }
 
-/// The same for a version without bindings.
+/// Like [`bound_folder`], for a version without bindings.
 fn earlier_folder(logs: &[ContractLog], running: &[&Split]) -> Folder {
     let folder = bound_folder(logs, running);
     let new_parts = r#"DROP TABLE bindings; DROP TABLE bound; DELETE FROM entries WHERE key LIKE '{"Shares"%'"#;

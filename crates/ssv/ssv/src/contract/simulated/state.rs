@@ -119,7 +119,7 @@ impl SimulatedContract {
         Ok(ClusterSnapshot { balance: latest.balance.saturating_sub(fees), ..latest })
     }
 
-    /// The same for a cluster that is not liquidated.
+    /// Like [`Self::settled`], for a cluster that is not liquidated.
     pub(super) fn active(&self, key: &ClusterKey, given: &abi::Cluster) -> Result<ClusterSnapshot, Revert> {
         let cluster = self.settled(key, given)?;
         require(cluster.is_active, &abi::ClusterIsLiquidated {})?;
