@@ -7,14 +7,12 @@ use thiserror::Error;
 
 /// Reason why a ceremony ended. Nothing was created, so start another one.
 #[derive(Debug, Error)]
+#[error("{}", self.text())]
 pub enum ClientError {
     /// An operator broke a rule, or a calculation failed.
     #[error(transparent)]
     Ceremony(#[from] CeremonyError),
     /// An operator does not answer.
-    #[error(
-        "operator {operator} does not answer at {server}: {reason}. Check the address, or ask the operator"
-    )]
     Unreachable {
         /// The operator.
         operator: OperatorId,
@@ -24,7 +22,6 @@ pub enum ClientError {
         reason: ConnectionError,
     },
     /// An operator without a server does not answer.
-    #[error("operator {operator} does not answer: {reason}. Check Hearth on its computer, and begin again")]
     Unavailable {
         /// The operator.
         operator: OperatorId,
@@ -32,16 +29,10 @@ pub enum ClientError {
         reason: ConnectionError,
     },
     /// The address of an operator is missing.
-    #[error("the address of operator {0} is missing")]
     NoAddress(OperatorId),
     /// There is no operator to ask.
-    #[error("there are no operators")]
     NoOperators,
     /// Two operators have different versions, which they do not accept from each other.
-    #[error(
-        "operator {first} has version {first_version} of the protocol, and operator {operator} has {version}. Ask \
-         the one with the older version to update, or choose another operator"
-    )]
     Versions {
         /// First operator that answered.
         first: OperatorId,
@@ -53,14 +44,49 @@ pub enum ClientError {
         version: Version,
     },
     /// Encrypted connections are not possible.
-    #[error("no encrypted connection is possible: {0}")]
     Tls(String),
     /// The caller stopped the ceremony.
-    #[error("stopped")]
     Stopped,
 }
 
 impl ClientError {
+    /// Text of the error without [`Self::remedy`].
+    pub fn reason(&self) -> String {
+        match self {
+            Self::Ceremony(error) => error.to_string(),
+            Self::Unreachable { operator, server, reason } => {
+                format!("operator {operator} does not answer at {server}: {reason}")
+            }
+            Self::Unavailable { operator, reason } => format!("operator {operator} does not answer: {reason}"),
+            Self::NoAddress(operator) => format!("the address of operator {operator} is missing"),
+            Self::NoOperators => "there are no operators".to_owned(),
+            Self::Versions { first, first_version, operator, version } => format!(
+                "operator {first} has version {first_version} of the protocol, and operator {operator} has {version}"
+            ),
+            Self::Tls(reason) => format!("no encrypted connection is possible: {reason}"),
+            Self::Stopped => "stopped".to_owned(),
+        }
+    }
+
+    /// Next step for the owner. A wrapped error keeps its own in its text.
+    pub const fn remedy(&self) -> Option<&'static str> {
+        match self {
+            Self::Unreachable { .. } => Some("Check the address, or ask the operator"),
+            Self::Unavailable { .. } => Some("Check Hearth on its computer, and begin again"),
+            Self::Versions { .. } => {
+                Some("Ask the one with the older version to update, or choose another operator")
+            }
+            Self::Ceremony(_) | Self::NoAddress(_) | Self::NoOperators | Self::Tls(_) | Self::Stopped => None,
+        }
+    }
+
+    fn text(&self) -> String {
+        match self.remedy() {
+            Some(remedy) => format!("{}. {remedy}", self.reason()),
+            None => self.reason(),
+        }
+    }
+
     pub(crate) fn tls(error: impl std::fmt::Display) -> Self {
         Self::Tls(error.to_string())
     }

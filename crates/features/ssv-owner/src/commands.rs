@@ -70,6 +70,8 @@ pub(crate) use stake::is_for_lido;
 pub use stake::{AssumedStake, StakeSources, UnknownStake};
 use thiserror::Error;
 
+use crate::explanation::{Explain, Explanation};
+
 /// Size limit of a file with the public key of an operator.
 const MAX_KEY_BYTES: u64 = 64 << 10;
 
@@ -78,9 +80,9 @@ const KEY_START: &str = "LS0t";
 
 /// Reason why a command for SSV Network failed. No file was written.
 #[derive(Debug, Error)]
+#[error("{}", self.explain())]
 pub enum SsvError {
     /// A file is not readable.
-    #[error("cannot read {}: {source}", path.display())]
     Unreadable {
         /// The file.
         path: PathBuf,
@@ -88,16 +90,10 @@ pub enum SsvError {
         source: io::Error,
     },
     /// The text names no operator.
-    #[error("{0:?} is no operator. Give its number and its public key, as in 12=LS0t… or 12=FILE")]
     NotAnOperator(String),
     /// The text names no operator with a server for key ceremonies.
-    #[error(
-        "{0:?} is no operator. Give its number, its address and its public key, as in \
-         12=https://dkg.example.org:3030,LS0t…"
-    )]
     NotAServer(String),
     /// A list of operators in JSON is not valid.
-    #[error("{} is not a list of operators with id, public_key and ip: {source}", path.display())]
     ServerList {
         /// The file.
         path: PathBuf,
@@ -114,7 +110,6 @@ pub enum SsvError {
     #[error(transparent)]
     Terms(#[from] InvalidTerms),
     /// The public key of an operator is not usable.
-    #[error("the public key of operator {operator} is not usable: {source}")]
     OperatorKey {
         /// The operator.
         operator: OperatorId,
@@ -122,7 +117,6 @@ pub enum SsvError {
         source: InvalidOperatorKey,
     },
     /// A file of key shares is not usable.
-    #[error("{} cannot be registered: {source}", path.display())]
     Keyshares {
         /// The file.
         path: PathBuf,
@@ -130,7 +124,6 @@ pub enum SsvError {
         source: KeysharesError,
     },
     /// A file of proofs is not usable.
-    #[error("{}: {source}", path.display())]
     Proofs {
         /// The file.
         path: PathBuf,
@@ -138,13 +131,10 @@ pub enum SsvError {
         source: ProofsError,
     },
     /// Lido takes no validator with these terms.
-    #[error("{}", .0.terms().trim_end_matches('.'))]
     Lido(Box<Lido>),
     /// The text is no signature of a wallet.
-    #[error("this is no signature of a wallet, which has 0x and 130 hex digits. Copy it again")]
     Signature,
     /// An operator cannot use its key share.
-    #[error("validator {number}: {source}")]
     OwnShare {
         /// Number of the validator in the file, from one.
         number: usize,
@@ -155,17 +145,61 @@ pub enum SsvError {
     #[error(transparent)]
     Split(#[from] SplitError),
     /// The new key shares do not pass their own checks.
-    #[error(
-        "this computer made a mistake while it split the keys, so no file was written. Try again. If it fails \
-         again, test the memory of the computer"
-    )]
     Miscalculated,
     /// The output file exists.
-    #[error("{} already exists and was not changed. Choose another file, or move this one away", .0.display())]
     Exists(PathBuf),
     /// The output file cannot be written.
     #[error(transparent)]
     Unwritable(#[from] Unwritable),
+}
+
+impl Explain for SsvError {
+    fn explain(&self) -> Explanation {
+        match self {
+            Self::Unreadable { path, source } => {
+                Explanation::without_remedy(format!("cannot read {}: {source}", path.display()))
+            }
+            Self::NotAnOperator(typed) => Explanation::new(
+                format!("{typed:?} is no operator"),
+                "Give its number and its public key, as in 12=LS0t… or 12=FILE",
+            ),
+            Self::NotAServer(typed) => Explanation::new(
+                format!("{typed:?} is no operator"),
+                "Give its number, its address and its public key, as in 12=https://dkg.example.org:3030,LS0t…",
+            ),
+            Self::ServerList { path, source } => Explanation::without_remedy(format!(
+                "{} is not a list of operators with id, public_key and ip: {source}",
+                path.display()
+            )),
+            Self::Operators(error) => Explanation::of_fixed_text(error),
+            Self::Amount(error) => Explanation::without_remedy(error),
+            Self::Terms(error) => Explanation::without_remedy(error),
+            Self::OperatorKey { operator, source } => Explanation::of_fixed_text(source)
+                .context(format!("the public key of operator {operator} is not usable")),
+            Self::Keyshares { path, source } => {
+                source.explain().context(format!("{} cannot be registered", path.display()))
+            }
+            Self::Proofs { path, source } => Explanation::of_fixed_text(source).context(path.display()),
+            Self::Lido(lido) => Explanation::of_fixed_text(lido.terms().trim_end_matches('.')),
+            Self::Signature => Explanation::new(
+                "this is no signature of a wallet, which has 0x and 130 hex digits",
+                "Copy it again",
+            ),
+            Self::OwnShare { number, source } => {
+                Explanation::of_fixed_text(source).context(format!("validator {number}"))
+            }
+            Self::Split(error) => Explanation::of_fixed_text(error),
+            Self::Miscalculated => Explanation::new(
+                "this computer made a mistake while it split the keys, so no file was written",
+                "Try again. If it fails again, test the memory of the computer",
+            ),
+            Self::Exists(path) => Explanation::new(
+                format!("{} already exists and was not changed", path.display()),
+                "Choose another file, or move this one away",
+            ),
+            Self::Unwritable(error) => Explanation::without_remedy(error),
+        }
+    }
 }
 
 /// Operator from `NUMBER=KEY` or `NUMBER=FILE`, where the file contains the public key.

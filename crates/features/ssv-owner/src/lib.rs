@@ -11,6 +11,7 @@
 //! deposit_check     the registration of validators, before their deposit
 //! following         alerts about the owner's accounts
 //! copy_watch        alert and refusals for key shares that appear under another key
+//! explanation       cause and remedy of an error
 //! host              what these need from the node
 //! ```
 //!
@@ -18,6 +19,7 @@
 
 mod copy_watch;
 mod deposit_check;
+mod explanation;
 mod following;
 mod host;
 mod names;

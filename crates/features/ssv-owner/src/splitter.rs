@@ -18,6 +18,7 @@ use thiserror::Error;
 use zeroize::Zeroizing;
 
 use crate::commands::{KeysharesFile, Operators, Registration, parse_operator, read_keyshares, split_for_ssv};
+use crate::explanation::{Explanation, quoting};
 
 /// Receives the finished keys and their total, and returns `false` to stop.
 type Progress<'a> = &'a mut (dyn FnMut(u64, u64) -> bool + Send);
@@ -40,6 +41,19 @@ pub enum SplitterError {
     /// The caller has stopped it.
     #[error("stopped")]
     Interrupted,
+}
+
+impl SplitterError {
+    /// The process sends one text, because its parent can have another version. The text can quote both paths.
+    pub(crate) fn explain(&self, keystores: &Path, output: &Path) -> Explanation {
+        match self {
+            Self::Missing(text) | Self::Keystores(text) | Self::Shares(text) => {
+                quoting(text, &[&keystores.display(), &output.display()])
+            }
+            Self::Process(reason) => quoting(self, &[reason]),
+            Self::Interrupted => Explanation::without_remedy(self),
+        }
+    }
 }
 
 impl From<SignerError> for SplitterError {

@@ -11,23 +11,18 @@ const RATE_LIMITED: [i64; 2] = [-32_005, 429];
 
 /// Reason why the chain gave no answer about SSV Network.
 #[derive(Debug, Error)]
+#[error("{}", self.text())]
 pub enum RegistryError {
     /// The URL of the execution client is not valid.
-    #[error("the execution client: {0}")]
     Url(#[from] InvalidNodeUrl),
     /// The execution client cannot be reached safely.
     #[error(transparent)]
     NoTrustRoots(#[from] NoTrustRoots),
     /// The execution client did not answer.
-    #[error("the execution client did not answer: {0}. Check that it is running, and its address")]
     Client(#[from] BeaconError),
     /// The client follows a chain without a known contract.
-    #[error(
-        "the execution client follows chain {0}. Hearth knows SSV Network on mainnet (1) and Hoodi (560048)"
-    )]
     OtherChain(u64),
     /// The client follows another chain than the cluster.
-    #[error("the execution client follows chain {found}, but the validators are on chain {expected}")]
     ClusterChain {
         /// Chain of the cluster's network.
         expected: u64,
@@ -35,10 +30,8 @@ pub enum RegistryError {
         found: u64,
     },
     /// The contract has another version.
-    #[error("the contract of SSV Network has version {0:?}, which this Hearth does not know. Update Hearth")]
     OtherVersion(String),
     /// The events are not usable.
-    #[error("the execution client {client} cannot be used: {source}")]
     Events {
         /// The client.
         client: RedactedUrl,
@@ -46,28 +39,70 @@ pub enum RegistryError {
         source: FollowError,
     },
     /// The client has none of the events with which the network began.
-    #[error("the execution client has no old events of SSV Network. Use one with the receipts of all blocks")]
     NoHistory,
     /// The client left out events without an error.
-    #[error(
-        "events of SSV Network are missing in the execution client: {0}. Use one with the receipts of all blocks"
-    )]
     Gap(Gap),
     /// The contract returned something else than requested.
-    #[error("the contract of SSV Network gave no usable answer. Check that the execution client is in sync")]
     NoAnswer,
     /// The user of a part cannot store what follows from its events.
-    #[error("{0}")]
     Unstored(String),
     /// The caller stopped the work.
-    #[error("stopped. The next command continues from here")]
     Interrupted,
     /// The async runtime did not start.
-    #[error("cannot ask the execution client: {0}")]
     System(io::Error),
 }
 
 impl RegistryError {
+    /// Text of the error without [`Self::remedy`].
+    pub fn reason(&self) -> String {
+        match self {
+            Self::Url(error) => format!("the execution client: {error}"),
+            Self::NoTrustRoots(error) => error.to_string(),
+            Self::Client(error) => format!("the execution client did not answer: {error}"),
+            Self::OtherChain(chain) => format!("the execution client follows chain {chain}"),
+            Self::ClusterChain { expected, found } => format!(
+                "the execution client follows chain {found}, but the validators are on chain {expected}"
+            ),
+            Self::OtherVersion(version) => {
+                format!("the contract of SSV Network has version {version:?}, which this Hearth does not know")
+            }
+            Self::Events { client, source } => {
+                format!("the execution client {client} cannot be used: {source}")
+            }
+            Self::NoHistory => "the execution client has no old events of SSV Network".to_owned(),
+            Self::Gap(gap) => format!("events of SSV Network are missing in the execution client: {gap}"),
+            Self::NoAnswer => "the contract of SSV Network gave no usable answer".to_owned(),
+            Self::Unstored(reason) => reason.clone(),
+            Self::Interrupted => "stopped".to_owned(),
+            Self::System(error) => format!("cannot ask the execution client: {error}"),
+        }
+    }
+
+    /// Next step for the owner. A wrapped error keeps its own in its text.
+    pub const fn remedy(&self) -> Option<&'static str> {
+        match self {
+            Self::Client(_) => Some("Check that it is running, and its address"),
+            Self::OtherChain(_) => Some("Hearth knows SSV Network on mainnet (1) and Hoodi (560048)"),
+            Self::OtherVersion(_) => Some("Update Hearth"),
+            Self::NoHistory | Self::Gap(_) => Some("Use one with the receipts of all blocks"),
+            Self::NoAnswer => Some("Check that the execution client is in sync"),
+            Self::Interrupted => Some("The next command continues from here"),
+            Self::Url(_)
+            | Self::NoTrustRoots(_)
+            | Self::ClusterChain { .. }
+            | Self::Events { .. }
+            | Self::Unstored(_)
+            | Self::System(_) => None,
+        }
+    }
+
+    fn text(&self) -> String {
+        match self.remedy() {
+            Some(remedy) => format!("{}. {remedy}", self.reason()),
+            None => self.reason(),
+        }
+    }
+
     /// Whether waiting does not help: the client lacks or refuses the events, or this version cannot use them.
     pub fn is_permanent(&self) -> bool {
         match self {

@@ -7,24 +7,25 @@ use hearth_home::Installation;
 use hearth_ssv::contract::{ContractRefusal, RegistrationProblem};
 use hearth_ssv::{InvalidOperatorKey, OperatorId};
 use hearth_ssv_registry::{Pace, Part, Progress, Reader, Registry, RegistryError, Source};
+use hearth_text::text;
 use hearth_types::SsvNetwork;
 use thiserror::Error;
 
 use super::changes::ChangeRefusal;
 use super::clearance::StartRefusal;
 use super::stake::UnknownStake;
+use crate::explanation::{Explain, Explanation};
 
 /// Reason why a command got no result from the chain.
 #[derive(Debug, Error)]
+#[error("{}", self.explain())]
 pub enum ChainError {
     /// The contract cannot be read.
     #[error(transparent)]
     Registry(#[from] RegistryError),
     /// The contract refuses the registration.
-    #[error("the contract would refuse the registration: {0}")]
     Refused(#[from] ContractRefusal),
     /// The public key of an operator is not usable.
-    #[error("the public key of operator {operator} in the network is not usable: {source}. Choose another one")]
     OperatorKey {
         /// The operator.
         operator: OperatorId,
@@ -35,7 +36,6 @@ pub enum ChainError {
     #[error(transparent)]
     Problem(#[from] RegistrationProblem),
     /// The deposit file is not for this chain of the execution client.
-    #[error("{}", hearth_text::text!("payment.ssv.otherNetwork", chain = .0))]
     DepositNetwork(u64),
     /// A change for registered validators is refused.
     #[error(transparent)]
@@ -43,12 +43,47 @@ pub enum ChainError {
     /// The operators would start to sign, and another program may sign too.
     #[error(transparent)]
     Start(#[from] StartRefusal),
-    /// No committee can be suggested, for this reason.
-    #[error("{0}")]
-    NoCommittee(String),
+    /// A suggestion needs the directory of operators.
+    NoDirectory,
+    /// A suggestion needs a valid number of seats, and a free one.
+    NoFreeSeat,
+    /// Too few operators qualify for a suggestion.
+    TooFewCandidates,
     /// The fees of a validator are unknown.
     #[error(transparent)]
     Stake(#[from] UnknownStake),
+}
+
+impl Explain for ChainError {
+    fn explain(&self) -> Explanation {
+        match self {
+            Self::Registry(error) => error.explain(),
+            Self::Refused(refusal) => {
+                Explanation::of_fixed_text(refusal).context("the contract would refuse the registration")
+            }
+            Self::OperatorKey { operator, source } => Explanation::of_fixed_text(source)
+                .context(format!("the public key of operator {operator} in the network is not usable"))
+                .and_remedy("Choose another one"),
+            Self::Problem(problem) => Explanation::of_fixed_text(problem),
+            Self::DepositNetwork(chain) => Explanation::new(
+                text!("payment.ssv.otherNetwork.cause", chain),
+                text!("payment.ssv.otherNetwork.remedy"),
+            ),
+            Self::Change(refusal) => refusal.explain(),
+            Self::Start(refusal) => refusal.explain(),
+            Self::NoDirectory => Explanation::new(
+                text!("ssv.suggest.noDirectory.cause"),
+                text!("ssv.suggest.noDirectory.remedy"),
+            ),
+            Self::NoFreeSeat => {
+                Explanation::new(text!("ssv.suggest.seats.cause"), text!("ssv.suggest.seats.remedy"))
+            }
+            Self::TooFewCandidates => {
+                Explanation::new(text!("ssv.suggest.tooFew.cause"), text!("ssv.suggest.tooFew.remedy"))
+            }
+            Self::Stake(error) => error.explain(),
+        }
+    }
 }
 
 impl From<BeaconError> for ChainError {

@@ -1,5 +1,6 @@
 //! Transactions for registered validators: reads the facts, lets the rules decide, and tries the result.
 
+mod refusal;
 mod rules;
 mod standing;
 #[cfg(test)]
@@ -13,7 +14,7 @@ use hearth_ssv::contract::{ClusterSnapshot, Contracts, Funding, SsvClusterId};
 use hearth_ssv_registry::Progress;
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
-pub use rules::ChangeRefusal;
+pub use refusal::ChangeRefusal;
 use standing::Agreement;
 
 pub(crate) use self::rules::MAX_DAYS;
@@ -61,7 +62,7 @@ impl Chain {
         let cluster = (&report.cluster, &report.snapshot);
         let call = Contracts::of(&self.network).transaction(decision.action(), cluster, decision.value_wei());
         let lacks_ether = match self.lacks_ether(&call).await {
-            Err(ChainError::Refused(reason)) => return Err(ChangeRefusal::by_contract(reason).into()),
+            Err(ChainError::Refused(reason)) => return Err(ChangeRefusal::ByContract(reason).into()),
             tried => tried?,
         };
         warnings.extend(lacks_ether.then(|| text!("ssv.change.lacksEther")));

@@ -42,14 +42,16 @@ pub fn parse_operators(texts: &[String], has_chain: bool) -> Result<TypedOperato
 ///
 /// The chain shows which account an operator belongs to. It does not show their companies, programs or
 /// places.
-pub fn choice_warnings(operators: &[OperatorReport]) -> Vec<String> {
+///
+/// `admitting`: operators that are known to accept the owner, even if they are private.
+pub fn choice_warnings(operators: &[OperatorReport], admitting: &[OperatorId]) -> Vec<String> {
     let mut warnings = Vec::new();
     let mut accounts: BTreeMap<ExecutionAddress, Vec<OperatorId>> = BTreeMap::new();
     for OperatorReport { operator, facts, .. } in operators {
         accounts.entry(facts.owner).or_default().push(*operator);
         if !facts.is_active {
             warnings.push(text!("ssv.choice.left", operator));
-        } else if facts.is_private {
+        } else if facts.is_private && !admitting.contains(operator) {
             warnings.push(text!("ssv.choice.private", operator));
         }
     }
@@ -102,7 +104,7 @@ mod tests {
             // Not a complete choice yet.
             (&[1, 1], Some("can fail together")),
         ] {
-            let warnings = choice_warnings(&operators(accounts));
+            let warnings = choice_warnings(&operators(accounts), &[]);
             assert_eq!(warnings.len(), usize::from(effect.is_some()), "{accounts:?}: {warnings:?}");
             assert!(warnings.concat().contains(effect.unwrap_or_default()), "{accounts:?}: {warnings:?}");
         }
@@ -113,7 +115,9 @@ mod tests {
         let mut chosen = operators(&[1, 2, 3, 4]);
         chosen[0].facts.is_private = true;
         chosen[3].facts.is_active = false;
-        let warnings = choice_warnings(&chosen);
+        let all = Vec::from_iter(chosen.iter().map(|report| report.operator));
+        assert_eq!(choice_warnings(&chosen, &all).len(), 1, "only the operator that has left");
+        let warnings = choice_warnings(&chosen, &[]);
         assert!(
             warnings.len() == 2 && warnings[0].contains("Operator 1 ") && warnings[1].contains("Operator 4 ")
         );

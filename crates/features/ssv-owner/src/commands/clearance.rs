@@ -7,7 +7,6 @@
 pub(super) mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -23,6 +22,7 @@ use super::duties::{
     Activations, ChainState, DutiesError, DutyReport, ValidatorDuties, connect, find_validators, report_on,
 };
 use super::handover::{HandoverError, SILENT_EPOCHS, check_own_clusters, silent_from};
+use crate::explanation::{Explain, Explanation};
 
 /// Attempts to read the recent blocks. Each continues the one before.
 const READS: usize = 3;
@@ -62,8 +62,9 @@ enum Checked {
     Nothing(String),
 }
 
-/// Reason why operators must not start to sign yet. Its first sentence is the cause, and the others are the remedy.
+/// Reason why operators must not start to sign yet.
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.explain())]
 pub struct StartRefusal {
     start: Start,
     obstacle: Obstacle,
@@ -291,25 +292,40 @@ impl StartRefusal {
     }
 }
 
-impl fmt::Display for StartRefusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&match (&self.obstacle, self.start) {
-            (Obstacle::OwnCluster(error), _) => error.to_string(),
-            (Obstacle::NoStates(error), _) => error.to_string(),
-            (Obstacle::NoRewards(reason), _) => text!("ssv.clearance.noRewards", reason),
-            (Obstacle::NotFinal, Start::Registration) => text!("ssv.clearance.notFinal"),
-            (Obstacle::NotFinal, Start::Reactivation) => text!("ssv.reactivate.notFinal"),
+impl Explain for StartRefusal {
+    fn explain(&self) -> Explanation {
+        match (&self.obstacle, self.start) {
+            (Obstacle::OwnCluster(error), _) => error.explain(),
+            (Obstacle::NoStates(error), _) => error.explain(),
+            (Obstacle::NoRewards(reason), _) => Explanation::new(
+                text!("ssv.clearance.noRewards.cause", reason),
+                text!("ssv.clearance.noRewards.remedy"),
+            ),
+            (Obstacle::NotFinal, Start::Registration) => {
+                Explanation::new(text!("ssv.clearance.notFinal.cause"), text!("ssv.clearance.notFinal.remedy"))
+            }
+            (Obstacle::NotFinal, Start::Reactivation) => Explanation::new(
+                text!("ssv.reactivate.notFinal.cause"),
+                text!("ssv.reactivate.notFinal.remedy"),
+            ),
             (Obstacle::NotSilent { validator, doubt, ready }, start) => {
                 let validator = validator.abbreviated();
                 let at = clock::time_of_day(*ready, clock::now());
                 match (start, doubt) {
-                    (Start::Registration, Doubt::Attested) => text!("ssv.handover.signed", validator, at),
-                    (Start::Registration, Doubt::Unreported) => {
-                        text!("ssv.clearance.unreported", validator, at)
-                    }
-                    (Start::Reactivation, _) => text!("ssv.reactivate.signs", validator, at),
+                    (Start::Registration, Doubt::Attested) => Explanation::new(
+                        text!("ssv.handover.signed.cause", validator),
+                        text!("ssv.handover.signed.remedy", at),
+                    ),
+                    (Start::Registration, Doubt::Unreported) => Explanation::new(
+                        text!("ssv.clearance.unreported.cause", validator),
+                        text!("ssv.clearance.unreported.remedy", at),
+                    ),
+                    (Start::Reactivation, _) => Explanation::new(
+                        text!("ssv.reactivate.signs.cause", validator),
+                        text!("ssv.reactivate.signs.remedy", at),
+                    ),
                 }
             }
-        })
+        }
     }
 }

@@ -60,7 +60,7 @@ impl Chain {
         progress: Progress<'_>,
     ) -> Result<SsvOperators, ChainError> {
         if directory.loaded_ms.is_none() {
-            return Err(ChainError::NoCommittee(text!("ssv.suggest.noDirectory")));
+            return Err(ChainError::NoDirectory);
         }
         let claims = Claims { directory, known: open.known };
         let taken = self.taken_seats(open, claims).await?;
@@ -81,20 +81,20 @@ impl Chain {
             let usual = seated_version.as_ref().or(usual);
             let fits = |id: &OperatorId| usual.is_some() && versions.get(id) == usual;
             if drawn.iter().all(fits) {
-                let mut review = self.review(&[open.taken, drawn.as_slice()].concat(), claims).await?;
+                let mut review = self.review(&[open.taken, drawn.as_slice()].concat(), &[], claims).await?;
                 review.warnings.push(text!("ssv.suggest.compare"));
                 return Ok(review);
             }
             candidates.retain(|it| !drawn.contains(&it.operator) || fits(&it.operator));
         }
-        Err(ChainError::NoCommittee(text!("ssv.suggest.tooFew")))
+        Err(ChainError::TooFewCandidates)
     }
 
     async fn taken_seats(&self, open: OpenCommittee<'_>, claims: Claims<'_>) -> Result<Vec<Seat>, ChainError> {
         let is_size =
             OperatorSet::new((1..=u64::from(open.seats)).filter_map(OperatorId::new).collect()).is_ok();
         if !is_size || open.taken.len() >= usize::from(open.seats) {
-            return Err(ChainError::NoCommittee(text!("ssv.suggest.seats")));
+            return Err(ChainError::NoFreeSeat);
         }
         if let Some(unknown) = open.taken.iter().find(|id| !self.state.operators().contains_key(*id)) {
             return Err(RegistrationProblem::UnknownOperator(*unknown).into());
@@ -173,7 +173,8 @@ mod tests {
                 chain.fill(open, &directory_of(&entries), 1, greet, &mut |_, _| true).await
             });
 
-            let expected = if is_suggested { Ok(IDS.to_vec()) } else { Err(text!("ssv.suggest.tooFew")) };
+            let expected =
+                if is_suggested { Ok(IDS.to_vec()) } else { Err(ChainError::TooFewCandidates.to_string()) };
             assert_eq!(
                 suggested.map(|it| it.requested).map_err(|error| error.to_string()),
                 expected,

@@ -16,6 +16,8 @@ use hearth_text::text;
 use hearth_types::{ChainSpec, Epoch, SsvNetwork, ValidatorIndex, ValidatorPubkey};
 use thiserror::Error;
 
+use crate::explanation::{Explain, Explanation};
+
 /// Reported epochs, about 50 minutes.
 const EPOCHS: u64 = 8;
 /// Epochs without which a report is useless. Beacon nodes can lack the states of older ones.
@@ -28,25 +30,46 @@ pub(super) type Activations = BTreeMap<ValidatorPubkey, Epoch>;
 
 /// Reason why there is no report.
 #[derive(Debug, Error)]
+#[error("{}", self.explain())]
 pub enum DutiesError {
     /// The URL of a beacon node is not valid.
-    #[error("{}", text!("ssv.duties.url", reason = .0))]
     Url(#[from] InvalidNodeUrl),
     /// The beacon nodes cannot be used together.
-    #[error("{}", text!("ssv.duties.connect", reason = .0))]
     Connect(#[from] ConnectError),
     /// No beacon node answers.
-    #[error("{}", text!("ssv.duties.silent"))]
     Silent,
     /// The beacon nodes follow another chain.
-    #[error("{}", text!("ssv.duties.otherChain", network = .0))]
     OtherChain(&'static str),
     /// The beacon nodes do not have the duties.
-    #[error("{}", text!("ssv.duties.failed", reason = .0))]
     Failed(#[from] BeaconFailure),
     /// The async runtime did not start.
-    #[error("{}", text!("ssv.duties.failed", reason = .0))]
     System(io::Error),
+}
+
+impl Explain for DutiesError {
+    fn explain(&self) -> Explanation {
+        match self {
+            Self::Url(reason) => {
+                Explanation::new(text!("ssv.duties.url.cause", reason), text!("ssv.duties.url.remedy"))
+            }
+            Self::Connect(reason) => {
+                Explanation::new(text!("ssv.duties.connect.cause", reason), text!("ssv.duties.connect.remedy"))
+            }
+            Self::Silent => {
+                Explanation::new(text!("ssv.duties.silent.cause"), text!("ssv.duties.silent.remedy"))
+            }
+            Self::OtherChain(network) => Explanation::new(
+                text!("ssv.duties.otherChain.cause", network),
+                text!("ssv.duties.otherChain.remedy"),
+            ),
+            Self::Failed(reason) => {
+                Explanation::new(text!("ssv.duties.failed.cause", reason), text!("ssv.duties.failed.remedy"))
+            }
+            Self::System(reason) => {
+                Explanation::new(text!("ssv.duties.failed.cause", reason), text!("ssv.duties.failed.remedy"))
+            }
+        }
+    }
 }
 
 impl DutiesError {

@@ -19,6 +19,7 @@ use hearth_types::{Epoch, SsvNetwork, UnixMillis, ValidatorPubkey};
 use thiserror::Error;
 
 use super::duties::{ChainState, DutiesError, DutyReport, ValidatorDuties, latest_duties};
+use crate::explanation::{Explain, Explanation};
 
 /// Epochs without an attestation after which a validator has stopped.
 pub(super) const SILENT_EPOCHS: u64 = 2;
@@ -62,11 +63,9 @@ impl EarlierHistory<'_> {
 
 /// Reason why operators must not get key shares yet. Nothing was written.
 #[derive(Debug, Error)]
+#[error("{}", self.explain())]
 pub enum HandoverError {
     /// A cluster of this node has the validator.
-    #[error("{}", text!(
-        "ssv.handover.ownCluster", validator = validator.abbreviated(), folder = folder.display()
-    ))]
     OwnCluster {
         /// The validator.
         validator: ValidatorPubkey,
@@ -74,7 +73,6 @@ pub enum HandoverError {
         folder: PathBuf,
     },
     /// The data directory or a cluster lock in it is unreadable, so a cluster may have one of the validators.
-    #[error("{}", text!("ssv.handover.unreadable", path = path.display(), source))]
     Unreadable {
         /// The folder or file.
         path: PathBuf,
@@ -85,26 +83,17 @@ pub enum HandoverError {
     #[error(transparent)]
     Duties(#[from] DutiesError),
     /// The validator has no duties after its exit.
-    #[error("{}", text!("ssv.handover.exited", validator = .0.abbreviated()))]
     Exited(ValidatorPubkey),
     /// A vote of the operators could surround one that the old program has made on another branch.
-    #[error("{}", text!("ssv.handover.notFinal"))]
     NotFinal,
     /// The owner gave no signing history.
-    #[error("{}", text!("ssv.handover.noHistory"))]
     NoHistory,
     /// The signing history is not usable.
     #[error(transparent)]
     History(#[from] SlashingDataError),
     /// The signing history lacks a validator.
-    #[error("{}", text!("ssv.handover.unlisted", validator = .0.abbreviated()))]
     Unlisted(ValidatorPubkey),
     /// The validator signed recently.
-    #[error("{}", text!(
-        "ssv.handover.signed",
-        validator = validator.abbreviated(),
-        at = clock::time_of_day(*ready, clock::now())
-    ))]
     Signed {
         /// The validator.
         validator: ValidatorPubkey,
@@ -112,8 +101,50 @@ pub enum HandoverError {
         ready: UnixMillis,
     },
     /// The validator attested after the signing history was exported.
-    #[error("{}", text!("ssv.handover.outdated", validator = .0.abbreviated()))]
     Outdated(ValidatorPubkey),
+}
+
+impl Explain for HandoverError {
+    fn explain(&self) -> Explanation {
+        match self {
+            Self::OwnCluster { validator, folder } => Explanation::new(
+                text!(
+                    "ssv.handover.ownCluster.cause",
+                    validator = validator.abbreviated(),
+                    folder = folder.display()
+                ),
+                text!("ssv.handover.ownCluster.remedy"),
+            ),
+            Self::Unreadable { path, source } => Explanation::new(
+                text!("ssv.handover.unreadable.cause", path = path.display(), source),
+                text!("ssv.handover.unreadable.remedy"),
+            ),
+            Self::Duties(error) => error.explain(),
+            Self::Exited(validator) => Explanation::new(
+                text!("ssv.handover.exited.cause", validator = validator.abbreviated()),
+                text!("ssv.handover.exited.remedy"),
+            ),
+            Self::NotFinal => {
+                Explanation::new(text!("ssv.handover.notFinal.cause"), text!("ssv.handover.notFinal.remedy"))
+            }
+            Self::NoHistory => {
+                Explanation::new(text!("ssv.handover.noHistory.cause"), text!("ssv.handover.noHistory.remedy"))
+            }
+            Self::History(error) => error.explain(),
+            Self::Unlisted(validator) => Explanation::new(
+                text!("ssv.handover.unlisted.cause", validator = validator.abbreviated()),
+                text!("ssv.handover.unlisted.remedy"),
+            ),
+            Self::Signed { validator, ready } => Explanation::new(
+                text!("ssv.handover.signed.cause", validator = validator.abbreviated()),
+                text!("ssv.handover.signed.remedy", at = clock::time_of_day(*ready, clock::now())),
+            ),
+            Self::Outdated(validator) => Explanation::new(
+                text!("ssv.handover.outdated.cause", validator = validator.abbreviated()),
+                text!("ssv.handover.outdated.remedy"),
+            ),
+        }
+    }
 }
 
 /// Checks that no other program signs for these validators. Those without duties so far need no evidence.

@@ -38,7 +38,7 @@ pub fn review_operators(
     ask(async {
         let chain = Chain::open(source, progress).await?;
         let directory = DirectoryFile::new(source.installation, chain.network.chain_id).read();
-        chain.review(wanted, Claims { directory: &directory, known }).await
+        chain.review(wanted, &[], Claims { directory: &directory, known }).await
     })
 }
 
@@ -75,9 +75,11 @@ impl Claims<'_> {
 }
 
 impl Chain {
+    /// `admitting`: operators that are known to accept the owner, even if they are private.
     pub(super) async fn review(
         &self,
         wanted: &[OperatorId],
+        admitting: &[OperatorId],
         claims: Claims<'_>,
     ) -> Result<SsvOperators, ChainError> {
         let mut wanted = wanted.to_vec();
@@ -85,13 +87,14 @@ impl Chain {
         wanted.dedup();
         let reports = self.operator_reports(&wanted).await?;
         let network_fee = self.answer(&Contracts::of(&self.network).network_fee()).await?;
-        Ok(review(wanted, &reports, network_fee, claims))
+        Ok(review(wanted, &reports, admitting, network_fee, claims))
     }
 }
 
 fn review(
     wanted: Vec<OperatorId>,
     reports: &[OperatorReport],
+    admitting: &[OperatorId],
     network_fee: u128,
     claims: Claims<'_>,
 ) -> SsvOperators {
@@ -104,7 +107,7 @@ fn review(
         return review;
     }
 
-    review.warnings = choice_warnings(reports);
+    review.warnings = choice_warnings(reports, admitting);
     for report in reports {
         if claims.directory.get(report.operator) != claims.entry(report) {
             review.warnings.push(text!("ssv.choice.contradicted", operator = report.operator));
@@ -239,7 +242,7 @@ mod tests {
             validators: 7,
         });
         let wanted = reports.iter().map(|report| report.operator).collect();
-        review(wanted, &reports, 2 * GWEI, Claims { directory: &directory_of(&entries), known })
+        review(wanted, &reports, &[], 2 * GWEI, Claims { directory: &directory_of(&entries), known })
     }
 
     #[test]

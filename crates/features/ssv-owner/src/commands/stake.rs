@@ -15,6 +15,7 @@ use serde::Deserialize;
 
 use super::duties::{DutiesError, connect};
 use super::lido::has_vault;
+use crate::explanation::{Explain, Explanation};
 
 /// Least stake that the contract counts for a validator, in ETH.
 const MIN_ETH: u64 = 32;
@@ -104,10 +105,20 @@ impl fmt::Display for AssumedStake {
 
 /// No source shows the stake of a new validator.
 #[derive(Clone, Debug, thiserror::Error)]
-#[error("{}", text!("ssv.assumed.unknown", validator = .validator.abbreviated(), reason = .reason))]
+#[error("{}", self.explain())]
 pub struct UnknownStake {
     validator: ValidatorPubkey,
     reason: String,
+}
+
+impl Explain for UnknownStake {
+    fn explain(&self) -> Explanation {
+        let Self { validator, reason } = self;
+        Explanation::new(
+            text!("ssv.assumed.unknown.cause", validator = validator.abbreviated(), reason),
+            text!("ssv.assumed.unknown.remedy"),
+        )
+    }
 }
 
 /// Registered validators of a cluster.

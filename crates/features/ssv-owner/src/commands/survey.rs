@@ -145,10 +145,9 @@ pub(crate) fn survey(
         if !operators.is_empty() {
             let directory = DirectoryFile::new(source.installation, query.network.chain_id).read();
             let numbers = Vec::from_iter(operators.keys().copied());
-            review = chain.review(&numbers, Claims { directory: &directory, known }).await?;
-        }
-        for (operator, _) in operators.iter().filter(|(_, found)| found.admits_owner) {
-            review.warnings.retain(|warning| *warning != text!("ssv.choice.private", operator));
+            let admitting =
+                Vec::from_iter(operators.iter().filter(|(_, it)| it.admits_owner).map(|(id, _)| *id));
+            review = chain.review(&numbers, &admitting, Claims { directory: &directory, known }).await?;
         }
 
         let (validators, registration) = chain.planned_validators(query);

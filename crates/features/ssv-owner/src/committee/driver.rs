@@ -287,9 +287,9 @@ fn home_parts(seats: &[CommitteeSeat], facts: &Facts, own: &HomeClients) -> Vec<
     seats.iter().filter_map(parts).flatten().collect()
 }
 
-/// Cause and remedy of an error. The usual message of a refused value adds nothing.
+/// Cause and remedy of an error. A refusal without details has both in its remedy.
 fn sentences(error: UiError) -> String {
-    if error == UiError::value_refused(error.remedy.clone()) {
+    if error.code == ErrorCode::ValueRefused && error.details.is_none() {
         error.remedy
     } else {
         format!("{} {}", error.message, error.remedy)

@@ -23,7 +23,7 @@ use super::links::Link;
 use super::plan::{Attempt, Invitation, Milestone, Plan};
 use super::seats::count;
 use super::{files, terms};
-use crate::commands::{MAX_DAYS, USUAL_DAYS};
+use crate::commands::{ChangeRefusal, MAX_DAYS, USUAL_DAYS};
 use crate::link::{FriendLink, Holder, own_carrier, preview};
 use crate::tasks::{SsvTasks, named_network};
 
@@ -238,7 +238,7 @@ impl Driver {
 
     async fn register(&mut self, plan: Plan, file: String, days: u32) -> Result<SsvPrepared, UiError> {
         if !(1..=MAX_DAYS).contains(&days) {
-            return Err(UiError::value_refused(sentence(&text!("ssv.change.days", most = MAX_DAYS))));
+            return Err(UiError::value_refused(sentence(&ChangeRefusal::DaysOutOfRange.to_string())));
         }
         let check = SsvTask::Check { file, coverage: SsvCoverage { days, stake_eth: None } };
         let checked = self.task(&plan, check, Carriers::new()).await?.checked;

@@ -14,6 +14,7 @@ use serde_json::Value;
 use thiserror::Error;
 
 use super::{Directory, DirectoryFile, Entry};
+use crate::explanation::{Explain, Explanation};
 
 /// Public directory. The name of the network follows.
 const PUBLIC: &str = "https://api.ssv.network/api/v4";
@@ -28,8 +29,17 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Reason why the directory was not loaded. The saved copy stays.
 #[derive(Debug, Error)]
-#[error("{}", text!("ssv.directory.failed", reason = .0))]
+#[error("{}", self.explain())]
 pub struct DirectoryError(String);
+
+impl Explain for DirectoryError {
+    fn explain(&self) -> Explanation {
+        Explanation::new(
+            text!("ssv.directory.failed.cause", reason = self.0),
+            text!("ssv.directory.failed.remedy"),
+        )
+    }
+}
 
 fn failed(reason: impl std::fmt::Display) -> DirectoryError {
     DirectoryError(reason.to_string())

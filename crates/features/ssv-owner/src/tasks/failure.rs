@@ -1,6 +1,6 @@
 //! Errors of the tasks, in four parts for the window.
 
-use std::fmt::Display;
+use std::path::Path;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_runtime::sentence;
@@ -11,6 +11,7 @@ use hearth_types::typed::AddressError;
 
 use crate::commands::{ChainError, ContractRefusal, HandoverError, RegistrationProblem, SsvError};
 use crate::directory::DirectoryError;
+use crate::explanation::{Explain, Explanation};
 use crate::splitter::SplitterError;
 
 /// Reason why a task failed. Nothing was registered.
@@ -21,18 +22,14 @@ pub(super) struct Failure {
     pub(super) retry_ms: Option<u64>,
 }
 
-/// Error from a text whose first sentence is the cause. The others are the remedy.
-fn explained(code: ErrorCode, error: impl Display) -> UiError {
-    explained_as(UiError::new(code, None), error)
+fn explained(code: ErrorCode, explanation: Explanation) -> UiError {
+    explained_as(UiError::new(code, None), explanation)
 }
 
-/// The same. A text of one sentence gets the remedy of `usual`.
-fn explained_as(usual: UiError, error: impl Display) -> UiError {
-    let text = error.to_string();
-    let (cause, remedy) = match text.split_once(". ") {
-        Some((cause, remedy)) => (cause, format!("{}.", remedy.trim_end_matches('.'))),
-        None => (text.as_str(), usual.remedy.clone()),
-    };
+/// An error without a remedy gets that of `usual`.
+fn explained_as(usual: UiError, explanation: Explanation) -> UiError {
+    let Explanation { cause, remedy } = explanation;
+    let remedy = remedy.map_or(usual.remedy, |remedy| format!("{}.", remedy.trim_end_matches('.')));
     let message = sentence(cause.trim_end_matches('.'));
     UiError { message, stake: text!("ssv.stake"), remedy, ..usual }
 }
@@ -45,45 +42,48 @@ impl From<UiError> for Failure {
 
 impl From<AddressError> for Failure {
     fn from(error: AddressError) -> Self {
-        explained(ErrorCode::ValueRefused, error).into()
+        explained(ErrorCode::ValueRefused, error.explain()).into()
     }
 }
 
-impl From<SplitterError> for Failure {
-    fn from(error: SplitterError) -> Self {
+impl Failure {
+    pub(super) fn of_splitter(error: &SplitterError, keystores: &Path, output: &Path) -> Self {
+        let explanation = error.explain(keystores, output);
         Self::from(match error {
             SplitterError::Missing(_) => {
-                UiError { remedy: text!("ssv.keystores"), ..explained(ErrorCode::Unreadable, error) }
+                UiError { remedy: text!("ssv.keystores"), ..explained(ErrorCode::Unreadable, explanation) }
             }
-            SplitterError::Keystores(_) => explained(ErrorCode::Unreadable, error),
-            SplitterError::Shares(_) => explained(ErrorCode::FileRefused, error),
-            SplitterError::Process(_) | SplitterError::Interrupted => explained(ErrorCode::Internal, error),
+            SplitterError::Keystores(_) => explained(ErrorCode::Unreadable, explanation),
+            SplitterError::Shares(_) => explained(ErrorCode::FileRefused, explanation),
+            SplitterError::Process(_) | SplitterError::Interrupted => {
+                explained(ErrorCode::Internal, explanation)
+            }
         })
     }
 }
 
 impl From<SsvError> for Failure {
     fn from(error: SsvError) -> Self {
-        explained(ErrorCode::FileRefused, error).into()
+        explained(ErrorCode::FileRefused, error.explain()).into()
     }
 }
 
 impl From<DirectoryError> for Failure {
     fn from(error: DirectoryError) -> Self {
-        explained(ErrorCode::NotDelivered, error).into()
+        explained(ErrorCode::NotDelivered, error.explain()).into()
     }
 }
 
 impl From<ClientError> for Failure {
     fn from(error: ClientError) -> Self {
         let usual = UiError { remedy: text!("ssv.askOperator"), ..UiError::new(ErrorCode::NotDelivered, None) };
-        explained_as(usual, error).into()
+        explained_as(usual, error.explain()).into()
     }
 }
 
 impl From<ChainError> for Failure {
     fn from(error: ChainError) -> Self {
-        let told = explained(ErrorCode::NotReady, &error);
+        let told = explained(ErrorCode::NotReady, error.explain());
         let retry_ms = match &error {
             ChainError::Start(refusal) => refusal.retry_time().map(UnixMillis::get),
             _ => None,
@@ -104,19 +104,48 @@ impl From<HandoverError> for Failure {
             HandoverError::Signed { ready, .. } => Some(ready.get()),
             _ => None,
         };
-        Self { error: explained(ErrorCode::NotReady, error), retry_ms }
+        Self { error: explained(ErrorCode::NotReady, error.explain()), retry_ms }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use hearth_cluster::KeysError;
+    use hearth_slashing_data::SlashingDataError;
+    use hearth_ssv::OperatorId;
+    use hearth_ssv::ceremony::{Rule, Violation};
+    use hearth_ssv::keyshares::KeysharesError;
+    use hearth_ssv_client::ConnectionError;
     use hearth_ssv_registry::RegistryError;
     use hearth_types::OwnerNonce;
 
     use super::*;
 
     #[test]
-    fn cause_and_remedy_come_from_the_text_of_an_error() {
+    fn period_in_a_path_or_a_quoted_text_does_not_end_the_cause() {
+        let quoted = "Dr. Maya";
+        let operator = OperatorId::new(7).unwrap();
+        let refused = Violation { operator, rule: Rule::Refused(quoted.into()) };
+        let reason = ConnectionError::Failed(quoted.into());
+        let too_many = SplitterError::Keystores(KeysError::TooMany(quoted.into()).to_string());
+        for failure in [
+            Failure::from(SsvError::Exists(quoted.into())),
+            SsvError::Keyshares { path: quoted.into(), source: KeysharesError::Empty }.into(),
+            AddressError::Form(quoted.into()).into(),
+            ClientError::from(refused).into(),
+            ClientError::Unavailable { operator, reason }.into(),
+            ChainError::from(RegistryError::OtherVersion(quoted.into())).into(),
+            HandoverError::from(SlashingDataError::InUse(quoted.into())).into(),
+            Failure::of_splitter(&too_many, Path::new(quoted), Path::new("keyshares.json")),
+        ] {
+            let UiError { message, remedy, .. } = failure.error;
+            assert!(message.contains(quoted) && !remedy.contains("Maya"), "{message} | {remedy}");
+            assert_eq!(message.matches(". ").count(), 1, "the cause includes the remedy: {message}");
+        }
+    }
+
+    #[test]
+    fn window_gets_cause_and_remedy_apart() {
         let nonce = OwnerNonce::after;
         let stale = RegistrationProblem::Nonce { number: 1, stated: nonce(0), next: nonce(2) };
         for (failure, message, remedy) in [

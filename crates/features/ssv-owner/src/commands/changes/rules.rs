@@ -4,17 +4,15 @@
 //! Source: ssv-keyshares.md 5.
 
 use std::collections::BTreeSet;
-use std::fmt::Display;
 
 use hearth_api::ssv_changes::SsvChange;
-use hearth_ssv::contract::{
-    ContractRefusal, Currency, Funding, OwnerAction, SsvClusterId, ether, withdrawable,
-};
+use hearth_ssv::contract::{Currency, Funding, OwnerAction, SsvClusterId, ether, withdrawable};
 use hearth_text::text;
 use hearth_types::typed::{PayeeAddress, checksum_address};
 use hearth_types::{ExecutionAddress, ValidatorPubkey};
 
 use super::operators_of;
+use super::refusal::ChangeRefusal;
 use super::standing::Standing;
 use crate::commands::lido::LidoAccount;
 use crate::commands::{Clearance, ClusterReport};
@@ -23,21 +21,6 @@ use crate::commands::{Clearance, ClusterReport};
 pub(crate) const MAX_DAYS: u32 = 3_650;
 /// Most validators in one exit or removal.
 const MAX_VALIDATORS: usize = 500;
-
-/// Reason why there is no transaction. Its first sentence is the cause, and the others are the remedy.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
-#[error("{0}")]
-pub struct ChangeRefusal(String);
-
-impl ChangeRefusal {
-    pub(super) fn because(reason: impl Display) -> Self {
-        Self(reason.to_string())
-    }
-
-    pub(super) fn by_contract(reason: ContractRefusal) -> Self {
-        Self(text!("ssv.change.refused", reason))
-    }
-}
 
 /// Call of the contract.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -100,7 +83,7 @@ pub(super) fn choose(
     change: &SsvChange,
 ) -> Result<SsvClusterId, ChangeRefusal> {
     if clusters.is_empty() {
-        return refuse(text!("ssv.change.unregistered"));
+        return Err(ChangeRefusal::Unregistered);
     }
     let groups = Vec::from_iter(clusters.iter().map(operators_of)).join("; ");
     let wanted = BTreeSet::from_iter(operators.iter().copied());
@@ -110,8 +93,8 @@ pub(super) fn choose(
     let is_for_account = matches!(change, SsvChange::FeeRecipient { .. });
     match clusters.pop() {
         Some(cluster) if clusters.is_empty() || is_for_account => Ok(cluster),
-        Some(_) => refuse(text!("ssv.change.severalGroups", groups)),
-        None => refuse(text!("ssv.change.otherGroup", groups)),
+        Some(_) => Err(ChangeRefusal::SeveralGroups { groups }),
+        None => Err(ChangeRefusal::OtherGroup { groups }),
     }
 }
 
@@ -123,13 +106,13 @@ pub(super) fn add_balance(
     check_days(days)?;
     let funding = match report.funding {
         Some((Currency::Eth, funding)) => funding,
-        Some((Currency::Ssv, _)) => return Err(ChangeRefusal::because(ContractRefusal::PaysWithTokens)),
-        None if report.snapshot.validators == 0 => return refuse(text!("ssv.change.noValidators")),
-        None => return refuse(text!("ssv.add.liquidated")),
+        Some((Currency::Ssv, _)) => return Err(ChangeRefusal::PaysWithTokens),
+        None if report.snapshot.validators == 0 => return Err(ChangeRefusal::NoValidators),
+        None => return Err(ChangeRefusal::Liquidated),
     };
     let wei = funding.deposit_for(days);
     if wei == 0 {
-        return refuse(text!("ssv.add.enough", n = days));
+        return Err(ChangeRefusal::BalanceSuffices { days });
     }
 
     let title = text!("ssv.add.title", amount = ether(wei));
@@ -144,9 +127,9 @@ pub(super) fn add_balance(
 pub(super) fn check_reactivation(report: &ClusterReport, days: u32) -> Result<(), ChangeRefusal> {
     check_days(days)?;
     if report.snapshot.is_active {
-        return refuse(text!("ssv.reactivate.active"));
+        return Err(ChangeRefusal::NotLiquidated);
     }
-    if report.has_quorum { Ok(()) } else { refuse(text!("ssv.reactivate.noQuorum")) }
+    if report.has_quorum { Ok(()) } else { Err(ChangeRefusal::NoQuorum) }
 }
 
 /// The operators sign again for all validators of the cluster. So all of them need the clearance.
@@ -158,7 +141,7 @@ pub(super) fn reactivate(
 ) -> ChangeVerdict {
     check_reactivation(report, days)?;
     if !clearance.has_duties_left() {
-        return refuse(text!("ssv.reactivate.noDuties"));
+        return Err(ChangeRefusal::NoDutiesLeft);
     }
     let warnings = [clearance.warning(), fees_after_exit(clearance.exited())];
 
@@ -176,10 +159,10 @@ pub(super) fn set_fee_recipient(
     typed: &str,
     chain_id: u64,
 ) -> ChangeVerdict {
-    let payee = PayeeAddress::on_chain(typed, chain_id).map_err(ChangeRefusal::because)?;
-    let recipient = payee.owned_on(chain_id).map_err(ChangeRefusal::because)?;
+    let payee = PayeeAddress::on_chain(typed, chain_id).map_err(ChangeRefusal::InvalidAddress)?;
+    let recipient = payee.owned_on(chain_id).map_err(ChangeRefusal::InvalidAddress)?;
     if recipient == current {
-        return refuse(text!("ssv.recipient.same"));
+        return Err(ChangeRefusal::SameFeeRecipient);
     }
 
     let address = checksum_address(&recipient);
@@ -194,7 +177,9 @@ pub(super) fn set_fee_recipient(
             decision.warnings.extend((account.others > 0).then(|| text!("lido.ssv.hasOthers")));
             Ok(decision)
         }
-        Some(account) if !account.of_lido.is_empty() => refuse(account.lido.fee_rule()),
+        Some(account) if !account.of_lido.is_empty() => {
+            Err(ChangeRefusal::FeesMissLido(Box::new(account.lido)))
+        }
         Some(account) if account.pays_lido() && !account.unknown.is_empty() => {
             Ok(decision.with_risk(text!("lido.ssv.mayWait"), text!("lido.ssv.phrase")))
         }
@@ -205,24 +190,26 @@ pub(super) fn set_fee_recipient(
 /// The operators sign an exit once, when they read the request. It is lost if they or the chain are not ready.
 pub(super) fn exit(report: &ClusterReport, validators: &[(ValidatorPubkey, Standing)]) -> ChangeVerdict {
     if validators.is_empty() {
-        return refuse(text!("ssv.change.noValidators"));
+        return Err(ChangeRefusal::NoValidators);
     }
     if !report.snapshot.is_active || !report.has_quorum {
-        return refuse(text!("ssv.exit.stopped"));
+        return Err(ChangeRefusal::OperatorsStopped);
     }
     let mut keys = Vec::new();
     for (key, standing) in validators {
-        let validator = key.abbreviated();
+        let validator = *key;
         match standing {
-            Standing::Active => keys.push(*key),
+            Standing::Active => keys.push(validator),
             Standing::Exiting | Standing::Exited => {}
-            Standing::Waiting => return refuse(text!("ssv.exit.waiting", validator)),
-            Standing::TooYoung(epoch) => return refuse(text!("ssv.exit.tooYoung", validator, epoch)),
-            Standing::Unknown(reason) => return refuse(text!("ssv.exit.unknown", validator, reason)),
+            Standing::Waiting => return Err(ChangeRefusal::NotActive { validator }),
+            Standing::TooYoung(epoch) => return Err(ChangeRefusal::TooYoung { validator, epoch: *epoch }),
+            Standing::Unknown(reason) => {
+                return Err(ChangeRefusal::UnknownStanding { validator, reason: reason.clone() });
+            }
         }
     }
     if keys.is_empty() {
-        return refuse(text!("ssv.exit.already"));
+        return Err(ChangeRefusal::AlreadyExiting);
     }
 
     let mut effects =
@@ -236,7 +223,7 @@ pub(super) fn exit(report: &ClusterReport, validators: &[(ValidatorPubkey, Stand
 /// No beacon node can prevent a removal, because it ends a double signer. But only a known exit makes it harmless.
 pub(super) fn remove(report: &ClusterReport, validators: &[(ValidatorPubkey, Standing)]) -> ChangeVerdict {
     if validators.is_empty() {
-        return refuse(text!("ssv.change.noValidators"));
+        return Err(ChangeRefusal::NoValidators);
     }
     let mut keys = Vec::from_iter(validators.iter().map(|(key, _)| *key));
     let mut effects = vec![text!("ssv.remove.effect", operators = operators_of(&report.cluster))];
@@ -263,25 +250,21 @@ pub(super) fn remove(report: &ClusterReport, validators: &[(ValidatorPubkey, Sta
 /// Only a cluster without validators pays out, so a withdrawal never leads to a liquidation.
 pub(super) fn withdraw(report: &ClusterReport) -> ChangeVerdict {
     if report.snapshot.validators > 0 {
-        return refuse(text!("ssv.withdraw.inUse", n = report.snapshot.validators));
+        return Err(ChangeRefusal::BalanceInUse { validators: report.snapshot.validators });
     }
     if report.currency == Currency::Ssv {
-        return Err(ChangeRefusal::because(ContractRefusal::PaysWithTokens));
+        return Err(ChangeRefusal::PaysWithTokens);
     }
     let wei = withdrawable(report.snapshot.balance);
     if wei == 0 {
-        return refuse(text!("ssv.withdraw.nothing"));
+        return Err(ChangeRefusal::NoBalance);
     }
     let effects = vec![text!("ssv.withdraw.effect", owner = report.cluster.owner)];
     Ok(Decision::new(Call::Withdraw { wei }, text!("ssv.withdraw.title", amount = ether(wei)), effects))
 }
 
-const fn refuse<T>(reason: String) -> Result<T, ChangeRefusal> {
-    Err(ChangeRefusal(reason))
-}
-
 fn check_days(days: u32) -> Result<(), ChangeRefusal> {
-    if (1..=MAX_DAYS).contains(&days) { Ok(()) } else { refuse(text!("ssv.change.days", most = MAX_DAYS)) }
+    if (1..=MAX_DAYS).contains(&days) { Ok(()) } else { Err(ChangeRefusal::DaysOutOfRange) }
 }
 
 fn payment_effects(report: &ClusterReport, days: u32) -> Vec<String> {

@@ -131,7 +131,7 @@ fn payment_names_the_validators_that_have_exited() {
     assert!(one_exited.unwrap().warnings.contains(&warning));
 
     let all_exited = rules::reactivate(&liquidated(), FUNDING, cleared(&[(OTHER, ChainState::Exited)]), 90);
-    assert_eq!(all_exited.unwrap_err().to_string(), text!("ssv.reactivate.noDuties"));
+    assert_eq!(all_exited.unwrap_err(), ChangeRefusal::NoDutiesLeft);
 }
 
 #[test]

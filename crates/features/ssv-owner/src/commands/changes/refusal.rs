@@ -1,0 +1,129 @@
+//! Reasons against a transaction for registered validators, with their sentences.
+
+use hearth_api::lido::Lido;
+use hearth_ssv::contract::ContractRefusal;
+use hearth_text::text;
+use hearth_types::typed::AddressError;
+use hearth_types::{Epoch, ValidatorPubkey};
+
+use super::MAX_DAYS;
+use crate::explanation::{Explain, Explanation};
+
+#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[error("{}", self.explain())]
+pub enum ChangeRefusal {
+    // The choice of the cluster and the time.
+    Unregistered,
+    SeveralGroups { groups: String },
+    OtherGroup { groups: String },
+    NoValidators,
+    DaysOutOfRange,
+
+    // The balance.
+    Liquidated,
+    BalanceSuffices { days: u32 },
+    BalanceInUse { validators: u32 },
+    NoBalance,
+
+    // Reactivations.
+    NotLiquidated,
+    NoQuorum,
+    NoDutiesLeft,
+
+    // Exits.
+    OperatorsStopped,
+    NotActive { validator: ValidatorPubkey },
+    TooYoung { validator: ValidatorPubkey, epoch: Epoch },
+    UnknownStanding { validator: ValidatorPubkey, reason: String },
+    AlreadyExiting,
+
+    // The fee recipient.
+    SameFeeRecipient,
+    InvalidAddress(AddressError),
+    FeesMissLido(Box<Lido>),
+
+    // The rules of the contract.
+    PaysWithTokens,
+    ByContract(ContractRefusal),
+}
+
+impl Explain for ChangeRefusal {
+    fn explain(&self) -> Explanation {
+        match self {
+            Self::Unregistered => Explanation::new(
+                text!("ssv.change.unregistered.cause"),
+                text!("ssv.change.unregistered.remedy"),
+            ),
+            Self::SeveralGroups { groups } => Explanation::new(
+                text!("ssv.change.severalGroups.cause", groups),
+                text!("ssv.change.severalGroups.remedy"),
+            ),
+            Self::OtherGroup { groups } => Explanation::new(
+                text!("ssv.change.otherGroup.cause"),
+                text!("ssv.change.otherGroup.remedy", groups),
+            ),
+            Self::NoValidators => Explanation::new(
+                text!("ssv.change.noValidators.cause"),
+                text!("ssv.change.noValidators.remedy"),
+            ),
+            Self::DaysOutOfRange => Explanation::new(
+                text!("ssv.change.days.cause"),
+                text!("ssv.change.days.remedy", most = MAX_DAYS),
+            ),
+
+            Self::Liquidated => {
+                Explanation::new(text!("ssv.add.liquidated.cause"), text!("ssv.add.liquidated.remedy"))
+            }
+            Self::BalanceSuffices { days } => {
+                Explanation::new(text!("ssv.add.enough.cause", n = days), text!("ssv.add.enough.remedy"))
+            }
+            Self::BalanceInUse { validators } => Explanation::new(
+                text!("ssv.withdraw.inUse.cause", n = validators),
+                text!("ssv.withdraw.inUse.remedy", n = validators),
+            ),
+            Self::NoBalance => {
+                Explanation::new(text!("ssv.withdraw.nothing.cause"), text!("ssv.withdraw.nothing.remedy"))
+            }
+
+            Self::NotLiquidated => {
+                Explanation::new(text!("ssv.reactivate.active.cause"), text!("ssv.reactivate.active.remedy"))
+            }
+            Self::NoQuorum => Explanation::new(
+                text!("ssv.reactivate.noQuorum.cause"),
+                text!("ssv.reactivate.noQuorum.remedy"),
+            ),
+            Self::NoDutiesLeft => Explanation::new(
+                text!("ssv.reactivate.noDuties.cause"),
+                text!("ssv.reactivate.noDuties.remedy"),
+            ),
+
+            Self::OperatorsStopped => {
+                Explanation::new(text!("ssv.exit.stopped.cause"), text!("ssv.exit.stopped.remedy"))
+            }
+            Self::NotActive { validator } => Explanation::new(
+                text!("ssv.exit.waiting.cause", validator = validator.abbreviated()),
+                text!("ssv.exit.waiting.remedy"),
+            ),
+            Self::TooYoung { validator, epoch } => Explanation::new(
+                text!("ssv.exit.tooYoung.cause", validator = validator.abbreviated()),
+                text!("ssv.exit.tooYoung.remedy", epoch),
+            ),
+            Self::UnknownStanding { validator, reason } => Explanation::new(
+                text!("ssv.exit.unknown.cause", validator = validator.abbreviated(), reason),
+                text!("ssv.exit.unknown.remedy"),
+            ),
+            Self::AlreadyExiting => {
+                Explanation::new(text!("ssv.exit.already.cause"), text!("ssv.exit.already.remedy"))
+            }
+
+            Self::SameFeeRecipient => {
+                Explanation::new(text!("ssv.recipient.same.cause"), text!("ssv.recipient.same.remedy"))
+            }
+            Self::InvalidAddress(error) => error.explain(),
+            Self::FeesMissLido(lido) => Explanation::without_remedy(lido.fee_rule()),
+
+            Self::PaysWithTokens => Explanation::of_fixed_text(ContractRefusal::PaysWithTokens),
+            Self::ByContract(reason) => Explanation::of_fixed_text(text!("ssv.change.refused", reason)),
+        }
+    }
+}
