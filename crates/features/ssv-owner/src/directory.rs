@@ -24,6 +24,7 @@ use hearth_ssv::OperatorId;
 use hearth_ssv_client::ServerUrl;
 use hearth_text::text;
 use serde::{Deserialize, Serialize};
+
 pub use server::{DirectoryError, DirectoryServer};
 pub use suggestion::{Candidate, Seat, suggest};
 
@@ -49,10 +50,10 @@ impl Directory {
         numbered_name(operator.get(), self.get(operator).map(|entry| entry.name.as_str()))
     }
 
-    /// Ceremony address of an operator whose `account` the chain has confirmed, or the reason why there is none.
-    pub fn server(&self, operator: OperatorId, account: &str) -> Result<ServerUrl, String> {
+    /// Ceremony address of an operator whose `account` the chain has confirmed.
+    pub fn server(&self, operator: OperatorId, account: &str) -> Result<ServerUrl, NoListedServer> {
         let entry = self.get(operator).filter(|entry| entry.account.to_string().eq_ignore_ascii_case(account));
-        entry.and_then(Entry::server).ok_or_else(|| text!("ssv.directory.noServer", operator))
+        entry.and_then(Entry::server).ok_or(NoListedServer(operator))
     }
 
     /// Operators that match all words. Unknown values come last.
@@ -73,6 +74,11 @@ impl Directory {
         named.map(|(number, entry)| (*number, entry.name.clone())).collect()
     }
 }
+
+/// The directory has no usable ceremony address of this operator.
+#[derive(Debug, thiserror::Error)]
+#[error("{}", text!("ssv.directory.noServer", operator = .0))]
+pub struct NoListedServer(OperatorId);
 
 /// Saved copy of a directory. It is in the installation, because a command has no data folder. All functions block.
 pub struct DirectoryFile(PathBuf);

@@ -11,6 +11,7 @@
 //! deposit_check     the registration of validators, before their deposit
 //! following         alerts about the owner's accounts
 //! copy_watch        alert and refusals for key shares that appear under another key
+//! refusal           reasons against a request, and their sentences
 //! explanation       cause and remedy of an error
 //! host              what these need from the node
 //! ```
@@ -23,6 +24,7 @@ mod explanation;
 mod following;
 mod host;
 mod names;
+mod refusal;
 mod splitter;
 mod tasks;
 

@@ -32,6 +32,8 @@ use hearth_types::{Network, SsvNetwork};
 use tokio::sync::oneshot;
 use worker::Worker;
 
+use crate::refusal::Refusal;
+
 /// Starts, stops and shows the tasks.
 pub struct SsvTasks {
     resources: Resources,
@@ -200,7 +202,7 @@ impl State {
 pub(crate) fn named_network(settings: &Settings, name: &str) -> Result<(Network, SsvNetwork), UiError> {
     let chain = settings.networks().by_name(name).cloned();
     let ssv = chain.as_ref().and_then(|chain| settings.ssv.network_on(chain.chain_id));
-    chain.zip(ssv).ok_or_else(|| UiError::value_refused(text!("ssv.otherNetwork")))
+    chain.zip(ssv).ok_or_else(|| Refusal::NetworkWithoutSsv.into())
 }
 
 const fn kind_of(task: &SsvTask) -> SsvTaskKind {

@@ -13,6 +13,7 @@ use hearth_types::ValidatorPubkey;
 
 use super::plan::{Milestone, Plan};
 use crate::commands::{read_keyshares, read_proofs};
+use crate::refusal::Refusal;
 
 const KEYSHARES: &str = "keyshares.json";
 const PROOFS: &str = "proofs.json";
@@ -57,14 +58,14 @@ impl Keys {
         let failed = |error: io::Error| UiError::because(ErrorCode::Unwritable, error);
         let home = home.canonicalize().map_err(failed)?;
         if !to.canonicalize().is_ok_and(|to| to.is_dir() && !to.starts_with(home)) {
-            return Err(UiError::value_refused(text!("checklist.refused.folder")));
+            return Err(Refusal::UnusableBackupFolder.into());
         }
 
         let validators = self.validators();
         let first = validators.first().map(ToString::to_string).unwrap_or_default();
         let folder = to.join(format!("ssv-validator-{first:.14}"));
         fs::create_dir_all(&folder).map_err(failed)?;
-        let differs = || UiError::value_refused(text!("checklist.refused.copy", folder = folder.display()));
+        let differs = || Refusal::BackupDiffers { folder: folder.clone() }.into();
         for name in [PROOFS, KEYSHARES, "deposit_data.json"] {
             let content = fs::read(self.path.with_file_name(name))
                 .map_err(|error| UiError::because(ErrorCode::Unreadable, error))?;

@@ -9,13 +9,13 @@ use hearth_api::seats::SeatKind;
 use hearth_api::setup::{SetupStepKind, SetupStepState};
 use hearth_ssv::OperatorId;
 use hearth_ssv_node::SeatStanding;
-use hearth_text::text;
 
 use super::clients::HomeClients;
 use super::facts::{ClaimedSeat, Facts, Friend, FriendStatus, OwnKey, Owner, OwnerProgress, Words};
 use super::plan::{Milestone, Plan};
 use super::{CommitteeHost, terms};
 use crate::link::{FriendLink, OwnerLink, SeatedFriend, link_code};
+use crate::refusal::Refusal;
 use crate::tasks::named_network;
 
 /// Side of this node.
@@ -48,7 +48,7 @@ impl Link {
 
         if plan.invitation.is_some() {
             let link = Box::pin(FriendLink::resume(&host.node, host.seat.clone())).await?;
-            *self = Self::Friend(link.ok_or_else(|| UiError::value_refused(text!("step.invite.refused")))?);
+            *self = Self::Friend(link.ok_or(Refusal::InvitationLost)?);
         } else if plan.terms.seats.contains(&SeatKind::Friend) {
             *self = match Box::pin(OwnerLink::resume(&host.node)).await? {
                 Some(link) => Self::Owner(link),

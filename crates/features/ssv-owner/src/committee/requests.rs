@@ -23,8 +23,9 @@ use super::links::Link;
 use super::plan::{Attempt, Invitation, Milestone, Plan};
 use super::seats::count;
 use super::{files, terms};
-use crate::commands::{ChangeRefusal, MAX_DAYS, USUAL_DAYS};
+use crate::commands::{MAX_DAYS, USUAL_DAYS};
 use crate::link::{FriendLink, Holder, own_carrier, preview};
+use crate::refusal::Refusal;
 use crate::tasks::{SsvTasks, named_network};
 
 impl Driver {
@@ -37,7 +38,7 @@ impl Driver {
             | (CommitteeRequest::Cancel { .. }, None) => {}
             (CommitteeRequest::Plan { terms, seat }, _) => self.create(terms, &seat, unfinished).await?,
             (CommitteeRequest::Join { link, seat }, _) => self.join(link, seat, unfinished).await?,
-            (_, None) => return Err(UiError::value_refused(text!("checklist.refused.noPlan"))),
+            (_, None) => return Err(Refusal::NoPlan.into()),
             (CommitteeRequest::Reopen { seat }, Some((plan, shown))) => self.reopen(plan, &shown, seat).await?,
             (CommitteeRequest::ConfirmWords { seat, words }, Some((_, shown))) => match &self.link {
                 Link::Owner(link) => link.confirm(seat, &words).await?,
@@ -60,11 +61,8 @@ impl Driver {
                 return Box::pin(self.prepare(plan, &shown, days.unwrap_or(USUAL_DAYS))).await.map(Some);
             }
             (CommitteeRequest::Cancel { confirmed }, Some((_, shown))) => {
-                if let Some(message) = shown.cancel_warning.filter(|_| !confirmed) {
-                    return Err(UiError {
-                        message,
-                        ..UiError::value_refused(text!("checklist.refused.confirm"))
-                    });
+                if !confirmed && let Some(warning) = shown.cancel_warning {
+                    return Err(Refusal::CancelUnconfirmed { warning }.into());
                 }
                 self.link.remove().await?;
                 self.store(None).await?;
@@ -82,7 +80,7 @@ impl Driver {
         let mut plan = terms::checked(terms, &self.host.node.settings.in_effect())?;
         if let Some(earlier) = unfinished {
             let is_repeated = earlier.invitation.is_none() && earlier.terms == plan.terms;
-            return if is_repeated { Ok(()) } else { Err(has_plan()) };
+            return if is_repeated { Ok(()) } else { Err(Refusal::HasOtherPlan.into()) };
         }
 
         plan.own_account = plan.terms.seats.contains(&SeatKind::Me).then(|| *plan.owner.account());
@@ -96,19 +94,19 @@ impl Driver {
     async fn join(&mut self, link: String, own: OwnSeat, unfinished: Option<Plan>) -> Result<(), UiError> {
         let settings = &self.host.node.settings;
         let preview = preview(settings, &ReadInviteRequest { link, file: None }).await?;
-        let preview = preview.ok_or_else(|| UiError::value_refused(text!("checklist.refused.link")))?;
+        let preview = preview.ok_or(Refusal::NoCommitteeInvitation)?;
         if let Some(obstacle) = preview.obstacle {
-            return Err(UiError::value_refused(obstacle));
+            return Err(Refusal::Quoted(obstacle).into());
         }
         let offered = terms::checked(terms::of_invitation(&preview), &settings.in_effect())?;
         let mut plan = match unfinished {
             Some(earlier) if earlier.invitation.is_some() && earlier.terms == offered.terms => earlier,
-            Some(_) => return Err(has_plan()),
+            Some(_) => return Err(Refusal::HasOtherPlan.into()),
             None => offered,
         };
         // The owner has planned again, so the registered validators are not those of this invitation.
         if plan.milestone >= Milestone::Registered {
-            return Err(has_plan());
+            return Err(Refusal::HasOtherPlan.into());
         }
         plan.invitation = Some(Invitation {
             owner_name: preview.owner,
@@ -131,7 +129,7 @@ impl Driver {
         check_change(shown)?;
         let is_friend = shown.seats.iter().any(|it| it.number == seat && it.kind == SeatKind::Friend);
         let link = self.link.of_owner().filter(|_| is_friend).cloned();
-        let link = link.ok_or_else(|| UiError::value_refused(text!("checklist.refused.seat", seat)))?;
+        let link = link.ok_or(Refusal::NoFriendSeat { seat })?;
         self.store(Some(plan.restarted())).await?;
         link.reopen(seat).await
     }
@@ -152,15 +150,16 @@ impl Driver {
     ) -> Result<(), UiError> {
         for SsvServer { operator, address, account } in &mut professionals {
             *account = None;
-            if let Some(reason) = address.parse::<ServerUrl>().err().filter(|_| !address.is_empty()) {
-                let reason = sentence(&reason.to_string());
-                return Err(UiError::value_refused(text!("ssv.server", operator = *operator, reason)));
+            if !address.is_empty()
+                && let Err(error) = address.parse::<ServerUrl>()
+            {
+                return Err(Refusal::InvalidServer { operator: *operator, error }.into());
             }
         }
         let n = count(&plan.terms.seats, SeatKind::Professional);
         let numbers = BTreeSet::from_iter(professionals.iter().filter_map(|it| OperatorId::new(it.operator)));
         if numbers.len() != n || professionals.len() != n {
-            return Err(UiError::value_refused(text!("checklist.refused.professionals", n)));
+            return Err(Refusal::ProfessionalCount { seats: n }.into());
         }
         if professionals == plan.professionals && shown.keyshares.is_some() {
             return Ok(());
@@ -180,7 +179,7 @@ impl Driver {
             return Err(not_due(shown));
         }
         if !shown.seats.iter().map(|seat| seat.operator.as_ref()).eq(confirmed.iter().map(Some)) {
-            return Err(UiError::value_refused(text!("checklist.refused.changed")));
+            return Err(Refusal::OperatorsChanged.into());
         }
 
         let mut carriers = Carriers::new();
@@ -220,8 +219,7 @@ impl Driver {
             (Some(Action::Register), _, Some(file)) => self.register(plan, file.clone(), days).await,
             (Some(Action::RegisterOperator | Action::AdmitOwner), Some(account), _) => {
                 let transaction = self.host.seat.transaction(account, *plan.owner.account()).await;
-                let transaction =
-                    transaction.map_err(|error| UiError::value_refused(sentence(&error.to_string())))?;
+                let transaction = transaction.map_err(|error| Refusal::Quoted(sentence(&error.to_string())))?;
                 let effects = vec![text!("checklist.effect.seat", account = plan.owner)];
                 Ok(SsvPrepared { effects, warnings: Vec::new(), phrase: None, transaction })
             }
@@ -238,13 +236,12 @@ impl Driver {
 
     async fn register(&mut self, plan: Plan, file: String, days: u32) -> Result<SsvPrepared, UiError> {
         if !(1..=MAX_DAYS).contains(&days) {
-            return Err(UiError::value_refused(sentence(&ChangeRefusal::DaysOutOfRange.to_string())));
+            return Err(Refusal::DaysOutOfRange.into());
         }
         let check = SsvTask::Check { file, coverage: SsvCoverage { days, stake_eth: None } };
         let checked = self.task(&plan, check, Carriers::new()).await?.checked;
-        let registered = || UiError::value_refused(text!("checklist.refused.registered"));
-        let chain = checked.and_then(|checked| checked.chain).ok_or_else(registered)?;
-        let transaction = chain.transaction.ok_or_else(registered)?;
+        let chain = checked.and_then(|checked| checked.chain).ok_or(Refusal::AlreadyRegistered)?;
+        let transaction = chain.transaction.ok_or(Refusal::AlreadyRegistered)?;
 
         // Before a wallet can have it.
         self.store(Some(Plan { milestone: plan.milestone.max(Milestone::Prepared), ..plan })).await?;
@@ -288,13 +285,6 @@ fn check_change(shown: &Committee) -> Result<(), UiError> {
         Ok(())
     } else {
         Err(UiError { message: text!("checklist.refused.fixed"), ..not_due(shown) })
-    }
-}
-
-fn has_plan() -> UiError {
-    UiError {
-        message: text!("checklist.refused.hasPlan"),
-        ..UiError::value_refused(text!("checklist.refused.endFirst"))
     }
 }
 

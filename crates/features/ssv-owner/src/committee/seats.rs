@@ -9,17 +9,19 @@ use hearth_ssv::{OperatorId, OperatorSet};
 use hearth_status::{CLUSTER_STEPS, setup_step};
 use hearth_text::text;
 
+use crate::refusal::SeatsRefusal;
+
 /// Effects of a choice of seats. Errors: these operators cannot run a validator together.
 pub fn plan_seats(seats: &[SeatKind]) -> Result<SeatPlan, UiError> {
     let plan = if seats.contains(&Professional) { committee(seats) } else { cluster(seats) };
-    plan.map_err(|message| UiError { message, ..UiError::value_refused(text!("seatPlan.remedy")) })
+    plan.map_err(UiError::from)
 }
 
-fn cluster(seats: &[SeatKind]) -> Result<SeatPlan, String> {
+fn cluster(seats: &[SeatKind]) -> Result<SeatPlan, SeatsRefusal> {
     let size = u8::try_from(seats.len()).ok().filter(|size| (3..=MAX_OPERATORS).contains(size));
-    let size = size.ok_or_else(|| text!("plan.operators", most = MAX_OPERATORS))?;
+    let size = size.ok_or(SeatsRefusal::ClusterSize)?;
     if count(seats, Me) != 1 {
-        return Err(text!("seatPlan.oneSeat"));
+        return Err(SeatsRefusal::OwnSeatCount);
     }
 
     let needed = (size * 2).div_ceil(3);
@@ -32,16 +34,16 @@ fn cluster(seats: &[SeatKind]) -> Result<SeatPlan, String> {
     })
 }
 
-fn committee(seats: &[SeatKind]) -> Result<SeatPlan, String> {
+fn committee(seats: &[SeatKind]) -> Result<SeatPlan, SeatsRefusal> {
     if seats.contains(&Charon) {
-        return Err(text!("seatPlan.mixed"));
+        return Err(SeatsRefusal::CharonInCommittee);
     }
     if count(seats, Me) > 1 {
-        return Err(text!("seatPlan.oneSeat"));
+        return Err(SeatsRefusal::OwnSeatCount);
     }
     let set = OperatorSet::new((1..).filter_map(OperatorId::new).take(seats.len()).collect());
     let needed = set.ok().and_then(|set| u8::try_from(set.threshold().count()).ok());
-    let needed = needed.ok_or_else(|| text!("seatPlan.size"))?;
+    let needed = needed.ok_or(SeatsRefusal::CommitteeSize)?;
 
     let n = count(seats, Professional);
     Ok(SeatPlan {

@@ -5,9 +5,7 @@ use hearth_api::error::UiError;
 use hearth_api::forming::{AddressShare, ClusterPlan, InviteReply};
 use hearth_api::lido::Lido;
 use hearth_api::seats::{SeatKind, SeatProtocol};
-use hearth_runtime::sentence;
 use hearth_settings::Settings;
-use hearth_text::text;
 use hearth_types::typed::{AddressError, PayeeAddress, checksum_address};
 use hearth_types::{ExecutionAddress, Network, OwnerAddress, OwnerNonce};
 
@@ -15,6 +13,7 @@ use super::plan::Plan;
 use super::seats::plan_seats;
 use crate::commands::NewDeposit;
 use crate::link::{Holder, LinkTerms, Preview};
+use crate::refusal::Refusal;
 use crate::tasks::named_network;
 
 /// Validators that one transaction registers with any number of operators.
@@ -23,38 +22,37 @@ const MAX_VALIDATORS: u32 = 20;
 /// New plan with terms that a key ceremony accepts.
 pub(super) fn checked(terms: CommitteeTerms, settings: &Settings) -> Result<Plan, UiError> {
     if plan_seats(&terms.seats)?.protocol != SeatProtocol::Ssv {
-        return Err(UiError::value_refused(text!("checklist.refused.cluster")));
+        return Err(Refusal::SeatsOfCluster.into());
     }
     if !(1..=MAX_VALIDATORS).contains(&terms.validators) {
-        return Err(UiError::value_refused(text!("ssv.validators", most = MAX_VALIDATORS)));
+        return Err(Refusal::ValidatorCount { most: MAX_VALIDATORS }.into());
     }
 
     let (chain, _) = named_network(settings, &terms.network)?;
-    let owner =
-        OwnerAddress::new(account(&terms.account, &chain)?).ok_or_else(|| refused(AddressError::Zero))?;
+    let owner = OwnerAddress::new(account(&terms.account, &chain)?)
+        .ok_or(Refusal::InvalidAddress { error: AddressError::Zero })?;
     let withdrawal = PayeeAddress::on_chain(&terms.withdrawal_address, chain.chain_id)
         .and_then(|address| address.checked()?.owned_on(chain.chain_id))
-        .map_err(refused)?;
+        .map_err(Refusal::from)?;
     let deposit = NewDeposit {
         withdrawal_address: withdrawal,
         compounding: terms.compounding,
         amount_eth: terms.amount_eth,
         network: chain.fork_version,
     };
-    deposit.check_new().map_err(refused)?;
-    deposit.terms(owner, OwnerNonce::after(0)).map_err(refused)?;
+    let invalid = |error| Refusal::InvalidDeposit { error: Box::new(error) };
+    deposit.check_new().map_err(invalid)?;
+    deposit.terms(owner, OwnerNonce::after(0)).map_err(invalid)?;
 
     let withdrawal_address = checksum_address(&withdrawal);
     Ok(Plan::new(CommitteeTerms { account: owner.to_string(), withdrawal_address, ..terms }, owner, withdrawal))
 }
 
 /// Account as a person has typed it.
-pub(super) fn account(typed: &str, chain: &Network) -> Result<ExecutionAddress, UiError> {
-    PayeeAddress::on_chain(typed, chain.chain_id).and_then(|it| it.owned_on(chain.chain_id)).map_err(refused)
-}
-
-fn refused(reason: impl ToString) -> UiError {
-    UiError::value_refused(sentence(&reason.to_string()))
+pub(super) fn account(typed: &str, chain: &Network) -> Result<ExecutionAddress, Refusal> {
+    PayeeAddress::on_chain(typed, chain.chain_id)
+        .and_then(|it| it.owned_on(chain.chain_id))
+        .map_err(Refusal::from)
 }
 
 /// Terms for the invitations of a plan.

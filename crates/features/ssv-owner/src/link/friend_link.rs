@@ -12,7 +12,6 @@ use hearth_runtime::{Mailbox, sentence};
 use hearth_setup::forming::committee::FriendConnection;
 use hearth_setup::forming::own_name;
 use hearth_ssv_client::{Carrier, CarrierError};
-use hearth_text::text;
 use serde::Serialize;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
@@ -20,9 +19,10 @@ use tokio_util::sync::CancellationToken;
 use super::friend::{Friend, FriendView};
 use super::local_operator::LocalOperator;
 use super::message::{SignedClaim, Statement, encode};
-use super::preview::{obstacle, refused};
+use super::preview::obstacle;
 use super::saved::{Saved, as_problem};
 use super::{LinkResources, WAITING};
+use crate::refusal::Refusal;
 
 /// Interval between reports.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -56,10 +56,10 @@ impl FriendLink {
         name: &str,
         operator: impl LocalOperator,
     ) -> Result<Self, UiError> {
-        let (invite, _) = CommitteeInvite::read(link).map_err(refused)?;
+        let (invite, _) = CommitteeInvite::read(link).map_err(Refusal::from)?;
         let settings = resources.settings.in_effect();
         if let Some(obstacle) = obstacle(&invite, &settings) {
-            return Err(refused(obstacle));
+            return Err(Refusal::Quoted(sentence(&obstacle)).into());
         }
         let name = own_name(name, &settings)?.to_owned();
         let connection = FriendConnection::open(&invite).await?;
@@ -230,7 +230,7 @@ impl FriendTask {
     async fn confirm(&mut self, words: &[String]) -> Result<(), UiError> {
         let are_same = self.saved.change(|friend| friend.confirm(words)).await?;
         self.publish(None);
-        if are_same { Ok(()) } else { Err(UiError::value_refused(text!("link.otherWords"))) }
+        if are_same { Ok(()) } else { Err(Refusal::OtherWords.into()) }
     }
 
     async fn change<R>(&mut self, step: impl FnOnce(&mut Friend) -> R) -> Result<R, String> {

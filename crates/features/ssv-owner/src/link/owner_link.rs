@@ -26,6 +26,7 @@ use super::message::{Answer, Report, Request, Statement, encode};
 use super::owner::{InvitedSeat, Seat};
 use super::saved::{Saved, as_problem};
 use super::{LinkResources, WAITING};
+use crate::refusal::Refusal;
 
 /// Interval of the regular tasks.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -80,7 +81,7 @@ impl OwnerLink {
     /// Invites the friends of these terms. Replaces the stored invitations.
     pub async fn create(resources: &LinkResources, terms: LinkTerms, own: &OwnSeat) -> Result<Self, UiError> {
         if !terms.is_sensible() {
-            return Err(UiError::value_refused(text!("link.terms")));
+            return Err(Refusal::InvalidLinkTerms.into());
         }
         let rendezvous = Rendezvous::choose(&resources.home, &resources.settings.in_effect(), own).await?;
         let key = NodeKey::generate(&mut rand::rng());
@@ -287,7 +288,7 @@ impl OwnerTask {
         match change {
             Change::Confirm(number, words) => {
                 let are_same = step(&mut self.saved, number, |seat| seat.confirm(&words)).await?;
-                if are_same { Ok(()) } else { Err(UiError::value_refused(text!("link.otherWords"))) }
+                if are_same { Ok(()) } else { Err(Refusal::OtherWords.into()) }
             }
             Change::Reopen(number) => {
                 self.askers.remove(&number);
@@ -323,5 +324,5 @@ async fn step<R>(
     change: impl FnOnce(&mut Seat) -> R,
 ) -> Result<R, UiError> {
     let result = saved.change(|invitations| invitations.seats.get_mut(&number).map(change)).await?;
-    result.ok_or_else(|| UiError::value_refused(text!("link.noSeat")))
+    result.ok_or_else(|| Refusal::NoInvitedSeat.into())
 }

@@ -5,13 +5,13 @@ use hearth_api::forming::ReadInviteRequest;
 use hearth_home::clock;
 use hearth_lobby::InviteError;
 use hearth_lobby::committee::{CommitteeInvite, LinkTerms};
-use hearth_runtime::sentence;
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_setup::forming::{invitation_text, relay_notice};
 use hearth_text::text;
 use hearth_types::ForkVersion;
 
 use super::message::plain_name;
+use crate::refusal::Refusal;
 
 /// Invitation to a committee.
 #[derive(Clone, Debug)]
@@ -41,7 +41,7 @@ pub async fn preview(
 ) -> Result<Option<Preview>, UiError> {
     let (invite, link) = match CommitteeInvite::read(&invitation_text(request.clone()).await?) {
         Err(InviteError::Foreign) => return Ok(None),
-        read => read.map_err(refused)?,
+        read => read.map_err(Refusal::from)?,
     };
     let settings = settings.in_effect();
     Ok(Some(Preview {
@@ -67,8 +67,4 @@ pub(super) fn obstacle(invite: &CommitteeInvite, settings: &Settings) -> Option<
 fn network_name(invite: &CommitteeInvite, settings: &Settings) -> Option<String> {
     let networks = settings.networks();
     networks.by_fork_version(ForkVersion::new(invite.terms.fork_version)).map(|network| network.name.clone())
-}
-
-pub(super) fn refused(reason: impl ToString) -> UiError {
-    UiError::value_refused(sentence(&reason.to_string()))
 }

@@ -12,6 +12,7 @@ use hearth_types::typed::AddressError;
 use crate::commands::{ChainError, ContractRefusal, HandoverError, RegistrationProblem, SsvError};
 use crate::directory::DirectoryError;
 use crate::explanation::{Explain, Explanation};
+use crate::refusal::Refusal;
 use crate::splitter::SplitterError;
 
 /// Reason why a task failed. Nothing was registered.
@@ -37,6 +38,12 @@ fn explained_as(usual: UiError, explanation: Explanation) -> UiError {
 impl From<UiError> for Failure {
     fn from(error: UiError) -> Self {
         Self { error, retry_ms: None }
+    }
+}
+
+impl From<Refusal> for Failure {
+    fn from(refusal: Refusal) -> Self {
+        UiError::from(refusal).into()
     }
 }
 

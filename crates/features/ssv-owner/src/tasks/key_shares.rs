@@ -21,6 +21,7 @@ use crate::commands::{
     EarlierHistory, Handover, KeyShares, NewDeposit, Operators, Registration, SsvError, Terms, check_handover,
     check_output, check_terms, folder_of_all, look_up, parse_operators, save_ceremony,
 };
+use crate::refusal::Refusal;
 use crate::splitter::KeySplitter;
 
 /// Most validators of one task. Their ceremonies run one after another, and each takes half a minute.
@@ -33,7 +34,7 @@ impl Worker {
         let place = absolute(folder)?;
         let servers = self.addresses(servers)?;
         if !(1..=MAX_CREATED).contains(validators) {
-            return Err(UiError::value_refused(text!("ssv.validators", most = MAX_CREATED)).into());
+            return Err(Refusal::ValidatorCount { most: MAX_CREATED }.into());
         }
         let deposit = self.deposit(ceremony)?;
         deposit.check_new()?;
@@ -78,7 +79,7 @@ impl Worker {
     pub(super) fn split(&self, terms: &SsvTerms, keys: &SsvKeys) -> Result<SsvMade, Failure> {
         let SsvKeys { keystores, validators, password, history, ran_in_ssv_network, file, confirmed } = keys;
         if !confirmed {
-            return Err(UiError::value_refused(text!("ssv.confirmStopped")).into());
+            return Err(Refusal::StopUnconfirmed.into());
         }
         let keystores = absolute(keystores)?;
         let output = absolute(file)?;
@@ -133,7 +134,7 @@ impl Worker {
             operators.extend(known);
             nonce = nonce.or(Some(next));
         }
-        let first_nonce = nonce.ok_or_else(|| UiError::value_refused(text!("ssv.needsNonce")))?;
+        let first_nonce = nonce.ok_or(Refusal::NeedsNonce)?;
         let operators = Operators::sorted(operators).map_err(SsvError::from)?;
         Ok(Registration { operators, owner, first_nonce })
     }

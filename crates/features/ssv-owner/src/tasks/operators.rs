@@ -2,19 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use hearth_api::error::UiError;
 use hearth_api::ssv::{SsvOperators, SsvServer, SsvStep};
 use hearth_api::ssv_directory::{SsvDirectoryReply, SsvDirectoryRequest, SsvKnownPart};
-use hearth_runtime::sentence;
 use hearth_ssv::OperatorId;
-use hearth_ssv_client::{InvalidServerUrl, ServerUrl};
-use hearth_text::text;
+use hearth_ssv_client::ServerUrl;
 
 use super::Resources;
 use super::failure::Failure;
 use super::worker::{Worker, count};
 use crate::commands::{OpenCommittee, operators, review_operators, suggest_committee};
 use crate::directory::{DirectoryFile, DirectoryServer, Entry};
+use crate::refusal::Refusal;
 
 /// Most operators in a list of a reply.
 const MAX_LISTED: usize = 50;
@@ -78,13 +76,13 @@ impl Worker {
         for SsvServer { operator, address, account } in servers {
             // There is no operator with the number zero, so the ceremony would miss its address.
             let Some(id) = OperatorId::new(*operator) else { continue };
-            let url = match account.as_ref().filter(|_| address.is_empty()) {
-                Some(account) => directory.server(id, account),
-                None => address.parse().map_err(|reason: InvalidServerUrl| {
-                    text!("ssv.server", operator, reason = sentence(&reason.to_string()))
-                }),
+            let url = match account {
+                Some(account) if address.is_empty() => {
+                    directory.server(id, account).map_err(Refusal::NoListedServer)?
+                }
+                _ => address.parse().map_err(|error| Refusal::InvalidServer { operator: *operator, error })?,
             };
-            addresses.insert(id, url.map_err(UiError::value_refused)?);
+            addresses.insert(id, url);
         }
         Ok(addresses)
     }
@@ -104,7 +102,7 @@ impl Worker {
         for (operator, account) in confirmed {
             let report = reports.iter().find(|report| report.operator == operator);
             if !report.is_some_and(|report| report.facts.owner.to_string().eq_ignore_ascii_case(account)) {
-                return Err(UiError::value_refused(text!("ssv.choice.otherAccount", operator)).into());
+                return Err(Refusal::OtherOperatorAccount { operator }.into());
             }
         }
         Ok(())
