@@ -20,6 +20,8 @@ use hearth_types::{LockHash, OperatorIndex};
 use tokio::runtime::Handle;
 use tokio::sync::{Mutex, Notify};
 
+use crate::refusal::{Refusal, require};
+
 /// Imports clusters while the node performs its duties. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct ClusterImporter(Arc<Inner>);
@@ -89,7 +91,7 @@ impl ClusterImporter {
         progress: Progress,
     ) -> Result<NewClusterReply, UiError> {
         let RestoreBackupRequest { path, passphrase, confirmed } = request;
-        refuse_unless(confirmed, text!("import.confirmBackup"))?;
+        require(confirmed, Refusal::RestoreUnconfirmed)?;
         let path = absolute(&path)?;
         self.run_import(move |inner| {
             let Inner { options, installation, .. } = inner;
@@ -122,7 +124,7 @@ impl ClusterImporter {
         progress: Progress,
     ) -> Result<NewClusterReply, UiError> {
         let ImportCharonRequest { path, history, confirmed } = request;
-        refuse_unless(confirmed, text!("import.confirmCharon"))?;
+        require(confirmed, Refusal::CharonImportUnconfirmed)?;
         let path = absolute(&path)?;
         let history = history.as_deref().map(absolute).transpose()?;
         self.run_import(move |inner| {
@@ -260,10 +262,6 @@ fn hide(replaced: &[PathBuf]) -> Vec<String> {
         Some(text!("file.unwritable", path = folder.join(LOCK).display(), source = error))
     };
     replaced.iter().filter_map(warning).collect()
-}
-
-fn refuse_unless(confirmed: bool, remedy: String) -> Result<(), UiError> {
-    if confirmed { Ok(()) } else { Err(UiError::value_refused(remedy)) }
 }
 
 #[cfg(test)]

@@ -41,7 +41,7 @@ use hearth_api::lido::Lido;
 use hearth_api::reach::SetReachRequest;
 use hearth_api::split::{KeysToRemove, OpenKeystoresReply, OpenKeystoresRequest};
 use hearth_home::{Installation, clock};
-use hearth_lobby::{CannotStart, ClusterTerms, INVITATION_BYTES, Invite, InviteError};
+use hearth_lobby::{ClusterTerms, INVITATION_BYTES, Invite, InviteError};
 use hearth_runtime::{Mailbox, TaskMonitor, absolute, run_blocking, sentence};
 use hearth_settings::SettingsHandle;
 use hearth_settings::obol_relays::relay_learns;
@@ -58,6 +58,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use crate::cluster_import::ClusterImporter;
+use crate::refusal::{Refusal, require};
 
 /// Most orders in the queue.
 const WAITING: usize = 16;
@@ -230,7 +231,7 @@ impl FormingHandle {
     /// Reads an invitation without contacting the organizer.
     pub async fn read(&self, request: ReadInviteRequest) -> Result<InviteReply, UiError> {
         let text = invitation_text(request).await?;
-        let invite = Invite::read(&text).map_err(refused)?;
+        let invite = Invite::read(&text).map_err(Refusal::from)?;
         let settings = self.settings.in_effect();
         let networks = settings.networks();
         let plan = show::plan(&invite.terms, &networks);
@@ -248,7 +249,7 @@ impl FormingHandle {
                 Some(text!("forming.unknownNetwork"))
             };
         Ok(InviteReply {
-            link: Invite::link_in(&text).map_err(refused)?,
+            link: Invite::link_in(&text).map_err(Refusal::from)?,
             organizer: show::name(&invite.nickname),
             committee: None,
             seat: invite.seat,
@@ -311,11 +312,10 @@ async fn execute(
             let networks = resources.settings.in_effect().networks();
             let terms = input::terms(&request, &networks)?;
             if let Some(weak) = weak(&terms, &networks) {
-                return Err(UiError::value_refused(sentence(&weak)));
+                return Err(Refusal::Quoted(weak).into());
             }
             let split = terms.split.as_ref().map(|split| split.validators()).unwrap_or_default();
-            let keys =
-                pick(&keystores.keys, &split).ok_or_else(|| UiError::value_refused(text!("split.notOpen")))?;
+            let keys = pick(&keystores.keys, &split).ok_or(Refusal::KeystoresNotOpen)?;
             let mut lobby = Lobby::plan(resources, terms, &request.seat).await?;
             lobby.offer_keys(&Keystores { keys, ..keystores })?;
             follow(current, lobby).await
@@ -327,17 +327,17 @@ async fn execute(
         }
         LobbyOrder::Take(TakeSeatRequest { link, seat }, _checked) => {
             free(current)?;
-            let invite = Invite::read(&link).map_err(refused)?;
+            let invite = Invite::read(&link).map_err(Refusal::from)?;
             if invite.is_over(clock::now()) {
-                return Err(refused(InviteError::Expired));
+                return Err(Refusal::from(InviteError::Expired).into());
             }
             let settings = resources.settings.in_effect();
             if let Some(obstacle) = settings.practice_obstacle(invite.terms.network(), &invite.rendezvous) {
-                return Err(UiError::value_refused(sentence(&obstacle)));
+                return Err(Refusal::Quoted(obstacle).into());
             }
             let networks = settings.networks();
             if let Some(weak) = weak(&invite.terms, &networks).filter(|_| invite.change().is_none()) {
-                return Err(UiError::value_refused(sentence(&weak)));
+                return Err(Refusal::Quoted(weak).into());
             }
             follow(current, Lobby::join(resources, invite, &seat).await?).await
         }
@@ -355,7 +355,7 @@ async fn execute(
         LobbyOrder::Reopen(seat) => there(current)?.reopen(seat).await,
         LobbyOrder::Agree(ConfirmWordsRequest { definition_hash, knows_newcomer }) => {
             if !knows_newcomer && there(current)?.changed().is_some_and(|change| change.needs_contact) {
-                return Err(UiError::value_refused(text!("change.needsContact")));
+                return Err(Refusal::NewcomerUnconfirmed.into());
             }
             let hash: Root =
                 definition_hash.parse().map_err(|error| UiError::because(ErrorCode::BadRequest, error))?;
@@ -422,21 +422,17 @@ async fn leave(current: &mut Option<Lobby>, request: &LeaveFormingRequest) -> Re
         });
     }
     if lobby.is_in_ceremony() && !is_stuck {
-        confirm(request.confirmed, text!("forming.confirmStop"))?;
+        require(request.confirmed, Refusal::StopUnconfirmed)?;
         lobby.stop_ceremony();
         return Ok(());
     }
     if !lobby.is_formed() {
-        confirm(request.confirmed, text!("forming.confirmLeave"))?;
+        require(request.confirmed, Refusal::LeaveUnconfirmed)?;
     }
     if let Some(lobby) = current.take() {
         lobby.give_up().await?;
     }
     Ok(())
-}
-
-fn confirm(confirmed: bool, meaning: String) -> Result<(), UiError> {
-    if confirmed { Ok(()) } else { Err(UiError::value_refused(meaning)) }
 }
 
 fn there(current: &mut Option<Lobby>) -> Result<&mut Lobby, UiError> {
@@ -452,12 +448,4 @@ fn free(current: &Option<Lobby>) -> Result<(), UiError> {
         }),
         _ => Ok(()),
     }
-}
-
-fn refused(error: InviteError) -> UiError {
-    UiError::value_refused(sentence(&error.to_string()))
-}
-
-fn not_yet(error: CannotStart) -> UiError {
-    UiError::value_refused(sentence(&error.to_string()))
 }

@@ -20,6 +20,7 @@ use hearth_types::{LockHash, ValidatorPubkey};
 use tokio::sync::Mutex;
 
 use crate::old_keys;
+use crate::refusal::Refusal;
 
 /// Lists key shares and creates backups without delaying duties. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -92,7 +93,7 @@ impl KeysHandle {
     /// Confirms that the old key share of an operator is lost, so that the new ones do not wait for it.
     pub async fn confirm_lost(&self, request: ConfirmLostShareRequest) -> Result<KeysReply, UiError> {
         if !request.confirmed {
-            return Err(UiError::value_refused(text!("oldKeys.confirmLost")));
+            return Err(Refusal::LossUnconfirmed.into());
         }
         let inner = Arc::clone(&self.0);
         run_blocking(move || old_keys::confirm_lost(&inner.folder, request.operator)).await?;
@@ -106,11 +107,10 @@ impl KeysHandle {
         duties: u32,
     ) -> Result<DestroyOldSharesReply, UiError> {
         if duties < DUTIES_BEFORE_DESTROYING {
-            let refused = text!("oldKeys.tooEarly", done = duties, needed = DUTIES_BEFORE_DESTROYING);
-            return Err(UiError::value_refused(refused));
+            return Err(Refusal::TooFewDuties { done: duties, needed: DUTIES_BEFORE_DESTROYING }.into());
         }
         if !request.confirmed {
-            return Err(UiError::value_refused(text!("oldKeys.confirm")));
+            return Err(Refusal::DestructionUnconfirmed.into());
         }
         let inner = Arc::clone(&self.0);
         let _turn = self.0.turn.lock().await;

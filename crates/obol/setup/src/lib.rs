@@ -4,6 +4,7 @@
 //! keys, cluster_import              backups of key shares; clusters from a backup or from Charon
 //! forming                           lobby: invitations, seats, word check, then the key ceremony
 //! ceremony                          key ceremony with the other operators, and changes of a cluster
+//! refusal                           reasons against a request, and their sentences
 //! relay_finder                      addresses of relays that are configured by URL
 //! ```
 //!
@@ -21,6 +22,7 @@ pub mod fuzz;
 mod keys;
 mod old_keys;
 mod planned;
+mod refusal;
 mod relay_finder;
 
 pub use ceremony::{

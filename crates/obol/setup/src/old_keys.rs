@@ -14,6 +14,8 @@ use hearth_obol::wire::switch::SignedSwitch;
 use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex, ShareIndex, UnixMillis};
 
+use crate::refusal::Refusal;
+
 /// Earlier generations of the cluster in this folder, newest first.
 pub(crate) fn earlier(folder: &Path) -> Vec<KeyGeneration> {
     let all = generations(folder);
@@ -90,7 +92,7 @@ pub(crate) fn confirm_lost(folder: &Path, operator: u8) -> Result<(), UiError> {
         old.cluster.write(&old.successor).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
         is_awaited = true;
     }
-    if is_awaited { Ok(()) } else { Err(UiError::value_refused(text!("oldKeys.notAwaited"))) }
+    if is_awaited { Ok(()) } else { Err(Refusal::ShareNotAwaited.into()) }
 }
 
 /// Change of the cluster in this folder that waits for the operators.
@@ -119,7 +121,7 @@ pub(crate) fn destroy(folder: &Path, installation: &Installation) -> Result<Dest
     let all = OldGeneration::all(folder);
     let has_backups = all.iter().flat_map(|old| &old.own).any(|(own, _)| !known_backups(own).is_empty());
     if has_backups && BackupNotes::of(folder).made_ms.is_none() {
-        return Err(UiError::value_refused(text!("oldKeys.noBackup")));
+        return Err(Refusal::NoBackup.into());
     }
     destroy_unused_changes(folder).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
     for (own, _) in all.iter().flat_map(|old| &old.own).filter(|(_, replacement)| !replacement.destroyed) {

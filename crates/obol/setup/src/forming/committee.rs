@@ -11,7 +11,6 @@ use hearth_lobby::committee::{CommitteeInvite, FRAME_BYTES, PROTOCOL};
 use hearth_p2p::{Event, Events, Host, Pattern, PeerConfig, Protocol, Reply};
 use hearth_runtime::sentence;
 use hearth_settings::Settings;
-use hearth_text::text;
 use hearth_types::OperatorIndex;
 use minicbor::{Decode, Encode};
 use tokio::task::JoinSet;
@@ -21,6 +20,7 @@ use super::input::{LocalNode, local_node};
 use super::lobby_connection::{operator, peer, start};
 use super::route_search::RouteSearch;
 use super::routes::Routes;
+use crate::refusal::Refusal;
 use crate::relay_finder::{RelayQuery, find_relays};
 
 const COMMITTEE: Protocol =
@@ -153,7 +153,7 @@ pub struct FriendConnection {
 impl FriendConnection {
     /// Begins to dial the owner's node.
     pub async fn open(invite: &CommitteeInvite) -> Result<Self, UiError> {
-        let invalid = || UiError::value_refused(sentence(&text!("lobby.invalidInvitation")));
+        let invalid = || UiError::from(Refusal::UnusableInvitation);
         let (Some(owner), Some(public), Some(key)) = (operator(1), invite.owner(), invite.seat_key()) else {
             return Err(invalid());
         };

@@ -13,7 +13,6 @@ use hearth_lobby::{ClusterTerms, MAX_OPERATORS, MAX_SPLIT, NAME_BYTES, SplitTerm
 use hearth_obol::cluster::payee_on;
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address, free_ports, is_relay_url};
 use hearth_settings::Settings;
-use hearth_text::text;
 use hearth_types::typed::{AddressError, PayeeAddress, bare, without_prefix};
 use hearth_types::{Networks, is_public_address};
 use minicbor::{Decode, Encode};
@@ -21,6 +20,7 @@ use minicbor::{Decode, Encode};
 use super::plan_refusal::PlanRefusal;
 use super::reach::KeptPort;
 use super::usual_relays;
+use crate::refusal::Refusal;
 use crate::relay_finder::{RelayQuery, find};
 
 /// Ports that are tried, beginning with the default. Source: Charon's default.
@@ -72,10 +72,6 @@ pub(super) fn terms(request: &PlanClusterRequest, networks: &Networks) -> Result
     Err(PlanRefusal::ValidatorsOrThreshold)
 }
 
-fn refused(remedy: String, error: impl ToString) -> UiError {
-    UiError { details: Some(error.to_string()), ..UiError::value_refused(remedy) }
-}
-
 /// Name and addresses of this node.
 #[derive(Clone, Debug, Encode, Decode)]
 #[cbor(map)]
@@ -106,7 +102,7 @@ pub fn own_name<'a>(entered: &'a str, node: &'a Settings) -> Result<&'a str, UiE
         given => given,
     };
     if nickname.is_empty() || nickname.len() > 32 {
-        return Err(UiError::value_refused(text!("ownSeat.name")));
+        return Err(Refusal::InvalidName.into());
     }
     Ok(nickname)
 }
@@ -132,17 +128,17 @@ pub(super) fn local_node(
     let chooses_port = entered_listen.is_none();
     let listen = match entered_listen {
         Some(listen) => {
-            check_listen_address(&listen).map_err(|error| refused(text!("ownSeat.listen"), error))?;
+            check_listen_address(&listen).map_err(|error| Refusal::InvalidListenAddress.because(error))?;
             listen
         }
         None => {
-            let port = free_port(home, node).ok_or_else(|| UiError::value_refused(text!("ownSeat.noPort")))?;
+            let port = free_port(home, node).ok_or(Refusal::NoFreePort)?;
             everywhere(port)
         }
     };
     let mut relays = node.relays.clone();
     if let Some(relay) = given(&input.relay) {
-        check_relay_address(&relay).map_err(|error| refused(text!("ownSeat.relay"), error))?;
+        check_relay_address(&relay).map_err(|error| Refusal::InvalidRelay.because(error))?;
         relays.push(relay);
     }
     let entered = given(&input.address);
@@ -161,7 +157,7 @@ pub(super) fn local_node(
     relays.truncate(MAX_RELAYS);
     let mut addresses = match entered {
         Some(address) => {
-            check_peer_address(&address).map_err(|error| refused(text!("ownSeat.address"), error))?;
+            check_peer_address(&address).map_err(|error| Refusal::InvalidPeerAddress.because(error))?;
             vec![address]
         }
         None => own_addresses(&listen).iter().map(SocketAddr::to_string).collect(),
@@ -197,7 +193,7 @@ pub(super) fn local_member(
 
 /// Practice node. It leaves the usual ports to a real node on this computer.
 fn on_loopback(nickname: &str) -> Result<LocalNode, UiError> {
-    let ports = free_ports(1).map_err(|error| refused(text!("ownSeat.noPort"), error))?;
+    let ports = free_ports(1).map_err(|error| Refusal::NoFreePort.because(error))?;
     let listen: Vec<String> = ports.iter().map(|port| format!("{}:{port}", Ipv4Addr::LOCALHOST)).collect();
     Ok(LocalNode {
         nickname: nickname.to_owned(),
@@ -220,7 +216,7 @@ impl LocalNode {
         for relay in self.relays.iter().filter(|relay| is_relay_url(relay)) {
             let found = find(relay, &RelayQuery::default())
                 .await
-                .map_err(|error| refused(text!("ownSeat.otherRelay"), format!("{relay}: {error}")))?;
+                .map_err(|error| Refusal::UnusableRelay.because(format!("{relay}: {error}")))?;
             // This version only supports relays over TCP.
             let usable = found.iter().find(|address| check_relay_address(address).is_ok());
             self.addresses.extend(usable.map(|address| format!("{address}{CIRCUIT}")));

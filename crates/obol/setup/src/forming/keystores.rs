@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use hearth_api::error::UiError;
 use hearth_api::split::{KeysToRemove, OpenKeystoresRequest};
-use hearth_cluster::{ExistingKeys, KeysError, list_keys, read_chosen_keys};
+use hearth_cluster::{ExistingKeys, list_keys, read_chosen_keys};
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_lobby::MAX_SPLIT;
-use hearth_runtime::{absolute, run_blocking, sentence};
-use hearth_text::text;
+use hearth_runtime::{absolute, run_blocking};
 use hearth_types::ValidatorPubkey;
 use tokio_util::task::AbortOnDropHandle;
+
+use crate::refusal::Refusal;
 
 /// Whole keys of validators. They are wiped with the last copy.
 pub(super) type Keys = Arc<[SecretKey]>;
@@ -85,10 +86,11 @@ pub(super) async fn open(
     run_blocking(move || {
         let mut are_few = |_, total: u64| total <= MAX_SPLIT as u64;
         let mut read = |chosen: &[ValidatorPubkey]| {
-            read_chosen_keys(password.as_ref(), &folder, chosen, &mut are_few).map_err(refusal)
+            read_chosen_keys(password.as_ref(), &folder, chosen, &mut are_few)
+                .map_err(|error| UiError::from(Refusal::from(error)))
         };
 
-        let listed = list_keys(&folder).map_err(refusal)?;
+        let listed = list_keys(&folder).map_err(Refusal::from)?;
         if listed.validators.len() <= MAX_SPLIT {
             return read(&[]);
         }
@@ -100,14 +102,6 @@ pub(super) async fn open(
         Ok(ExistingKeys { warnings: listed.warnings, ..read(tested.as_slice())? })
     })
     .await
-}
-
-fn refusal(error: KeysError) -> UiError {
-    UiError::value_refused(match error {
-        KeysError::Interrupted => text!("split.tooMany", most = MAX_SPLIT),
-        KeysError::NoPassword { path, unread, .. } => text!("split.noPassword", path = path.display(), unread),
-        other => sentence(&other.to_string()),
-    })
 }
 
 /// Copies of the keys of these validators. `None`: one is missing.

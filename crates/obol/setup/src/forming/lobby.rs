@@ -45,6 +45,7 @@ use super::reach::{Found, KeptPort};
 use super::route_search::RouteSearch;
 use super::show::name;
 use crate::planned::words_of;
+use crate::refusal::Refusal;
 
 /// Version of this node, as sent to the other operators.
 const VERSION: &str = concat!("hearth/", env!("CARGO_PKG_VERSION"));
@@ -172,7 +173,7 @@ impl Lobby {
         });
         let key = key.await?;
         let side = make(Enr::create(&key).text().to_owned(), &local);
-        let mut lobby = Self::new(resources, folder, (key, side, local)).ok_or_else(unknown_network)?;
+        let mut lobby = Self::new(resources, folder, (key, side, local)).ok_or(Refusal::UnknownNetwork)?;
         lobby.keep()?;
         lobby.poll(resources).await;
         Ok(lobby)
@@ -532,10 +533,6 @@ impl Lobby {
         }
         Ok(())
     }
-}
-
-pub(super) fn unknown_network() -> UiError {
-    UiError::value_refused(text!("lobby.unknownNetwork"))
 }
 
 /// Path for the folder of a new lobby.

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::error::UiError;
 use hearth_api::forming::SetDefinitionRequest;
 use hearth_api::settings::PeerAddresses;
 use hearth_cluster::{VerifyOptions, read_definition, withdrawals};
@@ -11,13 +11,13 @@ use hearth_crypto::k1::NodePublicKey;
 use hearth_lobby::{Kind, ParticipantStatus, SeatState};
 use hearth_obol::cluster::Definition;
 use hearth_obol::enr::Enr;
-use hearth_text::text;
 use hearth_types::{Network, Root};
 use minicbor::{Decode, Encode};
 
 use super::show::obstacle;
 use crate::ceremony::Release;
 use crate::planned::{MAX_ADDRESSES, words_of};
+use crate::refusal::Refusal;
 
 /// Number of characters that identify an account on screen.
 const ACCOUNT: usize = 10;
@@ -76,7 +76,7 @@ impl Named {
     pub(super) fn agree(&mut self, hash: Root) -> Result<(), UiError> {
         let ours = self.definition().and_then(words_of).map(|(hash, _)| hash);
         if ours != Some(hash) {
-            return Err(UiError::value_refused(text!("definition.changed")));
+            return Err(Refusal::DefinitionChanged.into());
         }
         self.agreed = Some(*hash.as_bytes());
         Ok(())
@@ -128,32 +128,23 @@ pub(super) fn examine(
     options: &VerifyOptions,
     key: &NodePublicKey,
 ) -> Result<(Definition, Network), UiError> {
-    let because = |remedy: String, error: &dyn std::fmt::Display| UiError {
-        details: Some(error.to_string()),
-        ..UiError::value_refused(remedy)
-    };
-    let definition = read_definition(source).map_err(|error| because(text!("definition.source"), &error))?;
-    let networks = options
-        .networks_for(&definition)
-        .map_err(|error| because(text!("definition.executionClient"), &error))?;
+    let definition = read_definition(source).map_err(|error| Refusal::DefinitionUnread.because(error))?;
+    let networks =
+        options.networks_for(&definition).map_err(|error| Refusal::DefinitionNeedsClient.because(error))?;
     if let (Err(error), false) = (definition.verify(&networks), options.no_verify) {
-        return Err(because(text!("definition.invalid"), &error));
+        return Err(Refusal::InvalidDefinition.because(error));
     }
-    let network = definition.network_in(&networks).cloned().ok_or_else(super::lobby::unknown_network)?;
+    let network = definition.network_in(&networks).cloned().ok_or(Refusal::UnknownNetwork)?;
     let operators = u8::try_from(definition.operators.len()).unwrap_or(u8::MAX);
     if let Some(weak) = obstacle(Some(&network), operators, definition.threshold) {
-        return Err(because(text!("definition.weakThreshold"), &weak));
+        return Err(Refusal::WeakDefinition.because(weak));
     }
     let different = withdrawals(&definition).len();
     if different > MAX_ADDRESSES {
-        let reason = text!("definition.tooManyAddresses", different, most = MAX_ADDRESSES);
-        return Err(because(text!("definition.useCommand"), &reason));
+        return Err(Refusal::TooManyAddresses { different, most: MAX_ADDRESSES }.into());
     }
     if number_of(&definition, key).is_none() {
-        return Err(UiError {
-            remedy: text!("definition.sendRecord"),
-            ..UiError::because(ErrorCode::ValueRefused, text!("definition.notIncluded"))
-        });
+        return Err(Refusal::NotInDefinition.into());
     }
     Ok((definition, network))
 }

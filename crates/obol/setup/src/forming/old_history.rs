@@ -1,14 +1,13 @@
 //! Reads the signing history of the old validator client, when the organizer starts a split.
 
 use hearth_api::error::UiError;
-use hearth_api::forming::{BeginCeremonyRequest, Forming, HISTORY_REFUSED};
+use hearth_api::forming::{BeginCeremonyRequest, Forming};
 use hearth_cluster::OldHistory;
-use hearth_runtime::{absolute, sentence};
+use hearth_runtime::absolute;
 use hearth_slashing_data::Coverage;
-use hearth_text::text;
 use hearth_types::{Networks, Root};
 
-use super::lobby::unknown_network;
+use crate::refusal::Refusal;
 
 /// Old signing history of a split, with its protection.
 #[derive(Clone, Debug)]
@@ -35,15 +34,11 @@ pub(super) fn read(
         view.found.as_ref().filter(|found| found.export.is_none() && request.without_history != Some(true));
     let Some(path) = request.history.as_ref().or(found.map(|found| &found.path)) else { return Ok(None) };
 
-    let network = networks.by_name(&forming.plan.network).ok_or_else(unknown_network)?;
+    let network = networks.by_name(&forming.plan.network).ok_or(Refusal::UnknownNetwork)?;
     let history = OldHistory::read(&[absolute(path)?], &forming.plan.split, network, chain)
-        .map_err(|error| refused(sentence(&text!("split.historyUnusable", error))))?;
+        .map_err(|error| Refusal::UnusableHistory { error: error.to_string() })?;
     match forming.plan.split.iter().find(|validator| !history.contains(validator)) {
-        Some(validator) => Err(refused(text!("split.unlisted", validator = validator.abbreviated()))),
+        Some(validator) => Err(Refusal::NotInHistory { validator: *validator }.into()),
         None => Ok(Some(JudgedHistory { coverage: history.coverage(&forming.plan.split), history })),
     }
-}
-
-fn refused(remedy: String) -> UiError {
-    UiError { details: Some(HISTORY_REFUSED.to_owned()), ..UiError::value_refused(remedy) }
 }

@@ -24,6 +24,7 @@ use hearth_types::{ExecutionAddress, LockHash, OperatorIndex, Threshold};
 
 use super::LobbyResources;
 use super::input::LocalNode;
+use crate::refusal::Refusal;
 
 /// Longest files that a message of the lobby has room for, in bytes.
 const MAX_BYTES: usize = 900 << 10;
@@ -215,32 +216,31 @@ impl OwnCluster {
     /// Parameters of the changed cluster.
     ///
     /// Errors: the cluster is too large, or the change would give away the validators or never come into force.
-    pub(super) fn terms(&self, request: &PlanChangeRequest) -> Result<ClusterTerms, UiError> {
+    pub(super) fn terms(&self, request: &PlanChangeRequest) -> Result<ClusterTerms, Refusal> {
         let PlanChangeRequest { leaving, joins, .. } = request;
         let operators = self.lock.operators().len();
         let threshold = self.lock.threshold();
         let before = u8::try_from(operators).unwrap_or(u8::MAX);
-        let refused = |text: String| Err(UiError::value_refused(text));
         if leaving.contains(&self.me.share().get()) {
-            return refused(text!("change.ownSeat"));
+            return Err(Refusal::OrganizerLeaves);
         }
         if !leaving.iter().all(|number| (1..=before).contains(number)) {
-            return refused(text!("change.unknownOperator", last = before));
+            return Err(Refusal::UnknownOperator { last: before });
         }
         if *joins && leaving.len() > 1 {
-            return refused(text!("change.oneAtATime"));
+            return Err(Refusal::SeveralChanges);
         }
         let stay = OperatorIndex::all(before).filter(|operator| !leaving.contains(&operator.share().get()));
         let stay: BTreeSet<OperatorIndex> = stay.collect();
         let after = u8::try_from(stay.len()).unwrap_or(u8::MAX).saturating_add((*joins).into());
         if after < 3 || stay.len() < threshold.count() {
-            return refused(text!("change.tooFew", needed = threshold.count().max(3)));
+            return Err(Refusal::TooFewStay { needed: threshold.count().max(3) });
         }
         if !Switch::new(before, threshold, stay).is_possible() {
-            return refused(if leaving.len() > 1 {
-                text!("change.tooManyLeave")
+            return Err(if leaving.len() > 1 {
+                Refusal::TooManyLeave
             } else {
-                text!("change.lowThreshold", needed = threshold.count())
+                Refusal::ThresholdTooLow { needed: threshold.count() }
             });
         }
         let threshold = match after.cmp(&before) {
@@ -250,7 +250,7 @@ impl OwnCluster {
         };
         let terms = terms_after(&self.lock, (threshold, after));
         let fits = fits_message(&self.json, self.registrations().as_deref(), self.fees().as_deref());
-        if fits && terms.is_sensible() { Ok(terms) } else { refused(text!("change.tooLarge")) }
+        if fits && terms.is_sensible() { Ok(terms) } else { Err(Refusal::ClusterTooLarge) }
     }
 
     /// Addresses of the running nodes by the operators' numbers, as far as this one knows them. Its own are
@@ -309,7 +309,7 @@ mod tests {
         }
         let unknown = PlanChangeRequest { leaving: vec![9], joins: true, ..PlanChangeRequest::default() };
         let refused = own.terms(&unknown).unwrap_err();
-        assert!(refused.remedy.contains("from 1 to 4"), "{refused:?}");
+        assert!(refused.to_string().contains("from 1 to 4"), "{refused:?}");
         let names = BTreeMap::from([(2, "Maya".to_owned())]);
         let request = PlanChangeRequest { leaving: vec![4], joins: true, ..PlanChangeRequest::default() };
         let others = own.others(&request, &names);
@@ -331,7 +331,7 @@ mod tests {
         let (own, _home) = own_cluster(4, None);
         std::fs::write(own.folder.join(OVERRIDES_FILE), " ".repeat(MAX_BYTES)).unwrap();
         let refused = own.terms(&PlanChangeRequest::default()).unwrap_err();
-        assert!(refused.remedy.contains("hearth edit"), "{refused:?}");
+        assert!(refused.to_string().contains("hearth edit"), "{refused:?}");
         // A change in progress must find its cluster again after a restart.
         assert!(OwnCluster::open(own.folder.clone(), &own.folder, &own.settings).is_ok());
     }
@@ -344,6 +344,6 @@ mod tests {
         };
         assert!(plan(vec![], false).is_ok(), "all stop their old key shares");
         let refused = plan(vec![7], true).unwrap_err();
-        assert!(refused.remedy.contains("only 3 operators to sign"), "{refused:?}");
+        assert!(refused.to_string().contains("only 3 operators to sign"), "{refused:?}");
     }
 }

@@ -3,8 +3,9 @@
 //! Invariant: a lobby plans a cluster, takes a seat or begins its ceremony only with a [`CheckedSplit`].
 
 use hearth_api::error::UiError;
-use hearth_text::text;
 use hearth_types::{Root, ValidatorPubkey};
+
+use crate::refusal::Refusal;
 
 /// Facts about existing validators that a lobby cannot find out itself. Each check passes without keys.
 pub trait SplitChecks: Sync {
@@ -68,7 +69,7 @@ impl CheckedSplit {
 
     /// Refuses the plan of a lobby that has replaced the checked one during the checks.
     pub(super) fn require_keys(&self, planned: &[ValidatorPubkey]) -> Result<(), UiError> {
-        if self.0 == planned { Ok(()) } else { Err(UiError::value_refused(text!("split.planChanged"))) }
+        if self.0 == planned { Ok(()) } else { Err(Refusal::SplitPlanChanged.into()) }
     }
 }
 

@@ -18,12 +18,13 @@ use hearth_types::Root;
 use hearth_types::typed::bare;
 use tokio::time::Instant;
 
+use super::super::LobbyResources;
 use super::super::kept::Side;
 use super::super::lobby_connection::ConnectionEvent;
 use super::super::named::examine;
 use super::super::old_history::JudgedHistory;
-use super::super::{LobbyResources, not_yet};
-use super::{Lobby, unknown_network};
+use super::Lobby;
+use crate::refusal::Refusal;
 
 /// Time in which the organizer must confirm that a participant leaves.
 const FAREWELL: Duration = Duration::from_secs(2);
@@ -32,10 +33,10 @@ impl Lobby {
     pub(in super::super) async fn name(&mut self, request: &AssignSeatRequest) -> Result<(), UiError> {
         let AssignSeatRequest { seat, record, nickname, address, charon_1_10 } = request;
         if self.change.is_some() {
-            return Err(UiError::value_refused(text!("change.onlyHearth")));
+            return Err(Refusal::ChangeNeedsHearth.into());
         }
         if self.split().is_some() {
-            return Err(UiError::value_refused(text!("split.onlyHearth")));
+            return Err(Refusal::SplitNeedsHearth.into());
         }
         let addresses = match bare(address) {
             "" => Vec::new(),
@@ -49,7 +50,7 @@ impl Lobby {
         let named = organizer.name(*seat, record, (nickname.trim().to_owned(), addresses));
         named
             .and_then(|()| organizer.set_charon_1_10(*seat, charon_1_10.unwrap_or_default()))
-            .map_err(not_yet)?;
+            .map_err(Refusal::from)?;
         self.reconnect().await
     }
 
@@ -70,7 +71,7 @@ impl Lobby {
     }
 
     pub(in super::super) async fn reopen(&mut self, seat: u8) -> Result<(), UiError> {
-        self.organizer()?.reopen(seat, clock::now(), &mut rand::rng()).map_err(not_yet)?;
+        self.organizer()?.reopen(seat, clock::now(), &mut rand::rng()).map_err(Refusal::from)?;
         self.reconnect().await
     }
 
@@ -79,7 +80,7 @@ impl Lobby {
         // An earlier ceremony failed with other operators.
         self.problem = None;
         self.outcome = None;
-        let network = self.network.clone().ok_or_else(unknown_network)?;
+        let network = self.network.clone().ok_or(Refusal::UnknownNetwork)?;
         let settled = self.organizer()?.settle(&network, &mut rand::rng());
         settled.map_err(|error| UiError::because(ErrorCode::ValueRefused, error))?;
         self.disconnect().await;
@@ -93,7 +94,7 @@ impl Lobby {
             Side::Participant(participant) => participant.agree(hash),
             Side::Named(named) => return named.agree(hash).and_then(|()| self.keep()),
         }
-        .map_err(not_yet)?;
+        .map_err(Refusal::from)?;
         self.send_status(false);
         self.keep()
     }
@@ -151,7 +152,7 @@ impl Lobby {
         }
         if let Side::Named(named) = &self.side {
             if !named.is_agreed() {
-                return Err(UiError::value_refused(text!("lobby.compareFirst")));
+                return Err(Refusal::WordsNotCompared.into());
             }
             self.start_ceremony(self.last_ceremony + 1, resources).await;
             return self.keep();
@@ -161,7 +162,7 @@ impl Lobby {
             history.store(&self.folder).map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
         }
         let organizer = self.organizer()?;
-        organizer.begin(clock::now()).map_err(not_yet)?;
+        organizer.begin(clock::now()).map_err(Refusal::from)?;
         organizer.history = history.map(OldHistory::to_json);
         self.history_coverage = judged.map(|judged| judged.coverage);
         self.called = Some(Instant::now());

@@ -37,8 +37,9 @@ use super::super::kept::Side;
 use super::super::own_cluster::{OwnCluster, fits_message};
 use super::super::{LobbyResources, show};
 use super::ceremony::store_announcement_in;
-use super::{Lobby, acts, make_key, new_folder, unknown_network};
+use super::{Lobby, acts, make_key, new_folder};
 use crate::ceremony::{ChangeConfig, ConnectionKeys, DkgResult, Release, peers_after};
+use crate::refusal::Refusal;
 
 /// Change that a lobby prepares.
 pub(super) struct ChangeTask {
@@ -135,9 +136,9 @@ impl ChangeTask {
                 }
             };
             if lock.lock_hash() != cluster {
-                return Err(refused(text!("change.otherCluster")));
+                return Err(refused(Refusal::OtherCluster));
             }
-            let kind = change.kind().ok_or_else(|| refused(text!("change.oneAtATime")))?;
+            let kind = change.kind().ok_or_else(|| refused(Refusal::SeveralChanges))?;
             ChangePlan::new(lock, &kind, &options.networks()).map_err(refused)
         })
         .await
@@ -215,7 +216,7 @@ impl Lobby {
         parts: (NodeKey, Side, LocalNode),
         change: ChangeTask,
     ) -> Result<Self, UiError> {
-        let mut lobby = Self::new(resources, folder, parts).ok_or_else(unknown_network)?;
+        let mut lobby = Self::new(resources, folder, parts).ok_or(Refusal::UnknownNetwork)?;
         lobby.change = Some(change);
         lobby.keep()?;
         lobby.poll(resources).await;
@@ -239,7 +240,7 @@ impl Lobby {
             // The cluster can have signed registrations or votes since the invitation.
             let fits = fits_message(&wanted.lock, wanted.registrations.as_deref(), wanted.fees.as_deref());
             let checked = if matches!(self.side, Side::Organizer(_)) && !fits {
-                Err(refused(text!("change.tooLarge")))
+                Err(refused(Refusal::ClusterTooLarge))
             } else {
                 task.check(&wanted, options).await
             };

@@ -13,6 +13,7 @@ use hearth_text::text;
 use super::super::kept::Side;
 use super::super::keystores::{Keystores, pick};
 use super::Lobby;
+use crate::refusal::Refusal;
 
 impl Lobby {
     /// Input of the key ceremony. `None`: the keys are new.
@@ -39,8 +40,8 @@ impl Lobby {
     /// so the old validator client must have lost the keys before.
     pub(in super::super) fn check_split(&self, are_keys_removed: bool) -> Result<(), UiError> {
         match self.split() {
-            Some(_) if self.needs_keys() => Err(UiError::value_refused(text!("split.notOpen"))),
-            Some(_) if !are_keys_removed => Err(UiError::value_refused(text!("split.notRemoved"))),
+            Some(_) if self.needs_keys() => Err(Refusal::KeystoresNotOpen.into()),
+            Some(_) if !are_keys_removed => Err(Refusal::KeysNotRemoved.into()),
             _ => Ok(()),
         }
     }
@@ -49,7 +50,7 @@ impl Lobby {
     pub(in super::super) fn offer_keys(&mut self, keystores: &Keystores) -> Result<(), UiError> {
         if let Some(split) = self.split().filter(|_| self.needs_keys()) {
             let picked = pick(&keystores.keys, &split.validators);
-            self.keys = picked.ok_or_else(|| UiError::value_refused(text!("split.otherKeys")))?;
+            self.keys = picked.ok_or(Refusal::OtherKeystores)?;
 
             let plan = self.announced();
             let mut origin = keystores.origin.clone();

@@ -4,9 +4,9 @@ use hearth_cluster::{ChangePlan, Role};
 use hearth_crypto::k1::NodePublicKey;
 use hearth_lobby::ClusterTerms;
 use hearth_obol::change::Switch;
-use hearth_text::text;
 
 use crate::forming::own_cluster::terms_after;
+use crate::refusal::Refusal;
 
 /// Checks that a plan has the terms that this operator sees, and its node key. `leaving`: operators that
 /// leave, if the invitation names them.
@@ -17,20 +17,20 @@ pub(super) fn check(
     invited: &ClusterTerms,
     leaving: Option<&[u8]>,
     me: &NodePublicKey,
-) -> Result<(), String> {
+) -> Result<(), Refusal> {
     if terms_after(plan.lock(), plan.effect().after) != *invited {
-        return Err(text!("change.notInvitation"));
+        return Err(Refusal::ChangeNotAsInvited);
     }
     if leaving.is_some_and(|leaving| leaving != plan.effect().leaving) {
-        return Err(text!("change.otherLeaver"));
+        return Err(Refusal::OtherOperatorLeaves);
     }
     if plan.participants().iter().all(|participant| participant.key != *me) {
-        return Err(text!("change.notIncluded"));
+        return Err(Refusal::NotInChange);
     }
     let (threshold, operators) = plan.effect().before;
     let staying = plan.participants().iter().filter(|participant| participant.role == Role::Stays);
     let switch = Switch::new(operators, threshold, staying.map(|participant| participant.position).collect());
-    if switch.is_possible() { Ok(()) } else { Err(text!("change.tooManyLeave")) }
+    if switch.is_possible() { Ok(()) } else { Err(Refusal::TooManyLeave) }
 }
 
 #[cfg(test)]

@@ -1,0 +1,106 @@
+//! The sentences of each refusal.
+
+use std::fmt;
+
+use hearth_api::error::UiError;
+use hearth_api::forming::HISTORY_REFUSED;
+use hearth_cluster::KeysError;
+use hearth_lobby::MAX_SPLIT;
+use hearth_runtime::sentence;
+use hearth_text::text;
+
+use super::Refusal;
+
+impl From<Refusal> for UiError {
+    fn from(refusal: Refusal) -> Self {
+        let details = match &refusal {
+            // The command line compares this constant, and then asks only for another history.
+            Refusal::UnusableHistory { .. } | Refusal::NotInHistory { .. } => Some(HISTORY_REFUSED.to_owned()),
+            Refusal::TooManyAddresses { different, most } => {
+                Some(text!("definition.tooManyAddresses", different, most))
+            }
+            Refusal::NotInDefinition => Some(text!("definition.notIncluded")),
+            _ => None,
+        };
+        Self { details, ..Self::value_refused(refusal.to_string()) }
+    }
+}
+
+impl Refusal {
+    /// Error for the owner, with the technical cause as its details.
+    pub(crate) fn because(self, cause: impl ToString) -> UiError {
+        UiError { details: Some(cause.to_string()), ..self.into() }
+    }
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&match self {
+            Self::InvalidInvitation { error } => sentence(&error.to_string()),
+            Self::UnusableInvitation => sentence(&text!("lobby.invalidInvitation")),
+            Self::UnknownNetwork => text!("lobby.unknownNetwork"),
+            Self::CannotStart { error } => sentence(&error.to_string()),
+            Self::WordsNotCompared => text!("lobby.compareFirst"),
+            Self::StopUnconfirmed => text!("forming.confirmStop"),
+            Self::LeaveUnconfirmed => text!("forming.confirmLeave"),
+
+            Self::InvalidName => text!("ownSeat.name"),
+            Self::InvalidListenAddress => text!("ownSeat.listen"),
+            Self::NoFreePort => text!("ownSeat.noPort"),
+            Self::InvalidRelay => text!("ownSeat.relay"),
+            Self::InvalidPeerAddress => text!("ownSeat.address"),
+            Self::UnusableRelay => text!("ownSeat.otherRelay"),
+
+            Self::DefinitionChanged => text!("definition.changed"),
+            Self::DefinitionUnread => text!("definition.source"),
+            Self::DefinitionNeedsClient => text!("definition.executionClient"),
+            Self::InvalidDefinition => text!("definition.invalid"),
+            Self::WeakDefinition => text!("definition.weakThreshold"),
+            Self::TooManyAddresses { .. } => text!("definition.useCommand"),
+            Self::NotInDefinition => text!("definition.sendRecord"),
+
+            Self::UnusableKeystores { error } => of_keystores(error),
+            Self::KeystoresNotOpen => text!("split.notOpen"),
+            Self::OtherKeystores => text!("split.otherKeys"),
+            Self::KeysNotRemoved => text!("split.notRemoved"),
+            Self::SplitNeedsHearth => text!("split.onlyHearth"),
+            Self::SplitPlanChanged => text!("split.planChanged"),
+            Self::UnusableHistory { error } => sentence(&text!("split.historyUnusable", error)),
+            Self::NotInHistory { validator } => text!("split.unlisted", validator = validator.abbreviated()),
+
+            Self::ChangeNeedsHearth => text!("change.onlyHearth"),
+            Self::NewcomerUnconfirmed => text!("change.needsContact"),
+            Self::OrganizerLeaves => text!("change.ownSeat"),
+            Self::UnknownOperator { last } => text!("change.unknownOperator", last),
+            Self::SeveralChanges => text!("change.oneAtATime"),
+            Self::TooFewStay { needed } => text!("change.tooFew", needed),
+            Self::TooManyLeave => text!("change.tooManyLeave"),
+            Self::ThresholdTooLow { needed } => text!("change.lowThreshold", needed),
+            Self::ClusterTooLarge => text!("change.tooLarge"),
+            Self::OtherCluster => text!("change.otherCluster"),
+            Self::ChangeNotAsInvited => text!("change.notInvitation"),
+            Self::OtherOperatorLeaves => text!("change.otherLeaver"),
+            Self::NotInChange => text!("change.notIncluded"),
+
+            Self::LossUnconfirmed => text!("oldKeys.confirmLost"),
+            Self::ShareNotAwaited => text!("oldKeys.notAwaited"),
+            Self::TooFewDuties { done, needed } => text!("oldKeys.tooEarly", done, needed),
+            Self::NoBackup => text!("oldKeys.noBackup"),
+            Self::DestructionUnconfirmed => text!("oldKeys.confirm"),
+
+            Self::RestoreUnconfirmed => text!("import.confirmBackup"),
+            Self::CharonImportUnconfirmed => text!("import.confirmCharon"),
+
+            Self::Quoted(obstacle) => sentence(obstacle),
+        })
+    }
+}
+
+fn of_keystores(error: &KeysError) -> String {
+    match error {
+        // Only the limit of a split interrupts the reading.
+        KeysError::Interrupted => text!("split.tooMany", most = MAX_SPLIT),
+        KeysError::NoPassword { path, unread, .. } => text!("split.noPassword", path = path.display(), unread),
+        other => sentence(&other.to_string()),
+    }
+}
