@@ -4,12 +4,13 @@ mod evidence;
 
 use std::cmp::Reverse;
 
-use hearth_api::alerts::{Alert, Severity};
+use hearth_api::alerts::Alert;
 use hearth_api::duty::Mark;
 use hearth_api::health::{Health, HealthState};
 use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView, OperatorState, OperatorStatus};
 use hearth_text::text;
 
+use crate::affected::{affects, undisturbed_pause};
 use crate::diversity::assess;
 use crate::earnings::describe;
 use crate::guide::{GuideInputs, guide};
@@ -133,11 +134,6 @@ fn others_sign(cluster: &ClusterView) -> bool {
     is_running && results.filter(|duty| duty.mark == Mark::Missed).count() < MISSES
 }
 
-/// Whether an alert is open, and about this cluster or the whole node.
-fn affects(alert: &Alert, cluster: &ClusterView) -> bool {
-    alert.is_open() && alert.cluster.is_none_or(|id| id == cluster.id)
-}
-
 impl HealthInputs {
     /// Whether the other operators keep the validators running while this node must not sign.
     const fn runs_without_this_node(&self) -> bool {
@@ -181,11 +177,9 @@ fn set_health(view: &mut NodeView) {
     for cluster in &mut view.clusters {
         cluster.health =
             evidence::health_of(cluster, &HealthInputs::of(&view.node.state, cluster, &view.alerts));
-        let is_urgent = |alert: &Alert| alert.severity == Severity::Critical && affects(alert, cluster);
-        let is_calm = view.node.state == NodeState::Running && !view.alerts.iter().any(is_urgent);
-        if is_calm && let Some(pause) = &cluster.pause {
+        if let Some(pause) = undisturbed_pause(&view.node.state, cluster, &view.alerts) {
             cluster.health.state = HealthState::Working;
-            cluster.health.sentence = pause.clone();
+            cluster.health.sentence = pause;
         }
     }
     if let Some(mut health) = operator_health(view) {
@@ -256,7 +250,7 @@ pub fn without_this_node(view: &NodeView) -> String {
 
 #[cfg(test)]
 mod tests {
-    use hearth_api::alerts::AlertKind;
+    use hearth_api::alerts::{AlertKind, Severity};
     use hearth_api::duty::DutyMark;
     use hearth_testkit::cluster_view;
     use hearth_types::{DutyKind, Slot};

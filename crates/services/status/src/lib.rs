@@ -31,6 +31,7 @@
 //! - **One verdict.** Health is computed in one place. Surfaces only display it.
 //! - **Pure.** This crate uses no socket, file or clock. Time is an argument.
 
+mod affected;
 mod alerts;
 mod charter;
 mod checks;

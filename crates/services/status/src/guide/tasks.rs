@@ -22,6 +22,7 @@ use hearth_text::{capitalized, listed, text};
 use super::activation::{Activation, activation};
 use super::steps::{current, is_on_the_way};
 use super::{DoubtfulSettings, GuideInputs, MINUTE_MS, how_long};
+use crate::affected::undisturbed_pause;
 
 /// All tasks. Within a rank, they keep the order of this function.
 pub(super) fn tasks(view: &NodeView, setup: &SetupView, inputs: &GuideInputs) -> Vec<OwnerTask> {
@@ -122,15 +123,14 @@ fn alerts_of<'a>(view: &'a NodeView, cluster: &'a ClusterView) -> impl Iterator<
 
 /// This node or the whole cluster does not sign.
 fn signing(view: &NodeView, cluster: &ClusterView) -> Option<OwnerTask> {
-    let sentence = &cluster.health.sentence;
-    if cluster.pause.as_ref() == Some(sentence) {
-        return Some(of_cluster(cluster, Wait, Subject::Pause, sentence.clone()));
+    if let Some(pause) = undisturbed_pause(&view.node.state, cluster, &view.alerts) {
+        return Some(of_cluster(cluster, Wait, Subject::Pause, pause));
     }
     if !is_stopped(cluster) {
         return None;
     }
     let text = if cluster.stage != ClusterStage::Active {
-        sentence.clone()
+        cluster.health.sentence.clone()
     } else if cluster.another_signs {
         text!("task.anotherSigns")
     } else if cluster.refuses.is_some() {
