@@ -82,14 +82,22 @@ describe("a connection", () => {
     }
   });
 
-  test("waits minutes only for a command that reads the deposit queue", async () => {
+  test("waits for a call for as long as the node responds", async () => {
     const { clock, sockets, backend } = connected();
     const slow = backend.call("deposit", { cluster: null });
-    const other = backend.call("alerts", { past: 0 });
-    clock.advance(200_000);
+    for (let probe = 3; probe < 40; probe += 1) {
+      clock.advance(15_000);
+      sockets[0]?.receive({ reply: { id: probe, reply: { percent: null } } });
+    }
     sockets[0]?.receive({ reply: { id: 2, reply: "of deposit" } });
-    await expect(other).rejects.toMatchObject({ error: { code: "connection_lost" } });
     await expect(slow).resolves.toBe("of deposit");
+  });
+
+  test("fails a call after 30 seconds of silence", async () => {
+    const { clock, backend } = connected();
+    const call = backend.call("alerts", { past: 0 });
+    clock.advance(30_000);
+    await expect(call).rejects.toMatchObject({ error: { code: "connection_lost" } });
   });
 
   test("closes after an invalid message", () => {
