@@ -24,7 +24,7 @@
   import Definition from "./forming/Definition.svelte";
   import Forming from "./forming/Forming.svelte";
   import Join from "./forming/Join.svelte";
-  import Plan from "./forming/Plan.svelte";
+  import NewPlan from "./forming/NewPlan.svelte";
   import General from "./General.svelte";
   import Glossary from "./glossary/Glossary.svelte";
   import Health from "./health/Health.svelte";
@@ -148,7 +148,7 @@
 {:else if route.name === "join"}
   {#key route.link}<Join link={route.link} />{/key}
 {:else if route.name === "plan"}
-  <Plan />
+  <NewPlan />
 {:else if route.name === "existing"}
   {#key route.validator}<Existing {route} />{/key}
 {:else if route.name === "definition"}

@@ -13,8 +13,8 @@
   import { useApp } from "../../model/app.svelte";
   import { indexesIn } from "../../model/compared";
   import { Query } from "../../model/query.svelte";
-  import Plan from "../forming/Plan.svelte";
   import Requirements from "../forming/Requirements.svelte";
+  import ConsolidationPlan from "./ConsolidationPlan.svelte";
   import SplitKeys from "./SplitKeys.svelte";
   import Ways from "./Ways.svelte";
 
@@ -67,5 +67,5 @@
 {:else if route.way === "split"}
   <SplitKeys pubkey={reply.pubkey} />
 {:else}
-  <Plan existing={{ address: reply.withdrawal_address, compounding: true, split: null }} />
+  <ConsolidationPlan knownAddress={reply.withdrawal_address} />
 {/if}

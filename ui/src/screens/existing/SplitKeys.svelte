@@ -8,8 +8,8 @@
   import Head from "../../components/Head.svelte";
   import Notice from "../../components/Notice.svelte";
   import { t } from "../../lib/messages";
-  import Plan from "../forming/Plan.svelte";
   import Keystores from "./Keystores.svelte";
+  import SplitPlan from "./SplitPlan.svelte";
 
   /** Opens the keystores, lets the owner choose validators, and continues with the plan. */
   let { pubkey }: { pubkey: string } = $props();
@@ -26,7 +26,7 @@
 </script>
 
 {#if plans && typeof reply?.withdrawal_address === "string"}
-  <Plan existing={{ address: reply.withdrawal_address, compounding: reply.compounding, split }} />
+  <SplitPlan {split} address={reply.withdrawal_address} compounding={reply.compounding} />
 {:else}
   <Head title={t("existing.way.title.split")} sentence={t("split.sentence")} />
   {#if reply === null}

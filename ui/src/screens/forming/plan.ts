@@ -24,8 +24,20 @@ export function lidoOf(address: string | null): (typeof LIDO)[number] | undefine
   return LIDO.find(({ vault }) => vault.toLowerCase() === address?.toLowerCase());
 }
 
-/** Facts of a validator that moves into the planned cluster. `split`: public keys to split; `null` for a consolidation. */
-export type Existing = { address: string; compounding: boolean; split: string[] | null };
+/** Terms of a plan that differ between new, split and consolidated validators. */
+export type PlanTerms = {
+  network: string;
+  validators: number;
+  /** Withdrawal address; `null` until the input has one. */
+  address: string | null;
+  compounding: boolean;
+  /** Lido, if it owns the stake. */
+  lido?: (typeof LIDO)[number] | undefined;
+  /** Public keys to split. */
+  split?: string[];
+  /** Numbers of the seats for operators who run Charon. */
+  charon?: string;
+};
 
 /** Whether a pasted address is the same as a known one. The node checks the prefix of its chain. */
 export function isSameAddress(pasted: string, known: string): boolean {

@@ -1,0 +1,40 @@
+<script lang="ts">
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { addressIn, isSameAddress } from "../forming/plan";
+  import Plan from "../forming/Plan.svelte";
+  import { PlanInput } from "../forming/plan-input.svelte";
+  import ValidatorFields from "../forming/ValidatorFields.svelte";
+  import ClusterSize from "./ClusterSize.svelte";
+
+  /** Plan of a cluster that receives the stake of a validator. An index can be mistyped, so its address is only compared. */
+  let { knownAddress }: { knownAddress: string } = $props();
+  const app = useApp();
+  const input = new PlanInput(app);
+  const address = $derived(addressIn(input.draft.withdrawal));
+  const terms = $derived({ network: input.network(), validators: input.validators, address, compounding: true });
+  const addressProblem = $derived(
+    address === null || isSameAddress(address, knownAddress) ? null : t("plan.otherAddress"),
+  );
+
+  async function setReminder(): Promise<void> {
+    const { route } = app.router;
+    if (route.name !== "existing" || route.way !== "consolidate") return;
+    await app.backend.call("plan_consolidation", { validator: route.validator }).catch(() => {
+      app.toasts.show(t("verdict.noReminder"));
+    });
+  }
+</script>
+
+<Plan {input} {terms} asksAddress {addressProblem} sentence={t("existing.consolidate.plan")} onplanned={setReminder}>
+  {#snippet operatorsField()}<ClusterSize {input} />{/snippet}
+
+  {#snippet validatorFields()}
+    <ValidatorFields
+      network={terms.network}
+      asksKind={false}
+      kind="compounding"
+      bind:validators={input.draft.validators}
+    />
+  {/snippet}
+</Plan>

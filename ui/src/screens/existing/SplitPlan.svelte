@@ -1,0 +1,25 @@
+<script lang="ts">
+  import { count } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { lidoOf } from "../forming/plan";
+  import Plan from "../forming/Plan.svelte";
+  import { PlanInput } from "../forming/plan-input.svelte";
+  import ClusterSize from "./ClusterSize.svelte";
+
+  /** Plan of a cluster that splits these public keys. Opened keystores prove the validators, and so their address. */
+  let { split, address, compounding }: { split: string[]; address: string; compounding: boolean } = $props();
+  const input = new PlanInput(useApp());
+  const lido = $derived(lidoOf(address));
+  const terms = $derived({
+    network: input.network(),
+    validators: split.length,
+    address: lido?.vault ?? address,
+    compounding,
+    lido,
+    split,
+  });
+</script>
+
+<Plan {input} {terms} asksAddress={false} sentence={count("split.planned", split.length)}>
+  {#snippet operatorsField()}<ClusterSize {input} />{/snippet}
+</Plan>
