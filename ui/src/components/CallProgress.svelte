@@ -26,5 +26,6 @@
   progress {
     margin-left: var(--space-3);
     vertical-align: middle;
+    accent-color: var(--accent);
   }
 </style>
