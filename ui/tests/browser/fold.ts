@@ -8,29 +8,36 @@ const MAX_WORDS = 50;
  * home page of a cluster needs no scrolling at all, and has few words.
  */
 export async function foldFaults({ page }: Window, answer: string | undefined): Promise<string[]> {
-  const main = page.locator("main");
-  const first = [
-    main.locator(".head"),
-    main.locator("button.first:visible"),
-    main.locator("button[type=submit]:visible"),
-  ];
-  const found = (await Promise.all(first.map(async (part) => ((await part.count()) > 0 ? [part.first()] : [])))).flat();
-  // A button that sends a form is the main one only if there is no other, and no answer.
-  const parts = answer === undefined ? found.slice(0, 2) : [...found.slice(0, 1), main.locator(answer).first()];
-  const hidden = parts.map((part) =>
-    part.evaluate((element) => {
-      const bottom = Math.round(element.getBoundingClientRect().bottom);
-      return bottom > innerHeight ? [`ends at ${bottom}: ${element.textContent.trim().slice(0, 40)}`] : [];
-    }),
-  );
-  const { isHome, overflow, words, cut } = await main.evaluate(measure);
+  // A locator takes several messages to the browser, so only the answer has one.
+  const ofAnswer = answer === undefined ? null : await page.locator("main").locator(answer).first().elementHandle();
+  const main = await page.evaluateHandle(() => document.querySelector("main") as HTMLElement);
+  const [low, hidden, { isHome, overflow, words, cut }] = await Promise.all([
+    main.evaluate(lowParts, ofAnswer),
+    main.evaluate(hiddenParts),
+    main.evaluate(measure),
+  ]);
+  await Promise.all([main.dispose(), ofAnswer?.dispose()]);
   return [
-    ...(await Promise.all(hidden)).flat(),
-    ...(await main.evaluate(hiddenParts)),
+    ...low,
+    ...hidden,
     ...cut.map((table) => `cut off: ${table}`),
     ...(isHome && overflow > 0 ? [`Home scrolls by ${overflow} pixels`] : []),
     ...(isHome && words.length > MAX_WORDS ? [`Home has ${words.length} words: ${words.join(" ")}`] : []),
   ];
+}
+
+/** Runs in the page. Finds a heading, an answer or a main button that ends below the window. */
+function lowParts(main: HTMLElement, answer: Element | null): string[] {
+  const firstShown = (selector: string): Element | undefined =>
+    [...main.querySelectorAll(selector)].find((part) => part.checkVisibility({ visibilityProperty: true }));
+  const first = [main.querySelector(".head"), firstShown("button.first"), firstShown("button[type=submit]")];
+  const found = first.flatMap((part) => part ?? []);
+  // A button that sends a form is the main one only if there is no other, and no answer.
+  const parts = answer === null ? found.slice(0, 2) : [...found.slice(0, 1), answer];
+  return parts.flatMap((part) => {
+    const bottom = Math.round(part.getBoundingClientRect().bottom);
+    return bottom > innerHeight ? [`ends at ${bottom}: ${part.textContent.trim().slice(0, 40)}`] : [];
+  });
 }
 
 /** Runs in the page. Finds a second main button, and a main button, a required field or the ring's count that is out of view or covered. */

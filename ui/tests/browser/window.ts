@@ -126,7 +126,9 @@ export class Window {
       return window.reopenHearth !== undefined;
     }, address);
     if (!reopened) await page.goto(`http://127.0.0.1:${PORT}${address}`);
-    await page.waitForSelector("h1").catch((cause: unknown) => {
+    // `waitForSelector` returns a handle, which would keep each screen in the memory of the shared document.
+    const heading = page.locator("h1").first();
+    await heading.waitFor().catch((cause: unknown) => {
       throw new Error(`no screen appeared: ${this.#faults.join("\n")}`, { cause });
     });
     await page.evaluate(() => document.fonts.ready);
