@@ -15,6 +15,7 @@ export default mergeConfig(
       isolate: false,
       maxWorkers: 1,
       include: ["src/**/*.test.ts", "tests/unit/**/*.test.ts"],
+      setupFiles: ["tests/unit/setup.ts"],
       // Long, for a busy machine. Only a failing test waits so long.
       testTimeout: 120_000,
     },

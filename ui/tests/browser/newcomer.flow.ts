@@ -112,7 +112,7 @@ describe("a user without experience", () => {
     within({ scenario: "dark", at: "/alerts" }, async (window) => {
       const alert = window.page.locator("article", { hasText: "Maya is offline" });
       await alert.getByText("Ask Maya to check their computer.").waitFor();
-      await alert.getByRole("button", { name: "Copy message" }).click();
+      await alert.locator("li", { hasText: "Write to Maya." }).getByRole("button", { name: "Copy message" }).click();
       expect(await copied(window)).toContain("Maya");
     }));
 
@@ -132,7 +132,9 @@ describe("a user without experience", () => {
       expect(await page.innerText("main")).not.toContain("to spare");
       await page.getByRole("button", { name: "See what to do" }).click();
       await page.waitForSelector("h1:has-text('Alerts')");
-      await page.getByText("If the reason says when it signs again, wait until then.").waitFor();
+      await page
+        .getByText("Do what the reason says, or wait until the time that it names. Otherwise check the node's log.")
+        .waitFor();
     }));
 
   test("tests a new backup without typing its path again", () =>

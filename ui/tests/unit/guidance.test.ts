@@ -30,7 +30,13 @@ function clusterWith(...acts: (keyof typeof ACTS)[]): { cluster: ClusterView; al
 }
 
 test("alerts that began together have different keys", () => {
-  const tooFew = { code: "not_signing" as const, here: 1, needed: 3, missing: ["Maya"], reason: null };
+  const tooFew = {
+    code: "not_signing" as const,
+    here: 1,
+    needed: 3,
+    missing: ["Maya", "Priya", "Tomás"],
+    reason: null,
+  };
   const spare = alert(
     { code: "beacon_node_down", url: "http://nas.local:5053", outdated: false, state: "silent" },
     "warning",

@@ -55,6 +55,8 @@ function anyWorld(seed: number): World {
   if (rarely()) world.clusters.push(guild());
   if (rarely())
     pick(SCENARIOS.blind, SCENARIOS["other-network"], SCENARIOS.starting, SCENARIOS.several, SCENARIOS.awake)(world);
+  // A scenario can add the guild again, but no node has a cluster twice.
+  world.clusters = world.clusters.slice(0, 2);
   [world.backedUp, world.oldShares] = [!rarely(), rarely() ? "replaced" : null];
   for (const cluster of world.clusters) {
     cluster.hasDuties = false;
@@ -65,8 +67,8 @@ function anyWorld(seed: number): World {
     for (const { number, me } of cluster.seats) if (!me && rarely()) cluster.awaySinceMs.set(number, START_MS);
     cluster.seats = cluster.seats.map((seat) => ({ ...seat, asks_change: !seat.me && rarely() && rarely() }));
     const kinds: AlertKind[] = [
-      { code: "operator_dark", seat: pick(1, 3), name: "Maya", here: 3, needed: 3 },
-      { code: "not_signing", here: 2, needed: 3, missing: ["Maya"], reason: null },
+      { code: "operator_dark", ...pick({ seat: 1, name: "Maya" }, { seat: 3, name: "Priya" }), here: 3, needed: 3 },
+      { code: "not_signing", here: 2, needed: 3, missing: ["Maya", "Tomás"], reason: null },
       { code: "relay_only", seat: 3, name: "Priya" },
     ];
     for (const kind of kinds.filter(rarely)) {

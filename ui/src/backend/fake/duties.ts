@@ -1,5 +1,7 @@
 import type { DutyKind, DutyOutcome, DutyRecord, NetworkView, OnChain, OperatorStatus, Trace } from "$api";
 
+import { resultOf } from "./rules";
+
 /** Inputs for the duties of a cluster. */
 export type DutySource = {
   id: string;
@@ -163,18 +165,8 @@ export class FakeDutyLog {
   ): DutyOutcome {
     const { needed, seats } = this.source;
     const missing = seats.filter((seat) => !signers.includes(seat.number)).map((seat) => seat.nickname ?? seat.number);
-    const words: Record<string, [string, string | null]> = {
-      fetch_bn_error: ["Your beacon node did not respond in time.", "Check your beacon node."],
-      no_consensus: ["The operators did not agree in time.", null],
-      insufficient_peer_signatures: [
-        `Only ${signers.length} of the ${needed} needed signatures arrived.`,
-        `Missing: ${missing.join(", ")}.`,
-      ],
-      broadcast_bn_error: ["The beacon node did not accept the signature.", "The details show its response."],
-    };
-    const [sentence, suggestion] = words[code] ?? ["", null];
     const detail = code === "broadcast_bn_error" ? "400: attestation is from the past" : "deadline of the duty passed";
-    return { kind: "missed", stage, code, sentence, suggestion, detail };
+    return resultOf("miss", { stage, code, needed, arrived: signers.length }, { detail, missing: missing.join(", ") });
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Coin, Earned, EarningsView, NetworkView, UpcomingDuties } from "$api";
 
-import { amount, change } from "../../lib/money";
 import { START_MS } from "./clocks";
+import { resultOf } from "./rules";
 import type { FakeCluster } from "./world";
 
 /** Earnings of a validator in an hour, in Gwei. */
@@ -10,11 +10,10 @@ const DAY_MS = 86_400_000;
 /** The node reads balances once an epoch. */
 const EPOCH_MS = 384_000;
 const STAKE = 32_000_000_000;
-const NUMBERS = ["two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"];
 
 export const ETHER: Coin = { symbol: "ETH", gwei: 1_000_000_000 };
 
-/** Balance and earnings as the node reports them; see earnings/text.rs of hearth-status. */
+/** Balance and earnings with the node's texts. */
 export function earningsOf(cluster: FakeCluster, network: NetworkView | null, nowMs: number): EarningsView {
   const earned = (hours: number, withdrawn = 0): Earned => ({
     gwei: cluster.validators.length * hours * HOURLY,
@@ -26,8 +25,6 @@ export function earningsOf(cluster: FakeCluster, network: NetworkView | null, no
   const [day, week, total] = [earned(24), earned(7 * 24, 16_300_000), earned(90 * 24, 200_000_000)];
   const known = cluster.stage === "active" && network !== null;
   const balance = String(cluster.validators.length * (STAKE + 10_700_000));
-  const coin = network?.coin ?? ETHER;
-  const operators = NUMBERS[cluster.seats.length - 2] ?? String(cluster.seats.length);
   return {
     balance: known ? balance : null,
     at_ms: known ? nowMs - (nowMs % EPOCH_MS) : 0,
@@ -37,12 +34,9 @@ export function earningsOf(cluster: FakeCluster, network: NetworkView | null, no
     since_ms: known ? START_MS - 90 * DAY_MS : 0,
     missed_blocks: 0,
     miss: known ? { attestation: "15839", block: "47390625", sync_message: "46278" } : null,
-    headline: known
-      ? `${amount(balance, coin)}, ${change(week.gwei, coin).replace(` ${coin.symbol}`, "")} this week`
-      : "",
-    sentence: known
-      ? `This week the ${operators} of you earned ${amount(String(week.gwei), coin)}. No block was missed.`
-      : "",
+    ...(known
+      ? resultOf("earnings", { operators: cluster.seats.length, balance, week_gwei: week.gwei })
+      : { headline: "", sentence: "" }),
   };
 }
 

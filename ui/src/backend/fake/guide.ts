@@ -1,6 +1,5 @@
 import type {
   AfterReboot,
-  BeaconState,
   ClusterView,
   Committee,
   Delivery,
@@ -16,7 +15,7 @@ import type {
 
 import texts from "../../../messages/en.node.json";
 import { names } from "../../lib/format";
-import { clientsOf, isOnTheWay } from "../../model/clients";
+import { clientsOf } from "../../model/clients";
 import { has } from "../../model/features";
 import { RANKS } from "../../model/verdict";
 import { activation } from "../../model/verdict/activation";
@@ -25,6 +24,7 @@ import type { Known } from "../../model/verdict/tasks";
 import { operatorName } from "../../model/words";
 import { announcements } from "../../screens/deposit/deposit";
 import { preventsDeposit } from "../../screens/deposit/progress";
+import { resultOf } from "./rules";
 
 export type GuideFacts = Known & {
   isPractice: boolean;
@@ -38,33 +38,24 @@ export type GuideFacts = Known & {
   committee?: Committee | null;
 };
 
-const TITLES: Record<SetupStepKind, string> = {
-  name: texts["step.name"],
-  plan: texts["step.plan"],
-  clients: texts["step.clients"],
-  boot: texts["check.reboot.title"],
-  phone: texts["step.phone"],
-  operator_key: texts["step.operatorKey"],
-  invite: texts["step.invite"],
-  words: texts["step.words"],
-  seats: texts["step.seats"],
-  operators: texts["step.operators"],
-  keys: texts["step.keys"],
-  backup: texts["step.backup"],
-  registration: texts["step.registration"],
-  deposit: texts["step.deposit"],
-  first_duty: texts["step.firstDuty"],
-};
-const ORDER = Object.keys(TITLES);
+const ORDER: readonly SetupStepKind[] = [
+  "name",
+  "plan",
+  "clients",
+  "boot",
+  "phone",
+  "operator_key",
+  "invite",
+  "words",
+  "seats",
+  "operators",
+  "keys",
+  "backup",
+  "registration",
+  "deposit",
+  "first_duty",
+];
 const OF_CLUSTER: readonly SetupStepKind[] = ["plan", "invite", "words", "keys", "backup", "deposit", "first_duty"];
-const BOOT: Record<AfterReboot, SetupStep> = {
-  at_boot: step("boot", "done", texts["check.reboot.atBoot"]),
-  after_unlock: step("boot", "done", texts["check.reboot.afterUnlock"]),
-  at_sign_in: step("boot", "done", texts["check.reboot.atSignIn"]),
-  without_key: step("boot", "open", texts["check.reboot.withoutKey"]),
-  never: step("boot", "open", texts["check.reboot.never"]),
-  unknown: step("boot", "open", texts["check.reboot.unknown"]),
-};
 
 /** View with steps and tasks, as `guide.rs` of hearth-status decides them. Both pass the cases of its `tests/guide.json`. */
 export function guided(all: GuideFacts): NodeView {
@@ -110,7 +101,8 @@ function setupIn(facts: GuideFacts): SetupView {
   const all = [clients(view)];
   if (isNew || skipped.includes("name")) all.push(name(facts));
   if (!facts.isPractice) all.push(phone(facts));
-  if (!facts.isPractice && (isNew || facts.afterReboot !== "unknown")) all.push(BOOT[facts.afterReboot]);
+  if (!facts.isPractice && (isNew || facts.afterReboot !== "unknown"))
+    all.push(resultOf("step", { kind: "boot", after_reboot: facts.afterReboot }));
   if (committee !== null) all.push(...committee.steps);
   else if (forming !== null) {
     const hasStake = forming.change !== null || forming.plan.split.length > 0;
@@ -136,15 +128,7 @@ function setupIn(facts: GuideFacts): SetupView {
 }
 
 export function step(kind: SetupStepKind, state: SetupStepState, text = ""): SetupStep {
-  return {
-    kind,
-    state,
-    title: TITLES[kind],
-    text,
-    waiting_for: [],
-    can_skip: ["name", "clients", "boot", "phone"].includes(kind),
-    command: null,
-  };
+  return { ...resultOf("step", { kind }), state, text };
 }
 
 function waiting(kind: SetupStepKind, text: string, awaited: string[]): SetupStep {
@@ -164,24 +148,22 @@ function name({ hasName, forming, view }: GuideFacts): SetupStep {
   const inClusters = view.clusters.flatMap(({ seats }) => seats.filter(({ me }) => me));
   const seats = [...inClusters, ...(forming?.seats.filter(({ number }) => number === forming.me) ?? [])];
   const isNamed = hasName || seats.some(({ nickname }) => (nickname ?? "") !== "");
-  return isNamed ? step("name", "done") : step("name", "open", texts["step.name.open"]);
+  return resultOf("step", { kind: "name", has_name: isNamed });
 }
 
 function clients(view: NodeView): SetupStep {
-  const is = (state: BeaconState): boolean => view.beacons.some((one) => one.state === state);
   const own = clientsOf(view);
-  const unusable = step("clients", "open", texts["step.clients.unusable"]);
-  if (is("ready")) return step("clients", "done");
-  if (is("other_network")) return unusable;
-  if (own !== null) return step("clients", isOnTheWay(own) || own.stage === "ready" ? "running" : "open", own.sentence);
-  if (is("syncing")) return step("clients", "running", texts["step.clients.syncing"]);
-  if (is("unknown")) return step("clients", "running", texts["step.clients.connecting"]);
-  return view.beacons.length === 0 ? step("clients", "open", texts["step.clients.open"]) : unusable;
+  const beacons = distinct(view.beacons.map(({ state }) => state));
+  return resultOf("step", { kind: "clients", beacons, clients: own?.stage }, { sentence: own?.sentence });
 }
 
 function phone({ deliveries }: GuideFacts): SetupStep {
-  if (deliveries.some((last) => (last?.error ?? null) === null)) return step("phone", "done");
-  return step("phone", "open", deliveries.length === 0 ? texts["step.phone.open"] : texts["step.phone.fails"]);
+  const results = deliveries.map((last) => (typeof last?.error === "string" ? "failed" : "sent"));
+  return resultOf("step", { kind: "phone", deliveries: distinct(results) });
+}
+
+function distinct(values: readonly string[]): string[] {
+  return [...new Set(values)].sort();
 }
 
 function inLobby({ stage, seats, me }: Forming): SetupStep {

@@ -21,6 +21,7 @@ import type {
   NodeState,
   NodeView,
   OperatorStatus,
+  RestartTime,
   SnoozeRequest,
   OperatorKeyFacts,
   SsvOperatorView,
@@ -30,6 +31,7 @@ import type {
   UpdatesView,
 } from "$api";
 
+import { atClock } from "../../lib/format";
 import { NO_ABSENCES } from "../../model/absences";
 import { markOf, worstDelay } from "../../model/chain";
 import type { CommandName, PracticeKind, StopReason } from "../backend";
@@ -43,8 +45,8 @@ import { FakeDutyLog } from "./duties";
 import { earningsOf, ETHER, upcomingOf } from "./earnings";
 import type { FormingStart } from "./forming";
 import type { OldSharesStart } from "./keys";
+import { clusterHealth, healthWithoutCluster } from "./health";
 import { total } from "./history";
-import { judge, restartTime } from "./judge";
 import { UP_TO_DATE } from "./updates";
 
 const STRIP = 32;
@@ -186,7 +188,7 @@ export class World {
     const clusters = this.clusters.map((cluster) => this.#cluster(cluster, nowMs));
     const own = clusters.filter((cluster) => !cluster.for_customers);
     const worst = [...own].sort((a, b) => RANK.indexOf(b.health.flame) - RANK.indexOf(a.health.flame))[0];
-    const health = worst?.health ?? healthWithoutCluster(this.ssvOperator);
+    const health = worst?.health ?? healthWithoutCluster(this.node, this.ssvOperator, this.#alerts());
     const sentence = worst !== undefined && own.length > 1 ? `${worst.name}: ${health.sentence}` : health.sentence;
     return {
       seq: this.seq,
@@ -296,7 +298,7 @@ export class World {
     };
     return {
       ...view,
-      health: judge(
+      health: clusterHealth(
         this.node,
         view,
         this.#alerts().filter((a) => a.cluster === null || a.cluster === view.id),
@@ -317,14 +319,12 @@ export class World {
 
 const RANK = ["lit", "low", "needs_you", "working", "ash", "dark"];
 
-function healthWithoutCluster(operator: SsvOperatorView | null): NodeView["health"] {
-  const flames = { unregistered: "ash", works: "lit", waits: "working", fails: "dark" } as const;
-  return {
-    flame: flames[operator?.part.kind ?? "unregistered"],
-    sentence: operator?.sentence ?? "No cluster yet.",
-    here: 0,
-    spare: 0,
-  };
+/** A restart is always fine until the epoch ends. */
+function restartTime(clusters: readonly FakeCluster[], network: NetworkView | null, nowMs: number): RestartTime | null {
+  if (network === null || clusters.every(({ stage }) => stage !== "active")) return null;
+  const epochMs = network.slot_ms * network.slots_per_epoch;
+  const at = network.genesis_ms + Math.ceil((nowMs + 1 - network.genesis_ms) / epochMs) * epochMs;
+  return { good: true, at_ms: at, sentence: `Good time to restart: now until ${atClock(at)}.` };
 }
 
 function slotAt(network: NetworkView, nowMs: number): string {

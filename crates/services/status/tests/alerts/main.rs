@@ -11,6 +11,8 @@ mod beacon_nodes;
 mod computer;
 mod course;
 mod duties;
+#[path = "../fake_node/mod.rs"]
+mod fake_node;
 mod health;
 mod operators;
 mod pauses;
