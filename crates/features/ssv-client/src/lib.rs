@@ -253,7 +253,9 @@ impl Connections {
         };
         let exchange = async {
             // The resolver sees only names.
-            if let Some(ip) = server.ip().filter(|_| server.is_listed()) {
+            if server.is_listed()
+                && let Some(ip) = server.ip()
+            {
                 public_only::check(ip)?;
             }
             let response = request.send().await?;

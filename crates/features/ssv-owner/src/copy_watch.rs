@@ -215,7 +215,9 @@ impl CopyWatch {
 
         self.state.send_modify(|state| {
             let error = read.map(|copies| state.copies = copies).err();
-            if let Some(error) = error.as_ref().filter(|_| !state.has_failed()) {
+            if !state.has_failed()
+                && let Some(error) = error.as_ref()
+            {
                 tracing::warn!(%error, "cannot look for copied key shares");
             }
             state.latest = Some(Attempt { execution_client, ended: Instant::now(), error });

@@ -134,7 +134,7 @@ fn count_misses(
         let missed = attested.iter().filter(|(_, attested)| !attested).count();
         // Some beacon nodes have only two epochs.
         let is_failing = missed >= attested.len().clamp(2, MANY_MISSES);
-        if let Some(owner) = owners.get(validator).filter(|_| is_failing) {
+        if is_failing && let Some(owner) = owners.get(validator) {
             *misses.entry(owner.to_string()).or_insert(0) += 1;
         }
     }

@@ -304,7 +304,10 @@ fn check(config: &DkgConfig) -> Result<(Networks, Network), CeremonyError> {
         .ok()
         .and_then(|operators| Some((operators, Threshold::new(definition.threshold, operators).ok()?)));
     let weak = threshold.and_then(|(operators, threshold)| weak_threshold(operators, threshold));
-    if let Some(weak) = weak.filter(|_| network.holds_real_money() && !accepts_weak_threshold) {
+    if network.holds_real_money()
+        && !accepts_weak_threshold
+        && let Some(weak) = weak
+    {
         return Err(CeremonyError::WeakThreshold(weak));
     }
     Ok((networks, network))

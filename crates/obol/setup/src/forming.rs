@@ -336,7 +336,9 @@ async fn execute(
                 return Err(Refusal::Quoted(obstacle).into());
             }
             let networks = settings.networks();
-            if let Some(weak) = weak(&invite.terms, &networks).filter(|_| invite.change().is_none()) {
+            if invite.change().is_none()
+                && let Some(weak) = weak(&invite.terms, &networks)
+            {
                 return Err(Refusal::Quoted(weak).into());
             }
             follow(current, Lobby::join(resources, invite, &seat).await?).await

@@ -71,8 +71,10 @@ impl Chain {
         let seated_version = greet(&seated).await.into_values().next();
         let mut versions = BTreeMap::<OperatorId, String>::new();
         for round in 0..MAX_ROUNDS {
-            let drawn = suggest(&taken, open.seats.into(), &candidates, seed);
-            let Some(drawn) = drawn.filter(|_| progress(round, MAX_ROUNDS)) else { break };
+            let Some(drawn) = suggest(&taken, open.seats.into(), &candidates, seed) else { break };
+            if !progress(round, MAX_ROUNDS) {
+                break;
+            }
             let unasked: Vec<_> = drawn.iter().filter(|id| !versions.contains_key(*id)).copied().collect();
             versions.extend(greet(&self.confirmed(&unasked, directory).await?).await);
 

@@ -167,7 +167,8 @@ impl Stakes {
     fn of(&self, validator: &ValidatorPubkey) -> Option<(u64, Source)> {
         let on_chain = self.chain.get(validator);
         // After the start, the chain has all deposits, and withdrawals may have followed.
-        let deposits = self.deposits.get(validator).filter(|_| !on_chain.is_some_and(|on| on.has_started));
+        let deposits =
+            if on_chain.is_some_and(|on| on.has_started) { None } else { self.deposits.get(validator) };
         let answers = [
             (self.entered.get(validator).copied(), Source::Entered),
             (deposits.and_then(Funds::stake), Source::DepositFile),

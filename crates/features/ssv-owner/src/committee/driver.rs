@@ -237,11 +237,11 @@ impl Driver {
         let progress = facts.owner.iter().filter_map(|owner| owner.progress.as_ref());
         let claimed = progress.flat_map(|progress| &progress.seats).take(plan.terms.seats.len());
         operators.extend(claimed.filter_map(|seat| seat.operator));
-        match plan.attempt.as_ref().filter(|_| facts.ceremony != Ceremony::None) {
-            Some(attempt) => {
+        match &plan.attempt {
+            Some(attempt) if facts.ceremony != Ceremony::None => {
                 operators.extend(attempt.seats.iter().filter_map(|(_, it)| OperatorId::new(it.number)))
             }
-            None => {
+            _ => {
                 operators.extend(facts.friends.values().filter_map(|friend| friend.number));
                 operators.extend(plan.professionals.iter().filter_map(|it| OperatorId::new(it.operator)));
             }
@@ -256,7 +256,7 @@ impl Driver {
         Some(Question {
             client: settings.execution_client(),
             query: Query { network, owner: plan.owner, withdrawal: plan.withdrawal, operators, validators },
-            own_account: plan.own_account.filter(|_| facts.own_key != OwnKey::Missing),
+            own_account: if facts.own_key == OwnKey::Missing { None } else { plan.own_account },
             pause: pause(network, plan.milestone),
         })
     }
@@ -271,6 +271,7 @@ pub(super) fn show_failed_operator(committee: &mut Committee, home: &HomeFacts) 
         None => failure,
     });
     if home.is_connecting
+        && !committee.finished
         && let Some(step) = committee.steps.iter_mut().find(|step| step.kind == home.clients_step.kind)
     {
         step.text = text!("checklist.clients.needsOperator");
@@ -287,9 +288,9 @@ fn home_parts(seats: &[CommitteeSeat], facts: &Facts, own: &HomeClients) -> Vec<
     seats.iter().filter_map(parts).flatten().collect()
 }
 
-/// Cause and remedy of an error. A refusal without details has both in its remedy.
+/// Cause and remedy of an error. The usual message of a refused value adds nothing.
 fn sentences(error: UiError) -> String {
-    if error.code == ErrorCode::ValueRefused && error.details.is_none() {
+    if error == UiError::value_refused(error.remedy.clone()) {
         error.remedy
     } else {
         format!("{} {}", error.message, error.remedy)

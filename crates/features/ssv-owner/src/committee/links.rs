@@ -84,7 +84,7 @@ impl Link {
             confirmed_here: view.friend_confirmed,
             confirmed_there: view.owner_confirmed,
         };
-        let progress = view.progress.read().filter(|_| words.are_confirmed());
+        let progress = if words.are_confirmed() { view.progress.read() } else { None };
         Some(Owner { words, is_here: view.connected, has_refused: view.refused, progress })
     }
 
@@ -107,7 +107,8 @@ impl Link {
         let problem = match self {
             Self::None => None,
             // The owner closes the link at the registration.
-            Self::Friend(link) => link.view().problem.filter(|_| plan.milestone < Milestone::Registered),
+            Self::Friend(_) if plan.milestone >= Milestone::Registered => None,
+            Self::Friend(link) => link.view().problem,
             Self::Owner(link) => {
                 let view = link.view();
                 for seat in committee.seats.iter_mut().filter(|seat| !seat.ready) {

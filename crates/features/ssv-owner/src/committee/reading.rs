@@ -150,7 +150,7 @@ impl ChainReader {
         };
         let has_same_accounts =
             answer.question.own_account == question.own_account && asked.owner == question.query.owner;
-        (chain, answer.own_seat.clone().filter(|_| has_same_accounts))
+        (chain, if has_same_accounts { answer.own_seat.clone() } else { None })
     }
 
     async fn survey(&self, client: String, query: Query, load: LoadQueue) -> ChainRead {

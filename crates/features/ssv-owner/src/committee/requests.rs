@@ -32,7 +32,8 @@ impl Driver {
     /// Returns the transaction, if the request prepares one.
     pub(super) async fn perform(&mut self, request: CommitteeRequest) -> Result<Option<SsvPrepared>, UiError> {
         let shown = Box::pin(self.update()).await?;
-        let unfinished = self.plan.clone().filter(|_| shown.as_ref().is_some_and(|shown| !shown.finished));
+        let unfinished =
+            if shown.as_ref().is_some_and(|shown| !shown.finished) { self.plan.clone() } else { None };
         match (request, self.plan.clone().zip(shown)) {
             (CommitteeRequest::Show | CommitteeRequest::Refresh, _)
             | (CommitteeRequest::Cancel { .. }, None) => {}
@@ -128,8 +129,10 @@ impl Driver {
     async fn reopen(&mut self, plan: Plan, shown: &Committee, seat: u8) -> Result<(), UiError> {
         check_change(shown)?;
         let is_friend = shown.seats.iter().any(|it| it.number == seat && it.kind == SeatKind::Friend);
-        let link = self.link.of_owner().filter(|_| is_friend).cloned();
-        let link = link.ok_or(Refusal::NoFriendSeat { seat })?;
+        let link = match self.link.of_owner() {
+            Some(link) if is_friend => link.clone(),
+            _ => return Err(Refusal::NoFriendSeat { seat }.into()),
+        };
         self.store(Some(plan.restarted())).await?;
         link.reopen(seat).await
     }

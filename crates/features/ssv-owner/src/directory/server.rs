@@ -69,7 +69,7 @@ impl DirectoryServer {
     pub fn of(settings: &Settings, chain_id: u64) -> Result<Self, DirectoryError> {
         if settings.is_practice() {
             let is_own = settings.is_rehearsal() && chain_id == Network::practice().chain_id;
-            let local = settings.clone().isolated_in_practice().ssv.directory.filter(|_| is_own);
+            let local = if is_own { settings.clone().isolated_in_practice().ssv.directory } else { None };
             let url = local
                 .and_then(|url| url.parse().ok())
                 .ok_or_else(|| failed(text!("ssv.directory.practice")))?;
@@ -77,9 +77,13 @@ impl DirectoryServer {
         }
 
         let is_private = settings.ssv.network.is_some_and(|network| network.chain_id == chain_id);
-        let public = SsvNetwork::by_chain_id(chain_id).filter(|_| !is_private);
-        let url = settings.ssv.directory.clone().or_else(|| Some(format!("{PUBLIC}/{}", public?.name)));
-        let url = url.and_then(|url| url.parse().ok()).ok_or_else(|| failed(text!("ssv.directory.unnamed")))?;
+        let unnamed = || failed(text!("ssv.directory.unnamed"));
+        let url = match (&settings.ssv.directory, SsvNetwork::by_chain_id(chain_id)) {
+            (Some(configured), _) => configured.clone(),
+            (None, Some(public)) if !is_private => format!("{PUBLIC}/{}", public.name),
+            (None, _) => return Err(unnamed()),
+        };
+        let url = url.parse().map_err(|_| unnamed())?;
         Ok(Self { url, is_practice: false, timeout: TIMEOUT })
     }
 

@@ -65,7 +65,10 @@ pub struct Candidate {
 impl Candidate {
     /// `None`: the operator is not verified, does not accept everyone, or lacks a fee or a ceremony address.
     pub fn of(entry: &Entry) -> Option<Self> {
-        let fee = entry.fee.filter(|_| entry.is_verified && !entry.is_private && entry.server().is_some())?;
+        if !entry.is_verified || entry.is_private || entry.server().is_none() {
+            return None;
+        }
+        let fee = entry.fee?;
         let seat = Seat::of(entry.account, Some(entry));
         Some(Self { operator: entry.operator, seat, fee, record: entry.record })
     }
@@ -170,7 +173,9 @@ impl Search {
         // This sort keeps the random order of equal candidates.
         sorted.sort_by_cached_key(|profile| self.rate(profile));
         let mut rest = sorted.as_slice();
-        while let Some((next, later)) = rest.split_first().filter(|_| rest.len() >= free) {
+        while rest.len() >= free
+            && let Some((next, later)) = rest.split_first()
+        {
             let added = self.rate(next);
             let least = cost + added * free as u64;
             if self.best.as_ref().is_some_and(|(best, _)| least >= *best || self.ratings > MAX_RATINGS) {

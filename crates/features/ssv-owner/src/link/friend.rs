@@ -168,7 +168,10 @@ impl Friend {
 
         let awaited = seated.request.as_ref().map(|request| request.id);
         self.session.answer.take_if(|answer| Some(answer.id) != awaited);
-        let request = seated.request.filter(|_| self.session.answer.is_none())?;
+        if self.session.answer.is_some() {
+            return None;
+        }
+        let request = seated.request?;
         let route = Route::ALL.into_iter().find(|route| route.path() == request.path);
         if let Some(route) = route.filter(|route| self.has_agreed(*route, &request.body)) {
             return Some((route, request));

@@ -66,7 +66,9 @@ impl OpenedKeys {
     pub(super) async fn for_plan(&self, split: &[ValidatorPubkey]) -> Result<Keystores, UiError> {
         let Some(folder) = self.get() else { return Ok(Keystores::default()) };
         let mut keystores = folder.keystores.clone();
-        if let Some(request) = folder.request.as_ref().filter(|_| !split.is_empty()) {
+        if !split.is_empty()
+            && let Some(request) = folder.request.as_ref()
+        {
             keystores.keys = open(request, split.to_vec()).await?.keys.into();
         }
         Ok(keystores)

@@ -513,7 +513,7 @@ impl Lobby {
         let LocalNode { nickname, listen, addresses, relays, automatic, one_home, .. } = self.local.clone();
         let side = self.side.clone();
         let in_ceremony = self.is_in_ceremony();
-        let change = self.change.as_ref().filter(|_| in_ceremony).and_then(ChangeTask::planned);
+        let change = if in_ceremony { self.change.as_ref().and_then(ChangeTask::planned) } else { None };
         let kept = Kept {
             side,
             listen,

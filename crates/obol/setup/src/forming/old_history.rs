@@ -26,9 +26,10 @@ pub(super) fn read(
     networks: &Networks,
     chain: Option<Root>,
 ) -> Result<Option<JudgedHistory>, UiError> {
-    let Some(view) = forming.old_history.as_ref().filter(|_| request.keys_removed == Some(true)) else {
+    if request.keys_removed != Some(true) {
         return Ok(None);
-    };
+    }
+    let Some(view) = &forming.old_history else { return Ok(None) };
     // An earlier app cannot name an export. Its last page asks for an import by hand.
     let found =
         view.found.as_ref().filter(|found| found.export.is_none() && request.without_history != Some(true));

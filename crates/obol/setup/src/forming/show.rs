@@ -92,7 +92,7 @@ fn seat(
     let Some(SeatState { kind, taken, here, status }) = state else {
         return FormingSeat { number, operator: lobby.operator_of(number), ..FormingSeat::default() };
     };
-    let link = lobby.link(number).filter(|_| !taken);
+    let link = if *taken { None } else { lobby.link(number) };
     let (connected, step) = match lobby.ceremony() {
         Some(ceremony) if number == lobby.me() => (true, u8::try_from(ceremony.step).ok()),
         Some(ceremony) => {
@@ -114,7 +114,7 @@ fn seat(
         version: hearth_api::text::plain(&status.version, NAME_BYTES),
         checks: status.checks.iter().map(check).collect(),
         step,
-        code: link.as_ref().filter(|_| with_code).and_then(|(link, _)| link_code(link)),
+        code: if with_code { link.as_ref().and_then(|(link, _)| link_code(link)) } else { None },
         expires_ms: link.as_ref().map(|(_, expires_ms)| *expires_ms),
         charon_message: lobby.charon_message(*kind, *taken, hash),
         page_link: link.as_ref().and_then(|(link, _)| page_link(JOIN_PAGE?, link)),

@@ -69,7 +69,11 @@ pub(super) async fn read(
                 let answer = ask_node(&node, &spec, validators).await.map_err(|error| error.to_string());
                 let has_other_chain = status.reachable && !status.network_ok;
                 let behind = || text!("ssv.change.behind", node = node.name());
-                answers.push(answer.and_then(|found| found.filter(|_| !has_other_chain).ok_or_else(behind)));
+                answers.push(
+                    answer.and_then(
+                        |found| if has_other_chain { Err(behind()) } else { found.ok_or_else(behind) },
+                    ),
+                );
             }
         }
         Err(DutiesError::Silent) => {}

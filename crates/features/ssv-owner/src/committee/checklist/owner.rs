@@ -54,13 +54,13 @@ pub(super) fn describe(plan: &Plan, facts: &Facts, committee: &mut Committee) {
     let needs_keys = needs_keys(plan, facts);
     committee.can_change = can_replace_keys(plan, facts);
     committee.trouble = outdated(plan, facts).map(|reason| text!("checklist.outdated.again", reason));
-    committee.seats = match plan.attempt.as_ref().filter(|_| !needs_keys) {
-        Some(attempt) => seating::confirmed(plan, attempt, facts),
-        None => seating::for_owner(plan, facts),
+    committee.seats = match &plan.attempt {
+        Some(attempt) if !needs_keys => seating::confirmed(plan, attempt, facts),
+        _ => seating::for_owner(plan, facts),
     };
 
     let are_all_known = committee.seats.iter().all(|seat| seat.operator.is_some());
-    if let Some(Survey { review, owned, .. }) = facts.survey().filter(|_| are_all_known) {
+    if are_all_known && let Some(Survey { review, owned, .. }) = facts.survey() {
         committee.verdict.clone_from(&review.verdict);
         committee.price.clone_from(&review.price);
         committee.warnings.clone_from(&review.warnings);
@@ -107,8 +107,8 @@ fn mix(facts: &Facts) -> Option<Current> {
 /// `None`: all home seats are ready.
 fn homes(plan: &Plan, facts: &Facts, seats: &[CommitteeSeat]) -> Option<Current> {
     let has_seat = plan.terms.seats.contains(&SeatKind::Me);
-    let own_key = home::key(facts).filter(|_| has_seat);
-    let own_seat = home::seat(plan, facts).filter(|_| has_seat);
+    let own_key = if has_seat { home::key(facts) } else { None };
+    let own_seat = if has_seat { home::seat(plan, facts) } else { None };
     own_key.or_else(|| friends(facts, seats)).or(own_seat).or_else(|| {
         let awaited = names(seats, |seat| seat.kind == SeatKind::Friend && !seat.ready);
         if seats.iter().all(|seat| seat.ready || seat.kind == SeatKind::Professional) {

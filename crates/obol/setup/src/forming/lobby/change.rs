@@ -311,8 +311,10 @@ impl Lobby {
         let Ok(own_key) = NodeKey::from_bytes(&task.key.to_bytes()) else { return None };
         task.output = resources.home.join(CHANGES).join(format!("{:08x}", rand::random::<u32>()));
         let folder = task.own.as_ref().map_or_else(|| self.folder.clone(), |own| own.folder.clone());
-        let registrations = task.planned.as_ref().and_then(|(change, _)| change.registrations.clone());
-        let registrations = registrations.filter(|_| task.own.is_none());
+        let registrations = match &task.planned {
+            Some((change, _)) if task.own.is_none() => change.registrations.clone(),
+            _ => None,
+        };
         let home = resources.home.clone();
         let place = folder.clone();
         let cluster = plan.lock();
@@ -391,7 +393,7 @@ impl Lobby {
         let output = task.output.clone();
         let is_new = task.own.is_none();
         let lobby = self.folder.clone();
-        let fees = change.fees.clone().filter(|_| is_new);
+        let fees = if is_new { change.fees.clone() } else { None };
         let client = task.own.as_ref().and_then(|own| own.settings.validator_api);
         let completed = run_blocking(move || {
             if let Some(client) = client {

@@ -59,7 +59,10 @@ impl Lobby {
 
     /// New cluster that the ceremony would make.
     pub(super) fn planned_cluster(&self) -> Option<Planned<Definition>> {
-        Planned::cluster(self.definition().filter(|_| self.change.is_none())?.clone(), self.network.as_ref())
+        if self.change.is_some() {
+            return None;
+        }
+        Planned::cluster(self.definition()?.clone(), self.network.as_ref())
     }
 
     /// Change that the ceremony would make.
@@ -177,7 +180,9 @@ impl Lobby {
 
     pub(in super::super) fn changed(&self) -> Option<ClusterChangeView> {
         let mut change = self.change.as_ref().map(ChangeTask::show)?;
-        if let Some(numbering) = self.numbering().filter(|_| change.leaving.is_empty()) {
+        if change.leaving.is_empty()
+            && let Some(numbering) = self.numbering()
+        {
             change.leaving.clone_from(&numbering.leaving);
         }
         Some(change)

@@ -54,8 +54,10 @@ impl Lobby {
 fn participants(organizer: &Organizer, states: &[SeatState]) -> Vec<(u8, Vec<String>, NodePublicKey)> {
     let seats = (1..).zip(organizer.seats().iter().zip(states));
     let participant = |(number, (seat, state)): (u8, (&Seat, &SeatState))| {
-        let there = state.kind == Kind::Invited && state.here;
-        let key = *Enr::parse(seat.record().filter(|_| there)?).ok()?.public_key();
+        if state.kind != Kind::Invited || !state.here {
+            return None;
+        }
+        let key = *Enr::parse(seat.record()?).ok()?.public_key();
         Some((number, state.status.addresses.clone(), key))
     };
     seats.filter_map(participant).collect()

@@ -48,7 +48,9 @@ impl Lobby {
 
     /// Takes the keys that this lobby lacks, if any.
     pub(in super::super) fn offer_keys(&mut self, keystores: &Keystores) -> Result<(), UiError> {
-        if let Some(split) = self.split().filter(|_| self.needs_keys()) {
+        if self.needs_keys()
+            && let Some(split) = self.split()
+        {
             let picked = pick(&keystores.keys, &split.validators);
             self.keys = picked.ok_or(Refusal::OtherKeystores)?;
 
