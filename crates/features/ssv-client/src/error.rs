@@ -13,21 +13,9 @@ pub enum ClientError {
     #[error(transparent)]
     Ceremony(#[from] CeremonyError),
     /// An operator does not answer.
-    Unreachable {
-        /// The operator.
-        operator: OperatorId,
-        /// Its address.
-        server: String,
-        /// The cause.
-        reason: ConnectionError,
-    },
+    Unreachable { operator: OperatorId, server: String, reason: ConnectionError },
     /// An operator without a server does not answer.
-    Unavailable {
-        /// The operator.
-        operator: OperatorId,
-        /// The cause.
-        reason: ConnectionError,
-    },
+    Unavailable { operator: OperatorId, reason: ConnectionError },
     /// The address of an operator is missing.
     NoAddress(OperatorId),
     /// There is no operator to ask.
@@ -36,11 +24,9 @@ pub enum ClientError {
     Versions {
         /// First operator that answered.
         first: OperatorId,
-        /// Its version.
         first_version: Version,
         /// Operator with another version.
         operator: OperatorId,
-        /// Its version.
         version: Version,
     },
     /// Encrypted connections are not possible.

@@ -72,7 +72,7 @@ impl Connections {
         })
     }
 
-    /// The same connections, and those to operators without a server.
+    /// Adds the connections to operators without a server.
     #[must_use]
     pub fn with_carriers(self, carriers: Carriers) -> Self {
         Self { carriers, ..self }

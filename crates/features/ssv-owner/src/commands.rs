@@ -83,23 +83,13 @@ const KEY_START: &str = "LS0t";
 #[error("{}", self.explain())]
 pub enum SsvError {
     /// A file is not readable.
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: io::Error,
-    },
+    Unreadable { path: PathBuf, source: io::Error },
     /// The text names no operator.
     NotAnOperator(String),
     /// The text names no operator with a server for key ceremonies.
     NotAServer(String),
     /// A list of operators in JSON is not valid.
-    ServerList {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: serde_json::Error,
-    },
+    ServerList { path: PathBuf, source: serde_json::Error },
     /// The operators cannot run a validator together.
     #[error(transparent)]
     Operators(#[from] InvalidOperators),
@@ -110,26 +100,15 @@ pub enum SsvError {
     #[error(transparent)]
     Terms(#[from] InvalidTerms),
     /// The public key of an operator is not usable.
-    OperatorKey {
-        /// The operator.
-        operator: OperatorId,
-        /// The cause.
-        source: InvalidOperatorKey,
-    },
+    OperatorKey { operator: OperatorId, source: InvalidOperatorKey },
     /// A file of key shares is not usable.
     Keyshares {
-        /// The file.
         path: PathBuf,
         /// The failed check.
         source: KeysharesError,
     },
     /// A file of proofs is not usable.
-    Proofs {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: ProofsError,
-    },
+    Proofs { path: PathBuf, source: ProofsError },
     /// Lido takes no validator with these terms.
     Lido(Box<Lido>),
     /// The text is no signature of a wallet.
@@ -138,7 +117,6 @@ pub enum SsvError {
     OwnShare {
         /// Number of the validator in the file, from one.
         number: usize,
-        /// The cause.
         source: OwnShareError,
     },
     /// The keys cannot be split.

@@ -55,7 +55,8 @@ use crate::tasks::named_network;
 const TICK: Duration = Duration::from_secs(1);
 /// Time for which a request waits for one read of the chain.
 const MAX_WAIT: Duration = Duration::from_secs(12);
-/// The same before keys are given up. No earlier read stands in, and the deposit queue can take three minutes.
+/// Longest wait for the chain before keys are given up. No earlier read stands in, and the
+/// deposit queue can take three minutes.
 const MAX_QUEUE_WAIT: Duration = Duration::from_secs(240);
 
 /// Parts of the node that a plan uses.

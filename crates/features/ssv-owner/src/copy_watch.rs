@@ -29,7 +29,7 @@ use crate::host::ChainHost;
 
 /// Age up to which a read answers a check. A slow computer needs longer for a read than a check waits.
 const MAX_AGE: Duration = Duration::from_secs(10 * 60);
-/// The same if the execution client lacks events. Each attempt then reads the whole chain.
+/// Age limit of a read if the execution client lacks events. Each attempt then reads the whole chain.
 const MAX_AGE_WITHOUT_HISTORY: Duration = Duration::from_secs(24 * 60 * 60);
 /// Time for which a check waits for a read. A client of the node waits 30 seconds for the whole reply.
 const MAX_WAIT: Duration = Duration::from_secs(10);

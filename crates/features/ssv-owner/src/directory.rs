@@ -89,7 +89,7 @@ impl DirectoryFile {
         Self(installation.folder().join(format!("ssv-directory-{chain_id}.json")))
     }
 
-    /// Its content. A file that is missing or damaged lists no operator, and the owner can load it again.
+    /// A file that is missing or damaged lists no operator, and the owner can load it again.
     pub fn read(&self) -> Directory {
         let json = read(&self.0, MAX_FILE_BYTES).ok();
         json.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default()

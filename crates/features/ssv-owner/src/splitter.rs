@@ -65,7 +65,6 @@ impl From<SignerError> for SplitterError {
 /// Public facts about the opened keystores.
 #[derive(Debug, Deserialize, Serialize)]
 pub struct OpenedKeystores {
-    /// The validators.
     pub validators: Vec<ValidatorPubkey>,
     /// Sentences about files that were not used.
     pub left_out: Vec<String>,

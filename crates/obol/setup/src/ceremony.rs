@@ -79,7 +79,6 @@ pub struct DkgConfig {
 pub struct CeremonyOptions {
     /// Options for checking the cluster's files.
     pub verify: VerifyOptions,
-    /// Listen addresses.
     pub listen: Vec<String>,
     /// Peer addresses by operator number.
     pub peers: BTreeMap<u8, Vec<String>>,

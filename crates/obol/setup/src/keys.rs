@@ -126,7 +126,6 @@ impl KeysHandle {
         run_blocking(move || checked_deposits(&inner.folder, &inner.verify)).await
     }
 
-    /// Creates a backup.
     pub async fn back_up(&self, request: BackUpRequest, progress: Progress) -> Result<BackupReply, UiError> {
         let inner = Arc::clone(&self.0);
         let _turn = self.0.turn.lock().await;

@@ -30,7 +30,6 @@ pub struct PlanView {
     pub effect: Vec<String>,
     /// Hash that all operators agree on.
     pub hash: Root,
-    /// Its words.
     pub words: Vec<&'static str>,
 }
 
@@ -99,7 +98,6 @@ pub(crate) fn count(number: usize) -> u32 {
     u32::try_from(number).unwrap_or(u32::MAX)
 }
 
-/// Summarizes the definition.
 fn summary(definition: &Definition, network: Option<&Network>) -> ClusterPlan {
     let withdrawals = withdrawals(definition);
     // With their checksum, as wallets show them.

@@ -11,7 +11,6 @@ use crate::error::RegistryError;
 pub struct Source {
     /// Address of the client.
     pub url: NodeUrl,
-    /// The network.
     pub network: SsvNetwork,
 }
 
@@ -30,11 +29,9 @@ impl Source {
 
 /// SSV Network at one block of an execution client.
 pub struct Chain {
-    /// The network.
     pub network: SsvNetwork,
-    /// Its state after that block.
+    /// State of the network after that block.
     pub state: NetworkState,
-    /// The client.
     pub client: ExecutionClient,
 }
 

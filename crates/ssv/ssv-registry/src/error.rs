@@ -32,12 +32,7 @@ pub enum RegistryError {
     /// The contract has another version.
     OtherVersion(String),
     /// The events are not usable.
-    Events {
-        /// The client.
-        client: RedactedUrl,
-        /// The cause.
-        source: FollowError,
-    },
+    Events { client: RedactedUrl, source: FollowError },
     /// The client has none of the events with which the network began.
     NoHistory,
     /// The client left out events without an error.

@@ -19,7 +19,6 @@ pub enum Part {
     Cluster {
         /// Folder of the cluster.
         folder: PathBuf,
-        /// Its validators.
         validators: BTreeSet<ValidatorPubkey>,
     },
     /// Validators and balances of these accounts.
@@ -28,7 +27,6 @@ pub enum Part {
     Operator {
         /// Folder of the operator.
         folder: PathBuf,
-        /// Its key.
         key: OperatorPublicKey,
     },
     /// All registrations, and fingerprints of all key shares.

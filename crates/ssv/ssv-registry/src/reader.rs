@@ -50,9 +50,9 @@ pub enum Pace {
 
 /// Blocks that a reader has applied or reverted, and not stored yet.
 pub struct Applied<'a> {
-    /// Their changes.
+    /// Changes of the state in these blocks.
     pub rows: &'a [Row],
-    /// Their events.
+    /// Events in these blocks.
     pub logs: Vec<ContractLog>,
     /// Number of the block that the state has reached.
     pub block: u64,
@@ -77,9 +77,9 @@ pub struct Reader {
 
 #[derive(Clone, Copy, Eq, PartialEq)]
 enum Role {
-    /// Its state is in use.
+    /// The state of this read is in use.
     Current,
-    /// Its state will replace that one.
+    /// The state of this read will replace the current one.
     Second,
 }
 
@@ -115,7 +115,7 @@ impl Reader {
         &self.chain
     }
 
-    /// The same as a value.
+    /// Ends the reader, and keeps its state.
     pub fn into_chain(self) -> Chain {
         self.chain
     }

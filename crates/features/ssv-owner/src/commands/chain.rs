@@ -26,12 +26,7 @@ pub enum ChainError {
     /// The contract refuses the registration.
     Refused(#[from] ContractRefusal),
     /// The public key of an operator is not usable.
-    OperatorKey {
-        /// The operator.
-        operator: OperatorId,
-        /// The cause.
-        source: InvalidOperatorKey,
-    },
+    OperatorKey { operator: OperatorId, source: InvalidOperatorKey },
     /// The registration would have no effect.
     #[error(transparent)]
     Problem(#[from] RegistrationProblem),
@@ -120,7 +115,7 @@ impl Chain {
         Ok(Self(read_network(source, Pace::Command, progress).await?.into_chain()))
     }
 
-    /// The same with a state that shows copied key shares. That of an earlier version does not.
+    /// Opens the chain with a state that shows copied key shares. That of an earlier version does not.
     pub(super) async fn open_with_copies(
         source: ChainSource<'_>,
         pace: Pace,

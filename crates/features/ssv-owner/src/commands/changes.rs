@@ -31,7 +31,6 @@ pub struct ChangeOrder<'a> {
     pub subject: Subject,
     /// Numbers of the operators. Empty: the only group that the subject has.
     pub operators: &'a [u64],
-    /// The change.
     pub change: &'a SsvChange,
     /// URLs of beacon nodes.
     pub beacon_nodes: &'a [String],

@@ -24,7 +24,7 @@ pub struct OpenCommittee<'a> {
     pub seats: u8,
     /// Operators that have a seat.
     pub taken: &'a [OperatorId],
-    /// Their parts that the owner knows.
+    /// Parts of the operators that the owner knows.
     pub known: &'a [SsvKnownPart],
 }
 
@@ -111,7 +111,7 @@ impl Chain {
         Some(Operator { id, key: self.state.operators().get(&id)?.key.parse().ok()? })
     }
 
-    /// Those that accept everyone and have the listed account and no higher fee, with their keys from the chain.
+    /// Operators that accept everyone and have the listed account and no higher fee, with their keys from the chain.
     async fn confirmed(
         &self,
         operators: &[OperatorId],

@@ -23,7 +23,7 @@ impl Copies {
         Ok(Self::read_for(&[], source, Pace::Command, progress)?)
     }
 
-    /// The same for an owner with these accounts.
+    /// Reads the copies for an owner with these accounts.
     pub(crate) fn read_for(
         owners: &[OwnerAddress],
         source: ChainSource<'_>,

@@ -99,9 +99,7 @@ pub enum ChainState {
 /// Latest duties of a validator.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ValidatorDuties {
-    /// Its public key.
     pub validator: ValidatorPubkey,
-    /// Its progress.
     pub state: ChainState,
     /// Whether the chain has its attestation, for each epoch with one that was due. Newest first.
     pub attested: Vec<(Epoch, bool)>,
@@ -110,7 +108,6 @@ pub struct ValidatorDuties {
 /// Latest duties of several validators.
 #[derive(Clone, Debug)]
 pub struct DutyReport {
-    /// The chain.
     pub spec: ChainSpec,
     /// Epoch of the report. The duties of the latest epochs are not final, so they are left out.
     pub now: Epoch,
@@ -161,7 +158,7 @@ pub(super) async fn report_on(
     Ok(DutyReport { spec, now, finalized, validators })
 }
 
-/// Those of these validators that the first answering beacon node knows. Blocks, as [`latest_duties`] does.
+/// Requested validators that the first answering beacon node knows. Blocks, as [`latest_duties`] does.
 pub fn indexed_validators(
     indexes: &[ValidatorIndex],
     beacon_nodes: &[String],
@@ -176,7 +173,7 @@ pub fn indexed_validators(
     block_on(lookup).map_err(DutiesError::System)?
 }
 
-/// Those of these validators that the first answering beacon node knows. `None`: none answers.
+/// Requested validators that the first answering beacon node knows. `None`: none answers.
 pub(super) async fn find_validators(
     nodes: &BeaconNodes,
     names: &[ValidatorName],

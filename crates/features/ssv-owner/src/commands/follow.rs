@@ -23,7 +23,7 @@ const REPORTED_BLOCKS: u64 = 7_200;
 /// State of the followed accounts.
 #[derive(Clone, Debug)]
 pub struct FollowedAccounts {
-    /// Their clusters with validators, or with validators that were removed within a day.
+    /// Clusters of the accounts with validators, or with validators that were removed within a day.
     pub clusters: Vec<FollowedCluster>,
     /// Number of further clusters.
     pub more_clusters: usize,
@@ -35,14 +35,13 @@ pub struct FollowedAccounts {
     pub running: BTreeMap<ValidatorPubkey, OwnerAddress>,
     /// The accounts as Lido's terms see them.
     pub(crate) lido: Vec<LidoAccount>,
-    /// The network.
     pub network: SsvNetwork,
 }
 
 /// Cluster of a followed account.
 #[derive(Clone, Debug)]
 pub struct FollowedCluster {
-    /// Its balance and costs.
+    /// Balance and costs of the cluster.
     pub report: ClusterReport,
     /// Number of validators that were removed within a day.
     pub removed: u32,
@@ -51,9 +50,8 @@ pub struct FollowedCluster {
 /// Operator of a followed account's validators.
 #[derive(Clone, Copy, Debug)]
 pub struct FollowedOperator {
-    /// Its number.
     pub operator: OperatorId,
-    /// Its fee, and whether it has left.
+    /// Fee of the operator, and whether it has left.
     pub facts: OperatorFacts,
     /// Fee that it has announced and can still apply.
     pub announced: Option<AnnouncedFee>,

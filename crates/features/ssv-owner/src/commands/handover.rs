@@ -42,7 +42,7 @@ pub struct Handover<'a> {
 pub enum EarlierHistory<'a> {
     /// The owner has not chosen a file.
     Missing,
-    /// Its files, folders or databases.
+    /// Files, folders or databases with the history.
     Files(&'a [PathBuf]),
     /// Operators of SSV Network ran the validators and keep it, so there is no file.
     WithOperators,
@@ -67,7 +67,6 @@ impl EarlierHistory<'_> {
 pub enum HandoverError {
     /// A cluster of this node has the validator.
     OwnCluster {
-        /// The validator.
         validator: ValidatorPubkey,
         /// Folder of the cluster.
         folder: PathBuf,
@@ -76,7 +75,6 @@ pub enum HandoverError {
     Unreadable {
         /// The folder or file.
         path: PathBuf,
-        /// Why.
         source: io::Error,
     },
     /// The duties of the validators are unknown.
@@ -95,7 +93,6 @@ pub enum HandoverError {
     Unlisted(ValidatorPubkey),
     /// The validator signed recently.
     Signed {
-        /// The validator.
         validator: ValidatorPubkey,
         /// Time from which it has been silent for long enough, if it signs nothing from now on.
         ready: UnixMillis,

@@ -16,11 +16,11 @@ use super::duties::connect;
 pub(crate) struct LidoAccount {
     pub(crate) lido: Lido,
     pub(crate) fee_recipient: ExecutionAddress,
-    /// Those with Lido's vault.
+    /// Validators with Lido's vault.
     pub(crate) of_lido: BTreeSet<ValidatorPubkey>,
-    /// Those with another withdrawal address, until their exit.
+    /// Validators with another withdrawal address, until their exit.
     pub(crate) others: usize,
-    /// Those that no beacon node shows. Keys can wait at Lido for months.
+    /// Validators that no beacon node shows. Keys can wait at Lido for months.
     pub(crate) unknown: BTreeSet<ValidatorPubkey>,
 }
 
@@ -65,7 +65,7 @@ impl LidoAccount {
         self.mix(are_lidos).into_iter().chain((are_lidos && !self.pays_lido()).then(unset)).collect()
     }
 
-    /// Its validators that are or may be Lido's. Those that had the vault `before` keep it while no beacon node answers.
+    /// Validators that are or may be Lido's. Those that had the vault `before` keep it while no beacon node answers.
     pub(crate) fn validators(&self, before: &BTreeSet<ValidatorPubkey>) -> impl Iterator<Item = LidoValidator> {
         self.of_lido.iter().chain(&self.unknown).map(move |pubkey| LidoValidator {
             pubkey: *pubkey,

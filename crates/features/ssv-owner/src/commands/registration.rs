@@ -49,9 +49,8 @@ pub struct Coverage<'a> {
 pub struct RegistrationPlan {
     /// Id of the chain.
     pub chain_id: u64,
-    /// The transaction.
     pub transaction: ContractCall,
-    /// Validators in it.
+    /// Validators in the transaction.
     pub validators: Vec<KeyShares>,
     /// Number of validators that need another transaction.
     pub remaining: usize,

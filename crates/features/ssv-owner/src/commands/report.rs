@@ -29,9 +29,8 @@ const UNREPORTED_FRACTION: u64 = 20;
 /// Operator with its fee and validators.
 #[derive(Clone, Copy, Debug)]
 pub struct OperatorReport {
-    /// Its number.
     pub operator: OperatorId,
-    /// Its account, fee and admission of owners.
+    /// The operator's account, fee and admission of owners.
     pub facts: OperatorFacts,
     /// Number of its validators that are not liquidated.
     pub validators: usize,
@@ -42,7 +41,6 @@ pub struct OperatorReport {
 pub enum Subject {
     /// Account that registers validators.
     Owner(OwnerAddress),
-    /// A validator.
     Validator(ValidatorPubkey),
 }
 

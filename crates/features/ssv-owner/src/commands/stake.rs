@@ -124,7 +124,7 @@ impl Explain for UnknownStake {
 /// Registered validators of a cluster.
 #[derive(Clone, Copy)]
 pub(super) struct Members<'a> {
-    /// Those that the operators know.
+    /// Validators that the operators know.
     pub(super) accepted: &'a [ValidatorPubkey],
     /// Number of all, including ignored ones.
     pub(super) count: u32,

@@ -39,16 +39,16 @@ pub(crate) struct Query {
 /// Validators of a plan.
 #[derive(Clone, PartialEq)]
 pub(crate) enum WantedValidators {
-    /// Those of the latest ceremony.
+    /// Validators of the latest ceremony.
     Of(KeysharesFile),
-    /// Those that the owner has registered with a friend's operator, from this nonce on.
+    /// Validators that the owner has registered with a friend's operator, from this nonce on.
     With(OperatorId, OwnerNonce),
 }
 
 /// Answer to a [`Query`].
 #[derive(Clone, Debug)]
 pub(crate) struct Survey {
-    /// Those of the operators that are part of the network.
+    /// Requested operators that are part of the network.
     pub(crate) operators: BTreeMap<OperatorId, ChainOperator>,
     pub(crate) review: SsvOperators,
     pub(crate) next_nonce: OwnerNonce,

@@ -67,7 +67,7 @@ pub(super) enum Ceremony {
     /// None has made keys.
     None,
     Running,
-    /// Its files cannot be read, for this reason.
+    /// The files of the ceremony cannot be read, for this reason.
     Lost(String),
     Done {
         keyshares: String,

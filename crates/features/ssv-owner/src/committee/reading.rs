@@ -20,9 +20,9 @@ use crate::commands::{ChainError, ChainSource};
 
 /// Time between two reads of a public network. Each loads the state of the whole contract.
 const PAUSE: Duration = Duration::from_secs(30);
-/// The same after the deposit. Its queue can take weeks.
+/// Pause between reads after the deposit. Its queue can take weeks.
 const QUEUE_PAUSE: Duration = Duration::from_secs(600);
-/// The same for a private network, whose state is small.
+/// Pause between reads of a private network, whose state is small.
 const PRIVATE_PAUSE: Duration = Duration::from_secs(2);
 
 /// Inputs of a read.

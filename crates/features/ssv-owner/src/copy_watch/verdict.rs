@@ -8,7 +8,7 @@ use hearth_text::text;
 /// Result of a search for copies of some validators' key shares.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum CopyVerdict {
-    /// There is none.
+    /// There is no copy.
     Clear,
     /// The most dangerous one.
     Copied(FoundCopy),

@@ -109,7 +109,7 @@ impl Entry {
         parse(&self.server).ok()
     }
 
-    /// Its website, if that can identify a company.
+    /// Website of the operator, if that can identify a company.
     pub(super) fn own_website(&self) -> Option<&str> {
         let site = self.website.as_str();
         let is_default = DEFAULT_SITES.iter().any(|domain| format!(".{site}").ends_with(&format!(".{domain}")));

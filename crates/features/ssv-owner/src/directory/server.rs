@@ -65,7 +65,7 @@ pub struct DirectoryServer {
 }
 
 impl DirectoryServer {
-    /// That of the settings, or else the public one of the chain with this id. Sends nothing.
+    /// Server of the settings, or else the public one of the chain with this id. Sends nothing.
     pub fn of(settings: &Settings, chain_id: u64) -> Result<Self, DirectoryError> {
         if settings.is_practice() {
             let is_own = settings.is_rehearsal() && chain_id == Network::practice().chain_id;
@@ -87,7 +87,7 @@ impl DirectoryServer {
         Ok(Self { url, is_practice: false, timeout: TIMEOUT })
     }
 
-    /// Its address without secrets.
+    /// Address of the server without secrets.
     pub fn name(&self) -> String {
         self.url.redacted().to_string().trim_end_matches("/…").to_owned()
     }

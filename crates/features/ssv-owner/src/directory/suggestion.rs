@@ -28,7 +28,7 @@ const DRAWBACK: u64 = 1;
 pub struct Seat {
     /// Marks of its company: account, name and website. Seats with a common one belong together.
     pub company: Vec<String>,
-    /// Its clients, provider and country.
+    /// The operator's clients, provider and country.
     pub parts: BTreeMap<Dependency, Vec<String>>,
 }
 

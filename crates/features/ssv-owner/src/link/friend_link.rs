@@ -106,7 +106,6 @@ impl FriendLink {
         Self { orders, status, view }
     }
 
-    /// Present state.
     pub fn view(&self) -> FriendView {
         self.view.borrow().clone()
     }

@@ -12,9 +12,9 @@ use tokio::sync::Mutex;
 
 /// Operator with which a friend takes a seat.
 pub trait LocalOperator: Send + Sync + 'static {
-    /// Its key, once there is one.
+    /// Key of the operator, once there is one.
     fn public_key(&self) -> Option<OperatorPublicKey>;
-    /// Its number, once it is registered.
+    /// Number of the operator, once it is registered.
     fn number(&self) -> Option<OperatorId>;
     /// Signs a claim. Errors: the reason, for the friend.
     fn prove(&self, message: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, String>>;

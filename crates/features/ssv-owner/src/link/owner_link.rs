@@ -128,7 +128,6 @@ impl OwnerLink {
         Ok(Self { orders, progress, published })
     }
 
-    /// Present state.
     pub fn view(&self) -> OwnerView {
         self.published.borrow().clone()
     }

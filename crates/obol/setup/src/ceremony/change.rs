@@ -167,7 +167,7 @@ pub fn peers_in_change(plan: &ChangePlan, peers: &BTreeMap<u8, Vec<String>>) -> 
     numbers.filter_map(|number| Some((number, peers.get(&number)?.clone()))).collect()
 }
 
-/// The same addresses by the numbers in the changed cluster.
+/// Peer addresses by the numbers in the changed cluster.
 pub(crate) fn peers_after(plan: &ChangePlan, peers: &BTreeMap<u8, Vec<String>>) -> BTreeMap<u8, Vec<String>> {
     let members = plan.participants().iter().filter(|participant| participant.role != Role::Leaves);
     let numbered = members.zip(1..);

@@ -56,7 +56,6 @@ pub enum CeremonyError {
     /// An operator runs another release of Charon.
     #[error("{}", text!("ceremony.otherCharon", number = operator.share(), version, release))]
     OtherCharon {
-        /// The operator.
         operator: OperatorIndex,
         /// Version of its program.
         version: String,
@@ -66,7 +65,6 @@ pub enum CeremonyError {
     /// An operator runs an early test version of Charon 1.11.
     #[error("{}", text!("ceremony.testVersion", number = operator.share(), version))]
     TestVersion {
-        /// The operator.
         operator: OperatorIndex,
         /// Version of its program.
         version: String,
@@ -80,7 +78,6 @@ pub enum CeremonyError {
     /// A peer aborted the ceremony.
     #[error("{}", text!("ceremony.gaveUp", number = operator.share(), reason = text))]
     Aborted {
-        /// The peer.
         operator: OperatorIndex,
         /// Reason that it sent.
         text: String,
@@ -98,9 +95,7 @@ pub enum CeremonyError {
     /// A step exceeded its time limit.
     #[error("{}", silence(*step, *timeout, awaited))]
     Silence {
-        /// The step.
         step: i64,
-        /// The time limit.
         timeout: Duration,
         /// Operators whose messages are missing.
         awaited: Vec<OperatorIndex>,

@@ -171,7 +171,6 @@ impl FriendConnection {
         self.host.request(self.owner, PROTOCOL, request).await.ok()
     }
 
-    /// Closes the connection.
     pub async fn close(&self) {
         self.host.shutdown().await;
     }

@@ -169,7 +169,7 @@ pub(super) fn local_node(
     Ok(LocalNode { nickname, listen, chooses_port, addresses, relays, automatic, one_home: false })
 }
 
-/// The same for a change of a cluster with these settings. Its operators meet in the way that works for the cluster.
+/// This node in a change of a cluster with these settings. The operators meet in the way that works for the cluster.
 pub(super) fn local_member(
     home: &Path,
     mut node: Settings,

@@ -41,7 +41,6 @@ impl Side {
 pub(super) struct Kept {
     #[n(0)]
     pub(super) side: Side,
-    /// Listen addresses.
     #[n(1)]
     pub(super) listen: Vec<String>,
     /// Addresses at which other operators reach this node.

@@ -23,7 +23,7 @@ pub(super) type Keys = Arc<[SecretKey]>;
 #[derive(Clone, Debug, Default)]
 pub struct Keystores {
     pub(super) keys: Keys,
-    /// Their folder and indexes. The signing history of their client is usually next to that folder.
+    /// Folder and indexes of the keys. The signing history of their client is usually next to that folder.
     pub(super) origin: KeysToRemove,
 }
 

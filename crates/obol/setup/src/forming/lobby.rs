@@ -68,7 +68,7 @@ pub(super) struct Lobby {
     change: Option<ChangeTask>,
     /// Keys that the organizer splits.
     keys: Keys,
-    /// Their folder and indexes.
+    /// Folder and indexes of the keys.
     pub(super) keys_to_remove: Option<KeysToRemove>,
     /// Signing history next to their keystores.
     found_history: Option<FoundHistory>,

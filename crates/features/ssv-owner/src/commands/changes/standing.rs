@@ -52,7 +52,7 @@ pub(super) type Answer = Result<Vec<Standing>, String>;
 pub(super) enum Agreement {
     /// Each one of the settings, if a false stage could cost stake.
     All,
-    /// Those that answer and are in sync, if a false stage costs at most the fee of a transaction.
+    /// Beacon nodes that answer and are in sync, if a false stage costs at most the fee of a transaction.
     Answering,
 }
 

@@ -32,7 +32,6 @@ impl Lobby {
         }
     }
 
-    /// Starts a ceremony.
     pub(super) async fn start_ceremony(&mut self, number: u32, resources: &LobbyResources) {
         let change = self.change_ceremony(resources).await;
         let definition = self.planned_cluster().map(|planned| self.approved(planned));
