@@ -115,7 +115,7 @@ impl UpdateTask {
         let memory = updates.files.load();
         let replaces = updates.manager.is_none();
         let updater = Updater::new(this_version(), publisher.clone(), replaces, memory, now_ms);
-        node.update_trial.set_running(trial::replaced_version(&updater).is_some());
+        node.update_trial.set_running(trial::earlier_version_can_return(&updater));
         Self {
             updater,
             worker: Worker::new(updates.files.clone(), publisher),
@@ -202,7 +202,7 @@ impl UpdateTask {
                 self.waiting.push_back(output);
             }
         }
-        self.node.update_trial.set_running(trial::replaced_version(&self.updater).is_some());
+        self.node.update_trial.set_running(trial::earlier_version_can_return(&self.updater));
 
         let view = self.node.view.current();
         let mut shown = show::updates(&self.updater, &self.updates, &view);

@@ -5,7 +5,6 @@ use hearth_api::updates::{Fit, Installation, OperatorVersion, ReleaseView, Updat
 use hearth_api::view::{NodeView, OperatorStatus};
 use hearth_update::{Manifest, Phase, Updater, this_system};
 
-use super::trial::replaced_version;
 use crate::control::Updates;
 
 /// Longest note, in bytes.
@@ -31,8 +30,10 @@ pub(super) fn updates(updater: &Updater, updates: &Updates, view: &NodeView) -> 
 }
 
 fn state(updater: &Updater, view: &NodeView) -> UpdateState {
-    if let Some(replaced) = replaced_version(updater) {
-        return UpdateState::Trial { from: replaced.to_string() };
+    if let Some(replacement) = &updater.memory().replacement
+        && updater.phase() == Phase::Idle
+    {
+        return UpdateState::Trial { from: replacement.from.to_string() };
     }
     match (updater.phase(), updater.installed()) {
         (Phase::Fetching(_, percent), _) => {

@@ -10,7 +10,7 @@ use hearth_api::view::ClusterStage;
 use hearth_home::clock::SLEPT_MS;
 use hearth_status::{ChainTiming, ClusterPresence, OwnSigning, Presence};
 use hearth_types::{ClusterId, DutyKind};
-use hearth_update::{Before, Phase, Updater, Version};
+use hearth_update::{Before, Updater};
 
 /// Length of an epoch on a chain that is not known.
 const EPOCH_MS: u64 = 384_000;
@@ -21,10 +21,9 @@ const JUDGED_EPOCHS: u64 = 2;
 /// Epochs after a start in which a node may have to wait before it signs.
 const FIRST_EPOCHS: u64 = 2;
 
-/// Version that returns if this one fails. `None`: this one is not on trial.
-pub(super) fn replaced_version(updater: &Updater) -> Option<&Version> {
-    let replacement = updater.memory().replacement.as_ref()?;
-    (updater.phase() == Phase::Idle).then_some(&replacement.from)
+/// It holds during the trial, and after a failed one while the earlier version is put back.
+pub(super) fn earlier_version_can_return(updater: &Updater) -> bool {
+    updater.memory().replacement.is_some()
 }
 
 /// Duties of the node until now, before an update.
@@ -163,6 +162,7 @@ mod tests {
     use hearth_api::view::{ClusterView, NetworkView, NodeView, OperatorState, OperatorStatus};
     use hearth_testkit::cluster_view;
     use hearth_types::Slot;
+    use hearth_update::{Input, Memory, Moment, Phase, Replacement, this_version};
 
     use super::*;
 
@@ -311,5 +311,18 @@ mod tests {
         assert_eq!(window.succeeded(&can_sign(), &[duty(10, true)]), Some(true));
         let had_none = Window { before: Before { duties: false, ..BEFORE }, ..window };
         assert_eq!(had_none.succeeded(&can_sign(), &[]), Some(true), "no duties before");
+    }
+
+    #[test]
+    fn guards_of_a_trial_stay_while_a_failed_version_is_put_back() {
+        let stored = serde_json::json!({ "program": "hearth", "from": "0.0.1", "to": this_version(), "programs": [], "stage": "trial" });
+        let replacement: Replacement = serde_json::from_value(stored).unwrap();
+        for (succeeded, phase) in [(true, Phase::Idle), (false, Phase::Replacing)] {
+            let memory = Memory { replacement: Some(replacement.clone()), ..Memory::default() };
+            let mut updater = Updater::new(this_version(), None, true, memory, 0);
+            let moment = Moment { now_ms: 1, checks: false, previews: false, is_good: false, before: BEFORE };
+            updater.step(&moment, Input::Judged(Some(succeeded)));
+            assert_eq!((updater.phase(), earlier_version_can_return(&updater)), (phase, !succeeded));
+        }
     }
 }
