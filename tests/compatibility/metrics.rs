@@ -53,7 +53,9 @@ fn series(text: &str) -> BTreeMap<&str, BTreeSet<&str>> {
     for line in text.lines() {
         if let Some(family) = line.strip_prefix("# TYPE ") {
             kind = family.rsplit(' ').next().unwrap();
-        } else if let Some((series, _)) = line.rsplit_once(' ').filter(|_| !line.starts_with('#')) {
+        } else if !line.starts_with('#')
+            && let Some((series, _)) = line.rsplit_once(' ')
+        {
             let (name, labels) = series.split_once('{').unwrap_or((series, ""));
             let names = labels.split("=\"").filter_map(|part| part.rsplit(['"', ',']).next());
             all.entry(name)

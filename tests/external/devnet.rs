@@ -351,10 +351,12 @@ async fn attest(
     }
     missing.iter().for_each(|(slot, _)| print_logs(&nodes, *slot));
     assert!(missing.is_empty(), "{LATE} not on chain: {missing:?}");
-    for (number, node) in (1..).zip(&nodes).filter(|_| !undone.is_empty()) {
-        let text = node.log();
-        let warnings = text.lines().filter(|line| !line.contains("\"event\"") && line.contains("WARN"));
-        warnings.take(40).for_each(|line| println!("  operator {number}: {line}"));
+    if !undone.is_empty() {
+        for (number, node) in (1..).zip(&nodes) {
+            let text = node.log();
+            let warnings = text.lines().filter(|line| !line.contains("\"event\"") && line.contains("WARN"));
+            warnings.take(40).for_each(|line| println!("  operator {number}: {line}"));
+        }
     }
     assert!(undone.is_empty(), "{LATE} {undone:?}");
     assert_eq!(

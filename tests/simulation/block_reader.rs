@@ -73,8 +73,11 @@ impl Reader {
         let spec = self.chain.borrow().spec().clone();
         let now = self.chain.borrow().head();
         let time = spec.slot_start(now.next()).saturating_sub(1);
-        let awaited =
-            self.validators.iter().filter(|_| self.awaits_silence).map(|key| (*key, rewards)).collect();
+        let awaited = if self.awaits_silence {
+            self.validators.iter().map(|key| (*key, rewards)).collect()
+        } else {
+            Default::default()
+        };
         let query = VoteQuery { now, validators: Arc::clone(&self.validators), reach: self.reach, awaited };
         let request = self.watch.begin(&spec, time, false, || query).expect("a read is due in each slot");
         let response = at_once(request.read(&spec, &[&*self]));

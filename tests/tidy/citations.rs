@@ -66,7 +66,7 @@ fn citations(comment: &str) -> Vec<Citation<'_>> {
     for (at, word) in words.iter().enumerate().take(own) {
         let page = word.trim_matches(['`', '(', ')', ',', ';', ':', '.']);
         if page.ends_with(".md") {
-            let after = words.get(at + 1..).filter(|_| word.ends_with(page)).unwrap_or_default();
+            let after = if word.ends_with(page) { words.get(at + 1..).unwrap_or_default() } else { &[] };
             found.push(Citation { page, chapters: chapters(after) });
         }
     }

@@ -68,7 +68,10 @@ fn value_of(source: &str, name: &str) -> Option<u64> {
     source.match_indices(name).find_map(|(at, _)| {
         let starts =
             source[..at].chars().next_back().is_none_or(|before| !before.is_alphanumeric() && before != '_');
-        let rest = source[at + name.len()..].strip_prefix(": ").filter(|_| starts)?;
+        if !starts {
+            return None;
+        }
+        let rest = source[at + name.len()..].strip_prefix(": ")?;
         let expression =
             match name.chars().all(|letter| letter.is_uppercase() || letter == '_' || letter.is_numeric()) {
                 true => rest.split_once(" = ")?.1.split(';').next()?,
@@ -97,8 +100,11 @@ fn evaluate(source: &str, expression: &str) -> Option<u64> {
     if let Some((left, right)) = expression.split_once(" * ") {
         return Some(evaluate(source, left)? * evaluate(source, right)?);
     }
+    if expression.is_empty() {
+        return None;
+    }
     let number = expression.replace('_', "");
-    number.parse().ok().or_else(|| value_of(source, expression).filter(|_| !expression.is_empty()))
+    number.parse().ok().or_else(|| value_of(source, expression))
 }
 
 fn page() -> String {

@@ -227,7 +227,7 @@ impl App {
     async fn attests(&self, cluster: ClusterId, operator: u8) {
         let since = self.until("the cluster", async |node| {
             let view = node.status(StatusRequest {}).await?;
-            Ok(view.slot.filter(|_| view.clusters.iter().any(|it| it.id == cluster)))
+            Ok(if view.clusters.iter().any(|it| it.id == cluster) { view.slot } else { None })
         });
         let since = since.await;
         self.until("an attestation", async |node| {

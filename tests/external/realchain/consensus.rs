@@ -85,7 +85,7 @@ impl Pair {
     /// Address for its peers. Without discovery, Prysm tells it only in its log, and that of the first one is enough.
     fn address(self, chain: &Chain) -> Option<String> {
         if self.client == Client::Prysm {
-            return chain.first_beacon().filter(|_| self.number == 0);
+            return if self.number == 0 { chain.first_beacon() } else { None };
         }
         let identity = request(self.port(), "/eth/v1/node/identity", None).expect("it responds");
         let id = identity["data"]["peer_id"].as_str().expect("it has an id");

@@ -487,7 +487,7 @@ fn severity(state: &str) -> u8 {
 }
 
 fn about(cause: &Cause, about: usize) -> String {
-    let name = NAMES.get(about).filter(|_| cause.about_others);
+    let name = if cause.about_others { NAMES.get(about) } else { None };
     name.map_or_else(String::new, |name| format!(" (about {name})"))
 }
 

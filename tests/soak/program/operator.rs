@@ -68,14 +68,20 @@ impl Operator {
 
     /// Process id, while the node can run.
     pub(crate) fn awake(&self) -> Option<u32> {
-        self.process.as_ref().filter(|_| !self.asleep && !self.frozen).map(|process| process.child.id())
+        if self.asleep || self.frozen {
+            return None;
+        }
+        self.process.as_ref().map(|process| process.child.id())
     }
 
     /// Sends a command to the node. A computer that is off or asleep does not receive it.
     pub(crate) fn order(&mut self, order: NodeOrder) -> Result<()> {
         let number = self.number;
         let log = self.log();
-        let Some(process) = self.process.as_mut().filter(|_| !self.asleep) else { return Ok(()) };
+        if self.asleep {
+            return Ok(());
+        }
+        let Some(process) = self.process.as_mut() else { return Ok(()) };
         if let Some(status) = process.child.try_wait()? {
             self.process = None;
             anyhow::ensure!(

@@ -94,7 +94,9 @@ impl Builder {
             }
             let tests = list(&path)?;
             // Other systems lack some tests.
-            if let Some(start) = parts::stale_row(program, &tests).filter(|_| cfg!(target_os = "linux")) {
+            if cfg!(target_os = "linux")
+                && let Some(start) = parts::stale_row(program, &tests)
+            {
                 bail!("xtask/src/test/parts.rs names {start}, which {} does not have", program.name());
             }
             let wanted = tests.iter().filter(|test| is_wanted(program, test));

@@ -24,7 +24,8 @@ pub(crate) struct Summary {
 impl Summary {
     /// Adds the first run of a program. Returns the repetition of its failed tests, if they were only late.
     pub(crate) fn add_first(&mut self, finished: Finished) -> Option<Job> {
-        let Some(late) = late_tests(&finished.output).filter(|_| finished.has_failed_tests()) else {
+        let late = if finished.has_failed_tests() { late_tests(&finished.output) } else { None };
+        let Some(late) = late else {
             self.add_last(finished);
             return None;
         };

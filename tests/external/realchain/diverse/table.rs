@@ -36,9 +36,10 @@ pub(super) async fn expect_each_duty_under_each_leader(
         for (slot, duty) in by_slot {
             let is_on_chain =
                 !duty.validators.iter().any(|index| misses.contains(&(judged, slot, index.get())));
-            match duty.leader.filter(|_| is_on_chain && (judged == kind || duty.outcome == DutyOutcome::Sent)) {
-                Some(leader) => done[usize::from(leader) - 1] += 1,
-                None => lost.push(slot),
+            let is_done = is_on_chain && (judged == kind || duty.outcome == DutyOutcome::Sent);
+            match duty.leader {
+                Some(leader) if is_done => done[usize::from(leader) - 1] += 1,
+                _ => lost.push(slot),
             }
         }
         let leaders =

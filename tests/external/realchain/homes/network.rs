@@ -123,7 +123,10 @@ fn forward(home: usize, devices: &BTreeMap<u8, Tun>, delay: Duration, loss: f64,
         while let Ok(length) = own.recv(&mut buffer) {
             let due = Instant::now() + delay;
             let is_ipv4 = buffer[0] >> 4 == 4;
-            let Some(device) = devices.get(&buffer[DESTINATION]).filter(|_| is_ipv4) else { continue };
+            if !is_ipv4 {
+                continue;
+            }
+            let Some(device) = devices.get(&buffer[DESTINATION]) else { continue };
             let mut traffic = traffic();
             traffic.bytes[home] += length;
             traffic.packets += 1;

@@ -161,7 +161,9 @@ impl Period {
             own_times.push(time - fetch_ms(exchanges, leader, kind, slot, start_ms).unwrap_or_default());
             times_in_slot.push(start_ms + time - slot_start_ms);
             // Stages need the events of all nodes.
-            stages.extend(events.stages_ms(kind, slot, start_ms).filter(|_| self.line_up != LineUp::Mixed));
+            if self.line_up != LineUp::Mixed {
+                stages.extend(events.stages_ms(kind, slot, start_ms));
+            }
         }
         let missed = duties.iter().filter(|duty| !arrivals.contains_key(duty)).count();
         column.add_condition(&format!("{name}: slots measured"), Some(times.len() as f64));

@@ -96,7 +96,7 @@ pub(super) fn table(columns: &[&Column]) -> String {
         if !listed.contains(&name) {
             listed.push(name);
             let ratio = |other: &Column| {
-                let both = columns[0].value(name).zip(other.value(name)).filter(|_| *is_comparable);
+                let both = if *is_comparable { columns[0].value(name).zip(other.value(name)) } else { None };
                 shown(both.map(|(own, other)| own / other))
             };
             text += &line(name, &|column| column.cell(name), &ratio);

@@ -14,7 +14,8 @@ impl World {
         let BeaconNode { number, other_head, old_history, refuses, slower_ms } =
             self.faults.beacon_node(self.now, number_of(program));
         let clients = self.clients_of(program);
-        let Some(delay_ms) = clients.delay_ms(Route::of(&query)).filter(|_| !refuses) else {
+        let delay_ms = if refuses { None } else { clients.delay_ms(Route::of(&query)) };
+        let Some(delay_ms) = delay_ms else {
             return (syncing_response(query), slower_ms);
         };
         let view = ChainView { number, other_head, old_history, branch: clients.beacon_branch };

@@ -210,7 +210,7 @@ impl Member {
         self.memory.start(&mut self.record, (&self.cluster, &self.spec), moment);
         // Without queries, an operator that has lost its history has no protection at all.
         let is_guarded = moment.now > self.spec.genesis_time && (self.is_remembering() || !self.forgotten);
-        self.guard = ConsensusGuard::new(self.spec.slot_at(moment.now).filter(|_| is_guarded));
+        self.guard = ConsensusGuard::new(if is_guarded { self.spec.slot_at(moment.now) } else { None });
         let epochs = self.spec.slot_ms() * self.spec.slots_per_epoch() * QUIET_EPOCHS;
         let instance = InstanceId { started: moment.now, number: [0; 16] };
         self.detector = (!self.alone && self.is_remembering())
@@ -233,8 +233,8 @@ impl Member {
 
     pub(super) fn step(&mut self, now: UnixMillis, instance: u32, input: Input) -> Vec<Output> {
         if let Input::Chain(response) = &input
-            && let Some(SigningGateTask { check, .. }) =
-                self.memory.task.as_mut().filter(|_| instance == self.instance)
+            && instance == self.instance
+            && let Some(SigningGateTask { check, .. }) = &mut self.memory.task
         {
             match response {
                 BeaconResponse::Validators(Ok(records)) => {
@@ -418,7 +418,10 @@ impl Member {
 
     /// Checks attestations on the chain against the signing history.
     pub(super) fn see_on_chain(&mut self, data: &AttestationData, validators: &[ValidatorPubkey]) {
-        let Some(workflow) = self.workflow.as_ref().filter(|_| self.memory.is_remembering()) else { return };
+        if !self.memory.is_remembering() {
+            return;
+        }
+        let Some(workflow) = &self.workflow else { return };
         let Ok(vote) = unsigned_attestation(&self.spec, data) else { return };
         let ours = validators.iter().copied().filter(|validator| workflow.attests_in(validator, data.slot));
         let votes: Vec<_> = ours.map(|validator| (validator, vote)).collect();
@@ -507,7 +510,8 @@ impl Member {
                 peers.map(|to| (to, if rng.random_bool(0.5) { bytes.clone() } else { other.clone() })).collect()
             }
             Behaviour::LyingLeader(_) => {
-                let victim = self.tricks.victim(draft.duty).filter(|_| vote.kind != MessageKind::PrePrepare);
+                let victim =
+                    if vote.kind == MessageKind::PrePrepare { None } else { self.tricks.victim(draft.duty) };
                 if let Some(victim) = victim {
                     self.tricks.hold_back(draft.duty, victim, bytes.clone());
                 }
@@ -555,7 +559,8 @@ impl Member {
     fn note(&mut self, outputs: &[Output]) {
         for output in outputs {
             if let Output::Report(DutyEvent::Decided { duty, .. }) = output
-                && let Some(task) = self.memory.task.as_mut().filter(|_| duty.kind.can_be_slashed())
+                && duty.kind.can_be_slashed()
+                && let Some(task) = &mut self.memory.task
             {
                 task.check.see_decision(self.spec.epoch_of(duty.slot));
             }

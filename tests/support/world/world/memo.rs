@@ -63,8 +63,9 @@ impl Memo {
                     break;
                 }
             }
-            let enough = shares.len() >= job.threshold.count();
-            signatures.extend(self.combined.get(&subject).filter(|_| enough).map(|combined| Some(*combined)));
+            if shares.len() >= job.threshold.count() {
+                signatures.extend(self.combined.get(&subject).map(|combined| Some(*combined)));
+            }
         }
         if signatures.len() == job.validators.len() {
             return SlotOutcome { signatures, invalid: Vec::new() };

@@ -91,10 +91,8 @@ impl Tricks {
     /// Operator that learns of a decision before it decides itself. `None` if the duty has no false proposal.
     pub(super) fn victim(&self, duty: Duty) -> Option<OperatorIndex> {
         let turn = usize::try_from(duty.slot.get()).ok()?.checked_rem(self.gullible.len())?;
-        self.gullible
-            .get(turn)
-            .copied()
-            .filter(|_| self.false_proposals.contains(&duty) && duty.kind.can_be_slashed())
+        let has_victim = self.false_proposals.contains(&duty) && duty.kind.can_be_slashed();
+        if has_victim { self.gullible.get(turn).copied() } else { None }
     }
 
     pub(super) fn hold_back(&mut self, duty: Duty, from: OperatorIndex, message: Vec<u8>) {
