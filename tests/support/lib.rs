@@ -2,6 +2,7 @@
 
 pub mod charon;
 pub mod client_balances;
+mod cluster;
 pub mod inclusion;
 #[cfg(target_os = "linux")]
 pub mod isolation;
@@ -32,6 +33,7 @@ use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Root, ScheduledFork, UnixMillis, ValidatorPubkey,
 };
 
+pub use cluster::{Friends, events};
 pub use slashing_watch::SlashingWatch;
 pub use webhook::webhook;
 

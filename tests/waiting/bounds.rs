@@ -8,9 +8,9 @@ use hearth_api::client::Client;
 use hearth_api::commands::AlertsRequest;
 use hearth_api::message::Role;
 use hearth_testkit::LATE;
+use hearth_tests::Friends;
 
 use crate::closed_network::{Place, enter};
-use crate::friends::Friends;
 use crate::unknown_peers::{UnknownPeers, cluster, slots_without_votes};
 
 /// Limit of open files. Others can hold 128 handshakes, and 80 connections to metrics and the validator API. The node

@@ -8,12 +8,10 @@ use hearth_api::view::NodeView;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::balances::Account;
 use hearth_sim::http::deposits::DEFAULT_CREDENTIALS;
-use hearth_tests::run;
+use hearth_tests::{Friends, run};
 use hearth_types::{
     Epoch, ForkName, ForkSchedule, ForkVersion, Gwei, ScheduledFork, Slot, UnixMillis, ValidatorIndex,
 };
-
-use crate::friends::Friends;
 
 const ETHER: u64 = 1_000_000_000;
 

@@ -4,10 +4,8 @@ use std::process::Command;
 
 use hearth_cluster::{Replacement, stated_lock_hash};
 use hearth_home::Installation;
-use hearth_tests::{hearth, output_text};
+use hearth_tests::{Friends, hearth, output_text};
 use hearth_types::{Epoch, LockHash, ShareIndex, ValidatorIndex};
-
-use crate::friends::Friends;
 
 /// Runs `hearth exit-by-file` for an operator. Returns whether it succeeded, and its output.
 fn exit_by_file(friends: &Friends, number: u8, words: &str) -> (bool, String) {

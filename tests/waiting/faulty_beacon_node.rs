@@ -13,15 +13,13 @@ use hearth_crypto::PublicKey;
 use hearth_sim::chain::{Chain, Rejection};
 use hearth_sim::http::{Server, SharedChain};
 use hearth_tests::{
-    GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, create_cluster, new_chain, node_commands,
+    Friends, GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, create_cluster, new_chain, node_commands,
     output_text, pubkeys, run,
 };
 use hearth_types::{Epoch, Slot, ValidatorPubkey, unsigned_attestation};
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, copy};
 use tokio::net::{TcpListener, TcpStream};
-
-use crate::friends::Friends;
 
 const OPERATORS: usize = 4;
 const SLOTS_PER_EPOCH: u64 = 2;

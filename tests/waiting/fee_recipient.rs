@@ -12,15 +12,13 @@ use hearth_sim::http::{Server, SharedChain, now};
 use hearth_testkit::LATE;
 use hearth_tests::signing_client::read_shares;
 use hearth_tests::{
-    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, create_cluster, new_chain,
+    BURN_ADDRESS, Friends, GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, create_cluster, new_chain,
     node_commands, output_text, pubkeys, run,
 };
 use hearth_types::{
     ExecutionAddress, ForkVersion, ShareIndex, SignedObject, Slot, ValidatorIndex, ValidatorPubkey,
     ValidatorRegistration,
 };
-
-use crate::friends::Friends;
 
 const WANTED: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 /// Time between two checks of the chain.

@@ -8,10 +8,8 @@ use hearth_api::client::Client;
 use hearth_api::message::Role;
 use hearth_sim::http::{Behavior, Server};
 use hearth_testkit::LATE;
-use hearth_tests::{pubkeys, sign_exit};
+use hearth_tests::{Friends, pubkeys, sign_exit};
 use hearth_types::{Slot, ValidatorIndex};
-
-use crate::friends::Friends;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]

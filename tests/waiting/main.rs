@@ -11,7 +11,6 @@ mod exit_by_file;
 mod faulty_beacon_node;
 mod fee_recipient;
 mod forks;
-mod friends;
 mod judged_by_chain;
 mod lifetime;
 mod missed_duties;

@@ -9,12 +9,12 @@ use hearth_api::client::Client;
 use hearth_api::history::{HistoryReply, HistoryRequest};
 use hearth_api::message::Role;
 use hearth_testkit::LATE;
+use hearth_tests::Friends;
 use hearth_types::Slot;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::faulty_beacon_node::request;
-use crate::friends::Friends;
 
 /// Folder in which no file can be created, not even by root.
 #[cfg(target_os = "linux")]

@@ -14,10 +14,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use hearth_testkit::missing;
+use hearth_tests::Friends;
 use hearth_types::Slot;
 use tempfile::TempDir;
-
-use crate::friends::Friends;
 
 /// User without rights on most systems.
 const USER: &str = "65534";

@@ -7,10 +7,9 @@ use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
 
 use hearth_testkit::LATE;
-use hearth_tests::{GENESIS_FORK_VERSION, create_cluster, output_text, run};
+use hearth_tests::{Friends, GENESIS_FORK_VERSION, create_cluster, events, output_text, run};
 use hearth_types::{Slot, UnixMillis};
 
-use crate::friends::{Friends, events};
 use crate::signing_history::signed_since;
 
 /// Files that a node writes without a sync.

@@ -7,10 +7,8 @@ use std::path::PathBuf;
 use hearth_home::Installation;
 use hearth_signer::keystore::{Keystore, Password};
 use hearth_testkit::NEVER_REPEAT;
-use hearth_tests::{free_ports, webhook};
+use hearth_tests::{Friends, free_ports, webhook};
 use hearth_types::Slot;
-
-use crate::friends::Friends;
 
 /// Bytes in every text format that a log or a response may use.
 fn formats(secret: &[u8]) -> Vec<String> {

@@ -6,9 +6,7 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::process::Command;
 
-use hearth_tests::free_ports;
-
-use crate::friends::Friends;
+use hearth_tests::{Friends, free_ports};
 
 /// Status of a page on a port of this computer. `None`: nothing responds.
 fn status_of(port: u16, page: &str) -> Option<u16> {

@@ -7,10 +7,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use hearth_tests::{Running, TIMEOUT};
+use hearth_tests::{Friends, Running, TIMEOUT, events};
 use hearth_types::{Slot, UnixMillis, ValidatorIndex};
-
-use crate::friends::{Friends, events};
 
 /// Files of the signing history. The write-ahead log remains after a power cut.
 fn history_files(folder: &Path) -> Vec<PathBuf> {

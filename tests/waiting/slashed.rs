@@ -1,8 +1,7 @@
 //! After a slashing, all validators of the cluster stop until enough operators resume.
 
+use hearth_tests::Friends;
 use hearth_types::{Slot, ValidatorIndex};
-
-use crate::friends::Friends;
 
 // Shows: slashed-or-exited-validator, slashed-validator
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

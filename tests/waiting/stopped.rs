@@ -13,13 +13,13 @@ use hearth_api::message::Role;
 use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_obol::wire::timing::first_leader;
 use hearth_testkit::LATE;
+use hearth_tests::{Friends, events};
 use hearth_types::{Duty, DutyKind, Slot};
 use serde_json::Value;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
 
 use crate::faulty_beacon_node::request;
-use crate::friends::{Friends, events};
 
 /// Selects slots.
 type Selection = fn(Slot) -> bool;

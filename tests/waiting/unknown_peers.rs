@@ -12,7 +12,7 @@ use std::time::Duration;
 use hearth_crypto::SecretKey;
 use hearth_sim::http::now;
 use hearth_tests::signing_client::{take_shares, vote};
-use hearth_tests::{Running, free_ports};
+use hearth_tests::{Friends, Running, free_ports};
 use hearth_types::{ChainSpec, Slot, ValidatorIndex};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpSocket, TcpStream, UdpSocket};
@@ -20,7 +20,6 @@ use tokio::runtime::Builder;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 
-use crate::friends::Friends;
 use crate::other_user::{OtherUser, open_to_all};
 
 /// Number of connections to each port.

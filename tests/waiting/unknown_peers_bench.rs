@@ -15,7 +15,6 @@
 )]
 
 mod closed_network;
-mod friends;
 mod other_user;
 mod unknown_peers;
 
@@ -23,9 +22,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use closed_network::{Place, enter};
-use friends::Friends;
-use hearth_tests::LogsOfFailure;
 use hearth_tests::ratio::Ratio;
+use hearth_tests::{Friends, LogsOfFailure};
 use hearth_types::Slot;
 use unknown_peers::UnknownPeers;
 
@@ -109,7 +107,7 @@ fn memory() -> PathBuf {
 /// Figures of all operators since a slot.
 fn round(friends: &Friends, from: Slot) -> Round {
     let slots = from.get()..from.get() + EPOCHS * SLOTS.1;
-    let events = (1..=4).flat_map(|number| friends::events(&friends.log(number), "submitted"));
+    let events = (1..=4).flat_map(|number| hearth_tests::events(&friends.log(number), "submitted"));
     let of_round = events.filter(|event| {
         let slot = event["duty"]["slot"].as_str().and_then(|slot| slot.parse::<u64>().ok());
         event["duty"]["kind"] == "attester" && slot.is_some_and(|slot| slots.contains(&slot))

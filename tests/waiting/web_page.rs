@@ -8,13 +8,11 @@ use std::process::Command;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hearth_testkit::{LATE, missing};
-use hearth_tests::{Running, TIMEOUT, free_ports};
+use hearth_tests::{Friends, Running, TIMEOUT, free_ports};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-
-use crate::friends::Friends;
 
 /// Host name of the page, which resolves to this computer.
 const NAME: &str = "page.example";

@@ -12,23 +12,24 @@ use hearth_crypto::PublicKey;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_testkit::LATE;
-use hearth_tests::{
-    GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, copy, create_cluster, new_chain, node_commands,
-    output_text, pubkeys, run,
-};
 use hearth_types::{Slot, ValidatorIndex};
 use serde_json::Value;
 use tempfile::TempDir;
+
+use crate::{
+    GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, copy, create_cluster, new_chain, node_commands,
+    output_text, pubkeys, run,
+};
 
 /// Time between two checks. Many start a command, which would keep a slow processor from the nodes.
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// Cluster of real nodes. Operators are numbered from 1.
-pub(crate) struct Friends {
+pub struct Friends {
     folder: TempDir,
-    pub(crate) chain: SharedChain,
+    pub chain: SharedChain,
     /// Address of the beacon node.
-    pub(crate) url: String,
+    pub url: String,
     _beacon: Server,
     _watch: SlashingWatch,
     /// Last command of each node, and its process.
@@ -38,17 +39,17 @@ pub(crate) struct Friends {
     /// Operators whose nodes were stopped.
     ended: BTreeSet<u8>,
     /// Longest wait.
-    pub(crate) timeout: Duration,
+    pub timeout: Duration,
 }
 
 impl Friends {
     /// Creates a cluster with one validator per operator, and its chain. No node runs yet.
-    pub(crate) async fn new(operators: usize, slots: (u64, u64), change: impl FnOnce(Chain) -> Chain) -> Self {
+    pub async fn new(operators: usize, slots: (u64, u64), change: impl FnOnce(Chain) -> Chain) -> Self {
         Self::new_in(&std::env::temp_dir(), operators, slots, change).await
     }
 
     /// Like [`Self::new`], with all files in a new folder of `parent`.
-    pub(crate) async fn new_in(
+    pub async fn new_in(
         parent: &Path,
         operators: usize,
         (slot_ms, slots_per_epoch): (u64, u64),
@@ -81,13 +82,13 @@ impl Friends {
     }
 
     /// Starts every node. `configure` can change its command.
-    pub(crate) fn start(&mut self, configure: impl Fn(u8, &mut Command)) {
+    pub fn start(&mut self, configure: impl Fn(u8, &mut Command)) {
         let url = self.url.clone();
         self.start_at(|_| &url, configure);
     }
 
     /// Like [`Self::start`], with a beacon node address for each operator.
-    pub(crate) fn start_at<'a>(&mut self, url: impl Fn(u8) -> &'a str, configure: impl Fn(u8, &mut Command)) {
+    pub fn start_at<'a>(&mut self, url: impl Fn(u8) -> &'a str, configure: impl Fn(u8, &mut Command)) {
         let count = pubkeys(self.folder.path()).len();
         let commands =
             node_commands(self.folder.path(), count, |me| url(u8::try_from(me + 1).expect("a few operators")));
@@ -99,7 +100,7 @@ impl Friends {
     }
 
     /// Starts one node after the other, with this many epochs between them.
-    pub(crate) async fn start_apart(&mut self, epochs: u64) {
+    pub async fn start_apart(&mut self, epochs: u64) {
         let count = pubkeys(self.folder.path()).len();
         for (number, command) in (1..).zip(node_commands(self.folder.path(), count, |_| &self.url)) {
             let running = self.running(&command, number);
@@ -115,12 +116,12 @@ impl Friends {
     }
 
     /// Stops these nodes together, as a service manager does, and starts them again.
-    pub(crate) fn restart(&mut self, numbers: &[u8]) {
+    pub fn restart(&mut self, numbers: &[u8]) {
         self.while_stopped(numbers, |_| {});
     }
 
     /// Like [`Self::restart`], with a change of each node's folder while it is stopped.
-    pub(crate) fn while_stopped(&mut self, numbers: &[u8], change: impl Fn(&Path)) {
+    pub fn while_stopped(&mut self, numbers: &[u8], change: impl Fn(&Path)) {
         numbers.iter().for_each(|number| self.node(*number).terminate());
         for number in numbers {
             self.has_stopped(*number);
@@ -130,7 +131,7 @@ impl Friends {
     }
 
     /// Kills these nodes together, changes their folders and starts them again.
-    pub(crate) fn cut_power(&mut self, numbers: &[u8], change: impl Fn(&Path, u8)) {
+    pub fn cut_power(&mut self, numbers: &[u8], change: impl Fn(&Path, u8)) {
         numbers.iter().for_each(|number| self.node(*number).kill());
         for number in numbers {
             // The signer ends a moment after its node.
@@ -154,52 +155,52 @@ impl Friends {
     }
 
     /// Sends SIGTERM to a node, as a service manager does.
-    pub(crate) fn ask_to_stop(&mut self, number: u8) {
+    pub fn ask_to_stop(&mut self, number: u8) {
         self.ended.insert(number);
         self.node(number).terminate();
     }
 
     /// Waits until a node has stopped.
-    pub(crate) fn has_stopped(&mut self, number: u8) {
+    pub fn has_stopped(&mut self, number: u8) {
         let node = self.node(number);
         assert!(node.wait(), "{}", node.log());
     }
 
     /// Process id of a node.
-    pub(crate) fn process(&self, number: u8) -> u32 {
+    pub fn process(&self, number: u8) -> u32 {
         self.nodes[usize::from(number) - 1].1.process()
     }
 
     /// Command that started a node.
-    pub(crate) fn command(&self, number: u8) -> Command {
+    pub fn command(&self, number: u8) -> Command {
         copy(&self.nodes[usize::from(number) - 1].0)
     }
 
-    pub(crate) fn log(&self, number: u8) -> String {
+    pub fn log(&self, number: u8) -> String {
         self.nodes[usize::from(number) - 1].1.log()
     }
 
     /// Folder of the test.
-    pub(crate) fn folder(&self) -> &Path {
+    pub fn folder(&self) -> &Path {
         self.folder.path()
     }
 
-    pub(crate) fn home(&self, number: u8) -> PathBuf {
+    pub fn home(&self, number: u8) -> PathBuf {
         self.folder.path().join(format!("node{}", number - 1))
     }
 
     /// Output of a command to a node.
-    pub(crate) fn ask(&self, number: u8, command: &[&str]) -> String {
+    pub fn ask(&self, number: u8, command: &[&str]) -> String {
         let home = self.home(number).display().to_string();
         output_text(&run(&[command, &["--data-dir", &home]].concat()))
     }
 
-    pub(crate) fn head(&self) -> Slot {
+    pub fn head(&self) -> Slot {
         self.chain.lock().head()
     }
 
     /// Attestations in blocks, for slots since `from`.
-    pub(crate) fn votes_since(&self, from: Slot) -> Vec<(Slot, ValidatorIndex)> {
+    pub fn votes_since(&self, from: Slot) -> Vec<(Slot, ValidatorIndex)> {
         let chain = self.chain.lock();
         let blocks = from.get()..=chain.head().get();
         let votes = blocks.flat_map(|block| chain.included_in(Slot::new(block)));
@@ -207,7 +208,7 @@ impl Friends {
     }
 
     /// Waits until a condition is met. Fails if a node ends before.
-    pub(crate) async fn until(&mut self, what: &str, is_so: impl Fn(&Self) -> bool) {
+    pub async fn until(&mut self, what: &str, is_so: impl Fn(&Self) -> bool) {
         let deadline = Instant::now() + self.timeout;
         while !is_so(self) {
             for (_, (_, node)) in (1..).zip(&mut self.nodes).filter(|(number, _)| !self.ended.contains(number))
@@ -220,7 +221,7 @@ impl Friends {
     }
 
     /// Waits for a number of epochs. Returns their first slot, which has no duty that started before the call.
-    pub(crate) async fn epochs_pass(&mut self, epochs: u64) -> Slot {
+    pub async fn epochs_pass(&mut self, epochs: u64) -> Slot {
         let from = self.head().saturating_add(2);
         let last = from.saturating_add(epochs * self.chain.lock().spec().slots_per_epoch());
         self.until("time passes", |friends| friends.head() > last).await;
@@ -229,7 +230,7 @@ impl Friends {
 }
 
 /// Events of one kind in a node's log.
-pub(crate) fn events(log: &str, kind: &str) -> Vec<Value> {
+pub fn events(log: &str, kind: &str) -> Vec<Value> {
     // A log can have a hundred thousand lines, and few of them are parsed.
     let lines = log.lines().filter(|line| line.contains(kind));
     let all = lines.filter_map(|line| serde_json::from_str::<Value>(line).ok());
