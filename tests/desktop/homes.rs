@@ -42,7 +42,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 const NOOR: &str = "Noor";
 
 /// The homes, the relay, and a folder for all files.
-struct World {
+struct Homes {
     /// Relay and routers. They end before their network is removed.
     running: Vec<Running>,
     network: Network,
@@ -51,7 +51,7 @@ struct World {
     relays: String,
 }
 
-impl World {
+impl Homes {
     /// Builds the world. If this is not possible, reports the reason and returns `None`.
     fn build(test: &str) -> Option<Self> {
         let mut network = Network::new(test);
@@ -326,7 +326,7 @@ async fn four_homes_form_a_cluster_from_links_alone_and_a_fifth_learns_why_it_ca
     if std::env::var_os("HEARTH_APP").is_none() {
         return hearth_testkit::missing(NO_APP);
     }
-    let Some(mut world) = World::build("cluster") else { return };
+    let Some(mut world) = Homes::build("cluster") else { return };
     world.map_ports("rs", "203.0.113.10");
     world.map_ports("rm", "100.64.0.2");
 
@@ -346,7 +346,7 @@ async fn four_homes_form_a_cluster_from_links_alone_and_a_fifth_learns_why_it_ca
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for routers: `cargo xtask test --long` runs it"]
 async fn home_with_only_ipv6_is_reached_through_a_pinhole() {
-    let Some(mut world) = World::build("ipv6") else { return };
+    let Some(mut world) = Homes::build("ipv6") else { return };
     world.map_ports("rp", "2001:db8:30::1");
     let mut priya = world.friend("hp", "Priya").await;
     priya.plans().await;
@@ -358,7 +358,7 @@ async fn home_with_only_ipv6_is_reached_through_a_pinhole() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for routers: `cargo xtask test --long` runs it"]
 async fn friend_without_a_way_out_learns_why_and_what_helps() {
-    let Some(world) = World::build("no way") else { return };
+    let Some(world) = Homes::build("no way") else { return };
     let mut noor = world.friend("hn", NOOR).await;
     noor.plans().await;
     let stuck = noor.sees("that no way works", |forming| forming.reach.way == ReachWay::None).await;

@@ -27,12 +27,12 @@ const TESTNET: [&str; 8] = [
 ];
 
 /// Four operators with node keys and ENRs.
-struct Friends {
+struct Participants {
     folder: tempfile::TempDir,
     records: String,
 }
 
-impl Friends {
+impl Participants {
     fn new() -> Self {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let record = |operator: usize| {
@@ -90,17 +90,17 @@ impl Friends {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn four_operators_create_a_cluster_that_attests() {
-    let friends = Friends::new();
-    let definition = friends.plan("plan", BURN_ADDRESS);
+    let participants = Participants::new();
+    let definition = participants.plan("plan", BURN_ADDRESS);
     let ports = free_ports(OPERATORS);
     let mut ceremony: Vec<Running> =
-        (0..OPERATORS).map(|operator| friends.dkg(operator, &ports, &definition)).collect();
+        (0..OPERATORS).map(|operator| participants.dkg(operator, &ports, &definition)).collect();
     for operator in &mut ceremony {
         assert!(operator.wait(), "{}", operator.log());
         assert!(operator.log().contains("The cluster is formed."), "{}", operator.log());
     }
     for operator in 0..OPERATORS {
-        let home = friends.home(operator).display().to_string();
+        let home = participants.home(operator).display().to_string();
         let verified = run(&[&["cluster", "verify", &home][..], &TESTNET].concat());
         assert!(
             verified.status.success() && output_text(&verified).contains("deposits: passed"),
@@ -108,23 +108,23 @@ async fn four_operators_create_a_cluster_that_attests() {
             output_text(&verified)
         );
     }
-    let mut again = friends.dkg(0, &ports, &definition);
+    let mut again = participants.dkg(0, &ports, &definition);
     assert!(!again.wait() && again.log().contains("already exists"), "{}", again.log());
 
-    let keys = pubkeys(friends.folder.path());
+    let keys = pubkeys(participants.folder.path());
     let keys = keys.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
     let chain = SharedChain::new(Chain::new(new_chain(2_000, 1), keys));
     let _watch = SlashingWatch::of(&chain);
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
     let url = beacon.url();
-    let mut nodes: Vec<Running> = node_commands(friends.folder.path(), OPERATORS, |_| &url)
+    let mut nodes: Vec<Running> = node_commands(participants.folder.path(), OPERATORS, |_| &url)
         .into_iter()
         .enumerate()
         .map(|(operator, command)| {
-            Running::start(command, &friends.folder.path().join(format!("run{operator}.log")))
+            Running::start(command, &participants.folder.path().join(format!("run{operator}.log")))
         })
         .collect();
-    let mut window = open_window(&friends.home(0), &mut nodes[0]).await;
+    let mut window = open_window(&participants.home(0), &mut nodes[0]).await;
     wait_for_view(&mut window, "an attestation of the new cluster on the chain", |view| {
         let strips = view.clusters.iter().flat_map(|cluster| &cluster.strip);
         strips.clone().any(|duty| duty.mark == Mark::Done && duty.delay.is_some())
@@ -139,16 +139,16 @@ async fn four_operators_create_a_cluster_that_attests() {
 
 #[test]
 fn cluster_of_a_pedersen_ceremony_passes_the_same_checks() {
-    let friends = Friends::new();
-    let definition = friends.plan_with(&["--dkg-algorithm", "pedersen"], "plan", BURN_ADDRESS);
+    let participants = Participants::new();
+    let definition = participants.plan_with(&["--dkg-algorithm", "pedersen"], "plan", BURN_ADDRESS);
     let ports = free_ports(OPERATORS);
     let mut ceremony: Vec<Running> =
-        (0..OPERATORS).map(|operator| friends.dkg(operator, &ports, &definition)).collect();
+        (0..OPERATORS).map(|operator| participants.dkg(operator, &ports, &definition)).collect();
     for operator in &mut ceremony {
         assert!(operator.wait(), "{}", operator.log());
     }
     for operator in 0..OPERATORS {
-        let home = friends.home(operator).display().to_string();
+        let home = participants.home(operator).display().to_string();
         let verified = run(&[&["cluster", "verify", &home][..], &TESTNET].concat());
         assert!(verified.status.success(), "{}", output_text(&verified));
         assert!(output_text(&verified).contains("deposits: passed"), "{}", output_text(&verified));
@@ -157,77 +157,77 @@ fn cluster_of_a_pedersen_ceremony_passes_the_same_checks() {
 
 #[test]
 fn operator_killed_during_a_ceremony_resumes_it() {
-    let friends = Friends::new();
+    let participants = Participants::new();
     // Many keystores with strong passwords, so that the ceremony still runs when the operator is killed.
-    let definition = friends.plan_with(&["--num-validators", "40"], "plan", BURN_ADDRESS);
+    let definition = participants.plan_with(&["--num-validators", "40"], "plan", BURN_ADDRESS);
     let ports = free_ports(OPERATORS);
     let mut ceremony: Vec<Running> =
-        (0..3).map(|operator| friends.dkg(operator, &ports, &definition)).collect();
-    let mut killed = friends.dkg_with(&[], 3, &ports, &definition);
+        (0..3).map(|operator| participants.dkg(operator, &ports, &definition)).collect();
+    let mut killed = participants.dkg_with(&[], 3, &ports, &definition);
     killed.wait_for("1 of 7");
     killed.kill();
-    ceremony.push(friends.dkg(3, &ports, &definition));
+    ceremony.push(participants.dkg(3, &ports, &definition));
     for operator in &mut ceremony {
         assert!(operator.wait(), "{}", operator.log());
     }
     assert!(ceremony[3].log().contains("was interrupted at step"), "{}", ceremony[3].log());
     for operator in 0..OPERATORS {
-        let home = friends.home(operator).display().to_string();
+        let home = participants.home(operator).display().to_string();
         let verified = run(&[&["cluster", "verify", &home][..], &TESTNET].concat());
         assert!(verified.status.success(), "{}", output_text(&verified));
-        assert!(!friends.home(operator).join("ceremony.sealed").exists(), "operator {operator}");
+        assert!(!participants.home(operator).join("ceremony.sealed").exists(), "operator {operator}");
     }
 }
 
 // Shows: other-withdrawal-address
 #[test]
 fn different_withdrawal_address_stops_the_ceremony() {
-    let friends = Friends::new();
-    let ours = friends.plan("plan", BURN_ADDRESS);
-    let theirs = friends.plan("other", "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
+    let participants = Participants::new();
+    let ours = participants.plan("plan", BURN_ADDRESS);
+    let theirs = participants.plan("other", "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
     let ports = free_ports(OPERATORS);
-    let mut ceremony: Vec<Running> = (0..3).map(|operator| friends.dkg(operator, &ports, &ours)).collect();
+    let mut ceremony: Vec<Running> = (0..3).map(|operator| participants.dkg(operator, &ports, &ours)).collect();
     for operator in &mut ceremony {
         operator.wait_for("3 of 4 are");
     }
-    ceremony.push(friends.dkg(3, &ports, &theirs));
+    ceremony.push(participants.dkg(3, &ports, &theirs));
     for operator in &mut ceremony {
         assert!(!operator.wait(), "{}", operator.log());
         assert!(operator.log().contains("All operators start again"), "{}", operator.log());
     }
     let reports = ceremony.iter().filter(|operator| operator.log().contains("definition")).count();
     assert_eq!(reports, OPERATORS);
-    assert!((0..OPERATORS).all(|operator| !friends.has_files(operator)));
+    assert!((0..OPERATORS).all(|operator| !participants.has_files(operator)));
 }
 
 // Shows: unsaved-key-shares
 #[test]
 fn operators_report_that_one_cannot_store_its_key_shares() {
-    let friends = Friends::new();
-    let definition = friends.plan("plan", BURN_ADDRESS);
+    let participants = Participants::new();
+    let definition = participants.plan("plan", BURN_ADDRESS);
     let ports = free_ports(OPERATORS);
     let mut ceremony: Vec<Running> =
-        (0..3).map(|operator| friends.dkg(operator, &ports, &definition)).collect();
+        (0..3).map(|operator| participants.dkg(operator, &ports, &definition)).collect();
     for operator in &mut ceremony {
         operator.wait_for("3 of 4 are");
     }
     // The folder did not exist when the ceremony started.
-    std::fs::create_dir(friends.home(1).join("validator_keys")).expect("the folder is ours");
-    ceremony.push(friends.dkg(3, &ports, &definition));
+    std::fs::create_dir(participants.home(1).join("validator_keys")).expect("the folder is ours");
+    ceremony.push(participants.dkg(3, &ports, &definition));
     for operator in &mut ceremony {
         assert!(!operator.wait(), "{}", operator.log());
     }
-    let has_journal = |operator: usize| friends.home(operator).join("ceremony.sealed").exists();
+    let has_journal = |operator: usize| participants.home(operator).join("ceremony.sealed").exists();
     assert!(ceremony[1].log().contains("key shares are stored") && has_journal(1), "{}", ceremony[1].log());
     for other in [0, 2, 3] {
         let log = ceremony[other].log();
         assert!(log.contains("operator 2 gave up") && log.contains("could not be stored"), "{other}: {log}");
         let claims_none = log.contains("No keys were kept");
-        let has_share = friends.has_files(other) || has_journal(other);
+        let has_share = participants.has_files(other) || has_journal(other);
         assert_eq!(claims_none, !has_share, "{other}: the log is wrong about its files: {log}");
     }
     // Without the folder in its way, the operator writes its files alone.
-    std::fs::remove_dir(friends.home(1).join("validator_keys")).expect("the folder is ours");
-    friends.dkg(1, &ports, &definition).wait_for("7 of 7");
-    assert!(friends.has_files(1));
+    std::fs::remove_dir(participants.home(1).join("validator_keys")).expect("the folder is ours");
+    participants.dkg(1, &ports, &definition).wait_for("7 of 7");
+    assert!(participants.has_files(1));
 }

@@ -20,11 +20,11 @@ use hearth_testkit::LATE;
 use hearth_tests::{BURN_ADDRESS, PAUSE, SlashingWatch, TIMEOUT, free_ports, wait_for_view};
 use hearth_types::{LockHash, Slot, ValidatorIndex};
 
-use crate::forming::{Friends, Owner, new_node, serve};
+use crate::forming::{Lobby, Owner, new_node, serve};
 
 /// Cluster that attests while its operators change it. Sam plans each change.
 struct RunningCluster {
-    friends: Friends,
+    lobby: Lobby,
     chain: SharedChain,
     _watch: SlashingWatch,
     beacon: Server,
@@ -35,16 +35,16 @@ struct RunningCluster {
 impl RunningCluster {
     /// Starts the node of a new operator, who gets a port with the plan.
     async fn welcome(&mut self, name: &str) {
-        let started = new_node(self.friends.place.path().join(name));
+        let started = new_node(self.lobby.place.path().join(name));
         let mut owner = Owner::of(started, 0).await;
         owner.follow(&self.beacon).await;
-        self.friends.all.push(owner);
+        self.lobby.all.push(owner);
     }
 
     /// Plans a change, and lets the others accept their invitations. A new operator is the last one. Those who
     /// leave are not among the friends anymore.
     async fn plan(&mut self, leaving: &[u8], joins: bool) {
-        let all = &mut self.friends.all;
+        let all = &mut self.lobby.all;
         // The cluster uses the other ports.
         let ports = free_ports(all.len());
         for (owner, port) in all.iter_mut().zip(ports) {
@@ -66,14 +66,14 @@ impl RunningCluster {
             forming.stage == FormingStage::Agreeing
                 && forming.change.as_ref().is_some_and(|change| change.leaving == leaving)
         };
-        let seen = self.friends.each("the words of the change", agreeing).await;
+        let seen = self.lobby.each("the words of the change", agreeing).await;
         assert!(seen.iter().all(|one| one.words == seen[0].words && one.words.len() == 6), "{seen:#?}");
-        self.friends.agree().await;
-        self.friends.start_ceremony().await;
-        let changed = self.friends.formed().await.cluster;
+        self.lobby.agree().await;
+        self.lobby.start_ceremony().await;
+        let changed = self.lobby.formed().await.cluster;
         let replaced = std::mem::replace(&mut self.cluster, changed);
         assert_ne!(changed, replaced);
-        for owner in &mut self.friends.all {
+        for owner in &mut self.lobby.all {
             let keys = owner
                 .keys("new key shares", |keys| keys.earlier.first().is_some_and(|old| old.cluster == replaced))
                 .await;
@@ -81,7 +81,7 @@ impl RunningCluster {
             assert!(old.alive == old.operators && old.own != OldKeyShare::Destroyed, "{old:#?}");
         }
         let since = self.chain.lock().head();
-        for owner in &mut self.friends.all {
+        for owner in &mut self.lobby.all {
             owner.signs(changed, since).await;
         }
         assert_eq!(self.chain.lock().slashable_pairs(), [], "no validator has voted twice");
@@ -153,20 +153,20 @@ impl Owner {
 
 /// Returns the first cluster of four operators, once it attests.
 async fn start() -> RunningCluster {
-    let mut friends = Friends::new().await;
+    let mut lobby = Lobby::new().await;
     // With two validators, there is a duty in each slot.
-    let seen = friends.seated(2).await;
+    let seen = lobby.seated(2).await;
     assert!(seen.iter().all(|one| one.words == seen[0].words), "{seen:#?}");
     assert_eq!(seen[2].seats[1].nickname, "Maya");
-    friends.agree().await;
-    friends.start_ceremony().await;
-    let formed = friends.formed().await;
+    lobby.agree().await;
+    lobby.start_ceremony().await;
+    let formed = lobby.formed().await;
     // The operators agree on the epoch of the switch. If a busy machine is late, they agree on another one.
     let (chain, beacon) = serve(&formed, 2).await;
     let watch = SlashingWatch::of(&chain);
-    friends.follow(&beacon).await;
+    lobby.follow(&beacon).await;
     let mut files = Vec::new();
-    for owner in &mut friends.all {
+    for owner in &mut lobby.all {
         wait_for_view(&mut owner.window, "the funded cluster", |view| {
             view.clusters.iter().any(|cluster| cluster.deposit.step == DepositStep::Complete)
         })
@@ -177,17 +177,17 @@ async fn start() -> RunningCluster {
     }
     assert_eq!(files[0][0].deposits[0].withdrawal_address, BURN_ADDRESS);
     assert!(files.iter().all(|other| other[0].hash == files[0][0].hash), "{files:#?}");
-    wait_for_view(&mut friends.all[0].window, "a duty on the chain", |view| {
+    wait_for_view(&mut lobby.all[0].window, "a duty on the chain", |view| {
         let mut strips = view.clusters.iter().flat_map(|cluster| &cluster.strip);
         strips.any(|duty| duty.mark == Mark::Done && duty.delay.is_some())
     })
     .await;
     assert_eq!(chain.lock().slashable_pairs(), []);
-    for owner in &mut friends.all {
+    for owner in &mut lobby.all {
         let left = owner.window.leave_forming(LeaveFormingRequest::default()).await.expect("it is over");
         assert_eq!(left.forming, None);
     }
-    RunningCluster { friends, chain, _watch: watch, beacon, cluster: formed.cluster }
+    RunningCluster { lobby, chain, _watch: watch, beacon, cluster: formed.cluster }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -195,17 +195,17 @@ async fn operators_make_each_change_while_their_cluster_continues() {
     let mut running = Box::pin(start()).await;
 
     // Tomás cannot be reached anymore, and Ana takes that seat.
-    running.friends.all.remove(3).node.kill();
+    running.lobby.all.remove(3).node.kill();
     running.welcome("Ana").await;
     running.plan(&[4], true).await;
     // The organizer and an operator that stays find their seats again.
-    for owner in running.friends.all.iter_mut().take(2) {
+    for owner in running.lobby.all.iter_mut().take(2) {
         owner.restart().await;
     }
     running.change(&[4]).await;
 
     // Maya leaves. Her node is online, but takes no part.
-    let mut maya = running.friends.all.remove(1);
+    let mut maya = running.lobby.all.remove(1);
     running.plan(&[2], false).await;
     running.change(&[2]).await;
     wait_for_view(&mut maya.window, "that Maya has left", |view| {
@@ -220,11 +220,11 @@ async fn operators_make_each_change_while_their_cluster_continues() {
     running.plan(&[], true).await;
     running.change(&[]).await;
 
-    for owner in &mut running.friends.all {
+    for owner in &mut running.lobby.all {
         owner.destroys_old_key_shares().await;
     }
     // Newest first. Maya may still have two and Tomás one, but three of one cluster are needed.
     let alive = |keys: &KeysReply| keys.earlier.iter().map(|old| old.alive).collect::<Vec<_>>();
-    let keys = running.friends.all[0].keys("worthless key shares", |keys| alive(keys) == [0, 0, 1, 2]).await;
+    let keys = running.lobby.all[0].keys("worthless key shares", |keys| alive(keys) == [0, 0, 1, 2]).await;
     assert!(keys.earlier.iter().all(|old| old.left() == 0), "{keys:#?}");
 }

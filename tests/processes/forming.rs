@@ -43,7 +43,7 @@ pub(crate) struct Owner {
 }
 
 /// Four operators whose nodes wait for a cluster.
-pub(crate) struct Friends {
+pub(crate) struct Lobby {
     pub(crate) place: tempfile::TempDir,
     pub(crate) all: Vec<Owner>,
 }
@@ -65,7 +65,7 @@ pub(crate) fn new_node(folder: PathBuf) -> (PathBuf, Running) {
     (folder, node)
 }
 
-impl Friends {
+impl Lobby {
     pub(crate) async fn new() -> Self {
         let place = tempfile::tempdir().expect("a temporary folder");
         let started = NAMES.map(|name| new_node(place.path().join(name)));
@@ -351,9 +351,9 @@ fn add_disabled_validator(chain: &SharedChain, folder: &Path, key: SecretKey) {
 // Shows: split-history
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
-    let mut friends = Friends::new().await;
+    let mut lobby = Lobby::new().await;
     let keys = [7, 8].map(|byte| SecretKey::from_bytes(&[byte; 32]).expect("a key"));
-    let folder = friends.place.path().join("solo");
+    let folder = lobby.place.path().join("solo");
     write_keystores(&folder, &keys, "the password");
     let [known, unknown] = keys.each_ref().map(|key| ValidatorPubkey::new(key.public_key().to_bytes()));
     let lower = key_below(known);
@@ -362,7 +362,7 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     let _watch = SlashingWatch::of(&chain);
     let beacon = Server::start(chain.clone()).await.expect("a port is free");
     let (proxy, is_stalled) = finality_proxy(&beacon).await;
-    friends.all[0].follow_url(proxy).await;
+    lobby.all[0].follow_url(proxy).await;
     let root = chain.lock().spec().genesis_validators_root;
     write_teku_history(&folder, root, known, 1);
     let open = |password: &str| OpenKeystoresRequest {
@@ -370,7 +370,7 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
         password: Some(password.into()),
         validator: None,
     };
-    let sam = &mut friends.all[0];
+    let sam = &mut lobby.all[0];
     let deadline = Instant::now() + TIMEOUT;
     let wrong = sam.window.open_keystores(open("another one")).await.expect_err("it opens nothing");
     assert!(wrong.remedy.starts_with("No password opens"), "{wrong:?}");
@@ -385,7 +385,7 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
     assert_eq!(Vec::from_iter(opened.validators.iter().map(|it| it.pubkey)), [known]);
     assert!(opened.left_out.concat().contains(&unknown.abbreviated()), "{opened:?}");
 
-    std::fs::write(friends.place.path().join("typed"), "the password").expect("the folder is ours");
+    std::fs::write(lobby.place.path().join("typed"), "the password").expect("the folder is ours");
     let keystores = "--split-keys-dir solo --password-file typed";
     let options = format!("friends --network devnet --name Sam --address 127.0.0.1:1 {keystores}");
     assert_ends(sam.invite(&options), false, &["--split-validators", &known.to_string(), "is left out"]);
@@ -406,19 +406,19 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
         assert!(refused.remedy.contains(reason), "{refused:?}");
     }
     let links = sam.invites(plan).await;
-    let blind = friends.all[1].takes(&links[0]).await.expect_err("it cannot check the validator");
+    let blind = lobby.all[1].takes(&links[0]).await.expect_err("it cannot check the validator");
     assert!(blind.remedy.contains("needs a beacon node"), "{blind:?}");
-    for friend in &mut friends.all[1..] {
+    for friend in &mut lobby.all[1..] {
         friend.follow(&beacon).await;
         while friend.window.stake(StakeRequest { validator: "0".into() }).await.is_err() {
             friend.node.assert_in_time(deadline, "the node reads the chain");
             tokio::time::sleep(PAUSE).await;
         }
     }
-    let seen = friends.take_seats(links).await;
+    let seen = lobby.take_seats(links).await;
     assert!(seen.iter().all(|one| one.plan.split == [known] && !one.needs_keystores), "{seen:#?}");
-    friends.agree().await;
-    let sam = &mut friends.all[0];
+    lobby.agree().await;
+    let sam = &mut lobby.all[0];
     sam.restart().await;
     sam.sees("that the key is forgotten", |forming| forming.needs_keystores).await;
     let early = sam.window.begin_ceremony(BeginCeremonyRequest::default()).await.expect_err("there is no key");
@@ -429,8 +429,8 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
         sam.node.assert_in_time(deadline, "the node reads the chain again");
         tokio::time::sleep(PAUSE).await;
     }
-    friends.get_ready().await;
-    let sam = &mut friends.all[0];
+    lobby.get_ready().await;
+    let sam = &mut lobby.all[0];
     add_disabled_validator(&chain, &folder.join("more"), lower);
     assert_ends(sam.invite(keystores), false, &["1 is left out", "is disabled", "in a terminal"]);
     let early =
@@ -453,15 +453,15 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
             &["cannot be used", "Every operator has", "Make no deposit"],
         );
     } else {
-        friends.start_ceremony().await;
+        lobby.start_ceremony().await;
     }
-    assert_eq!(friends.formed().await.validators, [known.to_string()]);
-    wait_for_view(&mut friends.all[3].window, "an attestation on the chain", |view| {
+    assert_eq!(lobby.formed().await.validators, [known.to_string()]);
+    wait_for_view(&mut lobby.all[3].window, "an attestation on the chain", |view| {
         let mut strips = view.clusters.iter().flat_map(|cluster| &cluster.strip);
         strips.any(|duty| duty.mark == Mark::Done && duty.delay.is_some())
     })
     .await;
-    for (owner, seen) in friends.all.iter_mut().zip(&seen) {
+    for (owner, seen) in lobby.all.iter_mut().zip(&seen) {
         let stored = std::fs::read_to_string(PathBuf::from(&seen.folder).join("slashing-protection.json"));
         assert!(stored.expect("it was sent").contains(r#""target_epoch":"3""#));
         owner.node.wait_for("old signing history imported");
@@ -474,78 +474,78 @@ async fn organizer_on_a_server_splits_an_existing_key_also_after_a_restart() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn cluster_forms_through_the_relay_of_the_organizer() {
-    let mut friends = Friends::new().await;
+    let mut lobby = Lobby::new().await;
     let mut command = Command::new(hearth());
     command
         .args(["relay", "--p2p-tcp-address", "127.0.0.1:0", "--data-dir"])
-        .arg(friends.place.path().join("relay"));
-    let mut relay = Running::start(command, &friends.place.path().join("relay.log"));
+        .arg(lobby.place.path().join("relay"));
+    let mut relay = Running::start(command, &lobby.place.path().join("relay.log"));
     relay.wait_for("/p2p/");
     let log = relay.log();
     let address = log.lines().map(str::trim).find(|line| line.contains("/p2p/")).expect("an address");
     // The web page of a relay has its address, as at Obol's relays.
-    friends.all[0].relay = Some(page(format!("[\"{address}\"]")));
-    for owner in friends.all.iter_mut().skip(1) {
+    lobby.all[0].relay = Some(page(format!("[\"{address}\"]")));
+    for owner in lobby.all.iter_mut().skip(1) {
         // The invitation has its address.
         owner.relay = Some(String::new());
     }
-    let seen = friends.seated(1).await;
+    let seen = lobby.seated(1).await;
     assert!(seen[3].addresses.iter().any(|one| one.ends_with("/p2p-circuit")), "{seen:#?}");
-    friends.agree().await;
-    friends.start_ceremony().await;
-    let formed = friends.formed().await;
+    lobby.agree().await;
+    lobby.start_ceremony().await;
+    let formed = lobby.formed().await;
     let (chain, beacon) = serve(&formed, 1).await;
     let _watch = SlashingWatch::of(&chain);
-    friends.follow(&beacon).await;
+    lobby.follow(&beacon).await;
     // Through the relay, nodes exchange their addresses. On one machine they then also connect directly.
     let connected = |view: &hearth_api::view::NodeView| {
         let seats = view.clusters.iter().flat_map(|cluster| &cluster.seats);
         seats.filter(|seat| seat.path != hearth_api::view::ConnectionPath::None).count() == NAMES.len() - 1
             && view.clusters.iter().flat_map(|cluster| &cluster.strip).any(|duty| duty.mark == Mark::Done)
     };
-    wait_for_view(&mut friends.all[2].window, "a duty of operators connected by the relay", connected).await;
+    wait_for_view(&mut lobby.all[2].window, "a duty of operators connected by the relay", connected).await;
     assert_eq!(chain.lock().slashable_pairs(), []);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restarted_node_rejoins_a_ceremony_that_can_start_again() {
-    let mut friends = Friends::new().await;
+    let mut lobby = Lobby::new().await;
     // Maya's port is taken, so the others wait.
-    let taken = std::net::TcpListener::bind(("127.0.0.1", friends.all[1].port)).expect("her port is free");
-    friends.seated(1).await;
-    friends.agree().await;
-    friends.start_ceremony().await;
+    let taken = std::net::TcpListener::bind(("127.0.0.1", lobby.all[1].port)).expect("her port is free");
+    lobby.seated(1).await;
+    lobby.agree().await;
+    lobby.start_ceremony().await;
     let failed = |forming: &Forming| forming.stage != FormingStage::Ceremony && forming.trouble.is_some();
-    friends.all[1].sees("that she cannot listen", failed).await;
+    lobby.all[1].sees("that she cannot listen", failed).await;
     let others = |forming: &Forming| forming.seats.iter().filter(|seat| seat.step == Some(0)).count() == 3;
-    friends.all[3].sees("the others", others).await;
-    friends.all[3].restart().await;
-    friends.all[3].sees("the others again", others).await;
-    friends.all[0].sees("Tomás again", others).await;
+    lobby.all[3].sees("the others", others).await;
+    lobby.all[3].restart().await;
+    lobby.all[3].sees("the others again", others).await;
+    lobby.all[0].sees("Tomás again", others).await;
     let stop = |confirmed| LeaveFormingRequest { confirmed };
-    let refused = friends.all[3].window.leave_forming(stop(false)).await.expect_err("it is not confirmed");
+    let refused = lobby.all[3].window.leave_forming(stop(false)).await.expect_err("it is not confirmed");
     assert!(refused.remedy.contains("for all operators"), "{refused:?}");
-    friends.all[3].window.leave_forming(stop(true)).await.expect("it is confirmed");
+    lobby.all[3].window.leave_forming(stop(true)).await.expect("it is confirmed");
     for (owner, why) in
         [(3, "this operator stopped the key ceremony"), (0, "operator 4 gave up"), (2, "operator 4 gave up")]
     {
-        let seen = friends.all[owner].sees("that it failed", failed).await;
+        let seen = lobby.all[owner].sees("that it failed", failed).await;
         assert!(seen.trouble.as_deref().is_some_and(|reason| reason.contains(why)), "{owner}: {seen:#?}");
     }
     drop(taken);
-    friends.start_ceremony().await;
-    friends.formed().await;
+    lobby.start_ceremony().await;
+    lobby.formed().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ceremony_does_not_start_if_two_operators_are_unreachable() {
-    let mut friends = Friends::new().await;
+    let mut lobby = Lobby::new().await;
     for hidden in [1, 3] {
         // Their address leads to no program, and no operator has set a relay.
-        friends.all[hidden].relay = Some(String::new());
+        lobby.all[hidden].relay = Some(String::new());
     }
-    friends.seated(1).await;
-    friends.agree().await;
+    lobby.seated(1).await;
+    lobby.agree().await;
     let reach = |forming: &Forming, seat: usize| {
         let checks = &forming.seats[seat].checks;
         checks.iter().find(|check| check.kind == SeatCheckKind::Reach).map(|check| check.good)
@@ -553,28 +553,25 @@ async fn ceremony_does_not_start_if_two_operators_are_unreachable() {
     let found = |forming: &Forming| {
         [1, 2, 3].map(|seat| reach(forming, seat)) == [Some(false), Some(true), Some(false)]
     };
-    for owner in &mut friends.all {
+    for owner in &mut lobby.all {
         owner.sees("the two unreachable operators", found).await;
         owner.window.set_ready(SetReadyRequest { ready: true }).await.expect("it is stored");
     }
-    let refused = friends.all[0]
-        .window
-        .begin_ceremony(BeginCeremonyRequest::default())
-        .await
-        .expect_err("two are missing");
+    let refused =
+        lobby.all[0].window.begin_ceremony(BeginCeremonyRequest::default()).await.expect_err("two are missing");
     assert!(refused.remedy.contains("cannot be reached"), "{refused:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_killed_during_a_ceremony_resumes_it() {
-    let mut friends = Friends::new().await;
+    let mut lobby = Lobby::new().await;
     // With so many key shares, Maya's node is killed before it writes them.
-    friends.seated(12).await;
-    friends.agree().await;
-    friends.start_ceremony().await;
-    friends.all[1].sees("the first step", |forming| forming.step.is_some_and(|step| step >= 1)).await;
-    friends.all[1].restart().await;
-    for owner in &mut friends.all {
+    lobby.seated(12).await;
+    lobby.agree().await;
+    lobby.start_ceremony().await;
+    lobby.all[1].sees("the first step", |forming| forming.step.is_some_and(|step| step >= 1)).await;
+    lobby.all[1].restart().await;
+    for owner in &mut lobby.all {
         let over = |forming: &Forming| forming.stage != FormingStage::Ceremony;
         let seen = owner.sees("the end of it", over).await;
         assert_eq!((seen.stage, seen.trouble), (FormingStage::Formed, None), "{}", owner.node.log());
@@ -583,34 +580,34 @@ async fn node_killed_during_a_ceremony_resumes_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_killed_after_writing_keys_reports_the_missing_confirmation() {
-    let mut friends = Friends::new().await;
-    friends.seated(1).await;
-    friends.agree().await;
-    friends.start_ceremony().await;
-    let seen = friends.all[1].sees("the ceremony", |forming| forming.stage == FormingStage::Ceremony).await;
+    let mut lobby = Lobby::new().await;
+    lobby.seated(1).await;
+    lobby.agree().await;
+    lobby.start_ceremony().await;
+    let seen = lobby.all[1].sees("the ceremony", |forming| forming.stage == FormingStage::Ceremony).await;
     let folder = PathBuf::from(seen.folder);
-    let lobby = std::fs::read(folder.join("gathering.cbor")).expect("the lobby is stored");
-    friends.formed().await;
+    let stored = std::fs::read(folder.join("gathering.cbor")).expect("the lobby is stored");
+    lobby.formed().await;
     // State after a power cut: the lock is written, and all later steps are missing.
-    friends.all[1].node.kill();
-    std::fs::write(folder.join("gathering.cbor"), lobby).expect("it can be written");
+    lobby.all[1].node.kill();
+    std::fs::write(folder.join("gathering.cbor"), stored).expect("it can be written");
     std::fs::write(folder.join("ceremony.sealed"), "").expect("it can be written");
     let settings = std::fs::read_to_string(folder.join("settings.toml")).expect("it was written");
     let (_, testnet) = settings.split_once("[testnet]").expect("it has the network");
     let testnet = testnet.split("\n[").next().expect("a part");
     std::fs::write(folder.join("settings.toml"), format!("[testnet]{testnet}\n")).expect("it can be written");
-    friends.all[1].restart().await;
-    let seen = friends.all[1].sees("the cluster", |forming| forming.stage == FormingStage::Formed).await;
+    lobby.all[1].restart().await;
+    let seen = lobby.all[1].sees("the cluster", |forming| forming.stage == FormingStage::Formed).await;
     assert!(
         seen.trouble.as_deref().is_some_and(|reason| reason.contains("before all other operators confirmed")),
         "{seen:#?}"
     );
     assert_eq!(seen.formed.map(|formed| formed.words.len()), Some(6));
     let settings = std::fs::read_to_string(folder.join("settings.toml")).expect("it is there");
-    for owner in &friends.all {
+    for owner in &lobby.all {
         assert!(settings.contains(&owner.port.to_string()), "{}: {settings}", owner.port);
     }
-    let left = friends.all[1].window.leave_forming(LeaveFormingRequest::default()).await.expect("it is over");
+    let left = lobby.all[1].window.leave_forming(LeaveFormingRequest::default()).await.expect("it is over");
     assert_eq!(left.forming, None);
     assert!(!folder.join("gathering.cbor").exists() && !folder.join("ceremony.sealed").exists());
 }
@@ -618,9 +615,9 @@ async fn node_killed_after_writing_keys_reports_the_missing_confirmation() {
 // Shows: twelve-words
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn operator_joins_a_cluster_with_a_definition_from_elsewhere() {
-    let friends = Friends::new().await;
-    let mut owner = friends.all.into_iter().next().expect("there are four");
-    let place = friends.place.path();
+    let lobby = Lobby::new().await;
+    let mut owner = lobby.all.into_iter().next().expect("there are four");
+    let place = lobby.place.path();
     let prepared = owner.window.prepare_record(CreateEnrRequest { seat: owner.seat() }).await;
     let forming = prepared.expect("a key is made").forming.expect("it is shown");
     assert_eq!((forming.stage, forming.me), (FormingStage::Defining, 0));
@@ -702,56 +699,54 @@ async fn operator_joins_a_cluster_with_a_definition_from_elsewhere() {
 // Shows: one-seat-invitation
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn invitation_works_once_can_be_revoked_and_survives_a_restart() {
-    let mut friends = Friends::new().await;
-    let links = friends.all[0].plans(1).await;
+    let mut lobby = Lobby::new().await;
+    let links = lobby.all[0].plans(1).await;
     assert_eq!(links.len(), 3);
 
     let preview = |link: &str| ReadInviteRequest { link: link.to_owned(), file: None };
-    let seen = friends.all[1].window.read_invite(preview(&links[0])).await.expect("it is valid");
+    let seen = lobby.all[1].window.read_invite(preview(&links[0])).await.expect("it is valid");
     assert_eq!((seen.organizer.as_str(), seen.plan.name.as_str(), seen.seat), ("Sam", "friends", 2));
     assert_eq!((seen.plan.threshold, seen.plan.withdrawal_address.as_str()), (3, BURN_ADDRESS));
     assert_eq!(seen.obstacle, None);
     let shorter = &links[0][..links[0].len() - 9];
     for wrong in ["", "https://example.org", "hearth://join/1/", shorter] {
-        let refused = friends.all[1].window.read_invite(preview(wrong)).await.expect_err(wrong);
+        let refused = lobby.all[1].window.read_invite(preview(wrong)).await.expect_err(wrong);
         assert_eq!(refused.code, ErrorCode::ValueRefused, "{wrong}");
     }
-    let newer = friends.all[1].window.read_invite(preview("hearth://join/5/abc")).await.expect_err("newer");
+    let newer = lobby.all[1].window.read_invite(preview("hearth://join/5/abc")).await.expect_err("newer");
     assert!(newer.remedy.contains("update"), "{newer:?}");
 
-    let path = friends.place.path().join("seat-2.hearthinvite");
+    let path = lobby.place.path().join("seat-2.hearthinvite");
     let save = || SaveInviteRequest { seat: 2, path: path.display().to_string() };
-    friends.all[0].window.save_invite(save()).await.expect("the file does not exist");
-    let twice = friends.all[0].window.save_invite(save()).await.expect_err("the file exists");
+    lobby.all[0].window.save_invite(save()).await.expect("the file does not exist");
+    let twice = lobby.all[0].window.save_invite(save()).await.expect_err("the file exists");
     assert_eq!(twice.code, ErrorCode::Unwritable);
     let from_file = ReadInviteRequest { link: String::new(), file: Some(path.display().to_string()) };
-    let read = friends.all[1].window.read_invite(from_file).await.expect("it is the same");
+    let read = lobby.all[1].window.read_invite(from_file).await.expect("it is the same");
     assert_eq!(read.link, links[0]);
 
-    friends.all[1].takes(&links[0]).await.expect("a free seat");
-    friends.all[0].sees("Maya", |forming| forming.seats[1].taken).await;
-    friends.all[2].takes(&links[0]).await.expect("only the organizer knows that it is used");
-    let refused = friends.all[2].sees("a refusal", |forming| forming.stage == FormingStage::Refused).await;
+    lobby.all[1].takes(&links[0]).await.expect("a free seat");
+    lobby.all[0].sees("Maya", |forming| forming.seats[1].taken).await;
+    lobby.all[2].takes(&links[0]).await.expect("only the organizer knows that it is used");
+    let refused = lobby.all[2].sees("a refusal", |forming| forming.stage == FormingStage::Refused).await;
     assert!(refused.trouble.unwrap_or_default().contains("another node has used"));
     let leave = LeaveFormingRequest { confirmed: true };
-    friends.all[2].window.leave_forming(leave.clone()).await.expect("there is nothing to keep");
+    lobby.all[2].window.leave_forming(leave.clone()).await.expect("there is nothing to keep");
 
-    friends.all[0].restart().await;
-    friends.all[0].sees("Maya again", |forming| forming.seats[1].taken && forming.seats[1].here).await;
-    friends.all[1].restart().await;
-    friends.all[1].sees("the organizer", |forming| forming.connected).await;
+    lobby.all[0].restart().await;
+    lobby.all[0].sees("Maya again", |forming| forming.seats[1].taken && forming.seats[1].here).await;
+    lobby.all[1].restart().await;
+    lobby.all[1].sees("the organizer", |forming| forming.connected).await;
 
-    let reopened = friends.all[0].window.reopen_seat(ReopenSeatRequest { seat: 3 }).await.expect("a seat");
+    let reopened = lobby.all[0].window.reopen_seat(ReopenSeatRequest { seat: 3 }).await.expect("a seat");
     let fresh = reopened.forming.and_then(|forming| forming.seats[2].link.clone()).expect("a new link");
     assert_ne!(fresh, links[1]);
-    friends.all[2].takes(&links[1]).await.expect("its format is valid");
-    friends.all[2]
-        .sees("a rejected connection", |forming| !forming.connected && forming.trouble.is_some())
-        .await;
-    friends.all[2].window.leave_forming(leave.clone()).await.expect("there is nothing to keep");
-    friends.all[2].takes(&fresh).await.expect("a free seat");
-    friends.all[2].sees("the organizer", |forming| forming.connected).await;
-    friends.all[1].window.leave_forming(leave).await.expect("they can leave");
-    let left = friends.all[0].sees("a free seat", |forming| !forming.seats[1].taken).await;
+    lobby.all[2].takes(&links[1]).await.expect("its format is valid");
+    lobby.all[2].sees("a rejected connection", |forming| !forming.connected && forming.trouble.is_some()).await;
+    lobby.all[2].window.leave_forming(leave.clone()).await.expect("there is nothing to keep");
+    lobby.all[2].takes(&fresh).await.expect("a free seat");
+    lobby.all[2].sees("the organizer", |forming| forming.connected).await;
+    lobby.all[1].window.leave_forming(leave).await.expect("they can leave");
+    let left = lobby.all[0].sees("a free seat", |forming| !forming.seats[1].taken).await;
     assert!(left.seats[1].link.is_some(), "the link is not valid again: {left:#?}");
 }

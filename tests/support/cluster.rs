@@ -25,7 +25,7 @@ use crate::{
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// Cluster of real nodes. Operators are numbered from 1.
-pub struct Friends {
+pub struct TestCluster {
     folder: TempDir,
     pub chain: SharedChain,
     /// Address of the beacon node.
@@ -42,7 +42,7 @@ pub struct Friends {
     pub timeout: Duration,
 }
 
-impl Friends {
+impl TestCluster {
     /// Creates a cluster with one validator per operator, and its chain. No node runs yet.
     pub async fn new(operators: usize, slots: (u64, u64), change: impl FnOnce(Chain) -> Chain) -> Self {
         Self::new_in(&std::env::temp_dir(), operators, slots, change).await
@@ -224,7 +224,7 @@ impl Friends {
     pub async fn epochs_pass(&mut self, epochs: u64) -> Slot {
         let from = self.head().saturating_add(2);
         let last = from.saturating_add(epochs * self.chain.lock().spec().slots_per_epoch());
-        self.until("time passes", |friends| friends.head() > last).await;
+        self.until("time passes", |cluster| cluster.head() > last).await;
         from
     }
 }

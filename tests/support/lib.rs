@@ -33,7 +33,7 @@ use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Root, ScheduledFork, UnixMillis, ValidatorPubkey,
 };
 
-pub use cluster::{Friends, events};
+pub use cluster::{TestCluster, events};
 pub use slashing_watch::SlashingWatch;
 pub use webhook::webhook;
 

@@ -8,10 +8,10 @@ use hearth_api::client::Client;
 use hearth_api::commands::AlertsRequest;
 use hearth_api::message::Role;
 use hearth_testkit::LATE;
-use hearth_tests::Friends;
+use hearth_tests::TestCluster;
 
 use crate::closed_network::{Place, enter};
-use crate::unknown_peers::{UnknownPeers, cluster, slots_without_votes};
+use crate::unknown_peers::{UnknownPeers, attesting_cluster, slots_without_votes};
 
 /// Limit of open files. Others can hold 128 handshakes, and 80 connections to metrics and the validator API. The node
 /// itself needs about 50 files.
@@ -19,13 +19,13 @@ const FILES: &str = "--nofile=300:300";
 /// Code of the alert about them.
 const FLOOD: &str = "connection_flood";
 
-fn open_files(friends: &Friends) -> usize {
-    std::fs::read_dir(format!("/proc/{}/fd", friends.process(1))).expect("it runs").count()
+fn open_files(cluster: &TestCluster) -> usize {
+    std::fs::read_dir(format!("/proc/{}/fd", cluster.process(1))).expect("it runs").count()
 }
 
 /// Kinds of the alerts of operator 1 that began after a time, and all alerts about unknown peers.
-async fn alerts_since(friends: &Friends, since_ms: u64) -> Vec<String> {
-    let mut client = Client::connect(&friends.home(1), Role::Cli).await.expect("the owner can connect");
+async fn alerts_since(cluster: &TestCluster, since_ms: u64) -> Vec<String> {
+    let mut client = Client::connect(&cluster.home(1), Role::Cli).await.expect("the owner can connect");
     let alerts = client.alerts(AlertsRequest { past: 100 }).await.expect("it responds");
     let all = alerts.current.iter().chain(&alerts.past).map(|alert| (alert.kind.code(), alert.since_ms));
     // Disk and battery belong to the computer that runs the test.
@@ -43,8 +43,8 @@ async fn unwanted_traffic_costs_no_duty_and_no_open_file() {
         return;
     }
     let router = place == Place::Inside;
-    let (mut friends, ports) = cluster(&std::env::temp_dir(), (6_000, 2), router).await;
-    let process = friends.process(1);
+    let (mut cluster, ports) = attesting_cluster(&std::env::temp_dir(), (6_000, 2), router).await;
+    let process = cluster.process(1);
     let limits = std::fs::read_to_string(format!("/proc/{process}/limits")).expect("it runs");
     let dumps = limits.lines().find(|line| line.starts_with("Max core file size")).expect("a limit");
     assert_eq!(dumps.split_whitespace().skip(4).take(2).collect::<Vec<_>>(), ["0", "0"], "no key is dumped");
@@ -52,24 +52,24 @@ async fn unwanted_traffic_costs_no_duty_and_no_open_file() {
     assert!(limited.expect("util-linux is there").success());
 
     // From now on operator 1 is needed for every attestation.
-    friends.ask_to_stop(4);
-    friends.has_stopped(4);
-    friends.epochs_pass(1).await;
-    let files = open_files(&friends);
-    let unknown = UnknownPeers::connect(&friends, &ports, router);
-    let before = friends.head();
-    friends.restart(&[2]);
-    let votes_again = |friends: &Friends| !friends.votes_since(before.saturating_add(3)).is_empty();
-    friends.until("operator 2 is online again", votes_again).await;
-    let from = friends.epochs_pass(4).await;
+    cluster.ask_to_stop(4);
+    cluster.has_stopped(4);
+    cluster.epochs_pass(1).await;
+    let files = open_files(&cluster);
+    let unknown = UnknownPeers::connect(&cluster, &ports, router);
+    let before = cluster.head();
+    cluster.restart(&[2]);
+    let votes_again = |cluster: &TestCluster| !cluster.votes_since(before.saturating_add(3)).is_empty();
+    cluster.until("operator 2 is online again", votes_again).await;
+    let from = cluster.epochs_pass(4).await;
     // The restart of operator 2 can cause alerts until here.
     let since_ms = hearth_sim::http::now().get();
     // The alert begins after two to four minutes of traffic.
-    friends.epochs_pass(12).await;
-    assert_eq!(slots_without_votes(&friends, from), [0; 0], "{LATE} since {from}: {}", friends.log(1));
+    cluster.epochs_pass(12).await;
+    assert_eq!(slots_without_votes(&cluster, from), [0; 0], "{LATE} since {from}: {}", cluster.log(1));
 
     unknown.end();
-    friends.until("every file is closed again", |friends| open_files(friends) <= files).await;
+    cluster.until("every file is closed again", |cluster| open_files(cluster) <= files).await;
     // Late duties raise further alerts.
-    assert_eq!(alerts_since(&friends, since_ms).await, [FLOOD], "{LATE} {}", friends.log(1));
+    assert_eq!(alerts_since(&cluster, since_ms).await, [FLOOD], "{LATE} {}", cluster.log(1));
 }

@@ -3,9 +3,9 @@
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "helpers of a test fail as tests do")]
 
+mod computer;
 mod folders;
 mod makers;
-mod world;
 
 use std::path::Path;
 
@@ -19,7 +19,7 @@ use hearth_tests::wait_for_view;
 use hearth_types::{Root, ValidatorIndex};
 use hearth_update::{Version, this_system};
 
-use world::{World, alert, clients_are, isolated, ready, stand_in, until};
+use computer::{Computer, alert, clients_are, isolated, ready, stand_in, until};
 
 const FORGED: Root = Root::new([2; 32]);
 
@@ -36,12 +36,12 @@ fn uses_beacon_node(view: &NodeView) -> bool {
 }
 
 /// Makes the next version of Geth the newest one.
-fn release(world: &mut World, exits: bool) {
-    let geth = &mut world.catalogue.clients[0];
+fn release(computer: &mut Computer, exits: bool) {
+    let geth = &mut computer.catalogue.clients[0];
     geth.version.as_mut().unwrap().minor += 1;
     geth.environment = exits.then(|| ("STAND_IN_EXITS".into(), String::new())).into_iter().collect();
-    world.catalogue.counter += 1;
-    world.publisher.publish(&world.catalogue);
+    computer.catalogue.counter += 1;
+    computer.publisher.publish(&computer.catalogue);
 }
 
 fn geth_is(version: &str) -> impl Fn(&ClientsView) -> bool {
@@ -56,83 +56,83 @@ fn geth_is(version: &str) -> impl Fn(&ClientsView) -> bool {
 #[test]
 fn one_command_leads_to_an_attestation_and_a_removal_leaves_only_the_files_of_the_owner() {
     isolated(async {
-        let mut world = World::new(3).await;
-        let home = world.home(0).display().to_string();
-        world.catalogue.clients[0].environment.insert("STAND_IN_TRIES".into(), home);
-        let mut window = world.start(&[]).await;
-        let direct = world.beacon.url();
-        world.start(&["--beacon-node", &direct]).await;
-        assert!(!world.home(0).join("clients-catalogue.json").exists(), "a catalogue was requested unasked");
+        let mut computer = Computer::new(3).await;
+        let home = computer.home(0).display().to_string();
+        computer.catalogue.clients[0].environment.insert("STAND_IN_TRIES".into(), home);
+        let mut window = computer.start(&[]).await;
+        let direct = computer.beacon.url();
+        computer.start(&["--beacon-node", &direct]).await;
+        assert!(!computer.home(0).join("clients-catalogue.json").exists(), "a catalogue was requested unasked");
 
-        world.publisher.served().cuts = true;
-        let told = world.ask(0, "clients install --yes --anyway --folder", Some(&world.clients(0)));
+        computer.publisher.served().cuts = true;
+        let told = computer.ask(0, "clients install --yes --anyway --folder", Some(&computer.clients(0)));
         assert!(told.starts_with("exit status: 0") && told.contains("Geth 1.0.0, running, 7 peers"), "{told}");
         let half = archive("geth-linux/geth", &stand_in()).len() / 2;
-        assert_eq!(world.publisher.served().offsets, [0, half, 0], "the interrupted download resumes");
+        assert_eq!(computer.publisher.served().offsets, [0, half, 0], "the interrupted download resumes");
         // Two of the three operators run, and both are needed.
         until("an included attestation", || {
-            let chain = world.chain.lock();
+            let chain = computer.chain.lock();
             let validator = chain.validators().next().unwrap_or(ValidatorIndex::new(0));
             chain.has_attested(validator, chain.spec().epoch_of(chain.head()).saturating_sub(1))
         })
         .await;
         assert!(ready(&mut window).await.node.clients.unwrap().confined);
-        assert!(world.log("execution").contains(r#"can reach ["system"]"#), "{}", world.log("execution"));
+        assert!(computer.log("execution").contains(r#"can reach ["system"]"#), "{}", computer.log("execution"));
 
-        std::fs::write(world.clients(0).join("data/notes.txt"), "mine").unwrap();
-        let refused = world.ask(0, "clients remove", None);
+        std::fs::write(computer.clients(0).join("data/notes.txt"), "mine").unwrap();
+        let refused = computer.ask(0, "clients remove", None);
         assert!(refused.contains("Nothing was changed") && refused.contains("family"), "{refused}");
-        world.succeeds(0, "clients remove --yes");
+        computer.succeeds(0, "clients remove --yes");
         assert_eq!(
-            [names_in(&world.clients(0)), names_in(&world.clients(0).join("data"))],
+            [names_in(&computer.clients(0)), names_in(&computer.clients(0).join("data"))],
             [["data"], ["notes.txt"]]
         );
-        assert!(!world.own_folder(0).exists());
-        assert!(!std::fs::read_to_string(world.home(0).join("settings.toml")).unwrap().contains("5052"));
+        assert!(!computer.own_folder(0).exists());
+        assert!(!std::fs::read_to_string(computer.home(0).join("settings.toml")).unwrap().contains("5052"));
     });
 }
 
 #[test]
 fn clients_survive_the_node_and_stop_cleanly_unless_they_are_killed() {
     isolated(async {
-        let mut world = World::new(3).await;
-        let mut window = world.start(&[]).await;
-        world.install(0);
+        let mut computer = Computer::new(3).await;
+        let mut window = computer.start(&[]).await;
+        computer.install(0);
         ready(&mut window).await;
-        world.succeeds(0, "restart --yes");
-        let mut window = world.window(0).await;
+        computer.succeeds(0, "restart --yes");
+        let mut window = computer.window(0).await;
         ready(&mut window).await;
         // The beacon node has moved to its port after the confirmation.
-        assert_eq!([world.starts("execution").len(), world.starts("consensus").len()], [1, 2]);
+        assert_eq!([computer.starts("execution").len(), computer.starts("consensus").len()], [1, 2]);
 
-        let told = world.succeeds(0, "clients stop --yes");
-        assert!(told.contains("are stopped") && !runs(&world.starts("execution")[0]), "{told}");
-        world.succeeds(0, "clients start");
-        until("a second start", || world.starts("execution").len() == 2).await;
+        let told = computer.succeeds(0, "clients stop --yes");
+        assert!(told.contains("are stopped") && !runs(&computer.starts("execution")[0]), "{told}");
+        computer.succeeds(0, "clients start");
+        until("a second start", || computer.starts("execution").len() == 2).await;
         works("pkill -KILL -f -- --while-needed").unwrap();
-        until("a start by the next supervisor", || world.starts("execution").len() == 3).await;
-        assert!(!world.log("execution").contains("Unclean"), "{}", world.log("execution"));
+        until("a start by the next supervisor", || computer.starts("execution").len() == 3).await;
+        assert!(!computer.log("execution").contains("Unclean"), "{}", computer.log("execution"));
 
-        works(&format!("kill -KILL {}", world.starts("execution")[2])).unwrap();
-        until("the return of a killed client", || world.starts("execution").len() == 4).await;
-        assert!(world.log("execution").contains("Unclean"));
+        works(&format!("kill -KILL {}", computer.starts("execution")[2])).unwrap();
+        until("the return of a killed client", || computer.starts("execution").len() == 4).await;
+        assert!(computer.log("execution").contains("Unclean"));
 
-        world.nodes[0].kill();
-        world.succeeds(0, "clients stop");
-        assert!(!runs(&world.starts("execution")[3]));
+        computer.nodes[0].kill();
+        computer.succeeds(0, "clients stop");
+        assert!(!runs(&computer.starts("execution")[3]));
     });
 }
 
 #[test]
 fn node_that_is_killed_at_each_step_of_an_installation_and_an_update_names_only_complete_programs() {
     isolated(async {
-        let mut world = World::new(3).await;
-        world.start(&[]).await;
-        let record = world.home(0).join("clients.json");
-        let programs = world.own_folder(0).join("programs");
-        let downloads = world.own_folder(0).join("downloads");
+        let mut computer = Computer::new(3).await;
+        computer.start(&[]).await;
+        let record = computer.home(0).join("clients.json");
+        let programs = computer.own_folder(0).join("programs");
+        let downloads = computer.own_folder(0).join("downloads");
         let state = || (std::fs::read(&record).unwrap(), names_in(&programs), names_in(&downloads));
-        world.install(0);
+        computer.install(0);
         for version in ["1.0.0", "1.1.0"] {
             let ordered = || {
                 let stored: serde_json::Value =
@@ -140,23 +140,23 @@ fn node_that_is_killed_at_each_step_of_an_installation_and_an_update_names_only_
                 stored["launches"]["execution"]["program"].as_str().map(std::path::PathBuf::from)
             };
             while !ordered().is_some_and(|program| program.to_string_lossy().contains(version)) {
-                world.nodes.pop().unwrap().kill();
+                computer.nodes.pop().unwrap().kill();
                 assert!(ordered().is_none_or(|program| std::fs::read(program).unwrap() == stand_in()));
                 for folder in names_in(&programs).into_iter().map(|name| programs.join(name)) {
                     assert_eq!(std::fs::read(folder.join(&names_in(&folder)[0])).unwrap(), stand_in());
                 }
                 let before = state();
-                world.start(&[]).await;
+                computer.start(&[]).await;
                 until("the next step", || state() != before).await;
             }
-            clients_are(&mut world.window(0).await, "running clients", geth_is(version)).await;
+            clients_are(&mut computer.window(0).await, "running clients", geth_is(version)).await;
             if version == "1.0.0" {
-                release(&mut world, false);
-                world.succeeds(0, "clients update --now --yes");
+                release(&mut computer, false);
+                computer.succeeds(0, "clients update --now --yes");
             }
         }
         assert_eq!(
-            names_in(&world.clients(0).join("data")).iter().filter(|name| name.starts_with("geth")).count(),
+            names_in(&computer.clients(0).join("data")).iter().filter(|name| name.starts_with("geth")).count(),
             1
         );
     });
@@ -166,28 +166,28 @@ fn node_that_is_killed_at_each_step_of_an_installation_and_an_update_names_only_
 #[test]
 fn changed_byte_archive_that_leaves_its_folder_and_older_catalogue_install_nothing() {
     isolated(async {
-        let mut world = World::new(3).await;
+        let mut computer = Computer::new(3).await;
         let mut changed = archive("geth-linux/geth", &stand_in());
         changed[5_000] ^= 1;
-        world.publisher.served().files.insert("/files/geth.tar.gz".into(), changed.into());
-        let mut window = world.start(&[]).await;
-        world.install(0);
+        computer.publisher.served().files.insert("/files/geth.tar.gz".into(), changed.into());
+        let mut window = computer.start(&[]).await;
+        computer.install(0);
         assert!(alert(&mut window, "client_fails").await.contains("differs from the published one"));
-        assert_eq!(names_in(&world.own_folder(0).join("programs")), [""; 0]);
+        assert_eq!(names_in(&computer.own_folder(0).join("programs")), [""; 0]);
 
-        let leaves = world.publisher.file("other.tar.gz", archive("../../../geth", &stand_in()));
-        world.catalogue.clients[0].files.insert(this_system(), leaves);
-        let mut window = world.start(&[]).await;
-        world.install(1);
+        let leaves = computer.publisher.file("other.tar.gz", archive("../../../geth", &stand_in()));
+        computer.catalogue.clients[0].files.insert(this_system(), leaves);
+        let mut window = computer.start(&[]).await;
+        computer.install(1);
         assert!(alert(&mut window, "client_fails").await.contains("leaves the folder"));
         assert!(
-            names_in(&world.own_folder(1).join("programs")).is_empty()
-                && !world.own_folder(1).join("geth").exists()
+            names_in(&computer.own_folder(1).join("programs")).is_empty()
+                && !computer.own_folder(1).join("geth").exists()
         );
 
-        world.catalogue.counter -= 1;
-        world.publisher.publish(&world.catalogue);
-        let refused = world.ask(0, "clients update", None);
+        computer.catalogue.counter -= 1;
+        computer.publisher.publish(&computer.catalogue);
+        let refused = computer.ask(0, "clients update", None);
         assert!(refused.starts_with("exit status: 1") && refused.contains("older"), "{refused}");
     });
 }
@@ -196,26 +196,26 @@ fn changed_byte_archive_that_leaves_its_folder_and_older_catalogue_install_nothi
 #[test]
 fn provider_on_another_chain_is_named_and_its_beacon_node_stays_unused() {
     isolated(async {
-        let mut world = World::new(3).await;
+        let mut computer = Computer::new(3).await;
         // Whichever provider is first, only the liar has a state.
-        let honest = ["d", "e", "f"].map(|name| world.publisher.provider(name, world.real, false));
-        let liar = world.publisher.provider("liar", FORGED, true);
-        world.catalogue.networks[0].providers = honest.into_iter().chain([liar.clone()]).collect();
+        let honest = ["d", "e", "f"].map(|name| computer.publisher.provider(name, computer.real, false));
+        let liar = computer.publisher.provider("liar", FORGED, true);
+        computer.catalogue.networks[0].providers = honest.into_iter().chain([liar.clone()]).collect();
         // The owner has had another beacon node on the same port.
-        let mut window = world.start(&["--beacon-node", "http://localhost:5052"]).await;
-        world.install(0);
+        let mut window = computer.start(&["--beacon-node", "http://localhost:5052"]).await;
+        computer.install(0);
         let text = alert(&mut window, "checkpoint_unconfirmed").await;
         assert!(text.contains(&format!("comes from {liar}.")), "{text}");
         let answer = [5052, 5054].map(|port| std::net::TcpStream::connect(("127.0.0.1", port)).is_ok());
         assert_eq!(answer, [false, true], "the beacon node listens on another port than that of the settings");
 
         for name in ["d", "e", "f"] {
-            world.publisher.provider(name, world.real, true);
+            computer.publisher.provider(name, computer.real, true);
         }
-        world.succeeds(0, "clients resync consensus --yes");
+        computer.succeeds(0, "clients resync consensus --yes");
         ready(&mut window).await;
         wait_for_view(&mut window, "a beacon node in use", uses_beacon_node).await;
-        assert_eq!(names_in(&world.clients(0).join("data")).len(), 2, "old data remains");
+        assert_eq!(names_in(&computer.clients(0).join("data")).len(), 2, "old data remains");
     });
 }
 
@@ -223,26 +223,26 @@ fn provider_on_another_chain_is_named_and_its_beacon_node_stays_unused() {
 #[test]
 fn other_operators_expose_a_chain_on_which_all_providers_agree_and_confirm_the_real_one_alone() {
     isolated(async {
-        let mut world = World::new(3).await;
-        let direct = world.beacon.url();
+        let mut computer = Computer::new(3).await;
+        let direct = computer.beacon.url();
         let providers = ["a", "b", "c"];
-        let named = providers.map(|name| world.publisher.provider(name, FORGED, true));
-        let mut window = world.start(&[]).await;
+        let named = providers.map(|name| computer.publisher.provider(name, FORGED, true));
+        let mut window = computer.start(&[]).await;
         for _ in 1..3 {
-            let mut other = world.start(&["--beacon-node", &direct]).await;
+            let mut other = computer.start(&["--beacon-node", &direct]).await;
             wait_for_view(&mut other, "a beacon node in use", uses_beacon_node).await;
         }
-        world.install(0);
+        computer.install(0);
         let text = alert(&mut window, "checkpoint_unconfirmed").await;
         assert!(named.iter().all(|provider| text.contains(provider)), "{text}");
-        let mut window = world.kill_and_start(0).await;
+        let mut window = computer.kill_and_start(0).await;
         assert_eq!(alert(&mut window, "checkpoint_unconfirmed").await, text);
 
         for name in providers {
-            world.publisher.provider(name, world.real, true);
+            computer.publisher.provider(name, computer.real, true);
         }
-        world.publisher.served().files.retain(|path, _| !path.contains("beacon/blocks"));
-        world.succeeds(0, "clients resync consensus --yes");
+        computer.publisher.served().files.retain(|path, _| !path.contains("beacon/blocks"));
+        computer.succeeds(0, "clients resync consensus --yes");
         ready(&mut window).await;
     });
 }
@@ -250,58 +250,63 @@ fn other_operators_expose_a_chain_on_which_all_providers_agree_and_confirm_the_r
 #[test]
 fn clients_replace_a_beacon_node_that_has_died_without_a_restart_by_the_owner() {
     isolated(async {
-        let mut world = World::new(3).await;
-        let direct = world.beacon.url();
+        let mut computer = Computer::new(3).await;
+        let direct = computer.beacon.url();
         wait_for_view(
-            &mut world.start(&["--beacon-node", &direct]).await,
+            &mut computer.start(&["--beacon-node", &direct]).await,
             "a beacon node in use",
             uses_beacon_node,
         )
         .await;
-        let file = world.home(0).join("settings.toml");
+        let file = computer.home(0).join("settings.toml");
         let settings = std::fs::read_to_string(&file).unwrap();
         std::fs::write(file, format!("beacon-nodes = [\"http://127.0.0.1:9\"]\n{settings}")).unwrap();
-        let mut window = world.kill_and_start(0).await;
+        let mut window = computer.kill_and_start(0).await;
         wait_for_view(&mut window, "the known chain", |view| view.network.is_some()).await;
-        world.install(0);
-        until("a beacon node in use", || world.ask(0, "status --json", None).contains(r#""state": "ready""#))
-            .await;
+        computer.install(0);
+        until("a beacon node in use", || {
+            computer.ask(0, "status --json", None).contains(r#""state": "ready""#)
+        })
+        .await;
     });
 }
 
 #[test]
 fn clients_stop_at_nine_gib_and_return_with_more_space_and_an_update_waits_for_it() {
     isolated(async {
-        let mut world = World::new(3).await;
-        let mut window = world.start(&[]).await;
+        let mut computer = Computer::new(3).await;
+        let mut window = computer.start(&[]).await;
         // A computer with one disk.
-        let [shared, own] = [world.disk().join("own"), world.own_folder(0)];
+        let [shared, own] = [computer.disk().join("own"), computer.own_folder(0)];
         [&shared, &own].into_iter().for_each(|folder| std::fs::create_dir(folder).unwrap());
         works(&format!("mount --bind {} {}", shared.display(), own.display())).unwrap();
-        world.resize_disk(9);
-        let refused = world.ask(0, "clients install --yes --anyway --folder", Some(&world.clients(0)));
-        assert!(refused.contains("need 10 GiB, and 9 GiB are free") && !world.clients(0).exists(), "{refused}");
-        world.resize_disk(12);
-        world.install(0);
+        computer.resize_disk(9);
+        let refused = computer.ask(0, "clients install --yes --anyway --folder", Some(&computer.clients(0)));
+        assert!(
+            refused.contains("need 10 GiB, and 9 GiB are free") && !computer.clients(0).exists(),
+            "{refused}"
+        );
+        computer.resize_disk(12);
+        computer.install(0);
         ready(&mut window).await;
 
-        world.resize_disk(9);
+        computer.resize_disk(9);
         assert!(alert(&mut window, "clients_disk").await.contains("Hearth has stopped the clients"));
         clients_are(&mut window, "stopped clients", |view| view.clients.iter().all(|client| !client.running))
             .await;
-        world.resize_disk(1);
+        computer.resize_disk(1);
 
         clients_are(&mut window, "a full disk", |view| view.free_gib == Some(0)).await;
-        release(&mut world, false);
-        world.succeeds(0, "clients update --now --yes");
+        release(&mut computer, false);
+        computer.succeeds(0, "clients update --now --yes");
         assert_eq!(
-            names_in(&world.own_folder(0).join("programs")).len(),
+            names_in(&computer.own_folder(0).join("programs")).len(),
             2,
             "nothing is unpacked on a full disk"
         );
-        world.resize_disk(16);
+        computer.resize_disk(16);
         clients_are(&mut window, "the new version", geth_is("1.1.0")).await;
-        assert!(!world.log("execution").contains("Unclean"));
+        assert!(!computer.log("execution").contains("Unclean"));
         works(&format!("umount --lazy {}", own.display())).unwrap();
     });
 }
@@ -309,64 +314,64 @@ fn clients_stop_at_nine_gib_and_return_with_more_space_and_an_update_waits_for_i
 #[test]
 fn download_of_the_owner_is_replaced_by_one_of_the_catalogue_which_warns_of_a_fork() {
     isolated(async {
-        let mut world = World::new(3).await;
+        let mut computer = Computer::new(3).await;
         let from_ms = hearth_home::clock::now().get() + 10 * 86_400_000 + 3_600_000;
-        world.catalogue.networks[0].forks.push(Fork { name: "heze".into(), from_ms });
-        world.catalogue.clients[1].forks.push("heze".into());
-        let own = world.home(1).join("geth");
+        computer.catalogue.networks[0].forks.push(Fork { name: "heze".into(), from_ms });
+        computer.catalogue.clients[1].forks.push("heze".into());
+        let own = computer.home(1).join("geth");
         std::fs::copy(env!("CARGO_BIN_EXE_stand_in"), &own).unwrap();
-        let mut window = world.start(&[]).await;
+        let mut window = computer.start(&[]).await;
         let line = format!("clients install --yes --anyway --program {} --folder", own.display());
-        let told = world.ask(0, &line, Some(&world.clients(0)));
+        let told = computer.ask(0, &line, Some(&computer.clients(0)));
         assert!(told.starts_with("exit status: 0") && told.contains("Geth (your download), running"), "{told}");
 
-        world.succeeds(0, "clients switch geth --yes");
+        computer.succeeds(0, "clients switch geth --yes");
         clients_are(&mut window, "the version of the catalogue", geth_is("1.0.0")).await;
         assert!(
             alert(&mut window, "client_version")
                 .await
                 .contains("Geth does not know the network upgrade heze, which is due in 10 days")
         );
-        world.succeeds(0, "clients remove --yes");
-        assert!(own.exists() && !world.clients(0).exists());
+        computer.succeeds(0, "clients remove --yes");
+        assert!(own.exists() && !computer.clients(0).exists());
     });
 }
 
 #[test]
 fn failed_starts_lead_to_a_way_out_and_an_update_waits_for_an_owner_who_has_turned_updates_off() {
     isolated(async {
-        let mut world = World::new(3).await;
-        let broken = world.publisher.file("reth", b"#!/bin/sh\necho GLIBC not found; exit 1".to_vec());
-        world.catalogue.clients.push(Publisher::recipe("Reth", broken, &[]));
-        world.publisher.served().files.retain(|path, _| !path.ends_with("/state"));
-        let mut window = world.start(&["--no-updates"]).await;
-        let told = world.ask(0, "clients install --yes --anyway --folder", Some(&world.clients(0)));
+        let mut computer = Computer::new(3).await;
+        let broken = computer.publisher.file("reth", b"#!/bin/sh\necho GLIBC not found; exit 1".to_vec());
+        computer.catalogue.clients.push(Publisher::recipe("Reth", broken, &[]));
+        computer.publisher.served().files.retain(|path, _| !path.ends_with("/state"));
+        let mut window = computer.start(&["--no-updates"]).await;
+        let told = computer.ask(0, "clients install --yes --anyway --folder", Some(&computer.clients(0)));
         assert!(told.contains("GLIBC not found") && told.contains("hearth clients switch geth"), "{told}");
 
-        world.succeeds(0, "clients switch geth --yes");
+        computer.succeeds(0, "clients switch geth --yes");
         let says = |words: &'static str| {
             move |view: &ClientsView| view.problems.iter().any(|it| it.reason.contains(words))
         };
         clients_are(&mut window, "the last lines of Prysm", says("the provider has no state")).await;
         for name in ["a", "b", "c"] {
-            world.publisher.provider(name, world.real, true);
+            computer.publisher.provider(name, computer.real, true);
         }
         ready(&mut window).await;
 
-        release(&mut world, false);
-        let told = world.ask(0, "clients update", None);
+        release(&mut computer, false);
+        let told = computer.ask(0, "clients update", None);
         assert!(told.contains("Geth 1.1.0") && told.contains("Nothing was changed"), "{told}");
         assert!(alert(&mut window, "client_version").await.contains("waits for your approval"));
-        world.succeeds(0, "clients switch reth --yes");
+        computer.succeeds(0, "clients switch reth --yes");
         clients_are(&mut window, "a failed switch", says("Geth 1.0.0 stays as it is. Reth does not start"))
             .await;
-        world.succeeds(0, "clients cancel execution");
-        world.succeeds(0, "clients options execution --add --typo=1 --yes");
+        computer.succeeds(0, "clients cancel execution");
+        computer.succeeds(0, "clients options execution --add --typo=1 --yes");
         clients_are(&mut window, "a question", says("does not list --typo")).await;
-        assert_eq!(world.starts("execution").len(), 1);
-        assert!(!names_in(&world.own_folder(0).join("programs")).concat().contains("1.1.0"));
+        assert_eq!(computer.starts("execution").len(), 1);
+        assert!(!names_in(&computer.own_folder(0).join("programs")).concat().contains("1.1.0"));
 
-        world.succeeds(0, "clients update --now --yes");
+        computer.succeeds(0, "clients update --now --yes");
         clients_are(&mut window, "the approved version", geth_is("1.1.0")).await;
     });
 }
@@ -374,22 +379,22 @@ fn failed_starts_lead_to_a_way_out_and_an_update_waits_for_an_owner_who_has_turn
 #[test]
 fn client_that_only_prints_its_help_gives_way_to_the_old_one_with_its_data() {
     isolated(async {
-        let mut world = World::new(3).await;
+        let mut computer = Computer::new(3).await;
         let script = b"#!/bin/sh\ncase \"$*\" in *--help*) exit 0;; esac; echo invalid value; exit 1";
-        let broken = world.publisher.file("reth", script.to_vec());
-        world.catalogue.clients.push(Publisher::recipe("Reth", broken, &[]));
-        let mut window = world.start(&[]).await;
-        world.ask(0, "clients install --client geth --yes --anyway --folder", Some(&world.clients(0)));
+        let broken = computer.publisher.file("reth", script.to_vec());
+        computer.catalogue.clients.push(Publisher::recipe("Reth", broken, &[]));
+        let mut window = computer.start(&[]).await;
+        computer.ask(0, "clients install --client geth --yes --anyway --folder", Some(&computer.clients(0)));
         ready(&mut window).await;
-        let block = world.clients(0).join("data/geth-1/block");
+        let block = computer.clients(0).join("data/geth-1/block");
         std::fs::write(&block, "").unwrap();
 
         let says = |words: &'static str| {
             move |view: &ClientsView| view.problems.iter().any(|it| it.reason.contains(words))
         };
-        world.succeeds(0, "clients switch reth --yes");
+        computer.succeeds(0, "clients switch reth --yes");
         clients_are(&mut window, "a question", says("does not list")).await;
-        world.succeeds(0, "clients proceed execution --yes");
+        computer.succeeds(0, "clients proceed execution --yes");
         clients_are(&mut window, "the last lines of Reth", says("invalid value")).await;
         clients_are(&mut window, "the old client", geth_is("1.0.0")).await;
         ready(&mut window).await;
@@ -402,16 +407,16 @@ fn client_that_only_prints_its_help_gives_way_to_the_old_one_with_its_data() {
 #[ignore = "waits for agreed absences: `cargo xtask test --long` runs it"]
 fn version_that_exits_reaches_one_of_four_operators() {
     isolated(async {
-        let mut world = World::new(4).await;
+        let mut computer = Computer::new(4).await;
         let mut windows = Vec::new();
         for operator in 0..4 {
-            windows.push(world.start(&[]).await);
-            world.install(operator);
+            windows.push(computer.start(&[]).await);
+            computer.install(operator);
             ready(&mut windows[operator]).await;
         }
-        release(&mut world, true);
-        assert_eq!(world.catalogue.clients[0].version, Some(Version::new(1, 1, 0)));
-        (0..4).for_each(|operator| drop(world.succeeds(operator, "clients update")));
+        release(&mut computer, true);
+        assert_eq!(computer.catalogue.clients[0].version, Some(Version::new(1, 1, 0)));
+        (0..4).for_each(|operator| drop(computer.succeeds(operator, "clients update")));
         let mut reached = 0;
         for window in &mut windows {
             let has_failed = |view: &ClientsView| view.clients[0].failed_version.is_some();
@@ -422,6 +427,6 @@ fn version_that_exits_reaches_one_of_four_operators() {
             reached += usize::from(has_failed(&view.node.clients.unwrap()));
         }
         assert_eq!(reached, 1);
-        assert!(world.chain.lock().slashable_pairs().is_empty());
+        assert!(computer.chain.lock().slashable_pairs().is_empty());
     });
 }

@@ -8,7 +8,7 @@ use hearth_api::view::NodeView;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::balances::Account;
 use hearth_sim::http::deposits::DEFAULT_CREDENTIALS;
-use hearth_tests::{Friends, run};
+use hearth_tests::{TestCluster, run};
 use hearth_types::{
     Epoch, ForkName, ForkSchedule, ForkVersion, Gwei, ScheduledFork, Slot, UnixMillis, ValidatorIndex,
 };
@@ -16,8 +16,8 @@ use hearth_types::{
 const ETHER: u64 = 1_000_000_000;
 
 /// Earnings that the first operator sees.
-fn shown(friends: &Friends) -> EarningsView {
-    let home = friends.home(1).display().to_string();
+fn shown(cluster: &TestCluster) -> EarningsView {
+    let home = cluster.home(1).display().to_string();
     let output = run(&["status", "--json", "--data-dir", &home]).stdout;
     // The node is not ready at once.
     let clusters = serde_json::from_slice(&output).map(|view: NodeView| view.clusters).unwrap_or_default();
@@ -25,16 +25,16 @@ fn shown(friends: &Friends) -> EarningsView {
 }
 
 /// Compared votes of the cluster, as the first operator sees them.
-fn compared(friends: &Friends) -> VoteSums {
-    let home = friends.home(1).display().to_string();
+fn compared(cluster: &TestCluster) -> VoteSums {
+    let home = cluster.home(1).display().to_string();
     let output = run(&["performance", "--json", "--data-dir", &home]).stdout;
     serde_json::from_slice(&output).map(|reply: PerformanceReply| reply.after).unwrap_or_default()
 }
 
 /// Sums of all validators on the chain at this time: earnings, withdrawals, deposits and balance.
-fn on_chain(friends: &Friends, at_ms: u64) -> [i64; 4] {
-    let slot = friends.chain.lock().spec().slot_at(UnixMillis::new(at_ms)).expect("after genesis");
-    let state = friends.chain.balances().at(slot).expect("the state is stored");
+fn on_chain(cluster: &TestCluster, at_ms: u64) -> [i64; 4] {
+    let slot = cluster.chain.lock().spec().slot_at(UnixMillis::new(at_ms)).expect("after genesis");
+    let state = cluster.chain.balances().at(slot).expect("the state is stored");
     let sum = |of: fn(&Account) -> i64| state.values().map(of).sum();
     [
         sum(|it| it.earned),
@@ -45,9 +45,9 @@ fn on_chain(friends: &Friends, at_ms: u64) -> [i64; 4] {
 }
 
 /// Difference between an attested and a missed epoch of a validator on the chain.
-fn cost_of_a_miss(friends: &Friends) -> u64 {
-    let balances = friends.chain.balances();
-    let head = friends.head();
+fn cost_of_a_miss(cluster: &TestCluster) -> u64 {
+    let balances = cluster.chain.balances();
+    let head = cluster.head();
     let states: Vec<BTreeMap<ValidatorIndex, Account>> =
         (0..head.get()).filter_map(|slot| balances.at(Slot::new(slot))).collect();
     let changes = states.windows(2).flat_map(|pair| match pair {
@@ -76,21 +76,21 @@ fn with_gloas(mut chain: Chain) -> Chain {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn every_amount_agrees_with_the_chain() {
     // Each slot has one of our validators and 99 others. Three of those are always late.
-    let mut friends = Friends::new(4, (1_000, 4), |chain| with_gloas(chain).with_network(99, 3)).await;
-    let validator = friends.chain.lock().pubkey_of(ValidatorIndex::new(0)).expect("it exists");
-    let deposits = friends.chain.deposits();
+    let mut cluster = TestCluster::new(4, (1_000, 4), |chain| with_gloas(chain).with_network(99, 3)).await;
+    let validator = cluster.chain.lock().pubkey_of(ValidatorIndex::new(0)).expect("it exists");
+    let deposits = cluster.chain.deposits();
     deposits.set_credentials(validator, DEFAULT_CREDENTIALS);
-    friends.start(|_, _| {});
+    cluster.start(|_, _| {});
 
     // The chain pays out rewards in every epoch, so the earnings never stay in the balance.
-    let gained = |friends: &Friends| {
-        let EarningsView { total, .. } = shown(friends);
+    let gained = |cluster: &TestCluster| {
+        let EarningsView { total, .. } = shown(cluster);
         total.gwei > 0 && total.withdrawn > Gwei::new(0)
     };
-    friends.until("the cluster earns", gained).await;
-    let found = shown(&friends);
-    let before = on_chain(&friends, found.since_ms);
-    let now = on_chain(&friends, found.at_ms);
+    cluster.until("the cluster earns", gained).await;
+    let found = shown(&cluster);
+    let before = on_chain(&cluster, found.since_ms);
+    let now = on_chain(&cluster, found.at_ms);
     let balance = found.balance.map(|balance| balance.get().cast_signed());
     assert_eq!(balance, Some(now[3]), "balance");
     let total = [found.total.gwei, found.total.withdrawn.get().cast_signed(), 0];
@@ -102,21 +102,21 @@ async fn every_amount_agrees_with_the_chain() {
     assert_eq!((found.day, found.week), (found.total, found.total), "the chain is some minutes old");
     assert_eq!(found.total.unknown_hours, 0);
     let cost = found.miss.expect("it is known").attestation.get();
-    let expected = cost_of_a_miss(&friends);
+    let expected = cost_of_a_miss(&cluster);
     assert!(cost.abs_diff(expected) < 10, "a miss costs {cost} Gwei, on the chain {expected}");
 
-    deposits.top_up(validator, Gwei::new(ETHER), friends.head());
+    deposits.top_up(validator, Gwei::new(ETHER), cluster.head());
     let known = found.at_ms;
-    let deposited = |friends: &Friends| shown(friends).total.deposited > Gwei::new(0);
-    friends.until("the deposit is seen", deposited).await;
-    let found = shown(&friends);
-    let now = on_chain(&friends, found.at_ms);
+    let deposited = |cluster: &TestCluster| shown(cluster).total.deposited > Gwei::new(0);
+    cluster.until("the deposit is seen", deposited).await;
+    let found = shown(&cluster);
+    let now = on_chain(&cluster, found.at_ms);
     let earned = now[0] - before[0];
     assert_eq!(found.total.estimated, Some(true), "this chain has no deposit queues of past states");
     // The earnings between the two balances around a deposit are an estimate, as if the validator missed nothing.
     // On a busy machine, balances are read less often, and duties are missed.
     let epoch = |at_ms: u64| {
-        let chain = friends.chain.lock();
+        let chain = cluster.chain.lock();
         let slot = chain.spec().slot_at(UnixMillis::new(at_ms)).expect("after genesis");
         chain.spec().epoch_of(slot).get()
     };
@@ -127,8 +127,8 @@ async fn every_amount_agrees_with_the_chain() {
     let moved = found.total.deposited.get().cast_signed() - found.total.withdrawn.get().cast_signed();
     assert_eq!(before[3] + found.total.gwei + moved, now[3], "every Gwei of the balance is explained");
 
-    friends.until("rewards are known", |friends| compared(friends).rewarded > 0).await;
-    let VoteSums { votes, on_time, network_votes, network_on_time, earned, ideal, .. } = compared(&friends);
+    cluster.until("rewards are known", |cluster| compared(cluster).rewarded > 0).await;
+    let VoteSums { votes, on_time, network_votes, network_on_time, earned, ideal, .. } = compared(&cluster);
     assert!(votes > 0 && on_time <= votes, "{on_time} of {votes} votes on time");
     assert_eq!((network_votes, network_on_time), (100 * votes, 96 * votes + on_time));
     assert!(ideal > 0 && earned <= ideal, "{earned} of {ideal} Gwei");

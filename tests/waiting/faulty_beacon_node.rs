@@ -13,8 +13,8 @@ use hearth_crypto::PublicKey;
 use hearth_sim::chain::{Chain, Rejection};
 use hearth_sim::http::{Server, SharedChain};
 use hearth_tests::{
-    Friends, GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, create_cluster, new_chain, node_commands,
-    output_text, pubkeys, run,
+    GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, TestCluster, create_cluster, new_chain,
+    node_commands, output_text, pubkeys, run,
 };
 use hearth_types::{Epoch, Slot, ValidatorPubkey, unsigned_attestation};
 use serde_json::{Value, json};
@@ -148,48 +148,48 @@ async fn only_real_duties_are_signed_with_a_faulty_beacon_node() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn false_source_or_target_leads_to_no_slashable_votes() {
-    let mut friends = Friends::new(OPERATORS, (1_000, SLOTS_PER_EPOCH), |chain| chain).await;
-    let chain = friends.chain.clone();
-    let address = friends.url.trim_start_matches("http://").to_owned();
+    let mut cluster = TestCluster::new(OPERATORS, (1_000, SLOTS_PER_EPOCH), |chain| chain).await;
+    let chain = cluster.chain.clone();
+    let address = cluster.url.trim_start_matches("http://").to_owned();
     let proxy = Arc::new(FaultyProxy { chain, address, state: Mutex::default() });
     let mut urls = Vec::new();
     for operator in 0..OPERATORS {
         urls.push(proxy.start(operator).await);
     }
-    friends.start_at(|number| &urls[usize::from(number) - 1], |_, _| {});
+    cluster.start_at(|number| &urls[usize::from(number) - 1], |_, _| {});
     // A vote with the first source surrounds each of these.
     let later = Slot::new(2 * SLOTS_PER_EPOCH);
-    let all_have_voted = |friends: &Friends| {
+    let all_have_voted = |cluster: &TestCluster| {
         let voters: BTreeSet<_> =
-            friends.votes_since(later).into_iter().map(|(_, validator)| validator).collect();
+            cluster.votes_since(later).into_iter().map(|(_, validator)| validator).collect();
         voters.len() == OPERATORS
     };
-    friends.until("all have voted with a later source", all_have_voted).await;
+    cluster.until("all have voted with a later source", all_have_voted).await;
 
-    let is_received = |_: &Friends| proxy.state().received_by.len() == OPERATORS;
+    let is_received = |_: &TestCluster| proxy.state().received_by.len() == OPERATORS;
     let old_source = (VOTE, Fault::Checkpoint(["source", "epoch"], "0"));
     for moment in ["while they run", "after a restart"] {
         proxy.set_fault(Some(old_source));
-        friends.until("all have received an old source", is_received).await;
-        let from = friends.epochs_pass(3).await;
-        assert_eq!(friends.votes_since(from), [], "{moment}");
+        cluster.until("all have received an old source", is_received).await;
+        let from = cluster.epochs_pass(3).await;
+        assert_eq!(cluster.votes_since(from), [], "{moment}");
         assert_eq!(proxy.state().rejected, Vec::<String>::new(), "{moment}");
-        friends.restart(&[1, 2, 3, 4]);
+        cluster.restart(&[1, 2, 3, 4]);
     }
     // After epochs without a vote, all wait at first.
     proxy.set_fault(None);
-    let honest_from = friends.head();
-    friends.until("they vote again", |friends| !friends.votes_since(honest_from).is_empty()).await;
+    let honest_from = cluster.head();
+    cluster.until("they vote again", |cluster| !cluster.votes_since(honest_from).is_empty()).await;
     let other_target = (VOTE, Fault::Checkpoint(["target", "root"], OTHER_ROOT));
     for moment in ["after a restart", "after another"] {
         proxy.set_fault(Some(other_target));
-        friends.until("all have received another target", is_received).await;
+        cluster.until("all have received another target", is_received).await;
         // Within an epoch in which some have voted for it.
-        friends.restart(&[1, 2, 3, 4]);
+        cluster.restart(&[1, 2, 3, 4]);
         proxy.set_fault(None);
-        let honest_from = friends.head();
-        friends.until("a vote is included", |friends| !friends.votes_since(honest_from).is_empty()).await;
-        assert_eq!(friends.chain.lock().slashable_pairs(), [], "{moment}");
+        let honest_from = cluster.head();
+        cluster.until("a vote is included", |cluster| !cluster.votes_since(honest_from).is_empty()).await;
+        assert_eq!(cluster.chain.lock().slashable_pairs(), [], "{moment}");
     }
 }
 

@@ -12,8 +12,8 @@ use hearth_sim::http::{Server, SharedChain, now};
 use hearth_testkit::LATE;
 use hearth_tests::signing_client::read_shares;
 use hearth_tests::{
-    BURN_ADDRESS, Friends, GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, create_cluster, new_chain,
-    node_commands, output_text, pubkeys, run,
+    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, TestCluster, create_cluster,
+    new_chain, node_commands, output_text, pubkeys, run,
 };
 use hearth_types::{
     ExecutionAddress, ForkVersion, ShareIndex, SignedObject, Slot, ValidatorIndex, ValidatorPubkey,
@@ -27,81 +27,82 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// Waits until four blocks since a slot pay this account, so that each operator has led once. Returns the other
 /// accounts that were paid.
 async fn blocks_pay(
-    friends: &mut Friends,
+    cluster: &mut TestCluster,
     from: Slot,
     account: ExecutionAddress,
 ) -> BTreeSet<ExecutionAddress> {
-    let paid = |friends: &Friends| -> Vec<ExecutionAddress> {
-        let chain = friends.chain.lock();
+    let paid = |cluster: &TestCluster| -> Vec<ExecutionAddress> {
+        let chain = cluster.chain.lock();
         (from.get()..=chain.head().get()).filter_map(|slot| chain.paid_in(Slot::new(slot))).collect()
     };
-    let each_has_led = |friends: &Friends| paid(friends).iter().filter(|paid| **paid == account).count() >= 4;
-    friends.until(&format!("blocks pay {account}"), each_has_led).await;
-    paid(friends).into_iter().filter(|paid| *paid != account).collect()
+    let each_has_led =
+        |cluster: &TestCluster| paid(cluster).iter().filter(|paid| **paid == account).count() >= 4;
+    cluster.until(&format!("blocks pay {account}"), each_has_led).await;
+    paid(cluster).into_iter().filter(|paid| *paid != account).collect()
 }
 
 // Shows: fees-by-threshold
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn fee_recipient_changes_once_enough_operators_agree() {
-    let mut friends = Friends::new(4, (2_000, 2), Chain::with_all_duties).await;
-    friends.start(|_, _| {});
+    let mut cluster = TestCluster::new(4, (2_000, 2), Chain::with_all_duties).await;
+    cluster.start(|_, _| {});
     let agreed: ExecutionAddress = BURN_ADDRESS.parse().expect("an address");
     let wanted: ExecutionAddress = WANTED.parse().expect("an address");
-    let others = blocks_pay(&mut friends, Slot::new(0), agreed).await;
+    let others = blocks_pay(&mut cluster, Slot::new(0), agreed).await;
     assert_eq!(others, BTreeSet::new(), "blocks pay the address in the lock");
-    let paid = |friends: &Friends, number: u8| friends.ask(number, &["fee-recipient"]);
-    let want = |friends: &Friends, number: u8, address: &str| {
-        friends.ask(number, &["fee-recipient", address, "--yes"])
+    let paid = |cluster: &TestCluster, number: u8| cluster.ask(number, &["fee-recipient"]);
+    let want = |cluster: &TestCluster, number: u8, address: &str| {
+        cluster.ask(number, &["fee-recipient", address, "--yes"])
     };
 
-    let mistyped = want(&friends, 1, &WANTED.replace("5aAe", "5aAf"));
+    let mistyped = want(&cluster, 1, &WANTED.replace("5aAe", "5aAf"));
     let is_refused = !mistyped.starts_with("exit status: 0") && mistyped.contains("checksum");
     assert!(is_refused, "an address with a wrong letter is accepted: {mistyped}");
     // A folder in place of the file makes storing fail.
-    let file = friends.home(1).join("fee-recipient.signed");
+    let file = cluster.home(1).join("fee-recipient.signed");
     std::fs::create_dir_all(file.join("in the way")).expect("the folder is ours");
-    let unstored = want(&friends, 1, WANTED);
+    let unstored = want(&cluster, 1, WANTED);
     assert!(!unstored.starts_with("exit status: 0") && unstored.contains("free space"), "{unstored}");
-    assert!(!paid(&friends, 1).contains("by operator 1"), "a proposal that is not stored is not made");
+    assert!(!paid(&cluster, 1).contains("by operator 1"), "a proposal that is not stored is not made");
     std::fs::remove_dir_all(&file).expect("the folder is ours");
     for (number, wanted_by) in [(1, "by operator 1;"), (2, "by operator 1, 2;")] {
-        let noted = want(&friends, number, WANTED);
+        let noted = want(&cluster, number, WANTED);
         assert!(noted.contains(&format!("Noted: {number} of the 3")), "two operators are not enough: {noted}");
         for operator in 1..=4 {
-            friends
-                .until("every operator shows it", |friends| paid(friends, operator).contains(wanted_by))
+            cluster
+                .until("every operator shows it", |cluster| paid(cluster, operator).contains(wanted_by))
                 .await;
         }
     }
-    let since = friends.head();
-    let others = blocks_pay(&mut friends, since, agreed).await;
-    assert_eq!(others, BTreeSet::new(), "two operators changed the address: {}", paid(&friends, 3));
+    let since = cluster.head();
+    let others = blocks_pay(&mut cluster, since, agreed).await;
+    assert_eq!(others, BTreeSet::new(), "two operators changed the address: {}", paid(&cluster, 3));
 
-    let enough = want(&friends, 4, WANTED);
+    let enough = want(&cluster, 4, WANTED);
     assert!(enough.contains("Enough operators agree"), "three are enough: {enough}");
-    let pays = |friends: &Friends| paid(friends, 3).contains(&format!("Fee recipient: {WANTED}"));
-    friends.until("operator 3, which made no proposal, has the new address", pays).await;
-    let is_filed = |friends: &Friends| {
-        let file = std::fs::read_to_string(friends.home(3).join(OVERRIDES_FILE)).unwrap_or_default();
+    let pays = |cluster: &TestCluster| paid(cluster, 3).contains(&format!("Fee recipient: {WANTED}"));
+    cluster.until("operator 3, which made no proposal, has the new address", pays).await;
+    let is_filed = |cluster: &TestCluster| {
+        let file = std::fs::read_to_string(cluster.home(3).join(OVERRIDES_FILE)).unwrap_or_default();
         file.to_lowercase().contains(&WANTED.to_lowercase())
     };
-    friends.until("the file for operators with Charon has the new address", is_filed).await;
-    let since = friends.head();
-    blocks_pay(&mut friends, since, wanted).await;
-    friends.restart(&[3]);
-    friends.until("it has the new address after a restart", pays).await;
+    cluster.until("the file for operators with Charon has the new address", is_filed).await;
+    let since = cluster.head();
+    blocks_pay(&mut cluster, since, wanted).await;
+    cluster.restart(&[3]);
+    cluster.until("it has the new address after a restart", pays).await;
     // Blocks that were decided before are included by then.
-    let since = friends.head().saturating_add(2);
-    let others = blocks_pay(&mut friends, since, wanted).await;
+    let since = cluster.head().saturating_add(2);
+    let others = blocks_pay(&mut cluster, since, wanted).await;
     assert_eq!(others, BTreeSet::new(), "after a restart");
 }
 
 /// File with which operators of Charon change the fee recipient of all validators.
-fn file_of_charon(friends: &Friends, fee_recipient: ExecutionAddress) -> Vec<u8> {
+fn file_of_charon(cluster: &TestCluster, fee_recipient: ExecutionAddress) -> Vec<u8> {
     let genesis: ForkVersion = GENESIS_FORK_VERSION.parse().expect("a version");
     let shares: Vec<(ShareIndex, Vec<SecretKey>)> = (1..=3)
-        .map(|number| (ShareIndex::new(number).expect("an operator"), read_shares(&friends.home(number))))
+        .map(|number| (ShareIndex::new(number).expect("an operator"), read_shares(&cluster.home(number))))
         .collect();
     let registration = |(position, pubkey): (usize, ValidatorPubkey)| {
         let of_validator: Vec<_> =
@@ -111,28 +112,28 @@ fn file_of_charon(friends: &Friends, fee_recipient: ExecutionAddress) -> Vec<u8>
         let message = ValidatorRegistration { fee_recipient, gas_limit: 36_000_000, timestamp_s, pubkey };
         SignedObject { signature: secret.sign(&message.signing_root(genesis)).to_bytes(), message }
     };
-    let registrations: Vec<_> = pubkeys(friends.folder()).into_iter().enumerate().map(registration).collect();
+    let registrations: Vec<_> = pubkeys(cluster.folder()).into_iter().enumerate().map(registration).collect();
     write_overrides(&registrations)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn fee_recipient_follows_the_file_of_charon_while_nodes_run() {
-    let mut friends = Friends::new(4, (2_000, 2), Chain::with_all_duties).await;
+    let mut cluster = TestCluster::new(4, (2_000, 2), Chain::with_all_duties).await;
     let agreed: ExecutionAddress = BURN_ADDRESS.parse().expect("an address");
     let wanted: ExecutionAddress = WANTED.parse().expect("an address");
-    let file = file_of_charon(&friends, wanted);
-    friends.start(|_, _| {});
-    let others = blocks_pay(&mut friends, Slot::new(0), agreed).await;
+    let file = file_of_charon(&cluster, wanted);
+    cluster.start(|_, _| {});
+    let others = blocks_pay(&mut cluster, Slot::new(0), agreed).await;
     assert_eq!(others, BTreeSet::new(), "blocks pay the address in the lock");
     for number in 1..=4 {
-        std::fs::write(friends.home(number).join(OVERRIDES_FILE), &file).expect("the folder is ours");
+        std::fs::write(cluster.home(number).join(OVERRIDES_FILE), &file).expect("the folder is ours");
     }
-    let since = friends.head();
-    blocks_pay(&mut friends, since, wanted).await;
+    let since = cluster.head();
+    blocks_pay(&mut cluster, since, wanted).await;
     // Blocks that were decided before are included by then.
-    let since = friends.head().saturating_add(2);
-    let others = blocks_pay(&mut friends, since, wanted).await;
+    let since = cluster.head().saturating_add(2);
+    let others = blocks_pay(&mut cluster, since, wanted).await;
     assert_eq!(others, BTreeSet::new(), "blocks still pay the address in the lock");
 }
 

@@ -9,7 +9,7 @@ use hearth_api::client::Client;
 use hearth_api::history::{HistoryReply, HistoryRequest};
 use hearth_api::message::Role;
 use hearth_testkit::LATE;
-use hearth_tests::Friends;
+use hearth_tests::TestCluster;
 use hearth_types::Slot;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -40,19 +40,19 @@ impl Drop for Immutable {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn attestations_continue_with_one_operator_offline_and_one_that_cannot_create_files() {
-    let mut friends = Friends::new(4, (1_000, 4), |chain| chain).await;
-    friends.start(|_, _| {});
-    let signs = |friends: &Friends| friends.ask(4, &["status"]).contains("oldest first: ooo");
-    friends.until("it signs", signs).await;
-    let folder = Immutable(friends.home(4));
+    let mut cluster = TestCluster::new(4, (1_000, 4), |chain| chain).await;
+    cluster.start(|_, _| {});
+    let signs = |cluster: &TestCluster| cluster.ask(4, &["status"]).contains("oldest first: ooo");
+    cluster.until("it signs", signs).await;
+    let folder = Immutable(cluster.home(4));
     if !folder.set("+i") {
         return hearth_testkit::skip("chattr +i needs root, and a file system with attributes");
     }
     assert!(std::fs::write(folder.0.join("new"), "").is_err());
-    friends.ask_to_stop(3);
-    friends.has_stopped(3);
-    let from = friends.head().saturating_add(2);
-    friends.until("attestations continue", |friends| friends.votes_since(from).len() >= 8).await;
+    cluster.ask_to_stop(3);
+    cluster.has_stopped(3);
+    let from = cluster.head().saturating_add(2);
+    cluster.until("attestations continue", |cluster| cluster.votes_since(from).len() >= 8).await;
 }
 
 /// Starts a proxy to a beacon node that rejects requests for attester duties while `rejects` is set.
@@ -88,40 +88,40 @@ async fn forward(mut near: TcpStream, to: &str, rejects: &AtomicBool) -> std::io
     near.write_all(&answer).await
 }
 
-async fn history(friends: &Friends, number: u8) -> HistoryReply {
-    let mut window = Client::connect(&friends.home(number), Role::Window).await.expect("the node responds");
+async fn history(cluster: &TestCluster, number: u8) -> HistoryReply {
+    let mut window = Client::connect(&cluster.home(number), Role::Window).await.expect("the node responds");
     window.history(HistoryRequest::default()).await.expect("it has a history")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn duties_that_no_beacon_node_reports_have_their_results_from_the_chain() {
-    let mut friends = Friends::new(4, (1_000, 4), |chain| chain).await;
+    let mut cluster = TestCluster::new(4, (1_000, 4), |chain| chain).await;
     let one = Arc::new(AtomicBool::new(false));
     let others = Arc::new(AtomicBool::new(false));
-    let of_one = start_proxy(&friends.url, Arc::clone(&one)).await;
-    let of_others = start_proxy(&friends.url, Arc::clone(&others)).await;
-    friends.start_at(|number| if number == 4 { &of_one } else { &of_others }, |_, _| {});
-    friends.until("all sign", |friends| friends.ask(4, &["status"]).contains("ooo ")).await;
-    friends.epochs_pass(3).await;
-    let before = history(&friends, 4).await.total;
+    let of_one = start_proxy(&cluster.url, Arc::clone(&one)).await;
+    let of_others = start_proxy(&cluster.url, Arc::clone(&others)).await;
+    cluster.start_at(|number| if number == 4 { &of_one } else { &of_others }, |_, _| {});
+    cluster.until("all sign", |cluster| cluster.ask(4, &["status"]).contains("ooo ")).await;
+    cluster.epochs_pass(3).await;
+    let before = history(&cluster, 4).await.total;
     one.store(true, Ordering::Relaxed);
     let is_reported =
-        |friends: &Friends| friends.ask(4, &["alerts"]).contains("fails requests that duties need");
-    friends.until("operator 4 has an alert, although the others sign", is_reported).await;
-    assert!(friends.ask(4, &["status"]).contains("too busy for duties"));
+        |cluster: &TestCluster| cluster.ask(4, &["alerts"]).contains("fails requests that duties need");
+    cluster.until("operator 4 has an alert, although the others sign", is_reported).await;
+    assert!(cluster.ask(4, &["status"]).contains("too busy for duties"));
 
     others.store(true, Ordering::Relaxed);
-    friends.epochs_pass(4).await;
+    cluster.epochs_pass(4).await;
     [one, others].iter().for_each(|rejects| rejects.store(false, Ordering::Relaxed));
     let is_listed =
-        |friends: &Friends| friends.ask(4, &["duties", "--misses"]).contains("This node took no part");
-    friends.until("duties that no operator knew are missed", is_listed).await;
-    friends.epochs_pass(5).await;
-    let total = history(&friends, 4).await.total;
-    let end = friends.head().get() - 8;
+        |cluster: &TestCluster| cluster.ask(4, &["duties", "--misses"]).contains("This node took no part");
+    cluster.until("duties that no operator knew are missed", is_listed).await;
+    cluster.epochs_pass(5).await;
+    let total = history(&cluster, 4).await.total;
+    let end = cluster.head().get() - 8;
     let lacking =
-        end - friends.votes_since(Slot::default()).iter().filter(|(slot, _)| slot.get() < end).count() as u64;
+        end - cluster.votes_since(Slot::default()).iter().filter(|(slot, _)| slot.get() < end).count() as u64;
     assert!(
         total.missed >= before.missed + 8 && u64::from(total.missed) <= lacking,
         "{LATE} {total:?} of {lacking}"

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use hearth_testkit::missing;
-use hearth_tests::Friends;
+use hearth_tests::TestCluster;
 use hearth_types::Slot;
 use tempfile::TempDir;
 
@@ -132,23 +132,23 @@ fn try_all(node: &Path) -> usize {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn another_user_reaches_neither_the_socket_nor_a_file() {
     let Some(other) = OtherUser::new() else { return };
-    let mut friends = Friends::new(3, (1_500, 2), |chain| chain).await;
+    let mut cluster = TestCluster::new(3, (1_500, 2), |chain| chain).await;
     // The product must protect its files, not the closed folder of the test.
-    open_to_all(friends.folder());
-    let log = friends.home(1).join("hearth.log").display().to_string();
-    let made_by_hearth = fs::metadata(friends.home(1)).expect("it was made").permissions().mode() & 0o777;
+    open_to_all(cluster.folder());
+    let log = cluster.home(1).join("hearth.log").display().to_string();
+    let made_by_hearth = fs::metadata(cluster.home(1)).expect("it was made").permissions().mode() & 0o777;
     assert_eq!(made_by_hearth, 0o700, "only the owner may open a node's folder");
-    friends.start(|number, command| {
+    cluster.start(|number, command| {
         if number == 1 {
             command.args(["--log-file", &log]);
         }
     });
-    friends.until("it votes", |friends| !friends.votes_since(Slot::new(0)).is_empty()).await;
-    assert_eq!(other.reaches(&friends.home(1)), [""; 0]);
+    cluster.until("it votes", |cluster| !cluster.votes_since(Slot::new(0)).is_empty()).await;
+    assert_eq!(other.reaches(&cluster.home(1)), [""; 0]);
     // A folder that the owner created or copied may be open to all users.
-    open_to_all(&friends.home(1));
-    assert_eq!(other.reaches(&friends.home(1)), [""; 0], "in a folder that is open to all users");
-    let from = friends.epochs_pass(2).await;
-    assert!(!friends.votes_since(from).is_empty(), "{}", friends.log(1));
-    assert!(friends.ask(1, &["status"]).contains("friends"), "the owner gets no response");
+    open_to_all(&cluster.home(1));
+    assert_eq!(other.reaches(&cluster.home(1)), [""; 0], "in a folder that is open to all users");
+    let from = cluster.epochs_pass(2).await;
+    assert!(!cluster.votes_since(from).is_empty(), "{}", cluster.log(1));
+    assert!(cluster.ask(1, &["status"]).contains("friends"), "the owner gets no response");
 }

@@ -7,7 +7,7 @@ use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
 
 use hearth_testkit::LATE;
-use hearth_tests::{Friends, GENESIS_FORK_VERSION, create_cluster, events, output_text, run};
+use hearth_tests::{GENESIS_FORK_VERSION, TestCluster, create_cluster, events, output_text, run};
 use hearth_types::{Slot, UnixMillis};
 
 use crate::signing_history::signed_since;
@@ -29,36 +29,38 @@ const DAMAGES: [(&str, Damage); 3] = [
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn three_operators_sign_again_two_epochs_after_a_power_cut() {
     // Mainnet's epochs, with shorter slots.
-    let mut friends = Friends::new(4, (1_000, 32), |chain| chain).await;
-    friends.start(|_, _| {});
-    let signs =
-        |friends: &Friends, number: u8, from: Slot| signed_since(&friends.log(number), from).first().copied();
-    let all_sign = |friends: &Friends, from: Slot| (1..=4).all(|number| signs(friends, number, from).is_some());
-    friends.until("all sign", |friends| all_sign(friends, Slot::new(0))).await;
+    let mut cluster = TestCluster::new(4, (1_000, 32), |chain| chain).await;
+    cluster.start(|_, _| {});
+    let signs = |cluster: &TestCluster, number: u8, from: Slot| {
+        signed_since(&cluster.log(number), from).first().copied()
+    };
+    let all_sign =
+        |cluster: &TestCluster, from: Slot| (1..=4).all(|number| signs(cluster, number, from).is_some());
+    cluster.until("all sign", |cluster| all_sign(cluster, Slot::new(0))).await;
 
-    friends.cut_power(&[1, 2, 3], |home, number| {
+    cluster.cut_power(&[1, 2, 3], |home, number| {
         for path in UNSYNCED.map(|name| home.join(name)) {
             let whole = fs::read(&path).expect("a running node has it");
             fs::write(&path, DAMAGES[usize::from(number) - 1].1(&whole)).expect("the folder is ours");
         }
     });
-    let from = friends.head().next();
-    friends.until("all sign again", |friends| all_sign(friends, from)).await;
+    let from = cluster.head().next();
+    cluster.until("all sign again", |cluster| all_sign(cluster, from)).await;
     for number in 1..=3 {
-        let log = friends.log(number);
+        let log = cluster.log(number);
         assert!(log.contains("checking whether another program uses the node key"), "{log}");
         let started = events(&log, "started")[0]["at_ms"].as_u64().map(UnixMillis::new).expect("a time");
-        let spec = friends.chain.lock().spec().clone();
+        let spec = cluster.chain.lock().spec().clone();
         let started = spec.epoch_of(spec.slot_at(started).expect("the chain runs"));
-        let signed = spec.epoch_of(signs(&friends, number, from).expect("it signed"));
+        let signed = spec.epoch_of(signs(&cluster, number, from).expect("it signed"));
         assert!(
             signed.get() <= started.get() + 2,
             "{LATE} operator {number}, started in epoch {started}: {signed}"
         );
     }
-    let included = |friends: &Friends| friends.votes_since(from).len() >= 4;
-    friends.until("the chain has the votes of an epoch", included).await;
-    assert_eq!(friends.chain.lock().slashable_pairs(), []);
+    let included = |cluster: &TestCluster| cluster.votes_since(from).len() >= 4;
+    cluster.until("the chain has the votes of an epoch", included).await;
+    assert_eq!(cluster.chain.lock().slashable_pairs(), []);
 }
 
 /// Files in a cluster's folder that a node rewrites.
@@ -89,25 +91,25 @@ const REBUILT: [&str; 20] = [
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn node_signs_again_if_files_that_it_rewrites_are_damaged() {
-    let mut friends = Friends::new(4, (1_000, 4), |chain| chain).await;
-    let state = friends.folder().join("state");
-    friends.start(|number, command| {
+    let mut cluster = TestCluster::new(4, (1_000, 4), |chain| chain).await;
+    let state = cluster.folder().join("state");
+    cluster.start(|number, command| {
         command.env("HEARTH_STATE_DIR", state.join(number.to_string()));
     });
-    let signs = |friends: &Friends, from: Slot| !signed_since(&friends.log(3), from).is_empty();
-    friends.until("it signs", |friends| signs(friends, Slot::new(0))).await;
+    let signs = |cluster: &TestCluster, from: Slot| !signed_since(&cluster.log(3), from).is_empty();
+    cluster.until("it signs", |cluster| signs(cluster, Slot::new(0))).await;
     let marks = || fs::read_dir(state.join("3/records")).expect("a folder").flatten().map(|entry| entry.path());
     for (name, damage) in DAMAGES {
-        friends.cut_power(&[3], |home, _| {
+        cluster.cut_power(&[3], |home, _| {
             for path in REBUILT.map(|name| home.join(name)).into_iter().chain(marks()) {
                 let whole = fs::read(&path).unwrap_or_else(|_| b"{\"a file\": \"that it may have\"}".to_vec());
                 fs::write(&path, damage(&whole)).expect("the folder is ours");
             }
         });
-        let from = friends.head().next();
-        friends.until(&format!("it signs again, {name}"), |friends| signs(friends, from)).await;
+        let from = cluster.head().next();
+        cluster.until(&format!("it signs again, {name}"), |cluster| signs(cluster, from)).await;
     }
-    assert_eq!(friends.chain.lock().slashable_pairs(), []);
+    assert_eq!(cluster.chain.lock().slashable_pairs(), []);
 }
 
 #[test]

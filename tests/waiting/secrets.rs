@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use hearth_home::Installation;
 use hearth_signer::keystore::{Keystore, Password};
 use hearth_testkit::NEVER_REPEAT;
-use hearth_tests::{Friends, free_ports, webhook};
+use hearth_tests::{TestCluster, free_ports, webhook};
 use hearth_types::Slot;
 
 /// Bytes in every text format that a log or a response may use.
@@ -56,15 +56,15 @@ impl Drop for Secrets {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn logs_metrics_and_responses_contain_no_secret() {
     // Nodes need more time for each duty if they log everything.
-    let mut friends = Friends::new(3, (3_000, 2), |chain| chain.with_all_duties()).await;
+    let mut cluster = TestCluster::new(3, (3_000, 2), |chain| chain.with_all_duties()).await;
     let mut secrets = [BEACON_PASSWORD, BEACON_LOGIN, CHANNEL_TOKEN].map(str::to_owned).to_vec();
-    let states = friends.folder().join("state");
+    let states = cluster.folder().join("state");
     let state = |number: u8| states.join(number.to_string());
     for number in 1..=3 {
         Installation::at(state(number)).sealing_key().expect("the folder is ours");
         let sealing_key = fs::read_to_string(state(number).join("sealing-key")).expect("it was created");
         secrets.extend(formats(&hex::decode(sealing_key.trim()).expect("the key is hex")));
-        let home = friends.home(number);
+        let home = cluster.home(number);
         let node_key = fs::read_to_string(home.join("charon-enr-private-key")).expect("each has a key");
         secrets.extend(formats(&hex::decode(node_key.trim()).expect("the key is hex")));
         for validator in 0..3 {
@@ -80,13 +80,13 @@ async fn logs_metrics_and_responses_contain_no_secret() {
     assert_eq!(secrets.len(), (3 + 3 + 9) * 4 + 9 + 3);
     assert!(secrets.iter().all(|secret| secret.len() >= 16), "short ones would be found by chance");
 
-    let secrets = Secrets { all: secrets, logs: friends.folder().to_owned() };
+    let secrets = Secrets { all: secrets, logs: cluster.folder().to_owned() };
 
     let ports = free_ports(3);
-    let beacon = friends.url.replace("://", &format!("://maya:{BEACON_PASSWORD}@"));
+    let beacon = cluster.url.replace("://", &format!("://maya:{BEACON_PASSWORD}@"));
     // Errors contain addresses, so each node also has a beacon node that does not respond.
     let absent = format!("http://maya:{BEACON_PASSWORD}@127.0.0.1:{}", free_ports(1)[0]);
-    friends.start_at(
+    cluster.start_at(
         |_| &beacon,
         |number, command| {
             command.args(["--beacon-node", &absent]).env("HEARTH_STATE_DIR", state(number));
@@ -94,23 +94,23 @@ async fn logs_metrics_and_responses_contain_no_secret() {
             command.env("HEARTH_LOG", "trace").args(["--monitoring-address", &address]);
         },
     );
-    let done = |friends: &Friends| {
-        let chain = friends.chain.lock();
+    let done = |cluster: &TestCluster| {
+        let chain = cluster.chain.lock();
         let blocks = (0..=chain.head().get()).filter(|slot| chain.paid_in(Slot::new(*slot)).is_some()).count();
         blocks > 2
     };
-    friends
-        .until("votes and blocks", |friends| done(friends) && !friends.votes_since(Slot::new(0)).is_empty())
+    cluster
+        .until("votes and blocks", |cluster| done(cluster) && !cluster.votes_since(Slot::new(0)).is_empty())
         .await;
 
     let (receiver, _messages) = webhook();
-    let address = friends.folder().join("address").display().to_string();
+    let address = cluster.folder().join("address").display().to_string();
     for number in 1..=3 {
         let mut all = Vec::new();
         // The beacon node rejects the message.
-        for (server, arrives) in [(&receiver, true), (&friends.url, false)] {
+        for (server, arrives) in [(&receiver, true), (&cluster.url, false)] {
             fs::write(&address, format!("{server}/{CHANNEL_TOKEN}")).expect("the folder is ours");
-            let added = friends.ask(number, &["channels", "add", "webhook", "--secret-file", &address]);
+            let added = cluster.ask(number, &["channels", "add", "webhook", "--secret-file", &address]);
             assert_eq!(added.starts_with("exit status: 0"), arrives, "{added}");
             all.push(("a new channel".to_owned(), added));
         }
@@ -128,12 +128,12 @@ async fn logs_metrics_and_responses_contain_no_secret() {
             &["exit"],
         ] {
             for json in [&["--json"][..], &[]] {
-                let answer = friends.ask(number, &[question, json].concat());
+                let answer = cluster.ask(number, &[question, json].concat());
                 assert!(!answer.contains("Usage:"), "{question:?}: {answer}");
                 all.push((format!("{question:?}"), answer));
             }
         }
-        let log = friends.ask(number, &["logs"]);
+        let log = cluster.ask(number, &["logs"]);
         assert!(log.contains("TRACE") || log.contains("DEBUG"), "the node keeps its latest lines: {log}");
         let page = async |path: &str| {
             let url = format!("http://127.0.0.1:{}/{path}", ports[usize::from(number) - 1]);
@@ -144,9 +144,9 @@ async fn logs_metrics_and_responses_contain_no_secret() {
         assert!(page("debug/pprof/").await.is_err() && page("").await.is_err(), "there is another page");
         all.push(("metrics".to_owned(), String::from_utf8(metrics).expect("they are text")));
         // The log is read after the node has stopped, because it also reports that.
-        friends.ask_to_stop(number);
-        friends.has_stopped(number);
-        let log = friends.log(number);
+        cluster.ask_to_stop(number);
+        cluster.has_stopped(number);
+        let log = cluster.log(number);
         assert!(log.contains("TRACE") && log.contains("DEBUG"), "the log of operator {number} is incomplete");
         all.push(("log".to_owned(), log));
         for (place, text) in all {

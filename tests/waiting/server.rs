@@ -6,7 +6,7 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::process::Command;
 
-use hearth_tests::{Friends, free_ports};
+use hearth_tests::{TestCluster, free_ports};
 
 /// Status of a page on a port of this computer. `None`: nothing responds.
 fn status_of(port: u16, page: &str) -> Option<u16> {
@@ -20,17 +20,17 @@ fn status_of(port: u16, page: &str) -> Option<u16> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn node_survives_signals_and_is_ready_only_with_enough_operators() {
-    let mut friends = Friends::new(4, (1_000, 4), |chain| chain).await;
+    let mut cluster = TestCluster::new(4, (1_000, 4), |chain| chain).await;
     let port = free_ports(1)[0];
-    friends.start(|number, command| {
+    cluster.start(|number, command| {
         command.args((number == 1).then(|| format!("--monitoring-address=:{port}")));
     });
-    friends.until("it is ready", |_| status_of(port, "/readyz") == Some(200)).await;
+    cluster.until("it is ready", |_| status_of(port, "/readyz") == Some(200)).await;
     for (sent, signal) in (1..).zip(["-HUP", "-USR1", "-USR2"]) {
-        assert!(Command::new("kill").args([signal, &friends.process(1).to_string()]).status().is_ok());
-        friends.until(signal, |friends| friends.log(1).matches("signal received").count() == sent).await;
+        assert!(Command::new("kill").args([signal, &cluster.process(1).to_string()]).status().is_ok());
+        cluster.until(signal, |cluster| cluster.log(1).matches("signal received").count() == sent).await;
     }
-    [3, 4].into_iter().for_each(|number| friends.ask_to_stop(number));
-    friends.until("it is not ready", |_| status_of(port, "/readyz").is_some_and(|status| status >= 500)).await;
+    [3, 4].into_iter().for_each(|number| cluster.ask_to_stop(number));
+    cluster.until("it is not ready", |_| status_of(port, "/readyz").is_some_and(|status| status >= 500)).await;
     assert_eq!(status_of(port, "/livez"), Some(200));
 }

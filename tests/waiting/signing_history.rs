@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use hearth_tests::{Friends, Running, TIMEOUT, events};
+use hearth_tests::{Running, TIMEOUT, TestCluster, events};
 use hearth_types::{Slot, UnixMillis, ValidatorIndex};
 
 /// Files of the signing history. The write-ahead log remains after a power cut.
@@ -28,8 +28,8 @@ fn remove_history(folder: &Path) {
 }
 
 /// Status of operator 3.
-fn status(friends: &Friends) -> String {
-    friends.ask(3, &["status"])
+fn status(cluster: &TestCluster) -> String {
+    cluster.ask(3, &["status"])
 }
 
 /// Whether a status has a reason why the node does not sign.
@@ -37,8 +37,8 @@ fn is_paused(status: &str) -> bool {
     ["Not signing", "This node does not sign", "This node waits"].iter().any(|words| status.contains(words))
 }
 
-fn signs(friends: &Friends) -> bool {
-    let status = status(friends);
+fn signs(cluster: &TestCluster) -> bool {
+    let status = status(cluster);
     status.contains("operators online") && !is_paused(&status)
 }
 
@@ -47,34 +47,34 @@ fn signs(friends: &Friends) -> bool {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn operator_without_its_history_waits_and_then_signs_safely() {
     // Its status says why it waits for two epochs only.
-    let mut friends = Friends::new(4, (2_000, 4), |chain| chain).await;
-    friends.start(|_, _| {});
+    let mut cluster = TestCluster::new(4, (2_000, 4), |chain| chain).await;
+    cluster.start(|_, _| {});
     // Before genesis no signature can be lost.
-    friends.until("it has signed", |friends| status(friends).contains("oldest first: ooo")).await;
-    let copy = friends.folder().join("copy");
+    cluster.until("it has signed", |cluster| status(cluster).contains("oldest first: ooo")).await;
+    let copy = cluster.folder().join("copy");
     fs::create_dir(&copy).expect("the folder is ours");
-    friends.while_stopped(&[3], |node| copy_history(node, &copy));
-    friends.until("it signs", signs).await;
-    let waited = friends.log(3).contains("not signing yet");
-    assert!(!waited, "it waits with a complete history: {}", friends.log(3));
+    cluster.while_stopped(&[3], |node| copy_history(node, &copy));
+    cluster.until("it signs", signs).await;
+    let waited = cluster.log(3).contains("not signing yet");
+    assert!(!waited, "it waits with a complete history: {}", cluster.log(3));
 
-    friends.while_stopped(&[3], remove_history);
+    cluster.while_stopped(&[3], remove_history);
     // The sentence begins with the other operators while their duties succeed.
     let gone = "its signing history is gone. It signs again in 1 min";
     let waits = |status: &str| is_paused(status) && status.contains(gone);
-    friends.until("it shows why it waits", |friends| waits(&status(friends))).await;
-    friends.until("it signs again", signs).await;
+    cluster.until("it shows why it waits", |cluster| waits(&status(cluster))).await;
+    cluster.until("it signs again", signs).await;
 
-    friends.while_stopped(&[3], |node| {
+    cluster.while_stopped(&[3], |node| {
         remove_history(node);
         copy_history(&copy, node);
     });
     let old = "is an old copy";
-    friends.until("it detects an old copy", |friends| status(friends).contains(old)).await;
-    friends.until("it signs again", signs).await;
-    let from = friends.head();
-    friends.until("votes with it", |friends| !signed_since(&friends.log(3), from).is_empty()).await;
-    assert_eq!(friends.chain.lock().slashable_pairs(), []);
+    cluster.until("it detects an old copy", |cluster| status(cluster).contains(old)).await;
+    cluster.until("it signs again", signs).await;
+    let from = cluster.head();
+    cluster.until("votes with it", |cluster| !signed_since(&cluster.log(3), from).is_empty()).await;
+    assert_eq!(cluster.chain.lock().slashable_pairs(), []);
 }
 
 // Shows: second-signer
@@ -82,22 +82,23 @@ async fn operator_without_its_history_waits_and_then_signs_safely() {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn validator_with_a_stolen_key_stops_at_every_operator() {
     let stolen = ValidatorIndex::new(0);
-    let mut friends = Friends::new(4, (1_000, 4), |chain| chain.with_stolen_key(stolen, Slot::new(8))).await;
-    friends.start(|_, _| {});
+    let mut cluster =
+        TestCluster::new(4, (1_000, 4), |chain| chain.with_stolen_key(stolen, Slot::new(8))).await;
+    cluster.start(|_, _| {});
     for number in 1..=4 {
-        let has_alert = |friends: &Friends| {
-            friends.ask(number, &["status"]).contains("Another program is signing for your validator")
+        let has_alert = |cluster: &TestCluster| {
+            cluster.ask(number, &["status"]).contains("Another program is signing for your validator")
         };
-        friends.until("every operator has an alert", has_alert).await;
-        let status = friends.ask(number, &["status"]);
+        cluster.until("every operator has an alert", has_alert).await;
+        let status = cluster.ask(number, &["status"]);
         assert!(!is_paused(&status), "the other validators stopped too: {status}");
     }
     let refused = "another program signs for this validator with its complete key";
-    friends.until("a signature is refused", |friends| friends.log(1).contains(refused)).await;
-    let from = friends.head();
+    cluster.until("a signature is refused", |cluster| cluster.log(1).contains(refused)).await;
+    let from = cluster.head();
     let others =
-        |friends: &Friends| friends.votes_since(from).iter().any(|(_, validator)| *validator != stolen);
-    friends.until("the other validators attest", others).await;
+        |cluster: &TestCluster| cluster.votes_since(from).iter().any(|(_, validator)| *validator != stolen);
+    cluster.until("the other validators attest", others).await;
 }
 
 // Shows: earlier-program
@@ -105,27 +106,29 @@ async fn validator_with_a_stolen_key_stops_at_every_operator() {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn new_cluster_signs_nothing_while_an_earlier_program_attests() {
     let existing = ValidatorIndex::new(0);
-    let mut friends = Friends::new(4, (1_000, 4), |chain| chain.with_stolen_key(existing, Slot::new(0))).await;
-    friends.epochs_pass(2).await;
+    let mut cluster =
+        TestCluster::new(4, (1_000, 4), |chain| chain.with_stolen_key(existing, Slot::new(0))).await;
+    cluster.epochs_pass(2).await;
     // Each node has ended the wait of a new history before the next one starts.
-    friends.start_apart(3).await;
+    cluster.start_apart(3).await;
     for number in 1..=4 {
         let reason = "the chain has recent attestations that this cluster may not have made";
-        let waits = |friends: &Friends| friends.ask(number, &["status"]).contains(reason);
-        friends.until("every operator notices the program", waits).await;
-        let duties = friends.ask(number, &["duties"]);
+        let waits = |cluster: &TestCluster| cluster.ask(number, &["status"]).contains(reason);
+        cluster.until("every operator notices the program", waits).await;
+        let duties = cluster.ask(number, &["duties"]);
         assert!(!duties.contains("done by the other operators"), "its votes count for the cluster: {duties}");
     }
-    let signed = |friends: &Friends, number| signed_since(&friends.log(number), Slot::new(0)).first().copied();
-    assert_eq!([1, 2, 3, 4].map(|number| signed(&friends, number)), [None; 4]);
+    let signed =
+        |cluster: &TestCluster, number| signed_since(&cluster.log(number), Slot::new(0)).first().copied();
+    assert_eq!([1, 2, 3, 4].map(|number| signed(&cluster, number)), [None; 4]);
 
-    friends.chain.lock().stop_other_program();
-    let stopped = friends.head();
+    cluster.chain.lock().stop_other_program();
+    let stopped = cluster.head();
     let attests =
-        |friends: &Friends| friends.votes_since(stopped.next()).iter().any(|(_, one)| *one == existing);
-    friends.until("the cluster attests", attests).await;
-    let first = (1..=4).filter_map(|number| signed(&friends, number)).min().expect("it has attested");
-    let chain = friends.chain.lock();
+        |cluster: &TestCluster| cluster.votes_since(stopped.next()).iter().any(|(_, one)| *one == existing);
+    cluster.until("the cluster attests", attests).await;
+    let first = (1..=4).filter_map(|number| signed(&cluster, number)).min().expect("it has attested");
+    let chain = cluster.chain.lock();
     for silent in [1, 2].map(|earlier| chain.spec().epoch_of(first).saturating_sub(earlier)) {
         assert!(!chain.has_attested(existing, silent), "it signed in slot {first}, after epoch {silent}");
     }
@@ -133,13 +136,13 @@ async fn new_cluster_signs_nothing_while_an_earlier_program_attests() {
 }
 
 /// Starts a copy of a node, as on another computer.
-fn start_clone(friends: &Friends, of: u8) -> Running {
-    let original = friends.home(of);
-    let clone = friends.folder().join("clone");
+fn start_clone(cluster: &TestCluster, of: u8) -> Running {
+    let original = cluster.home(of);
+    let clone = cluster.folder().join("clone");
     let copied = Command::new("cp").arg("-r").args([&original, &clone]).status();
     assert!(copied.is_ok_and(|status| status.success()));
     let _none = fs::remove_file(clone.join("charon-enr-private-key.lock"));
-    let usual = friends.command(of);
+    let usual = cluster.command(of);
     let mut command = Command::new(usual.get_program());
     let mut own_address = false;
     for word in usual.get_args() {
@@ -150,8 +153,8 @@ fn start_clone(friends: &Friends, of: u8) -> Running {
         };
         own_address = word == "--p2p-tcp-address";
     }
-    command.env("HEARTH_STATE_DIR", friends.folder().join("other-computer"));
-    Running::start(command, &friends.folder().join("clone.log"))
+    command.env("HEARTH_STATE_DIR", cluster.folder().join("other-computer"));
+    Running::start(command, &cluster.folder().join("clone.log"))
 }
 
 /// Time at which a node first stopped because of a duplicate instance.
@@ -172,30 +175,31 @@ pub(crate) fn signed_since(log: &str, from: Slot) -> BTreeSet<Slot> {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn node_and_its_clone_both_stop_until_one_has_ended() {
     // Long slots, because the nodes wait for minutes next to other tests.
-    let mut friends = Friends::new(4, (3_000, 2), |chain| chain).await;
-    friends.start(|_, _| {});
-    friends.until("it votes", |friends| !signed_since(&friends.log(3), Slot::new(0)).is_empty()).await;
-    let clone = start_clone(&friends, 3);
-    let both = |friends: &Friends| duplicate_found_at(&friends.log(3)).zip(duplicate_found_at(&clone.log()));
-    friends.until("both detect the other", |friends| both(friends).is_some()).await;
-    let (original, copied) = both(&friends).expect("they did");
+    let mut cluster = TestCluster::new(4, (3_000, 2), |chain| chain).await;
+    cluster.start(|_, _| {});
+    cluster.until("it votes", |cluster| !signed_since(&cluster.log(3), Slot::new(0)).is_empty()).await;
+    let clone = start_clone(&cluster, 3);
+    let both =
+        |cluster: &TestCluster| duplicate_found_at(&cluster.log(3)).zip(duplicate_found_at(&clone.log()));
+    cluster.until("both detect the other", |cluster| both(cluster).is_some()).await;
+    let (original, copied) = both(&cluster).expect("they did");
     let twice = "a second copy of this node is running";
-    assert!(friends.ask(3, &["status"]).contains(twice), "{}", friends.ask(3, &["status"]));
+    assert!(cluster.ask(3, &["status"]).contains(twice), "{}", cluster.ask(3, &["status"]));
 
     // The first one to detect it stops, so from then on at most one signs.
     let first = UnixMillis::new(original.min(copied));
-    let from = friends.chain.lock().spec().slot_at(first).expect("the chain runs").next();
-    let since = friends.epochs_pass(3).await;
-    assert_eq!(signed_since(&friends.log(3), since), BTreeSet::new(), "both wait");
+    let from = cluster.chain.lock().spec().slot_at(first).expect("the chain runs").next();
+    let since = cluster.epochs_pass(3).await;
+    assert_eq!(signed_since(&cluster.log(3), since), BTreeSet::new(), "both wait");
     assert_eq!(signed_since(&clone.log(), since), BTreeSet::new(), "both wait");
 
-    friends.ask_to_stop(3);
-    friends.has_stopped(3);
+    cluster.ask_to_stop(3);
+    cluster.has_stopped(3);
     // The clone waits until the original has sent nothing for three minutes.
-    friends.timeout = 3 * TIMEOUT;
-    friends.until("the clone signs", |_| !signed_since(&clone.log(), since).is_empty()).await;
-    let original = signed_since(&friends.log(3), from);
+    cluster.timeout = 3 * TIMEOUT;
+    cluster.until("the clone signs", |_| !signed_since(&clone.log(), since).is_empty()).await;
+    let original = signed_since(&cluster.log(3), from);
     let copied = signed_since(&clone.log(), from);
     assert_eq!(original.intersection(&copied).collect::<Vec<_>>(), Vec::<&Slot>::new(), "signed by both");
-    assert_eq!(friends.chain.lock().slashable_pairs(), []);
+    assert_eq!(cluster.chain.lock().slashable_pairs(), []);
 }

@@ -13,7 +13,7 @@ use hearth_api::message::Role;
 use hearth_cluster::disclosure::DisclosureSettings;
 use hearth_obol::wire::timing::first_leader;
 use hearth_testkit::LATE;
-use hearth_tests::{Friends, events};
+use hearth_tests::{TestCluster, events};
 use hearth_types::{Duty, DutyKind, Slot};
 use serde_json::Value;
 use tokio::net::{TcpListener, TcpStream};
@@ -56,8 +56,8 @@ impl DelayingProxy {
 }
 
 /// Operator and stage at which a duty stopped, as the owner of a node sees it.
-async fn cause(friends: &Friends, number: u8, slot: Slot) -> Option<(Option<u8>, DutyStage)> {
-    let mut window = Client::connect(&friends.home(number), Role::Window).await.expect("the node responds");
+async fn cause(cluster: &TestCluster, number: u8, slot: Slot) -> Option<(Option<u8>, DutyStage)> {
+    let mut window = Client::connect(&cluster.home(number), Role::Window).await.expect("the node responds");
     let view = window.status(StatusRequest {}).await.expect("the node responds");
     let request = ExplainDutyRequest { cluster: view.clusters[0].id, slot, kind: DutyKind::Attester };
     let reply = window.explain_duty(request).await.expect("the node responds");
@@ -67,12 +67,12 @@ async fn cause(friends: &Friends, number: u8, slot: Slot) -> Option<(Option<u8>,
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn all_operators_name_the_late_beacon_node_and_a_stop_waits_for_it() {
-    let mut friends = Friends::new(4, (3_000, 2), |chain| chain).await;
+    let mut cluster = TestCluster::new(4, (3_000, 2), |chain| chain).await;
     for number in 1..=4 {
         // As an invitation does, so that the nodes explain duties to each other.
-        DisclosureSettings::announce(&friends.home(number)).expect("the folder is ours");
+        DisclosureSettings::announce(&cluster.home(number)).expect("the folder is ours");
     }
-    let to = friends.url.trim_start_matches("http://").to_owned();
+    let to = cluster.url.trim_start_matches("http://").to_owned();
     let (held, mut is_held) = watch::channel(None);
     let proxy = Arc::new(DelayingProxy { held, holds: watch::channel(None).0, release: Notify::new(), to });
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port is free");
@@ -84,42 +84,42 @@ async fn all_operators_name_the_late_beacon_node_and_a_stop_waits_for_it() {
             tokio::spawn(async move { proxy.forward(near).await.unwrap_or_default() });
         }
     });
-    let usual = friends.url.clone();
-    friends.start_at(|number| if number == 4 { &url } else { &usual }, |_, _| {});
+    let usual = cluster.url.clone();
+    cluster.start_at(|number| if number == 4 { &url } else { &usual }, |_, _| {});
 
     // Operators whose signatures operator 1 had for a duty.
-    let signers = |friends: &Friends, slot: Slot| -> Option<Vec<u64>> {
+    let signers = |cluster: &TestCluster, slot: Slot| -> Option<Vec<u64>> {
         let of_it = |event: &Value| {
             event["duty"]["kind"] == "attester" && event["duty"]["slot"] == slot.to_string().as_str()
         };
-        let finished = events(&friends.log(1), "finished").into_iter().find(of_it)?;
+        let finished = events(&cluster.log(1), "finished").into_iter().find(of_it)?;
         Some(finished["signers"].as_array()?.iter().filter_map(Value::as_u64).collect())
     };
-    let all_sign = |friends: &Friends| {
-        (0..=friends.head().get())
-            .any(|slot| signers(friends, Slot::new(slot)).is_some_and(|all| all.contains(&4)))
+    let all_sign = |cluster: &TestCluster| {
+        (0..=cluster.head().get())
+            .any(|slot| signers(cluster, Slot::new(slot)).is_some_and(|all| all.contains(&4)))
     };
-    friends.until("all sign", all_sign).await;
+    cluster.until("all sign", all_sign).await;
 
     proxy.holds.send_replace(Some(|slot| first_leader(Duty::attester(slot), 4).share().get() == 4));
     let slot = is_held.wait_for(Option::is_some).await.expect("the proxy runs").expect("a slot");
-    friends.until("the others do the duty", |friends| signers(friends, slot).is_some()).await;
+    cluster.until("the others do the duty", |cluster| signers(cluster, slot).is_some()).await;
     proxy.held.send_replace(None);
     proxy.release.notify_one();
     for number in 1..=4 {
-        let deadline = Instant::now() + friends.timeout;
-        while cause(&friends, number, slot).await != Some((Some(4), DutyStage::Fetch)) {
-            assert!(Instant::now() < deadline, "{LATE} slot {slot}, operator {number}: {}", friends.log(4));
+        let deadline = Instant::now() + cluster.timeout;
+        while cause(&cluster, number, slot).await != Some((Some(4), DutyStage::Fetch)) {
+            assert!(Instant::now() < deadline, "{LATE} slot {slot}, operator {number}: {}", cluster.log(4));
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
     }
 
     proxy.holds.send_replace(Some(|_| true));
     let slot = is_held.wait_for(Option::is_some).await.expect("the proxy runs").expect("a slot");
-    friends.ask_to_stop(4);
+    cluster.ask_to_stop(4);
     proxy.release.notify_one();
-    friends.has_stopped(4);
-    friends.until("the duty is over", |friends| signers(friends, slot).is_some()).await;
-    let signed = signers(&friends, slot).unwrap_or_default();
-    assert!(signed.contains(&4), "{LATE} slot {slot}: {signed:?}, and operator 4: {}", friends.log(4));
+    cluster.has_stopped(4);
+    cluster.until("the duty is over", |cluster| signers(cluster, slot).is_some()).await;
+    let signed = signers(&cluster, slot).unwrap_or_default();
+    assert!(signed.contains(&4), "{LATE} slot {slot}: {signed:?}, and operator 4: {}", cluster.log(4));
 }

@@ -12,7 +12,7 @@ use std::time::Duration;
 use hearth_crypto::SecretKey;
 use hearth_sim::http::now;
 use hearth_tests::signing_client::{take_shares, vote};
-use hearth_tests::{Friends, Running, free_ports};
+use hearth_tests::{Running, TestCluster, free_ports};
 use hearth_types::{ChainSpec, Slot, ValidatorIndex};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpSocket, TcpStream, UdpSocket};
@@ -45,13 +45,13 @@ pub(crate) struct Ports {
 /// Starts a cluster of four operators that attest, with its files in a new folder of `parent`. `slots`: length of a
 /// slot in milliseconds, and slots in an epoch. With `router`, operator 1 searches for a router. The test then has a
 /// network of its own.
-pub(crate) async fn cluster(parent: &Path, slots: (u64, u64), router: bool) -> (Friends, Ports) {
-    let mut friends = Friends::new_in(parent, 4, slots, |chain| chain).await;
-    open_to_all(friends.folder());
-    let state = friends.folder().join("state");
-    let shares = take_shares(&friends.home(1));
+pub(crate) async fn attesting_cluster(parent: &Path, slots: (u64, u64), router: bool) -> (TestCluster, Ports) {
+    let mut cluster = TestCluster::new_in(parent, 4, slots, |chain| chain).await;
+    open_to_all(cluster.folder());
+    let state = cluster.folder().join("state");
+    let shares = take_shares(&cluster.home(1));
     let [metrics, validator_api, everywhere] = free_ports(3)[..] else { unreachable!("three were asked for") };
-    friends.start(|number, command| {
+    cluster.start(|number, command| {
         command.env("HEARTH_STATE_DIR", state.join(number.to_string()));
         if number == 1 {
             command.args(["--monitoring-address", &format!("127.0.0.1:{metrics}")]);
@@ -61,14 +61,14 @@ pub(crate) async fn cluster(parent: &Path, slots: (u64, u64), router: bool) -> (
             }
         }
     });
-    let spec = friends.chain.lock().spec().clone();
+    let spec = cluster.chain.lock().spec().clone();
     let mut client = JoinSet::new();
     client.spawn(sign(validator_api, spec, shares));
-    friends.until("it votes", |friends| !friends.votes_since(Slot::new(0)).is_empty()).await;
-    let command = friends.command(1);
+    cluster.until("it votes", |cluster| !cluster.votes_since(Slot::new(0)).is_empty()).await;
+    let command = cluster.command(1);
     let listens = command.get_args().skip_while(|argument| *argument != "--p2p-tcp-address").nth(1);
     let peers = listens.and_then(|address| address.to_str()).expect("it listens").parse().expect("an address");
-    (friends, Ports { metrics, validator_api, peers, _client: client })
+    (cluster, Ports { metrics, validator_api, peers, _client: client })
 }
 
 /// Signs the decided attestation of every slot.
@@ -83,9 +83,9 @@ async fn sign(port: u16, spec: ChainSpec, shares: Vec<SecretKey>) {
 }
 
 /// Slots since `from` without an attestation on the chain. The attestations of the last two can still follow.
-pub(crate) fn slots_without_votes(friends: &Friends, from: Slot) -> Vec<u64> {
-    let voted: BTreeSet<u64> = friends.votes_since(from).iter().map(|(voted, _)| voted.get()).collect();
-    let end = friends.head().saturating_sub(2);
+pub(crate) fn slots_without_votes(cluster: &TestCluster, from: Slot) -> Vec<u64> {
+    let voted: BTreeSet<u64> = cluster.votes_since(from).iter().map(|(voted, _)| voted.get()).collect();
+    let end = cluster.head().saturating_sub(2);
     (from.get()..end.get()).filter(|slot| !voted.contains(slot)).collect()
 }
 
@@ -100,7 +100,7 @@ pub(crate) struct UnknownPeers {
 
 impl UnknownPeers {
     /// Starts the traffic to operator 1.
-    pub(crate) fn connect(friends: &Friends, ports: &Ports, router: bool) -> Self {
+    pub(crate) fn connect(cluster: &TestCluster, ports: &Ports, router: bool) -> Self {
         let local = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         // Linux has all of 127.0.0.0/8.
         let sources: Vec<_> = (2..).map(|last| Ipv4Addr::new(127, 0, 0, last)).take(ADDRESSES).collect();
@@ -133,8 +133,8 @@ impl UnknownPeers {
             });
         });
         let other = OtherUser::new().map(|other| {
-            let command = other.command(&friends.home(1), true);
-            (Running::start(command, &friends.folder().join("other-user.log")), other)
+            let command = other.command(&cluster.home(1), true);
+            (Running::start(command, &cluster.folder().join("other-user.log")), other)
         });
         Self { stop, thread, other }
     }

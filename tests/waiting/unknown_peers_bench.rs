@@ -23,7 +23,7 @@ use std::process::ExitCode;
 
 use closed_network::{Place, enter};
 use hearth_tests::ratio::Ratio;
-use hearth_tests::{Friends, LogsOfFailure};
+use hearth_tests::{LogsOfFailure, TestCluster};
 use hearth_types::Slot;
 use unknown_peers::UnknownPeers;
 
@@ -61,8 +61,8 @@ async fn main() -> ExitCode {
     let router = place == Place::Inside;
     let (fewest, most) = PAIRS;
     println!("Starting a cluster. Then {fewest} to {most} pairs of rounds follow, of three minutes each.");
-    let (mut friends, ports) = unknown_peers::cluster(&memory(), SLOTS, router).await;
-    let _logs = LogsOfFailure { folder: friends.folder().to_owned(), name: "unknown-peers".to_owned() };
+    let (mut cluster, ports) = unknown_peers::attesting_cluster(&memory(), SLOTS, router).await;
+    let _logs = LogsOfFailure { folder: cluster.folder().to_owned(), name: "unknown-peers".to_owned() };
     let mut pairs: Vec<[Round; 2]> = Vec::new();
     let mut verdict = None;
     while pairs.len() < fewest || (pairs.len() < most && verdict.is_none()) {
@@ -70,10 +70,10 @@ async fn main() -> ExitCode {
         // Each kind is first in turn, because the load of the machine can grow or shrink.
         let first = pairs.len() % 2;
         for kind in [first, 1 - first] {
-            let unknown = (kind == 1).then(|| UnknownPeers::connect(&friends, &ports, router));
-            friends.epochs_pass(SETTLING).await;
-            let from = friends.epochs_pass(EPOCHS).await;
-            pair[kind] = round(&friends, from);
+            let unknown = (kind == 1).then(|| UnknownPeers::connect(&cluster, &ports, router));
+            cluster.epochs_pass(SETTLING).await;
+            let from = cluster.epochs_pass(EPOCHS).await;
+            pair[kind] = round(&cluster, from);
             if let Some(unknown) = unknown {
                 unknown.end();
             }
@@ -105,9 +105,9 @@ fn memory() -> PathBuf {
 }
 
 /// Figures of all operators since a slot.
-fn round(friends: &Friends, from: Slot) -> Round {
+fn round(cluster: &TestCluster, from: Slot) -> Round {
     let slots = from.get()..from.get() + EPOCHS * SLOTS.1;
-    let events = (1..=4).flat_map(|number| hearth_tests::events(&friends.log(number), "submitted"));
+    let events = (1..=4).flat_map(|number| hearth_tests::events(&cluster.log(number), "submitted"));
     let of_round = events.filter(|event| {
         let slot = event["duty"]["slot"].as_str().and_then(|slot| slot.parse::<u64>().ok());
         event["duty"]["kind"] == "attester" && slot.is_some_and(|slot| slots.contains(&slot))
@@ -120,7 +120,7 @@ fn round(friends: &Friends, from: Slot) -> Round {
         p50: share(50),
         p99: share(99),
         not_submitted: (4 * slots.count()).saturating_sub(times.len()),
-        missed: unknown_peers::slots_without_votes(friends, from).len(),
+        missed: unknown_peers::slots_without_votes(cluster, from).len(),
     }
 }
 

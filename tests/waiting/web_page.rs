@@ -8,7 +8,7 @@ use std::process::Command;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hearth_testkit::{LATE, missing};
-use hearth_tests::{Friends, Running, TIMEOUT, free_ports};
+use hearth_tests::{Running, TIMEOUT, TestCluster, free_ports};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
@@ -151,16 +151,16 @@ async fn web_page_can_neither_read_nor_change_a_node() {
         missing("a web page needs Chromium, on the PATH or in CHROMIUM");
         return;
     }
-    let mut friends = Friends::new(3, (1_500, 2), |chain| chain).await;
+    let mut cluster = TestCluster::new(3, (1_500, 2), |chain| chain).await;
     let ports = free_ports(2);
-    friends.start(|number, command| {
+    cluster.start(|number, command| {
         if number == 1 {
             command.args(["--monitoring-address", &format!("127.0.0.1:{}", ports[0])]);
             command.args(["--validator-api-address", &format!("127.0.0.1:{}", ports[1])]);
         }
     });
-    friends
-        .until("the validator API is open", |friends| friends.log(1).contains("waiting for a validator client"))
+    cluster
+        .until("the validator API is open", |cluster| cluster.log(1).contains("waiting for a validator client"))
         .await;
     let randao = format!("/eth/v3/validator/blocks/9?randao_reveal=0x{}", "c0".repeat(96));
     for (node, paths) in [(ports[0], vec!["/metrics"]), (ports[1], vec!["/eth/v1/config/spec", &randao])] {
@@ -202,6 +202,6 @@ async fn web_page_can_neither_read_nor_change_a_node() {
             assert!(to_node.clone().all(|exchange| exchange.status == "403"), "{seen:#?}");
         }
     }
-    let log = friends.log(1);
+    let log = cluster.log(1);
     assert!(!log.contains("validator client sent invalid"), "a request reached the duties: {log}");
 }

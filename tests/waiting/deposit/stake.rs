@@ -42,14 +42,14 @@ use crate::ssv_world;
 const NEVER: u64 = 100_000;
 
 /// Chain with an epoch in each second. No test here depends on a duty.
-struct World {
+struct Staker {
     folder: tempfile::TempDir,
     chain: SharedChain,
     _watch: SlashingWatch,
     keys: Vec<ValidatorPubkey>,
 }
 
-impl World {
+impl Staker {
     /// The first validators belong to a cluster with these options. `others` more belong to none.
     fn new(cluster: Option<&[&str]>, others: u8) -> Self {
         let folder = tempfile::tempdir().expect("a temporary folder");
@@ -213,16 +213,16 @@ pub(super) async fn reaches(window: &mut Client, id: u32, stage: RequestStage) -
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_without_a_cluster_follows_each_request_to_its_end() {
-    let world = World::new(None, 4);
-    (0..2).for_each(|validator| world.compound(validator, owner()));
-    world.chain.balances().set_constants(constants(6));
-    let beacon = world.beacon_node().await;
-    let home = world.home(0).display().to_string();
+    let staker = Staker::new(None, 4);
+    (0..2).for_each(|validator| staker.compound(validator, owner()));
+    staker.chain.balances().set_constants(constants(6));
+    let beacon = staker.beacon_node().await;
+    let home = staker.home(0).display().to_string();
     std::fs::create_dir(&home).expect("the folder is ours");
     let mut command = Command::new(hearth());
     command.args(["run", "--wait-for-cluster", "--time-servers", "off", "--data-dir", &home]);
     command.args(["--beacon-node", &beacon.url(), "--execution-client-rpc-endpoint", &beacon.execution_url()]);
-    let (mut node, mut window) = world.start(0, &command).await;
+    let (mut node, mut window) = staker.start(0, &command).await;
 
     let lido = run(&["stake", "address", LIDO[1].vault, "--network", "hoodi", "--data-dir", &home]);
     assert!(output_text(&lido).contains("Lido requires blocks from builders"), "{}", output_text(&lido));
@@ -230,44 +230,44 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
     let (id, withdrawal) = prepare(&mut window, order(StakeKind::Withdraw, 0, 3 * ETH / 2)).await;
     assert_eq!(
         (withdrawal.data(), withdrawal.fee_unread),
-        (format!("{}0000000059682f00", world.key(0)), false)
+        (format!("{}0000000059682f00", staker.key(0)), false)
     );
     let hash = Some(Root::new([5; 32]));
     let sent = ReportStakeRequest { request: id, result: WalletResult::Sent { hash } };
     let before = window.report_stake(sent).await.expect("it is stored").requests;
     node.kill();
-    let (_node, mut window) = world.start(0, &command).await;
+    let (_node, mut window) = staker.start(0, &command).await;
     assert_eq!([reaches(&mut window, id, RequestStage::Sent).await], before[..]);
     let again = run(&["stake", "withdraw", "0", "1.5", "--yes", "--json", "--data-dir", &home]);
     let text = output_text(&again);
     assert!(!again.status.success() && !text.contains("59682f00"), "{text}");
     assert_refused(&mut window, order(StakeKind::Withdraw, 0, 3 * ETH / 2), "earlier transaction").await;
-    world.send(&withdrawal);
+    staker.send(&withdrawal);
     reaches(&mut window, id, RequestStage::Accepted).await;
 
     // A withdrawal overtakes the exit, and stays in its queue.
     let limits = Constants { withdrawals_limit: 2, consolidations_limit: 1, ..constants(NEVER) };
-    world.chain.balances().set_constants(limits);
+    staker.chain.balances().set_constants(limits);
     let (ignored, exit) = prepare(&mut window, order(StakeKind::ForceExit, 1, 0)).await;
     let (switched, switch) = prepare(&mut window, order(StakeKind::Compound, 3, 0)).await;
-    world.withdraw(1, ETH);
-    world.send(&exit);
-    world.send(&switch);
-    world.consolidate(2, 0);
+    staker.withdraw(1, ETH);
+    staker.send(&exit);
+    staker.send(&switch);
+    staker.consolidate(2, 0);
     let ignored = reaches(&mut window, ignored, RequestStage::Done).await;
-    assert_eq!((ignored.stage, world.validator(1).exit_epoch), (RequestStage::Ignored, Epoch::FAR_FUTURE));
+    assert_eq!((ignored.stage, staker.validator(1).exit_epoch), (RequestStage::Ignored, Epoch::FAR_FUTURE));
     assert!(ignored.text.contains("partial withdrawal of this validator is waiting"), "{}", ignored.text);
     assert_eq!(reaches(&mut window, switched, RequestStage::Done).await.stage, RequestStage::Done);
-    assert!(world.validator(3).withdrawal_credentials.as_bytes().starts_with(&[2]));
+    assert!(staker.validator(3).withdrawal_credentials.as_bytes().starts_with(&[2]));
     assert_eq!(reaches(&mut window, id, RequestStage::Done).await.stage, RequestStage::Done);
-    assert_eq!(world.validator(0).balance.div_ceil(ETH / 2), 77, "38.5 ETH are left, less some penalties");
+    assert_eq!(staker.validator(0).balance.div_ceil(ETH / 2), 77, "38.5 ETH are left, less some penalties");
 
     let names_fees = |reply: PrepareStakeReply| reply.warnings.concat().contains("its fees and its collateral");
     let top_up = order(StakeKind::Add, 0, ETH);
     until("a top-up names the fees", async || window.prepare_stake(top_up.clone()).await.is_ok_and(names_fees))
         .await;
 
-    world.chain.balances().set_constants(Constants { withdrawals_limit: 1, ..limits });
+    staker.chain.balances().set_constants(Constants { withdrawals_limit: 1, ..limits });
     assert_refused(&mut window, order(StakeKind::Withdraw, 0, ETH), "partial withdrawals is full").await;
     let moving = PrepareStakeRequest { target: Some("0".into()), ..order(StakeKind::Move, 3, 0) };
     assert_refused(&mut window, moving, "consolidations is full").await;
@@ -275,21 +275,21 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lone_operator_makes_both_deposits_and_forces_exits() {
-    let world = World::new(Some(&["--num-validators", "2"]), 0);
-    world.chain.deposits().expect([world.key(0)]);
-    let first = world.beacon_node().await;
-    let second = world.beacon_node().await;
+    let staker = Staker::new(Some(&["--num-validators", "2"]), 0);
+    staker.chain.deposits().expect([staker.key(0)]);
+    let first = staker.beacon_node().await;
+    let second = staker.beacon_node().await;
     let urls = format!("{},{}", first.url(), second.url());
-    let mut command = node_commands(world.folder.path(), OPERATORS, |_| &urls).swap_remove(0);
+    let mut command = node_commands(staker.folder.path(), OPERATORS, |_| &urls).swap_remove(0);
     command.args(["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION]);
     command.args(["--testnet-chain-id", "3735928", "--testnet-genesis-timestamp", "1"]);
-    let (_node, mut window) = world.start(0, &command).await;
+    let (_node, mut window) = staker.start(0, &command).await;
 
     second.stall(true);
-    let stalled = world.chain.lock().head();
-    until("the second beacon node is behind", async || world.chain.lock().head() > stalled.saturating_add(9))
+    let stalled = staker.chain.lock().head();
+    until("the second beacon node is behind", async || staker.chain.lock().head() > stalled.saturating_add(9))
         .await;
-    let deposit = order(StakeKind::Deposit, world.key(0), 0);
+    let deposit = order(StakeKind::Deposit, staker.key(0), 0);
     let is_behind = |refusal: &str| refusal.contains("behind the chain");
     until("the deposit is refused for that", async || {
         is_behind(&try_prepare(&mut window, &deposit).await.expect_err("a beacon node is behind"))
@@ -300,8 +300,8 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
     assert!(is_behind(&window.prepare_stake(by_file.clone()).await.expect_err("the same verdict").remedy));
     let verdict = window.check_deposit(CheckDepositRequest::default()).await;
     assert!(matches!(verdict, Ok(DepositVerdict::Unknown { .. })), "{verdict:?}");
-    let (exited, exit) = prepare(&mut window, order(StakeKind::ForceExit, world.key(1), 0)).await;
-    world.send(&exit);
+    let (exited, exit) = prepare(&mut window, order(StakeKind::ForceExit, staker.key(1), 0)).await;
+    staker.send(&exit);
     second.stall(false);
     announced_exit_is_no_theft(&mut window).await;
 
@@ -309,31 +309,31 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
     assert_refused(&mut window, deposit.clone(), "earlier transaction").await;
     assert_refused(&mut window, by_file, "earlier transaction").await;
     assert_eq!(small.from.as_deref(), Some(BURN_ADDRESS));
-    let block = world.send(&small);
+    let block = staker.send(&small);
     let waits = ["earlier transaction", "Wait until that is final"];
     let (id, rest) = prepare_after(&mut window, &deposit, &waits).await.expect("the rest is due");
-    assert!(world.chain.lock().head() >= block.saturating_add(4), "the first deposit is not final");
+    assert!(staker.chain.lock().head() >= block.saturating_add(4), "the first deposit is not final");
     assert_eq!([&small.value_wei, &rest.value_wei], ["1000000000000000000", "31000000000000000000"]);
-    world.send(&rest);
+    staker.send(&rest);
     assert_eq!(reaches(&mut window, id, RequestStage::Done).await.stage, RequestStage::Done);
     assert_refused(&mut window, deposit, "Do not deposit again").await;
-    let Validator { withdrawal_credentials, balance, .. } = world.validator(0);
+    let Validator { withdrawal_credentials, balance, .. } = staker.validator(0);
     assert_eq!((withdrawal_credentials, balance.div_ceil(ETH)), (DEFAULT_CREDENTIALS, 32));
     assert_eq!(reaches(&mut window, exited, RequestStage::Queued).await.stage, RequestStage::Queued);
-    assert_ne!(world.validator(1).exit_epoch, Epoch::FAR_FUTURE);
+    assert_ne!(staker.validator(1).exit_epoch, Epoch::FAR_FUTURE);
 
     // The chain continues behind a beacon node that the node does not know.
-    let _unknown = world.beacon_node().await;
+    let _unknown = staker.beacon_node().await;
     drop((first, second));
-    let blind = order(StakeKind::ForceExit, world.key(0), 0);
+    let blind = order(StakeKind::ForceExit, staker.key(0), 0);
     let is_blind = |reply: PrepareStakeReply| reply.warnings.concat().contains("No beacon node has checked");
     until("no beacon node answers", async || window.prepare_stake(blind.clone()).await.is_ok_and(is_blind))
         .await;
     let (_, exit) = prepare(&mut window, blind).await;
-    let epoch = || world.chain.lock().head().get() / 2;
-    until("the validator is active", async || world.validator(0).activation_epoch.get() <= epoch()).await;
-    world.send(&exit);
-    until("it exits", async || world.validator(0).exit_epoch != Epoch::FAR_FUTURE).await;
+    let epoch = || staker.chain.lock().head().get() / 2;
+    until("the validator is active", async || staker.validator(0).activation_epoch.get() <= epoch()).await;
+    staker.send(&exit);
+    until("it exits", async || staker.validator(0).exit_epoch != Epoch::FAR_FUTURE).await;
 }
 
 async fn announced_exit_is_no_theft(window: &mut Client) {
@@ -347,26 +347,26 @@ async fn announced_exit_is_no_theft(window: &mut Client) {
 // Shows: copied-key-shares
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn moved_stake_is_no_earning_and_requests_of_others_raise_the_alert() {
-    let world = World::new(Some(&["--num-validators", "4", "--compounding"]), 1);
-    (0..3).for_each(|validator| world.compound(validator, owner()));
-    world.compound(4, ExecutionAddress::new([0xbb; 20]));
-    world.chain.balances().set_constants(constants(1));
-    let beacon = world.beacon_node().await;
+    let staker = Staker::new(Some(&["--num-validators", "4", "--compounding"]), 1);
+    (0..3).for_each(|validator| staker.compound(validator, owner()));
+    staker.compound(4, ExecutionAddress::new([0xbb; 20]));
+    staker.chain.balances().set_constants(constants(1));
+    let beacon = staker.beacon_node().await;
     let url = beacon.url();
-    let mut commands = node_commands(world.folder.path(), OPERATORS, |_| &url).into_iter();
+    let mut commands = node_commands(staker.folder.path(), OPERATORS, |_| &url).into_iter();
     let mut next = || commands.next().expect("one for each operator");
     let first = next();
     let second = next();
-    let ((_maya, mut maya), (_sam, mut sam)) = tokio::join!(world.start(0, &first), world.start(1, &second));
+    let ((_maya, mut maya), (_sam, mut sam)) = tokio::join!(staker.start(0, &first), staker.start(1, &second));
 
     let earnings = |view: &NodeView| view.clusters.first().map(|it| it.earnings.clone()).unwrap_or_default();
     wait_for_view(&mut maya, "the first balance", |view| earnings(view).balance.is_some()).await;
-    world.send(&prepare(&mut maya, order(StakeKind::Add, 2, 2 * ETH)).await.1);
-    world.withdraw(0, 3 * ETH / 2);
-    world.consolidate(3, 1);
+    staker.send(&prepare(&mut maya, order(StakeKind::Add, 2, 2 * ETH)).await.1);
+    staker.withdraw(0, 3 * ETH / 2);
+    staker.consolidate(3, 1);
     let sum_at = |at_ms, of: fn(&Account) -> i64| {
-        let slot = world.chain.lock().spec().slot_at(UnixMillis::new(at_ms))?;
-        Some(world.chain.balances().at(slot)?.values().take(4).map(of).sum::<i64>())
+        let slot = staker.chain.lock().spec().slot_at(UnixMillis::new(at_ms))?;
+        Some(staker.chain.balances().at(slot)?.values().take(4).map(of).sum::<i64>())
     };
     let has_all = |view: &NodeView| {
         let has =
@@ -381,9 +381,9 @@ async fn moved_stake_is_no_earning_and_requests_of_others_raise_the_alert() {
     assert!(total.gwei.unsigned_abs() < ETH / 4, "{total:?}");
 
     // Maya cannot see the second withdrawal before the first.
-    world.chain.balances().set_constants(constants(NEVER));
-    world.send(&prepare(&mut maya, order(StakeKind::Withdraw, 0, 2 * ETH)).await.1);
-    world.withdraw(1, 3 * ETH);
+    staker.chain.balances().set_constants(constants(NEVER));
+    staker.send(&prepare(&mut maya, order(StakeKind::Withdraw, 0, 2 * ETH)).await.1);
+    staker.withdraw(1, 3 * ETH);
     let alert = |severity, expected: &'static str| {
         move |view: &NodeView| {
             let is_expected = |kind: &AlertKind| matches!(kind, AlertKind::UnannouncedRequest { reason, .. } if reason == expected);
@@ -400,7 +400,7 @@ async fn moved_stake_is_no_earning_and_requests_of_others_raise_the_alert() {
     wait_for_view(&mut sam, "an alert about both withdrawals", both).await;
     let announced = ["Operator 1 has announced a withdrawal of 2 ETH from validator 0."];
     wait_for_view(&mut sam, "the first withdrawal", |view| view.node.stake.announced == announced).await;
-    world.consolidate(2, 4);
+    staker.consolidate(2, 4);
     let critical = alert(
         Severity::Critical,
         "The stake of validator 2 moves to validator 4, which has another withdrawal address. \
@@ -408,20 +408,20 @@ async fn moved_stake_is_no_earning_and_requests_of_others_raise_the_alert() {
     );
     wait_for_view(&mut maya, "a critical alert", critical).await;
 
-    Box::pin(copied_keys_get_no_stake_and_no_split(&world, next())).await;
+    Box::pin(copied_keys_get_no_stake_and_no_split(&staker, next())).await;
 }
 
 /// A thief was first with key shares of validator 1 of the cluster, and of validator 4. The third operator sees that.
-async fn copied_keys_get_no_stake_and_no_split(world: &World, mut command: Command) {
+async fn copied_keys_get_no_stake_and_no_split(staker: &Staker, mut command: Command) {
     const COPIED: &str = "was also registered for";
     let mut contract = ssv_world::Contract::new();
     contract.chain_id = 3_735_928;
-    let file = ssv_world::split(world.folder.path(), "keyshares.json", (2, 0));
+    let file = ssv_world::split(staker.folder.path(), "keyshares.json", (2, 0));
     for (validator, shares) in [1, 4].into_iter().zip(file.validators()) {
         contract.add_copy(shares);
-        contract.add_for(ssv_world::owner(), world.key(validator), &shares.data().to_bytes());
+        contract.add_for(ssv_world::owner(), staker.key(validator), &shares.data().to_bytes());
     }
-    let path = world.home(2).join("settings.toml");
+    let path = staker.home(2).join("settings.toml");
     let settings = format!(
         "ssv-owners = ['{}']\n{}\n{}",
         ssv_world::OWNER,
@@ -430,13 +430,13 @@ async fn copied_keys_get_no_stake_and_no_split(world: &World, mut command: Comma
     );
     std::fs::write(path, settings).expect("the folder is ours");
     command.args(["--execution-client-rpc-endpoint", &ssv_world::serve(&Arc::new(Mutex::new(contract)))]);
-    let (_node, mut window) = world.start(2, &command).await;
+    let (_node, mut window) = staker.start(2, &command).await;
     let is_copied = |kind: &AlertKind| matches!(kind, AlertKind::SsvCopied { validators: 2, acute: true, .. });
     wait_for_view(&mut window, "the copies", |view| view.alerts.iter().any(|it| is_copied(&it.kind))).await;
 
     assert_refused(&mut window, order(StakeKind::Add, 1, ETH), COPIED).await;
     assert_refused(&mut window, order(StakeKind::Add, 4, ETH), COPIED).await;
-    assert_refused(&mut window, order(StakeKind::Deposit, world.key(1), 0), COPIED).await;
+    assert_refused(&mut window, order(StakeKind::Deposit, staker.key(1), 0), COPIED).await;
     let moving = PrepareStakeRequest { target: Some("1".into()), ..order(StakeKind::Move, 0, 0) };
     assert_refused(&mut window, moving, COPIED).await;
     let signing = SignDepositsRequest { amounts: vec![Gwei::new(ETH)], ..SignDepositsRequest::default() };
@@ -444,7 +444,7 @@ async fn copied_keys_get_no_stake_and_no_split(world: &World, mut command: Comma
     let by_file = AnnounceDepositRequest { cluster: None, progress: DepositProgress::Making };
     assert!(window.announce_deposit(by_file).await.expect_err(COPIED).remedy.contains(COPIED));
 
-    let folder = world.folder.path().join("solo");
+    let folder = staker.folder.path().join("solo");
     write_keystores(&folder, &[SecretKey::from_bytes(&[1; 32]).expect("a key")], "the password");
     let folder = folder.display().to_string();
     let open = OpenKeystoresRequest { folder, password: Some("the password".into()), validator: None };
@@ -454,7 +454,7 @@ async fn copied_keys_get_no_stake_and_no_split(world: &World, mut command: Comma
     })
     .await;
     let plan = PlanClusterRequest {
-        split: Some(vec![world.key(4)]),
+        split: Some(vec![staker.key(4)]),
         network: "devnet".into(),
         withdrawal_address: ExecutionAddress::new([0xbb; 20]).to_string(),
         ..PlanClusterRequest::default()
@@ -478,18 +478,18 @@ fn ssv_settings(contract: &ssv_world::Contract) -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs `script` of util-linux")]
 async fn deposit_in_ssv_network_needs_the_registration_and_an_address_pasted_in_the_terminal() {
-    let world = World::new(None, 1);
-    let folder = world.folder.path();
+    let staker = Staker::new(None, 1);
+    let folder = staker.folder.path();
     let shares = write_ceremony(folder);
     let mut contract = ssv_world::Contract::new();
     contract.chain_id = 3_735_928;
-    std::fs::create_dir(world.home(0)).expect("the folder is ours");
-    std::fs::write(world.home(0).join("settings.toml"), ssv_settings(&contract)).expect("the folder is ours");
+    std::fs::create_dir(staker.home(0)).expect("the folder is ours");
+    std::fs::write(staker.home(0).join("settings.toml"), ssv_settings(&contract)).expect("the folder is ours");
     let contract = Arc::new(Mutex::new(contract));
 
-    let beacon = world.beacon_node().await;
+    let beacon = staker.beacon_node().await;
     let mut command = Command::new(hearth());
-    command.args(["run", "--wait-for-cluster", "--time-servers", "off", "--data-dir"]).arg(world.home(0));
+    command.args(["run", "--wait-for-cluster", "--time-servers", "off", "--data-dir"]).arg(staker.home(0));
     command.args([
         "--beacon-node",
         &beacon.url(),
@@ -499,7 +499,7 @@ async fn deposit_in_ssv_network_needs_the_registration_and_an_address_pasted_in_
     command.args(["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION]);
     command.args(["--testnet-chain-id", "3735928", "--testnet-genesis-timestamp", "1"]);
     command.env("XDG_STATE_HOME", folder.join("state"));
-    let (_node, mut window) = world.start(0, &command).await;
+    let (_node, mut window) = staker.start(0, &command).await;
 
     let verdict = known_verdict(&mut window, folder).await;
     assert!(

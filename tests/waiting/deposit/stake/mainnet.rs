@@ -22,21 +22,21 @@ const SLOW: Conditions = Conditions { bits_per_second: 20_000_000, ..FAST };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
-    let Some(world) = world(1, 500, 2) else { return };
-    world.chain.deposits().expect([world.key(0)]);
-    let beacon = world.beacon_node().await;
+    let Some(staker) = staker(1, 500, 2) else { return };
+    staker.chain.deposits().expect([staker.key(0)]);
+    let beacon = staker.beacon_node().await;
     let link = Link::start(&beacon.url(), FAST).await;
-    let (_node, mut window) = world.start(0, &commands(&world, &link, &beacon)[0]).await;
+    let (_node, mut window) = staker.start(0, &commands(&staker, &link, &beacon)[0]).await;
 
-    let deposit = order(StakeKind::Deposit, world.key(0), 0);
+    let deposit = order(StakeKind::Deposit, staker.key(0), 0);
     let is_complete = |view: &NodeView| view.clusters[0].deposit.step == DepositStep::Complete;
-    pass_epochs(&world, 8).await;
+    pass_epochs(&staker, 8).await;
     for (title, is_whole) in [("the first deposit waits", false), ("the whole stake waits", true)] {
         let prepared = prepare_after(&mut window, &deposit, &["running cluster", "final"]).await;
         let (id, transaction) = prepared.expect("it is due");
-        link.deposit(&transaction, world.chain.lock().head().next());
+        link.deposit(&transaction, staker.chain.lock().head().next());
         reaches(&mut window, id, RequestStage::Queued).await;
-        pass_epochs(&world, 16).await;
+        pass_epochs(&staker, 16).await;
         let view = wait_for_view(&mut window, "any view", |_| true).await;
         let is_rest_due = matches!(view.clusters[0].deposit.step, DepositStep::Rest { .. });
         assert_eq!(
@@ -45,7 +45,7 @@ async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
             "the payment shows before a pause ends"
         );
 
-        assert!(measure_day(title, &world, &link, EPOCHS_OF_A_DAY).await < 200_000_000);
+        assert!(measure_day(title, &staker, &link, EPOCHS_OF_A_DAY).await < 200_000_000);
     }
 
     let refusal = window.prepare_stake(deposit).await.expect_err("the stake is complete");
@@ -56,41 +56,41 @@ async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn day_on_which_a_payment_waits_takes_a_sixth_of_a_read_in_each_epoch() {
-    let Some(world) = world(1, 500, 2) else { return };
-    world.chain.deposits().expect([world.key(0)]);
-    let beacon = world.beacon_node().await;
+    let Some(staker) = staker(1, 500, 2) else { return };
+    staker.chain.deposits().expect([staker.key(0)]);
+    let beacon = staker.beacon_node().await;
     let link = Link::start(&beacon.url(), FAST).await;
-    let (_node, mut window) = world.start(0, &commands(&world, &link, &beacon)[0]).await;
-    let deposit = order(StakeKind::Deposit, world.key(0), 0);
+    let (_node, mut window) = staker.start(0, &commands(&staker, &link, &beacon)[0]).await;
+    let deposit = order(StakeKind::Deposit, staker.key(0), 0);
     let prepared = prepare_after(&mut window, &deposit, &["running cluster", "final"]).await;
     let (id, transaction) = prepared.expect("it is due");
-    pass_epochs(&world, 8).await;
+    pass_epochs(&staker, 8).await;
 
-    assert!(measure_day("a payment waits", &world, &link, EPOCHS_OF_A_DAY).await < 8_640_000_000 / 6);
+    assert!(measure_day("a payment waits", &staker, &link, EPOCHS_OF_A_DAY).await < 8_640_000_000 / 6);
 
-    link.deposit(&transaction, world.chain.lock().head().next());
+    link.deposit(&transaction, staker.chain.lock().head().next());
     reaches(&mut window, id, RequestStage::Queued).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reported_deposit_stays_announced_although_the_status_lacked_the_one_before() {
-    let Some(world) = world(1, 500, 2) else { return };
-    world.chain.deposits().expect([world.key(0)]);
-    let beacon = world.beacon_node().await;
+    let Some(staker) = staker(1, 500, 2) else { return };
+    staker.chain.deposits().expect([staker.key(0)]);
+    let beacon = staker.beacon_node().await;
     let link = Link::start(&beacon.url(), FAST).await;
-    let (_node, mut window) = world.start(0, &commands(&world, &link, &beacon)[0]).await;
+    let (_node, mut window) = staker.start(0, &commands(&staker, &link, &beacon)[0]).await;
     let is_rest_due = |view: &NodeView| matches!(view.clusters[0].deposit.step, DepositStep::Rest { .. });
 
-    let deposit = order(StakeKind::Deposit, world.key(0), 0);
+    let deposit = order(StakeKind::Deposit, staker.key(0), 0);
     let prepared = prepare_after(&mut window, &deposit, &["running cluster", "final"]).await;
     let (request, transaction) = prepared.expect("it is due");
     window
         .report_stake(ReportStakeRequest { request, result: WalletResult::NotSent })
         .await
         .expect("it is open");
-    pass_epochs(&world, 16).await;
-    link.deposit(&transaction, world.chain.lock().head().next());
-    pass_epochs(&world, 8).await;
+    pass_epochs(&staker, 16).await;
+    link.deposit(&transaction, staker.chain.lock().head().next());
+    pass_epochs(&staker, 8).await;
     assert!(!is_rest_due(&wait_for_view(&mut window, "any view", |_| true).await), "the status is outdated");
 
     let done = AnnounceDepositRequest { cluster: None, progress: DepositProgress::Made };
@@ -102,13 +102,13 @@ async fn reported_deposit_stays_announced_although_the_status_lacked_the_one_bef
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn day_of_attestations_takes_less_than_500_megabytes() {
-    let Some(world) = world(1, 1_000, 4) else { return };
-    let beacon = world.beacon_node().await;
+    let Some(staker) = staker(1, 1_000, 4) else { return };
+    let beacon = staker.beacon_node().await;
     let link = Link::start(&beacon.url(), FAST).await;
-    let _nodes = attesting_pair(&world, &link, &beacon).await;
-    pass_epochs(&world, 4).await;
+    let _nodes = attesting_pair(&staker, &link, &beacon).await;
+    pass_epochs(&staker, 4).await;
 
-    assert!(measure_day("one validator attests", &world, &link, 25).await < 500_000_000);
+    assert!(measure_day("one validator attests", &staker, &link, 25).await < 500_000_000);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -122,19 +122,19 @@ async fn deposit_is_prepared_with_two_beacon_nodes_in_json_on_that_link() {
 }
 
 async fn prepare_over(conditions: Conditions) {
-    let Some(world) = world(2, 6_000, 2) else { return };
-    world.chain.deposits().expect([world.key(0)]);
-    let beacon = world.beacon_node().await;
+    let Some(staker) = staker(2, 6_000, 2) else { return };
+    staker.chain.deposits().expect([staker.key(0)]);
+    let beacon = staker.beacon_node().await;
     let link = Link::start(&beacon.url(), conditions).await;
-    let [(mut node, mut window), _friend] = attesting_pair(&world, &link, &beacon).await;
+    let [(mut node, mut window), _friend] = attesting_pair(&staker, &link, &beacon).await;
 
-    let first = world.chain.lock().head().get();
+    let first = staker.chain.lock().head().get();
     window.deposit(DepositRequest::default()).await.expect("the page opens, so the watch reads too");
-    let mut page = open_window(&world.home(0), &mut node).await;
-    let deposit = order(StakeKind::Deposit, world.key(0), 0);
+    let mut page = open_window(&staker.home(0), &mut node).await;
+    let deposit = order(StakeKind::Deposit, staker.key(0), 0);
     let began = Instant::now();
     let (shown, prepared) = tokio::join!(
-        page.stake(StakeRequest { validator: world.key(1).to_string() }),
+        page.stake(StakeRequest { validator: staker.key(1).to_string() }),
         try_prepare(&mut window, &deposit)
     );
     prepared.expect("both checks pass");
@@ -142,8 +142,8 @@ async fn prepare_over(conditions: Conditions) {
     assert!(!shown.summary.contains("cannot check"), "{}", shown.summary);
     println!("{conditions:?}: two checks in {:.1?}, at most {} MiB", began.elapsed(), peak_mib(&node));
 
-    pass_epochs(&world, 2).await;
-    let chain = world.chain.lock();
+    pass_epochs(&staker, 2).await;
+    let chain = staker.chain.lock();
     for epoch in first / 2..chain.head().get() / 2 {
         let blocks = [2 * epoch + 1, 2 * epoch + 2].map(|slot| chain.included_in(Slot::new(slot)));
         assert_eq!(blocks.concat().len(), 1, "attestations of epoch {epoch}");
@@ -153,14 +153,14 @@ async fn prepare_over(conditions: Conditions) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn memory_is_bounded_and_a_queue_of_ten_times_the_size_is_refused() {
     for (scale, has_ssz) in [(3, true), (10, true), (10, false)] {
-        let Some(world) = world(2, 3_000, 2) else { return };
-        world.chain.deposits().expect([world.key(0)]);
-        let beacon = world.beacon_node().await;
+        let Some(staker) = staker(2, 3_000, 2) else { return };
+        staker.chain.deposits().expect([staker.key(0)]);
+        let beacon = staker.beacon_node().await;
         let conditions = Conditions { scale, has_ssz, ..FAST };
         let link = Link::start(&beacon.url(), conditions).await;
-        let [(node, mut window), _friend] = attesting_pair(&world, &link, &beacon).await;
+        let [(node, mut window), _friend] = attesting_pair(&staker, &link, &beacon).await;
 
-        let deposit = order(StakeKind::Deposit, world.key(0), 0);
+        let deposit = order(StakeKind::Deposit, staker.key(0), 0);
         until("it is prepared, or the refusal names the queue", async || {
             match try_prepare(&mut window, &deposit).await {
                 Ok(_) => scale < 10,
@@ -168,7 +168,7 @@ async fn memory_is_bounded_and_a_queue_of_ten_times_the_size_is_refused() {
             }
         })
         .await;
-        pass_epochs(&world, 2).await;
+        pass_epochs(&staker, 2).await;
         println!("{conditions:?}: at most {} MiB", peak_mib(&node));
         assert!(peak_mib(&node) < 1_024);
     }
@@ -179,23 +179,23 @@ fn peak_mib(node: &Running) -> u64 {
 }
 
 /// `None`: the measurement is not wanted.
-fn world(validators: u8, slot_ms: u64, slots_per_epoch: u64) -> Option<World> {
+fn staker(validators: u8, slot_ms: u64, slots_per_epoch: u64) -> Option<Staker> {
     if std::env::var_os("HEARTH_MAINNET_SIZES").is_none() {
         hearth_testkit::skip("it takes minutes, and HEARTH_MAINNET_SIZES is not set");
         return None;
     }
-    let World { folder, keys, .. } = World::new(Some(&["--num-validators", &validators.to_string()]), 0);
+    let Staker { folder, keys, .. } = Staker::new(Some(&["--num-validators", &validators.to_string()]), 0);
     let public = keys.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
     let chain =
         SharedChain::new(Chain::new(new_chain(slot_ms, slots_per_epoch), public).with_network(MEMBERS, 0));
-    Some(World { folder, _watch: SlashingWatch::of(&chain), chain, keys })
+    Some(Staker { folder, _watch: SlashingWatch::of(&chain), chain, keys })
 }
 
 /// Only the first node uses the link.
-fn commands(world: &World, link: &Link, beacon: &Server) -> Vec<Command> {
+fn commands(staker: &Staker, link: &Link, beacon: &Server) -> Vec<Command> {
     let direct = beacon.url();
     let url = |number| if number == 0 { link.urls[0].as_str() } else { direct.as_str() };
-    let mut commands = node_commands(world.folder.path(), OPERATORS, url);
+    let mut commands = node_commands(staker.folder.path(), OPERATORS, url);
     for url in &link.urls[1..] {
         commands[0].args(["--beacon-node", url]);
     }
@@ -207,35 +207,35 @@ fn commands(world: &World, link: &Link, beacon: &Server) -> Vec<Command> {
 }
 
 /// Two of three operators, so each duty needs both.
-async fn attesting_pair(world: &World, link: &Link, beacon: &Server) -> [(Running, Client); 2] {
-    let commands = commands(world, link, beacon);
-    let nodes = [world.start(0, &commands[0]).await, world.start(1, &commands[1]).await];
-    pass_epochs(world, 2).await;
+async fn attesting_pair(staker: &Staker, link: &Link, beacon: &Server) -> [(Running, Client); 2] {
+    let commands = commands(staker, link, beacon);
+    let nodes = [staker.start(0, &commands[0]).await, staker.start(1, &commands[1]).await];
+    pass_epochs(staker, 2).await;
     until("the cluster attests", async || {
-        let chain = world.chain.lock();
+        let chain = staker.chain.lock();
         !chain.included_in(chain.head()).is_empty()
     })
     .await;
     nodes
 }
 
-async fn pass_epochs(world: &World, epochs: u64) {
-    let slots = epochs * world.chain.lock().spec().slots_per_epoch();
-    let first = world.chain.lock().head().get();
+async fn pass_epochs(staker: &Staker, epochs: u64) {
+    let slots = epochs * staker.chain.lock().spec().slots_per_epoch();
+    let first = staker.chain.lock().head().get();
     for slot in first..first + slots {
-        until("the next block", async || world.chain.lock().head().get() > slot).await;
+        until("the next block", async || staker.chain.lock().head().get() > slot).await;
     }
 }
 
 /// Prints the traffic of these epochs, scaled to a day, and that of followed blocks to 32 in an epoch. Returns its bytes.
-async fn measure_day(title: &str, world: &World, link: &Link, epochs: u64) -> u64 {
+async fn measure_day(title: &str, staker: &Staker, link: &Link, epochs: u64) -> u64 {
     link.take_traffic();
-    pass_epochs(world, epochs).await;
+    pass_epochs(staker, epochs).await;
 
     let mut table = format!("\nA day on which {title}\n requests        bytes  route\n");
     let mut total = 0;
     for (route, traffic) in link.take_traffic() {
-        let slots = world.chain.lock().spec().slots_per_epoch();
+        let slots = staker.chain.lock().spec().slots_per_epoch();
         let factor = EPOCHS_OF_A_DAY * if route.contains("blinded_blocks") { 32 / slots } else { 1 };
         let [requests, bytes] = [traffic.requests, traffic.bytes].map(|count| count * factor / epochs);
         table += &format!("{requests:>9} {bytes:>12}  {route}\n");

@@ -21,7 +21,7 @@ use hearth_tests::{
 };
 use hearth_types::{Root, Slot};
 
-pub(crate) struct World {
+pub(crate) struct Computer {
     pub(crate) publisher: Publisher,
     /// Stand-ins as Geth and Prysm, and three honest providers. A test changes it before it is published.
     pub(crate) catalogue: Catalogue,
@@ -46,7 +46,7 @@ pub(crate) async fn until(what: &str, condition: impl Fn() -> bool) {
     }
 }
 
-impl World {
+impl Computer {
     /// Creates a cluster whose nodes have no beacon node. None of them runs.
     pub(crate) async fn new(operators: usize) -> Self {
         let folder = tempfile::tempdir().unwrap();
@@ -78,10 +78,10 @@ impl World {
             .enumerate()
             .map(without_beacon_node)
             .collect();
-        let world = Self { publisher, catalogue, chain, real, beacon, commands, nodes: Vec::new(), folder };
-        std::fs::create_dir(world.disk()).unwrap();
-        works(&format!("mount -t tmpfs -o size=20G disk {}", world.disk().display())).unwrap();
-        world
+        let computer = Self { publisher, catalogue, chain, real, beacon, commands, nodes: Vec::new(), folder };
+        std::fs::create_dir(computer.disk()).unwrap();
+        works(&format!("mount -t tmpfs -o size=20G disk {}", computer.disk().display())).unwrap();
+        computer
     }
 
     pub(crate) fn disk(&self) -> PathBuf {
@@ -166,7 +166,7 @@ impl World {
     }
 }
 
-impl Drop for World {
+impl Drop for Computer {
     fn drop(&mut self) {
         let _busy = works(&format!("umount --lazy {}", self.disk().display()));
     }
