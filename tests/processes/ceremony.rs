@@ -6,12 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use hearth_api::duty::Mark;
-use hearth_crypto::bls::PublicKey;
-use hearth_sim::chain::Chain;
-use hearth_sim::http::{Server, SharedChain};
 use hearth_tests::{
-    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, SlashingWatch, free_ports, hearth, new_chain, node_commands,
-    open_window, output_text, pubkeys, run, wait_for_view,
+    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, TestCluster, free_ports, hearth, output_text, run,
+    wait_for_view,
 };
 
 const OPERATORS: usize = 4;
@@ -111,30 +108,20 @@ async fn four_operators_create_a_cluster_that_attests() {
     let mut again = participants.dkg(0, &ports, &definition);
     assert!(!again.wait() && again.log().contains("already exists"), "{}", again.log());
 
-    let keys = pubkeys(participants.folder.path());
-    let keys = keys.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
-    let chain = SharedChain::new(Chain::new(new_chain(2_000, 1), keys));
-    let _watch = SlashingWatch::of(&chain);
-    let beacon = Server::start(chain.clone()).await.expect("a port is free");
-    let url = beacon.url();
-    let mut nodes: Vec<Running> = node_commands(participants.folder.path(), OPERATORS, |_| &url)
-        .into_iter()
-        .enumerate()
-        .map(|(operator, command)| {
-            Running::start(command, &participants.folder.path().join(format!("run{operator}.log")))
-        })
-        .collect();
-    let mut window = open_window(&participants.home(0), &mut nodes[0]).await;
+    let mut cluster = TestCluster::of(OPERATORS)
+        .formed_in(participants.folder)
+        .slot_ms(2_000)
+        .slots_per_epoch(1)
+        .start()
+        .await;
+    let mut window = cluster.window(1).await;
     wait_for_view(&mut window, "an attestation of the new cluster on the chain", |view| {
         let strips = view.clusters.iter().flat_map(|cluster| &cluster.strip);
         strips.clone().any(|duty| duty.mark == Mark::Done && duty.delay.is_some())
     })
     .await;
-    assert_eq!(chain.lock().slashable_pairs(), []);
-    nodes.iter().for_each(Running::terminate);
-    for node in &mut nodes {
-        assert!(node.wait(), "{}", node.log());
-    }
+    assert_eq!(cluster.chain.lock().slashable_pairs(), []);
+    cluster.stop(&[1, 2, 3, 4]);
 }
 
 #[test]

@@ -7,15 +7,11 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Instant;
 
-use hearth_crypto::PublicKey;
 use hearth_sim::chain::Chain;
-use hearth_sim::http::{Server, SharedChain, now};
+use hearth_sim::http::now;
 use hearth_testkit::LATE;
 use hearth_tests::signing_client::{ValidatorClient, get, post, take_shares};
-use hearth_tests::{
-    GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, create_cluster, free_ports, hearth, new_chain,
-    node_commands, pubkeys,
-};
+use hearth_tests::{GENESIS_FORK_VERSION, TIMEOUT, TestCluster, create_cluster, free_ports, hearth};
 use hearth_types::{AttestationData, ValidatorIndex, ValidatorPubkey, unsigned_attestation};
 use serde_json::{Value, json};
 
@@ -32,32 +28,23 @@ fn signed_by_first(log: &str) -> BTreeSet<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn validator_client_signs_every_kind_of_duty() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    create_cluster(folder.path(), "family", 3, GENESIS_FORK_VERSION, &[]);
-    let validator = *pubkeys(folder.path()).first().expect("one");
-    let share = take_shares(&folder.path().join("node0")).remove(0);
-
-    let key = PublicKey::from_bytes(validator.as_bytes()).expect("a key");
-    let chain = SharedChain::new(Chain::new(new_chain(2_000, 1), vec![key]).with_all_duties());
-    let _watch = SlashingWatch::of(&chain);
-    let beacon = Server::start(chain.clone()).await.expect("a port is free");
-    let url = beacon.url();
-    let mut commands = node_commands(folder.path(), 3, |_| url.as_str());
-    let port = *free_ports(1).first().expect("one");
-    let first = commands.first_mut().expect("three");
-    first.args(["--validator-api-address", &format!("127.0.0.1:{port}")]);
-    let mut nodes: Vec<Running> = (0..)
-        .zip(commands)
-        .map(|(n, command)| Running::start(command, &folder.path().join(format!("{n}.log"))))
-        .collect();
-    nodes.first_mut().expect("three").wait_for("waiting for a validator client");
+    let plan = TestCluster::of(3).validators(1).slot_ms(2_000).slots_per_epoch(1);
+    let mut cluster = plan.chain(Chain::with_all_duties).create().await;
+    let share = take_shares(&cluster.home(1)).remove(0);
+    let port = free_ports(1)[0];
+    cluster.start_with(|number, command| {
+        if number == 1 {
+            command.args(["--validator-api-address", &format!("127.0.0.1:{port}")]);
+        }
+    });
+    cluster.node(1).wait_for("waiting for a validator client");
 
     // The validator client uses the public key of its share, and so does the response.
     let own = ValidatorPubkey::new(share.public_key().to_bytes());
     let known: Value =
         get(port, &format!("/eth/v1/beacon/states/head/validators?id={own}")).await.expect("the chain has it");
     assert_eq!(known[0]["validator"]["pubkey"], own.to_string());
-    let spec = chain.lock().spec().clone();
+    let spec = cluster.chain.lock().spec().clone();
     let index = ValidatorIndex::new(0);
     // The futures borrow it.
     let ours = [index];
@@ -67,26 +54,27 @@ async fn validator_client_signs_every_kind_of_duty() {
     let deadline = Instant::now() + TIMEOUT;
     let mut refusals = Vec::new();
     loop {
-        let signed = signed_by_first(&nodes.last().expect("three").log());
+        let signed = signed_by_first(&cluster.log(3));
         if signed == BTreeSet::from(all.clone()) {
             break;
         }
-        let log = || nodes.first().expect("three").log();
-        assert!(Instant::now() < deadline, "{LATE} only {signed:?}: {refusals:#?}\n{}", log());
+        assert!(Instant::now() < deadline, "{LATE} only {signed:?}: {refusals:#?}\n{}", cluster.log(1));
         let slot = client.spec.slot_at(now()).expect("the chain has started").next();
         let until = client.spec.slot_start(slot).millis_since(now());
         tokio::time::sleep(std::time::Duration::from_millis(until)).await;
-        let members = chain.lock().sync_duties(&ours);
+        let members = cluster.chain.lock().sync_duties(&ours);
         let (proposed, attested, served) =
             tokio::join!(client.propose(slot, index), client.attest(slot, &ours), client.serve(slot, &members));
         refusals.extend([proposed, attested, served].into_iter().filter_map(Result::err));
     }
-    assert_eq!(chain.lock().slashable_pairs(), []);
+    assert_eq!(cluster.chain.lock().slashable_pairs(), []);
 
     // The node rejects an attestation that the operators did not decide.
     let slot = client.spec.slot_at(now()).expect("the chain has started").next();
-    let vote =
-        AttestationData { slot, ..chain.lock().attestation_data(slot.saturating_sub(2)).expect("a vote") };
+    let vote = AttestationData {
+        slot,
+        ..cluster.chain.lock().attestation_data(slot.saturating_sub(2)).expect("a vote")
+    };
     let root = unsigned_attestation(&client.spec, &vote).expect("the chain has the fork").root;
     let signature = client.shares[&index].sign(&root).to_bytes();
     let signed =

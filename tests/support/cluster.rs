@@ -2,131 +2,128 @@
 
 #![allow(clippy::indexing_slicing, reason = "helpers of a test fail as tests do")]
 
-use std::collections::BTreeSet;
+mod plan;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use hearth_crypto::PublicKey;
-use hearth_sim::chain::Chain;
+use hearth_api::client::Client;
 use hearth_sim::http::{Server, SharedChain};
 use hearth_testkit::LATE;
-use hearth_types::{Slot, ValidatorIndex};
+use hearth_types::{Slot, ValidatorIndex, ValidatorPubkey};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::{
-    GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, copy, create_cluster, new_chain, node_commands,
-    output_text, pubkeys, run,
-};
+use crate::{Running, SlashingWatch, copy, node_command, open_window, output_text, run};
+pub use plan::ClusterPlan;
 
 /// Time between two checks. Many start a command, which would keep a slow processor from the nodes.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// Cluster of real nodes. Operators are numbered from 1.
+/// Cluster of real nodes, as in `TestCluster::of(4).start().await`. Operators are numbered from 1.
 pub struct TestCluster {
-    folder: TempDir,
     pub chain: SharedChain,
+    /// Keys of the chain's validators, by index.
+    pub validators: Vec<ValidatorPubkey>,
     /// Address of the beacon node.
     pub url: String,
-    _beacon: Server,
+    /// Longest wait.
+    pub timeout: Duration,
+    beacon_port: u16,
+    beacon_node: Option<Server>,
     _watch: SlashingWatch,
-    /// Last command of each node, and its process.
-    nodes: Vec<(Command, Running)>,
+    /// Port of each operator for its peers.
+    ports: Vec<u16>,
+    nodes: BTreeMap<u8, Node>,
     /// Number of starts. Each start has its own log.
     starts: usize,
     /// Operators whose nodes were stopped.
     ended: BTreeSet<u8>,
-    /// Longest wait.
-    pub timeout: Duration,
+    folder: TempDir,
+}
+
+/// Latest start of an operator's node.
+struct Node {
+    command: Command,
+    running: Running,
 }
 
 impl TestCluster {
-    /// Creates a cluster with one validator per operator, and its chain. No node runs yet.
-    pub async fn new(operators: usize, slots: (u64, u64), change: impl FnOnce(Chain) -> Chain) -> Self {
-        Self::new_in(&std::env::temp_dir(), operators, slots, change).await
+    /// Plans a cluster with one validator per operator, on a chain with epochs of four slots of a second.
+    pub fn of(operators: usize) -> ClusterPlan {
+        ClusterPlan::new(operators)
     }
 
-    /// Like [`Self::new`], with all files in a new folder of `parent`.
-    pub async fn new_in(
-        parent: &Path,
-        operators: usize,
-        (slot_ms, slots_per_epoch): (u64, u64),
-        change: impl FnOnce(Chain) -> Chain,
-    ) -> Self {
-        let folder = tempfile::tempdir_in(parent).expect("a temporary folder");
-        let count = operators.to_string();
-        create_cluster(
-            folder.path(),
-            "friends",
-            operators,
-            GENESIS_FORK_VERSION,
-            &["--num-validators", &count],
-        );
-        let keys = pubkeys(folder.path());
-        let keys = keys.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
-        let chain = SharedChain::new(change(Chain::new(new_chain(slot_ms, slots_per_epoch), keys)));
-        let beacon = Server::start(chain.clone()).await.expect("a port is free");
-        Self {
-            folder,
-            _watch: SlashingWatch::of(&chain),
-            chain,
-            url: beacon.url(),
-            _beacon: beacon,
-            nodes: Vec::new(),
-            starts: 0,
-            ended: BTreeSet::new(),
-            timeout: TIMEOUT,
-        }
+    /// Starts the beacon node after [`ClusterPlan::without_beacon_node`].
+    pub async fn start_beacon_node(&mut self) {
+        let server = Server::start_at(self.chain.clone(), self.beacon_port).await;
+        self.beacon_node = Some(server.expect("the port is free"));
+    }
+
+    /// Starts every node.
+    pub fn start(&mut self) {
+        self.start_with(|_, _| {});
     }
 
     /// Starts every node. `configure` can change its command.
-    pub fn start(&mut self, configure: impl Fn(u8, &mut Command)) {
+    pub fn start_with(&mut self, configure: impl Fn(u8, &mut Command)) {
         let url = self.url.clone();
         self.start_at(|_| &url, configure);
     }
 
-    /// Like [`Self::start`], with a beacon node address for each operator.
+    /// Like [`Self::start_with`], with a beacon node address for each operator.
     pub fn start_at<'a>(&mut self, url: impl Fn(u8) -> &'a str, configure: impl Fn(u8, &mut Command)) {
-        let count = pubkeys(self.folder.path()).len();
-        let commands =
-            node_commands(self.folder.path(), count, |me| url(u8::try_from(me + 1).expect("a few operators")));
-        for (number, mut command) in (1..).zip(commands) {
+        for number in (1..).take(self.ports.len()) {
+            let mut command = self.new_command(number, Some(url(number)));
             configure(number, &mut command);
-            let running = self.running(&command, number);
-            self.nodes.push((command, running));
+            self.start_node(number, command);
         }
     }
 
     /// Starts one node after the other, with this many epochs between them.
     pub async fn start_apart(&mut self, epochs: u64) {
-        let count = pubkeys(self.folder.path()).len();
-        for (number, command) in (1..).zip(node_commands(self.folder.path(), count, |_| &self.url)) {
-            let running = self.running(&command, number);
-            self.nodes.push((command, running));
+        for number in (1..).take(self.ports.len()) {
+            self.start_node(number, self.new_command(number, Some(&self.url)));
             self.epochs_pass(epochs).await;
         }
     }
 
-    fn running(&mut self, command: &Command, number: u8) -> Running {
-        self.starts += 1;
-        let log = self.folder.path().join(format!("{number}-{}.log", self.starts));
-        Running::start(copy(command), &log)
+    /// Command for a node, with the addresses of its peers.
+    pub fn new_command(&self, number: u8, beacon_node: Option<&str>) -> Command {
+        node_command(self.folder(), usize::from(number) - 1, &self.ports, beacon_node)
     }
 
-    /// Stops these nodes together, as a service manager does, and starts them again.
+    pub fn start_node(&mut self, number: u8, command: Command) {
+        self.starts += 1;
+        let log = self.folder().join(format!("{number}-{}.log", self.starts));
+        let running = Running::start(copy(&command), &log);
+        self.nodes.insert(number, Node { command, running });
+        self.ended.remove(&number);
+    }
+
+    /// Connects to a node as the app does.
+    pub async fn window(&mut self, number: u8) -> Client {
+        open_window(&self.home(number), self.node(number)).await
+    }
+
+    /// Stops these nodes together, as a service manager does. Fails unless each ends with success.
+    pub fn stop(&mut self, numbers: &[u8]) {
+        numbers.iter().for_each(|number| self.ask_to_stop(*number));
+        numbers.iter().for_each(|number| self.has_stopped(*number));
+    }
+
+    /// Stops these nodes together, and starts them again.
     pub fn restart(&mut self, numbers: &[u8]) {
         self.while_stopped(numbers, |_| {});
     }
 
     /// Like [`Self::restart`], with a change of each node's folder while it is stopped.
     pub fn while_stopped(&mut self, numbers: &[u8], change: impl Fn(&Path)) {
-        numbers.iter().for_each(|number| self.node(*number).terminate());
-        for number in numbers {
-            self.has_stopped(*number);
-            change(&self.home(*number));
-        }
+        self.stop(numbers);
+        numbers.iter().for_each(|number| change(&self.home(*number)));
         self.start_again(numbers);
     }
 
@@ -142,16 +139,15 @@ impl TestCluster {
         self.start_again(numbers);
     }
 
-    fn start_again(&mut self, numbers: &[u8]) {
+    /// Starts stopped nodes with their last commands.
+    pub fn start_again(&mut self, numbers: &[u8]) {
         for number in numbers {
-            let command = copy(&self.nodes[usize::from(*number) - 1].0);
-            let running = self.running(&command, *number);
-            self.nodes[usize::from(*number) - 1].1 = running;
+            self.start_node(*number, self.command(*number));
         }
     }
 
-    fn node(&mut self, number: u8) -> &mut Running {
-        &mut self.nodes[usize::from(number) - 1].1
+    pub fn node(&mut self, number: u8) -> &mut Running {
+        &mut self.nodes.get_mut(&number).expect("the node was started").running
     }
 
     /// Sends SIGTERM to a node, as a service manager does.
@@ -168,16 +164,16 @@ impl TestCluster {
 
     /// Process id of a node.
     pub fn process(&self, number: u8) -> u32 {
-        self.nodes[usize::from(number) - 1].1.process()
+        self.nodes[&number].running.process()
     }
 
     /// Command that started a node.
     pub fn command(&self, number: u8) -> Command {
-        copy(&self.nodes[usize::from(number) - 1].0)
+        copy(&self.nodes[&number].command)
     }
 
     pub fn log(&self, number: u8) -> String {
-        self.nodes[usize::from(number) - 1].1.log()
+        self.nodes[&number].running.log()
     }
 
     /// Folder of the test.
@@ -211,9 +207,8 @@ impl TestCluster {
     pub async fn until(&mut self, what: &str, is_so: impl Fn(&Self) -> bool) {
         let deadline = Instant::now() + self.timeout;
         while !is_so(self) {
-            for (_, (_, node)) in (1..).zip(&mut self.nodes).filter(|(number, _)| !self.ended.contains(number))
-            {
-                assert!(node.is_running(), "{what}: {}", node.log());
+            for (number, Node { running, .. }) in &mut self.nodes {
+                assert!(self.ended.contains(number) || running.is_running(), "{what}: {}", running.log());
             }
             assert!(Instant::now() < deadline, "{LATE} {what}: {}", self.log(1));
             tokio::time::sleep(PAUSE).await;

@@ -33,7 +33,7 @@ use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Root, ScheduledFork, UnixMillis, ValidatorPubkey,
 };
 
-pub use cluster::{TestCluster, events};
+pub use cluster::{ClusterPlan, TestCluster, events};
 pub use slashing_watch::SlashingWatch;
 pub use webhook::webhook;
 
@@ -380,28 +380,23 @@ pub fn form_cluster(cluster: &Path, nodes: usize, version: &str, validators: usi
 /// Commands that start the nodes in `folder/node0`, … with the addresses of their peers and beacon nodes.
 pub fn node_commands<'a>(folder: &Path, count: usize, beacon_node: impl Fn(usize) -> &'a str) -> Vec<Command> {
     let ports = free_ports(count);
-    (0..count)
-        .map(|me| {
-            let mut command = Command::new(hearth());
-            // Tests send no request to other computers.
-            command.args([
-                "run",
-                "--events",
-                "--time-servers",
-                "off",
-                "--beacon-node",
-                beacon_node(me),
-                "--data-dir",
-            ]);
-            command.arg(folder.join(format!("node{me}")));
-            command
-                .args(["--p2p-tcp-address", &format!("127.0.0.1:{}", ports.get(me).expect("one port each"))]);
-            for (peer, port) in ports.iter().enumerate().filter(|(peer, _)| *peer != me) {
-                command.args(["--peer", &format!("{}=127.0.0.1:{port}", peer + 1)]);
-            }
-            command
-        })
-        .collect()
+    (0..count).map(|me| node_command(folder, me, &ports, Some(beacon_node(me)))).collect()
+}
+
+/// Command for the node at position `me`. `ports` has one port for each operator.
+fn node_command(folder: &Path, me: usize, ports: &[u16], beacon_node: Option<&str>) -> Command {
+    let mut command = Command::new(hearth());
+    // Tests send no request to other computers.
+    command.args(["run", "--events", "--time-servers", "off"]);
+    if let Some(url) = beacon_node {
+        command.args(["--beacon-node", url]);
+    }
+    command.arg("--data-dir").arg(folder.join(format!("node{me}")));
+    command.args(["--p2p-tcp-address", &format!("127.0.0.1:{}", ports.get(me).expect("one port each"))]);
+    for (peer, port) in ports.iter().enumerate().filter(|(peer, _)| *peer != me) {
+        command.args(["--peer", &format!("{}=127.0.0.1:{port}", peer + 1)]);
+    }
+    command
 }
 
 #[cfg(test)]

@@ -52,8 +52,7 @@ async fn unwanted_traffic_costs_no_duty_and_no_open_file() {
     assert!(limited.expect("util-linux is there").success());
 
     // From now on operator 1 is needed for every attestation.
-    cluster.ask_to_stop(4);
-    cluster.has_stopped(4);
+    cluster.stop(&[4]);
     cluster.epochs_pass(1).await;
     let files = open_files(&cluster);
     let unknown = UnknownPeers::connect(&cluster, &ports, router);

@@ -13,81 +13,32 @@ use hearth_api::deposit::{
 use hearth_api::self_report::IdleReason;
 use hearth_api::stake::RequestStage;
 use hearth_api::view::{ClusterView, NodeView};
-use hearth_crypto::PublicKey;
-use hearth_sim::chain::Chain;
-use hearth_sim::http::{Server, SharedChain};
+use hearth_sim::http::Server;
 use hearth_tests::lodestar::{FORK_VERSION, Lodestar, Plan, packages};
 use hearth_tests::{
-    GENESIS_FORK_VERSION, Running, SlashingWatch, create_cluster, new_chain, node_commands, open_window,
-    output_text, pubkeys, run, wait_for_view,
+    Running, TestCluster, create_cluster, node_commands, open_window, output_text, run, wait_for_view,
 };
-use hearth_types::{Gwei, Root, ValidatorPubkey};
+use hearth_types::{Gwei, Root};
 
 const ETH: u64 = 1_000_000_000;
 const OPERATORS: usize = 3;
 
-/// Cluster of real nodes, with a validator that is not deposited yet.
-struct Friends {
-    folder: tempfile::TempDir,
-    chain: SharedChain,
-    _watch: SlashingWatch,
-    beacon: Server,
-    validator: ValidatorPubkey,
-    nodes: Vec<Running>,
+/// Cluster with a validator that is not deposited yet. No node runs.
+async fn undeposited_cluster() -> TestCluster {
+    let mut cluster = TestCluster::of(OPERATORS).validators(1).without_beacon_node();
+    cluster.chain.deposits().expect(cluster.validators.iter().copied());
+    cluster.start_beacon_node().await;
+    cluster
 }
 
-impl Friends {
-    async fn start() -> Self {
-        let mut friends = Self::prepare().await;
-        friends.run(OPERATORS);
-        friends
-    }
-
-    /// The same before any node runs.
-    async fn prepare() -> Self {
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        create_cluster(folder.path(), "family", OPERATORS, GENESIS_FORK_VERSION, &[]);
-        let keys = pubkeys(folder.path());
-        let key = |key: &ValidatorPubkey| PublicKey::from_bytes(key.as_bytes()).expect("a key");
-        let chain = SharedChain::new(Chain::new(new_chain(1_000, 4), keys.iter().map(key).collect()));
-        chain.deposits().expect(keys.iter().copied());
-        let beacon = Server::start(chain.clone()).await.expect("a port is free");
-        let validator = *keys.first().expect("one validator");
-        Self { folder, _watch: SlashingWatch::of(&chain), chain, beacon, validator, nodes: Vec::new() }
-    }
-
-    /// Stops all nodes and starts this number of them.
-    fn run(&mut self, number: usize) {
-        self.nodes.iter().for_each(Running::terminate);
-        for mut node in self.nodes.drain(..) {
-            assert!(node.wait(), "{}", node.log());
-        }
-        let url = self.beacon.url();
-        let commands = node_commands(self.folder.path(), OPERATORS, |_| url.as_str()).into_iter().take(number);
-        self.nodes = (0..)
-            .zip(commands)
-            .map(|(number, command)| Running::start(command, &self.folder.path().join(format!("{number}.log"))))
-            .collect();
-    }
-
-    fn home(&self, number: usize) -> std::path::PathBuf {
-        self.folder.path().join(format!("node{number}"))
-    }
-
-    async fn window(&mut self, number: usize) -> Client {
-        let home = self.home(number);
-        open_window(&home, self.nodes.get_mut(number).expect("it runs")).await
-    }
-
-    /// Deposits this amount with the node's deposit file, as on the launchpad.
-    async fn deposit(&self, window: &mut Client, amount: Gwei) {
-        let reply = window.deposit(DepositRequest::default()).await.expect("the files are valid");
-        let of = |file: &&DepositFile| file.deposits.iter().all(|deposit| deposit.amount == amount);
-        let file = reply.files.iter().find(of).expect("a file with this amount");
-        let text = std::fs::read(Path::new(&file.path)).expect("it can be read");
-        let head = self.chain.lock().head();
-        self.chain.deposits().take_file(&text, head).expect("a deposit file");
-    }
+/// Deposits this amount with the node's deposit file, as on the launchpad.
+async fn deposit(cluster: &TestCluster, window: &mut Client, amount: Gwei) {
+    let reply = window.deposit(DepositRequest::default()).await.expect("the files are valid");
+    let of = |file: &&DepositFile| file.deposits.iter().all(|deposit| deposit.amount == amount);
+    let file = reply.files.iter().find(of).expect("a file with this amount");
+    let text = std::fs::read(Path::new(&file.path)).expect("it can be read");
+    let head = cluster.head();
+    cluster.chain.deposits().take_file(&text, head).expect("a deposit file");
 }
 
 fn only(view: &NodeView) -> &ClusterView {
@@ -104,16 +55,17 @@ fn announce(progress: DepositProgress) -> AnnounceDepositRequest {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn friend_without_a_beacon_node_is_connected_has_a_name_and_waits() {
-    let mut friends = Friends::prepare().await;
+    let mut cluster = undeposited_cluster().await;
     let port = hearth_tests::free_ports(1)[0];
-    let urls = [friends.beacon.url(), format!("http://127.0.0.1:{port}")];
-    let commands = node_commands(friends.folder.path(), 2, |number| urls[number].as_str());
-    for (mut command, name) in commands.into_iter().zip(["Maya", "Sam"]) {
+    for (number, name, url) in
+        [(1, "Maya", cluster.url.clone()), (2, "Sam", format!("http://127.0.0.1:{port}"))]
+    {
+        let mut command = cluster.new_command(number, Some(&url));
         command.args(["--nickname", name]);
-        friends.nodes.push(Running::start(command, &friends.folder.path().join(format!("{name}.log"))));
+        cluster.start_node(number, command);
     }
-    let mut maya = friends.window(0).await;
-    let mut sam = friends.window(1).await;
+    let mut maya = cluster.window(1).await;
+    let mut sam = cluster.window(2).await;
     let seat = |view: &NodeView, name: &str| {
         let seats = &view.clusters.first()?.seats;
         seats.iter().find(|seat| seat.called() == name && seat.is_online()).cloned()
@@ -123,12 +75,12 @@ async fn friend_without_a_beacon_node_is_connected_has_a_name_and_waits() {
     let waiting = &only(&view).seats[1];
     assert_eq!(waiting.self_report.as_ref().map(|report| report.reason), Some(IdleReason::BeaconNode));
     assert!(!waiting.signs() && waiting.chain.prevents_deposit(), "{waiting:?}");
-    let status = output_text(&run(&["status", "--data-dir", &friends.home(0).display().to_string()]));
+    let status = cluster.ask(1, &["status"]);
     let is_row = |line: &str| line.contains("waits    Sam") && line.contains("waits for a beacon node");
     assert!(status.lines().any(is_row), "{status}");
     wait_for_view(&mut sam, "Maya is connected", |view| seat(view, "Maya").is_some()).await;
 
-    let _beacon = Server::start_at(friends.chain.clone(), port).await.expect("the port is free");
+    let _beacon = Server::start_at(cluster.chain.clone(), port).await.expect("the port is free");
     let is_ready =
         |view: &NodeView| seat(view, "Sam").is_some_and(|sam| sam.signs() && sam.lock == LockCheck::Proven);
     wait_for_view(&mut maya, "Sam's node has started on the same port", is_ready).await;
@@ -136,9 +88,10 @@ async fn friend_without_a_beacon_node_is_connected_has_a_name_and_waits() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rest_is_due_once_the_chain_has_the_planned_address() {
-    let mut friends = Friends::start().await;
-    let mut maya = friends.window(0).await;
-    let mut sam = friends.window(1).await;
+    let mut cluster = undeposited_cluster().await;
+    cluster.start();
+    let mut maya = cluster.window(1).await;
+    let mut sam = cluster.window(2).await;
     let all_ready = |view: &NodeView| {
         view.clusters.first().is_some_and(|cluster| {
             let mut seats = cluster.seats.iter();
@@ -165,16 +118,18 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
 
     // The node stores announcements, so they survive a restart without the other operators.
     drop((maya, sam));
-    friends.run(1);
-    let mut maya = friends.window(0).await;
+    cluster.stop(&[1, 2, 3]);
+    cluster.start_again(&[1]);
+    let mut maya = cluster.window(1).await;
     wait_for_view(&mut maya, "Sam has made it, still", by_sam(true)).await;
     drop(maya);
-    friends.run(OPERATORS);
-    let mut maya = friends.window(0).await;
+    cluster.stop(&[1]);
+    cluster.start_again(&[1, 2, 3]);
+    let mut maya = cluster.window(1).await;
     wait_for_view(&mut maya, "nothing is deposited, still", first).await;
 
-    let first_file = stake::take_file(&mut maya, friends.validator).await;
-    friends.deposit(&mut maya, Gwei::new(ETH)).await;
+    let first_file = stake::take_file(&mut maya, cluster.validators[0]).await;
+    deposit(&cluster, &mut maya, Gwei::new(ETH)).await;
     let view = wait_for_view(&mut maya, "the deposit is not final yet", |view| {
         matches!(step(view), Some(DepositStep::Settling { .. }))
     })
@@ -187,7 +142,7 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
         DepositStep::Rest { validators: 1, amount: Gwei::new(32 * ETH), missing: Gwei::new(31 * ETH) };
     assert_eq!(only(&view).deposit.step, expected);
     assert_eq!(only(&view).deposit.said, [], "announcements of the first deposit remain");
-    let home = friends.home(0).display().to_string();
+    let home = cluster.home(1).display().to_string();
     // This late report must not count for the rest.
     stake::reaches(&mut maya, first_file, RequestStage::Queued).await;
     assert!(run(&["deposit", "done", "--data-dir", &home]).status.success());
@@ -195,8 +150,8 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
     assert!(output.contains("The rest is 31 ETH") && output.contains("key share proven"), "{output}");
     let refused = output_text(&run(&["deposit", "start", "--yes", "--data-dir", &home]));
     assert!(refused.contains("backup is not tested"), "{refused}");
-    let backup = friends.folder.path().join("maya.hearthbackup").display().to_string();
-    let passphrase = friends.folder.path().join("passphrase");
+    let backup = cluster.folder().join("maya.hearthbackup").display().to_string();
+    let passphrase = cluster.folder().join("passphrase");
     std::fs::write(&passphrase, "amber bridge candle meadow").expect("the folder is ours");
     let passphrase = passphrase.display().to_string();
     for command in ["create", "test"] {
@@ -234,8 +189,8 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
     let refused = output_text(&run(&["stake", "deposit", "--yes", "--data-dir", &home]));
     assert!(refused.contains("on their way"), "{refused}");
 
-    let head = friends.chain.lock().head();
-    friends.chain.deposits().top_up(friends.validator, Gwei::new(31 * ETH), head);
+    let head = cluster.chain.lock().head();
+    cluster.chain.deposits().top_up(cluster.validators[0], Gwei::new(31 * ETH), head);
     let complete = |view: &NodeView| step(view) == Some(&DepositStep::Complete);
     let view = wait_for_view(&mut maya, "the planned stake is there", complete).await;
     let queue = only(&view).deposit.queue.expect("the validator waits for its first duty");
@@ -249,8 +204,9 @@ async fn rest_is_due_once_the_chain_has_the_planned_address() {
 // Shows: two-step-deposit
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn other_withdrawal_address_on_the_chain_stops_all_deposits() {
-    let mut friends = Friends::start().await;
-    let mut maya = friends.window(0).await;
+    let mut cluster = undeposited_cluster().await;
+    cluster.start();
+    let mut maya = cluster.window(1).await;
     wait_for_view(&mut maya, "nothing is deposited", |view| {
         matches!(step(view), Some(DepositStep::First { .. }))
     })
@@ -260,7 +216,7 @@ async fn other_withdrawal_address_on_the_chain_stops_all_deposits() {
         1..12 => 0,
         _ => 0xbb,
     });
-    friends.chain.deposits().set_credentials(friends.validator, Root::new(theirs));
+    cluster.chain.deposits().set_credentials(cluster.validators[0], Root::new(theirs));
     let alarm = |view: &NodeView| {
         let has_alert =
             view.alerts.iter().any(|alert| matches!(alert.kind, AlertKind::OtherWithdrawalAddress { .. }));
@@ -270,7 +226,7 @@ async fn other_withdrawal_address_on_the_chain_stops_all_deposits() {
     let DepositStep::Elsewhere { found, planned, .. } = &only(&view).deposit.step else { return };
     assert!(found.eq_ignore_ascii_case(&format!("0x{}", "bb".repeat(20))), "{found}");
     assert_eq!(planned, hearth_tests::BURN_ADDRESS);
-    let home = friends.home(0).display().to_string();
+    let home = cluster.home(1).display().to_string();
     for (arguments, expected) in [
         (&["status"][..], "DO NOT DEPOSIT"),
         (&["deposit"], "DO NOT DEPOSIT"),
@@ -280,7 +236,7 @@ async fn other_withdrawal_address_on_the_chain_stops_all_deposits() {
         let output = output_text(&run(&[arguments, &["--data-dir", &home]].concat()));
         assert!(output.contains(expected) && !output.contains("deposit-data"), "{arguments:?}: {output}");
     }
-    let log = friends.nodes.first().map(Running::log).unwrap_or_default();
+    let log = cluster.log(1);
     assert!(log.contains("another withdrawal address"), "{log}");
 }
 

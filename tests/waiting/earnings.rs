@@ -76,11 +76,11 @@ fn with_gloas(mut chain: Chain) -> Chain {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn every_amount_agrees_with_the_chain() {
     // Each slot has one of our validators and 99 others. Three of those are always late.
-    let mut cluster = TestCluster::new(4, (1_000, 4), |chain| with_gloas(chain).with_network(99, 3)).await;
+    let mut cluster = TestCluster::of(4).chain(|chain| with_gloas(chain).with_network(99, 3)).create().await;
     let validator = cluster.chain.lock().pubkey_of(ValidatorIndex::new(0)).expect("it exists");
     let deposits = cluster.chain.deposits();
     deposits.set_credentials(validator, DEFAULT_CREDENTIALS);
-    cluster.start(|_, _| {});
+    cluster.start();
 
     // The chain pays out rewards in every epoch, so the earnings never stay in the balance.
     let gained = |cluster: &TestCluster| {

@@ -7,15 +7,10 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
 
-use hearth_crypto::PublicKey;
 use hearth_sim::chain::{Chain, Rejection};
-use hearth_sim::http::{Server, SharedChain};
-use hearth_tests::{
-    GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, TestCluster, create_cluster, new_chain,
-    node_commands, output_text, pubkeys, run,
-};
+use hearth_sim::http::SharedChain;
+use hearth_tests::{TestCluster, output_text, run};
 use hearth_types::{Epoch, Slot, ValidatorPubkey, unsigned_attestation};
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, copy};
@@ -97,49 +92,35 @@ struct ProxyState {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn only_real_duties_are_signed_with_a_faulty_beacon_node() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    create_cluster(folder.path(), "family", OPERATORS, GENESIS_FORK_VERSION, &["--num-validators", "4"]);
-    let keys = pubkeys(folder.path());
-    let keys = keys.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
-    let chain = Chain::new(new_chain(1_000, SLOTS_PER_EPOCH), keys).with_all_duties();
-    let chain = SharedChain::new(chain);
-    let _watch = SlashingWatch::of(&chain);
-    let beacon = Server::start(chain.clone()).await.expect("a port is free");
-    let address = beacon.url().trim_start_matches("http://").to_owned();
-    let proxy = Arc::new(FaultyProxy { chain: chain.clone(), address, state: Mutex::default() });
-    let mut urls = Vec::new();
-    for operator in 0..OPERATORS {
-        urls.push(proxy.start(operator).await);
-    }
-    let commands = node_commands(folder.path(), OPERATORS, |operator| urls[operator].as_str());
-    let mut nodes: Vec<Running> = (0..)
-        .zip(commands)
-        .map(|(operator, command)| Running::start(command, &folder.path().join(format!("node{operator}.log"))))
-        .collect();
-
+    let plan = TestCluster::of(OPERATORS).slots_per_epoch(SLOTS_PER_EPOCH);
+    let mut cluster = plan.chain(Chain::with_all_duties).create().await;
+    let proxy = start_behind_proxy(&mut cluster).await;
+    let chain = cluster.chain.clone();
     let votes_are_included = |from: Slot| {
         let chain = chain.lock();
         let included = |block| chain.included_in(Slot::new(block)).iter().any(|(voted, _)| *voted >= from);
         (from.get()..=chain.head().get()).any(included)
     };
-    until("a vote is included", &mut nodes, || votes_are_included(Slot::new(0))).await;
+    cluster.until("a vote is included", |_| votes_are_included(Slot::new(0))).await;
     for fault in FAULTS {
         let begun = chain.lock().head();
         proxy.set_fault(Some(fault));
         // At least one complete slot.
-        let is_received = || proxy.state().received_by.len() == OPERATORS && chain.lock().head() > begun.next();
-        until(&format!("all operators have received {fault:?}"), &mut nodes, is_received).await;
+        let is_received = |_: &TestCluster| {
+            proxy.state().received_by.len() == OPERATORS && chain.lock().head() > begun.next()
+        };
+        cluster.until(&format!("all operators have received {fault:?}"), is_received).await;
     }
     proxy.set_fault(None);
     let honest_from = chain.lock().head().next();
-    until("a vote is included after all faults", &mut nodes, || votes_are_included(honest_from)).await;
+    cluster.until("a vote is included after all faults", |_| votes_are_included(honest_from)).await;
 
     assert_eq!(proxy.state().rejected, Vec::<String>::new());
     assert_eq!(chain.lock().slashable_pairs(), []);
-    for (operator, node) in nodes.iter_mut().enumerate() {
-        node.terminate();
-        assert!(node.wait() && !node.log().contains("panicked"), "{}", node.log());
-        assert_signed_duties_were_due(&chain.lock(), &folder.path().join(format!("node{operator}")));
+    cluster.stop(&[1, 2, 3, 4]);
+    for number in 1..=4 {
+        assert!(!cluster.log(number).contains("panicked"), "{}", cluster.log(number));
+        assert_signed_duties_were_due(&chain.lock(), &cluster.home(number));
     }
 }
 
@@ -148,15 +129,8 @@ async fn only_real_duties_are_signed_with_a_faulty_beacon_node() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn false_source_or_target_leads_to_no_slashable_votes() {
-    let mut cluster = TestCluster::new(OPERATORS, (1_000, SLOTS_PER_EPOCH), |chain| chain).await;
-    let chain = cluster.chain.clone();
-    let address = cluster.url.trim_start_matches("http://").to_owned();
-    let proxy = Arc::new(FaultyProxy { chain, address, state: Mutex::default() });
-    let mut urls = Vec::new();
-    for operator in 0..OPERATORS {
-        urls.push(proxy.start(operator).await);
-    }
-    cluster.start_at(|number| &urls[usize::from(number) - 1], |_, _| {});
+    let mut cluster = TestCluster::of(OPERATORS).slots_per_epoch(SLOTS_PER_EPOCH).create().await;
+    let proxy = start_behind_proxy(&mut cluster).await;
     // A vote with the first source surrounds each of these.
     let later = Slot::new(2 * SLOTS_PER_EPOCH);
     let all_have_voted = |cluster: &TestCluster| {
@@ -193,15 +167,17 @@ async fn false_source_or_target_leads_to_no_slashable_votes() {
     }
 }
 
-/// Waits until a condition is met. Fails if a node ends before.
-async fn until(what: &str, nodes: &mut [Running], is_so: impl Fn() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !is_so() {
-        for node in &mut *nodes {
-            node.assert_in_time(deadline, what);
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
+/// Starts all nodes with the proxy as their only beacon node.
+async fn start_behind_proxy(cluster: &mut TestCluster) -> Arc<FaultyProxy> {
+    let chain = cluster.chain.clone();
+    let address = cluster.url.trim_start_matches("http://").to_owned();
+    let proxy = Arc::new(FaultyProxy { chain, address, state: Mutex::default() });
+    let mut urls = Vec::new();
+    for operator in 0..OPERATORS {
+        urls.push(proxy.start(operator).await);
     }
+    cluster.start_at(|number| urls.get(usize::from(number) - 1).expect("one each"), |_, _| {});
+    proxy
 }
 
 /// Compares an operator's signing history with the duties of the chain.

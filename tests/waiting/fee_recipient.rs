@@ -4,17 +4,14 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use hearth_crypto::SecretKey;
 use hearth_crypto::threshold::recombine_secret;
-use hearth_crypto::{PublicKey, SecretKey};
 use hearth_obol::cluster::{OVERRIDES_FILE, write_overrides};
 use hearth_sim::chain::Chain;
-use hearth_sim::http::{Server, SharedChain, now};
+use hearth_sim::http::now;
 use hearth_testkit::LATE;
 use hearth_tests::signing_client::read_shares;
-use hearth_tests::{
-    BURN_ADDRESS, GENESIS_FORK_VERSION, Running, SlashingWatch, TIMEOUT, TestCluster, create_cluster,
-    new_chain, node_commands, output_text, pubkeys, run,
-};
+use hearth_tests::{BURN_ADDRESS, GENESIS_FORK_VERSION, TIMEOUT, TestCluster, pubkeys};
 use hearth_types::{
     ExecutionAddress, ForkVersion, ShareIndex, SignedObject, Slot, ValidatorIndex, ValidatorPubkey,
     ValidatorRegistration,
@@ -45,8 +42,8 @@ async fn blocks_pay(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn fee_recipient_changes_once_enough_operators_agree() {
-    let mut cluster = TestCluster::new(4, (2_000, 2), Chain::with_all_duties).await;
-    cluster.start(|_, _| {});
+    let mut cluster =
+        TestCluster::of(4).slot_ms(2_000).slots_per_epoch(2).chain(Chain::with_all_duties).start().await;
     let agreed: ExecutionAddress = BURN_ADDRESS.parse().expect("an address");
     let wanted: ExecutionAddress = WANTED.parse().expect("an address");
     let others = blocks_pay(&mut cluster, Slot::new(0), agreed).await;
@@ -119,11 +116,12 @@ fn file_of_charon(cluster: &TestCluster, fee_recipient: ExecutionAddress) -> Vec
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn fee_recipient_follows_the_file_of_charon_while_nodes_run() {
-    let mut cluster = TestCluster::new(4, (2_000, 2), Chain::with_all_duties).await;
+    let mut cluster =
+        TestCluster::of(4).slot_ms(2_000).slots_per_epoch(2).chain(Chain::with_all_duties).create().await;
     let agreed: ExecutionAddress = BURN_ADDRESS.parse().expect("an address");
     let wanted: ExecutionAddress = WANTED.parse().expect("an address");
     let file = file_of_charon(&cluster, wanted);
-    cluster.start(|_, _| {});
+    cluster.start();
     let others = blocks_pay(&mut cluster, Slot::new(0), agreed).await;
     assert_eq!(others, BTreeSet::new(), "blocks pay the address in the lock");
     for number in 1..=4 {
@@ -145,22 +143,14 @@ async fn builder_blocks_are_proposed_if_enough_operators_accept_them() {
     // First all three operators accept builder blocks, then one. The others would not sign its blocks, so it
     // proposes none.
     for (takers, paid) in [(3, builder), (1, agreed)] {
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        create_cluster(folder.path(), "family", 3, GENESIS_FORK_VERSION, &[]);
-        let key = pubkeys(folder.path()).first().and_then(|key| PublicKey::from_bytes(key.as_bytes()).ok());
-        let chain = Chain::new(new_chain(2_000, 4), vec![key.expect("a key")]);
-        let chain = SharedChain::new(chain.with_all_duties().with_builder(builder));
-        let _watch = SlashingWatch::of(&chain);
-        let beacon = Server::start(chain.clone()).await.expect("a port is free");
-        let url = beacon.url();
-        let start = |(number, mut command): (usize, std::process::Command)| {
-            if number < takers {
+        let plan = TestCluster::of(3).validators(1).slot_ms(2_000);
+        let mut cluster = plan.chain(move |chain| chain.with_all_duties().with_builder(builder)).create().await;
+        cluster.start_with(|number, command| {
+            if number <= takers {
                 command.arg("--builders");
             }
-            Running::start(command, &folder.path().join(format!("{number}.log")))
-        };
-        let nodes: Vec<Running> =
-            (0..).zip(node_commands(folder.path(), 3, |_| url.as_str())).map(start).collect();
+        });
+        let chain = &cluster.chain;
         let blocks_pay = async |from: Slot| {
             let deadline = Instant::now() + TIMEOUT;
             loop {
@@ -176,7 +166,7 @@ async fn builder_blocks_are_proposed_if_enough_operators_accept_them() {
                 if paid_in.iter().filter(|account| **account == paid).count() >= 3 {
                     break;
                 }
-                let logs = || nodes.iter().map(Running::log).collect::<String>();
+                let logs = || [1, 2, 3].map(|number| cluster.log(number)).concat();
                 assert!(
                     Instant::now() < deadline,
                     "{LATE} {takers} accept builder blocks, and blocks pay {paid_in:?}: {}",
@@ -189,10 +179,9 @@ async fn builder_blocks_are_proposed_if_enough_operators_accept_them() {
         if takers == 1 {
             continue;
         }
-        for number in 0..3 {
-            let home = folder.path().join(format!("node{number}")).display().to_string();
-            let wanted = run(&["fee-recipient", WANTED, "--yes", "--data-dir", &home]);
-            assert!(wanted.status.success(), "{}", output_text(&wanted));
+        for number in 1..=3 {
+            let wanted = cluster.ask(number, &["fee-recipient", WANTED, "--yes"]);
+            assert!(wanted.starts_with("exit status: 0"), "{wanted}");
         }
         let wanted = WANTED.parse().ok();
         let deadline = Instant::now() + TIMEOUT;

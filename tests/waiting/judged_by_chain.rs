@@ -8,13 +8,14 @@ use hearth_api::client::Client;
 use hearth_api::message::Role;
 use hearth_sim::http::{Behavior, Server};
 use hearth_testkit::LATE;
-use hearth_tests::{TestCluster, pubkeys, sign_exit};
+use hearth_tests::{TestCluster, sign_exit};
 use hearth_types::{Slot, ValidatorIndex};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn stalled_beacon_node_of_one_operator_costs_no_block_and_no_head_vote() {
-    let mut cluster = TestCluster::new(4, (4_000, 4), |chain| chain.with_blocks_every(1)).await;
+    let mut cluster =
+        TestCluster::of(4).slot_ms(4_000).chain(|chain| chain.with_blocks_every(1)).create().await;
     let own = Server::start(cluster.chain.clone()).await.expect("a port is free");
     let urls = [cluster.url.clone(), own.url()];
     cluster.start_at(|number| &urls[usize::from(number == 4)], |_, _| {});
@@ -34,7 +35,8 @@ async fn stalled_beacon_node_of_one_operator_costs_no_block_and_no_head_vote() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn reorg_and_requests_of_the_withdrawal_address_are_shown() {
-    let mut cluster = TestCluster::new(4, (1_500, 4), |chain| chain.with_blocks_every(1)).await;
+    let mut cluster =
+        TestCluster::of(4).slot_ms(1_500).chain(|chain| chain.with_blocks_every(1)).create().await;
     let lighthouse =
         Server::start_like(cluster.chain.clone(), &Behavior::LIGHTHOUSE).await.expect("a port is free");
     let grandine =
@@ -63,7 +65,7 @@ async fn reorg_and_requests_of_the_withdrawal_address_are_shown() {
     cluster.chain.lock().set_pending_withdrawal(Some(ValidatorIndex::new(0)));
     for number in 1..=3 {
         let mut window = Client::connect(&cluster.home(number), Role::Window).await.expect("the node responds");
-        sign_exit(&mut window, pubkeys(cluster.folder())[0]).await;
+        sign_exit(&mut window, cluster.validators[0]).await;
     }
     cluster.until("the refusal of the exit", shows("exit", "pending balance")).await;
     cluster.chain.lock().set_pending_withdrawal(None);

@@ -40,8 +40,7 @@ impl Drop for Immutable {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn attestations_continue_with_one_operator_offline_and_one_that_cannot_create_files() {
-    let mut cluster = TestCluster::new(4, (1_000, 4), |chain| chain).await;
-    cluster.start(|_, _| {});
+    let mut cluster = TestCluster::of(4).start().await;
     let signs = |cluster: &TestCluster| cluster.ask(4, &["status"]).contains("oldest first: ooo");
     cluster.until("it signs", signs).await;
     let folder = Immutable(cluster.home(4));
@@ -49,8 +48,7 @@ async fn attestations_continue_with_one_operator_offline_and_one_that_cannot_cre
         return hearth_testkit::skip("chattr +i needs root, and a file system with attributes");
     }
     assert!(std::fs::write(folder.0.join("new"), "").is_err());
-    cluster.ask_to_stop(3);
-    cluster.has_stopped(3);
+    cluster.stop(&[3]);
     let from = cluster.head().saturating_add(2);
     cluster.until("attestations continue", |cluster| cluster.votes_since(from).len() >= 8).await;
 }
@@ -96,7 +94,7 @@ async fn history(cluster: &TestCluster, number: u8) -> HistoryReply {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn duties_that_no_beacon_node_reports_have_their_results_from_the_chain() {
-    let mut cluster = TestCluster::new(4, (1_000, 4), |chain| chain).await;
+    let mut cluster = TestCluster::of(4).create().await;
     let one = Arc::new(AtomicBool::new(false));
     let others = Arc::new(AtomicBool::new(false));
     let of_one = start_proxy(&cluster.url, Arc::clone(&one)).await;

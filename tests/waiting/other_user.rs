@@ -132,13 +132,13 @@ fn try_all(node: &Path) -> usize {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn another_user_reaches_neither_the_socket_nor_a_file() {
     let Some(other) = OtherUser::new() else { return };
-    let mut cluster = TestCluster::new(3, (1_500, 2), |chain| chain).await;
+    let mut cluster = TestCluster::of(3).slot_ms(1_500).slots_per_epoch(2).create().await;
     // The product must protect its files, not the closed folder of the test.
     open_to_all(cluster.folder());
     let log = cluster.home(1).join("hearth.log").display().to_string();
     let made_by_hearth = fs::metadata(cluster.home(1)).expect("it was made").permissions().mode() & 0o777;
     assert_eq!(made_by_hearth, 0o700, "only the owner may open a node's folder");
-    cluster.start(|number, command| {
+    cluster.start_with(|number, command| {
         if number == 1 {
             command.args(["--log-file", &log]);
         }

@@ -56,7 +56,12 @@ impl Drop for Secrets {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn logs_metrics_and_responses_contain_no_secret() {
     // Nodes need more time for each duty if they log everything.
-    let mut cluster = TestCluster::new(3, (3_000, 2), |chain| chain.with_all_duties()).await;
+    let mut cluster = TestCluster::of(3)
+        .slot_ms(3_000)
+        .slots_per_epoch(2)
+        .chain(|chain| chain.with_all_duties())
+        .create()
+        .await;
     let mut secrets = [BEACON_PASSWORD, BEACON_LOGIN, CHANNEL_TOKEN].map(str::to_owned).to_vec();
     let states = cluster.folder().join("state");
     let state = |number: u8| states.join(number.to_string());
@@ -144,8 +149,7 @@ async fn logs_metrics_and_responses_contain_no_secret() {
         assert!(page("debug/pprof/").await.is_err() && page("").await.is_err(), "there is another page");
         all.push(("metrics".to_owned(), String::from_utf8(metrics).expect("they are text")));
         // The log is read after the node has stopped, because it also reports that.
-        cluster.ask_to_stop(number);
-        cluster.has_stopped(number);
+        cluster.stop(&[number]);
         let log = cluster.log(number);
         assert!(log.contains("TRACE") && log.contains("DEBUG"), "the log of operator {number} is incomplete");
         all.push(("log".to_owned(), log));

@@ -20,9 +20,9 @@ fn status_of(port: u16, page: &str) -> Option<u16> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn node_survives_signals_and_is_ready_only_with_enough_operators() {
-    let mut cluster = TestCluster::new(4, (1_000, 4), |chain| chain).await;
+    let mut cluster = TestCluster::of(4).create().await;
     let port = free_ports(1)[0];
-    cluster.start(|number, command| {
+    cluster.start_with(|number, command| {
         command.args((number == 1).then(|| format!("--monitoring-address=:{port}")));
     });
     cluster.until("it is ready", |_| status_of(port, "/readyz") == Some(200)).await;

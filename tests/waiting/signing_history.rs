@@ -47,8 +47,7 @@ fn signs(cluster: &TestCluster) -> bool {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn operator_without_its_history_waits_and_then_signs_safely() {
     // Its status says why it waits for two epochs only.
-    let mut cluster = TestCluster::new(4, (2_000, 4), |chain| chain).await;
-    cluster.start(|_, _| {});
+    let mut cluster = TestCluster::of(4).slot_ms(2_000).start().await;
     // Before genesis no signature can be lost.
     cluster.until("it has signed", |cluster| status(cluster).contains("oldest first: ooo")).await;
     let copy = cluster.folder().join("copy");
@@ -83,8 +82,7 @@ async fn operator_without_its_history_waits_and_then_signs_safely() {
 async fn validator_with_a_stolen_key_stops_at_every_operator() {
     let stolen = ValidatorIndex::new(0);
     let mut cluster =
-        TestCluster::new(4, (1_000, 4), |chain| chain.with_stolen_key(stolen, Slot::new(8))).await;
-    cluster.start(|_, _| {});
+        TestCluster::of(4).chain(move |chain| chain.with_stolen_key(stolen, Slot::new(8))).start().await;
     for number in 1..=4 {
         let has_alert = |cluster: &TestCluster| {
             cluster.ask(number, &["status"]).contains("Another program is signing for your validator")
@@ -107,7 +105,7 @@ async fn validator_with_a_stolen_key_stops_at_every_operator() {
 async fn new_cluster_signs_nothing_while_an_earlier_program_attests() {
     let existing = ValidatorIndex::new(0);
     let mut cluster =
-        TestCluster::new(4, (1_000, 4), |chain| chain.with_stolen_key(existing, Slot::new(0))).await;
+        TestCluster::of(4).chain(move |chain| chain.with_stolen_key(existing, Slot::new(0))).create().await;
     cluster.epochs_pass(2).await;
     // Each node has ended the wait of a new history before the next one starts.
     cluster.start_apart(3).await;
@@ -175,8 +173,7 @@ pub(crate) fn signed_since(log: &str, from: Slot) -> BTreeSet<Slot> {
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn node_and_its_clone_both_stop_until_one_has_ended() {
     // Long slots, because the nodes wait for minutes next to other tests.
-    let mut cluster = TestCluster::new(4, (3_000, 2), |chain| chain).await;
-    cluster.start(|_, _| {});
+    let mut cluster = TestCluster::of(4).slot_ms(3_000).slots_per_epoch(2).start().await;
     cluster.until("it votes", |cluster| !signed_since(&cluster.log(3), Slot::new(0)).is_empty()).await;
     let clone = start_clone(&cluster, 3);
     let both =
@@ -193,8 +190,7 @@ async fn node_and_its_clone_both_stop_until_one_has_ended() {
     assert_eq!(signed_since(&cluster.log(3), since), BTreeSet::new(), "both wait");
     assert_eq!(signed_since(&clone.log(), since), BTreeSet::new(), "both wait");
 
-    cluster.ask_to_stop(3);
-    cluster.has_stopped(3);
+    cluster.stop(&[3]);
     // The clone waits until the original has sent nothing for three minutes.
     cluster.timeout = 3 * TIMEOUT;
     cluster.until("the clone signs", |_| !signed_since(&clone.log(), since).is_empty()).await;

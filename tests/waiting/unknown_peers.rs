@@ -46,12 +46,14 @@ pub(crate) struct Ports {
 /// slot in milliseconds, and slots in an epoch. With `router`, operator 1 searches for a router. The test then has a
 /// network of its own.
 pub(crate) async fn attesting_cluster(parent: &Path, slots: (u64, u64), router: bool) -> (TestCluster, Ports) {
-    let mut cluster = TestCluster::new_in(parent, 4, slots, |chain| chain).await;
+    let (slot_ms, slots_per_epoch) = slots;
+    let mut cluster =
+        TestCluster::of(4).below(parent).slot_ms(slot_ms).slots_per_epoch(slots_per_epoch).create().await;
     open_to_all(cluster.folder());
     let state = cluster.folder().join("state");
     let shares = take_shares(&cluster.home(1));
     let [metrics, validator_api, everywhere] = free_ports(3)[..] else { unreachable!("three were asked for") };
-    cluster.start(|number, command| {
+    cluster.start_with(|number, command| {
         command.env("HEARTH_STATE_DIR", state.join(number.to_string()));
         if number == 1 {
             command.args(["--monitoring-address", &format!("127.0.0.1:{metrics}")]);

@@ -151,9 +151,9 @@ async fn web_page_can_neither_read_nor_change_a_node() {
         missing("a web page needs Chromium, on the PATH or in CHROMIUM");
         return;
     }
-    let mut cluster = TestCluster::new(3, (1_500, 2), |chain| chain).await;
+    let mut cluster = TestCluster::of(3).slot_ms(1_500).slots_per_epoch(2).create().await;
     let ports = free_ports(2);
-    cluster.start(|number, command| {
+    cluster.start_with(|number, command| {
         if number == 1 {
             command.args(["--monitoring-address", &format!("127.0.0.1:{}", ports[0])]);
             command.args(["--validator-api-address", &format!("127.0.0.1:{}", ports[1])]);

@@ -8,30 +8,20 @@ use hearth_api::client::Client;
 use hearth_api::clients::{ClientsStage, ClientsView};
 use hearth_api::view::NodeView;
 use hearth_clients::Catalogue;
-use hearth_crypto::PublicKey;
-use hearth_sim::chain::Chain;
-use hearth_sim::http::{Server, SharedChain};
 use hearth_testkit::LATE;
 use hearth_testkit::network::works;
 pub(crate) use hearth_tests::isolation::isolated;
 use hearth_tests::publisher::{Publisher, archive};
-use hearth_tests::{
-    GENESIS_FORK_VERSION, PAUSE, Running, TIMEOUT, copy, create_cluster, hearth, new_chain, node_commands,
-    open_window, output_text, pubkeys, wait_for_view,
-};
+use hearth_tests::{PAUSE, TIMEOUT, TestCluster, hearth, output_text, wait_for_view};
 use hearth_types::{Root, Slot};
 
 pub(crate) struct Computer {
     pub(crate) publisher: Publisher,
     /// Stand-ins as Geth and Prysm, and three honest providers. A test changes it before it is published.
     pub(crate) catalogue: Catalogue,
-    pub(crate) chain: SharedChain,
-    /// Its root at the checkpoint.
+    /// Root of the chain at the checkpoint.
     pub(crate) real: Root,
-    pub(crate) beacon: Server,
-    commands: Vec<Command>,
-    pub(crate) nodes: Vec<Running>,
-    folder: tempfile::TempDir,
+    pub(crate) cluster: TestCluster,
 }
 
 pub(crate) fn stand_in() -> Vec<u8> {
@@ -49,101 +39,77 @@ pub(crate) async fn until(what: &str, condition: impl Fn() -> bool) {
 impl Computer {
     /// Creates a cluster whose nodes have no beacon node. None of them runs.
     pub(crate) async fn new(operators: usize) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        create_cluster(folder.path(), "family", operators, GENESIS_FORK_VERSION, &[]);
-        let keys = pubkeys(folder.path()).into_iter().map(|key| PublicKey::from_bytes(key.as_bytes()).unwrap());
-        let chain = SharedChain::new(Chain::new(new_chain(2_000, 2), keys.collect()));
-        let beacon = Server::start(chain.clone()).await.unwrap();
+        let cluster = TestCluster::of(operators).validators(1).slot_ms(2_000).slots_per_epoch(2).create().await;
         let publisher = Publisher::start();
         let geth = publisher.file("geth.tar.gz", archive("geth-linux/geth", &stand_in()));
         let geth = Publisher::recipe("Geth", geth, &["--networkid=42"]);
         let mut prysm =
             Publisher::recipe("Prysm", publisher.file("beacon-chain-v1", stand_in()), &["--no-discovery"]);
-        prysm.environment.insert("STAND_IN_CHAIN".into(), beacon.url().trim_start_matches("http://").into());
-        let real = chain.lock().root_at(Slot::new(0));
+        prysm.environment.insert("STAND_IN_CHAIN".into(), cluster.url.trim_start_matches("http://").into());
+        let real = cluster.chain.lock().root_at(Slot::new(0));
         let providers = ["a", "b", "c"].map(|name| publisher.provider(name, real, true)).into();
         let catalogue = Publisher::catalogue(vec![geth, prysm], providers, Vec::new());
-        let without_beacon_node = |(number, given): (usize, Command)| {
-            let mut command = Command::new(hearth());
-            command
-                .args(given.get_args().filter(|argument| !argument.is_empty() && *argument != "--beacon-node"));
-            command
-                .arg("--wait-for-cluster")
-                .env("HEARTH_STATE_DIR", folder.path().join(format!("state{number}")));
-            publisher.lend_to(&mut command);
-            command
-        };
-        let commands = node_commands(folder.path(), operators, |_| "")
-            .into_iter()
-            .enumerate()
-            .map(without_beacon_node)
-            .collect();
-        let computer = Self { publisher, catalogue, chain, real, beacon, commands, nodes: Vec::new(), folder };
+        let computer = Self { publisher, catalogue, real, cluster };
         std::fs::create_dir(computer.disk()).unwrap();
         works(&format!("mount -t tmpfs -o size=20G disk {}", computer.disk().display())).unwrap();
         computer
     }
 
     pub(crate) fn disk(&self) -> PathBuf {
-        self.folder.path().join("disk")
+        self.cluster.folder().join("disk")
     }
 
     pub(crate) fn resize_disk(&self, gib: u32) {
         works(&format!("mount -o remount,size={gib}G {}", self.disk().display())).unwrap();
     }
 
-    pub(crate) fn home(&self, operator: usize) -> PathBuf {
-        self.folder.path().join(format!("node{operator}"))
-    }
-
     /// Hearth's own folder for an operator's clients.
-    pub(crate) fn own_folder(&self, operator: usize) -> PathBuf {
-        self.folder.path().join(format!("node{operator}-clients"))
+    pub(crate) fn own_folder(&self, operator: u8) -> PathBuf {
+        self.cluster.folder().join(format!("node{}-clients", operator - 1))
     }
 
     /// Folder for the databases of an operator's clients. Its name would not survive a shell.
-    pub(crate) fn clients(&self, operator: usize) -> PathBuf {
+    pub(crate) fn clients(&self, operator: u8) -> PathBuf {
         self.disk().join(format!("clients {operator}; $(x) {{data}}"))
     }
 
-    /// Publishes the catalogue, and starts the next node with these further arguments.
-    pub(crate) async fn start(&mut self, more: &[&str]) -> Client {
+    /// Publishes the catalogue, and starts a node with these further arguments.
+    pub(crate) async fn start(&mut self, operator: u8, more: &[&str]) -> Client {
         self.publisher.publish(&self.catalogue);
-        let operator = self.nodes.len();
-        let mut command = copy(&self.commands[operator]);
-        command.args(more);
-        self.nodes.push(Running::start(command, &self.folder.path().join(format!("{operator}.log"))));
-        let mut window = self.window(operator).await;
+        let mut window = self.start_node(operator, more).await;
         wait_for_view(&mut window, "the cluster", |view| !view.clusters.is_empty()).await;
         window
     }
 
     /// Kills a node, and starts it without further arguments.
-    pub(crate) async fn kill_and_start(&mut self, operator: usize) -> Client {
-        self.nodes.remove(operator).kill();
-        let log = self.folder.path().join(format!("{operator}-again.log"));
-        self.nodes.insert(operator, Running::start(copy(&self.commands[operator]), &log));
-        self.window(operator).await
+    pub(crate) async fn kill_and_start(&mut self, operator: u8) -> Client {
+        self.cluster.node(operator).kill();
+        self.start_node(operator, &[]).await
     }
 
-    pub(crate) async fn window(&mut self, operator: usize) -> Client {
-        open_window(&self.home(operator), &mut self.nodes[operator]).await
+    async fn start_node(&mut self, operator: u8, more: &[&str]) -> Client {
+        let mut command = self.cluster.new_command(operator, None);
+        command.arg("--wait-for-cluster").args(more);
+        command.env("HEARTH_STATE_DIR", self.cluster.folder().join(format!("state{operator}")));
+        self.publisher.lend_to(&mut command);
+        self.cluster.start_node(operator, command);
+        self.cluster.window(operator).await
     }
 
     /// Exit code and output of a command for the node of an operator.
-    pub(crate) fn ask(&self, operator: usize, line: &str, path: Option<&Path>) -> String {
+    pub(crate) fn ask(&self, operator: u8, line: &str, path: Option<&Path>) -> String {
         let mut command = Command::new(hearth());
-        command.args(line.split(' ')).args(path).arg("--data-dir").arg(self.home(operator));
+        command.args(line.split(' ')).args(path).arg("--data-dir").arg(self.cluster.home(operator));
         output_text(&tokio::task::block_in_place(|| command.output()).unwrap())
     }
 
-    pub(crate) fn succeeds(&self, operator: usize, line: &str) -> String {
+    pub(crate) fn succeeds(&self, operator: u8, line: &str) -> String {
         let told = self.ask(operator, line, None);
         assert!(told.starts_with("exit status: 0"), "hearth {line}: {told}");
         told
     }
 
-    pub(crate) fn install(&self, operator: usize) {
+    pub(crate) fn install(&self, operator: u8) {
         let told = self.ask(
             operator,
             "clients install --yes --anyway --no-wait --folder",
@@ -153,7 +119,7 @@ impl Computer {
     }
 
     pub(crate) fn log(&self, layer: &str) -> String {
-        self.succeeds(0, &format!("clients logs {layer}"))
+        self.succeeds(1, &format!("clients logs {layer}"))
     }
 
     /// Processes of all starts of a client of the first operator.

@@ -3,7 +3,7 @@
 #[cfg(target_os = "linux")]
 mod mainnet;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
@@ -21,17 +21,16 @@ use hearth_api::stake::{
 };
 use hearth_api::view::NodeView;
 use hearth_api::wallet::{Transaction, WalletResult};
-use hearth_crypto::{PublicKey, SecretKey};
-use hearth_sim::chain::Chain;
+use hearth_crypto::SecretKey;
+use hearth_sim::http::Server;
 use hearth_sim::http::balances::Account;
 use hearth_sim::http::deposits::DEFAULT_CREDENTIALS;
-use hearth_sim::http::{Server, SharedChain};
 use hearth_sim::requests::{CONSOLIDATION_CONTRACT, Constants, Validator, WITHDRAWAL_CONTRACT};
 use hearth_ssv::KeyShares;
 use hearth_testkit::LATE;
 use hearth_tests::{
-    BURN_ADDRESS, GENESIS_FORK_VERSION, PAUSE, Running, SlashingWatch, TIMEOUT, copy, create_cluster, hearth,
-    new_chain, node_commands, open_window, output_text, pubkeys, run, wait_for_view, write_keystores,
+    BURN_ADDRESS, ClusterPlan, GENESIS_FORK_VERSION, PAUSE, Running, TIMEOUT, TestCluster, copy,
+    create_cluster, hearth, open_window, output_text, run, wait_for_view, write_keystores,
 };
 use hearth_types::{Epoch, ExecutionAddress, Gwei, Root, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey};
 
@@ -41,44 +40,29 @@ use crate::ssv_world;
 /// Epochs after which a request is paid: too many for any test.
 const NEVER: u64 = 100_000;
 
-/// Chain with an epoch in each second. No test here depends on a duty.
+/// Owner of the withdrawal address, with a wallet on the chain of a cluster.
 struct Staker {
-    folder: tempfile::TempDir,
-    chain: SharedChain,
-    _watch: SlashingWatch,
-    keys: Vec<ValidatorPubkey>,
+    cluster: TestCluster,
 }
 
 impl Staker {
-    /// The first validators belong to a cluster with these options. `others` more belong to none.
-    fn new(cluster: Option<&[&str]>, others: u8) -> Self {
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        let mut keys = Vec::new();
-        if let Some(options) = cluster {
-            create_cluster(folder.path(), "family", OPERATORS, GENESIS_FORK_VERSION, options);
-            keys = pubkeys(folder.path());
-        }
-        let other = |number| SecretKey::from_bytes(&[number; 32]).expect("a key").public_key().to_bytes();
-        keys.extend((1..=others).map(other).map(ValidatorPubkey::new));
-        let public = keys.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
-        let chain = SharedChain::new(Chain::new(new_chain(500, 2), public).with_network(500, 0));
-        chain.balances().set_constants(constants(NEVER));
-        Self { folder, _watch: SlashingWatch::of(&chain), chain, keys }
+    /// The chain has an epoch in each second. No test here depends on a duty.
+    fn new(plan: ClusterPlan) -> Self {
+        let plan = plan.slot_ms(500).slots_per_epoch(2).chain(|chain| chain.with_network(500, 0));
+        let cluster = plan.without_beacon_node();
+        cluster.chain.balances().set_constants(constants(NEVER));
+        Self { cluster }
     }
 
     async fn beacon_node(&self) -> Server {
-        Server::start(self.chain.clone()).await.expect("a port is free")
-    }
-
-    fn home(&self, number: usize) -> PathBuf {
-        self.folder.path().join(format!("node{number}"))
+        Server::start(self.cluster.chain.clone()).await.expect("a port is free")
     }
 
     /// Starts a node, and waits until it can read the chain.
-    async fn start(&self, number: usize, command: &Command) -> (Running, Client) {
-        let mut node = Running::start(copy(command), &self.folder.path().join(format!("{number}.log")));
-        let mut window = open_window(&self.home(number), &mut node).await;
-        let last = order(StakeKind::Withdraw, self.keys.len(), 1);
+    async fn start(&self, number: u8, command: &Command) -> (Running, Client) {
+        let mut node = Running::start(copy(command), &self.cluster.folder().join(format!("{number}.log")));
+        let mut window = open_window(&self.cluster.home(number), &mut node).await;
+        let last = order(StakeKind::Withdraw, self.cluster.validators.len(), 1);
         let is_read =
             |reply: &Result<_, UiError>| reply.as_ref().is_err_and(|it| it.remedy.contains("not have"));
         until("the node reads the chain", async || is_read(&window.prepare_stake(last.clone()).await)).await;
@@ -86,17 +70,21 @@ impl Staker {
     }
 
     fn key(&self, validator: usize) -> ValidatorPubkey {
-        *self.keys.get(validator).expect("the chain has it")
+        *self.cluster.validators.get(validator).expect("the chain has it")
     }
 
     fn validator(&self, validator: u64) -> Validator {
-        self.chain.validator(ValidatorIndex::new(validator)).expect("the chain has it")
+        self.cluster.chain.validator(ValidatorIndex::new(validator)).expect("the chain has it")
     }
 
     /// Gives a validator 40 ETH and compounding, with this withdrawal address.
     fn compound(&self, validator: usize, address: ExecutionAddress) {
         let credentials = [&[2][..], &[0; 11], address.as_bytes()].concat().try_into().expect("32 bytes");
-        self.chain.deposits().set_stake(self.key(validator), Root::new(credentials), Gwei::new(40 * ETH));
+        self.cluster.chain.deposits().set_stake(
+            self.key(validator),
+            Root::new(credentials),
+            Gwei::new(40 * ETH),
+        );
     }
 
     /// Sends a transaction as the owner's wallet does.
@@ -106,13 +94,13 @@ impl Staker {
         let to = transaction.to.parse().expect("an address");
         let value = transaction.value_wei.parse();
         let data = hex::decode(transaction.data().trim_start_matches("0x")).expect("hex digits");
-        self.chain.send(owner(), to, value.expect("a number"), &data).expect("the contract takes it")
+        self.cluster.chain.send(owner(), to, value.expect("a number"), &data).expect("the contract takes it")
     }
 
     /// Sends a request that no node has prepared.
     fn request(&self, contract: ExecutionAddress, validator: usize, last: &[u8]) {
         let data = [&self.key(validator).as_bytes()[..], last].concat();
-        self.chain.send(owner(), contract, ETH.into(), &data).expect("the contract takes it");
+        self.cluster.chain.send(owner(), contract, ETH.into(), &data).expect("the contract takes it");
     }
 
     fn withdraw(&self, validator: usize, gwei: u64) {
@@ -213,16 +201,16 @@ pub(super) async fn reaches(window: &mut Client, id: u32, stage: RequestStage) -
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_without_a_cluster_follows_each_request_to_its_end() {
-    let staker = Staker::new(None, 4);
+    let staker = Staker::new(TestCluster::of(0).other_validators(4));
     (0..2).for_each(|validator| staker.compound(validator, owner()));
-    staker.chain.balances().set_constants(constants(6));
+    staker.cluster.chain.balances().set_constants(constants(6));
     let beacon = staker.beacon_node().await;
-    let home = staker.home(0).display().to_string();
+    let home = staker.cluster.home(1).display().to_string();
     std::fs::create_dir(&home).expect("the folder is ours");
     let mut command = Command::new(hearth());
     command.args(["run", "--wait-for-cluster", "--time-servers", "off", "--data-dir", &home]);
     command.args(["--beacon-node", &beacon.url(), "--execution-client-rpc-endpoint", &beacon.execution_url()]);
-    let (mut node, mut window) = staker.start(0, &command).await;
+    let (mut node, mut window) = staker.start(1, &command).await;
 
     let lido = run(&["stake", "address", LIDO[1].vault, "--network", "hoodi", "--data-dir", &home]);
     assert!(output_text(&lido).contains("Lido requires blocks from builders"), "{}", output_text(&lido));
@@ -236,7 +224,7 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
     let sent = ReportStakeRequest { request: id, result: WalletResult::Sent { hash } };
     let before = window.report_stake(sent).await.expect("it is stored").requests;
     node.kill();
-    let (_node, mut window) = staker.start(0, &command).await;
+    let (_node, mut window) = staker.start(1, &command).await;
     assert_eq!([reaches(&mut window, id, RequestStage::Sent).await], before[..]);
     let again = run(&["stake", "withdraw", "0", "1.5", "--yes", "--json", "--data-dir", &home]);
     let text = output_text(&again);
@@ -247,7 +235,7 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
 
     // A withdrawal overtakes the exit, and stays in its queue.
     let limits = Constants { withdrawals_limit: 2, consolidations_limit: 1, ..constants(NEVER) };
-    staker.chain.balances().set_constants(limits);
+    staker.cluster.chain.balances().set_constants(limits);
     let (ignored, exit) = prepare(&mut window, order(StakeKind::ForceExit, 1, 0)).await;
     let (switched, switch) = prepare(&mut window, order(StakeKind::Compound, 3, 0)).await;
     staker.withdraw(1, ETH);
@@ -267,7 +255,7 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
     until("a top-up names the fees", async || window.prepare_stake(top_up.clone()).await.is_ok_and(names_fees))
         .await;
 
-    staker.chain.balances().set_constants(Constants { withdrawals_limit: 1, ..limits });
+    staker.cluster.chain.balances().set_constants(Constants { withdrawals_limit: 1, ..limits });
     assert_refused(&mut window, order(StakeKind::Withdraw, 0, ETH), "partial withdrawals is full").await;
     let moving = PrepareStakeRequest { target: Some("0".into()), ..order(StakeKind::Move, 3, 0) };
     assert_refused(&mut window, moving, "consolidations is full").await;
@@ -275,20 +263,19 @@ async fn node_without_a_cluster_follows_each_request_to_its_end() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lone_operator_makes_both_deposits_and_forces_exits() {
-    let staker = Staker::new(Some(&["--num-validators", "2"]), 0);
-    staker.chain.deposits().expect([staker.key(0)]);
+    let staker = Staker::new(TestCluster::of(OPERATORS).validators(2));
+    staker.cluster.chain.deposits().expect([staker.key(0)]);
     let first = staker.beacon_node().await;
     let second = staker.beacon_node().await;
     let urls = format!("{},{}", first.url(), second.url());
-    let mut command = node_commands(staker.folder.path(), OPERATORS, |_| &urls).swap_remove(0);
+    let mut command = staker.cluster.new_command(1, Some(&urls));
     command.args(["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION]);
     command.args(["--testnet-chain-id", "3735928", "--testnet-genesis-timestamp", "1"]);
-    let (_node, mut window) = staker.start(0, &command).await;
+    let (_node, mut window) = staker.start(1, &command).await;
 
     second.stall(true);
-    let stalled = staker.chain.lock().head();
-    until("the second beacon node is behind", async || staker.chain.lock().head() > stalled.saturating_add(9))
-        .await;
+    let stalled = staker.cluster.head();
+    until("the second beacon node is behind", async || staker.cluster.head() > stalled.saturating_add(9)).await;
     let deposit = order(StakeKind::Deposit, staker.key(0), 0);
     let is_behind = |refusal: &str| refusal.contains("behind the chain");
     until("the deposit is refused for that", async || {
@@ -312,7 +299,7 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
     let block = staker.send(&small);
     let waits = ["earlier transaction", "Wait until that is final"];
     let (id, rest) = prepare_after(&mut window, &deposit, &waits).await.expect("the rest is due");
-    assert!(staker.chain.lock().head() >= block.saturating_add(4), "the first deposit is not final");
+    assert!(staker.cluster.head() >= block.saturating_add(4), "the first deposit is not final");
     assert_eq!([&small.value_wei, &rest.value_wei], ["1000000000000000000", "31000000000000000000"]);
     staker.send(&rest);
     assert_eq!(reaches(&mut window, id, RequestStage::Done).await.stage, RequestStage::Done);
@@ -330,7 +317,7 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
     until("no beacon node answers", async || window.prepare_stake(blind.clone()).await.is_ok_and(is_blind))
         .await;
     let (_, exit) = prepare(&mut window, blind).await;
-    let epoch = || staker.chain.lock().head().get() / 2;
+    let epoch = || staker.cluster.head().get() / 2;
     until("the validator is active", async || staker.validator(0).activation_epoch.get() <= epoch()).await;
     staker.send(&exit);
     until("it exits", async || staker.validator(0).exit_epoch != Epoch::FAR_FUTURE).await;
@@ -347,17 +334,14 @@ async fn announced_exit_is_no_theft(window: &mut Client) {
 // Shows: copied-key-shares
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn moved_stake_is_no_earning_and_requests_of_others_raise_the_alert() {
-    let staker = Staker::new(Some(&["--num-validators", "4", "--compounding"]), 1);
+    let staker = Staker::new(TestCluster::of(OPERATORS).validators(4).compounding().other_validators(1));
     (0..3).for_each(|validator| staker.compound(validator, owner()));
     staker.compound(4, ExecutionAddress::new([0xbb; 20]));
-    staker.chain.balances().set_constants(constants(1));
+    staker.cluster.chain.balances().set_constants(constants(1));
     let beacon = staker.beacon_node().await;
     let url = beacon.url();
-    let mut commands = node_commands(staker.folder.path(), OPERATORS, |_| &url).into_iter();
-    let mut next = || commands.next().expect("one for each operator");
-    let first = next();
-    let second = next();
-    let ((_maya, mut maya), (_sam, mut sam)) = tokio::join!(staker.start(0, &first), staker.start(1, &second));
+    let [first, second, third] = [1, 2, 3].map(|number| staker.cluster.new_command(number, Some(&url)));
+    let ((_maya, mut maya), (_sam, mut sam)) = tokio::join!(staker.start(1, &first), staker.start(2, &second));
 
     let earnings = |view: &NodeView| view.clusters.first().map(|it| it.earnings.clone()).unwrap_or_default();
     wait_for_view(&mut maya, "the first balance", |view| earnings(view).balance.is_some()).await;
@@ -365,8 +349,8 @@ async fn moved_stake_is_no_earning_and_requests_of_others_raise_the_alert() {
     staker.withdraw(0, 3 * ETH / 2);
     staker.consolidate(3, 1);
     let sum_at = |at_ms, of: fn(&Account) -> i64| {
-        let slot = staker.chain.lock().spec().slot_at(UnixMillis::new(at_ms))?;
-        Some(staker.chain.balances().at(slot)?.values().take(4).map(of).sum::<i64>())
+        let slot = staker.cluster.chain.lock().spec().slot_at(UnixMillis::new(at_ms))?;
+        Some(staker.cluster.chain.balances().at(slot)?.values().take(4).map(of).sum::<i64>())
     };
     let has_all = |view: &NodeView| {
         let has =
@@ -381,7 +365,7 @@ async fn moved_stake_is_no_earning_and_requests_of_others_raise_the_alert() {
     assert!(total.gwei.unsigned_abs() < ETH / 4, "{total:?}");
 
     // Maya cannot see the second withdrawal before the first.
-    staker.chain.balances().set_constants(constants(NEVER));
+    staker.cluster.chain.balances().set_constants(constants(NEVER));
     staker.send(&prepare(&mut maya, order(StakeKind::Withdraw, 0, 2 * ETH)).await.1);
     staker.withdraw(1, 3 * ETH);
     let alert = |severity, expected: &'static str| {
@@ -408,7 +392,7 @@ async fn moved_stake_is_no_earning_and_requests_of_others_raise_the_alert() {
     );
     wait_for_view(&mut maya, "a critical alert", critical).await;
 
-    Box::pin(copied_keys_get_no_stake_and_no_split(&staker, next())).await;
+    Box::pin(copied_keys_get_no_stake_and_no_split(&staker, third)).await;
 }
 
 /// A thief was first with key shares of validator 1 of the cluster, and of validator 4. The third operator sees that.
@@ -416,12 +400,12 @@ async fn copied_keys_get_no_stake_and_no_split(staker: &Staker, mut command: Com
     const COPIED: &str = "was also registered for";
     let mut contract = ssv_world::Contract::new();
     contract.chain_id = 3_735_928;
-    let file = ssv_world::split(staker.folder.path(), "keyshares.json", (2, 0));
+    let file = ssv_world::split(staker.cluster.folder(), "keyshares.json", (2, 0));
     for (validator, shares) in [1, 4].into_iter().zip(file.validators()) {
         contract.add_copy(shares);
         contract.add_for(ssv_world::owner(), staker.key(validator), &shares.data().to_bytes());
     }
-    let path = staker.home(2).join("settings.toml");
+    let path = staker.cluster.home(3).join("settings.toml");
     let settings = format!(
         "ssv-owners = ['{}']\n{}\n{}",
         ssv_world::OWNER,
@@ -430,7 +414,7 @@ async fn copied_keys_get_no_stake_and_no_split(staker: &Staker, mut command: Com
     );
     std::fs::write(path, settings).expect("the folder is ours");
     command.args(["--execution-client-rpc-endpoint", &ssv_world::serve(&Arc::new(Mutex::new(contract)))]);
-    let (_node, mut window) = staker.start(2, &command).await;
+    let (_node, mut window) = staker.start(3, &command).await;
     let is_copied = |kind: &AlertKind| matches!(kind, AlertKind::SsvCopied { validators: 2, acute: true, .. });
     wait_for_view(&mut window, "the copies", |view| view.alerts.iter().any(|it| is_copied(&it.kind))).await;
 
@@ -444,7 +428,7 @@ async fn copied_keys_get_no_stake_and_no_split(staker: &Staker, mut command: Com
     let by_file = AnnounceDepositRequest { cluster: None, progress: DepositProgress::Making };
     assert!(window.announce_deposit(by_file).await.expect_err(COPIED).remedy.contains(COPIED));
 
-    let folder = staker.folder.path().join("solo");
+    let folder = staker.cluster.folder().join("solo");
     write_keystores(&folder, &[SecretKey::from_bytes(&[1; 32]).expect("a key")], "the password");
     let folder = folder.display().to_string();
     let open = OpenKeystoresRequest { folder, password: Some("the password".into()), validator: None };
@@ -478,18 +462,21 @@ fn ssv_settings(contract: &ssv_world::Contract) -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs `script` of util-linux")]
 async fn deposit_in_ssv_network_needs_the_registration_and_an_address_pasted_in_the_terminal() {
-    let staker = Staker::new(None, 1);
-    let folder = staker.folder.path();
+    let staker = Staker::new(TestCluster::of(0).other_validators(1));
+    let folder = staker.cluster.folder();
     let shares = write_ceremony(folder);
     let mut contract = ssv_world::Contract::new();
     contract.chain_id = 3_735_928;
-    std::fs::create_dir(staker.home(0)).expect("the folder is ours");
-    std::fs::write(staker.home(0).join("settings.toml"), ssv_settings(&contract)).expect("the folder is ours");
+    std::fs::create_dir(staker.cluster.home(1)).expect("the folder is ours");
+    std::fs::write(staker.cluster.home(1).join("settings.toml"), ssv_settings(&contract))
+        .expect("the folder is ours");
     let contract = Arc::new(Mutex::new(contract));
 
     let beacon = staker.beacon_node().await;
     let mut command = Command::new(hearth());
-    command.args(["run", "--wait-for-cluster", "--time-servers", "off", "--data-dir"]).arg(staker.home(0));
+    command
+        .args(["run", "--wait-for-cluster", "--time-servers", "off", "--data-dir"])
+        .arg(staker.cluster.home(1));
     command.args([
         "--beacon-node",
         &beacon.url(),
@@ -499,7 +486,7 @@ async fn deposit_in_ssv_network_needs_the_registration_and_an_address_pasted_in_
     command.args(["--testnet-name", "devnet", "--testnet-fork-version", GENESIS_FORK_VERSION]);
     command.args(["--testnet-chain-id", "3735928", "--testnet-genesis-timestamp", "1"]);
     command.env("XDG_STATE_HOME", folder.join("state"));
-    let (_node, mut window) = staker.start(0, &command).await;
+    let (_node, mut window) = staker.start(1, &command).await;
 
     let verdict = known_verdict(&mut window, folder).await;
     assert!(

@@ -23,10 +23,10 @@ const SLOW: Conditions = Conditions { bits_per_second: 20_000_000, ..FAST };
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
     let Some(staker) = staker(1, 500, 2) else { return };
-    staker.chain.deposits().expect([staker.key(0)]);
+    staker.cluster.chain.deposits().expect([staker.key(0)]);
     let beacon = staker.beacon_node().await;
     let link = Link::start(&beacon.url(), FAST).await;
-    let (_node, mut window) = staker.start(0, &commands(&staker, &link, &beacon)[0]).await;
+    let (_node, mut window) = staker.start(1, &commands(&staker, &link, &beacon)[0]).await;
 
     let deposit = order(StakeKind::Deposit, staker.key(0), 0);
     let is_complete = |view: &NodeView| view.clusters[0].deposit.step == DepositStep::Complete;
@@ -34,7 +34,7 @@ async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
     for (title, is_whole) in [("the first deposit waits", false), ("the whole stake waits", true)] {
         let prepared = prepare_after(&mut window, &deposit, &["running cluster", "final"]).await;
         let (id, transaction) = prepared.expect("it is due");
-        link.deposit(&transaction, staker.chain.lock().head().next());
+        link.deposit(&transaction, staker.cluster.head().next());
         reaches(&mut window, id, RequestStage::Queued).await;
         pass_epochs(&staker, 16).await;
         let view = wait_for_view(&mut window, "any view", |_| true).await;
@@ -57,10 +57,10 @@ async fn day_in_the_deposit_queue_takes_less_than_200_megabytes() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn day_on_which_a_payment_waits_takes_a_sixth_of_a_read_in_each_epoch() {
     let Some(staker) = staker(1, 500, 2) else { return };
-    staker.chain.deposits().expect([staker.key(0)]);
+    staker.cluster.chain.deposits().expect([staker.key(0)]);
     let beacon = staker.beacon_node().await;
     let link = Link::start(&beacon.url(), FAST).await;
-    let (_node, mut window) = staker.start(0, &commands(&staker, &link, &beacon)[0]).await;
+    let (_node, mut window) = staker.start(1, &commands(&staker, &link, &beacon)[0]).await;
     let deposit = order(StakeKind::Deposit, staker.key(0), 0);
     let prepared = prepare_after(&mut window, &deposit, &["running cluster", "final"]).await;
     let (id, transaction) = prepared.expect("it is due");
@@ -68,17 +68,17 @@ async fn day_on_which_a_payment_waits_takes_a_sixth_of_a_read_in_each_epoch() {
 
     assert!(measure_day("a payment waits", &staker, &link, EPOCHS_OF_A_DAY).await < 8_640_000_000 / 6);
 
-    link.deposit(&transaction, staker.chain.lock().head().next());
+    link.deposit(&transaction, staker.cluster.head().next());
     reaches(&mut window, id, RequestStage::Queued).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reported_deposit_stays_announced_although_the_status_lacked_the_one_before() {
     let Some(staker) = staker(1, 500, 2) else { return };
-    staker.chain.deposits().expect([staker.key(0)]);
+    staker.cluster.chain.deposits().expect([staker.key(0)]);
     let beacon = staker.beacon_node().await;
     let link = Link::start(&beacon.url(), FAST).await;
-    let (_node, mut window) = staker.start(0, &commands(&staker, &link, &beacon)[0]).await;
+    let (_node, mut window) = staker.start(1, &commands(&staker, &link, &beacon)[0]).await;
     let is_rest_due = |view: &NodeView| matches!(view.clusters[0].deposit.step, DepositStep::Rest { .. });
 
     let deposit = order(StakeKind::Deposit, staker.key(0), 0);
@@ -89,7 +89,7 @@ async fn reported_deposit_stays_announced_although_the_status_lacked_the_one_bef
         .await
         .expect("it is open");
     pass_epochs(&staker, 16).await;
-    link.deposit(&transaction, staker.chain.lock().head().next());
+    link.deposit(&transaction, staker.cluster.head().next());
     pass_epochs(&staker, 8).await;
     assert!(!is_rest_due(&wait_for_view(&mut window, "any view", |_| true).await), "the status is outdated");
 
@@ -123,14 +123,14 @@ async fn deposit_is_prepared_with_two_beacon_nodes_in_json_on_that_link() {
 
 async fn prepare_over(conditions: Conditions) {
     let Some(staker) = staker(2, 6_000, 2) else { return };
-    staker.chain.deposits().expect([staker.key(0)]);
+    staker.cluster.chain.deposits().expect([staker.key(0)]);
     let beacon = staker.beacon_node().await;
     let link = Link::start(&beacon.url(), conditions).await;
     let [(mut node, mut window), _friend] = attesting_pair(&staker, &link, &beacon).await;
 
-    let first = staker.chain.lock().head().get();
+    let first = staker.cluster.head().get();
     window.deposit(DepositRequest::default()).await.expect("the page opens, so the watch reads too");
-    let mut page = open_window(&staker.home(0), &mut node).await;
+    let mut page = open_window(&staker.cluster.home(1), &mut node).await;
     let deposit = order(StakeKind::Deposit, staker.key(0), 0);
     let began = Instant::now();
     let (shown, prepared) = tokio::join!(
@@ -143,7 +143,7 @@ async fn prepare_over(conditions: Conditions) {
     println!("{conditions:?}: two checks in {:.1?}, at most {} MiB", began.elapsed(), peak_mib(&node));
 
     pass_epochs(&staker, 2).await;
-    let chain = staker.chain.lock();
+    let chain = staker.cluster.chain.lock();
     for epoch in first / 2..chain.head().get() / 2 {
         let blocks = [2 * epoch + 1, 2 * epoch + 2].map(|slot| chain.included_in(Slot::new(slot)));
         assert_eq!(blocks.concat().len(), 1, "attestations of epoch {epoch}");
@@ -154,7 +154,7 @@ async fn prepare_over(conditions: Conditions) {
 async fn memory_is_bounded_and_a_queue_of_ten_times_the_size_is_refused() {
     for (scale, has_ssz) in [(3, true), (10, true), (10, false)] {
         let Some(staker) = staker(2, 3_000, 2) else { return };
-        staker.chain.deposits().expect([staker.key(0)]);
+        staker.cluster.chain.deposits().expect([staker.key(0)]);
         let beacon = staker.beacon_node().await;
         let conditions = Conditions { scale, has_ssz, ..FAST };
         let link = Link::start(&beacon.url(), conditions).await;
@@ -179,23 +179,21 @@ fn peak_mib(node: &Running) -> u64 {
 }
 
 /// `None`: the measurement is not wanted.
-fn staker(validators: u8, slot_ms: u64, slots_per_epoch: u64) -> Option<Staker> {
+fn staker(validators: usize, slot_ms: u64, slots_per_epoch: u64) -> Option<Staker> {
     if std::env::var_os("HEARTH_MAINNET_SIZES").is_none() {
         hearth_testkit::skip("it takes minutes, and HEARTH_MAINNET_SIZES is not set");
         return None;
     }
-    let Staker { folder, keys, .. } = Staker::new(Some(&["--num-validators", &validators.to_string()]), 0);
-    let public = keys.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
-    let chain =
-        SharedChain::new(Chain::new(new_chain(slot_ms, slots_per_epoch), public).with_network(MEMBERS, 0));
-    Some(Staker { folder, _watch: SlashingWatch::of(&chain), chain, keys })
+    let plan =
+        TestCluster::of(OPERATORS).validators(validators).slot_ms(slot_ms).slots_per_epoch(slots_per_epoch);
+    Some(Staker { cluster: plan.chain(|chain| chain.with_network(MEMBERS, 0)).without_beacon_node() })
 }
 
 /// Only the first node uses the link.
 fn commands(staker: &Staker, link: &Link, beacon: &Server) -> Vec<Command> {
     let direct = beacon.url();
-    let url = |number| if number == 0 { link.urls[0].as_str() } else { direct.as_str() };
-    let mut commands = node_commands(staker.folder.path(), OPERATORS, url);
+    let url = |number| if number == 1 { link.urls[0].as_str() } else { direct.as_str() };
+    let mut commands = Vec::from([1, 2, 3].map(|number| staker.cluster.new_command(number, Some(url(number)))));
     for url in &link.urls[1..] {
         commands[0].args(["--beacon-node", url]);
     }
@@ -209,10 +207,10 @@ fn commands(staker: &Staker, link: &Link, beacon: &Server) -> Vec<Command> {
 /// Two of three operators, so each duty needs both.
 async fn attesting_pair(staker: &Staker, link: &Link, beacon: &Server) -> [(Running, Client); 2] {
     let commands = commands(staker, link, beacon);
-    let nodes = [staker.start(0, &commands[0]).await, staker.start(1, &commands[1]).await];
+    let nodes = [staker.start(1, &commands[0]).await, staker.start(2, &commands[1]).await];
     pass_epochs(staker, 2).await;
     until("the cluster attests", async || {
-        let chain = staker.chain.lock();
+        let chain = staker.cluster.chain.lock();
         !chain.included_in(chain.head()).is_empty()
     })
     .await;
@@ -220,10 +218,10 @@ async fn attesting_pair(staker: &Staker, link: &Link, beacon: &Server) -> [(Runn
 }
 
 async fn pass_epochs(staker: &Staker, epochs: u64) {
-    let slots = epochs * staker.chain.lock().spec().slots_per_epoch();
-    let first = staker.chain.lock().head().get();
+    let slots = epochs * staker.cluster.chain.lock().spec().slots_per_epoch();
+    let first = staker.cluster.head().get();
     for slot in first..first + slots {
-        until("the next block", async || staker.chain.lock().head().get() > slot).await;
+        until("the next block", async || staker.cluster.head().get() > slot).await;
     }
 }
 
@@ -235,7 +233,7 @@ async fn measure_day(title: &str, staker: &Staker, link: &Link, epochs: u64) -> 
     let mut table = format!("\nA day on which {title}\n requests        bytes  route\n");
     let mut total = 0;
     for (route, traffic) in link.take_traffic() {
-        let slots = staker.chain.lock().spec().slots_per_epoch();
+        let slots = staker.cluster.chain.lock().spec().slots_per_epoch();
         let factor = EPOCHS_OF_A_DAY * if route.contains("blinded_blocks") { 32 / slots } else { 1 };
         let [requests, bytes] = [traffic.requests, traffic.bytes].map(|count| count * factor / epochs);
         table += &format!("{requests:>9} {bytes:>12}  {route}\n");
