@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "helpers of a test fail and print as tests do")]
 
+use std::path::Path;
 use std::process::Command;
 
 use hearth_testkit::network::works;
@@ -36,4 +37,25 @@ pub(crate) fn isolated_with(prepare: impl FnOnce(&mut Command), test: impl Futur
     let output = command.env(INSIDE, "1").env("HEARTH_PROGRAM", hearth()).output().unwrap();
     assert!(output.status.success() && output_text(&output).contains("1 passed"), "{}", output_text(&output));
     println!("{}", output_text(&output));
+}
+
+/// New folder in memory that seems to have 2 TiB, for a test in its own namespaces. Managed clients measure it.
+pub struct LargeDisk(tempfile::TempDir);
+
+impl LargeDisk {
+    pub fn mount() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        works(&format!("mount -t tmpfs -o size=2T disk {}", folder.path().display())).unwrap();
+        Self(folder)
+    }
+
+    pub fn path(&self) -> &Path {
+        self.0.path()
+    }
+}
+
+impl Drop for LargeDisk {
+    fn drop(&mut self) {
+        let _busy = works(&format!("umount --lazy {}", self.path().display()));
+    }
 }

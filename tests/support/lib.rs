@@ -28,7 +28,7 @@ use hearth_api::commands::StatusRequest;
 use hearth_api::exit::{ExitReply, ExitRequest};
 use hearth_api::message::Role;
 use hearth_api::view::NodeView;
-use hearth_testkit::LATE;
+use hearth_testkit::{AMPLE_DISK, LATE};
 use hearth_types::{
     ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Root, ScheduledFork, UnixMillis, ValidatorPubkey,
 };
@@ -195,6 +195,7 @@ impl Running {
     pub fn start(mut command: Command, log: &Path) -> Self {
         let file = File::create(log).expect("the log can be written");
         let child = command
+            .envs([AMPLE_DISK])
             .stdin(Stdio::null())
             .stdout(file.try_clone().expect("a file handle can be doubled"))
             .stderr(file)

@@ -28,8 +28,8 @@ async fn alerts_since(cluster: &TestCluster, since_ms: u64) -> Vec<String> {
     let mut client = Client::connect(&cluster.home(1), Role::Cli).await.expect("the owner can connect");
     let alerts = client.alerts(AlertsRequest { past: 100 }).await.expect("it responds");
     let all = alerts.current.iter().chain(&alerts.past).map(|alert| (alert.kind.code(), alert.since_ms));
-    // Disk and battery belong to the computer that runs the test.
-    let all = all.filter(|(code, _)| !["disk_low", "on_battery"].contains(&code.as_str()));
+    // The battery belongs to the computer that runs the test.
+    let all = all.filter(|(code, _)| code != "on_battery");
     all.filter(|(code, began_ms)| code == FLOOD || *began_ms > since_ms).map(|(code, _)| code).collect()
 }
 

@@ -10,6 +10,9 @@
 //! ```
 
 pub(crate) mod build;
+#[path = "../../tests/support/kit/disk.rs"]
+#[allow(unreachable_pub, reason = "the crate of this file exports it")]
+mod disk;
 mod excerpt;
 mod home;
 mod job;

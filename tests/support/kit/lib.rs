@@ -10,6 +10,7 @@
 //! `src/testing.rs`. From here they use only functions without types of `hearth-types`. For the same reason,
 //! unit tests of `hearth-api` have their own `cluster_view` in `src/view.rs`.
 
+mod disk;
 mod marks;
 #[cfg(target_os = "linux")]
 pub mod network;
@@ -32,6 +33,7 @@ use hearth_types::{
 };
 use serde_json::Value;
 
+pub use disk::AMPLE_DISK;
 pub use marks::{LATE, NEVER_REPEAT};
 
 /// [`LATE`] if a timeout has caused the failure, for assertions that also fail for other reasons.

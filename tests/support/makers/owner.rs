@@ -19,8 +19,9 @@ pub struct Owner {
 impl Owner {
     /// Starts a node of this program in a new folder.
     pub async fn start(program: &Path, folder: PathBuf) -> Self {
-        std::fs::create_dir_all(folder.join("disk")).unwrap();
-        works(&format!("mount -t tmpfs -o size=2T disk {}", folder.join("disk").display())).unwrap();
+        std::fs::create_dir_all(&folder).unwrap();
+        works(&format!("mount -t tmpfs -o size=2T,mode=755 disk {}", folder.display())).unwrap();
+        std::fs::create_dir(folder.join("disk")).unwrap();
         Self { node: start_node(program, &folder).await, program: program.to_owned(), folder }
     }
 

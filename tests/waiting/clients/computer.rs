@@ -10,6 +10,7 @@ use hearth_api::view::NodeView;
 use hearth_clients::Catalogue;
 use hearth_testkit::LATE;
 use hearth_testkit::network::works;
+use hearth_tests::isolation::LargeDisk;
 pub(crate) use hearth_tests::isolation::isolated;
 use hearth_tests::publisher::{Publisher, archive};
 use hearth_tests::{PAUSE, TIMEOUT, TestCluster, hearth, output_text, wait_for_view};
@@ -22,6 +23,8 @@ pub(crate) struct Computer {
     /// Root of the chain at the checkpoint.
     pub(crate) real: Root,
     pub(crate) cluster: TestCluster,
+    /// Disk of the nodes, and of the programs of their clients.
+    _system_disk: LargeDisk,
 }
 
 pub(crate) fn stand_in() -> Vec<u8> {
@@ -39,7 +42,9 @@ pub(crate) async fn until(what: &str, condition: impl Fn() -> bool) {
 impl Computer {
     /// Creates a cluster whose nodes have no beacon node. None of them runs.
     pub(crate) async fn new(operators: usize) -> Self {
-        let cluster = TestCluster::of(operators).validators(1).slot_ms(2_000).slots_per_epoch(2).create().await;
+        let system_disk = LargeDisk::mount();
+        let plan = TestCluster::of(operators).validators(1).slot_ms(2_000).slots_per_epoch(2);
+        let cluster = plan.below(system_disk.path()).create().await;
         let publisher = Publisher::start();
         let geth = publisher.file("geth.tar.gz", archive("geth-linux/geth", &stand_in()));
         let geth = Publisher::recipe("Geth", geth, &["--networkid=42"]);
@@ -49,7 +54,7 @@ impl Computer {
         let real = cluster.chain.lock().root_at(Slot::new(0));
         let providers = ["a", "b", "c"].map(|name| publisher.provider(name, real, true)).into();
         let catalogue = Publisher::catalogue(vec![geth, prysm], providers, Vec::new());
-        let computer = Self { publisher, catalogue, real, cluster };
+        let computer = Self { publisher, catalogue, real, cluster, _system_disk: system_disk };
         std::fs::create_dir(computer.disk()).unwrap();
         works(&format!("mount -t tmpfs -o size=20G disk {}", computer.disk().display())).unwrap();
         computer

@@ -10,6 +10,7 @@ use serde::Deserialize;
 use xtask::compile;
 use xtask::steps::{in_ui, print_line, shown, with_niceness};
 
+use super::disk::AMPLE_DISK;
 use super::job::{Job, Load};
 use super::parts::{self, Place};
 use super::workspace::Program;
@@ -201,6 +202,8 @@ fn job(program: &Program, path: &Path, test: Option<&str>) -> Job {
     if load != Load::COMPUTING {
         // Its load does not grow with the number of processors.
         command.arg("--test-threads=2");
+        // Also for the nodes that an app or a demo starts.
+        command.envs([AMPLE_DISK]);
     }
     command.args(test.map_or(SKIP_CHILDREN, |test| ["--exact", test]));
     let checked = if program.package == "hearth-tests" { program.short_name() } else { &program.package };
