@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
 
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, Package};
 
@@ -98,12 +99,15 @@ const KEYS: &[&str] = &["hearth-crypto", "hearth-keystore"];
 const NETWORK: &[&str] = &["tokio", "futures", "libp2p", "reqwest", "axum", "hyper"];
 const IMPURE: &[&str] = &["tokio", "futures", "rusqlite", "libp2p", "reqwest", "axum", "hyper", "getrandom"];
 
-fn workspace() -> Metadata {
-    MetadataCommand::new()
-        .no_deps()
-        .other_options(["--offline".to_owned()])
-        .exec()
-        .expect("cargo metadata succeeds")
+fn workspace() -> &'static Metadata {
+    static WORKSPACE: LazyLock<Metadata> = LazyLock::new(|| {
+        MetadataCommand::new()
+            .no_deps()
+            .other_options(["--offline".to_owned()])
+            .exec()
+            .expect("cargo metadata succeeds")
+    });
+    &WORKSPACE
 }
 
 /// Folder of each package below `crates/`.
@@ -316,8 +320,9 @@ fn forbidden_packages_are_not_reached_through_others() {
         // Tests of pure crates use it.
         ("hearth-sim", vec!["hearth-obol", "hearth-ssv"]),
     ];
+    let mut closures = BTreeMap::new();
     for (name, forbidden) in pure.chain(blocking).chain(signing).chain(neutral).chain(others) {
-        let closure = closure(name);
+        let closure = closures.entry(name).or_insert_with(|| closure(name));
         let reached: Vec<&str> = forbidden.into_iter().filter(|package| closure.contains(*package)).collect();
         assert!(closure.contains(name) && reached.is_empty(), "{name} reaches {reached:?}");
     }

@@ -9,10 +9,10 @@ use regex::Regex;
 /// Sources of a crate by their path in `src`.
 pub(crate) type Sources = BTreeMap<String, String>;
 
-/// A comment, a raw string, a string, a character, a word or a symbol.
+/// A comment, a raw string, a string, a character, a word or a symbol, at the start of a text.
 static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
     let ignored = r##"//[^\n]*|/\*.*?\*/|b?r"[^"]*"|b?r#".*?"#|b?"(?:\\.|[^"\\])*"|b?'(?:\\.[^']*|[^'\\])'"##;
-    Regex::new(&format!(r"(?s){ignored}|\w+|::|\S")).expect("a valid expression")
+    Regex::new(&format!(r"(?s)^(?:{ignored}|\w+|::|\S)")).expect("a valid expression")
 });
 
 /// A module without its tests and submodules.
@@ -40,8 +40,31 @@ pub(crate) fn modules_of<'a>(sources: &'a Sources, root: &str) -> Vec<Module<'a>
 
 /// Words and symbols of a source.
 fn tokenize(source: &str) -> Vec<&str> {
-    let tokens = TOKEN.find_iter(source).map(|token| token.as_str());
-    tokens.filter(|token| !token.starts_with('/') && !token.contains(['"', '\''])).collect()
+    let mut tokens = Vec::new();
+    let mut rest = source.trim_ascii_start();
+    while !rest.is_empty() {
+        let (token, after) = rest.split_at(token_length(rest));
+        if !matches!(token.as_bytes(), [b'/', ..] | [.., b'"' | b'\''] | [.., b'"', b'#']) {
+            tokens.push(token);
+        }
+        rest = after.trim_ascii_start();
+    }
+    tokens
+}
+
+/// Bytes of the first token. [`TOKEN`] is slow in a development build, so it gets only the difficult cases.
+fn token_length(text: &str) -> usize {
+    let mut after_word = text.as_bytes();
+    while let [b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'_', rest @ ..] = after_word {
+        after_word = rest;
+    }
+    match (text.len() - after_word.len(), after_word) {
+        (0, [b'/', b'/', ..]) => text.find('\n').unwrap_or(text.len()),
+        (_, [b'/' | b'"' | b'\'' | b'#' | 0x80.., ..]) => TOKEN.find(text).expect("a token").end(),
+        (0, [b':', b':', ..]) => 2,
+        (0, _) => 1,
+        (word, _) => word,
+    }
 }
 
 /// Splits after the first item, which ends with a block or a semicolon.
