@@ -224,6 +224,13 @@ impl TestCluster {
     }
 }
 
+impl Drop for TestCluster {
+    /// Kills all nodes. After SIGTERM, each would wait for a duty that it cannot finish without the others.
+    fn drop(&mut self) {
+        self.nodes.values_mut().for_each(|node| node.running.kill());
+    }
+}
+
 /// Events of one kind in a node's log.
 pub fn events(log: &str, kind: &str) -> Vec<Value> {
     // A log can have a hundred thousand lines, and few of them are parsed.
