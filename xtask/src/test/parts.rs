@@ -143,6 +143,13 @@ const TABLE: &[Row] = &[
     processes("hearth-p2p it", "", Load::LIGHT, 20),
     processes("hearth-beacon it", "", Load::LIGHT, 50),
     processes("hearth-setup", "", Load::CLUSTER, 70),
+    //
+    row("hearth-soak hours", "", Part::Crates, Load::COMPUTING, 55),
+    row("hearth-fuzz replay", "", Part::Crates, Load::COMPUTING, 55),
+    row("hearth-ssv-owner", "", Part::Crates, Load::COMPUTING, 35),
+    row("hearth-ssv-node", "", Part::Crates, Load::COMPUTING, 30),
+    row("hearth-status alerts", "", Part::Crates, Load::COMPUTING, 25),
+    row("hearth-update updates", "", Part::Crates, Load::COMPUTING, 25),
 ];
 
 const WITHOUT_ROW: Place = Place { part: Part::Crates, load: Load::COMPUTING, seconds: 1 };
