@@ -41,14 +41,16 @@ pub(crate) struct Load {
 impl Load {
     /// It gets the time that nodes leave.
     pub(crate) const COMPUTING: Self = Self { lane: Lane::Computing, weight: 1, niceness: 19 };
-    /// Its nodes or connections need little of the processor.
-    pub(crate) const LIGHT: Self = Self { lane: Lane::Waiting, weight: 1, niceness: 10 };
+    /// Its nodes have few duties or none, and need about a tenth of a processor.
+    pub(crate) const IDLE: Self = Self { lane: Lane::Waiting, weight: 1, niceness: 10 };
+    /// Its nodes or connections need up to a quarter of a processor.
+    pub(crate) const LIGHT: Self = Self { lane: Lane::Waiting, weight: 2, niceness: 10 };
     /// Its nodes repeat what was late, up to a time limit.
-    pub(crate) const CLUSTER: Self = Self { lane: Lane::Waiting, weight: 2, niceness: 10 };
+    pub(crate) const CLUSTER: Self = Self { lane: Lane::Waiting, weight: 4, niceness: 10 };
     /// It runs several browsers or apps with their nodes.
-    pub(crate) const BROWSERS: Self = Self { lane: Lane::Waiting, weight: 4, niceness: 10 };
+    pub(crate) const BROWSERS: Self = Self { lane: Lane::Waiting, weight: 8, niceness: 10 };
     /// Its test counts missed duties in long slots.
-    pub(crate) const PUNCTUAL: Self = Self { lane: Lane::Waiting, weight: 2, niceness: 1 };
+    pub(crate) const PUNCTUAL: Self = Self { lane: Lane::Waiting, weight: 4, niceness: 1 };
     /// Its test counts missed duties in short slots.
     pub(crate) const BUSY: Self = Self { lane: Lane::Busy, weight: 1, niceness: 1 };
 }

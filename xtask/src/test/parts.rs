@@ -86,7 +86,7 @@ const DESKTOP: &str = "hearth-tests desktop";
 /// The first row that fits a test applies.
 const TABLE: &[Row] = &[
     // The rules that protect the stake. None of these tests depends on the speed of the machine.
-    row("hearth-tests smoke", "", Part::Everyday, Load::CLUSTER, 20),
+    row("hearth-tests smoke", "", Part::Everyday, Load::LIGHT, 20),
     everyday("hearth-tests simulation", 120),
     everyday("hearth-slashing", 30),
     everyday("hearth-obol", 30),
@@ -118,7 +118,7 @@ const TABLE: &[Row] = &[
     //
     row("hearth-tests tidy", "", Part::Lints, Load::COMPUTING, 30),
     //
-    processes(WAITING, "signing_history::node_and_its_clone", Load::CLUSTER, 330),
+    processes(WAITING, "signing_history::node_and_its_clone", Load::LIGHT, 330),
     processes(WAITING, "signing_history::new_cluster", Load::LIGHT, 90),
     processes(WAITING, "bounds::", Load::PUNCTUAL, 300),
     processes(WAITING, "faulty_beacon_node::only_real", Load::BUSY, 60),
@@ -128,7 +128,12 @@ const TABLE: &[Row] = &[
     processes(WAITING, "secrets::", Load::BUSY, 60),
     processes(WAITING, "several::", Load::BUSY, 60),
     processes(WAITING, "stopped::", Load::BUSY, 60),
-    processes(WAITING, "clients::", Load::LIGHT, 100),
+    processes(WAITING, "clients::makers::", Load::LIGHT, 30),
+    processes(WAITING, "clients::version_that_exits", Load::LIGHT, 100),
+    processes(WAITING, "clients::", Load::IDLE, 100),
+    processes(WAITING, "deposit::rest_is_due", Load::LIGHT, 50),
+    processes(WAITING, "power::three_operators", Load::LIGHT, 50),
+    processes(WAITING, "rehearsal::committee::", Load::LIGHT, 100),
     processes(WAITING, "", Load::CLUSTER, 50),
     processes(PROCESSES, "end_to_end::cluster_of_a_key_ceremony", Load::BUSY, 30),
     processes(PROCESSES, "end_to_end::cluster_stops_without_two", Load::BUSY, 30),
@@ -136,6 +141,7 @@ const TABLE: &[Row] = &[
     processes(PROCESSES, "end_to_end::demo_includes_every", Load::BUSY, 30),
     processes(PROCESSES, "end_to_end::invalid_messages_cost_no_duty", Load::BUSY, 30),
     processes(PROCESSES, "end_to_end::killing_one_operator", Load::BUSY, 30),
+    processes(PROCESSES, "changes::", Load::CLUSTER, 200),
     processes(PROCESSES, "", Load::CLUSTER, 10),
     processes(EXTERNAL, "", Load::BUSY, 1),
     processes("hearth-tests compatibility", "", Load::CLUSTER, 10),

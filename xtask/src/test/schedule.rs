@@ -122,7 +122,7 @@ fn next(waiting: &[Load], running: &[Load], capacity: Capacity) -> Option<usize>
 mod tests {
     use super::*;
 
-    const CAPACITY: Capacity = Capacity { computing: 1, waiting: 3, busy: 1 };
+    const CAPACITY: Capacity = Capacity { computing: 1, waiting: 6, busy: 1 };
 
     #[test]
     fn jobs_start_while_the_machine_has_room() {

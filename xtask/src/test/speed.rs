@@ -9,8 +9,8 @@ const ROUNDS: u64 = 20_000_000;
 const FAST_MS: u128 = 500;
 
 /// Weight of waiting tests that one processor serves in time.
-const WEIGHT_OF_FAST_PROCESSOR: usize = 3;
-const WEIGHT_OF_SLOW_PROCESSOR: usize = 2;
+const WEIGHT_OF_FAST_PROCESSOR: usize = 6;
+const WEIGHT_OF_SLOW_PROCESSOR: usize = 4;
 /// With more processors, the nodes would wait for the disk.
 const MAX_PROCESSORS_FOR_NODES: usize = 6;
 
