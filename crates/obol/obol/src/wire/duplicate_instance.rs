@@ -24,6 +24,8 @@ const MAX_INSTANCES: usize = 4;
 /// Two instances overlap if one sent a statement this long after the start of the other. The margin allows for
 /// different clocks.
 const OVERLAP_MS: u64 = 10_000;
+/// Time from a statement to the reply of a peer, with a margin.
+const REPLY_MS: u64 = 10_000;
 
 /// Run of a node, from its start to its end. A later start is greater.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -119,8 +121,8 @@ struct OtherInstance {
     said: UnixMillis,
     /// Time until which this instance signs nothing.
     until: UnixMillis,
-    /// The other instance started later, so it continues.
-    is_newer: bool,
+    /// The other instance started later and can know of this one, so this one sends no statement.
+    continues: bool,
 }
 
 impl DuplicateDetector {
@@ -141,7 +143,10 @@ impl DuplicateDetector {
         let overlaps = said > self.instance.started.saturating_add(OVERLAP_MS);
         let is_news = self.other.is_none_or(|other| said > other.said);
         if instance != self.instance && overlaps && is_news {
-            self.wait(now, said, instance > self.instance);
+            // An instance that has just started ignores our last statement, and stops only for the next one.
+            let has_just_started = now.get().abs_diff(instance.started.get()) <= OVERLAP_MS + REPLY_MS;
+            let is_silent = self.presence(now).is_none();
+            self.wait(now, said, instance > self.instance && (is_silent || !has_just_started));
         }
     }
 
@@ -152,8 +157,8 @@ impl DuplicateDetector {
         self.wait(now, said, true);
     }
 
-    fn wait(&mut self, now: UnixMillis, said: UnixMillis, is_newer: bool) {
-        self.other = Some(OtherInstance { said, until: now.saturating_add(self.quiet_ms), is_newer });
+    fn wait(&mut self, now: UnixMillis, said: UnixMillis, continues: bool) {
+        self.other = Some(OtherInstance { said, until: now.saturating_add(self.quiet_ms), continues });
     }
 
     /// Time until which nothing may be signed, if there is one.
@@ -163,7 +168,7 @@ impl DuplicateDetector {
 
     /// Statement to send to peers. There is none while a later instance is active.
     pub fn presence(&self, now: UnixMillis) -> Option<Presence> {
-        let is_silent = self.other.is_some_and(|other| other.is_newer && now < other.until);
+        let is_silent = self.other.is_some_and(|other| other.continues && now < other.until);
         (!is_silent).then_some(Presence { instance: self.instance, said: now })
     }
 }
@@ -255,6 +260,32 @@ mod tests {
         }
         assert_eq!(free[13], [false, false], "first neither signs");
         assert_eq!(free[60..], vec![[false, true]; 60], "then only the later one signs");
+    }
+
+    #[test]
+    fn later_instance_stops_however_soon_the_earlier_one_learns_of_it() {
+        for delay in 1..=60 {
+            let mut earlier = DuplicateDetector::new(instance(0, 1), QUIET);
+            let mut later = DuplicateDetector::new(instance(600, 2), QUIET);
+            for round in [600, 660] {
+                let statement = earlier.presence(at(round + delay));
+                earlier.receive(at(round + delay + 1), later.presence(at(round)).unwrap());
+                if let Some(statement) = statement {
+                    later.receive(at(round + 60), statement);
+                }
+            }
+            assert!(earlier.signs_nothing_until(at(730)).is_some(), "after {delay} s");
+            assert!(later.signs_nothing_until(at(730)).is_some(), "after {delay} s");
+            assert_eq!(earlier.presence(at(730)), None, "after {delay} s");
+        }
+    }
+
+    #[test]
+    fn earlier_instance_stays_silent_while_the_later_one_restarts() {
+        let mut earlier = DuplicateDetector::new(instance(0, 1), QUIET);
+        earlier.receive(at(660), presence(instance(600, 2), 650));
+        earlier.receive(at(720), presence(instance(715, 3), 716));
+        assert_eq!(earlier.presence(at(780)), None);
     }
 
     #[test]
