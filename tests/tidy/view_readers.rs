@@ -1,4 +1,4 @@
-//! The status view is for display. A decision gets a small input of its own, such as `Presence`.
+//! The status view is for display. A decision gets a small input of its own, such as `NodePresence`.
 
 use std::collections::BTreeSet;
 

@@ -23,7 +23,7 @@ use std::process::{Child, Stdio};
 use std::time::Duration;
 
 use hearth_api::clients::{ClientLayer, ClientsView};
-use hearth_status::Presence;
+use hearth_status::NodePresence;
 use hearth_text::text;
 use hearth_types::{Root, Slot};
 use hearth_update::Publisher;
@@ -51,7 +51,7 @@ const COMMANDS_WAITING: usize = 4;
 
 /// The node, as far as the clients concern it.
 pub trait Host: Send + Sync + 'static {
-    fn presence(&self) -> Presence;
+    fn presence(&self) -> NodePresence;
     /// Effect of a stop of the node on its clusters, as a sentence.
     fn effect_of_stop(&self) -> Option<String>;
     /// Shows the state of the clients.

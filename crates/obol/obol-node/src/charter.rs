@@ -31,7 +31,7 @@ use hearth_obol::wire::notes::{ExportedNote, Note};
 use hearth_obol::wire::seen_note::SEEN_NOTE;
 use hearth_runtime::sentence;
 use hearth_status::describe_charters;
-use hearth_status::{NodeProgram, OperatorPresence, Presence, PresenceWatch};
+use hearth_status::{NodePresence, NodeProgram, OperatorPresence, PresenceWatch};
 use hearth_text::text;
 use hearth_types::{Approved, ChainSpec, LockHash, OperatorIndex, Root, Slot, UnixMillis, operators_needed};
 use tokio::sync::Notify;
@@ -79,7 +79,7 @@ impl CharterHandle {
     }
 
     /// All charters with their signatures.
-    pub async fn show(&self, node: &Presence) -> Result<CharterReply, UiError> {
+    pub async fn show(&self, node: &NodePresence) -> Result<CharterReply, UiError> {
         let notes = self.peers.notes(KINDS).await?;
         let charters = Charters::read(&self.cluster, by_author(&notes));
         let mut reply = view::reply(&self.cluster, self.me, &charters, clock::now());
@@ -89,7 +89,7 @@ impl CharterHandle {
     }
 
     /// Proposes, signs or leaves a charter.
-    pub async fn change(&self, change: CharterChange, node: &Presence) -> Result<CharterReply, UiError> {
+    pub async fn change(&self, change: CharterChange, node: &NodePresence) -> Result<CharterReply, UiError> {
         let notes = self.peers.notes(KINDS).await?;
         let now = clock::now();
         let charters = Charters::read(&self.cluster, by_author(&notes));
@@ -138,7 +138,7 @@ impl CharterHandle {
         &self,
         approved: &Approved<ClusterCharter>,
         notes: &[ExportedNote],
-        node: &Presence,
+        node: &NodePresence,
         now: UnixMillis,
     ) -> CharterNote {
         let charter = approved.charter.clone();
@@ -165,7 +165,7 @@ impl CharterHandle {
     }
 
     /// Operators that run Hearth, as far as this node knows.
-    fn hearths(&self, node: &Presence) -> BTreeSet<OperatorIndex> {
+    fn hearths(&self, node: &NodePresence) -> BTreeSet<OperatorIndex> {
         let operators = node.cluster(self.cluster.id).into_iter().flat_map(|cluster| &cluster.operators);
         let hearths = operators.filter(|it| it.is_me || matches!(it.program, NodeProgram::Hearth { .. }));
         hearths.filter_map(OperatorPresence::index).collect()

@@ -14,7 +14,7 @@ use std::time::Duration;
 use hearth_api::checks::KeepAwake;
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_settings::SettingsHandle;
-use hearth_status::{Presence, PresenceWatch};
+use hearth_status::{NodePresence, PresenceWatch};
 #[cfg(target_os = "linux")]
 pub(crate) use linux::lock;
 #[cfg(target_os = "macos")]
@@ -43,7 +43,7 @@ pub(crate) struct Need {
 }
 
 /// State without a lock. `None`: the computer must stay awake. `wanted`: decision of the owner, if any.
-fn without_lock(node: &Presence, wanted: Option<bool>, battery_is_low: bool) -> Option<KeepAwake> {
+fn without_lock(node: &NodePresence, wanted: Option<bool>, battery_is_low: bool) -> Option<KeepAwake> {
     let is_active = node.active_clusters().next().is_some();
     match (is_active && !battery_is_low, wanted) {
         (false, _) => Some(KeepAwake::NotNeeded),
@@ -135,7 +135,11 @@ mod tests {
             ("the owner turned it off", Some(Active), Some(false), false, Some(KeepAwake::TurnedOff)),
             ("stopped for the battery", Some(Active), None, true, Some(KeepAwake::NotNeeded)),
         ] {
-            assert_eq!(without_lock(&Presence::of(&view(stage)), wanted, battery_is_low), expected, "{name}");
+            assert_eq!(
+                without_lock(&NodePresence::of(&view(stage)), wanted, battery_is_low),
+                expected,
+                "{name}"
+            );
         }
     }
 

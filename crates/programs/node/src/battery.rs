@@ -9,7 +9,7 @@ use hearth_monitor::checks::Power;
 use hearth_monitor::status::{ClusterEvent, SigningObstacle, StatusSender};
 use hearth_runtime::TaskMonitor;
 use hearth_settings::SettingsHandle;
-use hearth_status::{OwnSigning, Presence, PresenceWatch};
+use hearth_status::{NodePresence, OwnSigning, PresenceWatch};
 use hearth_types::ClusterId;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -115,7 +115,7 @@ impl BatteryWatch {
 
 /// Waits until the view has a reason why each of these clusters does not sign, and so their alerts.
 async fn have_reason(clusters: &[ClusterId], mut presence: PresenceWatch) {
-    let has_reason = |node: &Presence, id: &ClusterId| {
+    let has_reason = |node: &NodePresence, id: &ClusterId| {
         node.cluster(*id).is_some_and(|cluster| cluster.own_signing != OwnSigning::Signs)
     };
     loop {

@@ -15,7 +15,7 @@ use hearth_p2p::PortMapping;
 use hearth_runtime::{TaskMonitor, Tasks};
 use hearth_setup::forming::LobbyOrder;
 use hearth_ssv_node::folder::operator_folder;
-use hearth_status::{Presence, Publisher, without_this_node};
+use hearth_status::{NodePresence, Publisher, without_this_node};
 use hearth_types::{Root, Slot};
 
 use crate::cluster_handles::ClusterHandles;
@@ -45,7 +45,7 @@ pub(crate) struct ClientsHost {
 }
 
 impl Host for ClientsHost {
-    fn presence(&self) -> Presence {
+    fn presence(&self) -> NodePresence {
         self.publisher.presence()
     }
 

@@ -22,7 +22,7 @@ use hearth_monitor::status::{Question, StatusEvent, StatusSender};
 use hearth_runtime::{Mailbox, UpdateTrial};
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_setup::forming::FormingHandle;
-use hearth_status::{Presence, can_spare_this_node};
+use hearth_status::{NodePresence, can_spare_this_node};
 use hearth_text::text;
 use hearth_update::{Input, Moment, Output, Phase, Timing, UpdateTurn, Updater, Worker, this_version};
 use tokio::sync::{mpsc, oneshot, watch};
@@ -183,7 +183,7 @@ impl UpdateTask {
 
     /// Applies an event, and shows the new state.
     async fn step(&mut self, input: Input) {
-        let presence = Presence::of(&self.node.view.current());
+        let presence = NodePresence::of(&self.node.view.current());
         let programs = turn::programs(&presence);
         self.waiting.extend(self.updater.see(&programs, clock::now().get()));
         let Settings { check_updates, preview_releases, .. } = self.node.settings.in_effect();
@@ -223,7 +223,7 @@ impl UpdateTask {
         let phase = self.updater.phase();
         let is_ready = phase == Phase::Waiting
             && can_spare_this_node(&view)
-            && turn::of(&self.updater, &Presence::of(&view)) == UpdateTurn::Own
+            && turn::of(&self.updater, &NodePresence::of(&view)) == UpdateTurn::Own
             && disturbs_nothing(&view, &self.node.forming).await;
         if is_ready {
             return self.node.absences.may_restart(AbsenceReason::Update).await;
@@ -238,7 +238,7 @@ impl UpdateTask {
     /// Judges the last epochs of a new version when they are over.
     async fn judge(&mut self) {
         let Some(before) = self.updater.memory().replacement.as_ref().map(|it| it.before) else { return };
-        let presence = Presence::of(&self.node.view.current());
+        let presence = NodePresence::of(&self.node.view.current());
         let battery_is_low = self.node.battery.is_low();
         let seen = Seen { node: &presence, battery_is_low, now_ms: clock::now().get() };
         let Some(window) = self.trial.update(before, seen) else { return };

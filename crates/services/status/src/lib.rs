@@ -73,8 +73,8 @@ pub use operator_state::{describe_self_report, has_stopped, misses_attestations,
 pub use outages::offline_together;
 pub use performance::{compare, vote_rewards, watch_result};
 pub use presence::{
-    BeaconPresence, ChainTiming, ClusterPresence, NodeProgram, OperatorPresence, OperatorSigning, OwnSigning,
-    Presence, PresenceWatch,
+    BeaconPresence, ChainTiming, ClusterPresence, NodePresence, NodeProgram, OperatorPresence, OperatorSigning,
+    OwnSigning, PresenceWatch,
 };
 pub use publish::Publisher;
 pub use replay::what_if;

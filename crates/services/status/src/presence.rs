@@ -15,7 +15,7 @@ use crate::operator_state::{has_stopped, misses_attestations};
 
 /// The node, its beacon nodes, and the operators of its clusters.
 #[derive(Clone, Debug)]
-pub struct Presence {
+pub struct NodePresence {
     /// `None` until a beacon node has reported it.
     pub chain: Option<ChainTiming>,
     pub beacons: Vec<BeaconPresence>,
@@ -106,7 +106,7 @@ pub enum NodeProgram {
     OtherOrUnknown,
 }
 
-impl Presence {
+impl NodePresence {
     pub fn of(view: &NodeView) -> Self {
         let chain = view.network.as_ref().map(|network| ChainTiming {
             genesis_ms: network.genesis_ms,
@@ -212,7 +212,7 @@ impl OperatorPresence {
     }
 }
 
-/// Follows the [`Presence`] of a running node.
+/// Follows the [`NodePresence`] of a running node.
 #[derive(Clone, Debug)]
 pub struct PresenceWatch(Watcher);
 
@@ -223,8 +223,8 @@ impl From<Watcher> for PresenceWatch {
 }
 
 impl PresenceWatch {
-    pub fn current(&mut self) -> Presence {
-        Presence::of(&self.0.current())
+    pub fn current(&mut self) -> NodePresence {
+        NodePresence::of(&self.0.current())
     }
 
     /// Waits until it may have changed. Returns `false` when the node stops. Dropping the future is safe.

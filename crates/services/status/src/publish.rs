@@ -6,7 +6,7 @@ use hearth_api::publish::{ViewSender, Watcher};
 use hearth_api::view::NodeView;
 
 use crate::health::JudgedView;
-use crate::presence::Presence;
+use crate::presence::NodePresence;
 
 /// Sender of the judged views. Cheap to clone.
 ///
@@ -38,8 +38,8 @@ impl Publisher {
     }
 
     /// Input of decisions, by the latest view.
-    pub fn presence(&self) -> Presence {
-        Presence::of(&self.current())
+    pub fn presence(&self) -> NodePresence {
+        NodePresence::of(&self.current())
     }
 
     /// Receiver for another observer.

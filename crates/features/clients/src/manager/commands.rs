@@ -6,7 +6,7 @@ use hearth_api::clients::{
     ChangeClientsReply, ChangeClientsRequest, ClientLayer, ClientsOffer, ClientsOptions, ClientsOrder,
 };
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_status::{ClusterPresence, Presence};
+use hearth_status::{ClusterPresence, NodePresence};
 use hearth_text::text;
 use tokio::sync::{mpsc, oneshot};
 
@@ -61,7 +61,7 @@ fn unwritable(error: std::io::Error) -> UiError {
 }
 
 /// Numbers of the other operators with the names of their clients.
-fn clients_of_others(node: &Presence) -> Vec<(u8, String)> {
+fn clients_of_others(node: &NodePresence) -> Vec<(u8, String)> {
     let others = node.clusters.iter().flat_map(ClusterPresence::others);
     others.flat_map(|operator| operator.clients.iter().map(|name| (operator.number, name.clone()))).collect()
 }

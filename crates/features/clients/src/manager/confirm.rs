@@ -1,6 +1,6 @@
 //! Compares the chain of a new beacon node with that of other providers and of the other operators.
 
-use hearth_status::{ClusterPresence, Presence};
+use hearth_status::{ClusterPresence, NodePresence};
 use hearth_types::{Network, Root, Slot};
 
 use super::{Host, Manager};
@@ -23,7 +23,7 @@ fn is_forged(network: &str, (time_s, root): (u64, Root)) -> bool {
 }
 
 /// Whether operators may still connect, after this time with a beacon node and this time with a running cluster.
-fn awaits_operators(node: &Presence, checking_ms: u64, connecting_ms: u64) -> bool {
+fn awaits_operators(node: &NodePresence, checking_ms: u64, connecting_ms: u64) -> bool {
     let mut others = node.clusters.iter().take(1).flat_map(ClusterPresence::others);
     match node.chain {
         Some(chain) => {
@@ -98,9 +98,9 @@ mod tests {
         let seat = |me| OperatorStatus { me, path: ConnectionPath::Direct, ..OperatorStatus::default() };
         let cluster = ClusterView { seats: vec![seat(true), seat(false)], ..cluster_view() };
         let view = NodeView { clusters: vec![cluster], ..NodeView::default() };
-        assert!(awaits_operators(&Presence::of(&view), 0, 0));
-        assert!(!awaits_operators(&Presence::of(&view), STARTING_MS, 0));
-        assert!(!awaits_operators(&Presence::of(&NodeView::default()), 0, 0));
+        assert!(awaits_operators(&NodePresence::of(&view), 0, 0));
+        assert!(!awaits_operators(&NodePresence::of(&view), STARTING_MS, 0));
+        assert!(!awaits_operators(&NodePresence::of(&NodeView::default()), 0, 0));
     }
 
     #[test]

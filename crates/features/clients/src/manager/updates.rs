@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use hearth_api::clients::ClientLayer;
 use hearth_api::view::ClusterStage;
-use hearth_status::{ClusterPresence, OperatorPresence, OwnSigning, Presence};
+use hearth_status::{ClusterPresence, NodePresence, OperatorPresence, OwnSigning};
 use hearth_update::Version;
 
 use super::{Host, Manager};
@@ -63,7 +63,7 @@ pub(super) fn is_withdrawn(catalogue: &Catalogue, package: &Package) -> bool {
 }
 
 /// Whether this node may be signing for a cluster that performs duties. Anything unknown counts as working.
-fn needs_turn(node: &Presence) -> bool {
+fn needs_turn(node: &NodePresence) -> bool {
     let has_beacon_node = node.beacons.iter().any(|beacon| beacon.is_usable != Some(false));
     let works = |cluster: &ClusterPresence| {
         matches!(cluster.stage, ClusterStage::Active | ClusterStage::Unknown)
@@ -79,7 +79,7 @@ fn signs(operator: &OperatorPresence) -> bool {
 }
 
 /// Operators that the others lack to sign alone. Empty if they can, or never could.
-pub(super) fn missing_operators(node: &Presence) -> Vec<String> {
+pub(super) fn missing_operators(node: &NodePresence) -> Vec<String> {
     let mut names = Vec::new();
     for cluster in node.own_active_clusters() {
         let (signing, missing): (Vec<_>, Vec<_>) = cluster.others().partition(|operator| signs(operator));
@@ -100,7 +100,7 @@ fn is_for_fork(setup: &Setup, layer: ClientLayer, within_ms: u64, now_ms: u64) -
 }
 
 /// Reports of the other operators about a client.
-fn peers(node: &Presence, name: &str) -> Vec<PeerClient> {
+fn peers(node: &NodePresence, name: &str) -> Vec<PeerClient> {
     let mut peers = Vec::new();
     for cluster in node.active_clusters() {
         for operator in cluster.others() {
@@ -230,7 +230,7 @@ fn turn(
     setup: &mut Setup,
     layer: ClientLayer,
     catalogue: Option<&Catalogue>,
-    node: &Presence,
+    node: &NodePresence,
     now_ms: u64,
 ) -> Turn {
     let Installed { package, next: Some(next), .. } = setup.client(layer) else { return Turn::Own };
@@ -273,7 +273,7 @@ mod tests {
             let view = NodeView { clusters: vec![cluster], ..NodeView::default() };
             let named = Vec::from_iter((!suffice).then(|| format!("operator {not_ready}")));
             assert_eq!(
-                missing_operators(&Presence::of(&view)),
+                missing_operators(&NodePresence::of(&view)),
                 named,
                 "{operators} operators, {not_ready} is not ready"
             );
@@ -298,7 +298,7 @@ mod tests {
             let beacons = vec![BeaconView { state: BeaconState::Ready, ..BeaconView::default() }];
             let mut view = NodeView { clusters: vec![cluster], beacons, ..NodeView::default() };
             change(&mut view);
-            needs_turn(&Presence::of(&view))
+            needs_turn(&NodePresence::of(&view))
         };
         assert!(needs(|view| set(view, 1, OperatorState::Offline)));
         assert!(needs(|view| set(view, 3, OperatorState::Unknown)));

@@ -12,7 +12,7 @@ use hearth_runtime::{Mailbox, TaskMonitor};
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_setup::ClusterImporter;
 use hearth_setup::forming::{FormingHandle, LobbyResources};
-use hearth_status::{Presence, Publisher, judge};
+use hearth_status::{NodePresence, Publisher, judge};
 use hearth_testkit::cluster_view;
 use hearth_types::{ClusterId, DutyKind, Slot};
 use hearth_update::{Before, Input, KnownVersions, Timing, UpdateTurn, Version};
@@ -152,7 +152,7 @@ fn install(first_slot: u64, duty_slot: u64, security: bool) -> Vec<(u64, u64)> {
         }
         let seats = seats(&nodes);
         for node in nodes.iter_mut().filter(|node| node.started_ms <= now_ms) {
-            let presence = Presence::of(&node.view(seats.clone(), now_ms));
+            let presence = NodePresence::of(&node.view(seats.clone(), now_ms));
             let programs = programs(&presence);
             node.known.see(&programs, now_ms);
             if node.version == BAD {

@@ -8,7 +8,7 @@ use hearth_api::commands::{DutiesRequest, MAX_DUTIES};
 use hearth_api::duty::{DutyOutcome, DutyRecord, Mark};
 use hearth_api::view::ClusterStage;
 use hearth_home::clock::SLEPT_MS;
-use hearth_status::{ChainTiming, ClusterPresence, OwnSigning, Presence};
+use hearth_status::{ChainTiming, ClusterPresence, NodePresence, OwnSigning};
 use hearth_types::{ClusterId, DutyKind};
 use hearth_update::{Before, Updater};
 
@@ -27,7 +27,7 @@ pub(super) fn earlier_version_can_return(updater: &Updater) -> bool {
 }
 
 /// Duties of the node until now, before an update.
-pub(super) fn before(node: &Presence) -> Before {
+pub(super) fn before(node: &NodePresence) -> Before {
     let epoch_ms = node.chain.map(|chain| chain.epoch_ms);
     let succeed =
         node.clusters.iter().any(|cluster| cluster.own_signing == OwnSigning::Signs && cluster.has_done_duty);
@@ -42,7 +42,7 @@ pub(super) fn request() -> DutiesRequest {
 /// Surroundings of the node at one moment.
 #[derive(Clone, Copy)]
 pub(super) struct Seen<'a> {
-    pub(super) node: &'a Presence,
+    pub(super) node: &'a NodePresence,
     /// Whether the battery is nearly empty. The clusters are then stopped.
     pub(super) battery_is_low: bool,
     pub(super) now_ms: u64,
@@ -124,7 +124,7 @@ fn is_unable(Seen { node, battery_is_low, .. }: Seen<'_>, cluster: &ClusterPrese
 impl Window {
     /// Whether this node did its part of most duties. `None`: of half of them, or the new version is not the
     /// reason for the result.
-    pub(super) fn succeeded(&self, node: &Presence, duties: &[DutyRecord]) -> Option<bool> {
+    pub(super) fn succeeded(&self, node: &NodePresence, duties: &[DutyRecord]) -> Option<bool> {
         if !self.before.duties || self.compare(duties, |_| true) == Ordering::Greater {
             return Some(true);
         }
@@ -195,13 +195,13 @@ mod tests {
         ClusterView { seats: vec![seat; here.into()], ..cluster_view() }
     }
 
-    fn running(clusters: Vec<ClusterView>) -> Presence {
+    fn running(clusters: Vec<ClusterView>) -> NodePresence {
         let beacons = vec![BeaconView { state: BeaconState::Ready, ..BeaconView::default() }];
-        Presence::of(&NodeView { clusters, beacons, ..NodeView::default() })
+        NodePresence::of(&NodeView { clusters, beacons, ..NodeView::default() })
     }
 
     /// Updates the trial until the next epochs can be judged.
-    fn next_window(trial: &mut Trial, node: &Presence, battery_is_low: bool) -> Window {
+    fn next_window(trial: &mut Trial, node: &NodePresence, battery_is_low: bool) -> Window {
         let times = (1..1_000).map(|number| number * INTERVAL_MS + trial.seen_ms).collect::<Vec<_>>();
         let mut updates = times.into_iter().map(|now_ms| Seen { node, battery_is_low, now_ms });
         updates.find_map(|seen| trial.update(BEFORE, seen)).expect("the epochs end")
@@ -221,7 +221,7 @@ mod tests {
         for (name, network, first) in
             [("started within an epoch", Some(network), 250_000), ("unknown chain", None, 160_000)]
         {
-            let node = Presence::of(&NodeView { network, ..NodeView::default() });
+            let node = NodePresence::of(&NodeView { network, ..NodeView::default() });
             let mut trial = Trial::new(160_000);
             for from in [first, first + 2 * EPOCH] {
                 let time = next_window(&mut trial, &node, false).time;

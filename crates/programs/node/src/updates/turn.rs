@@ -6,7 +6,7 @@ use hearth_api::duty::{DutyRecord, Mark};
 use hearth_home::clock;
 use hearth_monitor::status::Question;
 use hearth_runtime::Mailbox;
-use hearth_status::{ClusterPresence, NodeProgram, OperatorPresence, OperatorSigning, Presence};
+use hearth_status::{ClusterPresence, NodePresence, NodeProgram, OperatorPresence, OperatorSigning};
 use hearth_text::text;
 use hearth_types::{DutyKind, UnixMillis};
 use hearth_update::{ClusterPrograms, OperatorProgram, UpdateTurn, Updater, Version};
@@ -18,7 +18,7 @@ use super::trial;
 const COUNT_AGAIN: Duration = Duration::from_secs(60);
 
 /// Versions of the other operators that run Hearth, in clusters with duties.
-pub(super) fn programs(node: &Presence) -> Vec<ClusterPrograms> {
+pub(super) fn programs(node: &NodePresence) -> Vec<ClusterPrograms> {
     let program = |operator: &OperatorPresence| {
         let NodeProgram::Hearth { version: Some(version) } = &operator.program else { return None };
         let version = Version::parse(version.trim_start_matches('v')).ok()?;
@@ -38,7 +38,7 @@ pub(super) fn programs(node: &Presence) -> Vec<ClusterPrograms> {
 }
 
 /// Whether it is this node's turn.
-pub(super) fn of(updater: &Updater, node: &Presence) -> UpdateTurn {
+pub(super) fn of(updater: &Updater, node: &NodePresence) -> UpdateTurn {
     updater.turn(&programs(node), clock::now().get(), trial::before(node).epoch_ms)
 }
 
@@ -55,7 +55,7 @@ impl TriedByOthers {
     pub(super) async fn sentence(
         &mut self,
         updater: &Updater,
-        node: &Presence,
+        node: &NodePresence,
         questions: &Mailbox<Question>,
     ) -> Option<String> {
         let (cluster, number, since_ms, from_ms) = match of(updater, node) {
