@@ -58,20 +58,26 @@ pub(crate) async fn unknown_peer(address: &str, subnets: Subnets, judge: Judge) 
 async fn flood(address: &str, subnet: u8) {
     let gossip =
         unknown_peer(address, Subnets::from_iter([subnet]), Box::new(|_, _, _| MessageVerdict::Ignore)).await;
-    for number in 0..1_030 {
-        let content = SsvMessage { kind: 0, address: [0; 56], data: rand::random::<[u8; 32]>().into() };
-        let signatures = bounded_list([vec![0; if number < 1_000 { 256 } else { 1 }]]);
-        gossip.publish(
-            subnet,
-            SignedSsvMessage { signatures, signers: bounded_list([999]), content, value: Vec::new() }
-                .as_ssz_bytes(),
-        );
-    }
+    let send = |count: usize, signature_bytes: usize| {
+        for _ in 0..count {
+            let content = SsvMessage { kind: 0, address: [0; 56], data: rand::random::<[u8; 32]>().into() };
+            let signatures = bounded_list([vec![0; signature_bytes]]);
+            let message =
+                SignedSsvMessage { signatures, signers: bounded_list([999]), content, value: Vec::new() };
+            gossip.publish(subnet, message.as_ssz_bytes());
+        }
+    };
+    send(1_000, 256);
+
+    // Gossip drops what it cannot send for five seconds, so a node that stalls may not get the first invalid ones.
+    let mut rounds = tokio::time::interval(Duration::from_secs(10));
     let mut status = gossip.status();
-    tokio::time::timeout(TIMEOUT, status.wait_for(|status| status.peers == 0))
-        .await
-        .expect(LATE)
-        .expect("it runs");
+    loop {
+        tokio::select! {
+            _ = rounds.tick() => send(30, 1),
+            removed = status.wait_for(|status| status.peers == 0) => return drop(removed.expect("it runs")),
+        }
+    }
 }
 
 fn whole_key(cluster: &Path, validator: usize) -> SecretKey {
