@@ -108,7 +108,7 @@ const TABLE: &[Row] = &[
         WAITING,
         "deposit::deposit_is_followed_on_the_chain_of_a_real_client",
         Part::Lodestar,
-        Load::CLUSTER,
+        Load::PUNCTUAL,
         300,
     ),
     //
