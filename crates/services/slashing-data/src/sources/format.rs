@@ -5,7 +5,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use hearth_files::write::parent;
-use hearth_home::folder::SIGNING_HISTORY;
+use hearth_home::folder::{OPERATOR, SIGNING_HISTORY};
 
 /// Command of Prysm. `FOLDER` has the database.
 pub const PRYSM_EXPORT: &str =
@@ -61,6 +61,9 @@ impl Format {
         // Not opened: closing a file ends the locks that a signer in this process has on it.
         if name == SIGNING_HISTORY && parent(path).join("hearth.lock").exists() {
             return Self::Closed(HEARTH);
+        }
+        if path.ends_with(Path::new(OPERATOR).join(SIGNING_HISTORY)) && path.is_file() {
+            return Self::Closed(COPY_OF_HEARTH);
         }
 
         let head = head_of(path).unwrap_or_default();
@@ -140,4 +143,21 @@ fn is_export(head: &[u8]) -> bool {
 /// Whether these bytes contain a word, in UTF-8 or UTF-16.
 fn has(bytes: &[u8], word: &str) -> bool {
     String::from_utf8_lossy(bytes).replace('\0', "").contains(word)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn live_history_of_each_runner_is_known_without_its_content() {
+        let home = tempfile::tempdir().unwrap();
+        std::fs::create_dir(home.path().join(OPERATOR)).unwrap();
+        std::fs::write(home.path().join("hearth.lock"), "").unwrap();
+        for folder in ["", OPERATOR] {
+            let path = home.path().join(folder).join(SIGNING_HISTORY);
+            std::fs::write(&path, "").unwrap();
+            assert!(matches!(Format::of(&path), Format::Closed(Closed { program: "Hearth", .. })), "{folder}");
+        }
+    }
 }
