@@ -83,10 +83,9 @@ impl Practice {
             }
             _ if command.starts_with("app_") || asks_for_deposit_file(&request) => return Err(refused()),
             _ => {
-                let reply = ask(folder, command, self.files.confine(request, folder)).await?;
+                let reply = ask(folder, command, self.files.confine(request.clone(), folder)).await?;
                 self.named_files.note(command, &reply);
-                self.wallet.note(&reply);
-                reply
+                self.wallet.review(command, request, reply)?
             }
         })
     }
@@ -127,6 +126,7 @@ mod tests {
     use hearth_api::wallet::Transaction;
 
     use super::*;
+    use crate::wallet::tests::prepare;
 
     /// Rehearsal without nodes. It confirms one command, and ends.
     async fn rehearsal(place: &Path) -> Practice {
@@ -169,11 +169,11 @@ mod tests {
     async fn practice_wallet_pays_only_a_transaction_of_its_node_and_only_while_it_runs() {
         let place = tempfile::tempdir().unwrap();
         let practice = rehearsal(place.path()).await;
-        let transaction = json!(Transaction::default());
+        let transaction = prepare(&WalletHandle::default(), "1").unwrap();
         let pay = async || practice.answer("app_sign_in_browser", transaction.clone()).await;
         assert_eq!(pay().await.unwrap_err().code, ErrorCode::BadRequest);
 
-        practice.wallet.note(&transaction);
+        prepare(&practice.wallet, "1").unwrap();
         assert_eq!(pay().await.unwrap(), json!(WalletResult::Sent { hash: None }));
         assert_eq!(pay().await.unwrap_err().code, ErrorCode::NotRunning);
     }

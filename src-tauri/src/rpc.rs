@@ -91,10 +91,9 @@ async fn answer(app: &AppHandle, command: &str, request: Value) -> Result<Value,
         "app_save_transaction" => return app.state::<WalletHandle>().save(app, request).await,
         "app_save_text" => return save_text(app, request).await,
         _ => {
-            let reply = ask(folder, command, request).await?;
+            let reply = ask(folder, command, request.clone()).await?;
             app.state::<NamedFiles>().note(command, &reply);
-            app.state::<WalletHandle>().note(&reply);
-            return Ok(reply);
+            return app.state::<WalletHandle>().review(command, request, reply);
         }
     }
     Ok(Value::Null)

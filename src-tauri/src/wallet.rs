@@ -1,7 +1,7 @@
 //! Passes transactions to the owner's wallet, and saves them as files.
 //!
-//! The window can pass only a transaction that the node has returned. It never learns the address of the wallet's
-//! page, and chooses no path.
+//! The window can pass only a transaction that the node has returned and the app has decoded. It never learns the
+//! address of the wallet's page, and chooses no path.
 
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
@@ -10,7 +10,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::wallet::{Transaction, WalletResult};
 use hearth_text::text;
-use hearth_wallet::{Call, FileForm, WalletPage, write_new};
+use hearth_wallet::{Call, FileForm, Reviewed, WalletPage, review, write_new};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -41,27 +41,27 @@ pub(crate) struct SaveTextRequest {
 /// Transactions of the node's replies, and the page that waits for a wallet.
 #[derive(Debug, Default)]
 pub(crate) struct WalletHandle {
-    prepared: Mutex<VecDeque<Transaction>>,
+    prepared: Mutex<VecDeque<Reviewed>>,
     /// Dropping it ends the page. It is closed if the page has ended.
     page: Mutex<Option<oneshot::Sender<()>>>,
 }
 
 impl WalletHandle {
-    /// Keeps the transactions anywhere in a reply of the node.
-    pub(crate) fn note(&self, reply: &Value) {
-        match reply {
-            Value::Object(fields) => match Transaction::deserialize(reply) {
-                Ok(transaction) => {
-                    let mut prepared = lock(&self.prepared);
-                    prepared.retain(|known| *known != transaction);
-                    prepared.truncate(MAX_TRANSACTIONS - 1);
-                    prepared.push_front(transaction);
-                }
-                Err(_) => fields.values().for_each(|field| self.note(field)),
-            },
-            Value::Array(items) => items.iter().for_each(|item| self.note(item)),
-            _ => {}
+    /// Decodes and keeps the transactions in a reply of the node. Returns the reply for the window.
+    pub(crate) fn review(&self, command: &str, request: Value, mut reply: Value) -> Result<Value, UiError> {
+        let order = if command == "prepare_stake" { Some(parse(request)?) } else { None };
+        let found = review(&mut reply, order.as_ref()).map_err(|reason| UiError {
+            message: text!("wallet.refused.message", reason),
+            remedy: text!("wallet.refused.remedy"),
+            ..UiError::new(ErrorCode::NotAllowed, None)
+        })?;
+        let mut prepared = lock(&self.prepared);
+        for reviewed in found {
+            prepared.retain(|known| known.transaction != reviewed.transaction);
+            prepared.truncate(MAX_TRANSACTIONS - 1);
+            prepared.push_front(reviewed);
         }
+        Ok(reply)
     }
 
     /// Serves a one-time page, opens its file with `open`, and waits for its end.
@@ -103,7 +103,9 @@ impl WalletHandle {
     /// Saves a transaction as a new file. Returns its path, or `null` if the owner selected none.
     pub(crate) async fn save(&self, app: &AppHandle, request: Value) -> Result<Value, UiError> {
         let SaveTransactionRequest { transaction, form } = parse(request)?;
-        self.check(&transaction)?;
+        if self.check(&transaction)?.needs_page {
+            return Err(UiError::because(ErrorCode::BadRequest, text!("wallet.error.needsPage")));
+        }
         let call = Call::new(&transaction).map_err(|error| UiError::because(ErrorCode::BadRequest, error))?;
         let ending = match form {
             FileForm::Safe => "-safe.json",
@@ -113,11 +115,9 @@ impl WalletHandle {
     }
 
     /// Refuses a transaction that the node has not returned.
-    pub(crate) fn check(&self, transaction: &Transaction) -> Result<(), UiError> {
-        if lock(&self.prepared).contains(transaction) {
-            return Ok(());
-        }
-        Err(UiError::because(ErrorCode::BadRequest, text!("wallet.error.unknown")))
+    pub(crate) fn check(&self, transaction: &Transaction) -> Result<Reviewed, UiError> {
+        let known = lock(&self.prepared).iter().find(|known| known.transaction == *transaction).cloned();
+        known.ok_or_else(|| UiError::because(ErrorCode::BadRequest, text!("wallet.error.unknown")))
     }
 
     /// Allows one page at a time.
@@ -161,20 +161,37 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use std::future::{Ready, ready};
+
+    use hearth_api::stake::{PrepareStakeRequest, StakeKind};
+    use hearth_api::wallet::DataPart;
 
     use super::*;
 
-    fn transaction(value_wei: &str) -> Value {
+    /// Forced exit, as the window gets it.
+    pub(crate) fn prepare(handle: &WalletHandle, value_wei: &str) -> Result<Value, UiError> {
         let to = "0x00000961Ef480Eb55e80D19ad83579A64c007002".into();
-        json!(Transaction { to, value_wei: value_wei.into(), ..Transaction::default() })
+        let parts = vec![DataPart { digits: "00".repeat(56), meaning: String::new() }];
+        let exit = Transaction { to, value_wei: value_wei.into(), parts, ..Transaction::default() };
+        let order = json!(PrepareStakeRequest::new(StakeKind::ForceExit, "7", None));
+        Ok(handle.review("prepare_stake", order, json!({ "transaction": exit }))?["transaction"].take())
+    }
+
+    fn transaction(value_wei: &str) -> Value {
+        prepare(&WalletHandle::default(), value_wei).unwrap()
     }
 
     fn handle() -> WalletHandle {
         let handle = WalletHandle::default();
-        handle.note(&json!({ "request": 1, "plans": [{ "transaction": transaction("1") }] }));
+        prepare(&handle, "1").unwrap();
         handle
+    }
+
+    #[test]
+    fn window_gets_no_refused_transaction() {
+        let refused = prepare(&handle(), "32000000000000000000").unwrap_err();
+        assert!(refused.message.contains("more ETH than its call needs"), "{refused}");
     }
 
     fn no_browser(_file: PathBuf) -> Ready<Result<(), UiError>> {

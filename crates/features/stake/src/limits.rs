@@ -2,12 +2,11 @@
 //!
 //! Source: consensus-specs, electra/beacon-chain.md and gloas/beacon-chain.md, `get_consolidation_churn_limit`.
 
+use hearth_api::wallet::{DEPOSIT_CONTRACT, DEPOSIT_NETWORKS};
 use hearth_beacon::Config;
 use hearth_types::{ExecutionAddress, ForkVersion, Network};
 
 pub(crate) const ETH: u64 = 1_000_000_000;
-/// Deposit contract of mainnet and Hoodi. Other public networks take no ether there, or only with a permission.
-const DEPOSIT_CONTRACT: &str = "0x00000000219ab540356cBB839Cbe05303d7705Fa";
 
 /// Constants that decide about requests.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -54,7 +53,7 @@ impl Limits {
         let contract: ExecutionAddress = told("DEPOSIT_CONTRACT_ADDRESS")?.parse().ok()?;
         let public = Network::public().find(|it| it.chain_id == chain_id || it.fork_version == genesis);
         let name = public.as_ref().map(|network| network.name.as_str());
-        let takes_ether = matches!(name, Some("mainnet" | "hoodi"));
+        let takes_ether = name.is_some_and(|name| DEPOSIT_NETWORKS.contains(&name));
         if public.as_ref().is_some_and(|it| (it.chain_id, it.fork_version) != (chain_id, genesis))
             || (takes_ether && DEPOSIT_CONTRACT.parse() != Ok(contract))
         {

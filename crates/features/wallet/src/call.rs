@@ -18,8 +18,8 @@ const ADDRESS_AT: usize = 272;
 #[derive(Clone, Debug)]
 pub struct Call {
     pub(crate) transaction: Transaction,
-    from: Option<ExecutionAddress>,
-    to: ExecutionAddress,
+    pub(crate) from: Option<ExecutionAddress>,
+    pub(crate) to: ExecutionAddress,
     pub(crate) value_wei: u128,
 }
 
@@ -28,10 +28,19 @@ impl Call {
     ///
     /// Errors: [`WalletError::Field`].
     pub fn new(transaction: &Transaction) -> Result<Self, WalletError> {
-        let address = |text: &str, field| {
-            let address = text.parse().and_then(PayeeAddress::owned);
-            address.map_err(|_| WalletError::Field(field))
-        };
+        Self::read(transaction, |address| address.owned().ok())
+    }
+
+    /// The same, but on the chain of a rehearsal, the sender can be the practice wallet.
+    pub(crate) fn for_review(transaction: &Transaction) -> Result<Self, WalletError> {
+        Self::read(transaction, |address| address.owned_on(transaction.chain_id).ok())
+    }
+
+    fn read(
+        transaction: &Transaction,
+        owned: impl Fn(PayeeAddress) -> Option<ExecutionAddress>,
+    ) -> Result<Self, WalletError> {
+        let address = |text: &str, field| text.parse().ok().and_then(&owned).ok_or(WalletError::Field(field));
         if transaction.parts.iter().any(|part| hex::decode(&part.digits).is_err()) {
             return Err(WalletError::Field("data"));
         }
@@ -71,18 +80,27 @@ impl Call {
 
     /// The value in ETH, without rounding.
     pub fn value(&self) -> String {
-        let number = format!("{}.{:018}", self.value_wei / WEI_PER_ETH, self.value_wei % WEI_PER_ETH);
-        format!("{} ETH", number.trim_end_matches('0').trim_end_matches('.'))
+        ether(self.value_wei)
     }
 
     /// The chain's id, with its name if it is public.
     pub fn network(&self) -> String {
         let id = self.transaction.chain_id;
-        match Network::public().find(|network| network.chain_id == id) {
+        match self.public_network() {
             Some(network) => text!("wallet.page.publicChain", name = capitalized(&network.name), id),
             None => text!("wallet.page.chain", id),
         }
     }
+
+    pub(crate) fn public_network(&self) -> Option<Network> {
+        Network::public().find(|network| network.chain_id == self.transaction.chain_id)
+    }
+}
+
+/// Amount in ETH, without rounding.
+pub(crate) fn ether(wei: u128) -> String {
+    let number = format!("{}.{:018}", wei / WEI_PER_ETH, wei % WEI_PER_ETH);
+    format!("{} ETH", number.trim_end_matches('0').trim_end_matches('.'))
 }
 
 #[cfg(test)]

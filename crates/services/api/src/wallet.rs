@@ -7,6 +7,10 @@ use serde::{Deserialize, Serialize};
 pub const MIN_REQUEST_WEI: u128 = 1_000_000_000;
 /// Largest such value: 0.01 ETH. The contracts refund nothing.
 pub const MAX_REQUEST_WEI: u128 = 10_000_000_000_000_000;
+/// Public networks whose deposit contract takes ether from any account.
+pub const DEPOSIT_NETWORKS: [&str; 2] = ["mainnet", "hoodi"];
+/// Their deposit contract.
+pub const DEPOSIT_CONTRACT: &str = "0x00000000219ab540356cBB839Cbe05303d7705Fa";
 
 /// Transaction that has passed Hearth's checks.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]

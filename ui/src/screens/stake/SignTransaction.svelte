@@ -81,6 +81,9 @@
 </script>
 
 <div class="stack">
+  {#if practice === null && stage !== "sent"}
+    <p class="decoded">{t("sign.decoded", { title: transaction.title })}</p>
+  {/if}
   {#if practice !== null && stage !== "sent"}
     <div>
       <Button kind="first" disabled={stage === "browser"} onclick={() => void leave("browser")}>{t("demo.pay")}</Button>
@@ -118,6 +121,7 @@
 </div>
 
 <style>
+  .decoded,
   .number {
     overflow-wrap: anywhere;
   }

@@ -1,10 +1,12 @@
 //! Files of the page, and the data that its script shows.
 
 use hearth_api::wallet::{MAX_REQUEST_WEI, MIN_REQUEST_WEI};
+use hearth_api::web_pages::EXPLORERS;
 use hearth_text::text;
 use serde_json::{Value, json};
 
 use crate::call::Call;
+use crate::decode::decode;
 
 /// Media type and content of a fixed file. No data is inserted into any of them.
 pub(super) fn file(name: &str) -> Option<(&'static str, &'static str)> {
@@ -36,6 +38,7 @@ pub(super) fn description(call: &Call, is_open: bool) -> Value {
         "value": if transaction.fee_unread { text!("wallet.page.feeUnread", value) } else { value },
         "withdrawal-label": text!("wallet.page.withdrawal"),
         "withdrawal": call.withdrawal_address(),
+        "explorer": text!("wallet.page.explorer"),
         "data-label": text!("wallet.page.data"),
         "compare": text!("wallet.page.compare"),
         "ledger-label": text!("wallet.page.ledger"),
@@ -72,9 +75,18 @@ pub(super) fn description(call: &Call, is_open: bool) -> Value {
         "call": call.parameter(),
         "feeLimits": transaction.fee_unread.then_some(limits),
         "parts": transaction.parts,
+        "explorer": receiver_page(call),
         "fields": fields,
         "texts": texts,
     })
+}
+
+/// Page of an explorer about the validator that gets stake.
+fn receiver_page(call: &Call) -> Option<String> {
+    let validator = decode(call).ok()?.effect.receiver()?;
+    let network = call.public_network()?;
+    let explorer = EXPLORERS.iter().find_map(|explorer| explorer.address(&network.name))?;
+    Some(format!("{explorer}/validator/{validator}"))
 }
 
 /// Settings that Ledger's Ethereum app needs for this call, and what its screen shows.
@@ -96,6 +108,14 @@ mod tests {
 
     use super::*;
     use crate::call::tests::withdrawal;
+    use crate::decode::tests::of_stake;
+
+    #[test]
+    fn deposit_and_move_link_the_validator_that_gets_the_stake() {
+        let pages = of_stake().into_iter().filter_map(|it| receiver_page(&Call::new(&it).unwrap()));
+        let page = |key: &str| format!("https://hoodi.beaconcha.in/validator/0x{}", key.repeat(48));
+        assert_eq!(Vec::from_iter(pages), ["ab", "cd", "cd"].map(page));
+    }
 
     #[test]
     fn summary_of_a_deposit_has_the_withdrawal_address_of_its_data_and_the_settings_of_a_ledger() {

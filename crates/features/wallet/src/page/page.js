@@ -26,7 +26,7 @@ const COUNT_TIMEOUT_MS = 10_000;
 const WORD = /^0x[0-9a-f]{64}$/i;
 const WEI_PER_ETH = 10n ** 18n;
 
-const { open, call, feeLimits, parts, fields, texts } = await (await fetch("transaction")).json();
+const { open, call, feeLimits, parts, explorer, fields, texts } = await (await fetch("transaction")).json();
 const element = (id) => document.getElementById(id);
 
 /** Announced wallets by their id. */
@@ -200,6 +200,8 @@ if (fields.withdrawal === null) {
   // Any account could send copied data, so it waits for the wallet of the required sender.
   element("data").hidden = call.from !== null;
 }
+if (explorer === null) element("explorer").remove();
+else element("explorer").href = explorer;
 element("account").classList.toggle("digits", call.from !== null);
 for (const { meaning, digits } of parts) element("parts").append(create("dt", meaning), create("dd", digits, "digits"));
 document.title = `${fields.title} · Hearth`;

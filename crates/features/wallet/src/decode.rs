@@ -1,0 +1,124 @@
+//! Meaning of a transaction, from its chain, contract, value and data alone.
+//!
+//! The crates that build transactions can hold keys, so the app cannot use their declarations. The tests decode the
+//! calls that those crates have recorded.
+
+mod ssv;
+mod stake;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use alloy_sol_types::SolCall;
+use alloy_sol_types::abi::AbiDecoderConfig;
+use hearth_api::wallet::DataPart;
+use hearth_text::{capitalized, text};
+use hearth_types::{ExecutionAddress, ValidatorPubkey};
+
+use crate::call::Call;
+use crate::error::WalletError;
+
+pub(crate) const WEI_PER_GWEI: u128 = 1_000_000_000;
+const SELECTOR_BYTES: usize = 4;
+
+/// Chains with real money and without validators of Ethereum, which must not pass as private ones: OP, BNB, Unichain,
+/// Polygon, zkSync, Base, Arbitrum, Avalanche, Linea, Blast and Scroll. Source: ethereum-lists/chains.
+const FOREIGN_CHAINS: [u64; 11] = [10, 56, 130, 137, 324, 8_453, 42_161, 43_114, 59_144, 81_457, 534_352];
+
+/// Effect of a call.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Effect {
+    Deposit {
+        validator: ValidatorPubkey,
+        withdrawal_address: ExecutionAddress,
+    },
+    /// The amount 0 is an exit.
+    Withdrawal {
+        validator: ValidatorPubkey,
+        gwei: u64,
+    },
+    /// With itself as the target, a validator switches to compounding.
+    Consolidation {
+        validator: ValidatorPubkey,
+        target: ValidatorPubkey,
+    },
+    /// A call of SSV Network's contract.
+    Ssv,
+}
+
+/// Call that Hearth knows.
+#[derive(Debug)]
+pub(crate) struct Decoded {
+    pub(crate) effect: Effect,
+    pub(crate) title: String,
+    pub(crate) parts: Vec<DataPart>,
+}
+
+impl Effect {
+    /// Validator that gets stake. Only the chain shows who owns it.
+    pub(crate) fn receiver(self) -> Option<ValidatorPubkey> {
+        match self {
+            Self::Deposit { validator, .. } => Some(validator),
+            Self::Consolidation { validator, target } if validator != target => Some(target),
+            Self::Withdrawal { .. } | Self::Consolidation { .. } | Self::Ssv => None,
+        }
+    }
+}
+
+/// Decodes a call. A public chain has its built-in contracts, and a private one those that the call names.
+pub(crate) fn decode(call: &Call) -> Result<Decoded, WalletError> {
+    let id = call.transaction.chain_id;
+    require(!FOREIGN_CHAINS.contains(&id), WalletError::OtherContract)?;
+    // The page would let the receiver choose the value.
+    require(!call.transaction.fee_unread || call.is_request(), WalletError::ExcessValue)?;
+
+    let digits: String = call.transaction.parts.iter().map(|part| part.digits.as_str()).collect();
+    let data = hex::decode(digits).map_err(|_| WalletError::Field("data"))?;
+    let mut decoded = match stake::decode(call, &data)? {
+        Some(decoded) => decoded,
+        None => ssv::decode(call, &data)?,
+    };
+    // The node chooses the chain, and its sheet could speak of test money.
+    let title = decoded.title;
+    decoded.title = match call.public_network() {
+        Some(network) if network.holds_real_money() => {
+            text!("wallet.call.realMoney", title, network = capitalized(&network.name))
+        }
+        None => text!("wallet.call.unknownChain", title, id),
+        Some(_) => title,
+    };
+    Ok(decoded)
+}
+
+pub(crate) fn require(holds: bool, otherwise: WalletError) -> Result<(), WalletError> {
+    if holds { Ok(()) } else { Err(otherwise) }
+}
+
+/// Arguments of this function, if the data is their one usual encoding. A contract could read any other differently.
+fn arguments<C: SolCall>(data: &[u8]) -> Option<C> {
+    let config = AbiDecoderConfig::new().validate(true).memory_limit(data.len());
+    C::abi_decode_with_config(data, config).ok().filter(|call| call.abi_encode() == data)
+}
+
+fn validator_key(bytes: &[u8]) -> Result<ValidatorPubkey, WalletError> {
+    bytes.try_into().map(ValidatorPubkey::new).map_err(|_| WalletError::UnknownCall)
+}
+
+/// Divides data into values and the layout between them. Each value has its start, its length and its meaning.
+fn divide(data: &[u8], values: impl IntoIterator<Item = (usize, usize, String)>) -> Vec<DataPart> {
+    let mut parts = Vec::new();
+    let mut rest = data;
+    let mut take_until = |end: usize, meaning| {
+        let length = end.saturating_sub(data.len() - rest.len()).min(rest.len());
+        let (bytes, later) = rest.split_at(length);
+        rest = later;
+        if length > 0 {
+            parts.push(DataPart { digits: hex::encode(bytes), meaning });
+        }
+    };
+    for (start, length, meaning) in values {
+        take_until(start, text!("stake.part.layout"));
+        take_until(start + length, meaning);
+    }
+    take_until(data.len(), text!("stake.part.layout"));
+    parts
+}

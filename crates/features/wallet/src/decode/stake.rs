@@ -1,0 +1,159 @@
+//! Deposits, and requests to the beacon chain.
+//!
+//! Source: EIP-7002, EIP-7251; consensus-specs, phase0/deposit-contract.md; obol-splits, `IObolValidatorManager.sol`.
+
+use alloy_primitives::{Address, U256};
+use alloy_sol_types::sol;
+use hearth_api::stake::WITHDRAWAL_CONTRACT;
+use hearth_api::wallet::{DEPOSIT_CONTRACT, DEPOSIT_NETWORKS, MAX_REQUEST_WEI};
+use hearth_text::text;
+use hearth_types::ExecutionAddress;
+
+use super::{Decoded, Effect, SELECTOR_BYTES, WEI_PER_GWEI, arguments, divide, require, validator_key};
+use crate::call::{Call, ether};
+use crate::error::WalletError;
+
+const WORD_BYTES: usize = 32;
+const KEY_BYTES: usize = 48;
+const SIGNATURE_BYTES: usize = 96;
+const AMOUNT_BYTES: usize = 8;
+
+sol! {
+    struct ConsolidationRequest {
+        bytes[] sources;
+        bytes target;
+    }
+
+    function deposit(bytes pubkey, bytes credentials, bytes signature, bytes32 root);
+    function withdraw(bytes[] pubkeys, uint64[] amounts, uint256 fee, address refund);
+    function consolidate(ConsolidationRequest[] requests, uint256 fee, address refund);
+}
+
+/// Request to the beacon chain, in either of its two encodings.
+struct Request {
+    effect: Effect,
+    title: String,
+    /// Meaning of the value after the validator's key.
+    last: String,
+}
+
+/// `None`: it is another kind of call.
+pub(super) fn decode(call: &Call, data: &[u8]) -> Result<Option<Decoded>, WalletError> {
+    let decoded = if call.is_request() {
+        direct_request(call, data)
+    } else if let Some(found) = arguments(data) {
+        deposit(call, data, &found)
+    } else if let Some(found) = arguments(data) {
+        managed_withdrawal(call, data, &found)
+    } else if let Some(found) = arguments(data) {
+        managed_consolidation(call, data, &found)
+    } else {
+        return Ok(None);
+    };
+    decoded.map(Some)
+}
+
+fn deposit(call: &Call, data: &[u8], found: &depositCall) -> Result<Decoded, WalletError> {
+    let is_contract = call.public_network().is_none_or(|network| {
+        DEPOSIT_NETWORKS.contains(&network.name.as_str()) && DEPOSIT_CONTRACT.parse() == Ok(call.to)
+    });
+    require(is_contract, WalletError::OtherContract)?;
+    let lengths = (found.credentials.len(), found.signature.len());
+    require(lengths == (WORD_BYTES, SIGNATURE_BYTES), WalletError::UnknownCall)?;
+    // With another first byte, the last bytes are no address.
+    let (Some(1 | 2), Some(address)) = (found.credentials.first(), found.credentials.last_chunk()) else {
+        return Err(WalletError::OtherOwner);
+    };
+
+    let validator = validator_key(&found.pubkey)?;
+    let values = [
+        (0, SELECTOR_BYTES, text!("stake.part.deposit")),
+        (word(3), WORD_BYTES, text!("stake.part.root")),
+        (word(5), KEY_BYTES, text!("stake.part.key")),
+        (word(8), WORD_BYTES, text!("stake.part.credentials")),
+        (word(10), SIGNATURE_BYTES, text!("stake.part.signature")),
+    ];
+    Ok(Decoded {
+        effect: Effect::Deposit { validator, withdrawal_address: ExecutionAddress::new(*address) },
+        title: text!("stake.title.deposit", amount = call.value(), validator = validator.abbreviated()),
+        parts: divide(data, values),
+    })
+}
+
+fn direct_request(call: &Call, data: &[u8]) -> Result<Decoded, WalletError> {
+    require(call.value_wei <= MAX_REQUEST_WEI, WalletError::ExcessValue)?;
+    let (key, rest) = data.split_at_checked(KEY_BYTES).ok_or(WalletError::UnknownCall)?;
+    let Request { effect, title, last } = if call.to == WITHDRAWAL_CONTRACT {
+        withdrawal(key, u64::from_be_bytes(rest.try_into().map_err(|_| WalletError::UnknownCall)?))?
+    } else {
+        consolidation(key, rest)?
+    };
+    let values = [(0, KEY_BYTES, text!("stake.part.key")), (KEY_BYTES, rest.len(), last)];
+    Ok(Decoded { effect, title, parts: divide(data, values) })
+}
+
+fn managed_withdrawal(call: &Call, data: &[u8], found: &withdrawCall) -> Result<Decoded, WalletError> {
+    check_manager_fee(call, found.fee, found.refund)?;
+    let Request { effect, title, last } = withdrawal(only(&found.pubkeys)?.as_ref(), *only(&found.amounts)?)?;
+    let values = [
+        (0, SELECTOR_BYTES, text!("controller.part.withdraw")),
+        (word(2), WORD_BYTES, text!("controller.part.fee", wei = call.value_wei)),
+        (word(3), WORD_BYTES, text!("controller.part.refund")),
+        (word(7), KEY_BYTES, text!("stake.part.key")),
+        (word(11) - AMOUNT_BYTES, AMOUNT_BYTES, last),
+    ];
+    Ok(Decoded { effect, title, parts: divide(data, values) })
+}
+
+fn managed_consolidation(call: &Call, data: &[u8], found: &consolidateCall) -> Result<Decoded, WalletError> {
+    check_manager_fee(call, found.fee, found.refund)?;
+    let request = only(&found.requests)?;
+    let Request { effect, title, last } = consolidation(only(&request.sources)?.as_ref(), &request.target)?;
+    let values = [
+        (0, SELECTOR_BYTES, text!("controller.part.consolidate")),
+        (word(1), WORD_BYTES, text!("controller.part.fee", wei = call.value_wei)),
+        (word(2), WORD_BYTES, text!("controller.part.refund")),
+        (word(10), KEY_BYTES, text!("stake.part.key")),
+        (word(13), KEY_BYTES, last),
+    ];
+    Ok(Decoded { effect, title, parts: divide(data, values) })
+}
+
+/// A Validator Manager can have any address, so only its fee limits the loss to a false one.
+fn check_manager_fee(call: &Call, fee: U256, refund: Address) -> Result<(), WalletError> {
+    require(call.value_wei <= MAX_REQUEST_WEI && fee == U256::from(call.value_wei), WalletError::ExcessValue)?;
+    require(ExecutionAddress::new(refund.into_array()) == call.to, WalletError::OtherOwner)
+}
+
+fn withdrawal(key: &[u8], gwei: u64) -> Result<Request, WalletError> {
+    let key = validator_key(key)?;
+    let validator = key.abbreviated();
+    let (title, last) = if gwei == 0 {
+        (text!("stake.title.exit", validator), text!("stake.part.exit"))
+    } else {
+        let amount = ether(u128::from(gwei) * WEI_PER_GWEI);
+        (text!("stake.title.withdraw", amount, validator), text!("stake.part.amount", gwei))
+    };
+    Ok(Request { effect: Effect::Withdrawal { validator: key, gwei }, title, last })
+}
+
+fn consolidation(source: &[u8], target: &[u8]) -> Result<Request, WalletError> {
+    let source = validator_key(source)?;
+    let target = validator_key(target)?;
+    let validator = source.abbreviated();
+    let (title, last) = if source == target {
+        (text!("stake.title.compound", validator), text!("stake.part.sameKey"))
+    } else {
+        (text!("stake.title.move", validator, target = target.abbreviated()), text!("stake.part.target"))
+    };
+    Ok(Request { effect: Effect::Consolidation { validator: source, target }, title, last })
+}
+
+fn only<T>(items: &[T]) -> Result<&T, WalletError> {
+    if let [item] = items { Ok(item) } else { Err(WalletError::UnknownCall) }
+}
+
+/// Start of a word of the arguments.
+const fn word(position: usize) -> usize {
+    SELECTOR_BYTES + position * WORD_BYTES
+}
