@@ -42,6 +42,7 @@
 //! logs.rs           latest lines of the node's log
 //! rehearsal.rs      lines between the app and a rehearsal
 //! commands.rs       the only list of commands
+//! paths.rs          the computer that each path of a command belongs to
 //! publish.rs        shares the view with its observers
 //! follow.rs         updates of a view
 //! message.rs        messages, with hello and versions
@@ -94,6 +95,7 @@ pub mod local;
 pub mod logs;
 pub mod message;
 mod older;
+pub mod paths;
 pub mod payment;
 pub mod performance;
 pub mod progress;
