@@ -308,11 +308,12 @@ fn forbidden_packages_are_not_reached_through_others() {
         ("hearth-update", KEYS.to_vec()),
         ("hearth-clients", KEYS.to_vec()),
         ("hearth-wallet", KEYS.to_vec()),
+        ("hearth-remote", KEYS.to_vec()),
         ("hearth-channels", KEYS.to_vec()),
         ("hearth-p2p", KEYS.to_vec()),
         ("hearth-ssv-gossip", KEYS.to_vec()),
         ("hearth-qbft", KEYS.to_vec()),
-        ("hearth-node", vec!["hearth-wallet", "hearth-sim"]),
+        ("hearth-node", vec!["hearth-wallet", "hearth-remote", "hearth-sim"]),
         // These know no status view, no command and no socket.
         ("hearth-runtime", vec!["hearth-api"]),
         ("hearth-settings", vec!["hearth-api"]),

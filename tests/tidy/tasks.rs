@@ -6,7 +6,8 @@ use crate::architecture::folders_of_crates;
 use crate::modules::{Sources, modules_of, sources_in};
 
 /// Crates around the node, which have no `TaskMonitor`.
-const OUTSIDE: [&str; 4] = ["features/wallet", "hearth-cli", "programs/demo", "programs/sim"];
+const OUTSIDE: [&str; 5] =
+    ["features/remote", "features/wallet", "hearth-cli", "programs/demo", "programs/sim"];
 
 /// Files that start a task or a thread in another way, with the number of such places.
 const EXCEPTIONS: &[(&str, usize)] = &[

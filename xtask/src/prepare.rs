@@ -74,6 +74,8 @@ const TOOLS_OF_LINUX: &[Tool] = &[
     program(Need::System, "gnome-keyring-daemon", "gnome-keyring"),
     program(Need::System, "nft", "nftables"),
     program(Need::System, "ip", "iproute2"),
+    program(Need::System, "sshd", "openssh-server"),
+    program(Need::System, "fish", "fish"),
 ];
 
 /// Oldest version of Node.js that builds the screens, as in `ui/package.json`.

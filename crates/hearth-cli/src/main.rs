@@ -1,5 +1,6 @@
 //! The `hearth` command.
 
+mod askpass;
 mod backup;
 mod ceremony_options;
 mod ceremony_progress;
@@ -28,6 +29,8 @@ mod process;
 mod progress;
 mod relay;
 mod relay_options;
+#[cfg(unix)]
+mod remote;
 mod report_exit;
 mod run;
 mod run_again;
@@ -249,6 +252,10 @@ enum Command {
     /// Show why only the owner may start the node. For the app.
     #[command(hide = true)]
     StopReason(stop_reason::Arguments),
+    /// Connect the app of another computer to the node of the service. For the app, through ssh.
+    #[cfg(unix)]
+    #[command(hide = true)]
+    Remote,
     /// Prepare a start of the node before its user signs in.
     ///
     /// While the user is signed in, the keychain of the system can keep the key of the sealed files. This moves
@@ -325,6 +332,9 @@ enum Command {
 fn main() -> ExitCode {
     hearth_text::embed!("../../../ui/messages");
     let variable = |name: &str| std::env::var_os(name);
+    if let Some(folder) = variable(hearth_remote::askpass::FOLDER_VARIABLE) {
+        return askpass::run(folder.as_ref());
+    }
     let program = help::in_groups(Cli::command());
     let arguments = match charon_options::translate(&program, std::env::args_os(), variable) {
         Ok(translated) => {
@@ -381,6 +391,8 @@ fn main() -> ExitCode {
         Command::Stop(arguments) => node_commands::stop(&arguments),
         Command::ReportExit(arguments) => report_exit::run(&arguments),
         Command::StopReason(arguments) => Ok(stop_reason::run(&arguments)),
+        #[cfg(unix)]
+        Command::Remote => remote::run(),
         Command::ServiceState => service::print_state(),
         Command::PeerPorts(arguments) => peer_ports::run(&arguments),
         #[cfg(unix)]

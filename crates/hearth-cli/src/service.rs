@@ -89,7 +89,7 @@ pub(crate) fn print_state() -> anyhow::Result<ExitCode> {
 }
 
 /// Returns when the node of the service responds, or when its owner has stopped it again.
-async fn start_service(folder: &Path) -> Result<(), String> {
+pub(crate) async fn start_service(folder: &Path) -> Result<(), String> {
     let started = async {
         while !responds(folder).await && stop_reason(folder).is_none() {
             Service::request_start().await?;
@@ -116,7 +116,7 @@ fn has_options(mut arguments: impl Iterator<Item = OsString>) -> bool {
 
 /// Runs a request, and does not wait for the threads that it leaves. On Windows, one reads the output of a tool
 /// for as long as any process has that pipe open, also after the time limit.
-fn block_on<T>(request: impl Future<Output = T>) -> std::io::Result<T> {
+pub(crate) fn block_on<T>(request: impl Future<Output = T>) -> std::io::Result<T> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let reply = runtime.block_on(request);
     runtime.shutdown_background();

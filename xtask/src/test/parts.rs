@@ -145,6 +145,7 @@ const TABLE: &[Row] = &[
     processes(PROCESSES, "changes::", Load::CLUSTER, 200),
     processes(PROCESSES, "", Load::CLUSTER, 10),
     processes(EXTERNAL, "", Load::BUSY, 1),
+    processes("hearth-tests remote", "", Load::LIGHT, 70),
     processes("hearth-tests compatibility", "", Load::CLUSTER, 10),
     processes("hearth-p2p routers", "", Load::LIGHT, 60),
     processes("hearth-p2p it", "", Load::LIGHT, 20),

@@ -50,16 +50,7 @@ impl Client {
     /// Errors: [`ErrorCode::NotRunning`], [`ErrorCode::NotTrusted`], [`ErrorCode::NodeTooOld`],
     /// [`ErrorCode::ProgramTooOld`], [`ErrorCode::Busy`].
     pub async fn connect(data_folder: &Path, role: Role) -> Result<Self, UiError> {
-        let stream = local::connect(data_folder).await.map_err(|error| match error.kind() {
-            ErrorKind::NotFound | ErrorKind::ConnectionRefused | ErrorKind::NotADirectory => {
-                let folder = std::path::absolute(data_folder).unwrap_or_else(|_| data_folder.to_owned());
-                let message = hearth_text::text!("error.notRunning.folder", folder = folder.display());
-                UiError { message, ..UiError::because(ErrorCode::NotRunning, error) }
-            }
-            ErrorKind::PermissionDenied => UiError::because(ErrorCode::NotTrusted, error),
-            _ => UiError::because(ErrorCode::ConnectionLost, error),
-        })?;
-        Self::greet(stream, role).await
+        Self::greet(open_socket(data_folder).await?, role).await
     }
 
     /// Connects over another kind of stream.
@@ -165,6 +156,19 @@ impl Client {
             }
         }
     }
+}
+
+/// Connects to the socket of a node, and sends nothing.
+pub async fn open_socket(data_folder: &Path) -> Result<Box<dyn Stream>, UiError> {
+    local::connect(data_folder).await.map_err(|error| match error.kind() {
+        ErrorKind::NotFound | ErrorKind::ConnectionRefused | ErrorKind::NotADirectory => {
+            let folder = std::path::absolute(data_folder).unwrap_or_else(|_| data_folder.to_owned());
+            let message = hearth_text::text!("error.notRunning.folder", folder = folder.display());
+            UiError { message, ..UiError::because(ErrorCode::NotRunning, error) }
+        }
+        ErrorKind::PermissionDenied => UiError::because(ErrorCode::NotTrusted, error),
+        _ => UiError::because(ErrorCode::ConnectionLost, error),
+    })
 }
 
 /// Replaces the advice of a node that lacks a command. An earlier version advises to restart it, but may lack the

@@ -23,7 +23,7 @@ pub enum ListenError {
 }
 
 /// Connection over any kind of stream.
-pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 
 /// Whether a user may connect to a node, or may run it. This is the owner of the node or the system's
@@ -45,11 +45,11 @@ pub(crate) fn trusted_account(other: &str, owner: &str) -> bool {
 }
 
 #[cfg(unix)]
-pub(crate) use unix::{Listener, connect};
+pub use unix::{Listener, connect};
 #[cfg(windows)]
 pub use windows::own_account;
 #[cfg(windows)]
-pub(crate) use windows::{Listener, connect};
+pub use windows::{Listener, connect};
 
 #[cfg(unix)]
 mod unix {
@@ -65,7 +65,7 @@ mod unix {
 
     /// Socket of a node. Its file is removed on drop.
     #[derive(Debug)]
-    pub(crate) struct Listener {
+    pub struct Listener {
         listener: UnixListener,
         path: PathBuf,
         /// Inode of the socket file, to detect whether another file has replaced it.
@@ -77,7 +77,7 @@ mod unix {
         /// Opens the socket for `data_folder`. Replaces the socket of a node that crashed.
         ///
         /// The folder is closed to other users before the socket exists, so they can never reach it.
-        pub(crate) fn bind(data_folder: &Path) -> Result<Self, ListenError> {
+        pub fn bind(data_folder: &Path) -> Result<Self, ListenError> {
             let system = |path: &Path| {
                 let path = path.to_owned();
                 move |source| ListenError::System { path, source }
@@ -101,7 +101,7 @@ mod unix {
         /// Next connection of a trusted user. Other users are rejected before a byte is read.
         ///
         /// Dropping the future is safe.
-        pub(crate) async fn accept(&mut self) -> io::Result<Box<dyn Stream>> {
+        pub async fn accept(&mut self) -> io::Result<Box<dyn Stream>> {
             loop {
                 let (stream, _) = self.listener.accept().await?;
                 match stream.peer_cred() {
@@ -155,7 +155,7 @@ mod unix {
     }
 
     /// Connects to the node of `data_folder`. Returns `PermissionDenied` if the socket belongs to another user.
-    pub(crate) async fn connect(data_folder: &Path) -> io::Result<Box<dyn Stream>> {
+    pub async fn connect(data_folder: &Path) -> io::Result<Box<dyn Stream>> {
         let owner = owner_of(&fs::canonicalize(data_folder)?)?;
         let stream = UnixStream::connect(socket_path_of(data_folder)?).await?;
         // An administrator may run the node on another user's folder. The caller also trusts its own account.

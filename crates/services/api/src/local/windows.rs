@@ -38,13 +38,13 @@ const TOKEN_USER_WORDS: usize = 16;
 
 /// Pipe of a node.
 #[derive(Debug)]
-pub(crate) struct Listener {
+pub struct Listener {
     path: PathBuf,
     next: NamedPipeServer,
 }
 
 impl Listener {
-    pub(crate) fn bind(data_folder: &Path) -> Result<Self, ListenError> {
+    pub fn bind(data_folder: &Path) -> Result<Self, ListenError> {
         let system = |path: &Path, source| ListenError::System { path: path.to_owned(), source };
         let path = socket_path_of(data_folder).map_err(|source| system(data_folder, source))?;
         match instance(&path, true) {
@@ -62,7 +62,7 @@ impl Listener {
     /// Next connection. The system accepts only accounts in the pipe's descriptor.
     ///
     /// Dropping the future is safe.
-    pub(crate) async fn accept(&mut self) -> io::Result<Box<dyn Stream>> {
+    pub async fn accept(&mut self) -> io::Result<Box<dyn Stream>> {
         self.next.connect().await?;
         let next = instance(&self.path, false)?;
         Ok(Box::new(std::mem::replace(&mut self.next, next)))
@@ -106,7 +106,7 @@ fn instance_with(descriptor: &str, path: &Path, first: bool) -> io::Result<Named
 }
 
 /// Connects to the node of `data_folder`. Returns `PermissionDenied` if the pipe belongs to another user.
-pub(crate) async fn connect(data_folder: &Path) -> io::Result<Box<dyn Stream>> {
+pub async fn connect(data_folder: &Path) -> io::Result<Box<dyn Stream>> {
     let pipe = open(&socket_path_of(data_folder)?).await?;
     // The creator of a pipe owns it. Only an administrator can create one that belongs to another user.
     let server = owner_of(pipe.as_handle(), SE_KERNEL_OBJECT)?;

@@ -1,0 +1,76 @@
+//! Prompts of `ssh`. It starts a helper for each, which passes it to the app over a socket that only the owner reaches.
+
+use std::io;
+use std::path::Path;
+
+use hearth_api::local::{Listener, Stream, connect};
+use hearth_api::secret::Secret;
+use serde::{Deserialize, Serialize};
+use tempfile::TempDir;
+
+use crate::problem::plain_lines;
+use crate::wire::{receive, send};
+
+/// Variable with the folder of the socket. A program that has it is the helper.
+pub const FOLDER_VARIABLE: &str = "HEARTH_ASKPASS";
+
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Prompt {
+    pub kind: PromptKind,
+    pub text: String,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PromptKind {
+    /// A password, a passphrase or a code.
+    Secret,
+    /// The answer is `yes`, as for a new host key.
+    Confirmation,
+    /// It needs no answer, like the request to touch a hardware key.
+    Notice,
+}
+
+/// The helper's work: returns the owner's answer.
+pub async fn ask(folder: &Path, text: &str) -> io::Result<Secret> {
+    let kind = match std::env::var("SSH_ASKPASS_PROMPT").as_deref() {
+        Ok("none") => PromptKind::Notice,
+        Ok("confirm") => PromptKind::Confirmation,
+        _ if text.contains("(yes/no") => PromptKind::Confirmation,
+        _ => PromptKind::Secret,
+    };
+    let mut app = connect(folder).await?;
+    send(&mut app, &Prompt { kind, text: plain_lines(text) }).await?;
+    let answer = receive(&mut app).await;
+    // The app has ended, and `ssh` would try an empty password. It has a process group of its own.
+    #[cfg(unix)]
+    if answer.is_err() && kind == PromptKind::Secret {
+        rustix::process::kill_current_process_group(rustix::process::Signal::KILL)?;
+    }
+    answer
+}
+
+/// The app's socket, for one login.
+pub(crate) struct Prompts {
+    listener: Listener,
+    folder: TempDir,
+}
+
+impl Prompts {
+    pub(crate) fn listen() -> io::Result<Self> {
+        let mut builder = tempfile::Builder::new();
+        #[cfg(unix)]
+        builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+        let folder = builder.prefix("hearth-").tempdir()?;
+        Ok(Self { listener: Listener::bind(folder.path()).map_err(io::Error::other)?, folder })
+    }
+
+    pub(crate) fn folder(&self) -> &Path {
+        self.folder.path()
+    }
+
+    /// Connection of the next helper, which sends a [`Prompt`] and waits for a [`Secret`].
+    pub(crate) async fn accept(&mut self) -> io::Result<Box<dyn Stream>> {
+        self.listener.accept().await
+    }
+}

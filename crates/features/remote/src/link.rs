@@ -1,0 +1,251 @@
+//! Keeps a login to a server, and renews it after a failure of the network.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::local::Stream;
+use hearth_api::secret::Secret;
+use hearth_text::text;
+use serde::Serialize;
+use tokio::sync::{mpsc, watch};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::askpass::{Prompt, Prompts};
+use crate::destination::Destination;
+use crate::problem::{Problem, ProblemKind};
+use crate::session::Session;
+use crate::ssh::{Pipe, Process, Ssh};
+use crate::wire::{Ask, SILENCE, now_ms, receive, send};
+
+const PING_PAUSE: Duration = Duration::from_secs(10);
+/// Time after which a ping is late, and says nothing about the server's clock.
+const LATE_MS: u64 = 5_000;
+/// A smaller change of the clock's offset is the delay of the network.
+const CLOCK_STEP_MS: u64 = 1_000;
+/// Pauses before another login. They begin again after a login that lasted for the longest.
+const FIRST_PAUSE: Duration = Duration::from_secs(1);
+const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+
+/// Cause of a login.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Login {
+    ByOwner,
+    /// It ends at the first prompt.
+    Automatic,
+}
+
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Phase {
+    #[default]
+    Connecting,
+    /// An answer must name the `id`, so that it cannot reach a later prompt.
+    Asking {
+        id: u32,
+        prompt: Prompt,
+    },
+    Connected,
+    /// The login exists, but a ping is late.
+    Silent,
+    /// It stays during automatic logins.
+    Failed {
+        problem: Problem,
+    },
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct LinkState {
+    pub phase: Phase,
+    /// The server's time minus the laptop's.
+    pub clock_offset_ms: i64,
+    #[serde(skip)]
+    session: Option<Session>,
+}
+
+/// Handle of the connection, which ends when this is dropped.
+#[derive(Debug)]
+pub struct Link {
+    state: watch::Receiver<LinkState>,
+    orders: mpsc::UnboundedSender<Order>,
+}
+
+#[derive(Debug)]
+enum Order {
+    SignIn,
+    Answer(u32, Secret),
+    SignOut,
+}
+
+impl Link {
+    /// The caller runs the returned future.
+    pub fn to(destination: Destination, ssh: Ssh, first: Login) -> (Self, impl Future<Output = ()> + Send) {
+        let (published, state) = watch::channel(LinkState::default());
+        let (orders, received) = mpsc::unbounded_channel();
+        let keeper =
+            Keeper { destination, ssh, state: published, orders: received, last_prompt: 0, helper: None };
+        (Self { state, orders }, keeper.run(first))
+    }
+
+    pub fn state(&self) -> watch::Receiver<LinkState> {
+        self.state.clone()
+    }
+
+    /// The present login.
+    pub fn session(&self) -> Result<Session, UiError> {
+        self.state.borrow().session.clone().ok_or_else(|| UiError {
+            message: text!("remote.notConnected.message"),
+            remedy: text!("remote.notConnected.remedy"),
+            ..UiError::new(ErrorCode::NotReady, None)
+        })
+    }
+
+    /// Tries again at once, with prompts.
+    pub fn sign_in(&self) {
+        let _ended = self.orders.send(Order::SignIn);
+    }
+
+    pub fn answer(&self, prompt: u32, answer: Secret) {
+        let _ended = self.orders.send(Order::Answer(prompt, answer));
+    }
+
+    /// Ends the login, or the attempt at one.
+    pub fn sign_out(&self) {
+        let _ended = self.orders.send(Order::SignOut);
+    }
+}
+
+struct Keeper {
+    destination: Destination,
+    ssh: Ssh,
+    state: watch::Sender<LinkState>,
+    orders: mpsc::UnboundedReceiver<Order>,
+    last_prompt: u32,
+    /// Helper that waits for an answer. It must outlast `ssh`, which takes its end for an empty password.
+    helper: Option<Box<dyn Stream>>,
+}
+
+impl Keeper {
+    async fn run(mut self, mut login: Login) {
+        let mut pause = FIRST_PAUSE;
+        loop {
+            let problem = match self.sign_in(login).await {
+                Ok((process, pipe)) => {
+                    let began = Instant::now();
+                    let kind = self.stay(pipe).await;
+                    if began.elapsed() >= LONGEST_PAUSE {
+                        pause = FIRST_PAUSE;
+                    }
+                    Problem::new(kind, process.errors())
+                }
+                Err(problem) => problem,
+            };
+            self.helper = None;
+            let mut retries = problem.kind == ProblemKind::Unreachable;
+            self.state.send_modify(|state| (state.phase, state.session) = (Phase::Failed { problem }, None));
+
+            login = loop {
+                tokio::select! {
+                    () = sleep(pause), if retries => break Login::Automatic,
+                    order = self.orders.recv() => match order {
+                        Some(Order::SignIn) => break Login::ByOwner,
+                        Some(Order::SignOut) => retries = false,
+                        Some(Order::Answer(..)) => {}
+                        None => return,
+                    },
+                }
+            };
+            pause = if login == Login::ByOwner { FIRST_PAUSE } else { (pause * 2).min(LONGEST_PAUSE) };
+        }
+    }
+
+    async fn sign_in(&mut self, login: Login) -> Result<(Process, Pipe), Problem> {
+        let mut prompts = Prompts::listen().map_err(|error| Problem::new(ProblemKind::Unexpected, error))?;
+        let mut process = self.ssh.start(&self.destination, prompts.folder())?;
+        let pipe = self.answer_prompts(login, &mut prompts, &mut process).await?;
+        Ok((process, pipe))
+    }
+
+    async fn answer_prompts(
+        &mut self,
+        mut login: Login,
+        prompts: &mut Prompts,
+        process: &mut Process,
+    ) -> Result<Pipe, Problem> {
+        let mut opened = pin!(process.pipe());
+        loop {
+            if login == Login::ByOwner && self.helper.is_none() {
+                enter(&self.state, Phase::Connecting);
+            }
+            tokio::select! {
+                pipe = &mut opened => return pipe,
+                () = sleep(SILENCE), if self.helper.is_none() => return Err(Problem::new(ProblemKind::Unreachable, "")),
+                helper = prompts.accept() => {
+                    let mut helper = helper.map_err(|error| Problem::new(ProblemKind::Unexpected, error))?;
+                    // `ssh` ends the helper of a notice by itself.
+                    let Ok(prompt) = receive(&mut helper).await else { continue };
+                    self.helper = Some(helper);
+                    if login == Login::Automatic {
+                        break;
+                    }
+                    self.last_prompt = self.last_prompt.wrapping_add(1);
+                    enter(&self.state, Phase::Asking { id: self.last_prompt, prompt });
+                }
+                order = self.orders.recv() => match order {
+                    Some(Order::SignIn) => login = Login::ByOwner,
+                    Some(Order::Answer(id, answer)) => {
+                        if id == self.last_prompt && let Some(mut helper) = self.helper.take() {
+                            let _gone = send(&mut helper, &answer).await;
+                        }
+                    }
+                    Some(Order::SignOut) | None => break,
+                },
+            }
+        }
+        Err(Problem::new(ProblemKind::SignedOut, ""))
+    }
+
+    /// Carries a login until it ends.
+    async fn stay(&mut self, pipe: Pipe) -> ProblemKind {
+        let (session, carrier) = Session::over(pipe);
+        let Self { state, orders, .. } = self;
+        let signed_out = async { while !matches!(orders.recv().await, Some(Order::SignOut) | None) {} };
+        tokio::select! {
+            () = carrier => ProblemKind::Unreachable,
+            () = keep_pinging(&session, state) => ProblemKind::Unreachable,
+            () = signed_out => ProblemKind::SignedOut,
+        }
+    }
+}
+
+/// Publishes the session and the server's time, until a ping gets no reply.
+pub(crate) async fn keep_pinging(session: &Session, state: &watch::Sender<LinkState>) {
+    loop {
+        let sent_ms = now_ms();
+        let mut ping = pin!(timeout(SILENCE, session.ask::<i64>(Ask::Ping)));
+        let reply = match timeout(Duration::from_millis(LATE_MS), &mut ping).await {
+            Ok(reply) => reply,
+            Err(_late) => {
+                enter(state, Phase::Silent);
+                ping.await
+            }
+        };
+        let Ok(Ok(server_ms)) = reply else { return };
+
+        let offset_ms = server_ms.saturating_sub(now_ms());
+        let is_prompt = now_ms().abs_diff(sent_ms) < LATE_MS;
+        state.send_if_modified(|state| {
+            let has_moved = is_prompt && offset_ms.abs_diff(state.clock_offset_ms) > CLOCK_STEP_MS;
+            if has_moved {
+                state.clock_offset_ms = offset_ms;
+            }
+            state.session = Some(session.clone());
+            std::mem::replace(&mut state.phase, Phase::Connected) != Phase::Connected || has_moved
+        });
+        sleep(PING_PAUSE).await;
+    }
+}
+
+fn enter(state: &watch::Sender<LinkState>, phase: Phase) {
+    state.send_modify(|state| state.phase = phase);
+}

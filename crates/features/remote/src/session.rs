@@ -1,0 +1,105 @@
+//! The app's side of one login.
+
+use std::future::poll_fn;
+use std::sync::Arc;
+use std::task::Poll;
+
+use hearth_api::client::Client;
+use hearth_api::error::UiError;
+use hearth_api::message::Role;
+use hearth_api::paths::FileKind;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio_util::compat::FuturesAsyncReadCompatExt;
+use yamux::Mode;
+
+use crate::content::{receive_file, send_file};
+use crate::wire::{Ask, Source, Stream, Task, lost, multiplex, receive, send};
+
+/// Commands at a time. Further ones wait, so that the node's socket has room for other programs.
+const MAX_COMMANDS: usize = hearth_api::server::MAX_CONNECTIONS / 2;
+
+/// Handle of a login. All its methods fail once that has ended.
+#[derive(Clone, Debug)]
+pub struct Session {
+    openings: mpsc::Sender<oneshot::Sender<yamux::Stream>>,
+    commands: Arc<Semaphore>,
+}
+
+/// File of the laptop on the server, which deletes it when this is dropped.
+pub(crate) struct Upload {
+    pub(crate) path: String,
+    stream: Stream,
+}
+
+impl Upload {
+    /// Waits until the file is deleted.
+    pub(crate) async fn delete(mut self) {
+        let _gone = self.stream.shutdown().await;
+        let _ended = self.stream.read_u8().await;
+    }
+}
+
+impl Session {
+    /// The future carries the streams. It ends with the pipe, and if the server opens a stream.
+    pub(crate) fn over<P: AsyncRead + AsyncWrite + Unpin>(pipe: P) -> (Self, impl Future<Output = ()>) {
+        let (openings, mut wanted) = mpsc::channel::<oneshot::Sender<yamux::Stream>>(1);
+        let mut connection = multiplex(pipe, Mode::Client);
+        let carrier = poll_fn(move |cx| {
+            while let Poll::Ready(Some(caller)) = wanted.poll_recv(cx) {
+                // It would wait only with more streams than a connection may have.
+                let Poll::Ready(Ok(stream)) = connection.poll_new_outbound(cx) else { return Poll::Ready(()) };
+                let _gone = caller.send(stream);
+            }
+            connection.poll_next_inbound(cx).map(drop)
+        });
+        (Self { openings, commands: Arc::new(Semaphore::new(MAX_COMMANDS)) }, carrier)
+    }
+
+    /// Connects to the node.
+    pub async fn node(&self) -> Result<Client, UiError> {
+        let mut stream = self.open(Ask::Node).await?;
+        result::<()>(&mut stream).await?;
+        Client::over(stream, Role::Window).await
+    }
+
+    pub async fn task<T: DeserializeOwned>(&self, task: Task) -> Result<T, UiError> {
+        self.ask(Ask::Task(task)).await
+    }
+
+    /// Sends a command whose paths are all on the server.
+    pub(crate) async fn call(&self, command: &str, request: Value) -> Result<Value, UiError> {
+        let _turn = self.commands.acquire().await.map_err(lost)?;
+        self.node().await?.pass_on(command, request).await
+    }
+
+    pub(crate) async fn upload(&self, kind: FileKind, content: Vec<u8>) -> Result<Upload, UiError> {
+        let mut stream = self.open(Ask::Upload(kind)).await?;
+        send_file(&mut stream, content).await?;
+        Ok(Upload { path: result(&mut stream).await?, stream })
+    }
+
+    pub(crate) async fn fetch(&self, source: Source, max_bytes: u64) -> Result<Vec<u8>, UiError> {
+        let mut stream = self.open(Ask::Fetch(source)).await?;
+        result::<()>(&mut stream).await?;
+        receive_file(&mut stream, max_bytes).await
+    }
+
+    pub(crate) async fn ask<T: DeserializeOwned>(&self, ask: Ask) -> Result<T, UiError> {
+        result(&mut self.open(ask).await?).await
+    }
+
+    async fn open(&self, ask: Ask) -> Result<Stream, UiError> {
+        let (caller, opened) = oneshot::channel();
+        self.openings.send(caller).await.map_err(lost)?;
+        let mut stream = opened.await.map_err(lost)?.compat();
+        send(&mut stream, &ask).await.map_err(lost)?;
+        Ok(stream)
+    }
+}
+
+async fn result<T: DeserializeOwned>(stream: &mut Stream) -> Result<T, UiError> {
+    receive(stream).await.map_err(lost)?
+}

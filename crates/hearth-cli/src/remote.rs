@@ -1,0 +1,86 @@
+//! `hearth remote`, which the app of another computer runs through `ssh`.
+
+use std::io::{IsTerminal, stdin, stdout};
+use std::os::fd::AsFd;
+use std::path::{Path, PathBuf};
+use std::process::{ExitCode, Stdio};
+
+use anyhow::{Context, ensure};
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::logs::MAX_LINES;
+use hearth_monitor::lifetime;
+use hearth_remote::{Host, ServerFacts, Service, StopReason, Task, serve};
+use hearth_types::system::System;
+use serde_json::{Value, json};
+use tokio::process::{ChildStdin, ChildStdout, Command};
+
+use crate::service::{block_on, start_service};
+
+struct Server {
+    /// Path from the start, because an update replaces the file.
+    program: PathBuf,
+    folder: PathBuf,
+}
+
+pub(crate) fn run() -> anyhow::Result<ExitCode> {
+    ensure!(!stdin().is_terminal(), "this command is for the app. There, choose: Connect to my server");
+    // The service has none of the variables of a login.
+    let folder =
+        System::THIS.folder_of_app(|_| None, std::env::home_dir()).context("this user has no home folder")?;
+    let server = Server { program: std::env::current_exe()?, folder };
+    block_on(async {
+        // These types read and write pipes without a thread and without a buffer for lines.
+        let input = ChildStdout::from_std(stdin().as_fd().try_clone_to_owned()?.into())?;
+        let output = ChildStdin::from_std(stdout().as_fd().try_clone_to_owned()?.into())?;
+        serve(tokio::io::join(input, output), server).await
+    })??;
+    Ok(ExitCode::SUCCESS)
+}
+
+impl Host for Server {
+    fn data_folder(&self) -> &Path {
+        &self.folder
+    }
+
+    async fn run(&self, task: Task) -> Result<Value, UiError> {
+        let done = match task {
+            Task::Facts => Ok(json!(self.facts().await)),
+            Task::Start => self.start().await.map(|()| Value::Null),
+            Task::Log => self.output_of(&["logs", "--lines", &MAX_LINES.to_string()]).await,
+            Task::Report => self.output_of(&["diagnostics", "--preview"]).await,
+        };
+        let code = if task == Task::Start { ErrorCode::NotRunning } else { ErrorCode::Unreadable };
+        done.map_err(|error| UiError::because(code, format!("{error:#}")))
+    }
+}
+
+impl Server {
+    async fn facts(&self) -> ServerFacts {
+        let service = match lifetime::Service::of_user().await {
+            lifetime::Service::On => Service::On,
+            lifetime::Service::Off => Service::Off,
+            lifetime::Service::Missing | lifetime::Service::Unknown => Service::Missing,
+        };
+        let stop_reason = lifetime::stop_reason(&self.folder).map(|reason| match reason {
+            lifetime::StopReason::Owner => StopReason::Owner,
+            lifetime::StopReason::Export => StopReason::Export,
+        });
+        ServerFacts { service, stop_reason }
+    }
+
+    /// Only the service runs the node, because a child of this process could end with the login.
+    async fn start(&self) -> anyhow::Result<()> {
+        ensure!(lifetime::Service::of_user().await == lifetime::Service::On, "the service is not turned on");
+        // The node lifts its own stop after such a request. After a refusal, it stays stopped at the next boot.
+        lifetime::Service::request_start().await.map_err(anyhow::Error::msg)?;
+        start_service(&self.folder).await.map_err(anyhow::Error::msg)
+    }
+
+    async fn output_of(&self, arguments: &[&str]) -> anyhow::Result<Value> {
+        let mut command = Command::new(&self.program);
+        command.args(arguments).args(["--json", "--data-dir"]).arg(&self.folder);
+        let output = command.stdin(Stdio::null()).kill_on_drop(true).output().await?;
+        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr).trim());
+        Ok(serde_json::from_slice(&output.stdout)?)
+    }
+}
