@@ -13,9 +13,9 @@ use std::time::Duration;
 use hearth_api::client::Client;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::message::Role;
+use hearth_remote::Service;
 use hearth_text::text;
 use hearth_types::system::System;
-use serde::Serialize;
 use tokio::process::Command;
 use tokio::time::sleep;
 
@@ -30,18 +30,6 @@ const MACOS_SCRIPT: &str = include_str!("../../installers/macos/always-on.sh");
 const DENIED: [i32; 2] = [126, 127];
 /// Longest wait for the end of the service's node, in seconds.
 const ENDING_S: u32 = 60;
-
-/// State of the service.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Service {
-    /// The service starts the node with the computer.
-    On,
-    /// The service does not start the node with the computer.
-    Off,
-    /// The system has no such service, because the app does not come from a package.
-    Missing,
-}
 
 /// Command that turns the service on or off. `program`: the node's program.
 fn switch(system: System, on: bool, program: &Path) -> Vec<OsString> {

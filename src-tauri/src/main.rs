@@ -1,4 +1,4 @@
-//! Desktop app: one window for the node of this computer.
+//! Desktop app: one window for the node of this computer, or for that of a [`server`].
 //!
 //! The node is a separate process and outlives the app. The window gets its data from the node over the local
 //! socket (`hearth-api`), through [`node_connection`]. It sends all requests with the one command in [`rpc`].
@@ -22,6 +22,7 @@ mod practice;
 mod program;
 mod report;
 mod rpc;
+mod server;
 mod shown_node;
 mod supervise;
 mod tray;
@@ -38,14 +39,17 @@ use hearth_api::commands::StatusRequest;
 use hearth_api::error::ErrorCode;
 use hearth_api::message::Role;
 use hearth_api::view::Mode;
+use hearth_remote::Login;
 use tauri::{App, AppHandle, Manager, RunEvent};
 use tauri_plugin_window_state::StateFlags;
 
 use launch::{Launcher, Start};
 use named_files::NamedFiles;
+use node_connection::{Endpoint, NodeConnection};
 use practice::PracticeKind;
 use report::CollectedReport;
-use shown_node::{REAL_NODE, ShownNode, open_own};
+use server::ChosenServer;
+use shown_node::{ShownNode, open_own};
 use tray::TrayState;
 use wallet::WalletHandle;
 use window::{PendingNavigation, Placement};
@@ -81,6 +85,7 @@ fn main() -> ExitCode {
         // macOS passes the link that starts the app before the setup.
         .manage(PendingNavigation::default())
         .manage(ShownNode::default())
+        .manage(ChosenServer::default())
         .invoke_handler(tauri::generate_handler![rpc::rpc])
         .setup(|app| {
             // Tauri panics at an error of the setup, such as without a web view.
@@ -109,7 +114,7 @@ fn report_no_window(error: &dyn std::fmt::Display) {
 
 fn start(app: &mut App) -> anyhow::Result<()> {
     let launcher = Launcher::of_this_computer(app.path().local_data_dir()?);
-    let connection = shown_node::connect(app.handle(), launcher.folder(), REAL_NODE);
+    let connection = shown_node::connect(app.handle(), Endpoint::Folder(launcher.folder().to_owned()), None);
     app.manage(TrayState::new(connection.view.clone()));
     app.manage(launcher);
     app.manage(connection);
@@ -130,10 +135,18 @@ fn start(app: &mut App) -> anyhow::Result<()> {
     tray::show(app.handle());
     let arguments: Vec<String> = std::env::args().collect();
     let only_demo = arguments.iter().any(|argument| argument == DEMO);
+    let shows_prompts = !only_demo && !arguments.iter().any(|argument| argument == login::HIDDEN);
+    let server = server::resume(app.handle(), if shows_prompts { Login::ByOwner } else { Login::Automatic });
+    if let Some(server) = &server {
+        app.state::<NodeConnection>().switch_to(server.endpoint());
+    }
     tauri::async_runtime::spawn(tray::update(app.handle().clone(), !only_demo));
     if only_demo {
         tauri::async_runtime::spawn(start_with_demo(app.handle().clone()));
         return Ok(());
+    }
+    if server.is_some() {
+        return open_first_window(app, &arguments, has_link);
     }
     let node_start = tauri::async_runtime::spawn(start_node(app.handle().clone()));
     open_first_window(app, &arguments, has_link).inspect_err(|_| {

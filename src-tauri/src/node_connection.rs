@@ -11,6 +11,7 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::follow::ViewEvent;
 use hearth_api::message::Role;
 use hearth_api::view::{HEARTBEAT_MS, NodeView};
+use hearth_remote::Link;
 use serde::Serialize;
 use serde_json::Value;
 use tokio::sync::{mpsc, watch};
@@ -41,9 +42,27 @@ pub(crate) enum ConnectionEvent {
     Lost { error: UiError },
 }
 
+/// Way to a node.
+#[derive(Clone, Debug)]
+pub(crate) enum Endpoint {
+    /// Data folder on this computer.
+    Folder(PathBuf),
+    Server(Arc<Link>),
+}
+
+impl Endpoint {
+    pub(crate) async fn connect(&self) -> Result<Client, UiError> {
+        match self {
+            Self::Folder(folder) => Client::connect(folder, Role::Window).await,
+            Self::Server(link) => link.session()?.node().await,
+        }
+    }
+}
+
 /// Handle of the connection.
 #[derive(Debug)]
 pub(crate) struct NodeConnection {
+    endpoint: watch::Sender<Endpoint>,
     refresh: mpsc::Sender<()>,
     /// Latest view of the node.
     pub(crate) view: watch::Receiver<Option<Arc<NodeView>>>,
@@ -51,17 +70,23 @@ pub(crate) struct NodeConnection {
 
 /// Other end of [`NodeConnection`].
 pub(crate) struct Source {
-    folder: PathBuf,
+    endpoint: watch::Receiver<Endpoint>,
     refresh: mpsc::Receiver<()>,
     seen: watch::Sender<Option<Arc<NodeView>>>,
 }
 
 impl NodeConnection {
-    /// Prepares a connection to the node of a data folder. [`show`] keeps it up.
-    pub(crate) fn to(folder: PathBuf) -> (Self, Source) {
+    /// Prepares a connection to a node. [`show`] keeps it up.
+    pub(crate) fn to(endpoint: Endpoint) -> (Self, Source) {
+        let (endpoint, current) = watch::channel(endpoint);
         let (refresh, requests) = mpsc::channel(1);
         let (seen, view) = watch::channel(None);
-        (Self { refresh, view }, Source { folder, refresh: requests, seen })
+        (Self { endpoint, refresh, view }, Source { endpoint: current, refresh: requests, seen })
+    }
+
+    /// Connects to another node, and forgets the view.
+    pub(crate) fn switch_to(&self, endpoint: Endpoint) {
+        self.endpoint.send_replace(endpoint);
     }
 
     /// Requests the whole view, for a new page or after lost events.
@@ -82,12 +107,24 @@ pub(crate) async fn ask(folder: &Path, command: &str, request: Value) -> Result<
 
 /// Sends the events of the connection until both the node and the handle are gone.
 pub(crate) async fn show(mut source: Source, send: impl Fn(ConnectionEvent)) {
+    let mut endpoints = source.endpoint.clone();
+    loop {
+        let endpoint = endpoints.borrow_and_update().clone();
+        tokio::select! {
+            () = show_one(&endpoint, &mut source, &send) => return,
+            Ok(()) = endpoints.changed() => {}
+        }
+        source.seen.send_replace(None);
+    }
+}
+
+async fn show_one(endpoint: &Endpoint, source: &mut Source, send: &impl Fn(ConnectionEvent)) {
     let began = Instant::now();
     loop {
-        let error = match connect(&source.folder).await {
+        let error = match endpoint.connect().await.and_then(Client::follow) {
             Ok(subscription) => {
                 send(ConnectionEvent::Connected);
-                follow(&mut source, subscription, &send).await
+                follow(source, subscription, send).await
             }
             Err(error) if error.code == ErrorCode::NotRunning && began.elapsed() < START => {
                 sleep(START_RETRY).await;
@@ -104,10 +141,6 @@ pub(crate) async fn show(mut source: Source, send: impl Fn(ConnectionEvent)) {
             },
         }
     }
-}
-
-async fn connect(folder: &Path) -> Result<Subscription, UiError> {
-    Client::connect(folder, Role::Window).await?.follow()
 }
 
 /// Sends events until the connection ends, and returns the reason. Sends at most one per [`PACE`], because the
@@ -146,7 +179,7 @@ mod tests {
     #[tokio::test]
     async fn page_gets_an_error_for_each_request_without_a_node() {
         let folder = tempfile::tempdir().unwrap();
-        let (connection, source) = NodeConnection::to(folder.path().to_owned());
+        let (connection, source) = NodeConnection::to(Endpoint::Folder(folder.path().to_owned()));
         let (sender, mut events) = mpsc::unbounded_channel();
         let showing = tokio::spawn(show(source, move |event| drop(sender.send(event))));
         for _ in 0..3 {

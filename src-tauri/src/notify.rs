@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_api::alerts::{AlertChange, AlertDiff, QuietPolicy, Severity};
 use hearth_api::duty::Mark;
 use hearth_api::view::{ClusterStage, NodeView, STALE_MS};
+use hearth_remote::{LinkState, Outage, Phase, Silent};
 use hearth_text::text;
 use hearth_types::system::System;
 
@@ -19,6 +20,9 @@ type Key = String;
 /// Time without an answer after which the owner is notified. A restart takes less.
 const SILENCE_MS: u64 = 60_000;
 const SILENCE: &str = "silence";
+const UNREACHABLE: &str = "unreachable";
+/// A hostile server could fill the desktop with notifications.
+const MAX_NOTES_A_MINUTE: usize = 20;
 
 /// Notification to show or to close.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -51,6 +55,10 @@ pub(crate) struct Notifier {
     paused_until_ms: u64,
     /// Time of the last answer of a node, or of the start of the app.
     answered_ms: Option<u64>,
+    /// The same for a node on a server.
+    outage: Outage,
+    /// Minute of the server's latest notifications, and their number.
+    recent: (u64, usize),
     /// Clusters that wait for their first duty.
     waiting: BTreeSet<String>,
 }
@@ -69,6 +77,31 @@ impl Notifier {
     pub(crate) fn update(&mut self, now_ms: u64, view: Option<&NodeView>) -> Vec<Note> {
         let fresh = view.filter(|view| now_ms.saturating_sub(view.at_ms) <= STALE_MS);
         let answered_ms = *self.answered_ms.get_or_insert(now_ms);
+        self.notes(now_ms, fresh, (now_ms.saturating_sub(answered_ms) >= SILENCE_MS).then_some(Silent::Node))
+    }
+
+    /// The same for a node on a server, which has its own clock.
+    pub(crate) fn update_remote(
+        &mut self,
+        now_ms: u64,
+        view: Option<&NodeView>,
+        link: &LinkState,
+    ) -> Vec<Note> {
+        let server_ms = now_ms.saturating_add_signed(link.clock_offset_ms);
+        let fresh = view.filter(|view| server_ms.saturating_sub(view.at_ms) <= STALE_MS);
+        let suspect = if link.phase == Phase::Connected { Silent::Node } else { Silent::Server };
+        let silent = self.outage.observe(now_ms, fresh.is_none().then_some(suspect));
+        let mut notes = self.notes(now_ms, fresh, silent);
+
+        let minute = now_ms / 60_000;
+        let shown = if self.recent.0 == minute { self.recent.1 } else { 0 };
+        notes.sort_by_key(|note| !matches!(note, Note::Show { stays: true, .. }));
+        notes.truncate(MAX_NOTES_A_MINUTE - shown);
+        self.recent = (minute, shown + notes.len());
+        notes
+    }
+
+    fn notes(&mut self, now_ms: u64, fresh: Option<&NodeView>, silent: Option<Silent>) -> Vec<Note> {
         let mut current: BTreeMap<Key, (Severity, (String, String, bool))> = BTreeMap::new();
         match fresh {
             Some(view) => {
@@ -85,14 +118,18 @@ impl Notifier {
             None => {
                 // Their state is unknown, so they stay, and no new ones begin.
                 current.clone_from(self.alerts.told());
-                if now_ms.saturating_sub(answered_ms) >= SILENCE_MS {
-                    current.insert(
-                        SILENCE.into(),
-                        (
-                            Severity::Critical,
-                            (text!("notification.silent.title"), text!("notification.silent.text"), false),
-                        ),
-                    );
+                match silent {
+                    Some(Silent::Node) => {
+                        let what =
+                            (text!("notification.silent.title"), text!("notification.silent.text"), false);
+                        current.insert(SILENCE.into(), (Severity::Critical, what));
+                        current.remove(UNREACHABLE);
+                    }
+                    Some(Silent::Server) => {
+                        let what = (text!("remote.silent.title"), text!("remote.silent.text"), false);
+                        current.insert(UNREACHABLE.into(), (Severity::Warning, what));
+                    }
+                    None => {}
                 }
             }
         }
@@ -293,6 +330,35 @@ mod tests {
             [],
             "the app has started as well"
         );
+    }
+
+    #[test]
+    fn laptop_that_is_ahead_or_has_slept_raises_no_alert_until_a_real_silence() {
+        for (phase, key, is_critical) in
+            [(Phase::Connected, SILENCE, true), (Phase::Silent, UNREACHABLE, false)]
+        {
+            let mut notifier = Notifier::default();
+            let mut link = LinkState::default();
+            (link.phase, link.clock_offset_ms) = (phase, -600_000);
+            let mut at = |now_s: u64, view_s: u64| {
+                notifier.update_remote((now_s + 600) * 1_000, Some(&view(view_s * 1_000, vec![])), &link)
+            };
+            assert!((0..700).all(|second| at(second, second).is_empty()));
+            assert!((4_300..4_330).all(|second| at(second, 699).is_empty()), "after an hour of sleep");
+            let told = Vec::from_iter((4_330..5_000).flat_map(|second| at(second, 699)));
+            let [Note::Show { key: shown, stays, .. }] = &told[..] else { panic!("{told:?}") };
+            assert_eq!((shown.as_str(), *stays), (key, is_critical));
+        }
+    }
+
+    #[test]
+    fn server_causes_twenty_notifications_a_minute() {
+        let mut notifier = Notifier::default();
+        let notes = (0..120).flat_map(|second| {
+            let alerts = Vec::from_iter((second % 2 == 0).then(|| alert(9, "critical")));
+            notifier.update_remote(second * 1_000, Some(&view(second * 1_000, alerts)), &LinkState::default())
+        });
+        assert_eq!(notes.count(), 40);
     }
 
     #[test]

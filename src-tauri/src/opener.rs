@@ -71,6 +71,11 @@ pub(crate) async fn show_file(request: &Value, named: &NamedFiles) -> Result<(),
     start(if kind.is_dir() { vec![Way::Default(path.to_owned())] } else { file_on(OS, path) }).await
 }
 
+/// Selects a file in the file manager, without opening it.
+pub(crate) async fn reveal(path: &str) -> Result<(), UiError> {
+    start(file_on(OS, path)).await
+}
+
 /// Address or program of the settings. `None` on a desktop that Hearth does not know. `system` is a value of
 /// [`std::env::consts::OS`], and `desktop` is the variable `XDG_CURRENT_DESKTOP`.
 fn settings_on(system: &str, desktop: &str, settings: SystemSettings) -> Option<Way> {

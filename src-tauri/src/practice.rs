@@ -12,10 +12,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::rehearsal::{OWN_NODE, RehearsalCommand};
 use hearth_api::wallet::WalletResult;
+use hearth_remote::Service;
 use hearth_text::text;
 use serde_json::{Value, json};
 
-use crate::always_on::Service;
 use crate::named_files::NamedFiles;
 use crate::node_connection::ask;
 use crate::opener::show_file;

@@ -44,6 +44,14 @@ impl CollectedReport {
         Ok(report)
     }
 
+    /// Keeps a report that was collected on a server.
+    pub(crate) fn keep(&self, archive: &[u8]) -> std::io::Result<()> {
+        let place = tempfile::tempdir()?;
+        hearth_files::write::create(&place.path().join(FILE), archive, 0o600)?;
+        *self.kept() = Some(place);
+        Ok(())
+    }
+
     /// Saves the collected report as a new file.
     pub(crate) fn save(&self, request: &Value) -> Result<(), UiError> {
         let path = request.get("path").and_then(Value::as_str).unwrap_or_default();

@@ -11,13 +11,13 @@ use crate::file_dialog::choose;
 use crate::launch::{Launcher, Start};
 use crate::login::starts_at_login;
 use crate::named_files::NamedFiles;
-use crate::node_connection::{NodeConnection, ask};
+use crate::node_connection::{Endpoint, NodeConnection, ask};
 use crate::opener::{open_address, open_settings, show_file};
 use crate::report::{CollectedReport, stopped_log};
-use crate::shown_node::{REAL_NODE, ShownNode, leave_practice, start_practice};
+use crate::shown_node::{ShownNode, leave_practice, own_id, start_practice};
 use crate::wallet::{WalletHandle, parse, save_text};
 use crate::web_page::open_page;
-use crate::window;
+use crate::{server, window};
 
 /// The one command that the page can call. `node`: id of the node that the page belongs to, from `app_info`.
 #[tauri::command]
@@ -28,13 +28,16 @@ pub(crate) async fn rpc(
     app: AppHandle,
 ) -> Result<Value, UiError> {
     let shown = app.state::<ShownNode>().practice();
-    let shown_id = shown.as_ref().map_or(REAL_NODE, |shown| shown.id);
+    let shown_id = shown.as_ref().map_or_else(|| own_id(&app), |shown| shown.id);
     match command.as_str() {
         "app_info" => {
-            let log = shown.is_none().then(|| app.state::<Launcher>().log().display().to_string());
+            let server = if shown.is_none() { server::in_use(&app).map(|server| server.name()) } else { None };
+            let is_local = shown.is_none() && server.is_none();
+            let log = is_local.then(|| app.state::<Launcher>().log().display().to_string());
             let practice = shown.map(|shown| shown.practice.process.kind);
+            let version = env!("CARGO_PKG_VERSION");
             return Ok(
-                json!({ "version": env!("CARGO_PKG_VERSION"), "log": log, "node": shown_id, "practice": practice }),
+                json!({ "version": version, "log": log, "node": shown_id, "practice": practice, "server": server }),
             );
         }
         _ if node != Some(shown_id) => return Err(UiError::new(ErrorCode::ConnectionLost, None)),
@@ -61,14 +64,47 @@ pub(crate) async fn rpc(
 
 /// Runs a command for the owner's node.
 async fn answer(app: &AppHandle, command: &str, request: Value) -> Result<Value, UiError> {
+    let server = server::in_use(app);
+    let note_saved = |saved: &Value| {
+        if let (Some(server), Some(path)) = (&server, saved.as_str()) {
+            server.note_saved(path);
+        }
+    };
+    match command {
+        "app_server" => server::order(app, request).await.map(|()| Value::Null),
+        "app_starts_at_login" => {
+            starts_at_login(request.get("wanted").and_then(Value::as_bool)).map(Value::Bool)
+        }
+        "app_sign_in_browser" => {
+            let open = |file: PathBuf| async move { open_address(&file.to_string_lossy()).await };
+            app.state::<WalletHandle>().sign(request, open).await.map(|result| json!(result))
+        }
+        "app_cancel_signing" => {
+            app.state::<WalletHandle>().cancel();
+            Ok(Value::Null)
+        }
+        "app_save_transaction" => app.state::<WalletHandle>().save(app, request).await.inspect(note_saved),
+        "app_save_text" => save_text(app, request).await.inspect(note_saved),
+        _ => match &server {
+            Some(server) => server.answer(app, command, request).await,
+            None => answer_locally(app, command, request).await,
+        },
+    }
+}
+
+/// Runs a command for the node of this computer.
+async fn answer_locally(app: &AppHandle, command: &str, request: Value) -> Result<Value, UiError> {
     let launcher = app.state::<Launcher>();
     let folder = launcher.folder();
     match command {
         "app_start_node" => launcher.start(Start::ByOwner)?,
-        "app_stop_reason" => return Ok(json!(launcher.stop_reason().await)),
-        "app_starts_at_login" => {
-            let wanted = request.get("wanted").and_then(Value::as_bool);
-            return starts_at_login(wanted).map(Value::Bool);
+        "app_stop_reason" => {
+            let reason = launcher.stop_reason().await;
+            return Ok(json!(if reason == Some("owner") && server::was_used(app) {
+                Some("server")
+            } else {
+                reason
+            }));
         }
         "app_always_on" => {
             let wanted = request.get("wanted").and_then(Value::as_bool);
@@ -80,16 +116,9 @@ async fn answer(app: &AppHandle, command: &str, request: Value) -> Result<Value,
             return app.state::<CollectedReport>().collect(launcher.program(), folder).await;
         }
         "app_save_report" => app.state::<CollectedReport>().save(&request)?,
-        "app_open_page" => open_page(folder, &request).await?,
+        "app_open_page" => open_page(&Endpoint::Folder(folder.to_owned()), &request).await?,
         "app_open_settings" => open_settings(request).await?,
         "app_show_file" => show_file(&request, &app.state::<NamedFiles>()).await?,
-        "app_sign_in_browser" => {
-            let open = |file: PathBuf| async move { open_address(&file.to_string_lossy()).await };
-            return app.state::<WalletHandle>().sign(request, open).await.map(|result| json!(result));
-        }
-        "app_cancel_signing" => app.state::<WalletHandle>().cancel(),
-        "app_save_transaction" => return app.state::<WalletHandle>().save(app, request).await,
-        "app_save_text" => return save_text(app, request).await,
         _ => {
             let reply = ask(folder, command, request.clone()).await?;
             app.state::<NamedFiles>().note(command, &reply);

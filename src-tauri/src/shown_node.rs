@@ -3,7 +3,6 @@
 //! A page belongs to one node. The window loads a new page when the node changes, so nothing typed for one node
 //! reaches another. The connection to the owner's node stays open for tray and notifications.
 
-use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -11,12 +10,13 @@ use hearth_api::error::UiError;
 use tauri::{AppHandle, Emitter, Manager};
 
 use crate::launch::Launcher;
-use crate::node_connection::{self, NodeConnection};
+use crate::node_connection::{self, Endpoint, NodeConnection};
 use crate::practice::{Practice, PracticeKind};
-use crate::window;
+use crate::{server, window};
 
-/// Id of the real node. Each practice gets a new one.
-pub(crate) const REAL_NODE: u64 = 0;
+/// Ids of the owner's node. Each practice gets a new one between them.
+const LOCAL_NODE: u64 = 0;
+const SERVER_NODE: u64 = 1 << 32;
 
 /// Practice in the window.
 #[derive(Debug)]
@@ -42,11 +42,16 @@ impl ShownNode {
     }
 }
 
-/// Connects to a node. Only a page of that node listens to its events.
-pub(crate) fn connect(app: &AppHandle, folder: &Path, id: u64) -> NodeConnection {
-    let (connection, source) = NodeConnection::to(folder.to_owned());
+pub(crate) fn own_id(app: &AppHandle) -> u64 {
+    if server::in_use(app).is_some() { SERVER_NODE } else { LOCAL_NODE }
+}
+
+/// Connects to the node of a practice, or else to the owner's. Only a page of that node listens to its events.
+pub(crate) fn connect(app: &AppHandle, endpoint: Endpoint, practice: Option<u64>) -> NodeConnection {
+    let (connection, source) = NodeConnection::to(endpoint);
     let app = app.clone();
     tauri::async_runtime::spawn(node_connection::show(source, move |event| {
+        let id = practice.unwrap_or_else(|| own_id(&app));
         // A closed window gets no events. It requests the whole state when it opens.
         let _unheard = app.emit(&format!("node/{id}"), event);
     }));
@@ -63,7 +68,7 @@ pub(crate) async fn start_practice(app: &AppHandle, kind: PracticeKind) -> Resul
 
     let practice = Practice::start(app.state::<Launcher>().program(), kind).await?;
     let id = shown.last_id.fetch_add(1, Ordering::Relaxed) + 1;
-    let connection = connect(app, &practice.process.folder, id);
+    let connection = connect(app, Endpoint::Folder(practice.process.folder.clone()), Some(id));
     *lock(&shown.practice) = Some(Arc::new(ShownPractice { id, practice, connection }));
     window::load_new_page(app, true, if kind == PracticeKind::Rehearsal { "/plan" } else { "/" });
     Ok(())

@@ -4,12 +4,14 @@
 mod draw;
 mod model;
 mod practice;
+mod server;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use hearth_api::view::NodeView;
+use hearth_remote::LinkState;
 use tauri::image::Image;
 use tauri::menu::{MenuBuilder, MenuItemBuilder};
 use tauri::tray::{MouseButton, MouseButtonState, TrayIcon, TrayIconBuilder, TrayIconEvent};
@@ -22,6 +24,7 @@ use crate::shown_node::{ShownNode, open_own};
 use crate::{clipboard, window};
 use model::{MenuAction, MenuLine, Model, for_chat, model};
 use practice::{practice_note, with_practice};
+use server::with_server;
 
 const ID: &str = "hearth";
 /// Pause between two checks of the view's age.
@@ -54,14 +57,17 @@ impl TrayState {
         self.notifier.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn model(&self) -> Model {
+    fn model(&self, link: Option<&LinkState>) -> Model {
         let view = self.view.borrow().clone();
-        let now_ms = now_ms();
-        model(view.as_deref(), now_ms, self.notifier().is_paused(now_ms))
+        let model = model(view.as_deref(), node_ms(link), self.notifier().is_paused(now_ms()));
+        match link {
+            Some(link) => with_server(model, &link.phase),
+            None => model,
+        }
     }
 
-    fn copy(&self) {
-        let text = for_chat(self.view.borrow().as_deref(), now_ms());
+    fn copy(&self, link: Option<&LinkState>) {
+        let text = for_chat(self.view.borrow().as_deref(), node_ms(link));
         if !clipboard::copy(&text) {
             tracing::warn!("cannot copy to the clipboard");
         }
@@ -72,6 +78,16 @@ impl TrayState {
         let until = if notifier.is_paused(now_ms()) { 0 } else { now_ms().saturating_add(PAUSE_MS) };
         notifier.pause_until(until);
     }
+}
+
+/// `None`: the node runs on this computer.
+fn link(app: &AppHandle) -> Option<LinkState> {
+    crate::server::in_use(app).map(|server| server.state())
+}
+
+/// Time on the node's computer.
+fn node_ms(link: Option<&LinkState>) -> u64 {
+    now_ms().saturating_add_signed(link.map_or(0, |link| link.clock_offset_ms))
 }
 
 fn now_ms() -> u64 {
@@ -85,7 +101,7 @@ pub(crate) fn show(app: &AppHandle) {
     if state.has_tray() {
         return;
     }
-    match build(app, &state.model()) {
+    match build(app, &state.model(link(app).as_ref())) {
         Ok(()) => state.shown.store(true, Ordering::Relaxed),
         Err(error) => tracing::info!(
             %error,
@@ -139,7 +155,7 @@ fn act(app: &AppHandle, id: &str) {
     match MenuAction::of(id) {
         Some(MenuAction::Open(to)) => open_own(app, &to),
         Some(MenuAction::Practice) => window::navigate(app, ""),
-        Some(MenuAction::Copy) => state.copy(),
+        Some(MenuAction::Copy) => state.copy(link(app).as_ref()),
         Some(MenuAction::Pause) => state.pause(),
         Some(MenuAction::Restart) => open_own(app, "stop"),
         Some(MenuAction::Quit) => app.exit(0),
@@ -155,6 +171,7 @@ pub(crate) async fn update(app: AppHandle, expects_node: bool) {
     let desktop = desktop();
     let mut shown: Option<Model> = None;
     let mut practice_notifier = Notifier::default();
+    let mut has_server = false;
     let mut tried = Instant::now();
     loop {
         tokio::select! {
@@ -163,9 +180,16 @@ pub(crate) async fn update(app: AppHandle, expects_node: bool) {
         }
         let seen = view.borrow_and_update().clone();
         let practice = app.state::<ShownNode>().practice().map(|shown| shown.connection.view.borrow().clone());
-        let mut model = state.model();
+        let link = link(&app);
+        if std::mem::replace(&mut has_server, link.is_some()) != link.is_some() {
+            // The alerts of the other node are not over.
+            *state.notifier() = Notifier::default();
+        }
+        let mut model = state.model(link.as_ref());
         let mut notes = Vec::new();
-        if expects_node || seen.is_some() || practice.is_none() {
+        if let Some(link) = &link {
+            notes = state.notifier().update_remote(now_ms(), seen.as_deref(), link);
+        } else if expects_node || seen.is_some() || practice.is_none() {
             notes = state.notifier().update(now_ms(), seen.as_deref());
         }
         if let Some(practice) = practice {

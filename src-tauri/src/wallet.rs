@@ -22,7 +22,7 @@ use crate::file_dialog::choose;
 /// Most transactions that are kept, the latest ones.
 const MAX_TRANSACTIONS: usize = 50;
 /// Longest proposed name of a file, without its ending.
-const LONGEST_NAME: usize = 80;
+pub(crate) const LONGEST_NAME: usize = 80;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -147,9 +147,9 @@ async fn save_as(app: &AppHandle, name: String, content: String) -> Result<Value
 }
 
 /// Proposed name with this ending. It names no folder, no hidden file and no program.
-fn file_name(wanted: &str, ending: &str) -> String {
+pub(crate) fn file_name(wanted: &str, ending: &str) -> String {
     let stem = wanted.strip_suffix(ending).unwrap_or(wanted).chars().take(LONGEST_NAME);
-    stem.map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).chain(ending.chars()).collect()
+    stem.map(|c| if c.is_ascii_alphanumeric() || c == '_' { c } else { '-' }).chain(ending.chars()).collect()
 }
 
 pub(crate) fn parse<T: DeserializeOwned>(request: Value) -> Result<T, UiError> {

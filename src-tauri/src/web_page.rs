@@ -1,22 +1,19 @@
 //! Opens web pages in the system's browser: those that Hearth links to, and no others.
 
-use std::path::Path;
-
-use hearth_api::client::Client;
 use hearth_api::display::DisplayRequest;
 use hearth_api::error::UiError;
-use hearth_api::message::Role;
 use hearth_api::web_pages::{is_explorer, is_linked_page};
 use hearth_text::text;
 use serde_json::Value;
 
+use crate::node_connection::Endpoint;
 use crate::opener::open_address;
 
 /// Opens a page. The node knows which explorer the owner has chosen.
-pub(crate) async fn open_page(folder: &Path, request: &Value) -> Result<(), UiError> {
+pub(crate) async fn open_page(endpoint: &Endpoint, request: &Value) -> Result<(), UiError> {
     let url = request.get("url").and_then(Value::as_str).unwrap_or_default();
     if !is_linked_page(url) {
-        let mut node = Client::connect(folder, Role::Window).await?;
+        let mut node = endpoint.connect().await?;
         let explorer = node.display(DisplayRequest {}).await?.explorer_url;
         if !explorer.is_some_and(|explorer| is_page_of(&explorer, url)) {
             return Err(UiError::value_refused(text!("explorer.none")));
@@ -67,7 +64,8 @@ mod tests {
         for url in
             ["https://evil.example", "https://launchpad.ethereum.org.evil.example", "javascript:alert(1)"]
         {
-            let refused = open_page(folder.path(), &json!({ "url": url })).await.unwrap_err();
+            let refused =
+                open_page(&Endpoint::Folder(folder.path().into()), &json!({ "url": url })).await.unwrap_err();
             assert_eq!(refused.code, ErrorCode::NotRunning, "{url}");
         }
     }

@@ -74,10 +74,12 @@ impl Setup {
         self.desktop.as_ref().expect("the app has its own desktop")
     }
 
-    /// Sets the app's environment: home folder, screen and bus.
+    /// Sets the app's environment: home folder with its own programs, screen and bus.
     pub(crate) fn configure(&self, command: &mut Command) {
         command.env("HEARTH_DATA_DIR", &self.node).env("HEARTH_PROGRAM", hearth());
         command.env("HOME", self.home.path()).env("XDG_RUNTIME_DIR", self.home.path());
+        let programs = std::env::var("PATH").unwrap_or_default();
+        command.env("PATH", format!("{}:{programs}", self.home.path().join("bin").display()));
         if let Some(desktop) = &self.desktop {
             desktop.lend_to(command);
         }

@@ -11,5 +11,6 @@ mod mouse;
 mod person;
 mod rehearsal;
 mod second_runner;
+mod server;
 mod session;
 mod shell;

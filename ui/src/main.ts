@@ -5,6 +5,7 @@ import { mount, unmount } from "svelte";
 import { toStore } from "svelte/store";
 
 import { chooseBackend } from "./backend/choose";
+import { nameComputer } from "./lib/messages";
 import NoBackend from "./shell/NoBackend.svelte";
 import Shell from "./shell/Shell.svelte";
 import { App } from "./model/app.svelte";
@@ -13,8 +14,9 @@ import { Preferences } from "./model/preferences.svelte";
 /** Not awaited at the top level: the loaded modules share code with this file, which would be a deadlock. */
 async function start(target: HTMLElement): Promise<void> {
   const chosen = await chooseBackend();
-  const practice = (await chosen?.backend.app?.info())?.practice ?? null;
-  const app = chosen === null ? null : new App(chosen.backend, chosen.clock, window, practice);
+  const { practice = null, server = null } = (await chosen?.backend.app?.info()) ?? {};
+  nameComputer(server === null ? "computer.local" : "computer.server");
+  const app = chosen === null ? null : new App(chosen.backend, chosen.clock, window, practice, server);
   const shown = app === null ? mount(NoBackend, { target }) : mount(Shell, { target, props: { app } });
   const stopWaiting = toStore(() => app?.node.opening === true).subscribe((opening) => {
     if (!opening) document.getElementById("opening")?.remove();

@@ -1,5 +1,7 @@
 import type { Commands, RehearsalCommand, RehearsalState, Transaction, UiError, ViewEvent, WalletResult } from "$api";
 
+import type { ServerShell } from "./server";
+
 export type CommandName = keyof Commands;
 export type RequestOf<C extends CommandName> = Commands[C]["request"];
 export type ReplyTo<C extends CommandName> = Commands[C]["reply"];
@@ -19,6 +21,8 @@ export type AppInfo = {
   log: string | null;
   /** Practice that the window shows instead of the real node. */
   practice: PracticeKind | null;
+  /** Name of the server that runs the node; `null` if this computer does. */
+  server: string | null;
 };
 
 /** Choice for a file dialog of the system: an existing path, or a new file with a proposed name. */
@@ -26,8 +30,8 @@ export type PathChoice = { what: "file" } | { what: "folder" } | { what: "new_fi
 
 /** Report for support, with placeholders for secrets and addresses. */
 export type Report = { files: { name: string; text: string }[] };
-/** Why only the user may start the node: they stopped it, or another program has its key shares. */
-export type StopReason = "owner" | "export";
+/** Why only the user may start the node: they stopped it, another program has its key shares, or a server may. */
+export type StopReason = "owner" | "export" | "server";
 
 /** Whether a service starts the node with the computer. `missing`: the system has no such service. */
 export type Service = "on" | "off" | "missing";
@@ -37,6 +41,7 @@ export type SystemSettings = "clock" | "memory" | "power" | "sleep" | "storage";
 
 /** Functions of the desktop app that the node does not have. */
 export interface AppShell {
+  readonly server: ServerShell;
   info(): Promise<AppInfo>;
   startNode(): Promise<void>;
   /** `null` if the app may start the node, too. */

@@ -1,6 +1,6 @@
 import { systemClock, type Clock } from "../lib/clock";
 import type { Backend } from "./backend";
-import { TauriBackend } from "./tauri";
+import { nodeClock, TauriBackend } from "./tauri";
 
 /** Selects the backend and the clock for the place where the window runs. */
 export async function chooseBackend(): Promise<{ backend: Backend; clock: Clock } | null> {
@@ -20,7 +20,7 @@ export async function chooseBackend(): Promise<{ backend: Backend; clock: Clock 
     }
   }
   if ("__TAURI_INTERNALS__" in window) {
-    return { backend: new TauriBackend(), clock: systemClock };
+    return { backend: new TauriBackend(), clock: nodeClock };
   }
   return null;
 }

@@ -3,6 +3,7 @@ import { listen } from "@tauri-apps/api/event";
 
 import type { RehearsalCommand, RehearsalState, Transaction, WalletResult } from "$api";
 
+import { systemClock, type Clock } from "../lib/clock";
 import type {
   AppInfo,
   Backend,
@@ -19,6 +20,7 @@ import type {
 } from "./backend";
 import { Failure } from "./backend";
 import { asUiError } from "./errors";
+import type { Download, Phase, ServerOrder, ServerShell } from "./server";
 
 /** Commands that the app handles itself. */
 type AppCommands = {
@@ -43,6 +45,11 @@ type AppCommands = {
   app_sign_in_browser: { request: Transaction; reply: WalletResult };
   app_cancel_signing: { request: Record<symbol, never>; reply: unknown };
   app_save_transaction: { request: { transaction: Transaction; form: "safe" | "plain" }; reply: string | null };
+  app_server: { request: ServerOrder | { action: "show" }; reply: unknown };
+  app_save_copy: { request: { path: string; folder: boolean }; reply: string | null };
+  app_unfinished_downloads: { request: Record<symbol, never>; reply: Download[] };
+  app_finish_download: { request: Download; reply: string | null };
+  app_discard_download: { request: Download; reply: unknown };
   app_save_text: { request: { name: string; text: string }; reply: string | null };
 };
 
@@ -70,12 +77,40 @@ function app<C extends keyof AppCommands>(
   return rpc(command, request);
 }
 
+let clockOffsetMs = 0;
+
+/** Time on the node's computer, in which its views are dated. */
+export const nodeClock: Clock = { ...systemClock, now: () => systemClock.now() + clockOffsetMs };
+
+const server: ServerShell = {
+  follow(onPhase) {
+    const listening = info().then(({ server: name }) =>
+      listen<{ phase: Phase; clock_offset_ms: number } | null>("server", ({ payload }) => {
+        if (name !== null) clockOffsetMs = payload?.clock_offset_ms ?? 0;
+        onPhase(payload?.phase ?? null);
+      }),
+    );
+    void listening.then(() => app("app_server", { action: "show" }));
+    return () => {
+      void listening.then((stop) => {
+        stop();
+      });
+    };
+  },
+  order: (order) => app("app_server", order),
+  saveCopy: (path, folder) => app("app_save_copy", { path, folder }),
+  unfinished: () => app("app_unfinished_downloads"),
+  finish: (download) => app("app_finish_download", download),
+  discard: (download) => app("app_discard_download", download),
+};
+
 /** Backend through the desktop app, which has the connection to the node. */
 export class TauriBackend implements Backend {
   #onEvent: ((event: BackendEvent) => void) | null = null;
 
   readonly app = {
     info,
+    server,
     startNode: async () => {
       await app("app_start_node");
     },

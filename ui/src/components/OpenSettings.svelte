@@ -5,12 +5,12 @@
   import { openSettings } from "../model/outside";
   import Button from "./Button.svelte";
 
-  /** Button that opens settings of the system. A plain browser cannot open them. */
+  /** Button that opens settings of the system. A plain browser cannot open them, and a server's are out of reach. */
   let { settings }: { settings: SystemSettings } = $props();
   const app = useApp();
 </script>
 
-{#if app.backend.app !== null}
+{#if app.backend.app !== null && !app.server.isUsed}
   <div>
     <Button
       small

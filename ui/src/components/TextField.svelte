@@ -18,6 +18,7 @@
     placeholder,
     choose,
     orFolder = false,
+    crosses = false,
     onchange,
     value = $bindable(),
   }: {
@@ -36,13 +37,17 @@
     choose?: PathChoice;
     /** Offers a second dialog, for a folder. */
     orFolder?: boolean;
+    /** Whether the file is on this computer even if a server runs the node, as `paths.rs` of the API decides. */
+    crosses?: boolean;
     /** Called after Enter, after leaving a changed field, and after the file dialog. */
     onchange?: () => void;
     value: string;
   } = $props();
   const id = $props.id();
-  const { backend, practice } = useApp();
+  const { backend, practice, server } = useApp();
   const { app } = backend;
+  /** Server on which the path is. No dialog shows its files. */
+  const host = $derived(choose === undefined || crosses ? null : server.name);
 
   async function browse(choice: PathChoice): Promise<void> {
     value = (await app?.choose(choice)) ?? value;
@@ -56,7 +61,7 @@
 </script>
 
 <div>
-  <label for={id}>{label}</label>
+  <label for={id}>{host === null ? label : t("server.path", { label, host })}</label>
   <div class="input">
     <!-- Screen readers would call an empty required field invalid. -->
     <input
@@ -72,7 +77,7 @@
       onchange={() => onchange?.()}
       bind:value
     />
-    {#if choose !== undefined && app !== null}
+    {#if choose !== undefined && app !== null && host === null}
       {@const choice = choose}
       <Button label={t("choose.of", { what: label })} onclick={() => void browse(choice)}>{t("choose.button")}</Button>
       {#if orFolder}

@@ -9,10 +9,17 @@ export type CountedKey = Counted<MessageKey>;
 
 export type Words = Record<string, string | number>;
 
+let everywhere: Words = { computer: texts["computer.local"] };
+
+/** Sets the words for `{computer}` in all texts: the computer that runs the node. */
+export function nameComputer(key: MessageKey): void {
+  everywhere = { computer: texts[key] };
+}
+
 /** Text with its `{placeholders}` filled in. */
 export function t(key: MessageKey, words: Words = {}): string {
   return texts[key].replace(/\{(\w+)\}/g, (placeholder, name: string) => {
-    const word = words[name];
+    const word = words[name] ?? everywhere[name];
     return word === undefined ? placeholder : String(word);
   });
 }

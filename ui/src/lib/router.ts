@@ -14,6 +14,7 @@ export type Route =
   | { name: "about" }
   | { name: "logs"; slot: string | null }
   | { name: "report" }
+  | { name: "server" }
   | { name: "glossary" }
   | { name: "key-shares" }
   | ValidatorsRoute
@@ -195,6 +196,7 @@ export function parseRoute(hash: string): Route {
       return { name: "start", question: START_QUESTIONS.find((known) => known === second) ?? "what" };
     case "about":
     case "report":
+    case "server":
     case "glossary":
     case "key-shares":
     case "plan":

@@ -13,6 +13,7 @@ import { NodeModel } from "./node.svelte";
 import { Preferences } from "./preferences.svelte";
 import { Rehearsal } from "./rehearsal.svelte";
 import { Router } from "./router.svelte";
+import { ServerModel } from "./server.svelte";
 import { practiceStorage, type PageStorage } from "./storage";
 import { Toasts } from "./toasts.svelte";
 import { Validators } from "./validators.svelte";
@@ -23,6 +24,7 @@ import { tasksIn } from "./verdict/tasks";
 export class App {
   readonly node: NodeModel;
   readonly router: Router;
+  readonly server: ServerModel;
   readonly preferences: Preferences;
   readonly toasts: Toasts;
   readonly newCluster: FormingModel;
@@ -62,7 +64,9 @@ export class App {
     readonly window: Window,
     /** Practice that this page shows instead of the real node. */
     readonly practice: PracticeKind | null,
+    serverName: string | null,
   ) {
+    this.server = new ServerModel(practice === null ? (backend.app?.server ?? null) : null, serverName);
     this.storage = practice === null ? window.localStorage : practiceStorage(window.localStorage);
     this.node = new NodeModel(backend, clock);
     this.router = new Router(window);
@@ -104,6 +108,7 @@ export class App {
               this.go(to);
             }),
           ]),
+      this.server.follow(),
       this.node.follow(),
       this.router.follow(),
     ];

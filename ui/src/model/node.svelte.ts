@@ -88,7 +88,8 @@ export class NodeModel {
         (!this.stale && isMinorChange(this.#connection, connection))
       )
         return;
-      const wait = drawnMs + PACE_MS - this.clock.now();
+      // The clock can go back.
+      const wait = Math.min(drawnMs + PACE_MS - this.clock.now(), PACE_MS);
       if (wait <= 0) draw();
       else cancelDrawing = this.clock.after(wait, draw);
     });

@@ -25,9 +25,12 @@
 
   const own = $derived(info?.version ?? __APP_VERSION__);
   const its = $derived(node.view?.node ?? null);
-  const sentence = $derived(
-    its === null ? t("about.noNode") : its.version === own ? t("about.same") : t("about.differ"),
-  );
+  const sentence = $derived.by(() => {
+    if (its === null) return t("about.noNode");
+    if (its.version === own) return t("about.same");
+    if (!app.server.isUsed) return t("about.differ");
+    return own.localeCompare(its.version, "en", { numeric: true }) < 0 ? t("server.olderApp") : t("server.olderNode");
+  });
   const facts = $derived([
     { term: t("about.app"), value: own, mono: true },
     { term: t("about.node"), value: its?.version ?? t("unknown"), mono: true },
@@ -52,7 +55,7 @@
   <Folds>
     <Card title={t("nav.about")} value={own} opens={its !== null && its.version !== own}>
       <Facts {facts} />
-      {#if its !== null && its.version !== own}
+      {#if its !== null && its.version !== own && !app.server.isUsed}
         <div class="buttons">
           {#if shell !== null}<Button small onclick={() => void shell.restart()}>{t("updates.restartApp")}</Button>{/if}
           <Button small onclick={() => (app.dialog = "restart")}>{t("restart.title")}</Button>

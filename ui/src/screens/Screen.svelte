@@ -45,6 +45,7 @@
   import NotFound from "./NotFound.svelte";
   import Operators from "./operators/Operators.svelte";
   import Report from "./report/Report.svelte";
+  import Server from "./server/Server.svelte";
   import Settings from "./Settings.svelte";
   import SeatPlan from "./setup/SeatPlan.svelte";
   import Setup from "./setup/Setup.svelte";
@@ -183,6 +184,8 @@
   <General />
 {:else if route.name === "logs"}
   {#key route.slot}<Logs about={route.slot} />{/key}
+{:else if route.name === "server"}
+  <Server />
 {:else if route.name === "report"}
   <Report />
 {:else if route.name === "glossary"}

@@ -5,12 +5,16 @@
   import { asUiError } from "../backend/errors";
   import { ago } from "../lib/format";
   import { t } from "../lib/messages";
+  import { href } from "../lib/router";
   import { useApp } from "../model/app.svelte";
+  import ServiceStep from "../screens/server/ServiceStep.svelte";
 
   const app = useApp();
   const { node } = app;
   let doing = $state<"nothing" | "starting" | { failed: string }>("nothing");
   let stopped = $state<StopReason | null>(null);
+  /** On a server, only its service can start the node. */
+  let lacksService = $state(false);
   void app.backend.app?.stopReason().then(
     (reason) => (stopped = reason),
     () => (stopped = null),
@@ -34,16 +38,18 @@
   <div>
     <h2 id="not-connected-title">{stopped === null ? t("notConnected.title") : t("stayStopped.title")}</h2>
     {#if stopped === "export"}<p><strong>{t("stayStopped.export")}</strong></p>{/if}
+    {#if stopped === "server"}<p><strong>{t("stayStopped.server")}</strong></p>{/if}
     {#if stopped === "owner"}<p>{t("stayStopped.owner")}</p>{/if}
     <p>{t("notConnected.stake")}</p>
     {#if node.view !== null}
       <p class="muted">{t("notConnected.last", { ago: ago(node.view.at_ms, node.nowMs) })}</p>
     {/if}
     {#if app.backend.app === null}<p id="not-connected-why" class="muted">{t("notConnected.byHand")}</p>{/if}
+    {#if app.server.isUsed}<ServiceStep onfound={(service) => (lacksService = service !== "on")} />{/if}
     <div class="buttons">
       <Button
         kind="first"
-        disabled={app.backend.app === null || doing === "starting"}
+        disabled={app.backend.app === null || lacksService || doing === "starting"}
         describedby={app.backend.app === null ? "not-connected-why" : "not-connected-done"}
         onclick={start}
       >
@@ -66,6 +72,9 @@
         {t("report.open")}
       </Button>
     </div>
+    {#if app.server.isUsed || (app.server.shell !== null && stopped !== null)}
+      <p><a href={href({ name: "server" })}>{app.server.isUsed ? t("server.title") : t("server.connect")}</a></p>
+    {/if}
     <div id="not-connected-done" role="status">
       {#if typeof doing === "object"}<p>{doing.failed}</p>{/if}
     </div>

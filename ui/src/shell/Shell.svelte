@@ -15,6 +15,7 @@
   import DisclosureProposal from "../screens/disclosure/DisclosureProposal.svelte";
   import AwakeQuestion from "../screens/node/AwakeQuestion.svelte";
   import Screen from "../screens/Screen.svelte";
+  import ServerNotices from "../screens/server/ServerNotices.svelte";
   import { isFramed } from "../screens/setup/frame";
   import Frame from "../screens/setup/Frame.svelte";
   import { shownStep } from "../screens/setup/path";
@@ -139,7 +140,8 @@
       <Header />
     </div>
     <main class:indented={framed && !hasSteps && !node.hasClusters} bind:this={main} id="main" tabindex="-1">
-      {#if unreachable}<NotConnected />{/if}
+      <ServerNotices />
+      {#if unreachable && !app.server.isAway && router.route.name !== "server"}<NotConnected />{/if}
       <PageTabs />
       {#if framed}<Frame><Screen /></Frame>{:else}<Screen />{/if}
     </main>

@@ -99,7 +99,7 @@ export function sections(cluster: string | null, payer?: string): Section[] {
       label: t("nav.settings"),
       icon: Settings,
       pages: [
-        setting("node"),
+        { ...setting("node"), also: ["server"] },
         setting("clients"),
         setting("alerts"),
         setting("privacy"),

@@ -256,5 +256,6 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "cluster-leaving", at: "/", scenario: "leaving" },
   { name: "cluster-fees", at: "/", scenario: "fees" },
   { name: "manage-fees", at: "/manage", scenario: "fees", click: "text=Propose the same" },
+  { name: "server", at: "/server", scenario: "empty" },
   { name: "not-found", at: "/no/such/place" },
 ];

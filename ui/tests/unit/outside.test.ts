@@ -22,6 +22,7 @@ function appThat(opens: boolean | null): { app: App; opened: string[]; copied: s
   const shell: Partial<AppShell> = { openPage: open, showFile: open, openSettings: open };
   const app = {
     practice: null,
+    server: { isUsed: false },
     backend: { app: opens === null ? null : shell },
     copy: (text: string) => {
       copied.push(text);
@@ -108,4 +109,10 @@ test("checks and alerts about the computer lead to the settings of the system", 
     { code: "on_battery", minutes_left: 9 },
   ];
   expect(alerts.map(settingsAgainst)).toEqual(["clock", "storage", "sleep", null, "power"]);
+});
+
+test("an address of a server that does not open is not copied", async () => {
+  const { app, copied, shown } = appThat(false);
+  await follow(Object.assign(app, { server: { isUsed: true } }));
+  expect([copied, shown.length]).toEqual([[], 1]);
 });

@@ -27,6 +27,7 @@ const ROUTES: Record<Route["name"], true> = {
   drills: true,
   settings: true,
   about: true,
+  server: true,
   logs: true,
   report: true,
   glossary: true,

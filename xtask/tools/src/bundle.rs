@@ -23,7 +23,7 @@ const LICENSE: &str = "MIT OR Apache-2.0";
 const DEBIAN_NEEDS: [&str; 4] = ["libc6 (>= 2.36)", "libgcc-s1", "ca-certificates", "polkitd"];
 const FEDORA_NEEDS: [&str; 3] = ["glibc", "ca-certificates", "polkit"];
 /// Packages that only the app needs. A server leaves them out.
-const DEBIAN_RECOMMENDS: &str = "libgtk-3-0, libwebkit2gtk-4.1-0, pkexec";
+const DEBIAN_RECOMMENDS: &str = "libgtk-3-0, libwebkit2gtk-4.1-0, openssh-client, pkexec";
 const FEDORA_RECOMMENDS: [&str; 2] = ["gtk3", "webkit2gtk4.1"];
 
 /// File of a package.

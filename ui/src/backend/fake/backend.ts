@@ -35,6 +35,7 @@ import { difference } from "./difference";
 import { guided } from "./guide";
 import { history } from "./history";
 import { ACTS, type Act } from "./scenarios";
+import { fakeServer } from "./server";
 import { FakeCharters, monthlyReport } from "./charter";
 import { allowContact, announceAbsence, drill, restart } from "./absences";
 import { FakeChannels } from "./channels";
@@ -123,7 +124,9 @@ export class FakeBackend implements Backend {
           version: this.world.appVersion,
           log: "/home/sam/.local/state/hearth/hearth.log",
           practice: this.world.practice,
+          server: this.world.server,
         }),
+      server: fakeServer(world),
       startNode: () => {
         this.act("return");
         return Promise.resolve();

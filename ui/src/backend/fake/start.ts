@@ -26,6 +26,7 @@ export function startFake(asked: string, held: boolean): { backend: FakeBackend;
   const world = new World();
   // With a prefix, a scenario plays in a practice: `rehearsal:agreeing`.
   world.practice = (["rehearsal", "demo"] as const).find((kind) => asked.startsWith(`${kind}:`)) ?? null;
+  if (asked.startsWith("server:")) world.server = "sam@cupboard";
   const name = asked.slice(asked.indexOf(":") + 1);
   const scenario: Scenario = name in SCENARIOS ? (name as Scenario) : "calm";
   SCENARIOS[scenario](world);

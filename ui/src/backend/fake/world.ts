@@ -151,6 +151,7 @@ export class World {
   /** Version of the desktop app. */
   appVersion = "0.1.0";
   practice: PracticeKind | null = null;
+  server: string | null = null;
   restartNeeded = false;
   /** Settings that the command line overrides. */
   commandLine: string[] = [];

@@ -38,7 +38,7 @@
     bind:value={password}
   />
   <TextField kind="password" autocomplete="new-password" required label={t("backup.again")} bind:value={again} />
-  <TextField mono choose={NEW_FILE} label={t("backup.path")} hint={t("backup.pathHint")} bind:value={file} />
+  <TextField mono crosses choose={NEW_FILE} label={t("backup.path")} hint={t("backup.pathHint")} bind:value={file} />
   <div class="stack gap-2 sticks">
     <SubmitButton
       kind="first"

@@ -19,7 +19,14 @@
 </script>
 
 <Form>
-  <TextField mono choose={FOLDER} label={t("committee.folder")} hint={t("committee.folderHint")} bind:value={typed} />
+  <TextField
+    mono
+    crosses
+    choose={FOLDER}
+    label={t("committee.folder")}
+    hint={t("committee.folderHint")}
+    bind:value={typed}
+  />
   <SubmitButton
     kind="first"
     busy={model.busy}

@@ -43,6 +43,7 @@
     <p>{t("define.text")}</p>
     <TextField
       mono
+      crosses
       choose={{ what: "file" }}
       label={t("define.source")}
       hint={t("define.sourceHint")}

@@ -5,6 +5,7 @@
   import ShowFile from "../../components/ShowFile.svelte";
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
+  import { useApp } from "../../model/app.svelte";
 
   /** Fix for a failed check of this computer in the waiting room. For its reachability, the page has a card of its own. */
   let {
@@ -15,6 +16,7 @@
     /** Folder of the new cluster. */
     folder: string;
   } = $props();
+  const { server } = useApp();
 </script>
 
 {#if kind === "clock"}
@@ -23,7 +25,7 @@
 {:else if kind === "disk"}
   <OpenSettings settings="storage" />
 {:else if kind === "folder"}
-  <div><ShowFile folder path={folder} /></div>
+  {#if server.isUsed}<p class="number">{folder}</p>{:else}<div><ShowFile folder path={folder} /></div>{/if}
 {:else}
   <p><a href={href({ name: "about" })}>{t("readyCheck.update")}</a></p>
 {/if}

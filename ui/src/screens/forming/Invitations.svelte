@@ -98,7 +98,10 @@
   {#if needsFile || message !== undefined || checksOf(seat).length > 0}
     <div class="stack gap-2">
       <p><b>{t("seats.of", { number: numberOf(seat), name: seatName(seat, forming.me) })}</b></p>
-      {#if needsFile}<p class="small muted">{t("seats.assigned")} <ShowFile folder path={forming.folder} /></p>{/if}
+      {#if needsFile}<p class="small muted">
+          {t("seats.assigned")}
+          <ShowFile folder path={forming.folder} only="cluster-definition.json" />
+        </p>{/if}
       {#if message !== undefined}<CharonMessage {message} />{/if}
       {#each checksOf(seat) as { kind, detail } (kind)}
         <p class="small"><strong>✗ {checkWord(kind)}:</strong> {detail}</p>

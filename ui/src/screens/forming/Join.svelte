@@ -175,7 +175,14 @@
       {#if preview.error === null && text.trim() !== "" && !mayInvite(text)}<p role="status">
           {t("join.foreign")}
         </p>{/if}
-      <TextField mono choose={{ what: "file" }} label={t("join.file")} hint={t("join.fileHint")} bind:value={file} />
+      <TextField
+        mono
+        crosses
+        choose={{ what: "file" }}
+        label={t("join.file")}
+        hint={t("join.fileHint")}
+        bind:value={file}
+      />
       <p class="small">{t("join.other")} <a href={href({ name: "definition" })}>{t("definition.title")}</a></p>
     {/if}
   </div>

@@ -9,17 +9,20 @@
 <script lang="ts">
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
 
   /** Input fields for an existing backup. */
   let { path = $bindable(), passphrase = $bindable() }: { path: string; passphrase: string } = $props();
+  const { server } = useApp();
 </script>
 
 <TextField
   required
   mono
+  crosses
   choose={{ what: "file" }}
   label={t("testBackup.path")}
-  hint={t("testBackup.pathHint")}
+  hint={server.isUsed ? t("server.chooseHere") : t("testBackup.pathHint")}
   bind:value={path}
 />
 <TextField

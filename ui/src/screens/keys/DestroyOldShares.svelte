@@ -46,6 +46,7 @@
       <div><Button kind="first" onclick={onclose}>{t("dialog.close")}</Button></div>
     {:else}
       <p>{t("destroyShares.text")}</p>
+      {#if app.server.isUsed}<p>{t("server.oldBackups")}</p>{/if}
       {#if backups.length > 0}
         <p>{t("destroyShares.backups")}</p>
         <ul>

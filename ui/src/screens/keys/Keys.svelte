@@ -112,7 +112,7 @@
     {#if earlier.length > 0 && shown !== null}<OldKeyShares generations={earlier} cluster={shown} onchange={ask} />{/if}
     <Card quiet={pending !== null || earlier.length > 0}>
       <div class="stack gap-4">
-        <p>{custody(kept)}</p>
+        <p>{app.server.isUsed ? t("server.custody") : custody(kept)}</p>
         <Facts {facts} />
         <Table label={t("keys.title")} columns={[t("validator.name"), t("keys.share")]}>
           {#each kept.shares.slice(0, MAX_ROWS) as { validator, share } (validator)}

@@ -99,7 +99,7 @@
         {reply === null
           ? t("backup.saved", saved)
           : count("backup.done", reply.validators, { path: saved.path, size: bytes(reply.bytes) })}
-        <ShowFile path={saved.path} />
+        <ShowFile saved path={saved.path} />
       </p>
       <p><strong>{t("backup.keep")}</strong></p>
       <div class="stack gap-2 small muted">
@@ -123,7 +123,7 @@
         bind:value={passphrase}
       />
       <TextField kind="password" autocomplete="new-password" required label={t("backup.again")} bind:value={again} />
-      <TextField mono choose={newFile} label={t("backup.path")} hint={t("backup.pathHint")} bind:value={path} />
+      <TextField mono crosses choose={newFile} label={t("backup.path")} hint={t("backup.pathHint")} bind:value={path} />
       <ErrorCard
         error={ofOperator ? (madeKey.error ?? openedKey.error) : (made.error ?? explainLateness(opened.error))}
       />

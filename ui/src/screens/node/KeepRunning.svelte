@@ -7,11 +7,13 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Switch from "../../components/Switch.svelte";
   import { t } from "../../lib/messages";
+  import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import ServiceStep from "../server/ServiceStep.svelte";
   import KeepAwake from "./KeepAwake.svelte";
 
   /** Automatic start of the node, and sleep of its computer. */
-  const { backend } = useApp();
+  const { backend, server } = useApp();
   const { app } = backend;
   let service = $state<Service | null>(null);
   let atLogin = $state<boolean | null>(null);
@@ -56,7 +58,9 @@
     {#if app === null}
       <p class="muted">{t("running.noApp")}</p>
     {:else}
-      {#if service === "missing"}
+      {#if server.isUsed}
+        <ServiceStep />
+      {:else if service === "missing"}
         <div>
           <p><strong>{t("running.always")}</strong></p>
           <p class="muted">{t("alwaysOn.missing")}</p>
@@ -68,12 +72,15 @@
       {/if}
       {#if atLogin !== null}
         <Switch label={t("running.session")} on={atLogin} busy={doing !== "nothing"} onchange={setAtLogin}>
-          <p>{t("running.sessionText")}</p>
+          <p>{server.isUsed ? t("server.atLogin") : t("running.sessionText")}</p>
         </Switch>
       {/if}
       <p role="status">{doing === "asking" ? t("alwaysOn.asking") : ""}</p>
     {/if}
     <ErrorCard {error} />
     <KeepAwake />
+    {#if server.shell !== null}
+      <p><a href={href({ name: "server" })}>{server.isUsed ? t("server.title") : t("server.connect")}</a></p>
+    {/if}
   </div>
 </Card>

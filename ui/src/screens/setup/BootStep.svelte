@@ -8,6 +8,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
+  import ServiceStep from "../server/ServiceStep.svelte";
   import ComputerProblems from "./ComputerProblems.svelte";
   import Continue from "./Continue.svelte";
   import Later from "./Later.svelte";
@@ -52,6 +53,9 @@
   {:else if service === "on"}
     <p class="lead">{t("setup.bootOn")}</p>
     <div><Continue step="boot" /></div>
+  {:else if app.server.isUsed}
+    <ServiceStep onfound={(found) => (service = found)} />
+    <div class="buttons"><Later step="boot" /></div>
   {:else}
     {@const hasService = service !== "missing"}
     <p class="muted">{hasService ? t("setup.bootAsks") : t("running.sessionText")}</p>

@@ -49,6 +49,7 @@
 </script>
 
 <Question title={t("setup.phone")} sentence={t("setup.phoneText")}>
+  {#if app.server.isUsed}<p>{t("server.alerts")}</p>{/if}
   {#if working !== undefined && model.done !== "test"}
     <p class="lead">{t("setup.phoneOn", { channel: channelWord(working.kind) })}</p>
   {:else if isOther}

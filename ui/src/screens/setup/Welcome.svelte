@@ -14,7 +14,7 @@
   import StepList from "./StepList.svelte";
 
   /** Home of a node without a cluster: three ways to begin, or the steps of the cluster that it forms. */
-  const { committee, newCluster, node, router } = useApp();
+  const { committee, newCluster, node, router, server } = useApp();
   const id = $props.id();
   const setup = $derived(setupOf(node.view));
   const isPractice = $derived(node.view?.node.practice === true);
@@ -47,6 +47,12 @@
           <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a>
           {#if !isPractice}<a href={href({ name: "move-in" })}>{t("importCharon.title")}</a>{/if}
         </p>
+        {#if server.shell !== null}
+          <p class="muted">
+            {t("server.where", { name: server.name ?? t("computer.local") })}
+            <a href={href({ name: "server" })}>{server.isUsed ? t("server.title") : t("server.connect")}</a>
+          </p>
+        {/if}
       </div>
       <Homes />
     </div>

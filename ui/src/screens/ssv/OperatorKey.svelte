@@ -8,7 +8,8 @@
 
   /** Makes or imports the key of an operator. */
   let { onsaved }: { onsaved: (remaining: string[]) => void } = $props();
-  const query = new Query(useApp().backend, "ssv_operator");
+  const { backend, server } = useApp();
+  const query = new Query(backend, "ssv_operator");
   let way = $state<"create" | "import">("create");
   let file = $state("");
   let password = $state("");
@@ -54,8 +55,10 @@
     <TextField
       required
       mono
+      crosses
       choose={imports ? { what: "file" } : { what: "new_file", name: "encrypted_private_key.json" }}
       label={imports ? t("ssvSeat.keyFile") : t("ssvSeat.backupFile")}
+      hint={imports && server.isUsed ? t("server.keyHint") : null}
       bind:value={file}
     />
     <TextField required kind="password" label={t("ssvSeat.password")} bind:value={password} />

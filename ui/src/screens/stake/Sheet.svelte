@@ -18,6 +18,7 @@
     test,
     pays,
     hidesAddresses = false,
+    risks = [],
   }: {
     explanation: Explanation;
     network: string;
@@ -26,6 +27,8 @@
     pays: boolean;
     /** Whether the payer must take the withdrawal address from a wallet. */
     hidesAddresses?: boolean;
+    /** Warnings of the app, which the node cannot leave out. */
+    risks?: readonly string[];
   } = $props();
   const { practice } = useApp();
   const id = $props.id();
@@ -86,7 +89,7 @@
     </dl>
   {/if}
 </section>
-<Warnings {warnings} />
+<Warnings warnings={[...risks, ...warnings]} />
 {#if pays}<RealMoney {test} />{/if}
 {#if sheet !== undefined && sheet.background.length > 0}
   <Disclosure title={t("sheet.background")}>

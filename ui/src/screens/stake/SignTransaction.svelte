@@ -32,7 +32,7 @@
     onleave?: (left: boolean) => void;
   } = $props();
   type Way = "browser" | "safe" | "values";
-  const { backend, practice } = useApp();
+  const { backend, practice, server } = useApp();
   let stage = $state<"choosing" | "saving" | Way | "unknown" | "sent">("choosing");
   let path = $state<string | null>(null);
   let error = $state.raw<UiError | null>(null);
@@ -73,7 +73,8 @@
     backend.cancelSigning().catch((thrown: unknown) => (error = asUiError(thrown)));
   }
   onMount(() => {
-    if (direct && ways[0] === "browser") void leave("browser");
+    // A server has written the sheet, so the owner first reads what the app has decoded.
+    if (direct && !server.isUsed && ways[0] === "browser") void leave("browser");
   });
   onDestroy(() => {
     if (stage === "browser") cancel();
@@ -83,6 +84,7 @@
 <div class="stack">
   {#if practice === null && stage !== "sent"}
     <p class="decoded">{t("sign.decoded", { title: transaction.title })}</p>
+    {#if server.isUsed}<p><strong>{t("server.compare")}</strong></p>{/if}
   {/if}
   {#if practice !== null && stage !== "sent"}
     <div>
@@ -105,7 +107,7 @@
       <TransactionValues {transaction} copies />
       {#if path === null}<div><Button small onclick={() => void savePlain()}>{t("sign.savePlain")}</Button></div>{/if}
     {/if}
-    {#if path !== null}<p><span class="number">{path}</span> <ShowFile {path} /></p>{/if}
+    {#if path !== null}<p><span class="number">{path}</span> <ShowFile saved {path} /></p>{/if}
     {#if !onlyBrowser && (stage === "browser" || stage === "safe")}
       <Disclosure title={t("sign.compare")} open={stage === "browser"}>
         <TransactionValues {transaction} />

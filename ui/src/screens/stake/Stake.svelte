@@ -135,7 +135,10 @@
           <Button small onclick={() => void saveSheet(reply)}>{t("stake.sheet")}</Button>
           <p class="small muted">{t("stake.sheetText")}</p>
         </div>
-        {#if sheet !== null}<p role="status">{t("stake.sheetSaved", { path: sheet })} <ShowFile path={sheet} /></p>{/if}
+        {#if sheet !== null}<p role="status">
+            {t("stake.sheetSaved", { path: sheet })}
+            <ShowFile saved path={sheet} />
+          </p>{/if}
         <ErrorCard error={sheetError} />
       </div>
     </Card>

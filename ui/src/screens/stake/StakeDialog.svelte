@@ -49,7 +49,7 @@
   } = $props();
   /** Time for which a checked transaction waits for the choice of a way. */
   const FRESH_MS = 300_000;
-  const { backend, clock, node, toasts, validators } = useApp();
+  const { backend, clock, node, server, toasts, validators } = useApp();
   const order = new StakeOrder(backend, ({ message, remedy }) => {
     toasts.show(`${message} ${remedy}`);
   });
@@ -148,6 +148,7 @@
         test={node.view?.network?.test ?? false}
         pays={pays || kind === "move"}
         hidesAddresses={bySender}
+        risks={server.isUsed && (pays || kind === "move") ? [t(pays ? "server.risk" : "server.moveRisk")] : []}
       />
       <SheetButtons
         ways={fileFor !== null ? "file" : bySender ? "browser" : pays ? "choice" : "any"}

@@ -1,0 +1,173 @@
+//! Commands of the page for a node on a server. None of them reaches the node or the service of this computer.
+
+use std::path::{Path, PathBuf};
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::logs::{LogsReply, LogsRequest};
+use hearth_remote::{Access, Download, ServerFacts, Task, pack};
+use hearth_text::text;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use tauri::{AppHandle, Manager};
+
+use super::{Server, publish};
+use crate::file_dialog::{Wanted, choose};
+use crate::opener::reveal;
+use crate::report::CollectedReport;
+use crate::wallet::{LONGEST_NAME, WalletHandle, file_name, parse};
+use crate::web_page::open_page;
+
+#[derive(Deserialize)]
+struct CopyRequest {
+    path: String,
+    folder: bool,
+}
+
+#[derive(Deserialize, Serialize)]
+struct Report {
+    files: Vec<ReportFile>,
+}
+
+#[derive(Deserialize, Serialize)]
+struct ReportFile {
+    name: String,
+    text: String,
+}
+
+impl Server {
+    pub(crate) async fn answer(
+        &self,
+        app: &AppHandle,
+        command: &str,
+        request: Value,
+    ) -> Result<Value, UiError> {
+        match command {
+            "app_start_node" => self.task_or::<()>(Task::Start, text!("remote.startByHand")).await?,
+            "app_stop_reason" => return Ok(json!(self.facts().await?.stop_reason)),
+            "app_always_on" => return Ok(json!(self.facts().await?.service)),
+            "app_stopped_log" => {
+                let request: LogsRequest = parse(request)?;
+                let all: LogsReply = self.task_or(Task::Log, text!("remote.logByHand")).await?;
+                return Ok(json!(request.answer(&all.lines)));
+            }
+            "app_collect_report" => return self.collect_report(app).await,
+            "app_save_report" => {
+                self.files.chosen(&request, "path", Access::Create)?;
+                app.state::<CollectedReport>().save(&request)?;
+            }
+            "app_open_page" => open_page(&self.endpoint(), &request).await?,
+            "app_choose" => return self.choose(app, request).await,
+            "app_show_file" => {
+                reveal(&self.files.chosen(&request, "path", Access::Show)?.to_string_lossy()).await?
+            }
+            "app_save_copy" => return self.save_copy(app, parse(request)?).await,
+            "app_unfinished_downloads" => {
+                return Ok(json!(self.files.unfinished(&self.link.session()?).await?));
+            }
+            "app_finish_download" => return self.finish(app, parse(request)?).await,
+            "app_discard_download" => self.files.discard(&self.link.session()?, parse(request)?).await?,
+            _ => {
+                let reply = self.files.call(&self.link.session()?, command, request.clone()).await;
+                if reply.as_ref().is_err_and(|error| error.code == ErrorCode::Unwritable) {
+                    // The page then looks for an unfinished download.
+                    publish(app);
+                }
+                let reply = reply?;
+                self.named.note(command, &reply);
+                return app.state::<WalletHandle>().review(command, request, reply);
+            }
+        }
+        Ok(Value::Null)
+    }
+
+    /// Lets the file manager show a file that the app has saved.
+    pub(crate) fn note_saved(&self, path: &str) {
+        self.files.allow(Path::new(path), Access::Show);
+    }
+
+    async fn facts(&self) -> Result<ServerFacts, UiError> {
+        self.link.session()?.task(Task::Facts).await
+    }
+
+    /// `remedy` has the command that does the same on the server.
+    async fn task_or<T: DeserializeOwned>(&self, task: Task, remedy: String) -> Result<T, UiError> {
+        let done = self.link.session()?.task(task).await;
+        done.map_err(|error| UiError { message: text!("remote.taskFailed"), remedy, ..error })
+    }
+
+    /// The app packs the report, so that it has only the texts that the owner can read.
+    async fn collect_report(&self, app: &AppHandle) -> Result<Value, UiError> {
+        let mut report: Report = self.link.session()?.task(Task::Report).await?;
+        for ReportFile { name, .. } in &mut report.files {
+            let ending = [".json", ".toml"].into_iter().find(|ending| name.ends_with(ending));
+            *name = file_name(name, ending.unwrap_or(".txt"));
+        }
+        let files = report.files.iter().map(|file| (file.name.clone(), file.text.clone().into_bytes()));
+        let kept = pack(files.collect()).and_then(|archive| app.state::<CollectedReport>().keep(&archive));
+        kept.map_err(|error| UiError::because(ErrorCode::Unwritable, error))?;
+        Ok(json!(report))
+    }
+
+    async fn choose(&self, app: &AppHandle, request: Value) -> Result<Value, UiError> {
+        let access = match parse(request.clone())? {
+            Wanted::File => Access::Read,
+            Wanted::Folder => Access::Fill,
+            Wanted::NewFile { name } if is_plain(&name) => Access::Create,
+            Wanted::NewFile { .. } => return Err(UiError::new(ErrorCode::BadRequest, None)),
+        };
+        let chosen = choose(app, request).await?;
+        if let Some(path) = chosen.as_str() {
+            self.files.allow(Path::new(path), access);
+        }
+        Ok(chosen)
+    }
+
+    async fn save_copy(
+        &self,
+        app: &AppHandle,
+        CopyRequest { path, folder }: CopyRequest,
+    ) -> Result<Value, UiError> {
+        // The node names only the folder of a definition.
+        let named = path.strip_suffix("/cluster-definition.json").unwrap_or(&path);
+        if !self.named.contains(named) {
+            return Err(UiError::because(ErrorCode::BadRequest, text!("opener.unknownFile")));
+        }
+        let name =
+            file_name(path.rsplit('/').next().unwrap_or_default(), if folder { ".zip" } else { ".json" });
+        let Some(to) = choose_new(app, &name).await? else { return Ok(Value::Null) };
+        self.files.save_copy(&self.link.session()?, &path, &to).await?;
+        Ok(json!(to))
+    }
+
+    async fn finish(&self, app: &AppHandle, download: Download) -> Result<Value, UiError> {
+        let Some(to) = choose_new(app, download.kind.name()).await? else { return Ok(Value::Null) };
+        self.files.finish(&self.link.session()?, download, &to).await?;
+        Ok(json!(to))
+    }
+}
+
+async fn choose_new(app: &AppHandle, name: &str) -> Result<Option<PathBuf>, UiError> {
+    Ok(choose(app, json!({ "what": "new_file", "name": name })).await?.as_str().map(PathBuf::from))
+}
+
+/// The page can put a text of the server into a proposed name.
+fn is_plain(name: &str) -> bool {
+    name.len() <= LONGEST_NAME
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // Shows: hostile-server
+    #[test]
+    fn proposed_name_keeps_its_folder_and_its_ending() {
+        let seats = ["2", "/../a", "a.bat\0", &"a".repeat(250)];
+        assert_eq!(
+            seats.map(|seat| is_plain(&format!("seat-{seat}.hearthinvite"))),
+            [true, false, false, false]
+        );
+    }
+}

@@ -1,0 +1,67 @@
+//! The app shows one node. So that of this computer must not run unseen next to a server's.
+
+use hearth_api::client::Client;
+use hearth_api::commands::{FormingRequest, StatusRequest, StopRequest};
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::message::Role;
+use hearth_api::view::NodeView;
+use hearth_text::text;
+
+use crate::launch::Launcher;
+
+/// Returns the node if it runs without work, and `None` if its owner has stopped it.
+pub(super) async fn check(launcher: &Launcher) -> Result<Option<Client>, UiError> {
+    match Client::connect(launcher.folder(), Role::Window).await {
+        Ok(mut node) => {
+            let view = node.status(StatusRequest {}).await?;
+            if is_unused(&view) && node.forming(FormingRequest::default()).await?.forming.is_none() {
+                return Ok(Some(node));
+            }
+        }
+        Err(error) => {
+            if error.code == ErrorCode::NotRunning && launcher.stop_reason().await.is_some() {
+                return Ok(None);
+            }
+        }
+    }
+    Err(UiError {
+        message: text!("remote.localNode.message"),
+        remedy: text!("remote.localNode.remedy"),
+        ..UiError::new(ErrorCode::NotAllowed, None)
+    })
+}
+
+/// Stops a node without work. Only the owner stops any other.
+pub(super) async fn stop(launcher: &Launcher) -> Result<(), UiError> {
+    if let Some(mut node) = check(launcher).await? {
+        node.stop(StopRequest { confirmed: true }).await?;
+    }
+    Ok(())
+}
+
+fn is_unused(NodeView { node, clusters, left_out, .. }: &NodeView) -> bool {
+    // A node has no tasks until it has opened its clusters.
+    node.tasks.is_some()
+        && clusters.is_empty()
+        && left_out.is_empty()
+        && node.ssv_operator.is_none()
+        && node.clients.is_none()
+        && node.paid_fees.is_empty()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn node_that_starts_or_has_crashed_may_have_keys() {
+        let mut view = NodeView::default();
+        assert!(!is_unused(&view));
+        view.node.tasks = Some(Vec::new());
+        assert!(is_unused(&view));
+
+        let home = tempfile::tempdir().unwrap();
+        let crashed = Launcher::new(home.path().join("absent"), home.path().into());
+        assert_eq!(check(&crashed).await.unwrap_err().code, ErrorCode::NotAllowed);
+    }
+}

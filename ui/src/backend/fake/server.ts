@@ -1,0 +1,30 @@
+import type { Download, Phase, ServerShell } from "../server";
+import type { World } from "./world";
+
+/** A server that asks for a password and has no Hearth. One that runs the node has a backup that waits. */
+export function fakeServer(world: World): ServerShell {
+  let report: ((phase: Phase | null) => void) | null = null;
+  let waiting: Download[] = [{ kind: "backup", id: 7 }];
+  const take = (): Promise<string> => {
+    waiting = [];
+    return Promise.resolve("/home/sam/hearth.hearthbackup");
+  };
+  return {
+    follow(onPhase) {
+      report = onPhase;
+      onPhase(world.server === null ? null : { kind: "connected" });
+      return () => (report = null);
+    },
+    order({ action }) {
+      if (action === "connect" || action === "sign_in")
+        report?.({ kind: "asking", id: 1, prompt: { kind: "secret", text: "sam@cupboard's password:" } });
+      else
+        report?.({ kind: "failed", problem: { kind: action === "answer" ? "no_hearth" : "signed_out", details: "" } });
+      return Promise.resolve();
+    },
+    saveCopy: () => Promise.resolve("/home/sam/copy.json"),
+    unfinished: () => Promise.resolve(waiting),
+    finish: take,
+    discard: take,
+  };
+}

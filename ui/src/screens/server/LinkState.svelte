@@ -1,0 +1,30 @@
+<script lang="ts">
+  import Button from "../../components/Button.svelte";
+  import RawDetails from "../../components/RawDetails.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import Command from "./Command.svelte";
+
+  /** State of the login, with the remedy for a failure. */
+  const { server } = useApp();
+  const { phase } = $derived(server);
+</script>
+
+<div class="stack gap-2" role="status">
+  {#if phase?.kind === "failed"}
+    {@const { kind, details } = phase.problem}
+    <p><strong>{t(`server.problem.${kind}`)}</strong> {t(`server.remedy.${kind}`)}</p>
+    {#if kind === "no_hearth" || kind === "old_hearth"}<Command name="install" />{/if}
+    {#if details !== ""}<RawDetails text={details} />{/if}
+    {#if server.isUsed}
+      {#if kind === "unreachable"}<p>{t("server.retries")}</p>{/if}
+      <div>
+        <Button onclick={() => void server.order({ action: "sign_in" })}>
+          {kind === "signed_out" || kind === "refused" ? t("server.signIn") : t("server.checkAgain")}
+        </Button>
+      </div>
+    {/if}
+  {:else if phase !== null}
+    <p>{t(`server.phase.${phase.kind}`)}</p>
+  {/if}
+</div>

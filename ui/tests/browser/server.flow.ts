@@ -1,0 +1,40 @@
+import { describe, expect, test } from "vitest";
+
+import { press } from "./setup";
+import { within } from "./window";
+
+describe("an owner with a server", () => {
+  test("answers a prompt, and gets the missing step as a command", () =>
+    within({ scenario: "empty" }, async ({ page }) => {
+      await page.click("text=Connect to my server");
+      await page.getByLabel("Server", { exact: true }).fill("sam@cupboard");
+      await page.keyboard.press("Enter");
+      await page.getByLabel("Your answer").fill("secret");
+      await page.keyboard.press("Enter");
+      await page.getByText("sudo apt install").waitFor();
+      await press(page, "Check again");
+      expect(await page.getByLabel("Your answer").inputValue()).toBe("");
+      await page.keyboard.press("Escape");
+      await page.getByText("You are not signed in.").waitFor();
+    }));
+
+  test("types paths of the server, chooses backups here, and saves one that waits", () =>
+    within({ scenario: "server:empty", at: "/move-in" }, async (window) => {
+      const { page } = window;
+      const dialogs = page.getByRole("button", { name: /^Choose/ });
+      await page.getByText("(on sam@cupboard)").first().waitFor();
+      expect(await dialogs.count()).toBe(0);
+      expect(await page.innerText("main")).toContain("encrypted for your server");
+
+      await window.open({ scenario: "server:empty", at: "/bring-back" });
+      await dialogs.waitFor();
+      await press(page, "Save it");
+      await page.getByText("has not reached this computer").waitFor({ state: "detached" });
+    }));
+
+  test("reads on the sheet of a deposit what a hostile server can take", () =>
+    within({ scenario: "server:deposit-ready", at: "/deposit" }, async ({ page }) => {
+      await press(page, "Deposit with your wallet");
+      await page.getByText("Someone who controls your server can take this whole amount").waitFor();
+    }));
+});
