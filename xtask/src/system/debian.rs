@@ -17,7 +17,7 @@ const RETRY: Duration = Duration::from_secs(1);
 /// Running system. It shuts down when this is dropped.
 pub(super) struct Debian {
     script: Child,
-    control: PathBuf,
+    pub(super) folder: PathBuf,
     /// Folder with the same path inside and outside.
     packages: PathBuf,
 }
@@ -27,7 +27,7 @@ impl Debian {
         let mut command = Command::new(script);
         command.arg("--dir").arg(folder).arg("--bind").arg(packages).stdout(Stdio::piped());
         let script = command.spawn().with_context(|| format!("cannot start {}", script.display()))?;
-        Ok(Self { script, control: folder.join("ctl"), packages: packages.canonicalize()? })
+        Ok(Self { script, folder: folder.to_owned(), packages: packages.canonicalize()? })
     }
 
     pub(super) fn wait_for_boot(&mut self) -> Result<()> {
@@ -85,7 +85,7 @@ impl Debian {
     }
 
     fn control(&self, arguments: &[&str]) -> Result<String> {
-        output_of(Command::new(&self.control).args(arguments))
+        output_of(Command::new(self.folder.join("ctl")).args(arguments))
     }
 }
 

@@ -4,18 +4,22 @@
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
+use xtask::compile;
+use xtask::steps::sibling;
 
 use super::debian::Debian;
+use super::output_of;
 
 pub(super) const PACKAGE: &str = "hearth.deb";
 pub(super) const OLD_PACKAGE: &str = "hearth-old.deb";
 
 type Step = fn(&Debian) -> Result<()>;
 
-pub(super) const STEPS: [(&str, Step); 9] = [
+pub(super) const STEPS: [(&str, Step); 10] = [
     ("A server installs the package without a desktop", install),
     ("Without the service, a check fails, and a client saves its data at a shutdown", without_service),
     ("The service outlives a sign-out and a reboot", always_on),
+    ("A laptop stops and starts the service through ssh, and returns after a reboot", laptop),
     ("A stop outlives a reboot, and only the owner lifts it", stop),
     ("An export outlives a late home folder and the retries of systemd", late_home),
     ("A failing service shows its error", failing_service),
@@ -74,6 +78,16 @@ fn always_on(debian: &Debian) -> Result<()> {
     ensure!(service_node(debian)? == node, "the sign-out ended the node");
 
     debian.reboot()?;
+    service_node(debian).map(drop)
+}
+
+fn laptop(debian: &Debian) -> Result<()> {
+    debian.install(&["openssh-server"])?;
+    debian.root("systemctl start ssh")?;
+    output_of(&mut compile::hearth())?;
+    let mut test = compile::development("test", ["hearth-tests"]);
+    test.args(["--test", "remote", "--", "--ignored", "booted::"]);
+    output_of(test.env("HEARTH_PROGRAM", sibling("hearth")?).env("HEARTH_BOOTED_SYSTEM", &debian.folder))?;
     service_node(debian).map(drop)
 }
 
