@@ -83,6 +83,7 @@ impl Practice {
             }
             _ if command.starts_with("app_") || asks_for_deposit_file(&request) => return Err(refused()),
             _ => {
+                self.wallet.note(command, &request);
                 let reply = ask(folder, command, self.files.confine(request.clone(), folder)).await?;
                 self.named_files.note(command, &reply);
                 self.wallet.review(command, request, reply)?

@@ -120,6 +120,7 @@ async fn answer_locally(app: &AppHandle, command: &str, request: Value) -> Resul
         "app_open_settings" => open_settings(request).await?,
         "app_show_file" => show_file(&request, &app.state::<NamedFiles>()).await?,
         _ => {
+            app.state::<WalletHandle>().note(command, &request);
             let reply = ask(folder, command, request.clone()).await?;
             app.state::<NamedFiles>().note(command, &reply);
             return app.state::<WalletHandle>().review(command, request, reply);

@@ -7,10 +7,12 @@ use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use hearth_api::commands::{CommitteeRequest, SsvOperatorRequest, SsvStartRequest};
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::ssv::{SsvTask, SsvTaskKind};
 use hearth_api::wallet::{Transaction, WalletResult};
 use hearth_text::text;
-use hearth_wallet::{Call, FileForm, Reviewed, WalletPage, review, write_new};
+use hearth_wallet::{Call, FileForm, Order, Reviewed, WalletPage, review, write_new};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -42,15 +44,70 @@ pub(crate) struct SaveTextRequest {
 #[derive(Debug, Default)]
 pub(crate) struct WalletHandle {
     prepared: Mutex<VecDeque<Reviewed>>,
+    /// Change that the latest task for SSV Network prepares. Its transaction comes with a later reply.
+    task: Mutex<Option<Order>>,
     /// Dropping it ends the page. It is closed if the page has ended.
     page: Mutex<Option<oneshot::Sender<()>>>,
 }
 
 impl WalletHandle {
+    /// Notes a request before the node gets it, because the node chooses the order of its replies.
+    pub(crate) fn note(&self, command: &str, request: &Value) {
+        if command == "ssv_start" {
+            *lock(&self.task) = match SsvStartRequest::deserialize(request).map(|request| request.task) {
+                Ok(SsvTask::Prepare { subject, operators, change, .. }) => {
+                    Some(Order::Validators { subject, operators, change })
+                }
+                _ => None,
+            };
+        }
+    }
+
     /// Decodes and keeps the transactions in a reply of the node. Returns the reply for the window.
-    pub(crate) fn review(&self, command: &str, request: Value, mut reply: Value) -> Result<Value, UiError> {
-        let order = if command == "prepare_stake" { Some(parse(request)?) } else { None };
-        let found = review(&mut reply, order.as_ref()).map_err(|reason| UiError {
+    pub(crate) fn review(&self, command: &str, request: Value, reply: Value) -> Result<Value, UiError> {
+        let order = match command {
+            "ssv" | "ssv_start" | "ssv_stop" | "ssv_follow" => return self.review_tasks(reply),
+            "prepare_stake" => Order::Stake(parse(request)?),
+            "ssv_operator" => match parse(request) {
+                Ok(SsvOperatorRequest::Prepare { change }) => Order::Operator(change),
+                _ => Order::Nothing,
+            },
+            // The window names days for a registration, and for no other step.
+            "committee" => match parse(request) {
+                Ok(CommitteeRequest::Prepare { days: Some(_) }) => Order::Registration(Vec::new()),
+                Ok(CommitteeRequest::Prepare { days: None }) => Order::FreeStep,
+                _ => Order::Nothing,
+            },
+            _ => Order::Nothing,
+        };
+        self.keep(reply, &order)
+    }
+
+    /// An honest node also keeps the change of an earlier window. So one that was not asked for is left out, and the
+    /// other results stay readable.
+    fn review_tasks(&self, mut reply: Value) -> Result<Value, UiError> {
+        let prepared = reply.as_object_mut().and_then(|fields| fields.remove("prepared"));
+        let shown =
+            reply.pointer("/checked/shares/operators").and_then(|numbers| Vec::deserialize(numbers).ok());
+        let mut reply = self.keep(
+            reply,
+            &shown.filter(|numbers| !numbers.is_empty()).map_or(Order::Nothing, Order::Registration),
+        )?;
+        let order = lock(&self.task).clone();
+        if let (Some(prepared), Some(order), Some(fields)) = (prepared, order, reply.as_object_mut()) {
+            match self.keep(prepared, &order) {
+                Ok(prepared) => fields.insert("prepared".into(), prepared),
+                Err(error) => fields.insert(
+                    "failed".into(),
+                    json!({ "task": SsvTaskKind::Watch, "error": error, "retry_ms": null }),
+                ),
+            };
+        }
+        Ok(reply)
+    }
+
+    fn keep(&self, mut reply: Value, order: &Order) -> Result<Value, UiError> {
+        let found = review(&mut reply, order).map_err(|reason| UiError {
             message: text!("wallet.refused.message", reason),
             remedy: text!("wallet.refused.remedy"),
             ..UiError::new(ErrorCode::NotAllowed, None)
@@ -192,6 +249,30 @@ pub(crate) mod tests {
     fn window_gets_no_refused_transaction() {
         let refused = prepare(&handle(), "32000000000000000000").unwrap_err();
         assert!(refused.message.contains("more ETH than its call needs"), "{refused}");
+    }
+
+    #[test]
+    fn change_of_a_task_reaches_the_window_only_after_its_request() {
+        let account = "02".repeat(20);
+        let parts = vec![DataPart { digits: format!("dbcdc2cc{account:0>64}"), meaning: String::new() }];
+        let call =
+            Transaction { to: format!("0x{account}"), value_wei: "0".into(), parts, ..Transaction::default() };
+        let reply = json!({ "prepared": { "transaction": call } });
+        let handle = WalletHandle::default();
+        assert_eq!(handle.review("ssv", json!({}), reply.clone()).unwrap(), json!({}));
+
+        for (change, field) in [
+            (json!({ "kind": "fee_recipient", "address": call.to }), "prepared"),
+            (json!({ "kind": "withdraw" }), "failed"),
+        ] {
+            let task =
+                json!({ "kind": "prepare", "subject": "ab".repeat(48), "operators": [], "change": change });
+            handle.note("ssv_start", &json!({ "network": "hoodi", "task": task }));
+            let shown = handle.review("ssv", json!({}), reply.clone()).unwrap();
+            assert_eq!(Vec::from_iter(shown.as_object().unwrap().keys()), [field], "{shown}");
+        }
+        assert!(handle.review("committee", json!({ "action": "prepare", "days": 30 }), reply.clone()).is_err());
+        assert!(handle.review("status", json!({}), reply).is_err());
     }
 
     fn no_browser(_file: PathBuf) -> Ready<Result<(), UiError>> {

@@ -68,6 +68,7 @@ impl Server {
             "app_finish_download" => return self.finish(app, parse(request)?).await,
             "app_discard_download" => self.files.discard(&self.link.session()?, parse(request)?).await?,
             _ => {
+                app.state::<WalletHandle>().note(command, &request);
                 let reply = self.files.call(&self.link.session()?, command, request.clone()).await;
                 if reply.as_ref().is_err_and(|error| error.code == ErrorCode::Unwritable) {
                     // The page then looks for an unfinished download.

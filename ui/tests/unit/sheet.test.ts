@@ -2,7 +2,7 @@ import { render } from "@testing-library/svelte";
 import { expect, test, vi } from "vitest";
 
 import { registrationOf } from "../../src/backend/fake/ssv";
-import { isAsRead, type Explanation } from "../../src/screens/stake/sheet";
+import { allowsChain, isAsRead, type Explanation } from "../../src/screens/stake/sheet";
 import Sheet from "../../src/screens/stake/Sheet.svelte";
 
 vi.mock("../../src/model/app.svelte", () => ({ useApp: () => ({ practice: null }) }));
@@ -32,4 +32,15 @@ test("a transaction that differs from its quote needs another confirmation", () 
   for (const change of [{ amount: "1 ETH" }, { warnings: ["New"] }, { to: sheet.from }, { from: sheet.to }])
     expect(isAsRead(sheet, { ...sheet, ...change })).toBe(false);
   expect(isAsRead(sheet, undefined)).toBe(false);
+});
+
+test("a sheet allows only its own network, and no real money as test money", () => {
+  const chains = (network: string, test: boolean) =>
+    [1, 560_048, 5_000].filter((chain) => allowsChain({ network, test, sheet, byServer: true }, chain));
+  expect(chains("hoodi", true)).toEqual([560_048]);
+  expect(chains("mainnet", false)).toEqual([1]);
+  expect(chains("mainnet", true)).toEqual([]);
+  expect(chains("devnet", true)).toEqual([560_048, 5_000]);
+  for (const byServer of [false, true])
+    expect(allowsChain({ network: "mainnet", test: false, sheet: undefined, byServer }, 1)).toBe(!byServer);
 });

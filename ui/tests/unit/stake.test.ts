@@ -120,10 +120,42 @@ test.each<[string, (order: StakeOrder, prepared: Promise<void>) => Promise<void>
     if (command === "report_stake") reports.push(request.result.kind);
     return Promise.resolve(reply);
   };
-  const order = new StakeOrder({ call } as unknown as Backend, ({ message }) => reports.push(message));
+  const order = new StakeOrder(
+    { call } as unknown as Backend,
+    ({ message }) => reports.push(message),
+    () => true,
+  );
   await act(
     order,
     order.confirm({ request: { kind: "compound", validator: "1", amount: null, target: null, anyway: false }, reply }),
   );
   expect(reports).toEqual(expected);
 });
+
+test.each([
+  ["deposit", "1 ETH", "0xc0", 5, true],
+  ["deposit", "2000 ETH", "0xc0", 5, false],
+  ["deposit", "1 ETH", "0x66", 5, false],
+  ["deposit", "1 ETH", "0xc0", 1, false],
+  ["force_exit", "1.0001 ETH", "0xc0", 5, true],
+] as const)(
+  "after a sheet of 1 ETH, %s of %s to %s on chain %i passes: %s",
+  async (kind, amount, address, chain, passes) => {
+    const replies = [
+      { sheet: { amount: "1 ETH", to: { address: "0xc0" } } },
+      { sheet: { amount, to: { address } }, request: 1, transaction: { chain_id: chain } },
+    ];
+    const commands: string[] = [];
+    const call = (command: string) => Promise.resolve(replies[commands.push(command) - 1]);
+    const order = new StakeOrder(
+      { call } as unknown as Backend,
+      () => undefined,
+      (id) => id === 5,
+    );
+    await order.explain({ kind, validator: "7", amount: null, target: null, anyway: false });
+    if (order.step.kind === "explained") await order.confirm(order.step);
+    expect([order.step.kind, order.error?.code, commands[2]]).toEqual(
+      passes ? ["signing", undefined, undefined] : ["explained", "not_allowed", "report_stake"],
+    );
+  },
+);

@@ -14,6 +14,7 @@ use hearth_api::wallet::DataPart;
 use hearth_text::{capitalized, text};
 use hearth_types::{ExecutionAddress, ValidatorPubkey};
 
+pub(crate) use self::ssv::{BLOCKS_A_YEAR, SsvCall};
 use crate::call::Call;
 use crate::error::WalletError;
 
@@ -25,7 +26,7 @@ const SELECTOR_BYTES: usize = 4;
 const FOREIGN_CHAINS: [u64; 11] = [10, 56, 130, 137, 324, 8_453, 42_161, 43_114, 59_144, 81_457, 534_352];
 
 /// Effect of a call.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) enum Effect {
     Deposit {
         validator: ValidatorPubkey,
@@ -42,7 +43,7 @@ pub(crate) enum Effect {
         target: ValidatorPubkey,
     },
     /// A call of SSV Network's contract.
-    Ssv,
+    Ssv(SsvCall),
 }
 
 /// Call that Hearth knows.
@@ -55,11 +56,11 @@ pub(crate) struct Decoded {
 
 impl Effect {
     /// Validator that gets stake. Only the chain shows who owns it.
-    pub(crate) fn receiver(self) -> Option<ValidatorPubkey> {
-        match self {
+    pub(crate) fn receiver(&self) -> Option<ValidatorPubkey> {
+        match *self {
             Self::Deposit { validator, .. } => Some(validator),
             Self::Consolidation { validator, target } if validator != target => Some(target),
-            Self::Withdrawal { .. } | Self::Consolidation { .. } | Self::Ssv => None,
+            Self::Withdrawal { .. } | Self::Consolidation { .. } | Self::Ssv(_) => None,
         }
     }
 }

@@ -1,16 +1,18 @@
 //! Checks the transactions in a reply of a node, which may be hostile, before the owner sees them.
 
+use hearth_api::earnings::Coin;
 use hearth_api::payment::AddressProof;
-use hearth_api::stake::{PrepareStakeRequest, StakeKind};
+use hearth_api::sheet::{TransactionSheet, rounded_ether};
 use hearth_api::wallet::Transaction;
-use hearth_types::typed::{PayeeAddress, checksum_address};
-use hearth_types::{ExecutionAddress, ValidatorPubkey};
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::call::Call;
-use crate::decode::{Decoded, Effect, WEI_PER_GWEI, decode, require};
+use crate::decode::{Decoded, Effect, SsvCall, decode, require};
 use crate::error::WalletError;
+use crate::order::{Order, pasted};
 
 /// Transaction that may reach a wallet.
 #[derive(Clone, Debug)]
@@ -19,92 +21,105 @@ pub struct Reviewed {
     pub transaction: Transaction,
     /// Whether only its sender proves the withdrawal address. A file cannot enforce the sender.
     pub needs_page: bool,
+    effect: Effect,
 }
 
-/// Replaces each transaction in a reply by its decoded form, and returns them. `order`: the request, if it was
-/// `prepare_stake`. Any other may only return calls of SSV Network.
+/// Replaces each transaction in a reply by its decoded form, and returns them. The sheet next to one gets its
+/// amount and its parties.
 ///
 /// Errors: a transaction is refused. The reply must not be shown then.
-pub fn review(reply: &mut Value, order: Option<&PrepareStakeRequest>) -> Result<Vec<Reviewed>, WalletError> {
+pub fn review(reply: &mut Value, order: &Order) -> Result<Vec<Reviewed>, WalletError> {
     // The window would offer a deposit file in place of the transaction.
-    let is_other_form = order.is_some_and(|order| order.file_for.is_none())
+    let is_other_form = matches!(order, Order::Stake(order) if order.file_for.is_none())
         && reply.get("file").is_some_and(|file| !file.is_null());
     require(!is_other_form, WalletError::NotOrdered)?;
 
     let mut all = Vec::new();
-    let mut unread = vec![("", reply)];
-    while let Some((name, value)) = unread.pop() {
-        if name == "transaction" && !value.is_null() {
-            let transaction = Transaction::deserialize(&*value).map_err(|_| WalletError::UnknownCall)?;
+    let mut unread = vec![reply];
+    while let Some(value) = unread.pop() {
+        if let Some(field) = value.get_mut("transaction").filter(|field| !field.is_null()) {
+            let transaction = Transaction::deserialize(&*field).map_err(|_| WalletError::UnknownCall)?;
             let reviewed = review_one(transaction, order)?;
-            *value = json!(reviewed.transaction);
+            *field = json!(reviewed.transaction);
+            if let Some(field) = value.get_mut("sheet") {
+                let mut sheet =
+                    TransactionSheet::deserialize(&*field).map_err(|_| WalletError::Field("sheet"))?;
+                correct(&mut sheet, &reviewed)?;
+                *field = json!(sheet);
+            }
             all.push(reviewed);
-            continue;
         }
         match value {
-            Value::Object(fields) => {
-                unread.extend(fields.iter_mut().map(|(name, field)| (name.as_str(), field)))
-            }
-            Value::Array(items) => unread.extend(items.iter_mut().map(|item| ("", item))),
+            Value::Object(fields) => unread.extend(fields.values_mut()),
+            Value::Array(items) => unread.extend(items),
             _ => {}
         }
     }
     Ok(all)
 }
 
-fn review_one(transaction: Transaction, order: Option<&PrepareStakeRequest>) -> Result<Reviewed, WalletError> {
+fn review_one(transaction: Transaction, order: &Order) -> Result<Reviewed, WalletError> {
     let call = Call::for_review(&transaction)?;
     let Decoded { effect, title, parts } = decode(&call)?;
-    let is_ordered = order.map_or(effect == Effect::Ssv, |order| fulfills(order, effect, call.value_wei));
-    require(is_ordered, WalletError::NotOrdered)?;
+    require(order.is_answered_by(&call, &effect), WalletError::NotOrdered)?;
 
     let mut needs_page = false;
-    if let Effect::Deposit { withdrawal_address, .. } = effect {
-        let proven =
-            if let Some(AddressProof::Pasted { address }) = order.and_then(|order| order.proof.as_ref()) {
-                pasted(address, transaction.chain_id)
-            } else {
-                needs_page = true;
-                call.from
-            };
+    if let (&Effect::Deposit { withdrawal_address, .. }, Order::Stake(order)) = (&effect, order) {
+        let proven = if let Some(AddressProof::Pasted { address }) = &order.proof {
+            pasted(address, transaction.chain_id)
+        } else {
+            needs_page = true;
+            call.from
+        };
         require(proven == Some(withdrawal_address), WalletError::OtherOwner)?;
     }
 
     let from = call.from.as_ref().map(checksum_address);
     let to = checksum_address(&call.to);
     let value_wei = call.value_wei.to_string();
-    Ok(Reviewed { transaction: Transaction { title, from, to, value_wei, parts, ..transaction }, needs_page })
+    Ok(Reviewed {
+        transaction: Transaction { title, from, to, value_wei, parts, ..transaction },
+        needs_page,
+        effect,
+    })
 }
 
-fn fulfills(order: &PrepareStakeRequest, effect: Effect, value_wei: u128) -> bool {
-    // Only a node can look up an index.
-    let names = |name: &str, key| name.parse::<ValidatorPubkey>().ok().is_none_or(|named| named == key);
-    let amount = order.amount.map(|amount| amount.get());
-    let (validator, has_terms) = match (order.kind, effect) {
-        (StakeKind::Deposit, Effect::Deposit { validator, .. }) => (validator, true),
-        (StakeKind::Add, Effect::Deposit { validator, .. }) => {
-            (validator, amount.is_some_and(|gwei| u128::from(gwei) * WEI_PER_GWEI == value_wei))
+/// Writes the amount and the parties of a call into the node's sheet. The call of an exit or a move has neither.
+fn correct(
+    sheet: &mut TransactionSheet,
+    Reviewed { transaction, effect, .. }: &Reviewed,
+) -> Result<(), WalletError> {
+    let call = Call::for_review(transaction)?;
+    match effect {
+        Effect::Ssv(function) => {
+            let paying = TransactionSheet::of_ssv_call(transaction, String::new());
+            let own = match function {
+                SsvCall::Withdraw { wei, .. } => paying.paying_out(rounded_ether(*wei)),
+                SsvCall::Earnings => paying.paying_out(text!("sheet.allEarnings")),
+                _ => paying,
+            };
+            (sheet.amount, sheet.from, sheet.to) = (own.amount, own.from, own.to);
         }
-        (StakeKind::Withdraw, Effect::Withdrawal { validator, gwei }) => {
-            (validator, gwei > 0 && amount == Some(gwei))
+        Effect::Deposit { .. } => {
+            sheet.amount = Some(call.value());
+            sheet.to.address = Some(transaction.to.clone());
         }
-        (StakeKind::ForceExit, Effect::Withdrawal { validator, gwei }) => (validator, gwei == 0),
-        (StakeKind::Compound, Effect::Consolidation { validator, target }) => (validator, validator == target),
-        (StakeKind::Move, Effect::Consolidation { validator, target }) => {
-            (validator, validator != target && order.target.as_ref().is_some_and(|name| names(name, target)))
+        Effect::Withdrawal { gwei: 0, .. } | Effect::Consolidation { .. } => {}
+        Effect::Withdrawal { gwei, .. } => {
+            // Only the node knows the coin of a private chain.
+            if let Some(network) = call.public_network() {
+                sheet.amount = Some(Coin::of(&network.name).exact(*gwei));
+            }
         }
-        _ => return false,
-    };
-    has_terms && names(&order.validator, validator)
-}
-
-fn pasted(text: &str, chain_id: u64) -> Option<ExecutionAddress> {
-    PayeeAddress::on_chain(text, chain_id).and_then(|address| address.owned_on(chain_id)).ok()
+    }
+    Ok(())
 }
 
 #[cfg(test)]
 mod tests {
     use hearth_api::payment::FileReceiver;
+    use hearth_api::ssv_changes::SsvChange;
+    use hearth_api::stake::{PrepareStakeRequest, StakeKind};
     use hearth_types::{Gwei, Network};
 
     use super::*;
@@ -120,24 +135,62 @@ mod tests {
         }
     }
 
+    fn stake(order: &PrepareStakeRequest) -> Order {
+        Order::Stake(Box::new(order.clone()))
+    }
+
+    fn validators(change: SsvChange) -> Order {
+        Order::Validators { subject: "01".repeat(48), operators: Vec::new(), change }
+    }
+
+    // Shows: decoded-transactions
+    #[test]
+    fn sheet_gets_the_amount_and_the_receiver_of_the_call() {
+        let shown = |transaction: &Transaction, order| {
+            let mut sheet = TransactionSheet { amount: Some("1 ETH".into()), ..TransactionSheet::default() };
+            sheet.to.address = Some(OWNER.into());
+            let mut reply = json!({ "transaction": transaction, "sheet": sheet });
+            review(&mut reply, &order).unwrap();
+            let sheet = TransactionSheet::deserialize(&reply["sheet"]).unwrap();
+            (sheet.amount.unwrap(), sheet.to.address.unwrap().to_lowercase())
+        };
+        let payment = Transaction { value_wei: "2000000000000000000000".into(), ..of_ssv("deposit") };
+        assert_eq!(
+            shown(&payment, validators(SsvChange::AddBalance { days: 1 })),
+            ("2000 ETH".into(), payment.to)
+        );
+        let payout = of_ssv("withdraw");
+        assert_eq!(Some(shown(&payout, validators(SsvChange::Withdraw)).1), payout.from);
+
+        let offers = of_stake();
+        let deposit = shown(&offers[0], stake(&order(StakeKind::Deposit, "ab", 0)));
+        assert_eq!(deposit, ("32 ETH".into(), offers[0].to.to_lowercase()));
+        let on_gnosis = Transaction { chain_id: 100, ..offers[1].clone() };
+        assert_eq!(
+            shown(&on_gnosis, stake(&order(StakeKind::Withdraw, "ab", 1_500_000_000))).0,
+            "0.046875 GNO"
+        );
+    }
+
     // Shows: decoded-transactions
     #[test]
     fn order_gets_only_its_own_kind_validator_and_amount() {
         let mut offers = of_stake();
         offers.push(of_ssv("deposit"));
         for (order, expected) in [
-            (Some(order(StakeKind::Deposit, "ab", 0)), &[0][..]),
-            (Some(order(StakeKind::Deposit, "cd", 0)), &[]),
-            (Some(order(StakeKind::Add, "ab", 32_000_000_000)), &[0]),
-            (Some(order(StakeKind::Add, "ab", 1_000_000_000)), &[]),
-            (Some(order(StakeKind::Withdraw, "ab", 1_500_000_000)), &[1, 2]),
-            (Some(order(StakeKind::Withdraw, "ab", 0)), &[]),
-            (Some(order(StakeKind::ForceExit, "ab", 0)), &[3, 4]),
-            (Some(order(StakeKind::Compound, "ab", 0)), &[5, 6]),
-            (Some(order(StakeKind::Move, "ab", 0)), &[7, 8]),
-            (None, &[9]),
+            (stake(&order(StakeKind::Deposit, "ab", 0)), &[0][..]),
+            (stake(&order(StakeKind::Deposit, "cd", 0)), &[]),
+            (stake(&order(StakeKind::Add, "ab", 32_000_000_000)), &[0]),
+            (stake(&order(StakeKind::Add, "ab", 1_000_000_000)), &[]),
+            (stake(&order(StakeKind::Withdraw, "ab", 1_500_000_000)), &[1, 2]),
+            (stake(&order(StakeKind::Withdraw, "ab", 0)), &[]),
+            (stake(&order(StakeKind::ForceExit, "ab", 0)), &[3, 4]),
+            (stake(&order(StakeKind::Compound, "ab", 0)), &[5, 6]),
+            (stake(&order(StakeKind::Move, "ab", 0)), &[7, 8]),
+            (validators(SsvChange::AddBalance { days: 30 }), &[9]),
+            (Order::Nothing, &[]),
         ] {
-            let passed = (0..offers.len()).filter(|at| review_one(offers[*at].clone(), order.as_ref()).is_ok());
+            let passed = (0..offers.len()).filter(|at| review_one(offers[*at].clone(), &order).is_ok());
             assert_eq!(Vec::from_iter(passed), expected, "{order:?}");
         }
     }
@@ -156,7 +209,11 @@ mod tests {
         ] {
             let order = PrepareStakeRequest { proof: Some(proof), ..order(StakeKind::Deposit, "ab", 0) };
             let deposit = Transaction { from: from.map(str::to_owned), ..of_stake().remove(0) };
-            assert_eq!(review_one(deposit, Some(&order)).ok().map(|it| it.needs_page), needs_page, "{order:?}");
+            assert_eq!(
+                review_one(deposit, &stake(&order)).ok().map(|it| it.needs_page),
+                needs_page,
+                "{order:?}"
+            );
         }
     }
 
@@ -164,24 +221,30 @@ mod tests {
     fn practice_wallet_sends_only_on_its_own_chain() {
         let from = Some("0x7E57000000000000000000000000000000007E57".into());
         let on_hoodi = Transaction { from, ..of_ssv("exit one") };
-        assert!(review_one(on_hoodi.clone(), None).is_err());
-        assert!(review_one(Transaction { chain_id: Network::practice().chain_id, ..on_hoodi }, None).is_ok());
+        assert!(review_one(on_hoodi.clone(), &validators(SsvChange::Exit)).is_err());
+        assert!(
+            review_one(
+                Transaction { chain_id: Network::practice().chain_id, ..on_hoodi },
+                &validators(SsvChange::Exit)
+            )
+            .is_ok()
+        );
     }
 
     #[test]
     fn reply_keeps_no_words_of_the_node_and_hides_no_transaction() {
         let exit = Transaction { title: "Harmless".into(), ..of_ssv("exit one") };
         let mut reply = json!({ "transaction": null, "plans": [{ "transaction": exit }] });
-        assert_eq!(review(&mut reply, None).unwrap().len(), 1);
+        assert_eq!(review(&mut reply, &validators(SsvChange::Exit)).unwrap().len(), 1);
         assert!(!reply.to_string().contains("Harmless"), "{reply}");
 
         // The window would still offer its values to copy.
         reply["plans"][0]["transaction"]["further"] = json!(1);
-        assert!(review(&mut reply, None).is_err());
+        assert!(review(&mut reply, &validators(SsvChange::Exit)).is_err());
 
         let mut order = order(StakeKind::Deposit, "ab", 0);
-        assert!(review(&mut json!({ "file": {} }), Some(&order)).is_err());
+        assert!(review(&mut json!({ "file": {} }), &stake(&order)).is_err());
         order.file_for = Some(FileReceiver::Launchpad);
-        assert!(review(&mut json!({ "file": {} }), Some(&order)).is_ok());
+        assert!(review(&mut json!({ "file": {} }), &stake(&order)).is_ok());
     }
 }

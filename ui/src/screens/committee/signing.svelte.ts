@@ -52,7 +52,7 @@ export class Signing {
   async #confirm(days: number | null, quote: TransactionSheet): Promise<Transaction | null> {
     const prepared = (await this.model.act({ action: "prepare", days }))?.prepared ?? null;
     if (this.open === null) return null;
-    if (prepared !== null && isAsRead(quote, prepared.sheet)) return prepared.transaction;
+    if (prepared !== null && isAsRead(explanationOf(quote).sheet, prepared.sheet)) return prepared.transaction;
     this.open = prepared && {
       explanation: explanationOf(prepared),
       transaction: prepared.transaction,

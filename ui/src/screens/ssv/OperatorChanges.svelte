@@ -17,6 +17,7 @@
   import { Query } from "../../model/query.svelte";
   import type { Waiting } from "../../model/waits";
   import { addressIn } from "../forming/plan";
+  import { networkOf } from "../stake/sheet";
   import Wait from "../stake/Wait.svelte";
   import WalletError from "../stake/WalletError.svelte";
   import { operatorOf, SSV_NETWORKS } from "./choice";
@@ -162,7 +163,7 @@
   <TransactionDialog
     explanation={{ title: transaction.title, effects: [], warnings: [], sheet }}
     {transaction}
-    network={app.node.view?.network?.name ?? "mainnet"}
+    network={app.node.view?.network?.name ?? networkOf(transaction.chain_id)}
     onsent={(wait) => {
       sent = wait;
       signs = false;

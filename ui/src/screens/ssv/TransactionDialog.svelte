@@ -7,7 +7,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { BLOCK_MS, type Waiting } from "../../model/waits";
-  import type { Explanation } from "../stake/sheet";
+  import { allowsChain, notAsConfirmed, type Explanation } from "../stake/sheet";
   import Sheet from "../stake/Sheet.svelte";
   import SheetButtons from "../stake/SheetButtons.svelte";
   import SignTransaction from "../stake/SignTransaction.svelte";
@@ -39,9 +39,11 @@
     /** Further warnings. */
     children?: Snippet;
   } = $props();
-  const { clock } = useApp();
+  const { clock, server } = useApp();
   let signing = $state.raw<{ transaction: Transaction; direct: boolean } | null>(null);
   let busy = $state(false);
+  let isRefused = $state(false);
+  const test = $derived(network !== "mainnet");
   /** A wallet can answer after the dialog is gone. */
   let forMs = BLOCK_MS;
   const known = $derived(typeof transaction === "function" ? null : transaction);
@@ -49,8 +51,10 @@
   async function confirm(direct: boolean): Promise<void> {
     busy = true;
     forMs = explanation.sheet?.block_ms ?? BLOCK_MS;
+    const read = { network, test, sheet: explanation.sheet, byServer: server.isUsed };
     const confirmed = typeof transaction === "function" ? await transaction() : transaction;
-    if (confirmed !== null) {
+    isRefused = confirmed !== null && !allowsChain(read, confirmed.chain_id);
+    if (confirmed !== null && !isRefused) {
       signing = { transaction: confirmed, direct };
       onconfirmed?.(confirmed);
     }
@@ -61,7 +65,7 @@
 <Dialog title={(explanation.sheet ?? explanation).title} {onclose}>
   <div class="stack">
     {#if signing === null}
-      <Sheet {explanation} {network} test={network !== "mainnet"} pays={known?.value_wei !== "0"} />
+      <Sheet {explanation} {network} {test} pays={known?.value_wei !== "0"} />
       {@render children?.()}
       <SheetButtons
         ways={known?.from_safe ? "choice" : "any"}
@@ -79,6 +83,6 @@
         }}
       />
     {/if}
-    <ErrorCard {error} />
+    <ErrorCard error={isRefused ? notAsConfirmed() : error} />
   </div>
 </Dialog>

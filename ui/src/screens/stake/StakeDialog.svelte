@@ -17,6 +17,7 @@
   import { addressIn } from "../forming/plan";
   import { firstFieldFocused, focused } from "./focus";
   import { StakeOrder, type OrderRequest, type PaymentWay } from "./order.svelte";
+  import { allowsChain, type Confirmed } from "./sheet";
   import Sheet from "./Sheet.svelte";
   import SheetButtons from "./SheetButtons.svelte";
   import SignTransaction from "./SignTransaction.svelte";
@@ -50,11 +51,18 @@
   /** Time for which a checked transaction waits for the choice of a way. */
   const FRESH_MS = 300_000;
   const { backend, clock, node, server, toasts, validators } = useApp();
-  const order = new StakeOrder(backend, ({ message, remedy }) => {
-    toasts.show(`${message} ${remedy}`);
-  });
+  /** A later view of the node must not change it. */
+  let confirmed: Confirmed | null = null;
+  const order = new StakeOrder(
+    backend,
+    ({ message, remedy }) => {
+      toasts.show(`${message} ${remedy}`);
+    },
+    (chain) => confirmed !== null && allowsChain(confirmed, chain),
+  );
   const step = $derived(order.step);
   const network = $derived(node.view?.network?.name ?? "");
+  const test = $derived(node.view?.network?.test ?? false);
   let typed = $state("");
   let target = $state<string | null>(null);
   const hasAmount = $derived(kind === "add" || kind === "withdraw");
@@ -145,7 +153,7 @@
       <Sheet
         explanation={step.reply}
         {network}
-        test={node.view?.network?.test ?? false}
+        {test}
         pays={pays || kind === "move"}
         hidesAddresses={bySender}
         risks={server.isUsed && (pays || kind === "move") ? [t(pays ? "server.risk" : "server.moveRisk")] : []}
@@ -156,6 +164,7 @@
         busy={order.busy}
         onconfirm={(chosen) => {
           direct = chosen;
+          confirmed = { network, test, sheet: step.reply.sheet, byServer: server.isUsed };
           void order.confirm(step);
         }}
         onback={hasForm ? restart : onclose}

@@ -8,8 +8,9 @@ import type {
   WalletResult,
 } from "$api";
 
-import type { Backend } from "../../backend/backend";
+import { Failure, type Backend } from "../../backend/backend";
 import { asUiError } from "../../backend/errors";
+import { keepsTerms, notAsConfirmed } from "./sheet";
 
 /** Way to pay. `sender`: from the withdrawal address, in the browser. All others need that address pasted. */
 export type PaymentWay = "sender" | "pasted" | FileReceiver;
@@ -46,6 +47,8 @@ export class StakeOrder {
     readonly backend: Backend,
     /** Gets the errors that come after the end. */
     readonly onlateError: (error: UiError) => void,
+    /** Whether the confirmed sheet allows a transaction on this chain. */
+    readonly allows: (chain: number) => boolean,
   ) {}
 
   explain(request: OrderRequest): Promise<void> {
@@ -59,7 +62,7 @@ export class StakeOrder {
   }
 
   /** Gets the transaction for the explanation that the owner has read. */
-  confirm({ request, reply: { hash } }: Explained): Promise<void> {
+  confirm({ request, reply: { hash, sheet } }: Explained): Promise<void> {
     return this.#run(async () => {
       const reply = await this.backend.call("prepare_stake", { ...request, seen: hash });
       if (reply.file !== undefined) {
@@ -68,6 +71,10 @@ export class StakeOrder {
         return;
       }
       if (reply.transaction === null) throw new Error("the node has returned no transaction");
+      if (!this.allows(reply.transaction.chain_id) || !keepsTerms(request.kind, sheet, reply.sheet)) {
+        await this.#send(reply.request, { kind: "not_sent" });
+        throw new Failure(notAsConfirmed());
+      }
       [this.#step, this.#held] = [{ kind: "signing", request, reply, transaction: reply.transaction }, reply.request];
       if (this.#closed) this.close();
     });

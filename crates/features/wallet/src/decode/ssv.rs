@@ -7,14 +7,14 @@ use alloy_sol_types::sol;
 use hearth_api::sheet::rounded_ether;
 use hearth_text::{listed, text};
 use hearth_types::typed::checksum_address;
-use hearth_types::{ExecutionAddress, SsvNetwork};
+use hearth_types::{ExecutionAddress, SsvNetwork, ValidatorPubkey};
 
 use super::{Decoded, Effect, SELECTOR_BYTES, arguments, divide, require, validator_key};
 use crate::call::{Call, ether};
 use crate::error::WalletError;
 
 /// The contract has fees for a block.
-const BLOCKS_A_YEAR: u128 = 7_200 * 365;
+pub(crate) const BLOCKS_A_YEAR: u128 = 7_200 * 365;
 
 sol! {
     struct Cluster {
@@ -47,13 +47,32 @@ sol! {
     function withdrawAllVersionOperatorEarnings(uint64 id);
 }
 
+/// Function, with the arguments that an owner chooses. `ids` are numbers of operators, and a fee is wei for a block.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) enum SsvCall {
+    Register { ids: Vec<u64> },
+    AddBalance { ids: Vec<u64> },
+    Reactivate { ids: Vec<u64> },
+    Migrate,
+    Exit { keys: Vec<ValidatorPubkey>, ids: Vec<u64> },
+    Remove { keys: Vec<ValidatorPubkey>, ids: Vec<u64> },
+    Withdraw { wei: u128, ids: Vec<u64> },
+    FeeRecipient(ExecutionAddress),
+    RegisterOperator { fee: u128, is_private: bool },
+    Admit(Vec<ExecutionAddress>),
+    Dismiss(Vec<ExecutionAddress>),
+    SetFee(u128),
+    ConfirmFee,
+    Earnings,
+}
+
 pub(super) fn decode(call: &Call, data: &[u8]) -> Result<Decoded, WalletError> {
-    let title = if let Some(title) = payment(call, data) {
-        title
+    let (title, function) = if let Some(found) = payment(call, data) {
+        found
     } else {
-        let title = of_owner(data).or_else(|| of_operator(data)).ok_or(WalletError::UnknownCall)?;
+        let found = of_owner(data).or_else(|| of_operator(data)).ok_or(WalletError::UnknownCall)?;
         require(call.value_wei == 0, WalletError::ExcessValue)?;
-        title
+        found
     };
     let is_contract = call.public_network().is_none_or(|network| {
         SsvNetwork::by_chain_id(network.chain_id).is_some_and(|network| network.contract == call.to)
@@ -67,66 +86,102 @@ pub(super) fn decode(call: &Call, data: &[u8]) -> Result<Decoded, WalletError> {
         (0, SELECTOR_BYTES, text!("wallet.call.function")),
         (SELECTOR_BYTES, data.len(), text!("wallet.call.arguments", title)),
     ];
-    Ok(Decoded { effect: Effect::Ssv, title, parts: divide(data, values) })
+    Ok(Decoded { effect: Effect::Ssv(function), title, parts: divide(data, values) })
 }
 
-/// Title of a call that takes ether.
-fn payment(call: &Call, data: &[u8]) -> Option<String> {
+/// Title and function of a call that takes ether.
+fn payment(call: &Call, data: &[u8]) -> Option<(String, SsvCall)> {
     let amount = rounded_ether(call.value_wei);
     Some(if let Some(registerValidatorCall { key, ids, .. }) = arguments(data) {
-        text!("wallet.call.register", validators = validators(&[key])?, operators = numbers(&ids), amount)
+        (
+            text!("wallet.call.register", validators = validators(&[key])?, operators = numbers(&ids), amount),
+            SsvCall::Register { ids },
+        )
     } else if let Some(bulkRegisterValidatorCall { keys, ids, .. }) = arguments(data) {
-        text!("wallet.call.register", validators = validators(&keys)?, operators = numbers(&ids), amount)
+        (
+            text!("wallet.call.register", validators = validators(&keys)?, operators = numbers(&ids), amount),
+            SsvCall::Register { ids },
+        )
     } else if let Some(depositCall { owner, ids, .. }) = arguments(data) {
-        text!("wallet.call.addBalance", amount, owner = addresses(&[owner]), operators = numbers(&ids))
+        (
+            text!("wallet.call.addBalance", amount, owner = addresses(&[owner]), operators = numbers(&ids)),
+            SsvCall::AddBalance { ids },
+        )
     } else if let Some(reactivateCall { ids, .. }) = arguments(data) {
-        text!("wallet.call.reactivate", operators = numbers(&ids), amount)
+        (text!("wallet.call.reactivate", operators = numbers(&ids), amount), SsvCall::Reactivate { ids })
     } else {
         let migrateClusterToETHCall { ids, .. } = arguments(data)?;
-        text!("wallet.call.migrate", operators = numbers(&ids), amount)
+        (text!("wallet.call.migrate", operators = numbers(&ids), amount), SsvCall::Migrate)
     })
 }
 
-/// Title of another call by the owner of validators.
-fn of_owner(data: &[u8]) -> Option<String> {
-    Some(if let Some(exitValidatorCall { key, .. }) = arguments(data) {
-        text!("wallet.call.exit", validators = validators(&[key])?)
-    } else if let Some(bulkExitValidatorCall { keys, .. }) = arguments(data) {
-        text!("wallet.call.exit", validators = validators(&keys)?)
-    } else if let Some(removeValidatorCall { key, .. }) = arguments(data) {
-        text!("wallet.call.remove", validators = validators(&[key])?)
-    } else if let Some(bulkRemoveValidatorCall { keys, .. }) = arguments(data) {
-        text!("wallet.call.remove", validators = validators(&keys)?)
+/// Title and function of another call by the owner of validators.
+fn of_owner(data: &[u8]) -> Option<(String, SsvCall)> {
+    let read = |keys: &[Bytes]| keys.iter().map(|key| validator_key(key).ok()).collect::<Option<Vec<_>>>();
+    let exit = |keys: &[Bytes], ids| {
+        Some((
+            text!("wallet.call.exit", validators = validators(keys)?),
+            SsvCall::Exit { keys: read(keys)?, ids },
+        ))
+    };
+    let remove = |keys: &[Bytes], ids| {
+        Some((
+            text!("wallet.call.remove", validators = validators(keys)?),
+            SsvCall::Remove { keys: read(keys)?, ids },
+        ))
+    };
+    Some(if let Some(exitValidatorCall { key, ids }) = arguments(data) {
+        exit(&[key], ids)?
+    } else if let Some(bulkExitValidatorCall { keys, ids }) = arguments(data) {
+        exit(&keys, ids)?
+    } else if let Some(removeValidatorCall { key, ids, .. }) = arguments(data) {
+        remove(&[key], ids)?
+    } else if let Some(bulkRemoveValidatorCall { keys, ids, .. }) = arguments(data) {
+        remove(&keys, ids)?
     } else if let Some(withdrawCall { ids, amount, .. }) = arguments(data) {
-        text!("wallet.call.withdraw", amount = ether(amount.try_into().ok()?), operators = numbers(&ids))
+        let wei = amount.try_into().ok()?;
+        (
+            text!("wallet.call.withdraw", amount = ether(wei), operators = numbers(&ids)),
+            SsvCall::Withdraw { wei, ids },
+        )
     } else {
         let setFeeRecipientAddressCall { recipient } = arguments(data)?;
-        text!("wallet.call.feeRecipient", address = addresses(&[recipient]))
+        (
+            text!("wallet.call.feeRecipient", address = addresses(&[recipient])),
+            SsvCall::FeeRecipient(account(recipient)),
+        )
     })
 }
 
-/// Title of a call by the owner of an operator.
-fn of_operator(data: &[u8]) -> Option<String> {
+/// Title and function of a call by the owner of an operator.
+fn of_operator(data: &[u8]) -> Option<(String, SsvCall)> {
     Some(if let Some(registerOperatorCall { fee, is_private, .. }) = arguments(data) {
+        let function = SsvCall::RegisterOperator { fee: fee.saturating_to(), is_private };
         let fee = yearly(fee);
         if is_private {
-            text!("wallet.call.privateOperator", fee)
+            (text!("wallet.call.privateOperator", fee), function)
         } else {
-            text!("wallet.call.publicOperator", fee)
+            (text!("wallet.call.publicOperator", fee), function)
         }
     } else if let Some(setOperatorsWhitelistsCall { ids, accounts }) = arguments(data) {
-        text!("wallet.call.admit", accounts = addresses(&accounts), operator = numbers(&ids))
+        (
+            text!("wallet.call.admit", accounts = addresses(&accounts), operator = numbers(&ids)),
+            SsvCall::Admit(accounts.into_iter().map(account).collect()),
+        )
     } else if let Some(removeOperatorsWhitelistsCall { ids, accounts }) = arguments(data) {
-        text!("wallet.call.dismiss", accounts = addresses(&accounts), operator = numbers(&ids))
+        (
+            text!("wallet.call.dismiss", accounts = addresses(&accounts), operator = numbers(&ids)),
+            SsvCall::Dismiss(accounts.into_iter().map(account).collect()),
+        )
     } else if let Some(reduceOperatorFeeCall { id, fee }) = arguments(data) {
-        text!("wallet.call.lowerFee", id, fee = yearly(fee))
+        (text!("wallet.call.lowerFee", id, fee = yearly(fee)), SsvCall::SetFee(fee.saturating_to()))
     } else if let Some(declareOperatorFeeCall { id, fee }) = arguments(data) {
-        text!("wallet.call.announceFee", id, fee = yearly(fee))
+        (text!("wallet.call.announceFee", id, fee = yearly(fee)), SsvCall::SetFee(fee.saturating_to()))
     } else if let Some(executeOperatorFeeCall { id }) = arguments(data) {
-        text!("wallet.call.confirmFee", id)
+        (text!("wallet.call.confirmFee", id), SsvCall::ConfirmFee)
     } else {
         let withdrawAllVersionOperatorEarningsCall { id } = arguments(data)?;
-        text!("wallet.call.earnings", id)
+        (text!("wallet.call.earnings", id), SsvCall::Earnings)
     })
 }
 

@@ -24,7 +24,7 @@ pub(crate) fn of_stake() -> Vec<Transaction> {
 }
 
 /// Calls with a sender, by their names, without ether.
-fn all_of_ssv() -> Vec<(String, Transaction)> {
+pub(crate) fn all_of_ssv() -> Vec<(String, Transaction)> {
     let mut lines = include_str!("../../../../ssv/ssv/tests/vectors/calls.txt").to_owned();
     for position in 0..2 {
         lines = lines.replace(&format!("<key{position}>"), &"ab".repeat(48));

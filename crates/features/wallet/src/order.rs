@@ -1,0 +1,221 @@
+//! What the owner has asked for, and the calls that answer it.
+
+use std::collections::BTreeSet;
+
+use hearth_api::ssv_changes::SsvChange;
+use hearth_api::ssv_operator::OperatorChange;
+use hearth_api::stake::{PrepareStakeRequest, StakeKind};
+use hearth_model::lido::Lido;
+use hearth_types::typed::{PayeeAddress, Prefixed, bare};
+use hearth_types::{ExecutionAddress, Gwei, ValidatorPubkey};
+
+use crate::call::Call;
+use crate::decode::{BLOCKS_A_YEAR, Effect, SsvCall, WEI_PER_GWEI};
+
+/// The contract takes only multiples of this fee for a block.
+const FEE_STEP_WEI: u128 = 100_000;
+
+/// Request of the owner.
+#[derive(Clone, Debug)]
+pub enum Order {
+    /// A request without a transaction.
+    Nothing,
+    /// A change of a stake.
+    Stake(Box<PrepareStakeRequest>),
+    /// A registration of validators in SSV Network, with these operators. Empty: with any.
+    Registration(Vec<u64>),
+    /// A change for registered validators, with the fields of its task.
+    Validators { subject: String, operators: Vec<u64>, change: SsvChange },
+    /// A change of the node's operator.
+    Operator(OperatorChange),
+    /// A step of a committee's checklist that costs only gas.
+    FreeStep,
+}
+
+impl Order {
+    pub(crate) fn is_answered_by(&self, call: &Call, effect: &Effect) -> bool {
+        match (self, effect) {
+            (Self::Stake(order), _) => changes_stake(order, effect, call.value_wei),
+            (Self::Registration(operators), Effect::Ssv(SsvCall::Register { ids })) => is_group(operators, ids),
+            (Self::Validators { subject, operators, change }, Effect::Ssv(function)) => {
+                has_subject(subject, call, function) && changes_validators(change, operators, call, function)
+            }
+            (Self::Operator(change), Effect::Ssv(function)) => changes_operator(change, call, function),
+            (Self::FreeStep, Effect::Ssv(SsvCall::RegisterOperator { fee: 0, is_private: true })) => true,
+            (Self::FreeStep, Effect::Ssv(SsvCall::Admit(accounts))) => accounts.len() == 1,
+            (Self::FreeStep, Effect::Ssv(SsvCall::FeeRecipient(address))) => {
+                call.public_network().is_none_or(|network| {
+                    Lido::on_chain(network.chain_id).is_some_and(|lido| lido.gets_fees_at(*address))
+                })
+            }
+            _ => false,
+        }
+    }
+}
+
+/// Only a node can look up the account of a validator, and the validators of an account.
+fn has_subject(subject: &str, call: &Call, function: &SsvCall) -> bool {
+    let digits = bare(subject).to_lowercase();
+    match (format!("0x{}", digits.trim_start_matches("0x")).parse::<ValidatorPubkey>(), function) {
+        (Ok(key), SsvCall::Exit { keys, .. } | SsvCall::Remove { keys, .. }) => *keys == [key],
+        (Ok(_), _) => true,
+        (Err(_), _) => subject
+            .parse::<Prefixed<PayeeAddress>>()
+            .is_ok_and(|owner| call.from == Some(owner.for_lookup().account())),
+    }
+}
+
+fn is_group(wanted: &[u64], ids: &[u64]) -> bool {
+    wanted.is_empty() || BTreeSet::from_iter(wanted) == BTreeSet::from_iter(ids)
+}
+
+fn changes_validators(change: &SsvChange, operators: &[u64], call: &Call, function: &SsvCall) -> bool {
+    match (change, function) {
+        (SsvChange::AddBalance { .. }, SsvCall::AddBalance { ids })
+        | (SsvChange::Reactivate { .. }, SsvCall::Reactivate { ids })
+        | (SsvChange::Exit, SsvCall::Exit { ids, .. })
+        | (SsvChange::Remove, SsvCall::Remove { ids, .. })
+        | (SsvChange::Withdraw, SsvCall::Withdraw { ids, .. }) => is_group(operators, ids),
+        (SsvChange::FeeRecipient { address }, SsvCall::FeeRecipient(recipient)) => {
+            pasted(address, call.transaction.chain_id) == Some(*recipient)
+        }
+        _ => false,
+    }
+}
+
+fn changes_operator(change: &OperatorChange, call: &Call, function: &SsvCall) -> bool {
+    let is_only = |text, accounts: &[_]| {
+        pasted(text, call.transaction.chain_id).is_some_and(|account| accounts == [account])
+    };
+    match (change, function) {
+        (
+            OperatorChange::Register { owner, yearly_fee, is_public },
+            SsvCall::RegisterOperator { fee, is_private },
+        ) => is_only(owner, call.from.as_slice()) && is_fee(*yearly_fee, *fee) && is_public != is_private,
+        (OperatorChange::Admit { account }, SsvCall::Admit(accounts))
+        | (OperatorChange::Dismiss { account }, SsvCall::Dismiss(accounts)) => is_only(account, accounts),
+        (OperatorChange::SetFee { yearly_fee }, SsvCall::SetFee(fee)) => is_fee(*yearly_fee, *fee),
+        (OperatorChange::SetFee { .. }, SsvCall::ConfirmFee)
+        | (OperatorChange::Withdraw, SsvCall::Earnings) => true,
+        _ => false,
+    }
+}
+
+fn is_fee(yearly: Gwei, fee: u128) -> bool {
+    let wanted = u128::from(yearly.get()) * WEI_PER_GWEI / BLOCKS_A_YEAR;
+    // The fee 0 is permanent.
+    (wanted == 0) == (fee == 0) && wanted.abs_diff(fee) <= FEE_STEP_WEI
+}
+
+fn changes_stake(order: &PrepareStakeRequest, effect: &Effect, value_wei: u128) -> bool {
+    // Only a node can look up an index.
+    let names = |name: &str, key| name.parse::<ValidatorPubkey>().ok().is_none_or(|named| named == key);
+    let amount = order.amount.map(|amount| amount.get());
+    let (validator, has_terms) = match (order.kind, effect) {
+        (StakeKind::Deposit, &Effect::Deposit { validator, .. }) => (validator, true),
+        (StakeKind::Add, &Effect::Deposit { validator, .. }) => {
+            (validator, amount.is_some_and(|gwei| u128::from(gwei) * WEI_PER_GWEI == value_wei))
+        }
+        (StakeKind::Withdraw, &Effect::Withdrawal { validator, gwei }) => {
+            (validator, gwei > 0 && amount == Some(gwei))
+        }
+        (StakeKind::ForceExit, &Effect::Withdrawal { validator, gwei }) => (validator, gwei == 0),
+        (StakeKind::Compound, &Effect::Consolidation { validator, target }) => (validator, validator == target),
+        (StakeKind::Move, &Effect::Consolidation { validator, target }) => {
+            (validator, validator != target && order.target.as_ref().is_some_and(|name| names(name, target)))
+        }
+        _ => return false,
+    };
+    has_terms && names(&order.validator, validator)
+}
+
+pub(crate) fn pasted(text: &str, chain_id: u64) -> Option<ExecutionAddress> {
+    PayeeAddress::on_chain(text, chain_id).and_then(|address| address.owned_on(chain_id)).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::decode::decode;
+    use crate::decode::tests::{THIEF, all_of_ssv, of_ssv};
+
+    /// Names of the recorded calls that answer an order.
+    fn answers(order: &Order) -> String {
+        let passed = all_of_ssv().into_iter().filter(|(_, transaction)| {
+            let call = Call::new(transaction).unwrap();
+            order.is_answered_by(&call, &decode(&call).unwrap().effect)
+        });
+        Vec::from_iter(passed.map(|(name, _)| name)).join(", ")
+    }
+
+    fn last_address(name: &str) -> String {
+        let data = of_ssv(name).data();
+        format!("0x{}", data.split_at(data.len() - 40).1)
+    }
+
+    // Shows: decoded-transactions
+    #[test]
+    fn validators_get_only_the_change_that_was_asked_for() {
+        let owner = of_ssv("deposit").from.unwrap();
+        let (key, other_key) = ("01".repeat(48), "cd".repeat(48));
+        for (subject, operators, change, expected) in [
+            (owner.as_str(), vec![223, 12, 220, 221], SsvChange::AddBalance { days: 30 }, "deposit"),
+            (&owner, vec![6, 66], SsvChange::AddBalance { days: 30 }, ""),
+            (THIEF, vec![], SsvChange::AddBalance { days: 30 }, ""),
+            (&key, vec![], SsvChange::Reactivate { days: 30 }, "reactivate"),
+            (&key, vec![], SsvChange::Exit, "exit one"),
+            (&other_key, vec![], SsvChange::Exit, ""),
+            (&owner, vec![], SsvChange::Remove, "remove one, remove two"),
+            (&owner, vec![], SsvChange::Withdraw, "withdraw"),
+            (
+                &owner,
+                vec![],
+                SsvChange::FeeRecipient { address: last_address("fee recipient") },
+                "fee recipient",
+            ),
+            (&owner, vec![], SsvChange::FeeRecipient { address: THIEF.into() }, ""),
+        ] {
+            let order = Order::Validators { subject: subject.into(), operators, change };
+            assert_eq!(answers(&order), expected, "{order:?}");
+        }
+        assert_eq!(answers(&Order::Registration(vec![])), "register one, register two");
+        assert_eq!(answers(&Order::Registration(vec![6, 66])), "");
+        assert_eq!(answers(&Order::Nothing), "");
+    }
+
+    // Shows: decoded-transactions
+    #[test]
+    fn operator_gets_only_the_change_that_was_asked_for() {
+        let owner = of_ssv("admit").from.unwrap();
+        let free = |owner: &str, is_public| OperatorChange::Register {
+            owner: owner.into(),
+            yearly_fee: Gwei::new(0),
+            is_public,
+        };
+        for (change, expected) in [
+            (OperatorChange::Withdraw, "withdraw earnings"),
+            (free(&owner, false), "private operator"),
+            (free(&owner, true), ""),
+            (free(THIEF, false), ""),
+            // The recorded calls have a second account.
+            (OperatorChange::Admit { account: last_address("admit") }, ""),
+            (OperatorChange::Dismiss { account: last_address("dismiss") }, ""),
+            (OperatorChange::SetFee { yearly_fee: Gwei::new(666_666_666) }, "confirm fee"),
+        ] {
+            assert_eq!(answers(&Order::Operator(change.clone())), expected, "{change:?}");
+        }
+        assert_eq!(answers(&Order::FreeStep), "private operator");
+
+        let call = Call::new(&of_ssv("admit")).unwrap();
+        let own = Vec::from_iter(call.from);
+        let offers = [SsvCall::Admit(own.clone()), SsvCall::Dismiss(own), SsvCall::Admit(vec![call.to])];
+        let passed = |change| offers.each_ref().map(|offer| changes_operator(&change, &call, offer));
+        assert_eq!(passed(OperatorChange::Admit { account: owner.clone() }), [true, false, false]);
+        assert_eq!(passed(OperatorChange::Dismiss { account: owner }), [false, true, false]);
+        let lido = Lido::on_chain(call.transaction.chain_id).unwrap().fee_recipient.parse().unwrap();
+        assert!(Order::FreeStep.is_answered_by(&call, &Effect::Ssv(SsvCall::FeeRecipient(lido))));
+
+        let fees = [0, 3_805_100_000, 3_805_200_000, 3_805_300_000];
+        assert_eq!(fees.map(|fee| is_fee(Gwei::new(10_000_000), fee)), [false, true, true, false]);
+    }
+}
