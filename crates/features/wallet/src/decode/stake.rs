@@ -144,7 +144,8 @@ fn consolidation(source: &[u8], target: &[u8]) -> Result<Request, WalletError> {
     let (title, last) = if source == target {
         (text!("stake.title.compound", validator), text!("stake.part.sameKey"))
     } else {
-        (text!("stake.title.move", validator, target = target.abbreviated()), text!("stake.part.target"))
+        // The owner has named it by its index, and a thief can match an abbreviated key.
+        (text!("stake.title.move", validator, target), text!("stake.part.target"))
     };
     Ok(Request { effect: Effect::Consolidation { validator: source, target }, title, last })
 }

@@ -71,7 +71,7 @@ fn each_change_of_a_stake_gets_the_parts_of_its_builder() {
         "Withdraw 1.5 ETH from validator 0xabab…abab",
         "Exit validator 0xabab…abab",
         "Switch validator 0xabab…abab to compounding",
-        "Move validator 0xabab…abab into validator 0xcdcd…cdcd",
+        &format!("Move validator 0xabab…abab into validator 0x{}", "cd".repeat(48)),
     ];
     assert_eq!(titles, expected);
 }
