@@ -253,7 +253,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "cluster-paid", at: "/", scenario: "paid-back" },
   { name: "cluster-hired", at: "/", scenario: "ssv-owner", answer: "text=Fees paid for 19 days" },
   { name: "cluster-seatless", at: "/", scenario: "ssv-seatless", answer: "text=64 ETH" },
-  { name: "cluster-leaving", at: "/", scenario: "leaving" },
+  { name: "cluster-leaving", at: "/", scenario: "leaving", answer: "text=/exiting. Keep this computer on/" },
   { name: "cluster-fees", at: "/", scenario: "fees" },
   { name: "manage-fees", at: "/manage", scenario: "fees", click: "text=Propose the same" },
   { name: "server", at: "/server", scenario: "empty" },

@@ -11,11 +11,14 @@
   let {
     cluster,
     praise,
+    notice,
     fills = false,
     children,
   }: {
     cluster: string | null;
     praise?: string | undefined;
+    /** Sentence that no task hides. */
+    notice?: string | undefined;
     /** Whether the screen takes the height of the window. */
     fills?: boolean;
     children: Snippet;
@@ -26,7 +29,7 @@
 
 <div class="stack gap-4" class:fills>
   {#if first !== null || flame === "lit"}
-    {@const more = first === null ? praise : first.more}
+    {@const more = first === null ? (notice ?? praise) : first.more}
     <section class={["row", first?.rank]} aria-label={t("health.verdict")}>
       <div class="says">
         {#if first === null}<CircleCheck size={24} aria-hidden="true" />{:else}<SeverityIcon
@@ -41,6 +44,7 @@
       <div class="buttons gap-2"><TaskButtons actions={first?.actions ?? []} leads /></div>
     </section>
   {/if}
+  {#if first !== null && notice !== undefined}<p><strong>{notice}</strong></p>{/if}
   {@render children()}
   {#if second !== null}
     <section class="row next" aria-label={t("verdict.next")}>

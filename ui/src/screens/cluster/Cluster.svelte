@@ -38,7 +38,7 @@
     return { ...ring, seats: ring.seats.map((seat) => ({ ...seat, link: link(seat.number) })) };
   });
 
-  const praise = $derived.by(() => {
+  const notice = $derived.by(() => {
     if (cluster.stage === "exited") return Number(earnings.balance) > 0 ? t("exit.payout") : undefined;
     const exiting = validators.all.filter((one) => one.cluster === id && isExiting(one)).length;
     return exiting > 0 ? count("exit.onHome", exiting) : undefined;
@@ -62,7 +62,7 @@
 <TitleRegion title={cluster.name}>
   {#snippet children(id)}<h1 class="aside" {id} tabindex="-1">{cluster.name}</h1>{/snippet}
 </TitleRegion>
-<Banner fills cluster={id} {praise}>
+<Banner fills cluster={id} {notice}>
   <div class="columns">
     <Card><div class="operators"><div><Ring {seating} /></div></div></Card>
     {#if isQueued && cluster.deposit.step.kind === "complete" && due?.length === 1 && due[0]?.kind === "first_duty"}
