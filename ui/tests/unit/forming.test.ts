@@ -1,5 +1,5 @@
 import { render, screen } from "@testing-library/svelte";
-import { describe, expect, test, vi } from "vitest";
+import { assert, describe, expect, test, vi } from "vitest";
 
 import { FakeBackend } from "../../src/backend/fake/backend";
 import { HeldClock } from "../../src/backend/fake/clocks";
@@ -11,6 +11,7 @@ import { addressIn, mayInvite } from "../../src/screens/forming/plan";
 import Reach from "../../src/screens/forming/Reach.svelte";
 import Invitations from "../../src/screens/forming/Invitations.svelte";
 import { guestsOf, isOrganizer } from "../../src/screens/forming/words";
+import { lobbySeating } from "../../src/screens/setup/seating";
 
 const ADDRESS = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 
@@ -122,4 +123,15 @@ test.each([
   const plan = { ...invite.plan, withdrawal_address: ADDRESS, fee_recipient: recipient };
   const { container } = render(Bargain, { props: { invite: { ...invite, plan } } });
   expect(container.textContent.includes(`The fees of blocks go to ${recipient}`)).toBe(isNamed);
+});
+
+test("the ring of a ceremony dims an absent seat, but not the own one", async () => {
+  const world = new World();
+  world.forming = { organizer: true, stage: "ceremony", held: true };
+  const { forming } = await new FakeBackend(world, new HeldClock()).call("forming", { code_of: null });
+  assert(forming !== null);
+  const seats = forming.seats.map((seat) => ({ ...seat, here: seat.number === 2, named: seat.number === 4 }));
+  const ring = lobbySeating({ ...forming, seats }, null);
+  expect(ring.seats.map(({ level }) => level)).toEqual(["agreed", "agreed", "absent", "absent"]);
+  expect(ring.sentence).toBe("4 of 4 agree");
 });

@@ -37,13 +37,15 @@ export function lobbySeating(forming: Forming, changed: ClusterView | null): Sea
     };
   });
   const ring = seating(seats.sort((one, other) => one.number - other.number));
+  // An absent operator of a ceremony has agreed as well.
+  if (forming.stage === "ceremony") ring.sentence = t("ring.agreed", { n: seats.length, seats: seats.length });
   return { ...ring, needed: Math.max(ring.needed, forming.plan.threshold) };
 }
 
 function levelInLobby({ number, taken, named, here, agreed }: FormingSeat, { stage, me }: Forming): SeatLevel {
   if (stage === "formed") return "lit";
   if (!taken) return "free";
-  if (stage === "ceremony") return "agreed";
+  if (stage === "ceremony") return here || number === me ? "agreed" : "absent";
   if (!here && !named && number !== me) return "absent";
   return agreed ? "agreed" : "taken";
 }
