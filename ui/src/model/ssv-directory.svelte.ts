@@ -1,4 +1,4 @@
-import type { SsvDirectoryReply, SsvDirectoryRequest, SsvListed, UiError } from "$api";
+import type { CommitteeSeat, SsvDirectoryReply, SsvDirectoryRequest, SsvListed, UiError } from "$api";
 
 import { asUiError } from "../backend/errors";
 import { t } from "../lib/messages";
@@ -8,6 +8,11 @@ import type { SsvModel } from "./ssv.svelte";
 /** Number of an operator, with the name that it claims. Any operator can take any name. */
 export function numberedName(number: number, name = ""): string {
   return name === "" ? String(number) : t("ssv.directory.named", { number, name });
+}
+
+/** Operator of a seat. A claimed name is in quotes, so no friend can look like the own seat. */
+export function numberedSeat(number: number, { kind, name }: Pick<CommitteeSeat, "kind" | "name">): string {
+  return kind === "me" ? t("seats.you", { name: number }) : numberedName(number, name);
 }
 
 /** Search in the node's copy of the directory of operators, while a component is shown. It never starts a download. */
@@ -48,7 +53,7 @@ export class SsvDirectory {
 
   /** Requested operators in a text. */
   called(operators: readonly number[]): string {
-    return operators.map((number) => numberedName(number, this.#homeName(number) ?? this.get(number)?.name)).join(", ");
+    return operators.map((number) => this.#homeName(number) ?? numberedName(number, this.get(number)?.name)).join(", ");
   }
 
   /** The directory does not know the homes of this node's plan. */
@@ -56,6 +61,6 @@ export class SsvDirectory {
     const plan = this.app.committee.state;
     if (plan?.terms.network !== this.request().network) return undefined;
     const seat = plan.seats.find(({ kind, operator }) => kind !== "professional" && operator?.number === number);
-    return seat?.kind === "me" ? t("seat.me") : seat?.name;
+    return seat && numberedSeat(number, seat);
   }
 }

@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import type { Backend } from "../../src/backend/backend";
 import { HeldClock } from "../../src/backend/fake/clocks";
 import { operatorsOf, watchedFor } from "../../src/backend/fake/ssv";
+import { numberedSeat } from "../../src/model/ssv-directory.svelte";
 import { SsvModel } from "../../src/model/ssv.svelte";
 import { hasArrived } from "../../src/screens/fees/change";
 import { enteredParts, isUsable, numbersIn, textsIn, ssvNetwork, toggled } from "../../src/screens/ssv/choice";
@@ -141,4 +142,9 @@ describe("the tasks of the node", () => {
     await Promise.all(requests);
     expect(model.busy).toBe(true);
   });
+});
+
+test("a friend named “you” differs from the own seat", () => {
+  expect(numberedSeat(7, { kind: "me", name: "" })).toBe("7 (you)");
+  expect(numberedSeat(7, { kind: "friend", name: "you" })).toBe("7 “you”");
 });
