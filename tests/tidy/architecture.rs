@@ -19,7 +19,8 @@ const EXCEPTION: (&str, &str) = ("hearth-signer-process", "hearth-ssv");
 const HOMES: &[(&str, &[&str])] = &[
     ("blst", &["hearth-crypto"]),
     ("k256", &["hearth-crypto"]),
-    ("secp256k1", &["hearth-crypto"]),
+    // The wallet page only recovers a signer, and must not link the crate with the keys.
+    ("secp256k1", &["hearth-crypto", "hearth-wallet"]),
     ("snap", &["hearth-p2p"]),
     ("libp2p", &["hearth-p2p", "hearth-ssv-gossip"]),
     ("discv5", &["hearth-ssv-gossip"]),
@@ -73,6 +74,7 @@ const PURE: &[&str] = &[
     "hearth-crypto",
     "hearth-qbft",
     "hearth-dkg",
+    "hearth-shared-stake",
     "hearth-duties",
     "hearth-obol",
     "hearth-lobby",

@@ -1,0 +1,135 @@
+//! Compact bytes of values, and their form in a chat message. Numbers are big-endian, and a list begins with its length
+//! in one byte.
+
+use hearth_types::{ExecutionAddress, Gwei};
+
+/// Value whose bytes show where they end.
+pub(crate) trait Codec: Sized {
+    fn write(&self, bytes: &mut Vec<u8>);
+
+    /// Takes the value from the front of `bytes`.
+    fn read(bytes: &mut &[u8]) -> Option<Self>;
+}
+
+pub(crate) fn encode(value: &impl Codec) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    value.write(&mut bytes);
+    bytes
+}
+
+pub(crate) fn decode<T: Codec>(mut bytes: &[u8]) -> Option<T> {
+    let value = T::read(&mut bytes)?;
+    bytes.is_empty().then_some(value)
+}
+
+pub(crate) fn to_text(mark: &str, value: &impl Codec) -> String {
+    format!("{mark}{}", const_hex::encode(encode(value)))
+}
+
+/// The values after each `mark` in a message, whose lines may be wrapped and quoted.
+pub(crate) fn find_all<T: Codec>(mark: &str, message: &str) -> Vec<T> {
+    let joined: String = message.chars().filter(|it| it.is_ascii_graphic() && *it != '>').collect();
+    let read = |rest: &str| {
+        let digits = rest.bytes().take_while(u8::is_ascii_hexdigit).count();
+        T::read(&mut const_hex::decode(rest.get(..digits - digits % 2)?).ok()?.as_slice())
+    };
+    joined.to_ascii_lowercase().split(mark).skip(1).filter_map(read).collect()
+}
+
+/// Implements serde with the text of a value.
+macro_rules! serde_as_text {
+    ($name:ty, $mark:expr) => {
+        impl serde::Serialize for $name {
+            fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+                serializer.serialize_str(&$crate::codec::to_text($mark, self))
+            }
+        }
+
+        impl<'de> serde::Deserialize<'de> for $name {
+            fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+                let text = <String as serde::Deserialize>::deserialize(deserializer)?;
+                let bytes = text.strip_prefix($mark).and_then(|digits| const_hex::decode(digits).ok());
+                let value = bytes.and_then(|bytes| $crate::codec::decode(&bytes));
+                value.ok_or_else(|| serde::de::Error::custom(concat!("invalid ", stringify!($name))))
+            }
+        }
+    };
+}
+pub(crate) use serde_as_text;
+
+/// Encodes a struct as these fields, in this order.
+macro_rules! codec_of_fields {
+    ($name:ty: $($field:tt),+) => {
+        impl $crate::codec::Codec for $name {
+            fn write(&self, bytes: &mut Vec<u8>) {
+                $($crate::codec::Codec::write(&self.$field, bytes);)+
+            }
+
+            fn read(bytes: &mut &[u8]) -> Option<Self> {
+                Some(Self { $($field: $crate::codec::Codec::read(bytes)?),+ })
+            }
+        }
+    };
+}
+pub(crate) use codec_of_fields;
+
+/// Encodes a type as the value that it converts to and from.
+macro_rules! codec_by {
+    ($name:ty, $to:ident, $from:ident) => {
+        impl Codec for $name {
+            fn write(&self, bytes: &mut Vec<u8>) {
+                self.$to().write(bytes);
+            }
+
+            fn read(bytes: &mut &[u8]) -> Option<Self> {
+                Codec::read(bytes).map(Self::$from)
+            }
+        }
+    };
+}
+codec_by!(u8, to_be_bytes, from_be_bytes);
+codec_by!(u64, to_be_bytes, from_be_bytes);
+codec_by!(u128, to_be_bytes, from_be_bytes);
+codec_by!(Gwei, get, new);
+codec_by!(ExecutionAddress, as_bytes, new);
+
+impl<const N: usize> Codec for [u8; N] {
+    fn write(&self, bytes: &mut Vec<u8>) {
+        bytes.extend_from_slice(self);
+    }
+
+    fn read(bytes: &mut &[u8]) -> Option<Self> {
+        let (value, rest) = bytes.split_first_chunk()?;
+        *bytes = rest;
+        Some(*value)
+    }
+}
+
+impl<T: Codec> Codec for Vec<T> {
+    fn write(&self, bytes: &mut Vec<u8>) {
+        let count = u8::try_from(self.len()).unwrap_or(u8::MAX);
+        bytes.push(count);
+        self.iter().take(count.into()).for_each(|item| item.write(bytes));
+    }
+
+    fn read(bytes: &mut &[u8]) -> Option<Self> {
+        (0..u8::read(bytes)?).map(|_| T::read(bytes)).collect()
+    }
+}
+
+impl<T: Codec> Codec for Option<T> {
+    fn write(&self, bytes: &mut Vec<u8>) {
+        bytes.push(self.is_some().into());
+        if let Some(value) = self {
+            value.write(bytes);
+        }
+    }
+
+    fn read(bytes: &mut &[u8]) -> Option<Self> {
+        match u8::read(bytes)? {
+            0 => Some(None),
+            1 => T::read(bytes).map(Some),
+            _ => None,
+        }
+    }
+}

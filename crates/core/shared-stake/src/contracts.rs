@@ -1,0 +1,125 @@
+//! Safe's contracts, and the address and creation of a Safe.
+//!
+//! Source: `@safe-global/safe-deployments` 1.37.62, version 1.4.1, canonical.
+
+use alloy_primitives::{Address, U256, hex};
+use alloy_sol_types::SolCall;
+use hearth_types::{ContractCall, ExecutionAddress, Network, Root};
+use sha3::{Digest, Keccak256};
+
+use crate::abi::{self, address_in, from_address, to_address};
+
+pub const SINGLETON: ExecutionAddress = ExecutionAddress::new(hex!("41675C099F32341bf84BFc5382aF534df5C7461a"));
+pub const FACTORY: ExecutionAddress = ExecutionAddress::new(hex!("4e1DCf7AD4e460CfD30791CCC4F9c8a4f820ec67"));
+/// `MultiSendCallOnly`.
+pub const MULTI_SEND: ExecutionAddress =
+    ExecutionAddress::new(hex!("9641d764fc13c8B624c04430C7356C1C7C8102e2"));
+/// Start and end of a Safe's lists of owners and modules.
+pub const SENTINEL: ExecutionAddress = ExecutionAddress::new(hex!("0000000000000000000000000000000000000001"));
+
+pub const SINGLETON_SLOT: [u8; 32] = [0; 32];
+pub const GUARD_SLOT: [u8; 32] = hex!("4a204f620c8c5ccdca3fd54d003badd85ba500436a431f0cbda4f558c93c34c8");
+pub const FALLBACK_HANDLER_SLOT: [u8; 32] =
+    hex!("6c9a6c4a39284e37ed1cf53d337577d14212a4870fb976a4366c693b939918d5");
+
+/// Hash of the code that creates a proxy of [`SINGLETON`].
+const INIT_CODE_HASH: [u8; 32] = hex!("76733d705f71b79841c0ee960a0ca880f779cde7ef446c989e6d23efc0a4adfb");
+
+pub fn keccak(bytes: &[u8]) -> [u8; 32] {
+    Keccak256::digest(bytes).into()
+}
+
+/// Contract whose code a node checks.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Contract {
+    Singleton,
+    Factory,
+    MultiSend,
+    /// The code at the address of each Safe.
+    Proxy,
+}
+
+impl Contract {
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Singleton => "Safe",
+            Self::Factory => "SafeProxyFactory",
+            Self::MultiSend => "MultiSendCallOnly",
+            Self::Proxy => "SafeProxy",
+        }
+    }
+
+    /// Keccak-256 of the published code.
+    pub const fn code_hash(self) -> Root {
+        Root::new(match self {
+            Self::Singleton => hex!("1fe2df852ba3299d6534ef416eefa406e56ced995bca886ab7a553e6d0c5e1c4"),
+            Self::Factory => hex!("50c3cdc4074750a7a974204a716c999edd37482f907608d960b2b025ee0b3317"),
+            Self::MultiSend => hex!("ecd5bd14a08c5d2122379900b2f272bdf107a7e92423c10dd5fe3254386c9939"),
+            Self::Proxy => hex!("d7d408ebcd99b2b70be43e20253d6d92a8ea8fab29bd3be7f55b10032331fb4c"),
+        })
+    }
+
+    /// Code on the practice chain, which has no EVM. It counts on no other chain.
+    pub fn practice_code(self) -> Vec<u8> {
+        format!("hearth: practice {}", self.name()).into_bytes()
+    }
+
+    /// Whether code with this hash is this contract.
+    pub fn has_hash(self, hash: Root, chain_id: u64) -> bool {
+        hash == self.code_hash()
+            || (chain_id == Network::practice().chain_id && *hash.as_bytes() == keccak(&self.practice_code()))
+    }
+}
+
+/// New Safe without module, guard or fallback handler.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct SafeSetup {
+    pub owners: Vec<ExecutionAddress>,
+    pub threshold: u8,
+    pub salt_nonce: [u8; 32],
+}
+
+impl SafeSetup {
+    /// Data of the call of `setup`.
+    pub fn initializer(&self) -> Vec<u8> {
+        abi::setupCall {
+            owners: self.owners.iter().map(to_address).collect(),
+            threshold: U256::from(self.threshold),
+            to: Address::ZERO,
+            data: Vec::new().into(),
+            fallbackHandler: Address::ZERO,
+            paymentToken: Address::ZERO,
+            payment: U256::ZERO,
+            paymentReceiver: Address::ZERO,
+        }
+        .abi_encode()
+    }
+
+    /// Its address on each chain, whoever creates it. Source: EIP-1014.
+    pub fn address(&self) -> ExecutionAddress {
+        let salt = keccak(&[keccak(&self.initializer()), self.salt_nonce].concat());
+        address_in(&keccak(&[[0xff].as_slice(), FACTORY.as_bytes(), &salt, &INIT_CODE_HASH].concat()))
+    }
+
+    /// The call that creates it, from any account.
+    pub fn creation(&self) -> ContractCall {
+        let call = abi::createProxyWithNonceCall {
+            singleton: to_address(&SINGLETON),
+            initializer: self.initializer().into(),
+            saltNonce: U256::from_be_bytes(self.salt_nonce),
+        };
+        ContractCall { from: None, to: FACTORY, value_wei: 0, data: call.abi_encode() }
+    }
+
+    /// Decodes the data of [`Self::creation`].
+    pub fn from_creation(data: &[u8]) -> Option<Self> {
+        let call: abi::createProxyWithNonceCall = abi::decode(data)?;
+        let initializer: abi::setupCall = abi::decode(&call.initializer)?;
+        let setup = Self {
+            owners: initializer.owners.into_iter().map(from_address).collect(),
+            threshold: initializer.threshold.try_into().ok()?,
+            salt_nonce: call.saltNonce.to_be_bytes(),
+        };
+        (setup.creation().data == data).then_some(setup)
+    }
+}

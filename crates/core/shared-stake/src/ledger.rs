@@ -1,0 +1,222 @@
+//! Payments of members and executions of the Safe, in the order of the chain.
+//!
+//! Totals are computed from the whole list, because a peer can name an execution long after its event.
+
+use hearth_types::Root;
+use serde::{Deserialize, Serialize};
+
+use crate::amount::{StoredWei, sum, to_wei};
+use crate::plan::Plan;
+use crate::proposal::{Action, Proposal};
+use crate::reading::{Event, Finalized, Reading};
+use crate::roster::Roster;
+
+/// Grows only with executions, which need a threshold of wallets.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct Ledger {
+    /// Last block in it, with the Safe's balance and nonce there.
+    pub(crate) block: Option<u64>,
+    pub(crate) balance: StoredWei,
+    pub(crate) nonce: u64,
+    records: Vec<Record>,
+}
+
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Record {
+    /// Payments of each position between two executions.
+    Received(Vec<StoredWei>),
+    Executed {
+        hash: Root,
+        block: u64,
+        proposal: Option<Proposal>,
+    },
+    /// The nonce shows executions up to this block whose events are missing.
+    Gap {
+        block: u64,
+    },
+}
+
+/// Execution for which this node knows no proposal.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct UnknownExecution {
+    /// `None`: its event is missing, and `block` is the latest possible one.
+    pub hash: Option<Root>,
+    pub block: u64,
+}
+
+/// Amounts that the events prove for one member. The true ones may be larger.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Proven {
+    /// Payments less refunds.
+    pub(crate) paid: u128,
+    /// The amount of them that is still in the Safe.
+    pub(crate) held: u128,
+    pub(crate) paid_out: u128,
+    /// Includes money of unknown origin.
+    pub(crate) refunded: u128,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Totals {
+    pub(crate) members: Vec<Proven>,
+    /// Sum of the Safe's known deposits.
+    pub(crate) deposited: u128,
+    /// Balance that no member's `held` explains.
+    pub(crate) unknown_origin: u128,
+    pub(crate) unknown_executions: Vec<UnknownExecution>,
+}
+
+impl Ledger {
+    pub(crate) fn events_until(&self, block: u64, roster: &Roster, reading: &Reading) -> Vec<Event> {
+        reading.events(roster.plan().safe(), self.block.map_or(0, |last| last.saturating_add(1))..=block)
+    }
+
+    /// Adds the events up to a block. `name` finds the proposal with a hash, given its likely nonce.
+    pub(crate) fn extend(
+        &mut self,
+        until: Finalized,
+        roster: &Roster,
+        reading: &Reading,
+        name: impl Fn(Root, u64) -> Option<Proposal>,
+    ) {
+        // A new owner may pay before this member confirms it. With the same nonce, the owners are those of `until`.
+        let owners = if reading.nonce() == until.nonce { reading.owners() } else { &[] };
+        for event in self.events_until(until.block, roster, reading) {
+            match event {
+                Event::Received { from, wei } => {
+                    if let Some(position) =
+                        roster.position_ever(from).or(owners.iter().position(|it| *it == from))
+                    {
+                        self.add_payment(position, wei, roster.plan().members().len());
+                    }
+                }
+                Event::Executed { hash, block } => {
+                    self.records.push(Record::Executed { hash, block, proposal: name(hash, self.nonce) });
+                    self.nonce = self.nonce.saturating_add(1);
+                }
+            }
+        }
+        if self.nonce != until.nonce {
+            self.records.push(Record::Gap { block: until.block });
+        }
+        (self.block, self.balance, self.nonce) = (Some(until.block), StoredWei(until.balance), until.nonce);
+    }
+
+    fn add_payment(&mut self, position: usize, wei: u128, members: usize) {
+        if !matches!(self.records.last(), Some(Record::Received(_))) {
+            self.records.push(Record::Received(vec![StoredWei(0); members]));
+        }
+        if let Some(Record::Received(amounts)) = self.records.last_mut()
+            && let Some(StoredWei(amount)) = amounts.get_mut(position)
+        {
+            *amount = amount.saturating_add(wei);
+        }
+    }
+
+    pub(crate) fn has_unnamed(&self) -> bool {
+        self.records.iter().any(|record| matches!(record, Record::Executed { proposal: None, .. }))
+    }
+
+    /// Names the execution with the hash of this proposal. Returns whether there is one.
+    pub(crate) fn name(&mut self, wanted: Root, named: &Proposal) -> bool {
+        let found = self.records.iter_mut().find_map(|record| match record {
+            Record::Executed { hash, proposal, .. } if *hash == wanted => Some(proposal),
+            _ => None,
+        });
+        let Some(proposal) = found else { return false };
+        *proposal = Some(named.clone());
+        true
+    }
+
+    /// The named executions, newest first.
+    pub(crate) fn executed(&self) -> impl Iterator<Item = &Proposal> {
+        self.records.iter().rev().filter_map(|record| match record {
+            Record::Executed { proposal, .. } => proposal.as_ref(),
+            _ => None,
+        })
+    }
+
+    pub(crate) fn totals(&self, roster: &Roster, is_complete: bool) -> Totals {
+        let members = vec![Proven::default(); roster.plan().members().len()];
+        let mut totals = Totals { members, ..Totals::default() };
+        for record in &self.records {
+            match record {
+                Record::Received(amounts) => {
+                    for (member, StoredWei(wei)) in totals.members.iter_mut().zip(amounts) {
+                        member.paid = member.paid.saturating_add(*wei);
+                        member.held = member.held.saturating_add(*wei);
+                    }
+                }
+                Record::Executed { hash, block, proposal } => {
+                    if proposal.as_ref().and_then(|it| totals.apply(&it.action, roster, is_complete)).is_none()
+                    {
+                        totals.forget(UnknownExecution { hash: Some(*hash), block: *block });
+                    }
+                }
+                Record::Gap { block } => totals.forget(UnknownExecution { hash: None, block: *block }),
+            }
+        }
+
+        let unexplained = self.balance.0.checked_sub(sum(totals.members.iter().map(|member| member.held)));
+        if unexplained.is_none() && !is_complete {
+            // The Safe cannot cover all claims, so the first refund would be at the cost of the others.
+            totals.members.iter_mut().for_each(|member| member.held = 0);
+        }
+        totals.unknown_origin = unexplained.unwrap_or(self.balance.0);
+        totals
+    }
+}
+
+impl Totals {
+    /// An amount above a member's `held` comes from money of unknown origin. `None`: a recipient is no member.
+    fn apply(&mut self, action: &Action, roster: &Roster, is_complete: bool) -> Option<()> {
+        match action {
+            Action::Deposit { amount } => self.deposit(to_wei(*amount), roster.plan()),
+            Action::Distribute { transfers } => {
+                let amounts = roster.amounts(transfers)?;
+                let is_payout = is_complete && roster.plan().is_payout(&amounts);
+                for (member, wei) in self.members.iter_mut().zip(amounts) {
+                    let returned = wei.min(member.held);
+                    member.held -= returned;
+                    if is_payout {
+                        member.paid_out = member.paid_out.saturating_add(wei);
+                    } else {
+                        member.paid = member.paid.saturating_sub(returned);
+                        member.refunded = member.refunded.saturating_add(wei);
+                    }
+                }
+            }
+            Action::Release { reserve, transfer }
+                if roster.position_of_reserve(*reserve)? != roster.position_ever(transfer.to)? =>
+            {
+                return None;
+            }
+            Action::ForceExit { .. } => _ = roster.check_action(action).ok()?,
+            Action::Release { .. } | Action::ReplaceWallet { .. } | Action::Cancel => {}
+        }
+        Some(())
+    }
+
+    fn deposit(&mut self, wei: u128, plan: &Plan) {
+        self.deposited = self.deposited.saturating_add(wei);
+        let portions = plan.divide(wei);
+        let uncovered =
+            sum(self.members.iter().zip(&portions).map(|(it, portion)| portion.saturating_sub(it.held)));
+        for ((member, portion), planned) in self.members.iter_mut().zip(portions).zip(plan.members()) {
+            // Transfers before a deposit were refunds, even in the proportion of a payout.
+            member.paid = member.paid.saturating_sub(std::mem::take(&mut member.paid_out));
+            // Any excess may have stood in for the portions of members without a proven payment.
+            let excess = member.paid.saturating_sub(to_wei(planned.part));
+            member.held = member.held.saturating_sub(portion).saturating_sub(excess.min(uncovered));
+        }
+    }
+
+    /// An unknown execution may have returned any earlier payment.
+    fn forget(&mut self, execution: UnknownExecution) {
+        for member in &mut self.members {
+            *member = Proven { refunded: member.refunded, ..Proven::default() };
+        }
+        self.unknown_executions.push(execution);
+    }
+}

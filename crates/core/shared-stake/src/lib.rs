@@ -1,0 +1,76 @@
+//! Rules for the money of members who fund one validator through an unchanged Safe 1.4.1. No IO, clock or key.
+//!
+//! ```text
+//! without a chain   amount        wei, and their division by parts
+//!                   plan          wallets and parts, the allowed networks, and the risk
+//!                   contracts     Safe's contracts, and the address and creation of a Safe
+//!                   abi           their functions and events
+//!                   transaction   a Safe transaction: hashes, typed data, execution
+//!                   proposal      what members can propose, and its transaction
+//!                   roster        the confirmed wallets; checks a transaction against them
+//!                   entry, codec  signatures, trials and notes, as bytes and as text
+//! input             cluster       facts of the lock and of this node
+//!                   reading       the Safe, as the execution client shows it
+//!                   stake         the validator, as the beacon nodes show it
+//! stored            state         all that a node stores, and the steps that change it
+//!                   ledger        final payments and executions
+//!                   pool          trials, and proposals with their signatures
+//! verdicts          rules         what may be created, paid, signed and executed, and each member's account
+//!                   refusal       reasons against it, and their sentences
+//!                   warning       what a member must see or check first
+//! ```
+//!
+//! A node passes each [`Reading`] to [`SharedStake::observe`], then the newest note of each peer to
+//! [`SharedStake::receive`]. It stores the state, sends [`SharedStake::note`], and asks [`SharedStake::rules`]. The app
+//! needs only a [`Roster`].
+//!
+//! A *position* is the index of a member in the plan and in `getOwners()`. Amounts of type `u128` are wei.
+//!
+//! Invariants:
+//!
+//! - Only a verified Safe gives a [`Payment`], and only the rules give a [`Signable`] or an [`Execution`].
+//! - A transaction has exactly one [`Proposal`], so its signatures cover all that a peer says about it.
+//! - Money counts for a member only once it is final, and only while each later execution is known.
+//! - A member's money goes to the confirmed wallet of that position, or to its reserve (ADR 57).
+
+pub mod abi;
+mod amount;
+mod cluster;
+mod codec;
+mod contracts;
+mod entry;
+mod ledger;
+mod plan;
+mod pool;
+mod proposal;
+mod reading;
+mod refusal;
+mod roster;
+mod rules;
+mod stake;
+mod state;
+mod transaction;
+mod warning;
+
+pub use amount::{ETH, FIRST_DEPOSIT, STAKE, format_eth, parse_eth, portion, to_wei};
+pub use cluster::{Cluster, NodeId, Recover, Validator};
+pub use contracts::{
+    Contract, FACTORY, FALLBACK_HANDLER_SLOT, GUARD_SLOT, MULTI_SEND, SENTINEL, SINGLETON, SINGLETON_SLOT,
+    SafeSetup, keccak,
+};
+pub use entry::{Entry, MAX_NOTE_BYTES, Note, Trial};
+pub use ledger::UnknownExecution;
+pub use plan::{FOREIGN_CHAINS, MAX_MEMBERS, Member, Plan, PlanError, check_network, risk};
+pub use pool::MAX_SIGNED;
+pub use proposal::{Action, Decoded, MAX_EXIT_FEE, Proposal, Transfer, decode_batch};
+pub use reading::{AccountState, CodeHashes, Finalized, Reading, SafeState, event_topics};
+pub use refusal::{Change, Refusal};
+pub use roster::{CheckedCall, Recipient, Roster};
+pub use rules::{
+    Account, Accounts, Confirmations, Execution, Kind, NewOwner, OpenProposal, Request, Review, Rules, Scope,
+    Signable, Step, VerifiedSafe,
+};
+pub use stake::{BeaconReading, Life, QueuedDeposit, Stake, ValidatorState};
+pub use state::{Payment, SharedStake};
+pub use transaction::{Operation, SafeId, SafeTransaction, Signature, TRIAL_NONCE};
+pub use warning::{Doubt, Warning};

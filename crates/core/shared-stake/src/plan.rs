@@ -1,0 +1,246 @@
+//! Wallets and parts of the members, from which the Safe's address follows.
+
+use std::fmt;
+use std::str::FromStr;
+
+use hearth_text::text;
+use hearth_types::typed::{AddressError, PayeeAddress, checksum_address};
+use hearth_types::{ExecutionAddress, Gwei, Network};
+
+use crate::amount::{GWEI, STAKE, format_eth, parse_eth, portion, sum, to_wei};
+use crate::codec::{self, Codec, codec_of_fields, serde_as_text};
+use crate::contracts::{SENTINEL, SafeSetup, keccak};
+
+pub const MAX_MEMBERS: usize = 16;
+/// Chains with real money and without validators of Ethereum, which must not pass as private ones: OP, BNB, Unichain,
+/// Polygon, zkSync, Base, Arbitrum, Avalanche, Linea, Blast and Scroll. Source: ethereum-lists/chains.
+pub const FOREIGN_CHAINS: [u64; 11] = [10, 56, 130, 137, 324, 8_453, 42_161, 43_114, 59_144, 81_457, 534_352];
+const VERSION: u8 = 1;
+const MARK: &str = "hearth-plan:";
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Member {
+    pub wallet: ExecutionAddress,
+    /// Part of the 32 ETH.
+    pub part: Gwei,
+}
+codec_of_fields!(Member: wallet, part);
+
+impl Member {
+    /// Reads a wallet and a part in ETH as a person typed them.
+    pub fn parse(wallet: &str, part: &str, chain_id: u64) -> Result<Self, PlanError> {
+        let wallet = PayeeAddress::on_chain(wallet, chain_id).and_then(|wallet| wallet.owned_on(chain_id));
+        let wei = parse_eth(part).filter(|wei| wei.is_multiple_of(GWEI));
+        let gwei = wei.and_then(|wei| u64::try_from(wei / GWEI).ok());
+        Ok(Self { wallet: wallet.map_err(PlanError::Wallet)?, part: Gwei::new(gwei.ok_or(PlanError::Part)?) })
+    }
+}
+
+/// Members with different wallets in ascending order, whose parts are 32 ETH together.
+///
+/// Its text is for people, files and JSON. A plan from outside is authentic if [`Self::safe`] is the withdrawal address.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Plan {
+    members: Vec<Member>,
+    threshold: u8,
+    random: [u8; 16],
+    safe: ExecutionAddress,
+    reserves: Vec<ExecutionAddress>,
+}
+serde_as_text!(Plan, MARK);
+
+impl Plan {
+    /// Takes the members in any order, and the cluster's threshold.
+    pub fn new(mut members: Vec<Member>, threshold: u8, random: [u8; 16]) -> Result<Self, PlanError> {
+        members.sort_by_key(|member| member.wallet);
+        let count = members.len();
+        if !(2..=MAX_MEMBERS).contains(&count) {
+            return Err(PlanError::Count);
+        }
+        if !(count / 2 + 1..=count).contains(&usize::from(threshold)) {
+            return Err(PlanError::Threshold);
+        }
+        if members.iter().any(|member| member.wallet <= SENTINEL) {
+            return Err(PlanError::Wallet(AddressError::Zero));
+        }
+        if let Some((twice, _)) = members.iter().zip(members.iter().skip(1)).find(|(a, b)| a.wallet == b.wallet)
+        {
+            return Err(PlanError::Repeated(twice.wallet));
+        }
+        if members.iter().any(|member| member.part.get() == 0) {
+            return Err(PlanError::Part);
+        }
+        let wei = sum(members.iter().map(|member| to_wei(member.part)));
+        if wei != to_wei(STAKE) {
+            return Err(PlanError::Sum { wei });
+        }
+
+        let safe = shared_setup(&members, threshold, &random).address();
+        let reserves = (0..count).map(|position| reserve_setup(safe, position).address()).collect();
+        Ok(Self { members, threshold, random, safe, reserves })
+    }
+
+    /// Checks that this chain allows a shared stake, and these wallets.
+    pub fn check_on(&self, chain_id: u64) -> Result<(), PlanError> {
+        check_network(chain_id)?;
+        self.members.iter().try_for_each(|member| check_wallet(member.wallet, chain_id))
+    }
+
+    /// The members by position, with their first wallets.
+    pub fn members(&self) -> &[Member] {
+        &self.members
+    }
+
+    pub fn position(&self, wallet: ExecutionAddress) -> Option<usize> {
+        self.members.iter().position(|member| member.wallet == wallet)
+    }
+
+    pub const fn threshold(&self) -> u8 {
+        self.threshold
+    }
+
+    pub const fn random(&self) -> [u8; 16] {
+        self.random
+    }
+
+    /// Withdrawal address and fee recipient.
+    pub const fn safe(&self) -> ExecutionAddress {
+        self.safe
+    }
+
+    pub fn setup(&self) -> SafeSetup {
+        shared_setup(&self.members, self.threshold, &self.random)
+    }
+
+    /// Reserve of each position: a Safe whose only owner is the shared one.
+    pub fn reserves(&self) -> &[ExecutionAddress] {
+        &self.reserves
+    }
+
+    pub fn reserve_setup(&self, position: usize) -> Option<SafeSetup> {
+        (position < self.members.len()).then(|| reserve_setup(self.safe, position))
+    }
+
+    /// Amount of each position in a payout of `total`.
+    pub fn divide(&self, total: u128) -> Vec<u128> {
+        self.members.iter().map(|member| portion(total, member.part)).collect()
+    }
+
+    /// Whether these amounts are the payout of some total. Rounding leaves less than one wei for each member.
+    pub fn is_payout(&self, amounts: &[u128]) -> bool {
+        let paid = sum(amounts.iter().copied());
+        (0..self.members.len() as u128).any(|left| self.divide(paid.saturating_add(left)) == amounts)
+    }
+
+    pub fn risk(&self) -> String {
+        risk(self.members.len(), self.threshold.into())
+    }
+
+    /// 19 bytes, and 28 for each member.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        codec::encode(self)
+    }
+
+    pub fn from_bytes(bytes: &[u8]) -> Result<Self, PlanError> {
+        codec::decode(bytes).ok_or(PlanError::Unreadable)
+    }
+}
+
+fn shared_setup(members: &[Member], threshold: u8, random: &[u8; 16]) -> SafeSetup {
+    let mut salted = [b"hearth: shared stake\n1\n".as_slice(), random].concat();
+    members.iter().for_each(|member| member.write(&mut salted));
+    SafeSetup { owners: members.iter().map(|it| it.wallet).collect(), threshold, salt_nonce: keccak(&salted) }
+}
+
+fn reserve_setup(safe: ExecutionAddress, position: usize) -> SafeSetup {
+    let salted = [b"hearth: reserve\n1\n".as_slice(), &(position as u64).to_be_bytes()].concat();
+    SafeSetup { owners: vec![safe], threshold: 1, salt_nonce: keccak(&salted) }
+}
+
+impl Codec for Plan {
+    fn write(&self, bytes: &mut Vec<u8>) {
+        [VERSION, self.threshold].write(bytes);
+        self.random.write(bytes);
+        self.members.write(bytes);
+    }
+
+    fn read(bytes: &mut &[u8]) -> Option<Self> {
+        let [VERSION, threshold] = <[u8; 2]>::read(bytes)? else { return None };
+        let random = Codec::read(bytes)?;
+        let members = Vec::<Member>::read(bytes)?;
+        Self::new(members.clone(), threshold, random).ok().filter(|plan| plan.members == members)
+    }
+}
+
+impl fmt::Display for Plan {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&codec::to_text(MARK, self))
+    }
+}
+
+impl FromStr for Plan {
+    type Err = PlanError;
+
+    /// Finds the plan in a pasted message.
+    fn from_str(message: &str) -> Result<Self, PlanError> {
+        codec::find_all(MARK, message).into_iter().next().ok_or(PlanError::Unreadable)
+    }
+}
+
+/// The warning before the six words and before a payment.
+pub fn risk(members: usize, threshold: usize) -> String {
+    text!("shared.risk", threshold, members, n = members.saturating_sub(threshold).saturating_add(1))
+}
+
+/// Allows Hoodi, private networks and the rehearsal.
+pub fn check_network(chain_id: u64) -> Result<(), PlanError> {
+    if FOREIGN_CHAINS.contains(&chain_id) {
+        return Err(PlanError::Network);
+    }
+    let Some(public) = Network::public().find(|network| network.chain_id == chain_id) else { return Ok(()) };
+    match public.name.as_str() {
+        "hoodi" => Ok(()),
+        "mainnet" => Err(PlanError::Mainnet),
+        _ => Err(PlanError::Network),
+    }
+}
+
+/// Refuses a practice wallet outside of a rehearsal.
+pub(crate) fn check_wallet(wallet: ExecutionAddress, chain_id: u64) -> Result<(), PlanError> {
+    let owned = wallet.to_string().parse::<PayeeAddress>().and_then(|wallet| wallet.owned_on(chain_id));
+    owned.map(drop).map_err(PlanError::Wallet)
+}
+
+/// Reason against a plan. It displays as sentences for people.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum PlanError {
+    Mainnet,
+    Network,
+    Count,
+    Threshold,
+    Wallet(AddressError),
+    Repeated(ExecutionAddress),
+    Part,
+    Sum { wei: u128 },
+    Unreadable,
+}
+
+impl fmt::Display for PlanError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&match self {
+            Self::Mainnet => text!("shared.planError.mainnet"),
+            Self::Network => text!("shared.planError.network"),
+            Self::Count => text!("shared.planError.count", most = MAX_MEMBERS),
+            Self::Threshold => text!("shared.planError.threshold"),
+            Self::Wallet(error) => {
+                text!("shared.planError.wallet", reason = error.to_string().trim_end_matches('.'))
+            }
+            Self::Repeated(wallet) => text!("shared.planError.repeated", wallet = checksum_address(wallet)),
+            Self::Part => text!("shared.planError.part"),
+            Self::Sum { wei } => text!("shared.planError.sum", amount = format_eth(*wei)),
+            Self::Unreadable => text!("shared.planError.unreadable"),
+        })
+    }
+}
+
+impl std::error::Error for PlanError {}

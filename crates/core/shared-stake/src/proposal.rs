@@ -1,0 +1,239 @@
+//! What members can propose, and its transaction in both directions.
+
+use alloy_sol_types::SolCall;
+use hearth_model::money::WITHDRAWAL_CONTRACT;
+use hearth_types::{ExecutionAddress, Gwei, SignatureBytes, ValidatorPubkey};
+use sha2::{Digest, Sha256};
+
+use crate::abi::{self, address_word, from_address, number_word, to_address};
+use crate::amount::{ETH, FIRST_DEPOSIT, GWEI, to_wei};
+use crate::cluster::{NodeId, Validator};
+use crate::codec::{Codec, codec_of_fields, serde_as_text};
+use crate::contracts::MULTI_SEND;
+use crate::transaction::{Operation, SafeId, SafeTransaction, TRIAL_NONCE};
+
+/// Largest fee of a forced exit. The Safe pays it if the executor brings none.
+pub const MAX_EXIT_FEE: u128 = ETH / 1_000;
+/// The chain checks only the signature of a validator's first deposit.
+const NO_SIGNATURE: SignatureBytes = SignatureBytes::new([0; 96]);
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Transfer {
+    pub to: ExecutionAddress,
+    pub wei: u128,
+}
+codec_of_fields!(Transfer: to, wei);
+
+/// Kind and parameters of a proposal.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Action {
+    Deposit {
+        amount: Gwei,
+    },
+    /// A refund or a payout. Both can have the same transaction, so each node tells them apart by the chain.
+    Distribute {
+        transfers: Vec<Transfer>,
+    },
+    ForceExit {
+        fee_wei: u128,
+    },
+    /// `previous`: the owner before `old` in the Safe's list.
+    ReplaceWallet {
+        previous: ExecutionAddress,
+        old: ExecutionAddress,
+        new: ExecutionAddress,
+    },
+    /// A transfer out of a reserve.
+    Release {
+        reserve: ExecutionAddress,
+        transfer: Transfer,
+    },
+    Cancel,
+}
+
+impl Action {
+    /// Value that the executor sends along.
+    pub const fn executor_wei(&self) -> u128 {
+        if let Self::ForceExit { fee_wei } = self { *fee_wei } else { 0 }
+    }
+}
+
+/// An action at a nonce. It may come from anyone, and is not checked.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Proposal {
+    pub nonce: u64,
+    pub action: Action,
+}
+codec_of_fields!(Proposal: nonce, action);
+serde_as_text!(Proposal, "0x");
+
+impl Proposal {
+    pub fn transaction(&self, safe: SafeId, validator: &Validator) -> SafeTransaction {
+        let call = |to, wei, data| SafeTransaction::call(safe, self.nonce, to, wei, data);
+        match &self.action {
+            Action::Deposit { amount } => call(
+                validator.deposit_contract,
+                to_wei(*amount),
+                deposit_data(safe.address, validator, *amount),
+            ),
+            Action::Distribute { transfers } => SafeTransaction {
+                operation: Operation::DelegateCall,
+                ..call(MULTI_SEND, 0, batch_data(transfers))
+            },
+            // Source: EIP-7002. An amount of zero requests the exit.
+            Action::ForceExit { fee_wei } => {
+                call(WITHDRAWAL_CONTRACT, *fee_wei, [validator.pubkey.as_bytes().as_slice(), &[0; 8]].concat())
+            }
+            Action::ReplaceWallet { previous, old, new } => {
+                let [previous, old, new] = [previous, old, new].map(to_address);
+                let swap = abi::swapOwnerCall { prevOwner: previous, oldOwner: old, newOwner: new };
+                call(safe.address, 0, swap.abi_encode())
+            }
+            Action::Release { reserve, transfer } => {
+                // With a `v` of 1, a Safe takes the call by the owner in `r` as that owner's approval.
+                let approval = [address_word(&safe.address).as_slice(), &[0; 32], &[1]].concat();
+                call(*reserve, 0, call(transfer.to, transfer.wei, Vec::new()).execution_data(&approval))
+            }
+            Action::Cancel => call(safe.address, 0, Vec::new()),
+        }
+    }
+}
+
+/// Meaning of a transaction that this crate builds.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Decoded {
+    Trial(NodeId),
+    /// A plan has neither the `validator` of a deposit or an exit, nor the `deposit_contract`. The caller must compare
+    /// both: a deposit for another validator is lost, even with the Safe's credentials.
+    Proposal {
+        action: Action,
+        validator: Option<ValidatorPubkey>,
+        deposit_contract: Option<ExecutionAddress>,
+    },
+}
+
+impl Decoded {
+    /// `None`: building it again does not give the same transaction.
+    pub fn of(transaction: &SafeTransaction) -> Option<Self> {
+        let &SafeTransaction { safe, to, value_wei, ref data, operation, nonce } = transaction;
+        if nonce == TRIAL_NONCE {
+            let node = NodeId(data.as_slice().try_into().ok()?);
+            return (SafeTransaction::trial(safe, node) == *transaction).then_some(Self::Trial(node));
+        }
+
+        let (mut validator, mut deposit_contract, mut first_signature) = (None, None, NO_SIGNATURE);
+        let action = if operation == Operation::DelegateCall {
+            Action::Distribute { transfers: decode_batch(data)? }
+        } else if data.is_empty() {
+            Action::Cancel
+        } else if to == WITHDRAWAL_CONTRACT {
+            validator = Some(ValidatorPubkey::new(*data.first_chunk()?));
+            Action::ForceExit { fee_wei: value_wei }
+        } else if let Some(swap) = abi::decode::<abi::swapOwnerCall>(data) {
+            let [previous, old, new] = [swap.prevOwner, swap.oldOwner, swap.newOwner].map(from_address);
+            Action::ReplaceWallet { previous, old, new }
+        } else if let Some(deposit) = abi::decode::<abi::depositCall>(data) {
+            validator = Some(ValidatorPubkey::new(*deposit.pubkey.first_chunk()?));
+            deposit_contract = Some(to);
+            first_signature = SignatureBytes::new(*deposit.signature.first_chunk()?);
+            Action::Deposit { amount: Gwei::new((value_wei / GWEI).try_into().ok()?) }
+        } else {
+            let (inner, _) = SafeTransaction::from_execution(safe, nonce, data)?;
+            Action::Release { reserve: to, transfer: Transfer { to: inner.to, wei: inner.value_wei } }
+        };
+
+        let pubkey = validator.unwrap_or(ValidatorPubkey::new([0; 48]));
+        let proposal = Proposal { nonce, action };
+        let rebuilt = proposal.transaction(safe, &Validator { pubkey, first_signature, deposit_contract: to });
+        (rebuilt == *transaction).then_some(Self::Proposal {
+            action: proposal.action,
+            validator,
+            deposit_contract,
+        })
+    }
+}
+
+/// Source: consensus-specs, phase0/deposit-contract.md.
+fn deposit_data(safe: ExecutionAddress, validator: &Validator, amount: Gwei) -> Vec<u8> {
+    let pubkey = validator.pubkey.as_bytes();
+    let signature = if amount == FIRST_DEPOSIT { validator.first_signature } else { NO_SIGNATURE };
+    let mut credentials = address_word(&safe);
+    credentials[0] = 1;
+
+    let hash = |parts: &[&[u8]]| -> [u8; 32] { Sha256::digest(parts.concat()).into() };
+    let (front, back) = signature.as_bytes().split_at(64);
+    let signature_root = hash(&[&hash(&[front]), &hash(&[back, &[0; 32]])]);
+    let left = hash(&[&hash(&[pubkey, &[0; 16]]), &credentials]);
+    let right = hash(&[&amount.get().to_le_bytes(), &[0; 24], &signature_root]);
+    abi::depositCall {
+        pubkey: pubkey.to_vec().into(),
+        withdrawal_credentials: credentials.to_vec().into(),
+        signature: signature.as_bytes().to_vec().into(),
+        deposit_data_root: hash(&[&left, &right]).into(),
+    }
+    .abi_encode()
+}
+
+/// Each transfer is an operation, a recipient, a value and the length of its data. Source: `MultiSendCallOnly.sol`.
+fn batch_data(transfers: &[Transfer]) -> Vec<u8> {
+    let pack = |it: &Transfer| [[0].as_slice(), it.to.as_bytes(), &number_word(it.wei), &[0; 32]].concat();
+    abi::multiSendCall { transactions: Vec::from_iter(transfers.iter().map(pack)).concat().into() }.abi_encode()
+}
+
+/// Decodes a call of `multiSend` that has only plain transfers.
+pub fn decode_batch(data: &[u8]) -> Option<Vec<Transfer>> {
+    let unpack = |packed: &[u8]| {
+        Some(Transfer {
+            to: Codec::read(&mut packed.get(1..21)?)?,
+            wei: Codec::read(&mut packed.get(37..53)?)?,
+        })
+    };
+    let call: abi::multiSendCall = abi::decode(data)?;
+    let transfers: Vec<Transfer> = call.transactions.chunks(85).map(unpack).collect::<Option<_>>()?;
+    (batch_data(&transfers) == data).then_some(transfers)
+}
+
+impl Codec for Action {
+    fn write(&self, bytes: &mut Vec<u8>) {
+        match self {
+            Self::Cancel => bytes.push(0),
+            Self::Deposit { amount } => {
+                bytes.push(1);
+                amount.write(bytes);
+            }
+            Self::Distribute { transfers } => {
+                bytes.push(2);
+                transfers.write(bytes);
+            }
+            Self::ForceExit { fee_wei } => {
+                bytes.push(3);
+                fee_wei.write(bytes);
+            }
+            Self::ReplaceWallet { previous, old, new } => {
+                bytes.push(4);
+                [previous, old, new].into_iter().for_each(|owner| owner.write(bytes));
+            }
+            Self::Release { reserve, transfer } => {
+                bytes.push(5);
+                reserve.write(bytes);
+                transfer.write(bytes);
+            }
+        }
+    }
+
+    fn read(bytes: &mut &[u8]) -> Option<Self> {
+        Some(match u8::read(bytes)? {
+            0 => Self::Cancel,
+            1 => Self::Deposit { amount: Codec::read(bytes)? },
+            2 => Self::Distribute { transfers: Codec::read(bytes)? },
+            3 => Self::ForceExit { fee_wei: Codec::read(bytes)? },
+            4 => Self::ReplaceWallet {
+                previous: Codec::read(bytes)?,
+                old: Codec::read(bytes)?,
+                new: Codec::read(bytes)?,
+            },
+            5 => Self::Release { reserve: Codec::read(bytes)?, transfer: Codec::read(bytes)? },
+            _ => return None,
+        })
+    }
+}

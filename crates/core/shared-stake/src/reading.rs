@@ -1,0 +1,142 @@
+//! The Safe, as the execution client shows it.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+use alloy_primitives::U256;
+use alloy_sol_types::SolEvent;
+use hearth_types::{ContractLog, ExecutionAddress, LogTopic, Root};
+
+use crate::abi::{self, address_in, address_word};
+use crate::contracts::{Contract, SINGLETON};
+use crate::refusal::Change;
+use crate::stake::Stake;
+
+/// The chain at one moment. `code`, `safe` and `reserves` are read at the block `head`.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Reading {
+    /// As the execution client reports it.
+    pub chain_id: u64,
+    pub head: u64,
+    pub code: CodeHashes,
+    pub safe: AccountState,
+    /// By position. A reserve without a balance needs no `contract`.
+    pub reserves: Vec<AccountState>,
+    /// Read before `head` and `logs`. `None`: the client lacks that block or its state, so the last one applies.
+    pub finalized: Option<Finalized>,
+    /// The Safe's events with [`event_topics`], from `SharedStake::next_block` to `head`. Events that are left out, as
+    /// those of pruned blocks, make money of unknown origin permanently. So a request that fails must fail the reading.
+    pub logs: Vec<ContractLog>,
+    pub stake: Stake,
+}
+
+/// Keccak-256 of the code at the addresses of Safe's contracts, also of empty code.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct CodeHashes {
+    pub singleton: Root,
+    pub factory: Root,
+    pub multi_send: Root,
+}
+
+/// The address of a Safe, which can hold money before its creation.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct AccountState {
+    pub balance: u128,
+    /// `None`: the address has no code.
+    pub contract: Option<SafeState>,
+}
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct SafeState {
+    pub code_hash: Root,
+    /// Content of `SINGLETON_SLOT`.
+    pub singleton: [u8; 32],
+    /// In the order of `getOwners()`.
+    pub owners: Vec<ExecutionAddress>,
+    pub threshold: u64,
+    pub has_modules: bool,
+    /// Content of `GUARD_SLOT`.
+    pub guard: [u8; 32],
+    /// Content of `FALLBACK_HANDLER_SLOT`.
+    pub fallback_handler: [u8; 32],
+    pub nonce: u64,
+}
+
+impl SafeState {
+    /// First difference from a new Safe with this threshold, apart from its owners.
+    pub(crate) fn change(&self, chain_id: u64, threshold: u8) -> Option<Change> {
+        let is_safe =
+            Contract::Proxy.has_hash(self.code_hash, chain_id) && self.singleton == address_word(&SINGLETON);
+        let changes = [
+            (!is_safe, Change::Code),
+            (self.has_modules, Change::Module),
+            (self.guard != [0; 32], Change::Guard),
+            (self.fallback_handler != [0; 32], Change::FallbackHandler),
+            (self.threshold != u64::from(threshold), Change::Threshold),
+        ];
+        changes.into_iter().find_map(|(differs, change)| differs.then_some(change))
+    }
+}
+
+/// The Safe at the newest final block.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct Finalized {
+    pub block: u64,
+    pub balance: u128,
+    /// Zero before its creation.
+    pub nonce: u64,
+}
+
+/// First topics of `SafeReceived`, `ExecutionSuccess` and `ExecutionFailure`.
+pub const fn event_topics() -> [LogTopic; 3] {
+    [
+        LogTopic::new(abi::SafeReceived::SIGNATURE_HASH.0),
+        LogTopic::new(abi::ExecutionSuccess::SIGNATURE_HASH.0),
+        LogTopic::new(abi::ExecutionFailure::SIGNATURE_HASH.0),
+    ]
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Event {
+    Received {
+        from: ExecutionAddress,
+        wei: u128,
+    },
+    /// A nonce was used. A proposal that fails reverts, so the hash of a failure is never that of a proposal.
+    Executed {
+        hash: Root,
+        block: u64,
+    },
+}
+
+impl Event {
+    fn of(log: &ContractLog) -> Option<Self> {
+        let [received, executed @ ..] = event_topics();
+        let [kind, subject] = log.topics.as_slice() else { return None };
+        if *kind == received {
+            let wei = U256::try_from_be_slice(&log.data)?.try_into().ok()?;
+            return Some(Self::Received { from: address_in(subject.as_bytes()), wei });
+        }
+        executed
+            .contains(kind)
+            .then(|| Self::Executed { hash: Root::new(*subject.as_bytes()), block: log.block.number })
+    }
+}
+
+impl Reading {
+    /// Events of a Safe in these blocks, each once and in the order of the chain.
+    pub(crate) fn events(&self, safe: ExecutionAddress, blocks: RangeInclusive<u64>) -> Vec<Event> {
+        let logs = self.logs.iter().filter(|log| log.contract == safe && blocks.contains(&log.block.number));
+        let sorted = BTreeMap::from_iter(logs.map(|log| ((log.block.number, log.index), log)));
+        sorted.into_values().filter_map(Event::of).collect()
+    }
+
+    /// The Safe's nonce at the head.
+    pub fn nonce(&self) -> u64 {
+        self.safe.contract.as_ref().map_or(0, |safe| safe.nonce)
+    }
+
+    pub(crate) fn owners(&self) -> &[ExecutionAddress] {
+        self.safe.contract.as_ref().map_or(&[], |safe| &safe.owners)
+    }
+}

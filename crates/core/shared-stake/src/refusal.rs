@@ -1,0 +1,198 @@
+//! Reasons against a payment, a signature or an execution, and their sentences.
+
+use std::fmt;
+
+use hearth_text::text;
+use hearth_types::ExecutionAddress;
+use hearth_types::typed::checksum_address;
+
+use crate::amount::format_eth;
+use crate::contracts::Contract;
+use crate::plan::PlanError;
+use crate::proposal::MAX_EXIT_FEE;
+
+/// The first rule that fails. It displays as sentences for people.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Refusal {
+    Plan(PlanError),
+    /// It is missing, or has other code.
+    Contract(Contract),
+    Changed(Change),
+    FeeTooHigh,
+
+    // The chain and the Safe.
+    OtherChain,
+    NoFinalState,
+    ClientBehind,
+    NotCreated,
+    AlreadyCreated,
+    WalletUnconfirmed {
+        old: ExecutionAddress,
+    },
+    NoNewOwner,
+    ExecutionNotFinal,
+
+    // The stake.
+    StakeUnknown,
+    StakeElsewhere,
+    StakeComplete,
+    StakeIncomplete,
+    DepositNotFinal,
+    NotActive,
+
+    // Payments and deposits.
+    TrialsMissing {
+        count: usize,
+    },
+    OwnWalletUnknown,
+    AlreadyPaid,
+    PaymentOnItsWay,
+    PaymentNotFinal,
+    AlreadyFunded,
+    NotFunded {
+        wei: u128,
+    },
+    Overpaid {
+        wallet: ExecutionAddress,
+        wei: u128,
+    },
+    OtherDeposit,
+
+    // Transfers.
+    NothingToRefund,
+    NothingToPayOut,
+    AssignmentNeeded {
+        wei: u128,
+    },
+    AssignmentUnconfirmed,
+    AboveDue,
+    OwnRefundShort,
+    NotByParts,
+    AboveBalance,
+    OtherRecipient {
+        to: ExecutionAddress,
+    },
+    ReserveEmpty,
+    ReserveNotCreated,
+    ReserveChanged,
+
+    // Wallets.
+    NotMember,
+    WalletTaken,
+    OtherMemberReplaced,
+    NewWalletUntried,
+    NewWalletUnconfirmed,
+
+    // Proposals and signatures.
+    NotOfPlan,
+    OtherNonce,
+    UnknownProposal,
+    NotSigned,
+    OtherSigner {
+        expected: ExecutionAddress,
+    },
+    DoubtUnresolved,
+    AlreadySigned,
+    TooManyProposals,
+    SignaturesMissing {
+        count: usize,
+    },
+    Unreadable,
+}
+
+/// Difference between a Safe and its plan. It displays as a sentence about the Safe.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Change {
+    Code,
+    Owners,
+    Threshold,
+    Module,
+    Guard,
+    FallbackHandler,
+}
+
+pub(crate) fn require(holds: bool, otherwise: Refusal) -> Result<(), Refusal> {
+    if holds { Ok(()) } else { Err(otherwise) }
+}
+
+impl std::error::Error for Refusal {}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&match self {
+            Self::Plan(error) => error.to_string(),
+            Self::Contract(contract) => text!("shared.rule.contract", name = contract.name()),
+            Self::Changed(change) => text!("shared.rule.changed", change),
+            Self::FeeTooHigh => text!("shared.rule.feeTooHigh", amount = format_eth(MAX_EXIT_FEE)),
+            Self::OtherChain => text!("shared.rule.otherChain"),
+            Self::NoFinalState => text!("shared.rule.noFinalState"),
+            Self::ClientBehind => text!("shared.rule.clientBehind"),
+            Self::NotCreated => text!("shared.rule.notCreated"),
+            Self::AlreadyCreated => text!("shared.rule.alreadyCreated"),
+            Self::WalletUnconfirmed { old } => {
+                text!("shared.rule.walletUnconfirmed", old = checksum_address(old))
+            }
+            Self::NoNewOwner => text!("shared.rule.noNewOwner"),
+            Self::ExecutionNotFinal => text!("shared.rule.executionNotFinal"),
+            Self::StakeUnknown => text!("shared.rule.stakeUnknown"),
+            Self::StakeElsewhere => text!("shared.rule.stakeElsewhere"),
+            Self::StakeComplete => text!("shared.rule.stakeComplete"),
+            Self::StakeIncomplete => text!("shared.rule.stakeIncomplete"),
+            Self::DepositNotFinal => text!("shared.rule.depositNotFinal"),
+            Self::NotActive => text!("shared.rule.notActive"),
+            Self::TrialsMissing { count } => text!("shared.rule.trialsMissing", n = count),
+            Self::OwnWalletUnknown => text!("shared.rule.ownWalletUnknown"),
+            Self::AlreadyPaid => text!("shared.rule.alreadyPaid"),
+            Self::PaymentOnItsWay => text!("shared.rule.paymentOnItsWay"),
+            Self::PaymentNotFinal => text!("shared.rule.paymentNotFinal"),
+            Self::AlreadyFunded => text!("shared.rule.alreadyFunded"),
+            Self::NotFunded { wei } => text!("shared.rule.notFunded", amount = format_eth(*wei)),
+            Self::Overpaid { wallet, wei } => {
+                text!("shared.rule.overpaid", wallet = checksum_address(wallet), amount = format_eth(*wei))
+            }
+            Self::OtherDeposit => text!("shared.rule.otherDeposit"),
+            Self::NothingToRefund => text!("shared.rule.nothingToRefund"),
+            Self::NothingToPayOut => text!("shared.rule.nothingToPayOut"),
+            Self::AssignmentNeeded { wei } => text!("shared.rule.assignmentNeeded", amount = format_eth(*wei)),
+            Self::AssignmentUnconfirmed => text!("shared.rule.assignmentUnconfirmed"),
+            Self::AboveDue => text!("shared.rule.aboveDue"),
+            Self::OwnRefundShort => text!("shared.rule.ownRefundShort"),
+            Self::NotByParts => text!("shared.rule.notByParts"),
+            Self::AboveBalance => text!("shared.rule.aboveBalance"),
+            Self::OtherRecipient { to } => text!("shared.rule.otherRecipient", to = checksum_address(to)),
+            Self::ReserveEmpty => text!("shared.rule.reserveEmpty"),
+            Self::ReserveNotCreated => text!("shared.rule.reserveNotCreated"),
+            Self::ReserveChanged => text!("shared.rule.reserveChanged"),
+            Self::NotMember => text!("shared.rule.notMember"),
+            Self::WalletTaken => text!("shared.rule.walletTaken"),
+            Self::OtherMemberReplaced => text!("shared.rule.otherMemberReplaced"),
+            Self::NewWalletUntried => text!("shared.rule.newWalletUntried"),
+            Self::NewWalletUnconfirmed => text!("shared.rule.newWalletUnconfirmed"),
+            Self::NotOfPlan => text!("shared.rule.notOfPlan"),
+            Self::OtherNonce => text!("shared.rule.otherNonce"),
+            Self::UnknownProposal => text!("shared.rule.unknownProposal"),
+            Self::NotSigned => text!("shared.rule.notSigned"),
+            Self::OtherSigner { expected } => {
+                text!("shared.rule.otherSigner", expected = checksum_address(expected))
+            }
+            Self::DoubtUnresolved => text!("shared.rule.doubtUnresolved"),
+            Self::AlreadySigned => text!("shared.rule.alreadySigned"),
+            Self::TooManyProposals => text!("shared.rule.tooManyProposals"),
+            Self::SignaturesMissing { count } => text!("shared.rule.signaturesMissing", n = count),
+            Self::Unreadable => text!("shared.rule.unreadable"),
+        })
+    }
+}
+
+impl fmt::Display for Change {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&match self {
+            Self::Code => text!("shared.safeChange.code"),
+            Self::Owners => text!("shared.safeChange.owners"),
+            Self::Threshold => text!("shared.safeChange.threshold"),
+            Self::Module => text!("shared.safeChange.module"),
+            Self::Guard => text!("shared.safeChange.guard"),
+            Self::FallbackHandler => text!("shared.safeChange.fallbackHandler"),
+        })
+    }
+}

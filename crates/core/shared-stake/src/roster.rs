@@ -1,0 +1,190 @@
+//! A plan on one chain with the confirmed wallets, and the checks that need no reading of that chain.
+
+use hearth_types::{ContractCall, ExecutionAddress};
+use serde::{Deserialize, Serialize};
+
+use crate::amount::{FIRST_DEPOSIT, STAKE, to_wei};
+use crate::contracts::{FACTORY, SENTINEL, SafeSetup};
+use crate::plan::{Plan, PlanError, check_wallet};
+use crate::proposal::{Action, Decoded, MAX_EXIT_FEE, Transfer};
+use crate::refusal::{Refusal, require};
+use crate::transaction::{SafeId, SafeTransaction};
+
+/// A plan on one chain, with the wallets that this member has confirmed. No wallet ever has two positions.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Roster {
+    plan: Plan,
+    chain_id: u64,
+    /// Positions with their new wallets, oldest first.
+    replacements: Vec<(usize, ExecutionAddress)>,
+}
+
+/// Transfer to a member.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Recipient {
+    pub position: usize,
+    pub to: ExecutionAddress,
+    pub wei: u128,
+    /// Whether `to` is the member's reserve.
+    pub is_reserve: bool,
+}
+
+/// Meaning of a wallet's transaction that fits a roster.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum CheckedCall {
+    /// Creates the Safe, or the reserve of a position.
+    Create {
+        reserve: Option<usize>,
+    },
+    /// Pays at most the part of this position, from its wallet.
+    Pay {
+        position: usize,
+    },
+    Execute(Decoded),
+}
+
+impl Roster {
+    pub fn new(plan: Plan, chain_id: u64) -> Result<Self, PlanError> {
+        plan.check_on(chain_id)?;
+        Ok(Self { plan, chain_id, replacements: Vec::new() })
+    }
+
+    pub const fn plan(&self) -> &Plan {
+        &self.plan
+    }
+
+    pub const fn safe(&self) -> SafeId {
+        SafeId { chain_id: self.chain_id, address: self.plan.safe() }
+    }
+
+    /// Present wallet of a position.
+    pub fn wallet(&self, position: usize) -> Option<ExecutionAddress> {
+        let first = self.plan.members().get(position)?.wallet;
+        Some(self.replacements.iter().rfind(|(at, _)| *at == position).map_or(first, |(_, wallet)| *wallet))
+    }
+
+    /// Present wallets by position.
+    pub fn wallets(&self) -> Vec<ExecutionAddress> {
+        (0..self.plan.members().len()).filter_map(|position| self.wallet(position)).collect()
+    }
+
+    /// Position of a present wallet.
+    pub fn position(&self, wallet: ExecutionAddress) -> Option<usize> {
+        self.position_ever(wallet).filter(|position| self.wallet(*position) == Some(wallet))
+    }
+
+    /// Position of a present or replaced wallet.
+    pub fn position_ever(&self, wallet: ExecutionAddress) -> Option<usize> {
+        let later = self.replacements.iter().find(|(_, new)| *new == wallet);
+        self.plan.position(wallet).or(later.map(|(position, _)| *position))
+    }
+
+    pub(crate) fn position_of_reserve(&self, reserve: ExecutionAddress) -> Option<usize> {
+        self.plan.reserves().iter().position(|it| *it == reserve)
+    }
+
+    /// Gives a position to a wallet that the member has pasted.
+    pub fn replace(&mut self, position: usize, new: ExecutionAddress) -> Result<(), Refusal> {
+        self.replacement(position, new)?;
+        self.replacements.push((position, new));
+        Ok(())
+    }
+
+    /// The action that gives a position to a new wallet.
+    pub(crate) fn replacement(&self, position: usize, new: ExecutionAddress) -> Result<Action, Refusal> {
+        let old = self.wallet(position).ok_or(Refusal::NotMember)?;
+        check_wallet(new, self.chain_id).map_err(Refusal::Plan)?;
+        let is_taken = [old, SENTINEL, self.plan.safe()].contains(&new)
+            || self.position_of_reserve(new).is_some()
+            || self.position_ever(new).is_some_and(|other| other != position);
+        require(!is_taken, Refusal::WalletTaken)?;
+        let previous = position.checked_sub(1).and_then(|before| self.wallet(before)).unwrap_or(SENTINEL);
+        Ok(Action::ReplaceWallet { previous, old, new })
+    }
+
+    /// Checks the addresses and limits of an action, and returns its transfers to members.
+    ///
+    /// The amounts of a refund need the chain, and the new wallet of a replacement needs the member's confirmation.
+    pub fn check_action(&self, action: &Action) -> Result<Vec<Recipient>, Refusal> {
+        let mut recipients = Vec::new();
+        let is_valid = match action {
+            Action::Deposit { amount } => (FIRST_DEPOSIT..STAKE).contains(amount),
+            Action::Distribute { transfers } => {
+                recipients = transfers.iter().map(|it| self.recipient(it)).collect::<Result<_, _>>()?;
+                !recipients.is_empty() && recipients.is_sorted_by(|a, b| a.position < b.position)
+            }
+            Action::ForceExit { fee_wei } => {
+                require(*fee_wei <= MAX_EXIT_FEE, Refusal::FeeTooHigh)?;
+                *fee_wei > 0
+            }
+            Action::ReplaceWallet { old, new, .. } => {
+                self.replacement(self.position(*old).ok_or(Refusal::NotMember)?, *new)? == *action
+            }
+            Action::Release { reserve, transfer } => {
+                let recipient = self.recipient(transfer)?;
+                recipients.push(recipient);
+                !recipient.is_reserve && self.position_of_reserve(*reserve) == Some(recipient.position)
+            }
+            Action::Cancel => true,
+        };
+        require(is_valid, Refusal::NotOfPlan)?;
+        Ok(recipients)
+    }
+
+    fn recipient(&self, &Transfer { to, wei }: &Transfer) -> Result<Recipient, Refusal> {
+        let reserve = self.position_of_reserve(to);
+        let position = reserve.or(self.position(to)).ok_or(Refusal::OtherRecipient { to })?;
+        require(wei > 0, Refusal::NotOfPlan)?;
+        Ok(Recipient { position, to, wei, is_reserve: reserve.is_some() })
+    }
+
+    /// Amount of each position, also through a replaced wallet. `None`: a recipient is no member.
+    pub fn amounts(&self, transfers: &[Transfer]) -> Option<Vec<u128>> {
+        let mut amounts = vec![0_u128; self.plan.members().len()];
+        for Transfer { to, wei } in transfers {
+            let amount = amounts.get_mut(self.position_ever(*to).or(self.position_of_reserve(*to))?)?;
+            *amount = amount.saturating_add(*wei);
+        }
+        Some(amounts)
+    }
+
+    /// Decodes a message that a wallet is to sign, and applies [`Self::check_action`].
+    pub fn check_message(&self, transaction: &SafeTransaction) -> Result<Decoded, Refusal> {
+        require(transaction.safe == self.safe(), Refusal::NotOfPlan)?;
+        let decoded = Decoded::of(transaction).ok_or(Refusal::NotOfPlan)?;
+        if let Decoded::Proposal { action, .. } = &decoded {
+            self.check_action(action)?;
+        }
+        Ok(decoded)
+    }
+
+    /// The same for a transaction that a wallet is to send.
+    pub fn check_call(&self, chain_id: u64, call: &ContractCall) -> Result<CheckedCall, Refusal> {
+        require(chain_id == self.chain_id, Refusal::NotOfPlan)?;
+        if call.to == FACTORY {
+            let created = SafeSetup::from_creation(&call.data).ok_or(Refusal::NotOfPlan)?.address();
+            let reserve = self.position_of_reserve(created);
+            require(
+                call.value_wei == 0 && (reserve.is_some() || created == self.plan.safe()),
+                Refusal::NotOfPlan,
+            )?;
+            return Ok(CheckedCall::Create { reserve });
+        }
+
+        require(call.to == self.plan.safe(), Refusal::OtherRecipient { to: call.to })?;
+        if call.data.is_empty() {
+            let position = call.from.and_then(|from| self.position(from)).ok_or(Refusal::NotMember)?;
+            let part = self.plan.members().get(position).map_or(0, |member| to_wei(member.part));
+            require((1..=part).contains(&call.value_wei), Refusal::NotOfPlan)?;
+            return Ok(CheckedCall::Pay { position });
+        }
+
+        let (inner, _) =
+            SafeTransaction::from_execution(self.safe(), 0, &call.data).ok_or(Refusal::NotOfPlan)?;
+        let decoded = self.check_message(&inner)?;
+        let has_value =
+            matches!(&decoded, Decoded::Proposal { action, .. } if action.executor_wei() == call.value_wei);
+        require(has_value, Refusal::NotOfPlan)?;
+        Ok(CheckedCall::Execute(decoded))
+    }
+}

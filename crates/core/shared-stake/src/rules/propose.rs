@@ -1,0 +1,105 @@
+//! A member's request becomes a proposal.
+
+use hearth_types::ExecutionAddress;
+
+use super::{Review, Rules, Scope};
+use crate::proposal::{Action, Proposal, Transfer};
+use crate::refusal::{Refusal, require};
+use crate::stake::Stake;
+
+/// What a member wants to propose. `reserved`: positions whose amounts go to their reserves.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Request {
+    Deposit,
+    /// `assignment`: positions, each with money of unknown origin that it gets as well. The rest of that stays.
+    Refund {
+        scope: Scope,
+        assignment: Vec<(usize, u128)>,
+        reserved: Vec<usize>,
+    },
+    /// Of the Safe's whole balance.
+    Payout {
+        reserved: Vec<usize>,
+    },
+    ForceExit {
+        fee_wei: u128,
+    },
+    ReplaceWallet {
+        position: usize,
+        new: ExecutionAddress,
+    },
+    /// Of the reserve's whole balance.
+    Release {
+        position: usize,
+    },
+    Cancel,
+}
+
+impl Rules<'_> {
+    /// Builds a proposal, and reviews it like that of a peer. It exists for others once a member has signed it.
+    pub fn propose(&self, request: &Request) -> Result<Review, Refusal> {
+        if !matches!(request, Request::ForceExit { .. }) {
+            self.verify()?;
+            self.check_settled()?;
+        }
+        let roster = &self.state.roster;
+        let action = match request {
+            Request::Deposit => Action::Deposit { amount: self.due_deposit()? },
+            Request::Refund { scope, assignment, reserved } => {
+                let mut amounts = self.refundable(*scope);
+                let is_proven_excess =
+                    *scope == Scope::Excess && assignment.is_empty() && self.is_late_refund(&amounts);
+                if !is_proven_excess {
+                    self.check_incomplete()?;
+                }
+                for (position, wei) in assignment {
+                    let amount = amounts.get_mut(*position).ok_or(Refusal::NotMember)?;
+                    *amount = amount.saturating_add(*wei);
+                }
+                let wei = self.settled.unknown_origin;
+                let if_empty =
+                    if wei > 0 { Refusal::AssignmentNeeded { wei } } else { Refusal::NothingToRefund };
+                self.distribution(amounts, reserved, if_empty)?
+            }
+            Request::Payout { reserved } => {
+                require(self.reading.stake != Stake::Unknown, Refusal::StakeUnknown)?;
+                require(self.reading.stake.is_complete(), Refusal::StakeIncomplete)?;
+                self.distribution(
+                    roster.plan().divide(self.reading.safe.balance),
+                    reserved,
+                    Refusal::NothingToPayOut,
+                )?
+            }
+            Request::ForceExit { fee_wei } => Action::ForceExit { fee_wei: *fee_wei },
+            Request::ReplaceWallet { position, new } => roster.replacement(*position, *new)?,
+            Request::Release { position } => {
+                let addresses = roster.wallet(*position).zip(roster.plan().reserves().get(*position));
+                let (to, reserve) = addresses.ok_or(Refusal::NotMember)?;
+                Action::Release {
+                    reserve: *reserve,
+                    transfer: Transfer { to, wei: self.releasable(*position)? },
+                }
+            }
+            Request::Cancel => Action::Cancel,
+        };
+        self.review(&Proposal { nonce: self.reading.nonce(), action })
+    }
+
+    fn distribution(
+        &self,
+        amounts: Vec<u128>,
+        reserved: &[usize],
+        if_empty: Refusal,
+    ) -> Result<Action, Refusal> {
+        let mut addresses = self.state.roster.wallets();
+        for position in reserved {
+            let both = addresses.get_mut(*position).zip(self.state.plan().reserves().get(*position));
+            let (address, reserve) = both.ok_or(Refusal::NotMember)?;
+            *address = *reserve;
+        }
+        let transfers = addresses.into_iter().zip(amounts).map(|(to, wei)| Transfer { to, wei });
+        let transfers = Vec::from_iter(transfers.filter(|transfer| transfer.wei > 0));
+        require(!transfers.is_empty(), if_empty)?;
+        Ok(Action::Distribute { transfers })
+    }
+}

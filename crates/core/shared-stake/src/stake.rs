@@ -1,0 +1,124 @@
+//! The validator, as the beacon nodes show it.
+//!
+//! Source: consensus-specs, electra/beacon-chain.md, `process_pending_deposits`, `process_effective_balance_updates`.
+//! The chain adds only final deposits to a validator, so its balance at the head counts as final.
+
+use hearth_types::{ExecutionAddress, Gwei, Root};
+
+use crate::abi::address_in;
+use crate::amount::{FIRST_DEPOSIT, STAKE};
+
+/// The last effective balance below the whole stake.
+const LAST_STEP: Gwei = Gwei::new(31_000_000_000);
+/// An effective balance rises only once the balance is more than 1.25 ETH above it.
+const ABOVE_LAST_STEP: Gwei = Gwei::new(32_250_000_001);
+
+/// Answers of one beacon node, from one state. Otherwise a deposit that leaves the queue counts twice or not at all.
+/// Two requests are from one state if a waiting validator is the same before and after the request for the queue.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct BeaconReading {
+    pub validator: Option<ValidatorState>,
+    /// The validator's deposits in the order of the queue. Needed only until it is active.
+    pub queue: Vec<QueuedDeposit>,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct ValidatorState {
+    pub credentials: Root,
+    pub balance: Gwei,
+    pub effective_balance: Gwei,
+    pub life: Life,
+}
+
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub enum Life {
+    /// Before its activation epoch.
+    Waiting,
+    Active,
+    /// Its exit epoch is set.
+    Exiting,
+    /// Its exit epoch has begun.
+    Exited,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct QueuedDeposit {
+    pub credentials: Root,
+    pub amount: Gwei,
+    /// Whether the validator's key has signed it.
+    pub is_signed: bool,
+    pub is_final: bool,
+}
+
+/// State of the stake, from the chain alone.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Stake {
+    /// A beacon node has not answered, or they disagree.
+    Unknown,
+    /// `deposited` is final, and a deposit of `missing` completes it. `is_settling`: a further deposit is not final.
+    Incomplete { deposited: Gwei, missing: Gwei, is_settling: bool },
+    /// The validator has another withdrawal address.
+    Elsewhere,
+    /// The whole stake is final with the Safe's credentials, or was so before an exit. `balance` includes the queue.
+    Complete { balance: Gwei, life: Life },
+}
+
+impl Stake {
+    /// The state on which all beacon nodes agree. `None` stands for one that has not answered.
+    pub fn agreed(safe: ExecutionAddress, readings: &[Option<BeaconReading>]) -> Self {
+        let each =
+            readings.iter().map(|reading| reading.as_ref().map_or(Self::Unknown, |it| Self::of(safe, it)));
+        each.reduce(Self::common).unwrap_or(Self::Unknown)
+    }
+
+    pub const fn is_complete(self) -> bool {
+        matches!(self, Self::Complete { .. })
+    }
+
+    fn common(self, other: Self) -> Self {
+        match (self, other) {
+            _ if self == other => self,
+            (Self::Complete { balance, life }, Self::Complete { balance: other, life: other_life }) => {
+                Self::Complete { balance: balance.min(other), life: life.min(other_life) }
+            }
+            (
+                Self::Incomplete { deposited, missing, .. },
+                Self::Incomplete { deposited: other, missing: rest, .. },
+            ) => Self::Incomplete {
+                deposited: deposited.min(other),
+                missing: missing.max(rest),
+                is_settling: true,
+            },
+            _ => Self::Unknown,
+        }
+    }
+
+    fn of(safe: ExecutionAddress, BeaconReading { validator, queue }: &BeaconReading) -> Self {
+        // The chain drops the deposits for a new key until one has a valid signature.
+        let queue = Vec::from_iter(queue.iter().skip_while(|it| validator.is_none() && !it.is_signed));
+        let credentials = validator.map(|it| it.credentials).or(queue.first().map(|it| it.credentials));
+        let is_of_safe = |it: Root| matches!(it.as_bytes(), [1 | 2, ..]) && address_in(it.as_bytes()) == safe;
+        if !credentials.is_none_or(is_of_safe) {
+            return Self::Elsewhere;
+        }
+
+        let (balance, effective, life) = validator.map_or((Gwei::new(0), Gwei::new(0), Life::Waiting), |it| {
+            (it.balance, it.effective_balance, it.life)
+        });
+        let is_last_step = |amount| (LAST_STEP..STAKE).contains(&amount);
+        let mut deposited = balance;
+        let mut stops_at_last_step = is_last_step(effective) || is_last_step(balance);
+        for deposit in queue.iter().take_while(|it| it.is_final) {
+            deposited = deposited.saturating_add(deposit.amount.get());
+            stops_at_last_step |= is_last_step(deposited);
+        }
+
+        let needed = if stops_at_last_step { ABOVE_LAST_STEP } else { STAKE };
+        if life > Life::Waiting || effective >= STAKE || deposited >= needed {
+            let balance = queue.iter().fold(balance, |sum, it| sum.saturating_add(it.amount.get()));
+            return Self::Complete { balance, life };
+        }
+        let missing = needed.saturating_sub(deposited.get()).max(FIRST_DEPOSIT);
+        Self::Incomplete { deposited, missing, is_settling: queue.iter().any(|it| !it.is_final) }
+    }
+}

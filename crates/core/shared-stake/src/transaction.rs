@@ -1,0 +1,204 @@
+//! A Safe transaction: its hashes, its typed data for a wallet, and its execution.
+//!
+//! Source: EIP-712; safe-smart-account 1.4.1, `Safe.sol`.
+
+use std::fmt;
+use std::str::FromStr;
+
+use alloy_primitives::{Address, U256, hex};
+use alloy_sol_types::SolCall;
+use hearth_types::typed::checksum_address;
+use hearth_types::{ExecutionAddress, HexError, Root};
+use serde_json::{Value, json};
+
+use crate::abi::{self, address_word, from_address, number_word, to_address};
+use crate::cluster::NodeId;
+use crate::codec::{self, Codec, serde_as_text};
+use crate::contracts::keccak;
+
+/// Nonce of a trial, which no Safe reaches.
+pub const TRIAL_NONCE: u64 = u64::MAX;
+const DOMAIN_TYPE_HASH: [u8; 32] = hex!("47e79534a245952e8b16893a336b85a3d9ea9fa8c573f3d803afb92a79469218");
+const MESSAGE_TYPE_HASH: [u8; 32] = hex!("bb8310d486368db6bd6f849402fdd73ad53d316b5a4b2644ad6efe0f941286d8");
+
+/// A Safe on one chain: the domain of its signatures.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct SafeId {
+    pub chain_id: u64,
+    pub address: ExecutionAddress,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Operation {
+    Call = 0,
+    DelegateCall = 1,
+}
+
+impl Operation {
+    pub const fn from_number(number: u8) -> Option<Self> {
+        match number {
+            0 => Some(Self::Call),
+            1 => Some(Self::DelegateCall),
+            _ => None,
+        }
+    }
+
+    pub const fn number(self) -> u8 {
+        self as u8
+    }
+}
+
+/// Transaction of a Safe. The five fields for gas and its refund can drain a Safe, so they are always zero.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct SafeTransaction {
+    pub safe: SafeId,
+    pub to: ExecutionAddress,
+    pub value_wei: u128,
+    pub data: Vec<u8>,
+    pub operation: Operation,
+    pub nonce: u64,
+}
+
+impl SafeTransaction {
+    pub(crate) const fn call(
+        safe: SafeId,
+        nonce: u64,
+        to: ExecutionAddress,
+        value_wei: u128,
+        data: Vec<u8>,
+    ) -> Self {
+        Self { safe, to, value_wei, data, operation: Operation::Call, nonce }
+    }
+
+    /// The transaction that proves a wallet, and can never run.
+    pub fn trial(safe: SafeId, node: NodeId) -> Self {
+        Self::call(safe, TRIAL_NONCE, safe.address, 0, node.0.to_vec())
+    }
+
+    pub fn domain_hash(&self) -> Root {
+        let words =
+            [DOMAIN_TYPE_HASH, number_word(self.safe.chain_id.into()), address_word(&self.safe.address)];
+        Root::new(keccak(words.as_flattened()))
+    }
+
+    pub fn message_hash(&self) -> Root {
+        let call = [
+            MESSAGE_TYPE_HASH,
+            address_word(&self.to),
+            number_word(self.value_wei),
+            keccak(&self.data),
+            number_word(self.operation.number().into()),
+        ];
+        let gas_fields = [0; 5 * 32];
+        Root::new(keccak(&[call.as_flattened(), &gas_fields, &number_word(self.nonce.into())].concat()))
+    }
+
+    /// The digest that wallets sign, and that the event of its execution has.
+    pub fn hash(&self) -> Root {
+        let (domain, message) = (self.domain_hash(), self.message_hash());
+        Root::new(keccak(&[b"\x19\x01".as_slice(), domain.as_bytes(), message.as_bytes()].concat()))
+    }
+
+    /// Argument of `eth_signTypedData_v4`.
+    pub fn typed_data(&self) -> Value {
+        let field = |name: &str, kind: &str| json!({ "name": name, "type": kind });
+        let zero = ExecutionAddress::new([0; 20]);
+        json!({
+            "types": {
+                "EIP712Domain": [field("chainId", "uint256"), field("verifyingContract", "address")],
+                "SafeTx": [
+                    field("to", "address"), field("value", "uint256"), field("data", "bytes"),
+                    field("operation", "uint8"), field("safeTxGas", "uint256"), field("baseGas", "uint256"),
+                    field("gasPrice", "uint256"), field("gasToken", "address"), field("refundReceiver", "address"),
+                    field("nonce", "uint256"),
+                ],
+            },
+            "primaryType": "SafeTx",
+            "domain": { "chainId": self.safe.chain_id, "verifyingContract": checksum_address(&self.safe.address) },
+            "message": {
+                "to": checksum_address(&self.to),
+                "value": self.value_wei.to_string(),
+                "data": const_hex::encode_prefixed(&self.data),
+                "operation": self.operation.number(),
+                "safeTxGas": "0", "baseGas": "0", "gasPrice": "0", "gasToken": zero, "refundReceiver": zero,
+                "nonce": self.nonce.to_string(),
+            },
+        })
+    }
+
+    /// Data of `execTransaction`. `signatures`: 65 bytes for each signer, by ascending address.
+    pub fn execution_data(&self, signatures: &[u8]) -> Vec<u8> {
+        abi::execTransactionCall {
+            to: to_address(&self.to),
+            value: U256::from(self.value_wei),
+            data: self.data.clone().into(),
+            operation: self.operation.number(),
+            safeTxGas: U256::ZERO,
+            baseGas: U256::ZERO,
+            gasPrice: U256::ZERO,
+            gasToken: Address::ZERO,
+            refundReceiver: Address::ZERO,
+            signatures: signatures.to_vec().into(),
+        }
+        .abi_encode()
+    }
+
+    /// Decodes [`Self::execution_data`], which lacks the nonce, into the transaction and its signatures.
+    pub fn from_execution(safe: SafeId, nonce: u64, data: &[u8]) -> Option<(Self, Vec<u8>)> {
+        let call: abi::execTransactionCall = abi::decode(data)?;
+        let transaction = Self {
+            safe,
+            to: from_address(call.to),
+            value_wei: call.value.try_into().ok()?,
+            data: call.data.to_vec(),
+            operation: Operation::from_number(call.operation)?,
+            nonce,
+        };
+        (transaction.execution_data(&call.signatures) == data).then(|| (transaction, call.signatures.to_vec()))
+    }
+}
+
+/// Signature of a wallet: `r ‖ s ‖ v`. `v` is 27 or 28, because a Safe reads other values as other kinds of approval.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct Signature([u8; 65]);
+serde_as_text!(Signature, "0x");
+
+impl Signature {
+    /// Also accepts a `v` of 0 or 1, which some wallets return.
+    pub const fn new(mut bytes: [u8; 65]) -> Option<Self> {
+        match bytes[64] {
+            0 | 1 => bytes[64] += 27,
+            27 | 28 => {}
+            _ => return None,
+        }
+        Some(Self(bytes))
+    }
+
+    pub const fn as_bytes(&self) -> &[u8; 65] {
+        &self.0
+    }
+}
+
+impl Codec for Signature {
+    fn write(&self, bytes: &mut Vec<u8>) {
+        self.0.write(bytes);
+    }
+
+    fn read(bytes: &mut &[u8]) -> Option<Self> {
+        Self::new(Codec::read(bytes)?)
+    }
+}
+
+impl fmt::Display for Signature {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&codec::to_text("0x", self))
+    }
+}
+
+impl FromStr for Signature {
+    type Err = HexError;
+
+    fn from_str(text: &str) -> Result<Self, HexError> {
+        const_hex::decode_to_array(text.trim()).ok().and_then(Self::new).ok_or(HexError { expected_bytes: 65 })
+    }
+}

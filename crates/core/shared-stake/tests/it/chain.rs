@@ -1,0 +1,344 @@
+//! A chain with one Safe and one validator. It knows whose money each wei is, without any rule of the crate.
+
+use std::collections::BTreeSet;
+
+use hearth_shared_stake::abi::{self, address_word, number_word};
+use hearth_shared_stake::*;
+use hearth_types::{BlockHash, BlockRef, ContractCall, ContractLog, ExecutionAddress, Gwei, LogTopic, Root};
+
+pub(crate) const HOODI: u64 = 560_048;
+pub(crate) const GWEI: u128 = 1_000_000_000;
+pub(crate) const DEPOSIT_CONTRACT: ExecutionAddress = ExecutionAddress::new([0xde; 20]);
+
+/// Account of a member. Number 0 is the wallet in the plan.
+pub(crate) fn account(member: usize, number: u8) -> ExecutionAddress {
+    let mut bytes = [number; 20];
+    bytes[0] = member as u8 + 1;
+    ExecutionAddress::new(bytes)
+}
+
+pub(crate) fn member_of(account: ExecutionAddress) -> usize {
+    usize::from(account.as_bytes()[0]) - 1
+}
+
+/// A signature without curve arithmetic: the digest and the signer.
+pub(crate) fn sign(wallet: ExecutionAddress, hash: Root) -> Signature {
+    let bytes = [hash.as_bytes().as_slice(), &address_word(&wallet), &[0]].concat();
+    Signature::new(bytes.try_into().unwrap()).unwrap()
+}
+
+pub(crate) fn recover(digest: &[u8; 32], signature: &[u8; 65]) -> Option<ExecutionAddress> {
+    let is_valid = signature.starts_with(digest) && signature[64] >= 27;
+    is_valid.then(|| ExecutionAddress::new(signature[44..64].try_into().unwrap()))
+}
+
+/// True amounts of a member, over all their accounts.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Money {
+    pub(crate) sent: u128,
+    /// Includes transfers to the reserve.
+    pub(crate) received: u128,
+    /// The amount of it that was no payout.
+    pub(crate) refunded: u128,
+    /// What the member has in the Safe while the stake is incomplete.
+    pub(crate) claim: u128,
+}
+
+/// State after a block.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Block {
+    number: u64,
+    logs: Vec<ContractLog>,
+    pub(crate) safe: AccountState,
+    pub(crate) reserves: Vec<AccountState>,
+    pub(crate) money: Vec<Money>,
+    pub(crate) deposits: Vec<u128>,
+    pub(crate) deposited_by_safe: u128,
+    pub(crate) is_elsewhere: bool,
+    pub(crate) is_exiting: bool,
+    pub(crate) is_withdrawn: bool,
+    pub(crate) rewards: u128,
+}
+
+impl Block {
+    pub(crate) fn nonce(&self) -> u64 {
+        self.safe.contract.as_ref().map_or(0, |safe| safe.nonce)
+    }
+
+    pub(crate) fn contract(&mut self) -> &mut SafeState {
+        self.safe.contract.as_mut().unwrap()
+    }
+
+    pub(crate) fn staked(&self) -> u128 {
+        self.deposits.iter().sum()
+    }
+
+    pub(crate) fn is_complete(&self) -> bool {
+        !self.is_elsewhere && effective_balance(&self.deposits) == 32 * ETH
+    }
+
+    fn emit(&mut self, contract: ExecutionAddress, kind: usize, subject: [u8; 32], value: u128) {
+        let block = BlockRef { number: self.number, hash: BlockHash::new([0; 32]) };
+        let topics = vec![event_topics()[kind], LogTopic::new(subject)];
+        self.logs.push(ContractLog { block, index: 0, contract, topics, data: number_word(value).to_vec() });
+    }
+}
+
+/// With one deposit in each epoch.
+fn effective_balance(deposits: &[u128]) -> u128 {
+    let (mut balance, mut effective) = (0, 0);
+    for deposit in deposits {
+        balance += deposit;
+        if effective == 0 || balance > effective + ETH * 5 / 4 {
+            effective = (balance / ETH).min(32) * ETH;
+        }
+    }
+    effective
+}
+
+pub(crate) struct Chain {
+    pub(crate) plan: Plan,
+    pub(crate) blocks: Vec<Block>,
+    pub(crate) finalized: usize,
+    /// Number of deposits that have left the queue.
+    processed: usize,
+    pub(crate) rejecting: BTreeSet<ExecutionAddress>,
+}
+
+impl Chain {
+    pub(crate) fn new(plan: Plan) -> Self {
+        let count = plan.members().len();
+        let genesis = Block {
+            reserves: vec![AccountState::default(); count],
+            money: vec![Money::default(); count],
+            ..Block::default()
+        };
+        Self { plan, blocks: vec![genesis], finalized: 0, processed: 0, rejecting: BTreeSet::new() }
+    }
+
+    pub(crate) fn id(&self) -> SafeId {
+        SafeId { chain_id: HOODI, address: self.plan.safe() }
+    }
+
+    pub(crate) fn part(&self, member: usize) -> u128 {
+        u128::from(self.plan.members()[member].part.get()) * GWEI
+    }
+
+    pub(crate) fn portion(&self, member: usize, total: u128) -> u128 {
+        total * (self.part(member) / GWEI) / (32 * GWEI)
+    }
+
+    pub(crate) fn amount_for(&self, member: usize, transfers: &[Transfer]) -> u128 {
+        transfers.iter().filter(|it| self.holder(it.to) == member).map(|it| it.wei).sum()
+    }
+
+    pub(crate) fn is_by_parts(&self, transfers: &[Transfer]) -> bool {
+        let total = transfers.iter().map(|it| it.wei).sum();
+        (0..self.plan.members().len())
+            .all(|member| self.amount_for(member, transfers) >= self.portion(member, total))
+    }
+
+    /// Member to whom an account or a reserve belongs.
+    pub(crate) fn holder(&self, address: ExecutionAddress) -> usize {
+        self.reserve(address).unwrap_or_else(|| member_of(address))
+    }
+
+    fn reserve(&self, address: ExecutionAddress) -> Option<usize> {
+        self.plan.reserves().iter().position(|it| *it == address)
+    }
+
+    pub(crate) fn head(&self) -> &Block {
+        self.blocks.last().unwrap()
+    }
+
+    pub(crate) fn settled(&self) -> &Block {
+        &self.blocks[self.finalized]
+    }
+
+    fn next(&self) -> Block {
+        Block { number: self.head().number + 1, logs: Vec::new(), ..self.head().clone() }
+    }
+
+    /// Adds a block for the caller to change.
+    pub(crate) fn mine(&mut self) -> &mut Block {
+        self.blocks.push(self.next());
+        self.blocks.last_mut().unwrap()
+    }
+
+    pub(crate) fn finalize(&mut self) {
+        self.finalized = self.blocks.len() - 1;
+    }
+
+    pub(crate) fn process_deposits(&mut self) {
+        self.processed = self.settled().deposits.len();
+    }
+
+    /// Drops up to this many blocks that are not final.
+    pub(crate) fn reorganize(&mut self, depth: usize) {
+        self.blocks.truncate(self.blocks.len().saturating_sub(depth).max(self.finalized + 1));
+    }
+
+    pub(crate) fn reward(&mut self, wei: u128) {
+        let block = self.mine();
+        block.safe.balance += wei;
+        block.rewards += wei;
+    }
+
+    pub(crate) fn withdraw(&mut self) {
+        assert!(self.settled().is_exiting);
+        let block = self.mine();
+        block.safe.balance += block.staked();
+        block.is_withdrawn = true;
+    }
+
+    pub(crate) fn pay(&mut self, from: ExecutionAddress, wei: u128) {
+        let (member, safe) = (self.holder(from), self.plan.safe());
+        let block = self.mine();
+        block.safe.balance += wei;
+        block.money[member].sent += wei;
+        block.money[member].claim += wei;
+        if block.safe.contract.is_some() {
+            block.emit(safe, 0, address_word(&from), wei);
+        }
+    }
+
+    /// Returns whether the call succeeded.
+    pub(crate) fn send(&mut self, call: &ContractCall) -> bool {
+        let block = if call.to == FACTORY { self.create(call) } else { self.execute(call) };
+        block.map(|block| self.blocks.push(block)).is_some()
+    }
+
+    fn create(&self, call: &ContractCall) -> Option<Block> {
+        let (mut block, setup) = (self.next(), SafeSetup::from_creation(&call.data)?);
+        let account = self.reserve(setup.address()).map_or(&mut block.safe, |at| &mut block.reserves[at]);
+        let earlier = account.contract.replace(SafeState {
+            code_hash: Contract::Proxy.code_hash(),
+            singleton: address_word(&SINGLETON),
+            owners: setup.owners,
+            threshold: setup.threshold.into(),
+            has_modules: false,
+            guard: [0; 32],
+            fallback_handler: [0; 32],
+            nonce: 0,
+        });
+        earlier.is_none().then_some(block)
+    }
+
+    fn execute(&self, call: &ContractCall) -> Option<Block> {
+        let mut block = self.next();
+        let safe = block.safe.contract.as_mut()?;
+        let (transaction, signatures) = SafeTransaction::from_execution(self.id(), safe.nonce, &call.data)?;
+        let hash = *transaction.hash().as_bytes();
+        let signatures = signatures.as_chunks().0.get(..safe.threshold as usize)?;
+        let signers: Vec<_> = signatures.iter().map(|it| recover(&hash, it)).collect::<Option<_>>()?;
+        if !signers.is_sorted_by(|a, b| a < b) || signers.iter().any(|signer| !safe.owners.contains(signer)) {
+            return None;
+        }
+        safe.nonce += 1;
+        block.safe.balance = (block.safe.balance + call.value_wei).checked_sub(transaction.value_wei)?;
+
+        let SafeTransaction { to, value_wei, data, .. } = transaction;
+        if to == MULTI_SEND {
+            let transfers = decode_batch(&data)?;
+            if !(block.is_complete() && self.is_by_parts(&transfers)) {
+                transfers.iter().for_each(|it| block.money[self.holder(it.to)].refunded += it.wei);
+            }
+            transfers.into_iter().try_for_each(|transfer| self.transfer(&mut block, transfer))?;
+        } else if to == DEPOSIT_CONTRACT {
+            self.deposit(&mut block, value_wei);
+        } else if let Some(at) = self.reserve(to) {
+            let (inner, _) = SafeTransaction::from_execution(self.id(), 0, &data)?;
+            if self.rejecting.contains(&inner.to) {
+                return None;
+            }
+            if block.reserves[at].contract.is_some() {
+                block.reserves[at].balance = block.reserves[at].balance.checked_sub(inner.value_wei)?;
+            }
+        } else if let Some(swap) = abi::decode::<abi::swapOwnerCall>(&data) {
+            let owners = &mut block.contract().owners;
+            let at = owners.iter().position(|it| *it == abi::from_address(swap.oldOwner))?;
+            assert_eq!(abi::from_address(swap.prevOwner), if at == 0 { SENTINEL } else { owners[at - 1] });
+            owners[at] = abi::from_address(swap.newOwner);
+        } else {
+            block.is_exiting |= to == hearth_model::money::WITHDRAWAL_CONTRACT;
+        }
+        block.emit(self.plan.safe(), 1, hash, 0);
+        Some(block)
+    }
+
+    fn transfer(&self, block: &mut Block, Transfer { to, wei }: Transfer) -> Option<()> {
+        block.safe.balance = block.safe.balance.checked_sub(wei)?;
+        let money = &mut block.money[self.holder(to)];
+        money.received += wei;
+        money.claim = money.claim.saturating_sub(wei);
+        if let Some(at) = self.reserve(to) {
+            block.reserves[at].balance += wei;
+        }
+        (!self.rejecting.contains(&to)).then_some(())
+    }
+
+    /// All bear it by parts. A member who has paid for another one bears that portion as well.
+    fn deposit(&self, block: &mut Block, wei: u128) {
+        block.deposits.push(wei);
+        block.deposited_by_safe += wei;
+        let mut rest = wei;
+        for (member, money) in block.money.iter_mut().enumerate() {
+            let borne = money.claim.min(self.portion(member, wei));
+            money.claim -= borne;
+            rest -= borne;
+        }
+        for (member, money) in block.money.iter_mut().enumerate() {
+            let borne =
+                rest.min(money.claim).min(money.sent.saturating_sub(money.received + self.part(member)));
+            money.claim -= borne;
+            rest -= borne;
+        }
+    }
+
+    pub(crate) fn beacon(&self) -> BeaconReading {
+        let head = self.head();
+        let gwei = |wei: u128| Gwei::new((wei / GWEI) as u64);
+        let mut credentials = address_word(&if head.is_elsewhere { account(0, 9) } else { self.plan.safe() });
+        credentials[0] = 1;
+        let credentials = Root::new(credentials);
+        let added = &head.deposits[..self.processed];
+        let (balance, effective) =
+            if head.is_withdrawn { (0, 0) } else { (added.iter().sum(), effective_balance(added)) };
+        let lives = [
+            (head.is_withdrawn, Life::Exited),
+            (head.is_exiting, Life::Exiting),
+            (effective == 32 * ETH, Life::Active),
+        ];
+        let life = lives.iter().find(|(applies, _)| *applies).map_or(Life::Waiting, |(_, life)| *life);
+        let validator =
+            ValidatorState { credentials, balance: gwei(balance), effective_balance: gwei(effective), life };
+        let queue = head.deposits.iter().enumerate().skip(self.processed).map(|(at, wei)| QueuedDeposit {
+            credentials,
+            amount: gwei(*wei),
+            is_signed: at == 0,
+            is_final: at < self.settled().deposits.len(),
+        });
+        BeaconReading { validator: (self.processed > 0).then_some(validator), queue: queue.collect() }
+    }
+
+    /// A reading with the events from this block on.
+    pub(crate) fn read(&self, first: usize) -> Reading {
+        let (head, settled) = (self.head(), self.settled());
+        let [singleton, factory, multi_send] =
+            [Contract::Singleton, Contract::Factory, Contract::MultiSend].map(Contract::code_hash);
+        Reading {
+            chain_id: HOODI,
+            head: head.number,
+            code: CodeHashes { singleton, factory, multi_send },
+            safe: head.safe.clone(),
+            reserves: head.reserves.clone(),
+            finalized: Some(Finalized {
+                block: settled.number,
+                balance: settled.safe.balance,
+                nonce: settled.nonce(),
+            }),
+            logs: self.blocks.iter().skip(first).flat_map(|block| block.logs.clone()).collect(),
+            stake: Stake::agreed(self.plan.safe(), &[Some(self.beacon())]),
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! Facts that a node cannot prove, and clients that lie.
+
+use hearth_shared_stake::*;
+use hearth_types::Gwei;
+
+use crate::chain::account;
+use crate::world::{PAYOUT, World, refund};
+
+#[test]
+fn new_wallet_gets_only_the_part_of_the_member_who_asked() {
+    let (mut world, new) = (World::of_four().opened(), account(3, 1));
+    world.node(3).prove(new);
+    world.gossip();
+    let review = world.propose(&Request::ReplaceWallet { position: 0, new }).unwrap();
+    assert_eq!(review.warnings, [Warning::OwnWalletReplaced]);
+    assert_eq!(world.node(1).sign(&review), Err(Refusal::OtherMemberReplaced));
+}
+
+#[test]
+fn second_assignment_shows_the_first() {
+    let mut world = World::of_four().opened();
+    let (wallet, wei) = (account(3, 0), 8 * ETH);
+    (0..4).for_each(|member| world.chain.pay(account(member, 1), wei));
+    world.chain.finalize();
+    let request = Request::Refund { scope: Scope::All, assignment: vec![(3, wei)], reserved: Vec::new() };
+    world.run(&request);
+    let with = |earlier| {
+        [
+            Warning::Assigned { wallet, wei },
+            earlier,
+            Warning::UnknownStays { wei: 16 * ETH },
+            Warning::NothingForSigner,
+        ]
+    };
+    assert_eq!(world.propose(&request).unwrap().warnings, with(Warning::RefundedBefore { wallet, wei }));
+    world.node(0).restore();
+    assert_eq!(world.propose(&request).unwrap().warnings, with(Warning::UnknownRefunds));
+}
+
+#[test]
+fn stake_that_the_safe_has_not_deposited_needs_a_confirmation() {
+    assert_eq!(World::of_four().opened().paid_by(4).propose(&Request::Deposit).unwrap().doubt, None);
+    let mut world = World::of_four().staking();
+    world.chain.reward(ETH);
+    assert_eq!(world.propose(&PAYOUT).unwrap().doubt, None);
+
+    let mut world = World::of_four().opened().paid_by(3);
+    let eth = |eth: u64| Gwei::new(eth * 1_000_000_000);
+    world.nodes[0].false_stake = Some(Stake::Complete { balance: STAKE, life: Life::Active });
+    let review = world.propose(&PAYOUT).unwrap();
+    assert_eq!(review.doubt, Some(Doubt::Stake { wei: 32 * ETH }));
+    assert_eq!(review.warnings, [Warning::Unproven { wallet: account(3, 0), wei: 8 * ETH }]);
+    assert_eq!(
+        world.node(0).rules().sign(&review.proposal, &Confirmations::default()),
+        Err(Refusal::DoubtUnresolved)
+    );
+
+    world.nodes[0].false_stake =
+        Some(Stake::Incomplete { deposited: eth(8), missing: eth(24), is_settling: false });
+    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::NotFunded { wei: 8 * ETH }));
+    world.pay(3).unwrap();
+    world.chain.finalize();
+    let review = world.propose(&Request::Deposit).unwrap();
+    assert_eq!(review.doubt, Some(Doubt::Stake { wei: 8 * ETH }));
+    assert_eq!(review.proposal.action, Action::Deposit { amount: FIRST_DEPOSIT });
+}
+
+#[test]
+fn payment_that_may_be_the_second_needs_a_confirmation() {
+    let mut world = World::of_four().opened();
+    world.chain.pay(account(3, 1), 1);
+    let node = world.node(0);
+    assert_eq!((node.payment().unwrap().doubt(), node.rules().funding_warning()), (None, None));
+    world.chain.pay(account(0, 1), 8 * ETH);
+    let node = world.node(0);
+    assert_eq!(node.state.begin_payment(node.payment().unwrap(), false), Err(Refusal::DoubtUnresolved));
+    assert!(!node.state.is_paying());
+}
+
+#[test]
+fn node_recovers_from_a_false_final_block_without_peers() {
+    let mut world = World::of_four().opened().paid_by(4);
+    world.chain.pay(account(1, 0), ETH);
+    world.chain.finalize();
+    world.run(&refund(Scope::Excess));
+    let truth = world.chain.read(0);
+    let node = world.node(0);
+    node.mislead();
+    assert_eq!(node.state.observe(&node.cluster, &truth), Err(Refusal::ClientBehind));
+    node.state.reread_chain();
+    assert_eq!(world.paid(0), [Some(8 * ETH); 4]);
+}

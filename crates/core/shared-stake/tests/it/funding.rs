@@ -1,0 +1,242 @@
+//! From the trials to the complete stake, or to a refund.
+
+use hearth_shared_stake::*;
+use hearth_types::{Gwei, Root};
+
+use crate::chain::account;
+use crate::world::{EXIT, PAYOUT, World, refund};
+
+fn paid_by(count: usize) -> World {
+    World::of_four().opened().paid_by(count)
+}
+
+#[test]
+fn payment_needs_a_trial_from_each_node_with_its_own_wallet() {
+    let mut world = World::of_four();
+    (0..3).for_each(|member| world.node(member).prove(account(member, 0)));
+    assert_eq!(world.pay(0), Err(Refusal::NotCreated));
+    world.create(0, None);
+    world.gossip();
+
+    let right = world.forge_trial(account(3, 0), 3);
+    world.node(0).import(&right.to_string()).unwrap();
+    for (author, trial) in
+        [(2, right), (3, world.forge_trial(account(2, 0), 3)), (3, world.forge_trial(account(3, 1), 3))]
+    {
+        world.node(0).receive(author, &Note { trials: vec![trial], ..Note::default() });
+        assert_eq!(world.pay(0), Err(Refusal::TrialsMissing { count: 1 }));
+    }
+    world.node(0).receive(3, &Note { trials: vec![right], ..Note::default() });
+    assert_eq!(world.pay(0), Ok(()));
+}
+
+#[test]
+fn payment_needs_the_published_contracts_and_an_unchanged_safe() {
+    let mut world = paid_by(0);
+    let empty = Root::new(keccak(&[]));
+    let mut refuses = |change: &dyn Fn(&mut Reading), refusal| {
+        let node = world.node(0);
+        assert!(node.payment().is_ok());
+        change(&mut node.reading);
+        assert_eq!(node.payment(), Err(refusal));
+    };
+    refuses(&|it| it.chain_id = 1, Refusal::OtherChain);
+    refuses(&|it| it.finalized = None, Refusal::NoFinalState);
+    refuses(&|it| it.head = 0, Refusal::ClientBehind);
+    refuses(&|it| it.stake = Stake::Unknown, Refusal::StakeUnknown);
+    refuses(&|it| it.code.singleton = it.code.factory, Refusal::Contract(Contract::Singleton));
+    refuses(&|it| it.code.factory = empty, Refusal::Contract(Contract::Factory));
+    refuses(&|it| it.code.multi_send = empty, Refusal::Contract(Contract::MultiSend));
+    let mut finds = |change: &dyn Fn(&mut SafeState), found| {
+        refuses(&|it| change(it.safe.contract.as_mut().unwrap()), Refusal::Changed(found));
+    };
+    finds(&|it| it.code_hash = empty, Change::Code);
+    finds(&|it| it.singleton[31] ^= 1, Change::Code);
+    finds(&|it| it.has_modules = true, Change::Module);
+    finds(&|it| it.guard[31] = 1, Change::Guard);
+    finds(&|it| it.fallback_handler[31] = 1, Change::FallbackHandler);
+    finds(&|it| it.threshold = 2, Change::Threshold);
+    finds(&|it| it.owners.swap(0, 1), Change::Owners);
+    finds(&|it| it.owners.push(account(3, 1)), Change::Owners);
+}
+
+#[test]
+fn payment_blocks_another_after_a_reorganization_and_a_restart() {
+    let mut world = paid_by(3);
+    world.pay(3).unwrap();
+    assert_eq!(world.pay(3), Err(Refusal::AlreadyPaid));
+    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::PaymentNotFinal));
+    world.chain.reorganize(1);
+    world.node(3).restart();
+    assert_eq!(world.pay(3), Err(Refusal::PaymentOnItsWay));
+    world.node(3).state.abandon_payment();
+    assert_eq!(world.pay(3), Ok(()));
+}
+
+#[test]
+fn direct_first_deposit_opens_only_a_refund_for_the_payers() {
+    let mut world = paid_by(3);
+    world.chain.mine().deposits.push(ETH);
+    world.chain.finalize();
+    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::NotFunded { wei: 8 * ETH }));
+    assert_eq!(world.propose(&PAYOUT), Err(Refusal::StakeIncomplete));
+    assert_eq!(world.propose(&EXIT), Err(Refusal::NotActive));
+    assert_eq!(world.review(&[6 * ETH; 4]), Err(Refusal::AboveDue));
+    assert_eq!(world.review(&[0, 8 * ETH]), Err(Refusal::OwnRefundShort));
+    world.run(&refund(Scope::All));
+    assert_eq!(world.received(), [8 * ETH, 8 * ETH, 8 * ETH, 0]);
+}
+
+#[test]
+fn double_payment_is_returned_before_the_deposit() {
+    let (mut world, wallet) = (paid_by(4), account(1, 0));
+    world.chain.pay(wallet, 8 * ETH);
+    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::Overpaid { wallet, wei: 8 * ETH }));
+    assert_eq!(world.propose(&refund(Scope::Excess)), Err(Refusal::NothingToRefund));
+    world.chain.finalize();
+    world.run(&refund(Scope::Excess));
+    assert_eq!(world.received(), [0, 8 * ETH, 0, 0]);
+    world.run(&Request::Deposit);
+}
+
+#[test]
+fn double_payment_outlasts_a_direct_completion_until_the_first_payout() {
+    let (mut world, wallet) = (paid_by(3), account(1, 0));
+    world.chain.pay(wallet, 8 * ETH);
+    world.chain.mine().deposits.push(32 * ETH);
+    world.chain.finalize();
+    assert_eq!(
+        world.propose(&PAYOUT).unwrap().warnings,
+        [
+            Warning::SharesExcess { wallet, wei: 8 * ETH },
+            Warning::Unproven { wallet: account(3, 0), wei: 8 * ETH }
+        ]
+    );
+    assert_eq!(world.propose(&refund(Scope::All)), Err(Refusal::StakeComplete));
+    assert_eq!(world.review(&[0, 8 * ETH + 1]), Err(Refusal::NotByParts));
+    world.run(&refund(Scope::Excess));
+    assert_eq!(world.received(), [0, 8 * ETH, 0, 0]);
+    assert_eq!(world.review(&[0, ETH]), Err(Refusal::NotByParts));
+
+    world.chain.pay(wallet, 8 * ETH);
+    world.run(&PAYOUT);
+    world.chain.reward(ETH);
+    assert_eq!(world.review(&[0, ETH]), Err(Refusal::NotByParts));
+}
+
+#[test]
+fn excess_that_a_deposit_has_used_is_not_refunded_from_the_rewards() {
+    let mut world = paid_by(3);
+    world.chain.pay(account(1, 0), 8 * ETH);
+    world.chain.finalize();
+    world.nodes.iter_mut().for_each(|node| node.pruned = world.chain.blocks.len());
+    world.run(&Request::Deposit);
+    world.run(&Request::Deposit);
+    world.chain.reward(ETH);
+    world.nodes[0].restore();
+    world.nodes[0].pruned = 0;
+    assert_eq!(world.paid(0)[1], Some(16 * ETH));
+    assert_eq!(world.review(&[0, ETH]), Err(Refusal::NotByParts));
+}
+
+#[test]
+fn excess_that_may_have_stood_in_for_a_part_is_not_refunded_at_the_cost_of_others() {
+    let mut world = paid_by(2);
+    world.chain.pay(account(2, 1), 16 * ETH);
+    world.chain.finalize();
+    let first = world.agree(&Request::Deposit);
+    let call = world.node(0).rules().execute(first).unwrap().call;
+    world.chain.pay(account(1, 0), 8 * ETH);
+    assert!(world.chain.send(&call));
+    let accounts = world.node(0).rules().accounts();
+    assert_eq!((accounts.members[1].in_safe, accounts.unknown_origin), (ETH * 61 / 4, 16 * ETH));
+}
+
+#[test]
+fn pruned_events_give_unknown_origin_that_a_signer_confirms() {
+    let mut world = paid_by(3);
+    world.nodes[1].pruned = world.chain.blocks.len();
+    assert_eq!(world.paid(0), [8 * ETH, 8 * ETH, 8 * ETH, 0].map(Some));
+    assert_eq!(world.paid(1), [None; 4]);
+
+    let proposal = world.propose(&refund(Scope::All)).unwrap().proposal;
+    let rules = world.node(1).rules();
+    assert_eq!(rules.funding_warning(), Some(Warning::UnknownOrigin { wei: 24 * ETH }));
+    assert_eq!(rules.propose(&refund(Scope::All)), Err(Refusal::AssignmentNeeded { wei: 24 * ETH }));
+    assert_eq!(rules.review(&proposal).unwrap().assignment, [0, 1, 2].map(|member| (member, 8 * ETH)));
+    assert_eq!(rules.sign(&proposal, &Confirmations::default()), Err(Refusal::AssignmentUnconfirmed));
+    world.run(&refund(Scope::All));
+}
+
+#[test]
+fn unknown_execution_puts_payments_in_doubt_until_a_note_names_it() {
+    let mut world = paid_by(4);
+    world.chain.pay(account(1, 0), ETH);
+    world.chain.finalize();
+    world.run(&refund(Scope::Excess));
+    world.node(3).restore();
+    assert_eq!(world.paid(3), [None; 4]);
+    assert_eq!(world.node(3).rules().accounts().unknown_executions.len(), 1);
+    world.gossip();
+    assert_eq!(world.paid(3), [Some(8 * ETH); 4]);
+}
+
+#[test]
+fn first_deposit_to_another_address_blocks_the_second_and_allows_a_refund() {
+    let mut world = paid_by(4);
+    let first = world.agree(&Request::Deposit);
+    let call = world.node(0).rules().execute(first).unwrap().call;
+    let block = world.chain.mine();
+    block.deposits.push(ETH);
+    block.is_elsewhere = true;
+    assert_eq!(world.execute(0, first), Err(Refusal::StakeElsewhere));
+    assert!(world.chain.send(&call));
+    world.chain.finalize();
+
+    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::StakeElsewhere));
+    world.run(&refund(Scope::All));
+    assert_eq!(world.received(), [ETH * 31 / 4; 4]);
+}
+
+#[test]
+fn dust_and_late_payments_invalidate_no_refund() {
+    let mut world = paid_by(3);
+    let hash = world.agree(&refund(Scope::All));
+    world.chain.pay(account(3, 1), 1);
+    world.chain.pay(account(3, 0), 9 * ETH);
+    world.chain.finalize();
+    assert_eq!(world.execute(0, hash), Ok(true));
+}
+
+#[test]
+fn beacon_node_that_is_behind_repeats_no_deposit() {
+    let mut world = paid_by(4);
+    let before = world.node(0).reading.stake;
+    world.chain.pay(account(3, 1), ETH);
+    world.run(&Request::Deposit);
+    let node = world.node(0);
+    node.reading.stake = before;
+    assert_eq!(node.rules().propose(&Request::Deposit), Err(Refusal::DepositNotFinal));
+}
+
+#[test]
+fn stake_is_complete_only_if_all_beacon_nodes_show_that_it_activates() {
+    let World { mut chain, .. } = World::of_four();
+    let safe = chain.plan.safe();
+    chain.mine().deposits = vec![ETH, 31 * ETH];
+    let unsettled = Some(chain.beacon());
+    chain.finalize();
+    let whole = Some(chain.beacon());
+    assert!(Stake::agreed(safe, &[whole.clone(), whole.clone()]).is_complete());
+    for readings in [vec![], vec![whole.clone(), None], vec![whole, unsettled]] {
+        assert_eq!(Stake::agreed(safe, &readings), Stake::Unknown);
+    }
+
+    let incomplete = |deposited, missing| Stake::Incomplete { deposited, missing, is_settling: false };
+    let mut unsigned = chain.beacon();
+    unsigned.queue[0].is_signed = false;
+    assert_eq!(Stake::agreed(safe, &[Some(unsigned)]), incomplete(Gwei::new(0), STAKE));
+    // The effective balance stays at 31 ETH.
+    chain.mine().deposits = vec![31 * ETH, ETH];
+    assert_eq!(chain.read(0).stake, incomplete(STAKE, FIRST_DEPOSIT));
+}
