@@ -1,6 +1,7 @@
 import type { Commands, RehearsalCommand, RehearsalState, Transaction, UiError, ViewEvent, WalletResult } from "$api";
 
 import type { ServerShell } from "./server";
+import type { SharedStakeShell } from "./shared-stake";
 
 export type CommandName = keyof Commands;
 export type RequestOf<C extends CommandName> = Commands[C]["request"];
@@ -42,6 +43,7 @@ export type SystemSettings = "clock" | "memory" | "power" | "sleep" | "storage";
 /** Functions of the desktop app that the node does not have. */
 export interface AppShell {
   readonly server: ServerShell;
+  readonly shared: SharedStakeShell;
   info(): Promise<AppInfo>;
   startNode(): Promise<void>;
   /** `null` if the app may start the node, too. */

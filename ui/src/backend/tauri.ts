@@ -1,7 +1,7 @@
 import { invoke } from "@tauri-apps/api/core";
 import { listen } from "@tauri-apps/api/event";
 
-import type { RehearsalCommand, RehearsalState, Transaction, WalletResult } from "$api";
+import type { RehearsalCommand, RehearsalState, SafeMessage, Transaction, WalletResult } from "$api";
 
 import { systemClock, type Clock } from "../lib/clock";
 import type {
@@ -21,6 +21,7 @@ import type {
 import { Failure } from "./backend";
 import { asUiError } from "./errors";
 import type { Download, Phase, ServerOrder, ServerShell } from "./server";
+import type { AppPlan, PlanConfirmation, SharedStakeShell } from "./shared-stake";
 
 /** Commands that the app handles itself. */
 type AppCommands = {
@@ -43,6 +44,9 @@ type AppCommands = {
   app_show_file: { request: { path: string }; reply: unknown };
   app_open_settings: { request: { settings: SystemSettings }; reply: unknown };
   app_sign_in_browser: { request: Transaction; reply: WalletResult };
+  app_sign_message: { request: SafeMessage; reply: { signature: string | null } };
+  app_shared_plan: { request: { cluster: string }; reply: AppPlan | null };
+  app_confirm_plan: { request: PlanConfirmation; reply: AppPlan };
   app_cancel_signing: { request: Record<symbol, never>; reply: unknown };
   app_save_transaction: { request: { transaction: Transaction; form: "safe" | "plain" }; reply: string | null };
   app_server: { request: ServerOrder | { action: "show" }; reply: unknown };
@@ -104,6 +108,12 @@ const server: ServerShell = {
   discard: (download) => app("app_discard_download", download),
 };
 
+const shared: SharedStakeShell = {
+  sign: (message) => app("app_sign_message", message),
+  plan: (cluster) => app("app_shared_plan", { cluster }),
+  confirm: (confirmation) => app("app_confirm_plan", confirmation),
+};
+
 /** Backend through the desktop app, which has the connection to the node. */
 export class TauriBackend implements Backend {
   #onEvent: ((event: BackendEvent) => void) | null = null;
@@ -111,6 +121,7 @@ export class TauriBackend implements Backend {
   readonly app = {
     info,
     server,
+    shared,
     startNode: async () => {
       await app("app_start_node");
     },

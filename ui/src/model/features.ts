@@ -4,7 +4,7 @@ import type { Route } from "../lib/router";
 
 /** Whether the runner of a cluster has a feature. */
 export function has(
-  cluster: Partial<Pick<ClusterView, "features" | "is_committee" | "for_customers">>,
+  cluster: Partial<Pick<ClusterView, "features" | "is_committee" | "for_customers" | "shared">>,
   feature: Feature,
 ): boolean {
   return cluster.features?.includes(feature) ?? isInEarlierNode(feature, cluster.is_committee ?? false);
@@ -45,6 +45,8 @@ const NEEDS: Partial<Record<Route["name"], Feature>> = {
 export function hasPage(cluster: Parameters<typeof has>[0], page: Route["name"]): boolean {
   // These pages are about rewards, which belong to the customers.
   if (cluster.for_customers === true && (page === "earnings" || page === "compared")) return false;
+  // The Safe of a shared stake stays its fee recipient.
+  if (page === "manage" && cluster.shared !== undefined) return false;
   if (page === "keys" && has(cluster, "operator_key")) return true;
   const feature = NEEDS[page];
   return feature === undefined || has(cluster, feature);

@@ -104,7 +104,17 @@ export function modeWord(mode: Mode): string {
 
 /** Place with more about an alert. */
 export type Fix =
-  "misses" | "charter" | "cluster" | "request" | "manage" | "validators" | "beacons" | "clients" | "channels" | "here";
+  | "misses"
+  | "charter"
+  | "cluster"
+  | "request"
+  | "manage"
+  | "shared"
+  | "validators"
+  | "beacons"
+  | "clients"
+  | "channels"
+  | "here";
 
 export function fixOf(kind: AlertKind): Fix {
   switch (kind.code) {
@@ -126,6 +136,10 @@ export function fixOf(kind: AlertKind): Fix {
       return "cluster";
     case "change_requested":
       return "request";
+    case "safe_changed":
+    case "safe_transaction_unknown":
+    case "safe_unreadable":
+      return "shared";
     case "fees_wanted":
       return "manage";
     case "lido_exit":

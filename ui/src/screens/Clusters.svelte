@@ -12,6 +12,7 @@
   import Banner from "./cluster/Banner.svelte";
   import NoCluster from "./NoCluster.svelte";
   import Welcome from "./setup/Welcome.svelte";
+  import { ownShare } from "./shared/words";
 
   const app = useApp();
   const { node } = app;
@@ -63,7 +64,7 @@
                 {tasks.find((task) => task.cluster === cluster.id)?.text ?? operatorsSentence(cluster)}
               </p>
             {/if}
-            <p>{earnings.headline}</p>
+            <p>{cluster.shared === undefined ? earnings.headline : ownShare(cluster.shared)}</p>
             {#if effectiveness.day !== null}<p>
                 {percent(effectiveness.day)}
                 {t("effect.doneIn", { period: t("effect.day") })}

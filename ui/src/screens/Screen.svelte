@@ -15,7 +15,6 @@
   import Clusters from "./Clusters.svelte";
   import Committee from "./committee/Committee.svelte";
   import CommitteePlan from "./committee/CommitteePlan.svelte";
-  import Deposit from "./deposit/Deposit.svelte";
   import Diversity from "./diversity/Diversity.svelte";
   import Drills from "./drills/Drills.svelte";
   import AllDuties from "./duties/AllDuties.svelte";
@@ -51,6 +50,7 @@
   import Setup from "./setup/Setup.svelte";
   import Start from "./setup/Start.svelte";
   import Welcome from "./setup/Welcome.svelte";
+  import Funding from "./shared/Funding.svelte";
   import Slashing from "./slashing/Slashing.svelte";
   import { operatorOf } from "./ssv/choice";
   import OperatorHome from "./ssv/OperatorHome.svelte";
@@ -110,7 +110,7 @@
     {:else if route.name === "slashing"}
       <Slashing cluster={cluster.id} />
     {:else if route.name === "deposit"}
-      <Deposit {cluster} />
+      <Funding {cluster} />
     {:else if route.name === "exit"}
       <Exit {cluster} />
     {:else if route.name === "diversity"}

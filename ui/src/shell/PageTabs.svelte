@@ -22,7 +22,7 @@
 
   function pagesOf(asked: string | null): Page[] {
     const cluster = node.chosen(asked);
-    const menu = sections(asked, feesOfCluster(node.view, cluster?.id)?.account);
+    const menu = sections(asked, feesOfCluster(node.view, cluster?.id)?.account, cluster?.shared !== undefined);
     const section = menu.find((entry) => entry.pages.some((page) => isAt(here, page)));
     return (section?.pages ?? []).filter(({ route }) =>
       cluster === null

@@ -26,7 +26,7 @@ export function commands(app: App): PaletteCommand[] {
     chosen === null || hasPage(chosen, route.name) || accountPageOf(node.view, chosen.id, route.name) !== null;
   const ifApplies = (label: string, route: Route): PaletteCommand[] =>
     applies({ route }) ? [opens(route.name, label, route)] : [];
-  const list = sections(cluster).flatMap(({ label: section, pages }) =>
+  const list = sections(cluster, undefined, chosen?.shared !== undefined).flatMap(({ label: section, pages }) =>
     pages
       .filter(applies)
       .map(({ label, route }) => opens(href(route), place(label === section ? label : `${section}, ${label}`), route)),

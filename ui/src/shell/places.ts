@@ -23,7 +23,7 @@ export type Page = { label: string; route: Route; also?: readonly Route["name"][
 export type Section = { label: string; icon: Component<{ size?: number }>; pages: readonly [Page, ...Page[]] };
 
 /** The menu with all tabs, for the selected cluster. An entry has at most five tabs. `payer`: the own account that pays its fees. */
-export function sections(cluster: string | null, payer?: string): Section[] {
+export function sections(cluster: string | null, payer?: string, isShared = false): Section[] {
   const of = (name: ClusterRoute["name"], label: string, ...also: Route["name"][]): Page => ({
     label,
     route: { name, cluster },
@@ -59,7 +59,7 @@ export function sections(cluster: string | null, payer?: string): Section[] {
         { label: t("validator.title"), route: { name: "validators", cluster, find: "" }, also: ["stake"] },
         of("earnings", t("nav.earnings")),
         payer === undefined
-          ? of("deposit", t("steps.deposit"), "fees")
+          ? of("deposit", t(isShared ? "stake.link" : "steps.deposit"), "fees")
           : { label: t("fees.page.fees"), route: { name: "fees", account: payer } },
         of("manage", t("feeRecipient.title")),
         of("exit", t("nav.exit")),

@@ -53,6 +53,7 @@ import { CODE, FakeForming, OPERATORS_SEE, RELAY_LEARNS } from "./forming";
 import { FakeKeys } from "./keys";
 import { logs, REPORT } from "./logs";
 import { FakeWatchList, performance } from "./performance";
+import type { FakeSharedStake } from "./shared-stake";
 import { FakeSigningHistory } from "./slashing";
 import { FakeSsv } from "./ssv";
 import { searchDirectory } from "./ssv-directory";
@@ -127,6 +128,11 @@ export class FakeBackend implements Backend {
           server: this.world.server,
         }),
       server: fakeServer(world),
+      shared: {
+        sign: () => this.#shared(null).sign(),
+        plan: (cluster) => this.#find(cluster)?.shared?.plan() ?? Promise.resolve(null),
+        confirm: (pasted) => this.#shared(pasted.cluster).confirm(pasted),
+      },
       startNode: () => {
         this.act("return");
         return Promise.resolve();
@@ -323,6 +329,13 @@ export class FakeBackend implements Backend {
     check_deposit: () => this.#stake.check(),
     prepare_stake: (request) => this.#stake.prepare(request),
     report_stake: (request) => this.#stake.report(request),
+    shared_stake: ({ cluster }) => this.#shared(cluster).view(),
+    prepare_shared: (request) => this.#shared(request.cluster).prepare(request),
+    change_shared: ({ cluster, change }) => {
+      const reply = this.#shared(cluster).change(change);
+      this.#publish();
+      return reply;
+    },
     resume: () => ({}),
     set_fee_recipient: (request) => {
       const cluster = this.#find(request.cluster);
@@ -652,6 +665,12 @@ export class FakeBackend implements Backend {
 
   #find(cluster: string | null): FakeCluster | undefined {
     return this.world.clusters.find(({ id }) => cluster === null || id === cluster);
+  }
+
+  #shared(cluster: string | null): FakeSharedStake {
+    const { shared } = this.#known(cluster);
+    if (shared === undefined) throw new Failure(refused);
+    return shared;
   }
 
   /** Cluster of a request that needs one. */

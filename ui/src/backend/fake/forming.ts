@@ -21,6 +21,7 @@ import type {
 } from "$api";
 
 import { Failure } from "../backend";
+import { sharing, WALLETS } from "./shared-stake";
 
 /** State in which a fake lobby starts. */
 export type FormingStart = {
@@ -30,6 +31,8 @@ export type FormingStart = {
   held: boolean;
   /** Step at which the key ceremony stays. */
   step?: number;
+  /** Whether the operators share the stake. */
+  shares?: boolean;
   problem?: string;
   /** Operators that did not respond in the key ceremony. */
   silent?: number[];
@@ -143,6 +146,7 @@ export class FakeForming {
   ) {
     this.#next = now();
     if (start !== null) this.#start(start);
+    if (start?.shares === true) this.#plan = sharing(PLAN, { own_wallet: WALLETS[1] });
   }
 
   show(codeOf: number | null): { forming: Forming | null } {
@@ -156,6 +160,11 @@ export class FakeForming {
   }
 
   plan(request: PlanClusterRequest): { forming: Forming | null } {
+    if (request.shared !== undefined) {
+      this.#plan = sharing({ ...PLAN, name: request.name }, request.shared);
+      this.#takeSeat(1, request.seat.nickname);
+      return this.show(null);
+    }
     if (!/^0x[0-9a-fA-F]{40}$/.test(request.withdrawal_address)) {
       throw refusal(
         "Copy the withdrawal address again: 0x and 40 digits, its capital letters as your wallet shows them.",
@@ -256,6 +265,7 @@ export class FakeForming {
   }
 
   read(text: string): InviteReply {
+    if (text.includes("join/5/")) return { ...this.read("hearth://join/1/friends"), link: text, plan: sharing(PLAN) };
     const data = /hearth:\/\/join\/1\/(\S+)|https:\/\/\S+#1\.(\S+)/.exec(text);
     const link = `hearth://join/1/${data?.[1] ?? data?.[2] ?? ""}`;
     if (data === null) {
@@ -277,9 +287,9 @@ export class FakeForming {
     };
   }
 
-  take({ link, seat }: TakeSeatRequest): { forming: Forming | null } {
+  take({ link, seat, wallet }: TakeSeatRequest): { forming: Forming | null } {
     this.read(link);
-    this.#plan = PLAN;
+    this.#plan = wallet === undefined ? PLAN : sharing(PLAN, { own_wallet: wallet });
     this.#record = null;
     this.#takeSeat(2, seat.nickname);
     return this.show(null);

@@ -15,6 +15,7 @@ import { deriveTasks } from "../../model/verdict/earlier-node";
 import type { Known } from "../../model/verdict/tasks";
 import { progress } from "./progress";
 import { resultOf, type Gap } from "./rules";
+import { sharedTasks } from "./shared-stake";
 
 export type GuideFacts = Known & {
   isPractice: boolean;
@@ -44,7 +45,9 @@ export function guided(all: GuideFacts): NodeView {
   const candidates = [setup.next, ...computer.filter(({ isNext }) => isNext).map((one) => one.step.kind)];
   const next = order.find((kind) => candidates.includes(kind)) ?? null;
 
-  const tasks = [...merged(ofSetup, derived), ...consolidation(facts), ...computer.flatMap((one) => one.tasks)];
+  const shared = facts.view.clusters.flatMap((one) => (one.shared ? sharedTasks(one.id, one.shared) : []));
+  const usual = merged(ofSetup, derived).filter(({ subject }) => shared.length === 0 || subject.kind !== "deposit");
+  const tasks = [...usual, ...shared, ...consolidation(facts), ...computer.flatMap((one) => one.tasks)];
   tasks.sort((one, other) => RANKS.indexOf(one.rank) - RANKS.indexOf(other.rank));
   return { ...facts.view, node: { ...facts.view.node, setup: { ...setup, steps, next }, tasks } };
 }

@@ -3,6 +3,7 @@ import type { Forming, PracticeOperator } from "$api";
 import type { Clock } from "../../lib/clock";
 import { Failure, type AppShell } from "../backend";
 import { ownError } from "../errors";
+import { WALLETS } from "./shared-stake";
 import type { World } from "./world";
 
 type PracticeShell = Pick<AppShell, "startPractice" | "leavePractice" | "rehearsal" | "rehearse">;
@@ -41,6 +42,7 @@ export function fakePractice(
         folder: "/tmp/practice/node",
         files: "/tmp/practice/files",
         wallet: "0x7e57000000000000000000000000000000007e57",
+        wallets: WALLETS.map((address) => ({ name: null, address, balance_wei: "100000000000000000000" })),
         open_invitations: forming()?.seats.filter((seat) => !seat.taken).length ?? 0,
         operators: operators.map((operator) => ({
           ...operator,

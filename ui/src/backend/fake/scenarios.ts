@@ -7,11 +7,12 @@ import { advanceClients, clientRelease, patchClient, runClients } from "./client
 import { START_MS } from "./clocks";
 import { signExit } from "./exits";
 import type { FormingStart } from "./forming";
+import { FakeSharedStake, type SharedScene } from "./shared-stake";
 import { created, operatorsOf, registrationOf, watchedFor } from "./ssv";
 import { committee, ssvOperator } from "./ssv-operator";
 import { advanceRequests, followed, SOLO } from "./stake";
 import { INSTALLED, RELEASE } from "./updates";
-import { beacon, friends, guild, MAINNET, type World } from "./world";
+import { beacon, friends, guild, MAINNET, pubkeyOf, type World } from "./world";
 
 const MINUTE = 60_000;
 
@@ -58,6 +59,17 @@ function lacksClients(world: World, offer: World["clientsOffer"]): void {
 function hasClients(world: World, stage: ClientsStage): ClientsView {
   world.beacons = [];
   return runClients(world, stage);
+}
+
+/** Scenario of four friends with 8 ETH each. */
+function shares(scene: SharedScene): (world: World) => void {
+  return (world) => {
+    const shared = new FakeSharedStake(scene, pubkeyOf("1284310"));
+    const { step } = shared.view();
+    if (step === "exited") SCENARIOS["paid-back"](world);
+    else if (step !== "staking") SCENARIOS["deposit-ready"](world);
+    for (const cluster of world.clusters) cluster.shared = shared;
+  };
 }
 
 /** State of the world when the window opens. */
@@ -409,6 +421,17 @@ export const SCENARIOS = {
     for (const cluster of world.clusters)
       cluster.seats = cluster.seats.map((seat) => ({ ...seat, lock: "proven", backup: "tested" }));
   },
+  "shared-trial": shares("trial"),
+  "shared-pay": shares("pay"),
+  "shared-execute": shares("execute"),
+  "shared-unknown": shares("unknown"),
+  "shared-staking": shares("staking"),
+  "shared-signing": shares("signing"),
+  "shared-replaced": shares("replaced"),
+  "shared-exited": shares("exited"),
+  "shared-words": (world: World) => {
+    forms(world, { organizer: false, stage: "agreeing", held: true, shares: true });
+  },
   lido: (world: World) => {
     queued(world, { kind: "first", validators: 2, amount: "1000000000", whole: false, blind: false });
     for (const cluster of world.clusters)
@@ -631,6 +654,9 @@ export const ACTS = {
   },
   "clients-step": (world: World) => {
     advanceClients(world);
+  },
+  "shared-step": (world: World) => {
+    world.clusters[0]?.shared?.advance();
   },
   "stake-step": (world: World) => {
     advanceRequests(world);

@@ -49,6 +49,7 @@ import type { FormingStart } from "./forming";
 import type { OldSharesStart } from "./keys";
 import { clusterHealth, healthWithoutCluster } from "./health";
 import { total } from "./history";
+import type { FakeSharedStake } from "./shared-stake";
 import { UP_TO_DATE } from "./updates";
 
 const STRIP = 32;
@@ -102,6 +103,7 @@ export type FakeCluster = {
   isCommittee?: boolean;
   forCustomers?: boolean;
   paidBack?: PaidBack;
+  shared?: FakeSharedStake;
   /** Absences, live drills and contacts of the operators. */
   absences: AbsencesView;
 };
@@ -293,6 +295,7 @@ export class World {
       asks_disclosure: cluster.asksDisclosure ?? false,
       gloas: { from_ms: null, outdated: [], other_blocks: [], lacks_builders: false },
       budget: null,
+      ...(cluster.shared && { shared: cluster.shared.view() }),
       deposit: depositOf(cluster, cluster.validators.map(pubkeyOf)),
       next_duty: book?.next(nowMs) ?? null,
       upcoming: upcomingOf(cluster),

@@ -90,6 +90,10 @@ function details({ subject, rank, cluster: id }: OwnerTask, known: Known): Detai
       const isBlind = cluster?.deposit.step.kind === "first" && cluster.deposit.step.blind;
       return { ...page(t("deposit.title"), "deposit"), ...(isBlind ? { more: t("activation.seen") } : {}) };
     }
+    case "shared_stake":
+      return resumes && setup.next === "deposit"
+        ? opens(t("forming.goThere"), routeOfStep("deposit", setup))
+        : page(t("shared.see"), "deposit");
     case "activation":
       return { ...page(t("activation.see"), "deposit"), ...(cluster === undefined ? {} : progress(cluster, known)) };
     case "consolidation":

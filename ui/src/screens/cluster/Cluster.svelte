@@ -15,6 +15,7 @@
   import { isExiting } from "../exit/exit";
   import RealMoney from "../RealMoney.svelte";
   import StepList from "../setup/StepList.svelte";
+  import MyMoney from "../shared/MyMoney.svelte";
   import { operatorOf } from "../ssv/choice";
   import Banner from "./Banner.svelte";
   import Figures from "./Figures.svelte";
@@ -65,7 +66,9 @@
 <Banner fills cluster={id} {notice}>
   <div class="columns">
     <Card><div class="operators"><div><Ring {seating} /></div></div></Card>
-    {#if isQueued && cluster.deposit.step.kind === "complete" && due?.length === 1 && due[0]?.kind === "first_duty"}
+    {#if cluster.shared !== undefined && cluster.stage !== "active" && cluster.shared.step !== "trial"}
+      <MyMoney cluster={id} shared={cluster.shared} />
+    {:else if isQueued && cluster.deposit.step.kind === "complete" && due?.length === 1 && due[0]?.kind === "first_duty"}
       <Moment level={2} title={t("deposit.made")} sentence={t("firstDuty.byItself")} />
     {:else if setup?.cluster === id && (isQueued || setup.guided)}
       <Card title={t("steps.label")}><StepList {setup} onlyDue /></Card>

@@ -10,6 +10,7 @@
   import { percent } from "../../model/chart";
   import { hasPage } from "../../model/features";
   import DutiesPlot from "../duties/DutiesPlot.svelte";
+  import MyMoney from "../shared/MyMoney.svelte";
   import EarningsPlot from "../validators/EarningsPlot.svelte";
   import Strip from "./Strip.svelte";
 
@@ -24,7 +25,9 @@
 </script>
 
 <div class="figures">
-  {#if coin !== undefined && (hasStake || fees.length > 0)}
+  {#if cluster.shared !== undefined}
+    <MyMoney cluster={id} shared={cluster.shared} />
+  {:else if coin !== undefined && (hasStake || fees.length > 0)}
     <Card>
       <div class="money">
         {#if hasStake}

@@ -18,12 +18,12 @@ export function wholePayout({ stage, earnings }: Pick<ClusterView, "stage" | "ea
 
 /** Latest event of a cluster that Home celebrates. `hasWaited`: the window saw the cluster before its first duty. */
 export function milestoneOf(
-  { stage, earnings, seats, strip }: ClusterView,
+  { stage, earnings, seats, strip, shared }: ClusterView,
   { coin, nowMs, hasWaited }: { coin: Coin; nowMs: number; hasWaited: boolean },
 ): Milestone | null {
   const [paid, block] = [wholePayout({ stage, earnings }), earnings.first_block];
   if (stage === "exited") {
-    if (paid === undefined) return null;
+    if (paid === undefined || shared !== undefined) return null;
     return { kind: "payout", title: t("milestone.payout"), figure: amount(paid.gwei, coin), sentence: paid.sentence };
   }
   if (block !== undefined && nowMs - block.at_ms < BLOCK_IS_NEWS_MS) {
@@ -31,7 +31,7 @@ export function milestoneOf(
       kind: "block",
       title: t("milestone.block"),
       sentence: t("milestone.blockText", { n: seats.length, slot: grouped(block.slot) }),
-      ...(block.gwei !== null && { figure: change(Number(block.gwei), coin) }),
+      ...(block.gwei !== null && shared === undefined && { figure: change(Number(block.gwei), coin) }),
     };
   }
   if (!hasWaited || strip.length >= FEW || !strip.some(({ mark }) => mark === "done")) return null;

@@ -3,6 +3,7 @@
   import { tick } from "svelte";
   import { SvelteSet } from "svelte/reactivity";
 
+  import Button from "../../components/Button.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Head from "../../components/Head.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
@@ -49,7 +50,7 @@
   const chosen = $derived(open.filter(({ pubkey }) => ticked.has(pubkey)));
   const missing = $derived(chosen.length === 0 ? t("exit.needsChoice") : null);
 
-  const paid = $derived(cluster.earnings.paid_back);
+  const paid = $derived(cluster.shared === undefined ? cluster.earnings.paid_back : undefined);
   const isOver = $derived(validators.length > 0 && validators.every((one) => one.paid_out));
 
   function begin(): void {
@@ -83,6 +84,18 @@
   <ErrorCard error={facts.error} onretry={ask} />
   {#if facts.latest === null}
     {#if facts.error === null}<Skeleton rows={4} />{/if}
+  {:else if isOver && cluster.shared !== undefined}
+    <p>{t("shared.leaving.payout")}</p>
+    <div>
+      <Button
+        kind="first"
+        onclick={() => {
+          app.router.go({ name: "deposit", cluster: id });
+        }}
+      >
+        {t("shared.see")}
+      </Button>
+    </div>
   {:else if isOver}
     {#if paid !== undefined}<PaidBack {paid} />{:else}<Choice {validators} {cluster} {ticked} />{/if}
   {:else}

@@ -30,7 +30,7 @@
     <li><strong>{t("exit.duties")}</strong> {t("exit.dutiesText")}</li>
     <li>
       <strong>{t("exit.ether")}</strong>
-      {t("exit.etherText")}
+      {t(cluster.shared === undefined ? "exit.etherText" : "shared.leaving.payout")}
       {#each addresses as address (address)}
         <span class="address number">{address}<Copy text={address} what={t("exit.address")} /></span>
       {/each}

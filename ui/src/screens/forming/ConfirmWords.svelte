@@ -5,6 +5,7 @@
   import Confirmation from "../../components/Confirmation.svelte";
   import { count, t } from "../../lib/messages";
   import type { FormingModel } from "../../model/forming.svelte";
+  import Risk from "../shared/Risk.svelte";
   import PlanFacts from "./PlanFacts.svelte";
   import Words from "./Words.svelte";
   import WordsAnswer from "./WordsAnswer.svelte";
@@ -21,6 +22,7 @@
 
 <Card>
   <div class="stack gap-4">
+    {#if forming.plan.shared !== undefined}<Risk risk={forming.plan.shared.risk} />{/if}
     <p>{t("confirmWords.text")}</p>
     <Words words={forming.words} />
     {#if mine?.agreed === true}

@@ -18,6 +18,7 @@
   const isSplit = $derived(splitOf(forming.plan).length > 0);
   const next = $derived.by(() => {
     if (isSplit) return t("split.formedNext");
+    if (forming.plan.shared !== undefined) return t("shared.formedNext");
     return lidoOf(forming.plan.withdrawal_address) === undefined ? t("formed.next") : t("lido.formedNext");
   });
 

@@ -15,6 +15,7 @@
   import { readDraft } from "../../model/draft.svelte";
   import { changeIn } from "../../model/key-shares";
   import Keystores from "../existing/Keystores.svelte";
+  import MissingClient from "../shared/MissingClient.svelte";
   import ConfirmWords from "./ConfirmWords.svelte";
   import Ceremony from "./Ceremony.svelte";
   import ChangeFacts from "./ChangeFacts.svelte";
@@ -141,6 +142,7 @@
       <PeerAddresses {forming} {model} />
     {:else if forming.stage === "gathering"}
       <ReadyCheck {forming} {model} />
+      {#if forming.plan.shared !== undefined}<MissingClient />{/if}
     {:else if forming.stage === "ceremony"}
       <Ceremony {forming} />
     {:else if isFormed}

@@ -61,8 +61,10 @@
           {t("seats.renew")}
         </Button>
       </div>
-      <p>{t("invite.assignText")}</p>
-      <div><Button onclick={onassign}>{t("seats.assign")}</Button></div>
+      {#if model.forming?.plan.shared === undefined}
+        <p>{t("invite.assignText")}</p>
+        <div><Button onclick={onassign}>{t("seats.assign")}</Button></div>
+      {/if}
     </Disclosure>
   </div>
 </Dialog>

@@ -9,7 +9,7 @@
   import Moment from "../../components/Moment.svelte";
   import TextField from "../../components/TextField.svelte";
   import { focusScreen } from "../../lib/focus";
-  import { howLong, names } from "../../lib/format";
+  import { bytes, howLong, names } from "../../lib/format";
   import { count, t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
@@ -18,11 +18,14 @@
   import Terms from "../committee/Terms.svelte";
   import Controller from "../controller/Controller.svelte";
   import { screenAfter } from "../setup/path";
+  import Parts from "../shared/Parts.svelte";
+  import { rowsOf } from "../shared/planned";
+  import Risk from "../shared/Risk.svelte";
   import Bargain from "./Bargain.svelte";
   import Busy from "./Busy.svelte";
   import OwnSeat from "./OwnSeat.svelte";
   import { OwnSeatInput } from "./own-seat.svelte";
-  import { invitedSeats, mayInvite } from "./plan";
+  import { addressIn, invitedSeats, mayInvite } from "./plan";
   import PlanFacts from "./PlanFacts.svelte";
   import PlanWarnings from "./PlanWarnings.svelte";
   import Requirements from "./Requirements.svelte";
@@ -57,6 +60,11 @@
   const organizer = $derived(request === undefined ? (invite?.organiser ?? "") : nameIn(changed, request.operator));
   const { leaving = [] }: { leaving?: number[] } = $derived(invite ?? {});
   const isNew = $derived(invite !== null && isNewcomer(invite, app.node.view?.clusters ?? []));
+
+  /** Stake of which this person brings a part. A change of operators moves none. */
+  const shared = $derived(invite === null || isChange(invite) ? undefined : invite.plan.shared);
+  let pasted = $state("");
+  const wallet = $derived(shared === undefined ? null : addressIn(pasted));
 
   const title = $derived.by(() => {
     if (invite === null || model.unfinished !== null)
@@ -102,7 +110,10 @@
   async function take(): Promise<void> {
     await own.keepName();
     const taken = { link: invite?.link ?? text.trim(), seat: own.seat };
-    const joining = terms === undefined ? model.act("take_seat", taken) : committee.act({ action: "join", ...taken });
+    const joining =
+      terms === undefined
+        ? model.act("take_seat", { ...taken, ...(wallet !== null && { wallet }) })
+        : committee.act({ action: "join", ...taken });
     if (!(await joining)) return;
     own.forget();
     app.invitation = "";
@@ -128,26 +139,46 @@
       {/if}
       {#if isChange(invite) && isNew}<p><strong>{t("keyChange.invited")}</strong></p>{/if}
       <PlanWarnings {plan} />
-      <Controller onlyWarning address={plan.withdrawal_address} network={plan.network} />
+      {#if shared === undefined}<Controller
+          onlyWarning
+          address={plan.withdrawal_address}
+          network={plan.network}
+        />{:else}<div {id}><Risk risk={shared.risk} /></div>{/if}
       {#if obstacle !== null}
         <p role="alert"><strong>{t("join.obstacle", { obstacle })}</strong></p>
       {:else}
         {#if isNew}
           <Requirements network={plan.network} isSplit={plan.split.length > 0} />
-          <div {id}><Bargain {invite} /></div>
+          {#if shared === undefined}
+            <div {id}><Bargain {invite} /></div>
+          {:else}
+            <p>
+              {t("shared.invited", { network: plan.network })}
+              {invite.disk_bytes === undefined ? "" : t("shared.invitedDisk", { size: bytes(invite.disk_bytes) })}
+            </p>
+            <Parts members={rowsOf(shared)} own={wallet} />
+          {/if}
         {/if}
         <ConfirmForm
           quiet
           describedby={isNew ? id : undefined}
           statement={t(request === undefined ? "join.statement" : "join.talked", { organizer })}
-          missing={own.missing}
+          missing={own.missing ?? (shared !== undefined && wallet === null ? t("shared.form.needsAddress") : null)}
           next={t(isNew ? "join.next" : "changeKeys.words", { organizer })}
           busy={model.busy || committee.busy || own.busy}
           error={terms === undefined ? model.error : committee.error}
           act={isNew ? t("join.take") : t("join.takePart")}
           onact={() => void take()}
         >
-          <OwnSeat {own} />
+          {#if shared === undefined}<OwnSeat {own} />{:else}<OwnSeat {own}>
+              <TextField
+                mono
+                required
+                label={t("shared.ownWallet")}
+                hint={t("shared.ownWalletHint")}
+                bind:value={pasted}
+              />
+            </OwnSeat>{/if}
         </ConfirmForm>
       {/if}
       <p class="small muted">

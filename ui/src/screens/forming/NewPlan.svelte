@@ -5,8 +5,11 @@
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import MemberFields from "../shared/MemberFields.svelte";
+  import { rowsIn, stakeIn } from "../shared/planned";
+  import Warnings from "../stake/Warnings.svelte";
   import NetworkChoice from "./NetworkChoice.svelte";
-  import { addressIn } from "./plan";
+  import { addressIn, needed } from "./plan";
   import Plan from "./Plan.svelte";
   import { PlanInput } from "./plan-input.svelte";
   import PlanField from "./PlanField.svelte";
@@ -16,11 +19,20 @@
   const input = new PlanInput(useApp());
   const network = $derived(input.network(input.draft.chosen));
   const lidoHere = $derived(LIDO.find((one) => one.network === network));
-  const sources = $derived(
-    lidoHere === undefined ? (["single", "safe"] as const) : (["single", "safe", "lido"] as const),
-  );
+  const sources = $derived.by((): ("single" | "shared" | "safe" | "lido")[] => {
+    if (input.isPractice) return ["single", "shared"];
+    return lidoHere === undefined ? ["single", "shared", "safe"] : ["single", "shared", "safe", "lido"];
+  });
   const source = $derived(sources.find((one) => one === input.draft.source) ?? "single");
   const lido = $derived(source === "lido" ? lidoHere : undefined);
+  /** The node refuses these plans too, but only after all wallets are typed. */
+  const obstacle = $derived.by(() => {
+    if (network === "mainnet") return t("shared.planning.mainnet");
+    return input.draft.charon === "" ? null : t("shared.planning.charon");
+  });
+  const shared = $derived(
+    obstacle === null ? stakeIn(rowsIn(input.draft, input.operators), network) : t("shared.planning.unavailable"),
+  );
   const terms = $derived({
     network,
     validators: input.validators,
@@ -28,6 +40,7 @@
     compounding: input.draft.kind === "compounding",
     lido,
     charon: input.draft.charon,
+    shared: source === "shared" ? shared : undefined,
   });
 </script>
 
@@ -55,16 +68,27 @@
   {/snippet}
 
   {#snippet sourceField()}
-    {#if !input.isPractice}
-      <PlanField label={t("plan.source")}>
-        <Segmented
-          legend={t("plan.source")}
-          options={sources.map((value) => ({ value, label: t(`plan.source.${value}`) }))}
-          value={source}
-          onchange={(value) => (input.draft.source = value)}
+    <PlanField label={t("plan.source")}>
+      <Segmented
+        legend={t("plan.source")}
+        options={sources.map((value) => ({ value, label: t(`plan.source.${value}`) }))}
+        value={source}
+        onchange={(value) => (input.draft.source = value)}
+      />
+      <p class="small">{t(`plan.takes.${source}`, { threshold: needed(input.operators) })}</p>
+    </PlanField>
+    {#if source === "shared"}
+      {#if obstacle === null}
+        <MemberFields
+          {network}
+          members={input.operators}
+          bind:wallets={input.draft.wallets}
+          bind:parts={input.draft.parts}
         />
-        <p class="small">{t(`plan.takes.${source}`)}</p>
-      </PlanField>
+      {:else}
+        <Warnings warnings={[obstacle]} />
+      {/if}
+      <p class="small muted">{t("shared.planning.lido")}</p>
     {/if}
   {/snippet}
 </Plan>

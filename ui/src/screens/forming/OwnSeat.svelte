@@ -1,22 +1,27 @@
 <script lang="ts">
+  import type { Snippet } from "svelte";
+
   import Disclosure from "../../components/Disclosure.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import type { OwnSeatInput } from "./own-seat.svelte";
 
-  /** Name and addresses that the other operators use. */
-  let { own }: { own: OwnSeatInput } = $props();
+  /** Name and addresses that the other operators use. `children`: a field next to the name. */
+  let { own, children }: { own: OwnSeatInput; children?: Snippet } = $props();
   const { node } = useApp();
 </script>
 
-<TextField
-  required
-  label={t("forming.nickname")}
-  hint={t("forming.nicknameHint")}
-  autocomplete="nickname"
-  bind:value={own.nickname}
-/>
+<div class={{ pair: children !== undefined }}>
+  <TextField
+    required
+    label={t("forming.nickname")}
+    hint={t("forming.nicknameHint")}
+    autocomplete="nickname"
+    bind:value={own.nickname}
+  />
+  {@render children?.()}
+</div>
 <!-- A practice node stays on this computer. -->
 {#if node.view?.node.practice !== true}
   <Disclosure title={t("forming.addresses")}>
@@ -28,6 +33,12 @@
 {/if}
 
 <style>
+  .pair {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr) minmax(0, 2fr);
+    gap: var(--space-3);
+    align-items: start;
+  }
   p {
     max-width: 46rem;
   }

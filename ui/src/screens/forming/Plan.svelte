@@ -64,7 +64,7 @@
   const sender = $derived(committee === undefined ? model : app.committee);
   const { draft, own } = $derived(input);
   const operators = $derived(terms.seats?.length ?? input.operators);
-  const { network, validators, address, lido, split } = $derived(terms);
+  const { network, validators, address, lido, split, shared } = $derived(terms);
 
   const id = $props.id();
   app.frame.preview(() =>
@@ -94,6 +94,7 @@
     if (draft.name.trim() === "") return t("plan.needsName");
     if (validators < 1) return t("plan.needsValidators");
     if (page === "cluster") return null;
+    if (shared !== undefined) return typeof shared === "string" ? shared : null;
     if (address !== null) return addressProblem;
     return draft.withdrawal.trim() === "" ? t("plan.needsWithdrawal") : t("plan.wrongWithdrawal");
   });
@@ -135,6 +136,7 @@
       fee_recipient: lido?.feeRecipient ?? textIn(draft.fees) ?? address ?? draft.withdrawal,
       compounding: lido === undefined && compounding,
       ...(split === undefined ? {} : { split }),
+      ...(typeof shared === "object" && { shared, withdrawal_address: "", fee_recipient: "" }),
       seat: own.seat,
     });
     if (done) amendDraft(app, "lobby", { charon });
@@ -195,6 +197,10 @@
           </Disclosure>
         {/if}
         {@render problem("validators")}
+      {:else if shared !== undefined}
+        {@render sourceField?.()}
+        {@render problem("withdrawal_address")}
+        {@render problem("fee_recipient")}
       {:else}
         {@render sourceField?.()}
         {#if asksAddress}

@@ -6,6 +6,8 @@
   import { count, t } from "../../lib/messages";
   import { amountIn, stakesIn } from "../../model/currency";
   import Controller from "../controller/Controller.svelte";
+  import Parts from "../shared/Parts.svelte";
+  import { rowsOf } from "../shared/planned";
   import { lidoOf, needed, severalAddresses, splitOf } from "./plan";
   import PlanWarnings from "./PlanWarnings.svelte";
 
@@ -35,7 +37,7 @@
     },
     {
       term: t("forming.stake"),
-      value: t(stake, {
+      value: t(plan.shared === undefined ? stake : "shared.planning.stake", {
         validators: count("validators", plan.validators),
         each: plan.compounding ? t("plan.compounds", stakes) : stakes.least,
         total,
@@ -45,7 +47,7 @@
       ? []
       : [
           {
-            term: t("forming.owner"),
+            term: t(plan.shared === undefined ? "forming.owner" : "shared.safeAddress"),
             gloss: t("gloss.withdrawalAddress"),
             value: plan.withdrawal_address,
             mono: true,
@@ -53,7 +55,7 @@
           },
         ]),
     // A change keeps the fee recipient in force, which may not be that of its lock.
-    ...(isChange
+    ...(isChange || plan.shared !== undefined
       ? []
       : [
           {
@@ -70,7 +72,10 @@
 <div class="stack">
   {#if warns}<PlanWarnings {plan} />{/if}
   <Facts {facts} />
-  {#if several.length > 0}
+  {#if plan.shared !== undefined}
+    <Parts members={rowsOf(plan.shared)} own={plan.shared.own_wallet} isWhole={plan.shared.own_wallet !== null} />
+    <p class="small muted">{t("shared.onlyHere")}</p>
+  {:else if several.length > 0}
     <div>
       <ul>
         {#each several as { address, validators }, position (address)}

@@ -20,6 +20,9 @@ export class PlanInput {
     /** Account that pays professionals. */
     account: "",
     source: "single",
+    /** Members of a shared stake, one in each line. */
+    wallets: "",
+    parts: "",
   });
   readonly own: OwnSeatInput;
   readonly #app: App;

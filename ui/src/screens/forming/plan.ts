@@ -1,4 +1,4 @@
-import { LIDO, type AddressShare, type ClusterPlan, type InviteReply, type SeatKind } from "$api";
+import { LIDO, type AddressShare, type ClusterPlan, type InviteReply, type SeatKind, type StakeToShare } from "$api";
 
 import { INVITATION } from "../../lib/router";
 import type { PlannedSeat } from "../../model/frame.svelte";
@@ -36,6 +36,8 @@ export type PlanTerms = {
   lido?: (typeof LIDO)[number] | undefined;
   /** Seats of a plan with professionals of SSV Network. */
   seats?: readonly SeatKind[];
+  /** Members of a shared stake, or the reason why the plan cannot be sent. */
+  shared?: StakeToShare | string | undefined;
   /** Public keys to split. */
   split?: string[];
   /** Numbers of the seats for operators who run Charon. */

@@ -80,6 +80,8 @@
         return "seat" in alert.kind
           ? { to: href({ name: "request", cluster, operator: alert.kind.seat }), label: t("verdict.read") }
           : null;
+      case "shared":
+        return { to: href({ name: "deposit", cluster }), label: t("shared.see") };
       case "manage":
         return { to: href({ name: "manage", cluster }), label: t("alert.openManage") };
       case "validators":

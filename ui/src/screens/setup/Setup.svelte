@@ -6,7 +6,9 @@
   import type { Route } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { routeOfStep, setupOf } from "../../model/setup";
-  import Deposit from "../deposit/Deposit.svelte";
+  import Deposited from "../deposit/Deposited.svelte";
+  import QueueProgress from "../deposit/QueueProgress.svelte";
+  import Funding from "../shared/Funding.svelte";
   import BackupStep from "./BackupStep.svelte";
   import BootStep from "./BootStep.svelte";
   import ClientsStep from "./ClientsStep.svelte";
@@ -76,9 +78,16 @@
   <PhoneStep />
 {:else if page === "backup" && cluster !== null}
   {#key cluster.id}<BackupStep cluster={cluster.id} />{/key}
+{:else if page === "deposit" && cluster?.shared?.step === "staking"}
+  <Deposited figure={undefined}>
+    {#if cluster.deposit.queue !== null}<QueueProgress queue={cluster.deposit.queue} />{/if}
+  </Deposited>
+  <div><Continue step="deposit" /></div>
 {:else if page === "deposit" && cluster !== null}
-  {#key cluster.id}<Deposit {cluster} />{/key}
-  {#if cluster.deposit.step.kind === "complete"}<div><Continue step="deposit" /></div>{/if}
+  {#key cluster.id}<Funding {cluster} />{/key}
+  {#if cluster.deposit.step.kind === "complete" && cluster.shared === undefined}<div>
+      <Continue step="deposit" />
+    </div>{/if}
 {:else}
   <Head title={t("setup.title")} sentence={page === null ? undefined : t("setup.needsCluster")} />
   <Skeleton />

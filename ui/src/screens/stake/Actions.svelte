@@ -1,32 +1,19 @@
 <script lang="ts">
-  import type { StakeOffer } from "$api";
-
   import Button from "../../components/Button.svelte";
-  import { t } from "../../lib/messages";
 
-  /** Transactions for a validator. An impossible one has its reason in place of its purpose. */
-  let { offers, onchoose }: { offers: readonly StakeOffer[]; onchoose: (offer: StakeOffer) => void } = $props();
+  type Offer = { label: string; purpose: string; refusal: string | null; choose: () => void };
+
+  /** Transactions for a stake. An impossible one has its reason in place of its purpose. */
+  let { offers }: { offers: readonly Offer[] } = $props();
   const id = $props.id();
 </script>
 
 <ul class="stack">
-  {#each offers as offer (offer.kind)}
-    {@const { kind, refusal } = offer}
-    {#if kind !== "deposit"}
-      <li>
-        <Button
-          small
-          disabled={refusal !== null}
-          describedby="{id}-{kind}"
-          onclick={() => {
-            onchoose(offer);
-          }}
-        >
-          {t(`stake.action.${kind}`)}…
-        </Button>
-        <p id="{id}-{kind}" class={{ muted: refusal !== null }}>{refusal ?? t(`stake.purpose.${kind}`)}</p>
-      </li>
-    {/if}
+  {#each offers as { label, purpose, refusal, choose }, index (label)}
+    <li>
+      <Button small disabled={refusal !== null} describedby="{id}-{index}" onclick={choose}>{label}…</Button>
+      <p id="{id}-{index}" class={{ muted: refusal !== null }}>{refusal ?? purpose}</p>
+    </li>
   {/each}
 </ul>
 

@@ -5,13 +5,13 @@
 
   /** Way out that needs no other operator. */
   let { cluster }: { cluster: string | null } = $props();
-  const { validators } = useApp();
+  const { node, validators } = useApp();
   const own = $derived(validators.all.filter((one) => one.cluster === cluster));
   const only = $derived(own.length === 1 ? own[0] : undefined);
 </script>
 
 <p>
-  {t("stake.forcedText")}
+  {t(node.chosen(cluster)?.shared === undefined ? "stake.forcedText" : "shared.leaving.forced")}
   <a
     href={href(
       only === undefined ? { name: "validators", cluster, find: "" } : { name: "stake", validator: only.pubkey },

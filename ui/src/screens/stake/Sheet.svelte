@@ -19,6 +19,8 @@
     pays,
     hidesAddresses = false,
     risks = [],
+    recipients = [],
+    isMessage = false,
   }: {
     explanation: Explanation;
     network: string;
@@ -29,6 +31,10 @@
     hidesAddresses?: boolean;
     /** Warnings of the app, which the node cannot leave out. */
     risks?: readonly string[];
+    /** Receivers of several transfers, in place of the contract that makes them. */
+    recipients?: readonly SheetParty[];
+    /** Whether the wallet only signs, which has no fee. */
+    isMessage?: boolean;
   } = $props();
   const { practice } = useApp();
   const id = $props.id();
@@ -63,13 +69,17 @@
       {#if sheet.amount !== null}<Figure amount={sheet.amount} />{/if}
       <p>{sheet.effect}</p>
     </div>
-    <dl>
-      {#if sheet.amount === null}<div>
+    <dl class:several={recipients.length > 0}>
+      {#if sheet.amount === null && !isMessage}<div>
           <dt>{t("sheet.amount")}</dt>
           <dd>{t("sheet.onlyFee")}</dd>
         </div>{/if}
       {@render party(t("sign.from"), sheet.from)}
-      {@render party(t("sign.to"), sheet.to)}
+      {#each recipients as recipient, position (position)}
+        {@render party(t("sign.to"), recipient)}
+      {:else}
+        {@render party(t("sign.to"), sheet.to)}
+      {/each}
       {#if practice === null}
         <div>
           <dt>{t("plan.network")}</dt>
@@ -126,6 +136,9 @@
     flex-wrap: wrap;
     align-items: baseline;
     column-gap: var(--space-2);
+  }
+  .several dd {
+    justify-content: space-between;
   }
   .number {
     font-size: var(--size-1);

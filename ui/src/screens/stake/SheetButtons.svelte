@@ -9,6 +9,8 @@
     ways,
     phrase,
     busy,
+    isReady = true,
+    hint = t("sign.fromAddress"),
     onconfirm,
     onback,
   }: {
@@ -17,6 +19,10 @@
     /** Words that the owner must type first. */
     phrase: string | null;
     busy: boolean;
+    /** Whether the questions of the sheet have answers. */
+    isReady?: boolean;
+    /** Sentence about the wallet that the browser needs. */
+    hint?: string;
     /** `direct`: the owner has chosen the wallet in the browser. */
     onconfirm: (direct: boolean) => void;
     onback: () => void;
@@ -40,10 +46,10 @@
   {#if practice !== null}
     <p class="small muted">{t("demo.walletText")}</p>
   {:else if ways === "browser"}
-    <p class="small muted">{t("sign.fromAddress")}</p>
+    <p class="small muted">{hint}</p>
   {/if}
   <div class="buttons">
-    <Button kind="first" disabled={busy} onclick={confirm}>{act}</Button>
+    <Button kind="first" disabled={busy || !isReady} onclick={confirm}>{act}</Button>
     {#if ways === "any" && practice === null}
       <Button
         disabled={busy}

@@ -17,6 +17,7 @@
   let {
     transaction,
     onlyBrowser = false,
+    hint = t("sign.fromAddress"),
     direct,
     onresult,
     onleave,
@@ -24,6 +25,8 @@
     transaction: Transaction;
     /** Whether its sender must be enforced, which a file or copied values cannot do. */
     onlyBrowser?: boolean;
+    /** Sentence about that sender. */
+    hint?: string;
     /** Whether the owner has chosen the browser already. For a Safe, they still get the choice. */
     direct: boolean;
     /** Gets the word of the wallet or of the owner, also after this component is gone. Another result can follow `unknown`. */
@@ -92,7 +95,7 @@
     </div>
   {:else if stage === "choosing" || stage === "saving"}
     <p tabindex="-1" {@attach focused}>
-      {onlyBrowser ? t("sign.fromAddress") : transaction.from_safe ? t("sign.chooseSafe") : t("sign.choose")}
+      {onlyBrowser ? hint : transaction.from_safe ? t("sign.chooseSafe") : t("sign.choose")}
     </p>
     <div class="buttons">
       {#each ways as way, position (way)}

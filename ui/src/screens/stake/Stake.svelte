@@ -1,8 +1,7 @@
 <script lang="ts">
-  import type { FollowedRequest, StakeOffer, StakeReply, UiError } from "$api";
+  import type { FollowedRequest, StakeOffer } from "$api";
   import { untrack } from "svelte";
 
-  import { asUiError } from "../../backend/errors";
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
   import Copy from "../../components/Copy.svelte";
@@ -10,7 +9,6 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import Head from "../../components/Head.svelte";
   import Notice from "../../components/Notice.svelte";
-  import ShowFile from "../../components/ShowFile.svelte";
   import Skeleton from "../../components/Skeleton.svelte";
   import { when } from "../../lib/format";
   import { t } from "../../lib/messages";
@@ -20,12 +18,13 @@
   import { dutiesEndMs, isUnderWay, stagesOf, stakeOf } from "../../model/stake";
   import Controller from "../controller/Controller.svelte";
   import Actions from "./Actions.svelte";
+  import EmergencySheet from "./EmergencySheet.svelte";
   import Requests from "./Requests.svelte";
   import StakeDialog from "./StakeDialog.svelte";
 
   /** Stake of any validator, named by its index or its public key. */
   let { validator }: { validator: string } = $props();
-  const { backend, node, validators } = useApp();
+  const { backend, node, router, validators } = useApp();
   const stake = new Query(backend, "stake");
   const reply = $derived(stake.latest);
   const all = $derived(stakeOf(node.view).requests);
@@ -60,18 +59,25 @@
     );
   });
 
-  let sheet = $state<string | null>(null);
-  let sheetError = $state.raw<UiError | null>(null);
-  async function saveSheet({ index, pubkey, emergency_sheet: text }: StakeReply): Promise<void> {
-    try {
-      [sheet, sheetError] = [
-        await backend.saveText(t("stake.sheetName", { id: index ?? pubkey.slice(2, 10) }), text),
-        null,
-      ];
-    } catch (thrown) {
-      sheetError = asUiError(thrown);
-    }
-  }
+  const offers = $derived(
+    (reply?.actions ?? []).flatMap((offer) => {
+      const { kind, refusal } = offer;
+      if (kind === "deposit") return [];
+      return {
+        label: t(`stake.action.${kind}`),
+        purpose: t(`stake.purpose.${kind}`),
+        refusal,
+        choose: () => (chosen = offer),
+      };
+    }),
+  );
+
+  // A shared stake has its own page.
+  const pubkey = $derived(validators.all.find(({ index }) => index === validator)?.pubkey ?? validator.toLowerCase());
+  const sharing = $derived(node.view?.clusters.find(({ shared }) => shared?.validator === pubkey)?.id);
+  $effect(() => {
+    if (sharing !== undefined) router.replace({ name: "deposit", cluster: sharing });
+  });
 </script>
 
 <Head
@@ -118,7 +124,7 @@
       </Card>
     {/if}
     <Card quiet={current.length + reply.pending.length > 0}>
-      <Actions offers={reply.actions} onchoose={(offer) => (chosen = offer)} />
+      <Actions {offers} />
     </Card>
     <Card title={t("exit.address")} quiet>
       <div class="stack">
@@ -131,15 +137,7 @@
           </p>
           <Controller address={reply.withdrawal_address} />
         {/if}
-        <div class="row">
-          <Button small onclick={() => void saveSheet(reply)}>{t("stake.sheet")}</Button>
-          <p class="small muted">{t("stake.sheetText")}</p>
-        </div>
-        {#if sheet !== null}<p role="status">
-            {t("stake.sheetSaved", { path: sheet })}
-            <ShowFile saved path={sheet} />
-          </p>{/if}
-        <ErrorCard error={sheetError} />
+        <EmergencySheet about={t("stake.sheetText")} stake={() => Promise.resolve(reply)} />
       </div>
     </Card>
     {#if chosen !== null}

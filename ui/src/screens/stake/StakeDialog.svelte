@@ -16,7 +16,7 @@
   import { stakeOf } from "../../model/stake";
   import { addressIn } from "../forming/plan";
   import { firstFieldFocused, focused } from "./focus";
-  import { StakeOrder, type OrderRequest, type PaymentWay } from "./order.svelte";
+  import { FRESH_MS, StakeOrder, type OrderRequest, type PaymentWay } from "./order.svelte";
   import { allowsChain, type Confirmed } from "./sheet";
   import Sheet from "./Sheet.svelte";
   import SheetButtons from "./SheetButtons.svelte";
@@ -48,8 +48,6 @@
     keyshares?: string;
     onclose: () => void;
   } = $props();
-  /** Time for which a checked transaction waits for the choice of a way. */
-  const FRESH_MS = 300_000;
   const { backend, clock, node, server, toasts, validators } = useApp();
   /** A later view of the node must not change it. */
   let confirmed: Confirmed | null = null;

@@ -12,6 +12,9 @@ import { Failure, type Backend } from "../../backend/backend";
 import { asUiError } from "../../backend/errors";
 import { keepsTerms, notAsConfirmed } from "./sheet";
 
+/** Time for which a checked transaction waits for the choice of a way. */
+export const FRESH_MS = 300_000;
+
 /** Way to pay. `sender`: from the withdrawal address, in the browser. All others need that address pasted. */
 export type PaymentWay = "sender" | "pasted" | FileReceiver;
 /** Deposit that the owner has chosen. */

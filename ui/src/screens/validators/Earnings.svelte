@@ -9,6 +9,7 @@
   import { count, t } from "../../lib/messages";
   import { amount, gain } from "../../lib/money";
   import { useApp } from "../../model/app.svelte";
+  import { ownShare } from "../shared/words";
   import EarningsPlot from "./EarningsPlot.svelte";
 
   /** Balance and earnings of a cluster, its next block and its next sync committee. */
@@ -53,9 +54,17 @@
   });
 </script>
 
-<Head answers title={t("nav.earnings")} sentence={earnings.sentence === "" ? t("earnings.none") : earnings.sentence} />
+{#if cluster.shared === undefined}
+  <Head
+    answers
+    title={t("nav.earnings")}
+    sentence={earnings.sentence === "" ? t("earnings.none") : earnings.sentence}
+  />
+{:else}
+  <Head answers title={t("nav.earnings")} sentence={ownShare(cluster.shared)} more={earnings.sentence} />
+{/if}
 {#if earnings.balance !== null && network !== null}
-  <Card title={t("earnings.plot")}>
+  <Card title={t(cluster.shared === undefined ? "earnings.plot" : "shared.wholePlot")}>
     {#snippet aside()}<Segmented
         legend={t("effect.period")}
         options={PERIODS}

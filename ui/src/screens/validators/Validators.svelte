@@ -99,6 +99,7 @@
           <tr>
             <th scope="row">
               <ValidatorName {pubkey} />{#if ids.includes(",")}<p class="small muted">{node.cluster(of)?.name}</p>{/if}
+              {#if node.cluster(of)?.shared !== undefined}<p class="small muted">{t("shared.whole")}</p>{/if}
             </th>
             <td class="number">{index ?? "–"}</td>
             <td>{t(`validator.stage.${stage}`).split(".")[0]}</td>

@@ -3,6 +3,7 @@
   import { count, t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { readings } from "../../model/rehearsal.svelte";
+  import { ether } from "../../screens/shared/words";
 
   /** The part of friends and wallet in the current step of a rehearsal. */
   let { onthings }: { onthings: () => void } = $props();
@@ -15,6 +16,7 @@
   });
 
   const operators = $derived(rehearsal.state?.operators ?? []);
+  const balance = $derived(rehearsal.state?.wallets?.[0]?.balance_wei);
   const stuck = $derived(operators.find(({ state, problem }) => state === "running" && problem !== null));
   const hasHadDuties = $derived(node.view?.clusters.some(({ strip }) => strip.length > 0) ?? false);
   const comparesWords = $derived(
@@ -36,7 +38,11 @@
     <p>{t("demo.wordsSoon")}</p>
   {/each}
 {:else}
-  <p>{t("demo.text")}</p>
+  <p>
+    {balance !== undefined && node.chosen(null)?.shared !== undefined
+      ? t("shared.practice.balance", { amount: ether(balance) })
+      : t("demo.text")}
+  </p>
   {#if rehearsal.hasLostComputer && !node.hasClusters && router.route.name !== "bring-back"}
     <Button
       small

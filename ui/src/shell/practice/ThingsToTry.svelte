@@ -75,9 +75,12 @@
     {/if}
     {#if hasKeyShares && validator !== undefined}
       <h3>{t("demo.stakeTitle")}</h3>
-      <p class="muted">{t("demo.stakeText")}</p>
+      <p class="muted">{t(cluster?.shared === undefined ? "demo.stakeText" : "shared.practice.text")}</p>
       <div class="buttons">
-        {@render thing(t("demo.withdraw"), { name: "stake", validator: validator.pubkey })}
+        {@render thing(t(cluster?.shared === undefined ? "demo.withdraw" : "shared.practice.payOut"), {
+          name: "stake",
+          validator: validator.pubkey,
+        })}
         {@render thing(t("demo.exit"), { name: "exit", cluster: null })}
       </div>
     {/if}

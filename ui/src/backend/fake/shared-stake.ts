@@ -1,0 +1,336 @@
+import type {
+  ClusterPlan,
+  OwnerTask,
+  PrepareSharedReply,
+  PrepareSharedRequest,
+  SharedAction,
+  SharedChange,
+  SharedKind,
+  SharedMember,
+  SharedProposal,
+  SharedStakeView,
+  StakeToShare,
+} from "$api";
+
+import { Failure } from "../backend";
+import { ownError } from "../errors";
+import type { AppPlan, SharedStakeShell } from "../shared-stake";
+
+export const SAFE = "0x43d7Bf282F449aAf1fA25dcBc54453BeAf8d2d49";
+export const WALLETS = [
+  "0x1efF47bc3a10a45D4B230B5d10E37751FE6AA718",
+  "0x2B5AD5c4795c026514f8317c7a215E218DcCD6cF",
+  "0x6813Eb9362372EEF6200f3b1dbC3f819671cBA69",
+  "0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf",
+] as const;
+const NAMES = ["Maya", "Sam", "Priya", "Tomás"];
+const OWN = 1;
+const CHAIN = 560_048;
+const PART = "8000000000";
+const HASH = "0x74c1b01090ff38166f4dd512b4a08a3bb9de59fccf53a9fc097058a6b7ba9765";
+const RISK =
+  "Any 3 of these 4 wallets can take all the money, including yours, whatever their parts. If 2 are lost or refuse, no one gets anything. You cannot withdraw alone, even before the deposit. Share a stake only with people to whom you would lend it.";
+const TITLES: Record<SharedKind, string> = {
+  trial: "Prove your wallet",
+  create: "Create the Safe",
+  pay: "Pay your part",
+  deposit: "Deposit 1 ETH",
+  refund: "Refund all payments",
+  refund_excess: "Refund the excess",
+  payout: "Pay out 1 ETH",
+  force_exit: "Force the exit",
+  replace_wallet: "Replace a wallet",
+  release: "Release a reserve",
+  cancel: "Cancel all proposals",
+};
+
+const wei = (ether: number): string => String(BigInt(ether * 1e4) * 10n ** 14n);
+
+function proposal(kind: SharedKind, signers: number[]): SharedProposal[] {
+  const needed = 3 - signers.length;
+  const missing = [0, 1, 2, 3].filter((position) => !signers.includes(position));
+  return [
+    {
+      hash: HASH,
+      kind,
+      title: TITLES[kind],
+      signed_by: signers,
+      missing,
+      needed,
+      can_sign: missing.includes(OWN),
+      can_execute: needed === 0,
+      refusal: null,
+      text: "hearth-proposal:1:AAEC",
+    },
+  ];
+}
+
+export type SharedScene =
+  | "trial"
+  | "create"
+  | "pay"
+  | "deposit"
+  | "execute"
+  | "settling"
+  | "unknown"
+  | "staking"
+  | "signing"
+  | "signed"
+  | "replaced"
+  | "exited";
+
+/** `then`: the scene after the member's action, in which the friends have acted too. */
+type Scene = Pick<SharedStakeView, "step" | "summary"> &
+  Partial<SharedStakeView> & {
+    allows: SharedKind[];
+    member?: (position: number) => Partial<SharedMember>;
+    then?: SharedScene;
+  };
+
+const STAKING: Scene = {
+  step: "staking",
+  summary: "The stake is deposited. Rewards collect in the Safe until the members pay them out.",
+  allows: ["payout", "force_exit", "replace_wallet", "cancel"],
+};
+const SCENES: Record<SharedScene, Scene> = {
+  trial: {
+    step: "trial",
+    summary: "Prove your wallet. It signs a trial, which moves no money and costs nothing.",
+    allows: ["trial"],
+    member: (at) => ({ has_trial: at % 2 === 0, paid_wei: "0", ...(at === 3 && { name: null, operator: null }) }),
+    then: "create",
+  },
+  create: {
+    step: "create",
+    summary: "One of you creates the Safe.",
+    allows: ["create"],
+    member: () => ({ paid_wei: "0" }),
+    then: "pay",
+  },
+  pay: {
+    step: "pay",
+    summary: "Pay your part. The node has verified the Safe and all wallets.",
+    allows: ["pay", "refund"],
+    member: (at) => ({ paid_wei: wei(at % 2 === 0 ? 8 : 0) }),
+    then: "deposit",
+  },
+  deposit: {
+    step: "deposit",
+    summary: "The Safe has the whole stake.",
+    allows: ["deposit", "refund"],
+    then: "execute",
+  },
+  execute: {
+    step: "deposit",
+    summary: "A proposal is ready. Any member can execute it: Deposit 1 ETH.",
+    allows: ["deposit", "refund"],
+    proposals: proposal("deposit", [0, 1, 2]),
+    then: "settling",
+  },
+  settling: { step: "deposit", summary: "The last transaction is not final.", allows: [], settling: true },
+  unknown: {
+    step: "deposit",
+    summary: "The Safe has the whole stake.",
+    allows: ["deposit", "refund"],
+    unknown_origin_wei: wei(8),
+    member: (at) => (at === 3 ? { paid_wei: null } : {}),
+  },
+  staking: { ...STAKING, then: "signed" },
+  signing: {
+    ...STAKING,
+    summary: "A proposal waits for your signature. Pay out 1 ETH.",
+    proposals: proposal("payout", [0]),
+    then: "signed",
+  },
+  signed: { ...STAKING, summary: "Waiting for Priya or Tomás to sign.", proposals: proposal("payout", [0, 1]) },
+  replaced: {
+    step: "staking",
+    summary: "The wallet of Tomás was replaced. Call them, and confirm the new one.",
+    allows: [],
+    member: (at) => (at === 3 ? { wallet_to_confirm: "0x5aAe…eAed", reserve_wei: wei(0.125) } : {}),
+  },
+  exited: {
+    step: "exited",
+    summary: "Pay out the stake. Keep this node and its folder until all members have their money.",
+    allows: ["payout"],
+    member: () => ({ staked_wei: "0", waiting_wei: wei(8.25) }),
+  },
+};
+
+/** Plan of a lobby whose operators share the stake. */
+export function sharing(
+  plan: ClusterPlan,
+  { members = WALLETS.map((wallet) => ({ wallet, part: PART })), own_wallet: own }: Partial<StakeToShare> = {},
+): ClusterPlan {
+  return {
+    ...plan,
+    withdrawal_address: SAFE,
+    fee_recipient: SAFE,
+    shared: { risk: RISK, safe: SAFE, threshold: 3, members, own_wallet: own ?? null },
+  };
+}
+
+/** Task of a member who can act. */
+export function sharedTasks(cluster: string, { step, summary, proposals }: SharedStakeView): OwnerTask[] {
+  if (step === "staking" && !proposals.some((one) => one.can_sign)) return [];
+  return [{ rank: "note", cluster, text: summary, subject: { kind: "shared_stake" } }];
+}
+
+/** Shared stake that plays scenes, and the app's copy of its plan. */
+export class FakeSharedStake implements SharedStakeShell {
+  #payment: SharedStakeView["payment"] = null;
+  #confirmed = false;
+
+  constructor(
+    public scene: SharedScene,
+    readonly validator: string,
+  ) {}
+
+  view(): SharedStakeView {
+    const {
+      step,
+      summary,
+      allows,
+      member,
+      proposals = [],
+      settling = false,
+      unknown_origin_wei: unknown = null,
+    } = SCENES[this.scene];
+    return {
+      plan: "hearth-plan:1:AAEC",
+      chain_id: CHAIN,
+      safe: SAFE,
+      validator: this.validator,
+      threshold: 3,
+      risk: RISK,
+      step,
+      summary,
+      obstacle: null,
+      unknown_transaction: null,
+      settling,
+      balance_wei: wei(1),
+      unknown_origin_wei: unknown,
+      payment: this.#payment,
+      proposals,
+      members: WALLETS.map((wallet, position) => ({
+        position,
+        wallet,
+        wallet_to_confirm: null,
+        operator: position + 1,
+        name: NAMES[position] ?? null,
+        own: position === OWN,
+        part: PART,
+        has_trial: true,
+        paid_wei: wei(8),
+        staked_wei: wei(8),
+        waiting_wei: wei(0.25),
+        paid_out_wei: wei(0.125),
+        earned_wei: wei(0.375),
+        reserve: SAFE,
+        reserve_wei: null,
+        reserve_exists: false,
+        ...member?.(position),
+      })),
+      offers: (Object.keys(TITLES) as SharedKind[]).map((kind) => ({
+        kind,
+        refusal: allows.includes(kind) ? null : "This is not possible at this step.",
+      })),
+    };
+  }
+
+  prepare({ action, seen, confirmations }: PrepareSharedRequest): PrepareSharedReply {
+    const kind = this.#kindOf(action);
+    const isMessage = ["trial", "propose", "sign"].includes(action.kind);
+    const asks = kind === "refund" && this.scene === "unknown";
+    if (seen !== null && asks && !confirmations.assignment) throw refusal("Confirm the assignment.");
+    if (seen !== null && kind === "pay") this.#payment = { amount_wei: wei(8), at_ms: 0, result: { kind: "unknown" } };
+
+    const each = kind === "payout" ? 0.25 : kind === "refund" ? 8 : 0;
+    const call = { title: TITLES[kind], chain_id: CHAIN, to: SAFE, value_wei: "0" };
+    const safe = { name: "Your Safe", address: SAFE };
+    return {
+      sheet: {
+        title: call.title,
+        effect: isMessage ? "It runs once 3 wallets have signed." : "Your wallet sends it to the Safe.",
+        amount: kind === "pay" ? "8 ETH" : each > 0 ? `${4 * each} ETH` : null,
+        from: isMessage ? safe : { name: "Your wallet", address: WALLETS[OWN] },
+        to: safe,
+        duration: "About a minute",
+        block_ms: 60_000,
+        permanent: true,
+        warnings: [],
+        background: isMessage ? ["A Ledger needs Blind signing."] : [],
+      },
+      transfers:
+        each === 0
+          ? []
+          : WALLETS.map((to, position) => ({
+              position,
+              name: NAMES[position] ?? "",
+              to,
+              amount_wei: wei(each),
+              reserved: false,
+            })),
+      asks: asks ? { kind: "assignment", text: "I have checked who has sent the money of unknown origin." } : null,
+      proposal: null,
+      domain_hash: isMessage ? `0x${"5d0c91e7".repeat(8)}` : null,
+      message_hash: isMessage ? `0x${"a34f7b20".repeat(8)}` : null,
+      hash: HASH,
+      transaction:
+        seen === null || isMessage ? null : { ...call, from: null, from_safe: false, fee_unread: false, parts: [] },
+      message:
+        seen !== null && isMessage
+          ? { ...call, safe: SAFE, signer: WALLETS[OWN], data: "0x", operation: 0, nonce: "2" }
+          : null,
+    };
+  }
+
+  change(change: SharedChange): SharedStakeView {
+    if (change.kind === "signed") this.advance();
+    else if (change.kind === "sent")
+      this.#payment =
+        this.#payment === null || change.result.kind === "not_sent"
+          ? null
+          : { ...this.#payment, result: change.result };
+    else this.scene = change.kind === "import" ? "signing" : "staking";
+    return this.view();
+  }
+
+  advance(): void {
+    this.#payment = null;
+    this.scene = SCENES[this.scene].then ?? this.scene;
+  }
+
+  sign(): Promise<{ signature: string | null }> {
+    return Promise.resolve({ signature: `0x${"1b".repeat(65)}` });
+  }
+
+  plan(): Promise<AppPlan> {
+    const members = WALLETS.map((wallet, position) => ({ wallet, part_wei: wei(8), own: position === OWN }));
+    return Promise.resolve({
+      confirmed: this.#confirmed,
+      differs: false,
+      safe: SAFE,
+      chain_id: CHAIN,
+      network: "hoodi",
+      threshold: 3,
+      risk: RISK,
+      members,
+      wallets_to_confirm: [],
+    });
+  }
+
+  confirm({ safe }: { safe: string }): Promise<AppPlan> {
+    this.#confirmed = safe === SAFE;
+    return this.#confirmed ? this.plan() : Promise.reject(refusal("Your friend has another Safe."));
+  }
+
+  #kindOf(action: SharedAction): SharedKind {
+    if (action.kind === "propose") return action.proposal.kind;
+    return "hash" in action ? (SCENES[this.scene].proposals?.[0]?.kind ?? "cancel") : action.kind;
+  }
+}
+
+function refusal(message: string): Failure {
+  return new Failure({ ...ownError("internal", null), code: "value_refused", message, remedy: "" });
+}

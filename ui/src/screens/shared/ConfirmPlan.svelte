@@ -1,0 +1,79 @@
+<script lang="ts">
+  import type { UiError } from "$api";
+
+  import { asUiError } from "../../backend/errors";
+  import type { AppPlan } from "../../backend/shared-stake";
+  import Button from "../../components/Button.svelte";
+  import Copy from "../../components/Copy.svelte";
+  import Disclosure from "../../components/Disclosure.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
+  import Form from "../../components/Form.svelte";
+  import Head from "../../components/Head.svelte";
+  import TextField from "../../components/TextField.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { addressIn } from "../forming/plan";
+  import Parts from "./Parts.svelte";
+  import Risk from "./Risk.svelte";
+  import { ether } from "./words";
+
+  /** Confirms a server's plan on this computer, with two addresses that the server cannot supply. */
+  let { cluster, plan, onconfirmed }: { cluster: string; plan: AppPlan; onconfirmed: (plan: AppPlan) => void } =
+    $props();
+  const { backend } = useApp();
+  const pasted = $state({ safe: "", wallet: "" });
+  const safe = $derived(addressIn(pasted.safe));
+  const wallet = $derived(addressIn(pasted.wallet));
+  let busy = $state(false);
+  let error = $state.raw<UiError | null>(null);
+
+  async function confirm(): Promise<void> {
+    if (backend.app === null || safe === null || wallet === null) return;
+    busy = true;
+    try {
+      onconfirmed(await backend.app.shared.confirm({ cluster, chain_id: plan.chain_id, safe, wallet }));
+    } catch (thrown) {
+      error = asUiError(thrown);
+    }
+    busy = false;
+  }
+</script>
+
+<Head title={t("shared.laptop.title")} sentence={t("shared.laptop.text", { network: plan.network })} />
+<div class="question">
+  <Form>
+    <Risk risk={plan.risk} />
+    <Parts members={plan.members.map((one) => ({ wallet: one.wallet, part: ether(one.part_wei) }))} own={wallet} />
+    <TextField
+      mono
+      required
+      label={t("shared.safeAddress")}
+      hint={t("shared.laptop.safeHint")}
+      bind:value={pasted.safe}
+    />
+    <TextField
+      mono
+      required
+      label={t("shared.ownWallet")}
+      hint={t("shared.ownWalletHint")}
+      bind:value={pasted.wallet}
+    />
+    <ErrorCard {error} />
+    <div>
+      <Button submits kind="first" disabled={busy || safe === null || wallet === null} onclick={() => void confirm()}>
+        {t("shared.laptop.confirm")}
+      </Button>
+    </div>
+    <Disclosure title={t("shared.laptop.asked")}>
+      <p>{t("shared.laptop.askedText")}</p>
+      <p class="number">{plan.safe}<Copy text={plan.safe} what={t("shared.safeAddress")} /></p>
+    </Disclosure>
+  </Form>
+</div>
+
+<style>
+  .question {
+    max-width: 40rem;
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,27 @@
+<script lang="ts">
+  import type { PrepareSharedReply } from "$api";
+
+  import { t } from "../../lib/messages";
+
+  /** Hashes that a hardware wallet shows in place of a message. */
+  let { reply }: { reply: PrepareSharedReply } = $props();
+</script>
+
+{#if reply.message_hash !== null}
+  <dl class="small muted">
+    <dt>{t("shared.dialog.domainHash")}</dt>
+    <dd class="number">{reply.domain_hash}</dd>
+    <dt>{t("shared.dialog.messageHash")}</dt>
+    <dd class="number">{reply.message_hash}</dd>
+  </dl>
+{/if}
+
+<style>
+  dl {
+    display: grid;
+    grid-template-columns: auto minmax(0, 1fr);
+    column-gap: var(--space-3);
+    align-items: baseline;
+    overflow-wrap: anywhere;
+  }
+</style>

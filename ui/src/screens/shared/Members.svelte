@@ -1,0 +1,67 @@
+<script lang="ts">
+  import type { SharedStakeView } from "$api";
+
+  import Shape from "../../components/Shape.svelte";
+  import Table from "../../components/Table.svelte";
+  import Tag from "../../components/Tag.svelte";
+  import { t } from "../../lib/messages";
+  import { isFunding } from "./offers";
+  import { ether, etherChange, memberName, paidShape, partOf } from "./words";
+
+  /** Each member's progress, and later their money. The own row is first. */
+  let { shared }: { shared: SharedStakeView } = $props();
+  const funds = $derived(isFunding(shared));
+  const proves = $derived(shared.step === "trial" || shared.step === "create");
+  const columns = $derived(
+    funds
+      ? (["member", "part", proves ? "wallet" : "paid"] as const)
+      : (["member", "part", "staked", "waiting", "paidOut", "earned"] as const),
+  );
+  const members = $derived(shared.members.toSorted((one, other) => Number(other.own) - Number(one.own)));
+</script>
+
+<Table label={t("shared.members")} columns={columns.map((column) => t(`shared.column.${column}`))}>
+  {#each members as member (member.position)}
+    <tr class={{ own: member.own }}>
+      <th scope="row">
+        {memberName(member)}
+        {#if member.own}<Tag tone="info">{t("seat.me")}</Tag>{/if}
+      </th>
+      <td>{partOf(member)}</td>
+      {#if proves}
+        <td>
+          <span class="state">
+            <Shape shape={member.has_trial ? "full" : "pending"} />{t(
+              member.has_trial ? "shared.proven" : "shared.unproven",
+            )}
+          </span>
+        </td>
+      {:else if funds}
+        <td>
+          <span class="state">
+            <Shape shape={paidShape(member)} />{member.paid_wei === "0" ? t("shared.unpaid") : ether(member.paid_wei)}
+          </span>
+        </td>
+      {:else}
+        <td>{ether(member.staked_wei)}</td>
+        <td>{ether(member.waiting_wei)}</td>
+        <td>{ether(member.paid_out_wei)}</td>
+        <td>{etherChange(member.earned_wei)}</td>
+      {/if}
+    </tr>
+  {/each}
+</Table>
+
+<style>
+  td {
+    white-space: nowrap;
+  }
+  .own {
+    font-weight: 600;
+  }
+  .state {
+    display: flex;
+    align-items: center;
+    gap: var(--space-2);
+  }
+</style>

@@ -1,0 +1,85 @@
+<script lang="ts">
+  import type { SharedStakeView, WalletResult } from "$api";
+
+  import Button from "../../components/Button.svelte";
+  import Card from "../../components/Card.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { Query } from "../../model/query.svelte";
+  import { BLOCK_MS } from "../../model/waits";
+  import Figure from "../stake/Figure.svelte";
+  import SentQuestion from "../stake/SentQuestion.svelte";
+  import Wait from "../stake/Wait.svelte";
+  import { byProgress, nextAction, offerOf, type Choice } from "./offers";
+  import Proposal from "./Proposal.svelte";
+  import Risk from "./Risk.svelte";
+  import { ether } from "./words";
+
+  /** The member's next action and the open proposals, with one main button. `leads`: false if the page has its own. */
+  let {
+    cluster,
+    shared,
+    leads,
+    onchoose,
+  }: { cluster: string; shared: SharedStakeView; leads: boolean; onchoose: (choice: Choice) => void } = $props();
+  const change = new Query(useApp().backend, "change_shared");
+  const { payment } = $derived(shared);
+  const next = $derived(nextAction(shared));
+  const proposals = $derived(byProgress(shared));
+  const leading = $derived(proposals.find((one) => one.can_execute || one.can_sign));
+  const own = $derived(shared.members.find((one) => one.own));
+  /** Reason against a deposit, unless the page gives it already. */
+  const refusal = $derived.by(() => {
+    if (shared.step !== "deposit" || shared.obstacle !== null || proposals.length > 0) return null;
+    const reason = offerOf(shared, "deposit")?.refusal ?? null;
+    return reason === null || shared.summary.includes(reason) ? null : reason;
+  });
+
+  function onanswer(result: WalletResult): void {
+    void change.ask({ cluster, change: { kind: "sent", result } });
+  }
+</script>
+
+{#if payment !== null || next !== null || refusal !== null || proposals.length > 0}
+  <Card>
+    <div class="stack gap-4">
+      {#each proposals as proposal (proposal.hash)}
+        <Proposal {shared} {proposal} leads={leads && proposal === leading} {onchoose} />
+      {/each}
+      {#if proposals.length > 1}<p class="small muted">{t("shared.open.onlyOne")}</p>{/if}
+      {#if refusal !== null}<p role="status">{refusal}</p>{/if}
+      {#if payment?.result.kind === "sent"}
+        <Wait forMs={BLOCK_MS}>{#snippet late()}<SentQuestion isSent {onanswer} />{/snippet}</Wait>
+      {:else if payment !== null}
+        <p>{t("sign.stage.unknown")}</p>
+        <SentQuestion {onanswer} />
+      {:else if next !== null}
+        <div class="stack">
+          {#if own !== undefined && next.kind === "payout"}
+            <Figure label={t("shared.mine.waitingLong")} amount={ether(own.waiting_wei)} />
+          {/if}
+          {#if next.kind === "pay"}<Risk risk={shared.risk} />{/if}
+          <div class="row">
+            <Button
+              kind={leads && leading === undefined ? "first" : "plain"}
+              onclick={() => {
+                onchoose(next.choice);
+              }}
+            >
+              {t(`shared.do.${next.kind}`)}
+            </Button>
+            <p class="why">{t(`shared.why.${next.kind}`, { threshold: shared.threshold })}</p>
+          </div>
+        </div>
+      {/if}
+      <ErrorCard error={change.error} />
+    </div>
+  </Card>
+{/if}
+
+<style>
+  .why {
+    flex: 1 1 14rem;
+  }
+</style>

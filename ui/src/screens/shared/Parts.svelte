@@ -1,0 +1,49 @@
+<script lang="ts">
+  import { short } from "../../lib/format";
+  import { t } from "../../lib/messages";
+  import { isSameAddress } from "../forming/plan";
+
+  /** Wallets of a plan with their parts. They are abbreviated while the member must paste their own from the wallet. */
+  let {
+    members,
+    own,
+    isWhole = false,
+  }: { members: readonly { wallet: string; part: string }[]; own: string | null; isWhole?: boolean } = $props();
+</script>
+
+<ul class={isWhole ? "stack gap-2" : "tiles"} aria-label={t("shared.members")}>
+  {#each members as { wallet, part } (wallet)}
+    {@const isOwn = own !== null && isSameAddress(own, wallet)}
+    <li class={{ own: isOwn }}>
+      <strong>{isOwn ? t("seats.you", { name: part }) : part}</strong>
+      <span class="number muted">{isWhole ? wallet : short(wallet)}</span>
+    </li>
+  {/each}
+</ul>
+
+<style>
+  .tiles {
+    display: grid;
+    grid-template-columns: repeat(auto-fit, minmax(7.5rem, 1fr));
+    gap: var(--space-2);
+  }
+  li {
+    display: flex;
+    flex-wrap: wrap;
+    justify-content: space-between;
+    align-items: baseline;
+    padding: var(--space-1) var(--space-3);
+    border-radius: var(--radius-input);
+    background: var(--surface-2);
+    overflow-wrap: anywhere;
+  }
+  .tiles li {
+    flex-direction: column;
+  }
+  .own {
+    background: var(--accent-soft);
+  }
+  .number {
+    font-size: var(--size-1);
+  }
+</style>

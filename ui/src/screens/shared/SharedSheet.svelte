@@ -1,0 +1,83 @@
+<script lang="ts">
+  import type { PrepareSharedReply, SharedAction, SharedConfirmations, SharedStakeView } from "$api";
+
+  import Confirmation from "../../components/Confirmation.svelte";
+  import TextField from "../../components/TextField.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { addressIn } from "../forming/plan";
+  import { allowsChain, explanationOf, type Confirmed } from "../stake/sheet";
+  import Sheet from "../stake/Sheet.svelte";
+  import SheetButtons from "../stake/SheetButtons.svelte";
+  import Hashes from "./Hashes.svelte";
+  import { ether } from "./words";
+
+  /** Sheet of a member's action, with its recipients and with the question that no node can answer. */
+  let {
+    shared,
+    action,
+    reply,
+    busy,
+    onconfirm,
+    onback,
+  }: {
+    shared: SharedStakeView;
+    action: SharedAction;
+    reply: PrepareSharedReply;
+    busy: boolean;
+    onconfirm: (answers: SharedConfirmations, allows: (chain: number) => boolean) => void;
+    onback: () => void;
+  } = $props();
+  const { node, server } = useApp();
+  const { sheet, asks } = $derived(reply);
+  const network = $derived(node.view?.network?.name ?? "");
+  const test = $derived(node.view?.network?.test ?? false);
+  const pays = $derived(action.kind === "pay");
+  const recipients = $derived(
+    reply.transfers.map(({ name, to, amount_wei: wei, reserved }) => ({
+      name: t(reserved ? "shared.dialog.toReserve" : "shared.dialog.toMember", { amount: ether(wei), name }),
+      address: to,
+    })),
+  );
+  const proposal = $derived.by(() => {
+    if (action.kind === "propose") return action.proposal;
+    return action.kind === "sign" ? shared.proposals.find(({ hash }) => hash === action.hash) : undefined;
+  });
+
+  let assignment = $state(false);
+  let pasted = $state("");
+  /** The proposer has pasted the new wallet in the form. */
+  const proposed = $derived(proposal !== undefined && "wallet" in proposal ? proposal.wallet : null);
+  const wallet = $derived(proposed ?? addressIn(pasted));
+  const isAnswered = $derived(asks === null || (asks.kind === "assignment" ? assignment : wallet !== null));
+
+  function confirm(): void {
+    const read: Confirmed = { network, test, sheet, byServer: server.isUsed };
+    onconfirm({ assignment, wallet }, (chain) => allowsChain(read, chain));
+  }
+</script>
+
+<Sheet
+  explanation={explanationOf(sheet)}
+  {network}
+  {test}
+  {pays}
+  isMessage={reply.message_hash !== null}
+  recipients={pays ? [] : recipients}
+  risks={pays && !sheet.warnings.includes(shared.risk) ? [shared.risk] : []}
+/>
+<Hashes {reply} />
+{#if asks?.kind === "assignment"}
+  <Confirmation text={asks.text} bind:checked={assignment} />
+{:else if asks?.kind === "wallet" && proposed === null}
+  <TextField mono label={t("shared.form.newWallet")} hint={asks.text} bind:value={pasted} />
+{/if}
+<SheetButtons
+  ways="browser"
+  hint={t("shared.dialog.connect")}
+  phrase={proposal?.kind === "force_exit" ? t("stake.phrase.force_exit") : null}
+  {busy}
+  isReady={isAnswered}
+  onconfirm={confirm}
+  {onback}
+/>

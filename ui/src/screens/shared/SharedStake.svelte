@@ -1,0 +1,156 @@
+<script lang="ts">
+  import type { ClusterView, SharedAction, SharedStakeView } from "$api";
+
+  import Card from "../../components/Card.svelte";
+  import Folds from "../../components/Folds.svelte";
+  import Head from "../../components/Head.svelte";
+  import Steps from "../../components/Steps.svelte";
+  import { focusScreen } from "../../lib/focus";
+  import { names } from "../../lib/format";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { Query } from "../../model/query.svelte";
+  import { BLOCK_MS } from "../../model/waits";
+  import { operatorName } from "../../model/words";
+  import QueueProgress from "../deposit/QueueProgress.svelte";
+  import Actions from "../stake/Actions.svelte";
+  import Wait from "../stake/Wait.svelte";
+  import WalletError from "../stake/WalletError.svelte";
+  import Warnings from "../stake/Warnings.svelte";
+  import Members from "./Members.svelte";
+  import MissingClient from "./MissingClient.svelte";
+  import NextStep from "./NextStep.svelte";
+  import { choiceOf, isAwaited, isFunding, rareOffers, type Choice } from "./offers";
+  import OwnWallet from "./OwnWallet.svelte";
+  import Paste from "./Paste.svelte";
+  import Readiness from "./Readiness.svelte";
+  import Reserves from "./Reserves.svelte";
+  import SafeFacts from "./SafeFacts.svelte";
+  import SharedDialog from "./SharedDialog.svelte";
+  import { ether, headline } from "./words";
+
+  /** A shared stake, from the trials to the last payout. `lacksWallet`: a laptop has not confirmed a new owner. */
+  let {
+    cluster,
+    shared,
+    lacksWallet = false,
+    onconfirmed,
+  }: { cluster: ClusterView; shared: SharedStakeView; lacksWallet?: boolean; onconfirmed?: () => void } = $props();
+  const STEPS = ["trial", "create", "pay", "deposit", "rest"] as const;
+  const REFRESH_MS = 4_000;
+  const { backend, clock, node } = useApp();
+  const { id, deposit } = $derived(cluster);
+  const { obstacle } = $derived(shared);
+  let chosen = $state.raw<Choice | null>(null);
+  let sent = $state.raw<SharedAction | null>(null);
+
+  // The request makes the node read the Safe. The view brings the result.
+  const reading = new Query(backend, "shared_stake");
+  $effect(() => {
+    if (node.stale) return undefined;
+    void reading.ask({ cluster: id });
+    return clock.every(REFRESH_MS, () => {
+      if (!reading.busy) void reading.ask({ cluster: id });
+    });
+  });
+
+  const step = $derived(
+    shared.step === "deposit" && ["rest", "complete"].includes(deposit.step.kind) ? "rest" : shared.step,
+  );
+  const isReplaced = $derived(shared.members.some((one) => one.wallet_to_confirm !== null));
+  const unassigned = $derived(
+    shared.unknown_origin_wei === null
+      ? undefined
+      : t("shared.unassigned", { amount: ether(shared.unknown_origin_wei) }),
+  );
+  const warnings = $derived(
+    [obstacle?.reason, shared.unknown_transaction?.reason, unassigned].flatMap((reason) =>
+      reason === undefined || shared.summary.includes(reason) ? [] : [reason],
+    ),
+  );
+  const untried = $derived(
+    cluster.seats.filter(({ me, number }) => !me && shared.members.every(({ operator }) => operator !== number)),
+  );
+  const rare = $derived(
+    rareOffers(shared).map(({ kind, refusal }) => ({
+      label: t(`shared.rare.${kind}`),
+      purpose: t(`shared.purpose.${kind}`),
+      refusal,
+      choose: () => (chosen = choiceOf(kind)),
+    })),
+  );
+  const onchoose = (choice: Choice): void => {
+    chosen = choice;
+  };
+</script>
+
+<Head answers title={t("shared.page")} {...headline(shared.summary)} />
+{#if isFunding(shared) && obstacle === null}
+  <Steps
+    label={t("shared.page")}
+    steps={STEPS.map((one) => ({ name: t(`shared.stage.${one}`) }))}
+    at={STEPS.findIndex((one) => one === step)}
+  />
+{/if}
+<div class="stack gap-4 page">
+  <Warnings {warnings} tone={obstacle?.kind === "changed" ? "error" : "warning"} />
+  {#if obstacle?.kind === "unreadable"}<MissingClient />{/if}
+  {#if obstacle?.kind === "no_plan"}
+    <Card><Paste leads cluster={id} kind="set_plan" /></Card>
+  {:else if shared.members.length > 0}
+    {#if isReplaced || lacksWallet}
+      <Card><Paste leads={isReplaced} cluster={id} kind="confirm_wallet" ondone={() => onconfirmed?.()} /></Card>
+    {/if}
+    {#if sent !== null && isAwaited(sent, shared)}
+      <Card>
+        <Wait forMs={BLOCK_MS}>{#snippet late()}<WalletError onclick={() => (sent = null)} />{/snippet}</Wait>
+      </Card>
+    {:else if !node.stale}
+      <NextStep cluster={id} {shared} leads={!isReplaced} {onchoose} />
+    {/if}
+    {#if !shared.members.some(({ own }) => own)}<OwnWallet {onchoose} />{/if}
+    {#if step === "trial" && untried.length > 0}<p>
+        {t("stopped.waiting", { names: names(untried.map(operatorName)) })}
+      </p>{/if}
+    {#if !isFunding(shared) && deposit.queue !== null}<div><QueueProgress queue={deposit.queue} /></div>{/if}
+    <Members {shared} />
+    <Reserves {shared} {onchoose} />
+    {#if isFunding(shared)}<Readiness {cluster} />{/if}
+    <Folds>
+      <Card
+        title={t("shared.fold.rare")}
+        value={t(isFunding(shared) ? "shared.fold.rareFunding" : "shared.fold.rareStaking")}
+        opens={deposit.step.kind === "elsewhere"}
+      >
+        <Actions offers={rare} />
+      </Card>
+      <Card title={t("shared.fold.paste")} value={t("shared.fold.pasteWhen")}>
+        <Paste cluster={id} kind="import" ondone={focusScreen} />
+      </Card>
+      <Card
+        title={t("shared.fold.safe")}
+        value={t("shared.fold.signers", { threshold: shared.threshold, n: shared.members.length })}
+      >
+        <SafeFacts {shared} />
+      </Card>
+    </Folds>
+  {/if}
+</div>
+{#if chosen !== null}
+  <SharedDialog
+    cluster={id}
+    {shared}
+    choice={chosen}
+    ondone={(action) => {
+      sent = action;
+      chosen = null;
+    }}
+    onclose={() => (chosen = null)}
+  />
+{/if}
+
+<style>
+  .page {
+    overflow-wrap: break-word;
+  }
+</style>

@@ -1,0 +1,133 @@
+import type {
+  PrepareSharedReply,
+  SafeMessage,
+  SharedAction,
+  SharedConfirmations,
+  Transaction,
+  UiError,
+  WalletResult,
+} from "$api";
+
+import { Failure } from "../../backend/backend";
+import { asUiError } from "../../backend/errors";
+import type { App } from "../../model/app.svelte";
+import { notAsConfirmed } from "../stake/sheet";
+
+type Explained = { action: SharedAction; reply: PrepareSharedReply };
+
+/** `declined`: the wallet has neither signed nor sent, so the sheet is shown again. */
+export type OrderStep =
+  | { kind: "asking" }
+  | (Explained &
+      ({ kind: "explained" | "declined" | "signing" | "done" } | { kind: "sending"; transaction: Transaction }));
+
+/** One action of a member, from its explanation to the wallet. The node learns of a payment that did not leave the window. */
+export class SharedOrder {
+  step = $state.raw<OrderStep>({ kind: "asking" });
+  busy = $state(false);
+  error = $state.raw<UiError | null>(null);
+  #hasLeft = false;
+  #closed = false;
+
+  constructor(
+    readonly app: Pick<App, "backend" | "toasts">,
+    readonly cluster: string,
+  ) {}
+
+  explain(action: SharedAction): Promise<void> {
+    this.restart();
+    return this.#run(async () => {
+      const reply = await this.#prepare(action, null, { assignment: false, wallet: null });
+      this.step = { kind: "explained", action, reply };
+    });
+  }
+
+  /** `allows`: whether the sheet that the member has read fits a chain. */
+  confirm(read: Explained, confirmations: SharedConfirmations, allows: (chain: number) => boolean): Promise<void> {
+    return this.#run(async () => {
+      const { transaction, message } = await this.#prepare(read.action, read.reply.hash, confirmations);
+      const chain = (transaction ?? message)?.chain_id;
+      if (this.#closed || chain === undefined || !allows(chain)) {
+        await this.#reportPayment(read.action, { kind: "not_sent" });
+        if (!this.#closed) throw new Failure(notAsConfirmed());
+      } else if (transaction !== null) {
+        this.#hasLeft = false;
+        this.step = { ...read, kind: "sending", transaction };
+      } else if (message !== null) {
+        await this.#sign(read, message);
+      }
+    });
+  }
+
+  restart(): void {
+    this.step = { kind: "asking" };
+    this.error = null;
+  }
+
+  /** Notes that the transaction leaves the window, or that this has failed. */
+  leave(hasLeft: boolean): void {
+    this.#hasLeft = hasLeft;
+    if (this.#closed) this.expire();
+  }
+
+  async report(result: WalletResult): Promise<void> {
+    const { step } = this;
+    if (step.kind !== "sending" || result.kind === "unknown") return;
+    this.step = { ...step, kind: result.kind === "sent" ? "done" : "declined" };
+    await this.#run(() => this.#reportPayment(step.action, result));
+  }
+
+  /** Takes back a transaction that has not left the window. */
+  expire(): void {
+    if (!this.#hasLeft) void this.report({ kind: "not_sent" });
+  }
+
+  stopSigning(): void {
+    if (this.step.kind !== "signing") return;
+    this.app.backend.cancelSigning().catch((thrown: unknown) => (this.error = asUiError(thrown)));
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.stopSigning();
+    this.expire();
+  }
+
+  async #sign(read: Explained, message: SafeMessage): Promise<void> {
+    const { backend } = this.app;
+    if (backend.app === null) throw new Error("only the desktop app can do this");
+    this.step = { ...read, kind: "signing" };
+    try {
+      const { signature } = await backend.app.shared.sign(message);
+      if (signature !== null) {
+        const change = { kind: "signed", hash: read.reply.hash, signature } as const;
+        await backend.call("change_shared", { cluster: this.cluster, change });
+      }
+      this.step = { ...read, kind: signature === null ? "declined" : "done" };
+    } catch (thrown) {
+      this.step = { ...read, kind: "explained" };
+      throw thrown;
+    }
+  }
+
+  #prepare(action: SharedAction, seen: string | null, confirmations: SharedConfirmations): Promise<PrepareSharedReply> {
+    return this.app.backend.call("prepare_shared", { cluster: this.cluster, action, seen, confirmations });
+  }
+
+  async #reportPayment({ kind }: SharedAction, result: WalletResult): Promise<void> {
+    if (kind !== "pay") return;
+    await this.app.backend.call("change_shared", { cluster: this.cluster, change: { kind: "sent", result } });
+  }
+
+  async #run(work: () => Promise<void>): Promise<void> {
+    this.busy = true;
+    this.error = null;
+    try {
+      await work();
+    } catch (thrown) {
+      this.error = asUiError(thrown);
+      if (this.#closed) this.app.toasts.show(`${this.error.message} ${this.error.remedy}`);
+    }
+    this.busy = false;
+  }
+}

@@ -1,0 +1,39 @@
+<script lang="ts">
+  import type { StakeReply, UiError } from "$api";
+
+  import { asUiError } from "../../backend/errors";
+  import Button from "../../components/Button.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
+  import ShowFile from "../../components/ShowFile.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+
+  /** Saves the values with which the owner reaches a stake without Hearth. */
+  let { stake, about }: { stake: () => Promise<StakeReply>; about: string } = $props();
+  const { backend } = useApp();
+  let path = $state<string | null>(null);
+  let error = $state.raw<UiError | null>(null);
+
+  async function save(): Promise<void> {
+    try {
+      const { index, pubkey, emergency_sheet: text } = await stake();
+      path = await backend.saveText(t("stake.sheetName", { id: index ?? pubkey.slice(2, 10) }), text);
+      error = null;
+    } catch (thrown) {
+      error = asUiError(thrown);
+    }
+  }
+</script>
+
+<div class="row">
+  <Button small onclick={() => void save()}>{t("stake.sheet")}</Button>
+  <p class="small muted">{about}</p>
+</div>
+{#if path !== null}<p role="status">{t("stake.sheetSaved", { path })} <ShowFile saved {path} /></p>{/if}
+<ErrorCard {error} />
+
+<style>
+  p {
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,49 @@
+import { readFileSync } from "node:fs";
+
+import texts from "$messages";
+import { assert, expect, test } from "vitest";
+
+import { FakeBackend } from "../../src/backend/fake/backend";
+import { HeldClock } from "../../src/backend/fake/clocks";
+import { SCENARIOS } from "../../src/backend/fake/scenarios";
+import { World } from "../../src/backend/fake/world";
+import { Toasts } from "../../src/model/toasts.svelte";
+import { SharedOrder } from "../../src/screens/shared/order.svelte";
+import { rowsIn } from "../../src/screens/shared/planned";
+import { weiIn } from "../../src/screens/shared/words";
+
+test("parts begin equal, and again after the number of seats changes", () => {
+  const parts = (typed: string, members: number): string =>
+    rowsIn({ wallets: "", parts: typed }, members)
+      .map(({ part }) => part)
+      .join(" ");
+  expect(parts("", 4)).toBe("8 8 8 8");
+  expect(parts("10\n6\n8\n8", 3)).toBe("10.668 10.666 10.666");
+});
+
+test("an assignment is exact to the wei", () => {
+  expect(["8,000000000000000001", "", "-1", "1e3"].map(weiIn)).toEqual(["8000000000000000001", "0", null, null]);
+});
+
+test.each([
+  ["that stayed in the window", { isAllowed: true, leaves: false }, false],
+  ["for another chain", { isAllowed: false, leaves: false }, false],
+  ["that a wallet may have", { isAllowed: true, leaves: true }, true],
+])("whether a payment %s blocks another", async (_, { isAllowed, leaves }, blocks) => {
+  const [world, clock] = [new World(), new HeldClock()];
+  SCENARIOS["shared-pay"](world);
+  const backend = new FakeBackend(world, clock);
+  const order = new SharedOrder({ backend, toasts: new Toasts(clock) }, world.clusters[0]?.id ?? "");
+  await order.explain({ kind: "pay" });
+  const read = order.step;
+  assert(read.kind === "explained");
+  await order.confirm(read, { assignment: false, wallet: null }, () => isAllowed);
+  expect(order.step.kind).toBe(isAllowed ? "sending" : "explained");
+  order.leave(leaves);
+  order.close();
+  expect((await backend.call("shared_stake", { cluster: null })).payment !== null).toBe(blocks);
+});
+
+test("the form gives the node's reason against Mainnet", () => {
+  expect(readFileSync("messages/en.node.json", "utf8")).toContain(texts["shared.planning.mainnet"]);
+});
