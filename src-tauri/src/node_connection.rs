@@ -12,6 +12,7 @@ use hearth_api::follow::ViewEvent;
 use hearth_api::message::Role;
 use hearth_api::view::{HEARTBEAT_MS, NodeView};
 use hearth_remote::Link;
+use hearth_wallet::Ask;
 use serde::Serialize;
 use serde_json::Value;
 use tokio::sync::{mpsc, watch};
@@ -103,6 +104,15 @@ pub(crate) async fn ask(folder: &Path, command: &str, request: Value) -> Result<
     }
     let mut node = Client::connect(folder, Role::Window).await?;
     node.pass_on(command, request).await
+}
+
+/// Node of a data folder.
+pub(crate) struct LocalNode<'a>(pub(crate) &'a Path);
+
+impl Ask for LocalNode<'_> {
+    async fn ask(&self, command: &str, request: Value) -> Result<Value, UiError> {
+        ask(self.0, command, request).await
+    }
 }
 
 /// Sends the events of the connection until both the node and the handle are gone.

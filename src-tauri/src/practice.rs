@@ -14,16 +14,17 @@ use hearth_api::rehearsal::{OWN_NODE, RehearsalCommand};
 use hearth_api::wallet::WalletResult;
 use hearth_remote::Service;
 use hearth_text::text;
+use hearth_wallet::PlanSource;
 use serde_json::{Value, json};
 
 use crate::named_files::NamedFiles;
-use crate::node_connection::ask;
+use crate::node_connection::LocalNode;
 use crate::opener::show_file;
 use crate::report::{CollectedReport, stopped_log};
 use crate::wallet::{SaveTextRequest, WalletHandle, parse};
 use files::PracticeFiles;
-use process::DemoProcess;
 pub(crate) use process::PracticeKind;
+use process::{DemoProcess, Done};
 
 /// Running rehearsal or demo. It shares no transaction, file or setting with the owner's node.
 #[derive(Debug)]
@@ -59,12 +60,19 @@ impl Practice {
         let folder = &self.process.folder;
         Ok(match command {
             "app_rehearsal" => json!(self.process.state()),
-            "app_rehearse" => json!(self.rehearse(parse(request)?).await?),
+            "app_rehearse" => json!(self.rehearse(parse(request)?).await?.hash),
             "app_sign_in_browser" => {
                 let payment = RehearsalCommand::Pay { transaction: parse(request)? };
-                json!(WalletResult::Sent { hash: self.rehearse(payment).await? })
+                json!(WalletResult::Sent { hash: self.rehearse(payment).await?.hash })
             }
-            "app_start_node" => json!(self.rehearse(RehearsalCommand::Start { operator: OWN_NODE }).await?),
+            "app_sign_message" => {
+                let done = self.rehearse(RehearsalCommand::Sign { message: parse(request)? }).await?;
+                json!({ "signature": done.signature })
+            }
+            "app_shared_plan" => self.forward(command, request).await?,
+            "app_start_node" => {
+                json!(self.rehearse(RehearsalCommand::Start { operator: OWN_NODE }).await?.hash)
+            }
             "app_stop_reason" | "app_cancel_signing" => Value::Null,
             "app_starts_at_login" => json!(remember(&self.starts_at_login, &request)),
             "app_always_on" => {
@@ -82,18 +90,22 @@ impl Practice {
                 self.report.save(&self.files.confine(request, folder)).map(|()| Value::Null)?
             }
             _ if command.starts_with("app_") || asks_for_deposit_file(&request) => return Err(refused()),
-            _ => {
-                self.wallet.note(command, &request);
-                let reply = ask(folder, command, self.files.confine(request.clone(), folder)).await?;
-                self.named_files.note(command, &reply);
-                self.wallet.review(command, request, reply)?
-            }
+            _ => self.forward(command, self.files.confine(request, folder)).await?,
         })
     }
 
-    async fn rehearse(&self, command: RehearsalCommand) -> Result<Option<hearth_types::Root>, UiError> {
-        if let RehearsalCommand::Pay { transaction } = &command {
-            self.wallet.check(transaction)?;
+    async fn forward(&self, command: &str, request: Value) -> Result<Value, UiError> {
+        let reply =
+            self.wallet.forward(&LocalNode(&self.process.folder), &PlanSource::Node, command, request).await?;
+        self.named_files.note(command, &reply);
+        Ok(reply)
+    }
+
+    async fn rehearse(&self, command: RehearsalCommand) -> Result<Done, UiError> {
+        match &command {
+            RehearsalCommand::Pay { transaction } => self.wallet.check(transaction)?,
+            RehearsalCommand::Sign { message } => self.wallet.check_message(message)?,
+            _ => {}
         }
         self.process.run(command).await
     }
@@ -124,7 +136,7 @@ fn refused() -> UiError {
 mod tests {
     use std::process::Command;
 
-    use hearth_api::wallet::Transaction;
+    use hearth_api::wallet::{SafeMessage, Transaction};
 
     use super::*;
     use crate::wallet::tests::prepare;
@@ -173,6 +185,8 @@ mod tests {
         let transaction = prepare(&WalletHandle::default(), "1").unwrap();
         let pay = async || practice.answer("app_sign_in_browser", transaction.clone()).await;
         assert_eq!(pay().await.unwrap_err().code, ErrorCode::BadRequest);
+        let signed = practice.answer("app_sign_message", json!(SafeMessage::default())).await;
+        assert_eq!(signed.unwrap_err().code, ErrorCode::BadRequest);
 
         prepare(&practice.wallet, "1").unwrap();
         assert_eq!(pay().await.unwrap(), json!(WalletResult::Sent { hash: None }));

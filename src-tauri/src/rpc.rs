@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use hearth_api::error::{ErrorCode, UiError};
+use hearth_wallet::PlanSource;
 use serde_json::{Value, json};
 use tauri::{AppHandle, Manager};
 
@@ -11,7 +12,7 @@ use crate::file_dialog::choose;
 use crate::launch::{Launcher, Start};
 use crate::login::starts_at_login;
 use crate::named_files::NamedFiles;
-use crate::node_connection::{Endpoint, NodeConnection, ask};
+use crate::node_connection::{Endpoint, LocalNode, NodeConnection};
 use crate::opener::{open_address, open_settings, show_file};
 use crate::report::{CollectedReport, stopped_log};
 use crate::shown_node::{ShownNode, leave_practice, own_id, start_practice};
@@ -70,14 +71,18 @@ async fn answer(app: &AppHandle, command: &str, request: Value) -> Result<Value,
             server.note_saved(path);
         }
     };
+    let open = |file: PathBuf| async move { open_address(&file.to_string_lossy()).await };
     match command {
         "app_server" => server::order(app, request).await.map(|()| Value::Null),
         "app_starts_at_login" => {
             starts_at_login(request.get("wanted").and_then(Value::as_bool)).map(Value::Bool)
         }
         "app_sign_in_browser" => {
-            let open = |file: PathBuf| async move { open_address(&file.to_string_lossy()).await };
             app.state::<WalletHandle>().sign(request, open).await.map(|result| json!(result))
+        }
+        "app_sign_message" => {
+            let signature = app.state::<WalletHandle>().sign_message(request, open).await?;
+            Ok(json!({ "signature": signature }))
         }
         "app_cancel_signing" => {
             app.state::<WalletHandle>().cancel();
@@ -120,10 +125,10 @@ async fn answer_locally(app: &AppHandle, command: &str, request: Value) -> Resul
         "app_open_settings" => open_settings(request).await?,
         "app_show_file" => show_file(&request, &app.state::<NamedFiles>()).await?,
         _ => {
-            app.state::<WalletHandle>().note(command, &request);
-            let reply = ask(folder, command, request.clone()).await?;
+            let wallet = app.state::<WalletHandle>();
+            let reply = wallet.forward(&LocalNode(folder), &PlanSource::Node, command, request).await?;
             app.state::<NamedFiles>().note(command, &reply);
-            return app.state::<WalletHandle>().review(command, request, reply);
+            return Ok(reply);
         }
     }
     Ok(Value::Null)
@@ -132,6 +137,7 @@ async fn answer_locally(app: &AppHandle, command: &str, request: Value) -> Resul
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::node_connection::ask;
 
     #[tokio::test]
     async fn page_reaches_only_the_commands_of_the_node() {

@@ -1,4 +1,4 @@
-//! Passes transactions to the owner's wallet, and saves them as files.
+//! Passes transactions and Safe messages to the owner's wallet, and saves transactions as files.
 //!
 //! The window can pass only a transaction that the node has returned and the app has decoded. It never learns the
 //! address of the wallet's page, and chooses no path.
@@ -10,9 +10,11 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use hearth_api::commands::{CommitteeRequest, SsvOperatorRequest, SsvStartRequest};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::ssv::{SsvTask, SsvTaskKind};
-use hearth_api::wallet::{Transaction, WalletResult};
+use hearth_api::wallet::{SafeMessage, Transaction, WalletResult};
 use hearth_text::text;
-use hearth_wallet::{Call, FileForm, Order, Reviewed, WalletPage, review, write_new};
+use hearth_wallet::{
+    Ask, Call, FileForm, Order, PageRequest, PlanSource, Reviewed, SharedReview, WalletPage, review, write_new,
+};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -44,6 +46,7 @@ pub(crate) struct SaveTextRequest {
 #[derive(Debug, Default)]
 pub(crate) struct WalletHandle {
     prepared: Mutex<VecDeque<Reviewed>>,
+    shared: SharedReview,
     /// Change that the latest task for SSV Network prepares. Its transaction comes with a later reply.
     task: Mutex<Option<Order>>,
     /// Dropping it ends the page. It is closed if the page has ended.
@@ -51,8 +54,22 @@ pub(crate) struct WalletHandle {
 }
 
 impl WalletHandle {
+    /// Passes a command to a node. Returns the reviewed reply for the window.
+    pub(crate) async fn forward(
+        &self,
+        node: &impl Ask,
+        plans: &PlanSource,
+        command: &str,
+        request: Value,
+    ) -> Result<Value, UiError> {
+        self.note(command, &request);
+        self.shared
+            .answer(node, plans, command, request, |request, reply| self.review(command, request, reply))
+            .await
+    }
+
     /// Notes a request before the node gets it, because the node chooses the order of its replies.
-    pub(crate) fn note(&self, command: &str, request: &Value) {
+    fn note(&self, command: &str, request: &Value) {
         if command == "ssv_start" {
             *lock(&self.task) = match SsvStartRequest::deserialize(request).map(|request| request.task) {
                 Ok(SsvTask::Prepare { subject, operators, change, .. }) => {
@@ -64,7 +81,7 @@ impl WalletHandle {
     }
 
     /// Decodes and keeps the transactions in a reply of the node. Returns the reply for the window.
-    pub(crate) fn review(&self, command: &str, request: Value, reply: Value) -> Result<Value, UiError> {
+    fn review(&self, command: &str, request: Value, reply: Value) -> Result<Value, UiError> {
         let order = match command {
             "ssv" | "ssv_start" | "ssv_stop" | "ssv_follow" => return self.review_tasks(reply),
             "prepare_stake" => Order::Stake(parse(request)?),
@@ -107,11 +124,7 @@ impl WalletHandle {
     }
 
     fn keep(&self, mut reply: Value, order: &Order) -> Result<Value, UiError> {
-        let found = review(&mut reply, order).map_err(|reason| UiError {
-            message: text!("wallet.refused.message", reason),
-            remedy: text!("wallet.refused.remedy"),
-            ..UiError::new(ErrorCode::NotAllowed, None)
-        })?;
+        let found = review(&mut reply, order)?;
         let mut prepared = lock(&self.prepared);
         for reviewed in found {
             prepared.retain(|known| known.transaction != reviewed.transaction);
@@ -131,8 +144,27 @@ impl WalletHandle {
     ) -> Result<WalletResult, UiError> {
         let transaction = parse(request)?;
         self.check(&transaction)?;
+        self.visit(&transaction, open).await
+    }
+
+    /// The same for a Safe message. Returns its signature.
+    pub(crate) async fn sign_message<Opened: Future<Output = Result<(), UiError>>>(
+        &self,
+        request: Value,
+        open: impl FnOnce(PathBuf) -> Opened,
+    ) -> Result<Option<String>, UiError> {
+        let message = parse(request)?;
+        self.check_message(&message)?;
+        self.visit(&message, open).await
+    }
+
+    async fn visit<R: PageRequest, Opened: Future<Output = Result<(), UiError>>>(
+        &self,
+        request: &R,
+        open: impl FnOnce(PathBuf) -> Opened,
+    ) -> Result<R::Answer, UiError> {
         let cancelled = self.begin()?;
-        let page = WalletPage::for_own_browser(&transaction).await;
+        let page = WalletPage::for_own_browser(request).await;
         let (page, file) = page.map_err(|error| UiError::because(ErrorCode::NotReady, error))?;
         let mut failure = None;
         let opened = open(file);
@@ -145,7 +177,7 @@ impl WalletHandle {
         let result = page.result(stop).await;
         match failure {
             // A browser can report a failure and still show the page.
-            Some(error) if result == WalletResult::NotSent => {
+            Some(error) if result == R::UNUSED => {
                 Err(UiError { remedy: text!("wallet.error.noBrowser"), ..error })
             }
             _ => Ok(result),
@@ -160,7 +192,8 @@ impl WalletHandle {
     /// Saves a transaction as a new file. Returns its path, or `null` if the owner selected none.
     pub(crate) async fn save(&self, app: &AppHandle, request: Value) -> Result<Value, UiError> {
         let SaveTransactionRequest { transaction, form } = parse(request)?;
-        if self.check(&transaction)?.needs_page {
+        self.check(&transaction)?;
+        if lock(&self.prepared).iter().any(|known| known.transaction == transaction && known.needs_page) {
             return Err(UiError::because(ErrorCode::BadRequest, text!("wallet.error.needsPage")));
         }
         let call = Call::new(&transaction).map_err(|error| UiError::because(ErrorCode::BadRequest, error))?;
@@ -172,9 +205,14 @@ impl WalletHandle {
     }
 
     /// Refuses a transaction that the node has not returned.
-    pub(crate) fn check(&self, transaction: &Transaction) -> Result<Reviewed, UiError> {
-        let known = lock(&self.prepared).iter().find(|known| known.transaction == *transaction).cloned();
-        known.ok_or_else(|| UiError::because(ErrorCode::BadRequest, text!("wallet.error.unknown")))
+    pub(crate) fn check(&self, transaction: &Transaction) -> Result<(), UiError> {
+        let is_known = lock(&self.prepared).iter().any(|known| known.transaction == *transaction);
+        if is_known || self.shared.has_transaction(transaction) { Ok(()) } else { Err(unknown()) }
+    }
+
+    /// The same for a message.
+    pub(crate) fn check_message(&self, message: &SafeMessage) -> Result<(), UiError> {
+        if self.shared.has_message(message) { Ok(()) } else { Err(unknown()) }
     }
 
     /// Allows one page at a time.
@@ -187,6 +225,10 @@ impl WalletHandle {
         *page = Some(cancel);
         Ok(cancelled)
     }
+}
+
+fn unknown() -> UiError {
+    UiError::because(ErrorCode::BadRequest, text!("wallet.error.unknown"))
 }
 
 /// Saves a text as a new file. Returns its path, or `null` if the owner selected none.
@@ -283,6 +325,8 @@ pub(crate) mod tests {
     async fn only_a_transaction_of_the_node_reaches_the_browser() {
         let handle = handle();
         assert_eq!(handle.sign(transaction("2"), no_browser).await.unwrap_err().code, ErrorCode::BadRequest);
+        let message = handle.sign_message(json!(SafeMessage::default()), no_browser).await;
+        assert_eq!(message, Err(unknown()));
         for _attempt in 0..2 {
             assert_eq!(
                 handle.sign(transaction("1"), no_browser).await.unwrap_err().code,

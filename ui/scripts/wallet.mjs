@@ -3,7 +3,7 @@
 //
 //     node scripts/wallet.mjs URL --chain ID --account ADDRESS [--switches]
 //
-// The wallet has no key. It prints each eth_sendTransaction and eth_call as one line {"method":…,"params":…}, and reads
+// The wallet has no key. It prints each call, transaction and typed data as one line {"method":…,"params":…}, and reads
 // the answer as one line {"result":…} or {"error":{"code":…}}. Its last line is {"page":"the page's status"}.
 // With --switches, it accepts a request to switch the chain.
 import { createInterface } from "node:readline";
@@ -47,6 +47,7 @@ export async function install(page, wallet) {
         return wallet.counts?.shift() ?? { result: "0x0" };
       case "eth_call":
       case "eth_sendTransaction":
+      case "eth_signTypedData_v4":
         return wallet.answer({ method, params });
       default:
         return { error: { code: 4200, message: `unsupported: ${method}` } };

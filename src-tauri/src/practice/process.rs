@@ -35,8 +35,15 @@ pub(crate) enum PracticeKind {
     Demo,
 }
 
+/// Result of a command: the hash of a payment, or the signature of a message.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Done {
+    pub(super) hash: Option<Root>,
+    pub(super) signature: Option<String>,
+}
+
 /// Id of a request, and its result.
-type Reply = (u64, Result<Option<Root>, UiError>);
+type Reply = (u64, Result<Done, UiError>);
 
 #[derive(Debug)]
 pub(crate) struct DemoProcess {
@@ -72,7 +79,9 @@ impl DemoProcess {
             for message in lines.filter_map(|line| serde_json::from_str(&line).ok()) {
                 match message {
                     RehearsalMessage::State { state } => drop(state_sender.send(Some(state))),
-                    RehearsalMessage::Done { id, hash } => drop(reply_sender.send((id, Ok(hash)))),
+                    RehearsalMessage::Done { id, hash, signature } => {
+                        drop(reply_sender.send((id, Ok(Done { hash, signature }))))
+                    }
                     RehearsalMessage::Failed { id, error } => drop(reply_sender.send((id, Err(error)))),
                 }
             }
@@ -109,13 +118,12 @@ impl DemoProcess {
         self.state.borrow().clone()
     }
 
-    /// Runs a command. Returns the hash of a payment.
-    pub(super) async fn run(&self, command: RehearsalCommand) -> Result<Option<Root>, UiError> {
+    pub(super) async fn run(&self, command: RehearsalCommand) -> Result<Done, UiError> {
         if self.kind == PracticeKind::Demo {
             let (RehearsalCommand::Stop { operator } | RehearsalCommand::Start { operator }) = command else {
                 return Err(UiError::value_refused(text!("demo.onlyRehearsal")));
             };
-            return self.send(&operator.to_string()).map(|()| None);
+            return self.send(&operator.to_string()).map(|()| Done::default());
         }
 
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);

@@ -6,6 +6,7 @@ use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::logs::{LogsReply, LogsRequest};
 use hearth_remote::{Access, Download, ServerFacts, Task, pack};
 use hearth_text::text;
+use hearth_wallet::{Ask, PlanSource};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -17,6 +18,9 @@ use crate::opener::reveal;
 use crate::report::CollectedReport;
 use crate::wallet::{LONGEST_NAME, WalletHandle, file_name, parse};
 use crate::web_page::open_page;
+
+/// File with the confirmed plans of shared stakes, in the app's own folder.
+const PLANS: &str = "shared-plans.json";
 
 #[derive(Deserialize)]
 struct CopyRequest {
@@ -33,6 +37,12 @@ struct Report {
 struct ReportFile {
     name: String,
     text: String,
+}
+
+impl Ask for Server {
+    async fn ask(&self, command: &str, request: Value) -> Result<Value, UiError> {
+        self.files.call(&self.link.session()?, command, request).await
+    }
 }
 
 impl Server {
@@ -68,15 +78,17 @@ impl Server {
             "app_finish_download" => return self.finish(app, parse(request)?).await,
             "app_discard_download" => self.files.discard(&self.link.session()?, parse(request)?).await?,
             _ => {
-                app.state::<WalletHandle>().note(command, &request);
-                let reply = self.files.call(&self.link.session()?, command, request.clone()).await;
+                let folder = app.path().app_local_data_dir();
+                let file = folder.map_err(|error| UiError::because(ErrorCode::Unreadable, error))?.join(PLANS);
+                let wallet = app.state::<WalletHandle>();
+                let reply = wallet.forward(self, &PlanSource::Confirmed(file), command, request).await;
                 if reply.as_ref().is_err_and(|error| error.code == ErrorCode::Unwritable) {
                     // The page then looks for an unfinished download.
                     publish(app);
                 }
                 let reply = reply?;
                 self.named.note(command, &reply);
-                return app.state::<WalletHandle>().review(command, request, reply);
+                return Ok(reply);
             }
         }
         Ok(Value::Null)

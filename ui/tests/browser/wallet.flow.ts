@@ -50,7 +50,12 @@ type Visit = {
   /** Exit code and output of the command. */
   ended: Promise<[unknown, string]>;
 };
-type Description = { call: { from: string | null }; fields: { title: string; withdrawal: string | null } };
+type Description = {
+  call: { from: string | null };
+  typedData: string | null;
+  rows: { meaning: string; digits: string }[];
+  fields: { title: string; value: string | null; withdrawal: string | null };
+};
 
 let browser: Promise<Browser> | undefined;
 
@@ -178,6 +183,40 @@ walletTest("the wallet page folds the digits of a deposit, and tells a wallet wi
       });
       await clickThrough(bound);
       expect(await bound.isVisible("#data"), "only the sender gets the data").toBe(sender === ACCOUNT);
+    }
+  }),
+);
+
+walletTest("the wallet page asks only the signer on its chain for typed data, and shows the server's verdict", () =>
+  visiting(async (visit) => {
+    const typedData = '{"primaryType":"SafeTx"}';
+    const signature = `0x${"1b".repeat(65)}`;
+    // Without a node, the command has no message.
+    const message = (data: Description): void => {
+      data.call.from = ACCOUNT.toLowerCase();
+      data.typedData = typedData;
+      data.rows = [{ meaning: "0.25 ETH to", digits: CONTRACT }];
+      data.fields.value = null;
+    };
+    expect(await clickThrough(await visit.tab([], { chain: 1n }, message))).toContain("Switch it to Hoodi");
+    expect(await clickThrough(await visit.tab([], { account: CONTRACT }, message))).toContain("another account");
+    expect(visit.asked).toEqual([]);
+
+    for (const [answer, state] of [
+      [{ result: signature }, "sent"],
+      [{ result: signature }, "wrongSignature"],
+      [{ error: { code: 4001, message: LEDGER.settings } }, "deviceSettings"],
+      [{ error: { code: 4001, message: ENKRYPT.closed } }, "unsigned"],
+    ] satisfies [Answer, string][]) {
+      const page = await visit.tab([answer], {}, message);
+      await page.route("**/claim", (route) => route.fulfill({ json: { ticket: "1" } }));
+      await page.route("**/result", (route) => route.fulfill({ json: { signed: state === "sent" } }));
+      expect(await page.innerText("#summary")).toContain(`0.25 ETH to\n${CONTRACT}`);
+      expect(await page.innerText("#summary")).not.toContain("Value");
+      const [report] = await Promise.all([page.waitForRequest("**/result"), clickThrough(page)]);
+      expect(report.postDataJSON()).toEqual({ ticket: "1", signature: answer.result });
+      expect(await page.getAttribute("#status", "data-state")).toBe(state);
+      expect(visit.asked.splice(0)).toEqual([{ method: "eth_signTypedData_v4", params: [ACCOUNT, typedData] }]);
     }
   }),
 );

@@ -2,6 +2,7 @@
 
 use hearth_api::stake::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
 use hearth_api::wallet::Transaction;
+pub(crate) use hearth_shared_stake::format_eth as ether;
 use hearth_text::{capitalized, text};
 use hearth_types::typed::{PayeeAddress, checksum_address};
 use hearth_types::{ExecutionAddress, Network};
@@ -9,7 +10,8 @@ use serde_json::{Value, json};
 
 use crate::error::WalletError;
 
-const WEI_PER_ETH: u128 = 1_000_000_000_000_000_000;
+/// A Safe needs 27,329 gas to receive ETH, and some wallets give each call without data 21,000. Unused gas is free.
+const PAYMENT_GAS: u64 = 100_000;
 /// Selector of the deposit contract's `deposit`, and the place of the withdrawal address in the data of that call.
 const DEPOSIT: [u8; 4] = [0x22, 0x89, 0x51, 0x18];
 const ADDRESS_AT: usize = 272;
@@ -21,6 +23,7 @@ pub struct Call {
     pub(crate) from: Option<ExecutionAddress>,
     pub(crate) to: ExecutionAddress,
     pub(crate) value_wei: u128,
+    pub(crate) data: Vec<u8>,
 }
 
 impl Call {
@@ -41,10 +44,9 @@ impl Call {
         owned: impl Fn(PayeeAddress) -> Option<ExecutionAddress>,
     ) -> Result<Self, WalletError> {
         let address = |text: &str, field| text.parse().ok().and_then(&owned).ok_or(WalletError::Field(field));
-        if transaction.parts.iter().any(|part| hex::decode(&part.digits).is_err()) {
-            return Err(WalletError::Field("data"));
-        }
+        let parts: Result<Vec<_>, _> = transaction.parts.iter().map(|part| hex::decode(&part.digits)).collect();
         Ok(Self {
+            data: parts.map_err(|_| WalletError::Field("data"))?.concat(),
             from: transaction.from.as_deref().map(|from| address(from, "sender")).transpose()?,
             to: address(&transaction.to, "contract")?,
             value_wei: transaction.value_wei.parse().map_err(|_| WalletError::Field("value"))?,
@@ -52,24 +54,32 @@ impl Call {
         })
     }
 
-    /// The parameter of `eth_sendTransaction`. `from` is `null` if any account may send it. The wallet adds the gas.
+    /// The parameter of `eth_sendTransaction`. `from` is `null` if any account may send it.
     pub fn parameter(&self) -> Value {
-        json!({
+        let mut parameter = json!({
             "chainId": format!("{:#x}", self.transaction.chain_id),
             "from": self.from,
             "to": self.to,
             "value": format!("{:#x}", self.value_wei),
             "data": self.transaction.data(),
-        })
+        });
+        if let (Some(gas), Some(fields)) = (self.gas(), parameter.as_object_mut()) {
+            fields.insert("gas".into(), format!("{gas:#x}").into());
+        }
+        parameter
+    }
+
+    /// Gas limit of a payment. `None`: the wallet estimates it.
+    pub fn gas(&self) -> Option<u64> {
+        self.data.is_empty().then_some(PAYMENT_GAS)
     }
 
     /// Withdrawal address in the data of a deposit. `None`: it is another call.
     pub fn withdrawal_address(&self) -> Option<String> {
-        let data = hex::decode(self.transaction.data().strip_prefix("0x")?).ok()?;
-        if !data.starts_with(&DEPOSIT) {
+        if !self.data.starts_with(&DEPOSIT) {
             return None;
         }
-        let address = data.get(ADDRESS_AT..)?.first_chunk()?;
+        let address = self.data.get(ADDRESS_AT..)?.first_chunk()?;
         Some(checksum_address(&ExecutionAddress::new(*address)))
     }
 
@@ -85,22 +95,23 @@ impl Call {
 
     /// The chain's id, with its name if it is public.
     pub fn network(&self) -> String {
-        let id = self.transaction.chain_id;
-        match self.public_network() {
-            Some(network) => text!("wallet.page.publicChain", name = capitalized(&network.name), id),
-            None => text!("wallet.page.chain", id),
-        }
+        network_name(self.transaction.chain_id)
     }
 
     pub(crate) fn public_network(&self) -> Option<Network> {
-        Network::public().find(|network| network.chain_id == self.transaction.chain_id)
+        public_network(self.transaction.chain_id)
     }
 }
 
-/// Amount in ETH, without rounding.
-pub(crate) fn ether(wei: u128) -> String {
-    let number = format!("{}.{:018}", wei / WEI_PER_ETH, wei % WEI_PER_ETH);
-    format!("{} ETH", number.trim_end_matches('0').trim_end_matches('.'))
+pub(crate) fn public_network(chain_id: u64) -> Option<Network> {
+    Network::public().find(|network| network.chain_id == chain_id)
+}
+
+pub(crate) fn network_name(id: u64) -> String {
+    match public_network(id) {
+        Some(network) => text!("wallet.page.publicChain", name = capitalized(&network.name), id),
+        None => text!("wallet.page.chain", id),
+    }
 }
 
 #[cfg(test)]
@@ -134,6 +145,12 @@ pub(crate) mod tests {
             "data": format!("0x{}0000000059682f00", "ab".repeat(48)),
         });
         assert_eq!(Call::new(&withdrawal()).unwrap().parameter(), expected);
+    }
+
+    #[test]
+    fn payment_has_enough_gas_for_a_safe() {
+        let payment = Call::new(&Transaction { parts: Vec::new(), ..withdrawal() }).unwrap().parameter();
+        assert_eq!([&payment["data"], &payment["gas"]], ["0x", "0x186a0"]);
     }
 
     #[test]

@@ -15,7 +15,7 @@ use hearth_text::{capitalized, text};
 use hearth_types::{ExecutionAddress, ValidatorPubkey};
 
 pub(crate) use self::ssv::{BLOCKS_A_YEAR, SsvCall};
-use crate::call::Call;
+use crate::call::{Call, public_network};
 use crate::error::WalletError;
 
 pub(crate) const WEI_PER_GWEI: u128 = 1_000_000_000;
@@ -23,7 +23,8 @@ const SELECTOR_BYTES: usize = 4;
 
 /// Chains with real money and without validators of Ethereum, which must not pass as private ones: OP, BNB, Unichain,
 /// Polygon, zkSync, Base, Arbitrum, Avalanche, Linea, Blast and Scroll. Source: ethereum-lists/chains.
-const FOREIGN_CHAINS: [u64; 11] = [10, 56, 130, 137, 324, 8_453, 42_161, 43_114, 59_144, 81_457, 534_352];
+pub(crate) const FOREIGN_CHAINS: [u64; 11] =
+    [10, 56, 130, 137, 324, 8_453, 42_161, 43_114, 59_144, 81_457, 534_352];
 
 /// Effect of a call.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -72,22 +73,22 @@ pub(crate) fn decode(call: &Call) -> Result<Decoded, WalletError> {
     // The page would let the receiver choose the value.
     require(!call.transaction.fee_unread || call.is_request(), WalletError::ExcessValue)?;
 
-    let digits: String = call.transaction.parts.iter().map(|part| part.digits.as_str()).collect();
-    let data = hex::decode(digits).map_err(|_| WalletError::Field("data"))?;
-    let mut decoded = match stake::decode(call, &data)? {
+    let decoded = match stake::decode(call, &call.data)? {
         Some(decoded) => decoded,
-        None => ssv::decode(call, &data)?,
+        None => ssv::decode(call, &call.data)?,
     };
-    // The node chooses the chain, and its sheet could speak of test money.
-    let title = decoded.title;
-    decoded.title = match call.public_network() {
+    Ok(Decoded { title: title_on_chain(decoded.title, id), ..decoded })
+}
+
+/// The node chooses the chain, and its sheet could speak of test money.
+pub(crate) fn title_on_chain(title: String, id: u64) -> String {
+    match public_network(id) {
         Some(network) if network.holds_real_money() => {
             text!("wallet.call.realMoney", title, network = capitalized(&network.name))
         }
         None => text!("wallet.call.unknownChain", title, id),
         Some(_) => title,
-    };
-    Ok(decoded)
+    }
 }
 
 pub(crate) fn require(holds: bool, otherwise: WalletError) -> Result<(), WalletError> {

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_shared_stake::Refusal;
 use hearth_text::text;
 
 /// Reason why a transaction has not reached a wallet.
@@ -19,6 +21,10 @@ pub enum WalletError {
     OtherOwner,
     /// The owner has asked for another transaction.
     NotOrdered,
+    /// It does not fit the app's copy of a shared stake's plan.
+    Plan(Refusal),
+    /// One member would fund a shared stake past its Safe.
+    SharedStake,
     /// The sender is a Safe, which is no account of a browser's wallet.
     NeedsSafe,
     /// The system gave no port, no random numbers or no file.
@@ -34,6 +40,8 @@ impl fmt::Display for WalletError {
             Self::ExcessValue => text!("wallet.error.excessValue"),
             Self::OtherOwner => text!("wallet.error.otherOwner"),
             Self::NotOrdered => text!("wallet.error.notOrdered"),
+            Self::Plan(_) => text!("shared.app.error.plan"),
+            Self::SharedStake => text!("shared.app.error.pastSafe"),
             Self::NeedsSafe => text!("wallet.error.safe"),
             Self::Listen(reason) => text!("wallet.error.listen", reason),
         })
@@ -41,3 +49,25 @@ impl fmt::Display for WalletError {
 }
 
 impl std::error::Error for WalletError {}
+
+impl From<Refusal> for WalletError {
+    fn from(refusal: Refusal) -> Self {
+        Self::Plan(refusal)
+    }
+}
+
+/// The app's refusal of a node's reply.
+impl From<WalletError> for UiError {
+    fn from(reason: WalletError) -> Self {
+        let remedy = match &reason {
+            WalletError::Plan(refusal) => refusal.to_string(),
+            WalletError::SharedStake => text!("shared.app.error.pastSafeRemedy"),
+            _ => text!("wallet.refused.remedy"),
+        };
+        Self {
+            message: text!("wallet.refused.message", reason),
+            remedy,
+            ..Self::new(ErrorCode::NotAllowed, None)
+        }
+    }
+}

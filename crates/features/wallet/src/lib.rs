@@ -5,7 +5,8 @@
 //!
 //! Invariants:
 //! - After [`review`], a reply has only known calls of known contracts, described in the words of this crate.
-//! - A [`WalletPage`] lets a wallet receive its transaction at most once.
+//! - After a [`SharedReview`], a transaction or a Safe message fits the app's copy of the plan, the request and the sheet.
+//! - A [`WalletPage`] lets a wallet receive its transaction at most once, and returns only a verified signature.
 //! - The address of a page is never the argument of a program.
 //! - `NotSent` means that no wallet has received the transaction, or that its owner or their device has refused it.
 //! - After an error, no wallet and no file has the transaction.
@@ -14,14 +15,18 @@ mod call;
 mod decode;
 mod error;
 mod file;
+mod message;
 mod order;
 mod page;
 mod review;
 mod safe;
+mod shared;
 
 pub use call::Call;
 pub use error::WalletError;
 pub use file::{FileForm, write_new};
+pub use message::Message;
 pub use order::Order;
-pub use page::WalletPage;
+pub use page::{PageRequest, WalletPage};
 pub use review::{Reviewed, review};
+pub use shared::{Ask, PlanSource, SharedReview};

@@ -1,9 +1,11 @@
-//! One-time page on this computer, from which a browser's wallet gets a transaction.
+//! One-time page on this computer, from which a browser's wallet gets a transaction or a Safe message.
 
 mod claim;
 mod content;
 mod peer;
 mod redirect;
+mod request;
+mod rows;
 mod secret;
 mod site;
 #[cfg(test)]
@@ -11,13 +13,14 @@ mod tests;
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
+use std::marker::PhantomData;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hearth_api::wallet::{Transaction, WalletResult};
+use hearth_api::wallet::Transaction;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
@@ -25,9 +28,9 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 
-use crate::call::Call;
 use crate::error::WalletError;
 use redirect::Redirect;
+pub use request::PageRequest;
 use site::Site;
 
 /// Time after which a page ends without a result.
@@ -41,21 +44,22 @@ const LONGEST_HEAD: usize = 64 << 10;
 /// Pause after a connection was not accepted, for example because there are too many open files.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// Page for one fixed transaction. It responds only during [`WalletPage::result`].
-pub struct WalletPage {
+/// Page for one fixed request. It responds only during [`WalletPage::result`].
+pub struct WalletPage<R = Transaction> {
     /// The redirect is dropped before the listener, so that it never leads to a port that is free.
     redirect: Option<Redirect>,
     listener: TcpListener,
     port: u16,
     site: Arc<Site>,
+    request: PhantomData<R>,
 }
 
-impl WalletPage {
+impl<R: PageRequest> WalletPage<R> {
     /// Page for a browser that the caller starts with the returned file. The path is no secret.
     ///
     /// Errors: [`WalletError`].
-    pub async fn for_own_browser(transaction: &Transaction) -> Result<(Self, PathBuf), WalletError> {
-        let page = Self::listen(transaction).await?;
+    pub async fn for_own_browser(request: &R) -> Result<(Self, PathBuf), WalletError> {
+        let page = Self::listen(request).await?;
         let redirect = Redirect::to(&page.site.url()).map_err(WalletError::Listen)?;
         let file = redirect.path().to_owned();
         Ok((Self { redirect: Some(redirect), ..page }, file))
@@ -65,22 +69,19 @@ impl WalletPage {
     /// token, so it must never be logged or be the argument of a program.
     ///
     /// Errors: [`WalletError`].
-    pub async fn for_any_browser(transaction: &Transaction) -> Result<(Self, String), WalletError> {
-        let page = Self::listen(transaction).await?;
+    pub async fn for_any_browser(request: &R) -> Result<(Self, String), WalletError> {
+        let page = Self::listen(request).await?;
         let url = page.site.url();
         Ok((page, url))
     }
 
     /// Takes a random port on `127.0.0.1`.
-    async fn listen(transaction: &Transaction) -> Result<Self, WalletError> {
-        if transaction.from_safe {
-            return Err(WalletError::NeedsSafe);
-        }
-        let call = Call::new(transaction)?;
+    async fn listen(request: &R) -> Result<Self, WalletError> {
+        let subject = request.subject()?;
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(WalletError::Listen)?;
         let address = listener.local_addr().map_err(WalletError::Listen)?;
-        let site = Site::new(address, call).map_err(WalletError::Listen)?;
-        Ok(Self { redirect: None, listener, port: address.port(), site: Arc::new(site) })
+        let site = Site::new(address, subject).map_err(WalletError::Listen)?;
+        Ok(Self { redirect: None, listener, port: address.port(), site: Arc::new(site), request: PhantomData })
     }
 
     /// Port of the page.
@@ -89,7 +90,7 @@ impl WalletPage {
     }
 
     /// Serves the page until the wallet has answered, `stop` completes, or ten minutes have passed.
-    pub async fn result(self, stop: impl Future<Output = ()>) -> WalletResult {
+    pub async fn result(self, stop: impl Future<Output = ()>) -> R::Answer {
         let mut stop = pin!(stop);
         let mut expired = pin!(sleep(LIFETIME));
         let mut connections = JoinSet::new();
@@ -116,7 +117,7 @@ impl WalletPage {
                 },
             }
         }
-        self.site.claim.end()
+        R::answer(self.site.claim.end())
     }
 }
 

@@ -4,13 +4,14 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hearth_api::wallet::WalletResult;
 
+use super::request::Outcome;
 use super::secret::Secret;
 
 #[derive(Clone, Copy, Eq, PartialEq)]
 enum Stage {
     Open,
     Taken,
-    Ended(WalletResult),
+    Ended(Outcome),
 }
 
 /// State of that right.
@@ -43,7 +44,7 @@ impl Claim {
     }
 
     /// Stores the first result that has the ticket. Returns whether it is this one.
-    pub(super) fn report(&self, ticket: &str, result: WalletResult) -> bool {
+    pub(super) fn report(&self, ticket: &str, result: Outcome) -> bool {
         let mut stage = self.stage();
         let is_accepted = *stage == Stage::Taken && self.ticket.is(ticket);
         if is_accepted {
@@ -53,11 +54,11 @@ impl Claim {
     }
 
     /// Returns the final result. A request that is still in progress can no longer take the claim.
-    pub(super) fn end(&self) -> WalletResult {
+    pub(super) fn end(&self) -> Outcome {
         let mut stage = self.stage();
         let result = match *stage {
-            Stage::Open => WalletResult::NotSent,
-            Stage::Taken => WalletResult::Unknown,
+            Stage::Open => Outcome::Reported(WalletResult::NotSent),
+            Stage::Taken => Outcome::Reported(WalletResult::Unknown),
             Stage::Ended(result) => result,
         };
         *stage = Stage::Ended(result);
@@ -76,7 +77,7 @@ mod tests {
     #[test]
     fn claim_cannot_be_taken_after_not_sent_was_returned() {
         let claim = Claim::new(Secret::random().unwrap());
-        assert_eq!(claim.end(), WalletResult::NotSent);
+        assert_eq!(claim.end(), Outcome::Reported(WalletResult::NotSent));
         assert_eq!(claim.take(), None);
     }
 
@@ -84,8 +85,8 @@ mod tests {
     fn first_result_is_final() {
         let claim = Claim::new(Secret::random().unwrap());
         let ticket = claim.take().unwrap();
-        assert!(claim.report(ticket, WalletResult::Sent { hash: None }));
-        assert!(!claim.report(ticket, WalletResult::NotSent));
-        assert_eq!(claim.end(), WalletResult::Sent { hash: None });
+        assert!(claim.report(ticket, Outcome::Reported(WalletResult::Sent { hash: None })));
+        assert!(!claim.report(ticket, Outcome::Reported(WalletResult::NotSent)));
+        assert_eq!(claim.end(), Outcome::Reported(WalletResult::Sent { hash: None }));
     }
 }

@@ -5,8 +5,11 @@ use hearth_api::web_pages::EXPLORERS;
 use hearth_text::text;
 use serde_json::{Value, json};
 
+use super::request::Subject;
+use super::rows::{self, row};
 use crate::call::Call;
 use crate::decode::decode;
+use crate::message::Message;
 
 /// Media type and content of a fixed file. No data is inserted into any of them.
 pub(super) fn file(name: &str) -> Option<(&'static str, &'static str)> {
@@ -18,8 +21,15 @@ pub(super) fn file(name: &str) -> Option<(&'static str, &'static str)> {
     }
 }
 
-/// The transaction with all texts. `fields` has the text of each element by its id.
-pub(super) fn description(call: &Call, is_open: bool) -> Value {
+/// The request with all texts. `fields` has the text of each element by its id.
+pub(super) fn description(subject: &Subject, is_open: bool) -> Value {
+    match subject {
+        Subject::Call(call) => of_call(call, is_open),
+        Subject::Message(message) => of_message(message, is_open),
+    }
+}
+
+fn of_call(call: &Call, is_open: bool) -> Value {
     let transaction = &call.transaction;
     let network = call.network();
     let value = call.value();
@@ -51,13 +61,7 @@ pub(super) fn description(call: &Call, is_open: bool) -> Value {
     };
     let texts = json!({
         "send": text!("wallet.page.send"),
-        "unnamedWallet": text!("wallet.page.unnamedWallet"),
-        "ready": text!("wallet.page.ready"),
         "noWallet": text!("wallet.page.noWallet"),
-        "connecting": text!("wallet.page.connecting"),
-        "notConnected": text!("wallet.page.notConnected"),
-        "wrongChain": text!("wallet.page.wrongChain", network),
-        "unknownChain": text!("wallet.page.unknownChain", network),
         "wrongAccount": wrong_account,
         "noFee": text!("wallet.page.noFee"),
         "highFee": text!("wallet.page.highFee"),
@@ -74,11 +78,81 @@ pub(super) fn description(call: &Call, is_open: bool) -> Value {
         "open": is_open,
         "call": call.parameter(),
         "feeLimits": transaction.fee_unread.then_some(limits),
+        "typedData": null,
+        "rows": rows::of_call(call),
         "parts": transaction.parts,
         "explorer": receiver_page(call),
         "fields": fields,
-        "texts": texts,
+        "texts": with_connection_texts(texts, &network),
     })
+}
+
+fn of_message(message: &Message, is_open: bool) -> Value {
+    let network = message.network();
+    let shown = message.to_api();
+    let fields = json!({
+        "title": shown.title,
+        "intro": text!("shared.page.intro"),
+        "network-label": text!("wallet.page.network"),
+        "network": network,
+        "account-label": text!("shared.page.signer"),
+        "account": shown.signer,
+        "contract-label": text!("shared.party.safe"),
+        "contract": shown.safe,
+        "value": null,
+        "withdrawal": null,
+        "data-label": text!("wallet.page.data"),
+        "compare": text!("shared.page.compare"),
+        "ledger-label": text!("wallet.page.ledger"),
+        "ledger-needs": text!("shared.page.ledger.messageNeeds"),
+        "ledger-shows": text!("shared.page.ledger.messageShows"),
+    });
+    let texts = json!({
+        "send": text!("shared.page.sign"),
+        "noWallet": text!("shared.page.noWallet"),
+        "wrongAccount": text!("wallet.page.wrongAccount"),
+        "confirm": text!("shared.page.confirm"),
+        "sent": text!("shared.page.signed"),
+        "wrongSignature": text!("shared.page.wrongSignature"),
+        "unsigned": text!("shared.page.unsigned"),
+        "deviceSettings": text!("wallet.page.deviceSettings"),
+        "deviceLocked": text!("wallet.page.deviceLocked"),
+        "used": text!("shared.page.used"),
+    });
+    // Wallets show these names of the typed data.
+    let parts = [
+        row("to".into(), shown.to),
+        row("value".into(), shown.value_wei),
+        row("data".into(), shown.data),
+        row("operation".into(), shown.operation),
+        row("nonce".into(), shown.nonce),
+    ];
+    json!({
+        "open": is_open,
+        "call": { "chainId": format!("{:#x}", shown.chain_id), "from": message.signer },
+        "feeLimits": null,
+        "typedData": message.typed_data().to_string(),
+        "rows": rows::of_message(&message.transaction),
+        "parts": parts,
+        "explorer": null,
+        "fields": fields,
+        "texts": with_connection_texts(texts, &network),
+    })
+}
+
+fn with_connection_texts(mut texts: Value, network: &str) -> Value {
+    let common = [
+        ("unnamedWallet", text!("wallet.page.unnamedWallet")),
+        ("ready", text!("wallet.page.ready")),
+        ("connecting", text!("wallet.page.connecting")),
+        ("notConnected", text!("wallet.page.notConnected")),
+        ("wrongChain", text!("wallet.page.wrongChain", network)),
+        ("unknownChain", text!("wallet.page.unknownChain", network)),
+    ];
+    if let Some(texts) = texts.as_object_mut() {
+        texts.extend(common.map(|(state, text)| (state.to_owned(), text.into())));
+    }
+    texts
 }
 
 /// Page of an explorer about the validator that gets stake.
@@ -94,6 +168,9 @@ fn about_ledger(call: &Call) -> (String, String) {
     match call.withdrawal_address() {
         Some(address) => {
             (text!("wallet.page.ledger.depositNeeds"), text!("wallet.page.ledger.depositShows", address))
+        }
+        None if call.data.is_empty() => {
+            (text!("shared.page.ledger.paymentNeeds"), text!("shared.page.ledger.paymentShows"))
         }
         None if call.is_request() => {
             (text!("wallet.page.ledger.requestNeeds"), text!("wallet.page.ledger.requestShows"))
@@ -131,8 +208,7 @@ mod tests {
         let other = needs(&Transaction { to: format!("0x{address}"), ..withdrawal() });
         assert!(other.contains("Blind signing") && !other.contains("Debug"));
 
-        let shown =
-            |it: Transaction| description(&Call::new(&it).unwrap(), true)["fields"]["withdrawal"].take();
+        let shown = |it: Transaction| of_call(&Call::new(&it).unwrap(), true)["fields"]["withdrawal"].take();
         assert_eq!([shown(deposit), shown(withdrawal())], [json!(format!("0x{address}")), Value::Null]);
     }
 }

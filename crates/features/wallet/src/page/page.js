@@ -1,4 +1,4 @@
-// Passes one transaction to a wallet of this browser. Data becomes text, never markup.
+// Passes one transaction or one Safe message to a wallet of this browser. Data becomes text, never markup.
 //
 // Sources: EIP-6963 finds the wallets, and EIP-1193 has their requests.
 
@@ -24,9 +24,11 @@ const FAILURES = [
 const COUNT_TIMEOUT_MS = 10_000;
 /** Text of 32 bytes. */
 const WORD = /^0x[0-9a-f]{64}$/i;
+const SIGNATURE = /^(0x)?[0-9a-f]{130}$/i;
 const WEI_PER_ETH = 10n ** 18n;
 
-const { open, call, feeLimits, parts, explorer, fields, texts } = await (await fetch("transaction")).json();
+const description = await (await fetch("transaction")).json();
+const { open, call, typedData, feeLimits, rows, parts, explorer, fields, texts } = description;
 const element = (id) => document.getElementById(id);
 
 /** Announced wallets by their id. */
@@ -71,7 +73,7 @@ async function isOnChain(provider) {
   return BigInt(await provider.request({ method: "eth_chainId" })) === BigInt(call.chainId);
 }
 
-/** Returns the account that will send. */
+/** Returns the account that will send or sign. */
 async function chooseAccount(provider) {
   const accounts = await provider.request({ method: "eth_accounts" });
   const account = accounts.find((account) => call.from === null || account.toLowerCase() === call.from);
@@ -97,7 +99,7 @@ async function readValue(provider) {
   return `0x${wei.toString(16)}`;
 }
 
-/** Checks the wallet, and returns the transaction for it, with the number of earlier ones. */
+/** Checks the wallet, and returns the step that uses the ticket of the claim. */
 async function prepare(provider) {
   await provider.request({ method: "eth_requestAccounts" });
   if (!(await isOnChain(provider))) {
@@ -110,11 +112,16 @@ async function prepare(provider) {
     if (!(await isOnChain(provider))) throw new Refusal("wrongChain");
   }
   const from = await chooseAccount(provider);
+  if (typedData !== null) return (ticket) => sign(provider, from, ticket);
   const value = feeLimits === null ? call.value : await readValue(provider);
   const sentBefore = await countSent(provider, from);
   // The owner may have switched while the wallet read the fee.
   if (!(await isOnChain(provider))) throw new Refusal("wrongChain");
-  return { transaction: { ...call, from, value }, sentBefore };
+  return async (ticket) => {
+    const { result, ...status } = await send(provider, { ...call, from, value }, sentBefore);
+    await post("result", { ticket, result });
+    return status;
+  };
 }
 
 /** Returns the number of an account's transactions, with those that wait for a block. `null`: it is unknown. */
@@ -147,29 +154,43 @@ async function send(provider, transaction, sentBefore) {
   }
 }
 
+/** The server recovers the signer, because a wallet can sign with another key, or hash the message differently. */
+async function sign(provider, account, ticket) {
+  try {
+    const answer = await provider.request({ method: "eth_signTypedData_v4", params: [account, typedData] });
+    const reply = await post("result", { ticket, signature: SIGNATURE.test(answer) ? String(answer) : "" });
+    if (reply === null) return { state: "used" };
+    return { state: reply.signed ? "sent" : "wrongSignature" };
+  } catch (error) {
+    await post("result", { ticket });
+    const details = messageOf(error);
+    const ofDevice = FAILURES.find(({ state, text }) => state.startsWith("device") && text.test(details));
+    return { state: ofDevice?.state ?? "unsigned", details };
+  }
+}
+
 async function use(provider) {
   idle = false;
   showButtons();
   show("connecting");
   element("status").focus();
-  let prepared;
+  let finish;
   try {
-    prepared = await prepare(provider);
+    finish = await prepare(provider);
   } catch (error) {
     idle = true;
     showButtons();
     show(error instanceof Refusal ? error.state : "notConnected", messageOf(error));
     return;
   }
-  element("data").hidden = false;
+  element("data").hidden = parts.length === 0;
   const claim = await post("claim");
   if (claim === null) {
     show("used");
     return;
   }
   show("confirm");
-  const { state, details, result } = await send(provider, prepared.transaction, prepared.sentBefore);
-  await post("result", { ticket: claim.ticket, result });
+  const { state, details } = await finish(claim.ticket);
   show(state, details);
 }
 
@@ -190,12 +211,19 @@ function offerWallets() {
   if (idle) show(showButtons() > 0 ? "ready" : "noWallet");
 }
 
+function addRows(id, list) {
+  for (const { meaning, digits } of list) element(id).append(create("dt", meaning), create("dd", digits, "digits"));
+}
+
 for (const [id, text] of Object.entries(fields)) element(id).textContent = text;
-// The summary has all that matters of a deposit. A request has few digits, and they are its whole meaning.
+for (const id of Object.keys(fields).filter((id) => fields[id] === null)) {
+  element(`${id}-label`).remove();
+  element(id).remove();
+}
+// The summary has all that matters of a deposit or a Safe. A request has few digits, and they are its whole meaning.
 if (fields.withdrawal === null) {
-  element("withdrawal-label").remove();
-  element("withdrawal").remove();
-  element("data").open = true;
+  element("data").open = rows.length === 0;
+  element("data").hidden = parts.length === 0;
 } else {
   // Any account could send copied data, so it waits for the wallet of the required sender.
   element("data").hidden = call.from !== null;
@@ -203,7 +231,8 @@ if (fields.withdrawal === null) {
 if (explorer === null) element("explorer").remove();
 else element("explorer").href = explorer;
 element("account").classList.toggle("digits", call.from !== null);
-for (const { meaning, digits } of parts) element("parts").append(create("dt", meaning), create("dd", digits, "digits"));
+addRows("summary", rows);
+addRows("parts", parts);
 document.title = `${fields.title} · Hearth`;
 document.querySelector("main").hidden = false;
 

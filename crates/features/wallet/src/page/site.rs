@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 
 use super::claim::Claim;
 use super::content;
+use super::request::{Outcome, Subject};
 use super::secret::Secret;
-use crate::call::Call;
 
 const LONGEST_BODY: usize = 1 << 10;
 
@@ -41,7 +41,12 @@ const GUARDS: [(&str, &str); 6] = [
 #[serde(deny_unknown_fields)]
 struct Report {
     ticket: String,
+    /// An answer for a transaction.
+    #[serde(default)]
     result: WalletResult,
+    /// An answer for a message.
+    #[serde(default)]
+    signature: String,
 }
 
 /// All that the connections of a page share.
@@ -49,15 +54,15 @@ pub(super) struct Site {
     host: String,
     origin: String,
     token: Secret,
-    call: Call,
+    subject: Subject,
     pub(super) claim: Claim,
 }
 
 impl Site {
-    pub(super) fn new(address: SocketAddr, call: Call) -> io::Result<Self> {
+    pub(super) fn new(address: SocketAddr, subject: Subject) -> io::Result<Self> {
         let token = Secret::random()?;
         let claim = Claim::new(Secret::random()?);
-        Ok(Self { host: address.to_string(), origin: format!("http://{address}"), token, call, claim })
+        Ok(Self { host: address.to_string(), origin: format!("http://{address}"), token, subject, claim })
     }
 
     pub(super) fn url(&self) -> String {
@@ -89,7 +94,7 @@ impl Site {
         let (_, name) = path.filter(|(token, _)| self.token.is(token)).ok_or(StatusCode::NOT_FOUND)?;
         let as_json = |value: Value| Ok(("application/json", value.to_string()));
         match (head.method.as_str(), name) {
-            ("GET", "transaction") => as_json(content::description(&self.call, self.claim.is_open())),
+            ("GET", "transaction") => as_json(content::description(&self.subject, self.claim.is_open())),
             ("GET", name) => {
                 let (kind, content) = content::file(name).ok_or(StatusCode::NOT_FOUND)?;
                 Ok((kind, content.to_owned()))
@@ -99,8 +104,17 @@ impl Site {
                 let body = Limited::new(body, LONGEST_BODY).collect().await;
                 let body = body.map_err(|_| StatusCode::PAYLOAD_TOO_LARGE)?.to_bytes();
                 let report: Report = serde_json::from_slice(&body).map_err(|_| StatusCode::BAD_REQUEST)?;
-                let is_accepted = self.claim.report(&report.ticket, report.result);
-                if is_accepted { as_json(json!({})) } else { Err(StatusCode::CONFLICT) }
+                let signature = match &self.subject {
+                    Subject::Message(message) => message.verify(&report.signature),
+                    Subject::Call(_) => None,
+                };
+                let outcome = signature.map_or(Outcome::Reported(report.result), Outcome::Signed);
+                let is_accepted = self.claim.report(&report.ticket, outcome);
+                if is_accepted {
+                    as_json(json!({ "signed": signature.is_some() }))
+                } else {
+                    Err(StatusCode::CONFLICT)
+                }
             }
             _ => Err(StatusCode::NOT_FOUND),
         }

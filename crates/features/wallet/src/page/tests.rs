@@ -1,5 +1,6 @@
 //! The page's server, as a browser reaches it.
 
+use hearth_api::wallet::WalletResult;
 use hearth_types::Root;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -8,13 +9,14 @@ use tokio::task::JoinHandle;
 
 use super::*;
 use crate::call::tests::withdrawal;
+use crate::message::tests::{SIGNATURE, WALLETS, payout};
 
 /// Running page, with the parts of its address.
-struct Visit {
+struct Visit<Answer = WalletResult> {
     host: String,
     path: String,
     stop: oneshot::Sender<()>,
-    result: JoinHandle<WalletResult>,
+    result: JoinHandle<Answer>,
 }
 
 struct Reply {
@@ -28,8 +30,10 @@ impl Visit {
         let (page, url) = WalletPage::for_any_browser(&withdrawal()).await.unwrap();
         Self::of(page, &url)
     }
+}
 
-    fn of(page: WalletPage, url: &str) -> Self {
+impl<Answer: Send + 'static> Visit<Answer> {
+    fn of(page: WalletPage<impl PageRequest<Answer = Answer> + Send + 'static>, url: &str) -> Self {
         let host = format!("127.0.0.1:{}", page.port());
         let path = url.strip_prefix(&format!("http://{host}")).unwrap().to_owned();
         let (stop, stopped) = oneshot::channel();
@@ -68,7 +72,7 @@ impl Visit {
         self.post("result", &json!({ "ticket": ticket, "result": result }).to_string()).await.status
     }
 
-    async fn stopped(self) -> WalletResult {
+    async fn stopped(self) -> Answer {
         self.stop.send(()).unwrap();
         self.result.await.unwrap()
     }
@@ -169,6 +173,23 @@ async fn page_ends_with_its_first_result() {
         assert_eq!(visit.report(&visit.claim().await, result).await, 200);
         assert_eq!(visit.result.await.unwrap(), result);
         assert!(TcpStream::connect(&visit.host).await.is_err(), "there is no second use");
+    }
+}
+
+#[tokio::test]
+async fn page_of_a_message_shows_its_transfers_and_returns_only_the_signature_of_its_signer() {
+    for (signature, is_valid) in [(SIGNATURE, true), (&SIGNATURE.replacen('1', "2", 1), false), ("", false)] {
+        let (page, url) = WalletPage::for_any_browser(&payout()).await.unwrap();
+        let visit = Visit::of(page, &url);
+        let shown: Value = serde_json::from_str(&visit.get("transaction").await.body).unwrap();
+        assert_eq!(shown["rows"][3], json!({ "meaning": "0.25 ETH to", "digits": WALLETS[3] }));
+        let hash = |row: usize| shown["rows"][row]["digits"].as_str().unwrap().trim_start_matches("0x");
+        let digest = hearth_shared_stake::keccak(&hex::decode(["1901", hash(4), hash(5)].concat()).unwrap());
+        assert_eq!(hex::encode(digest), "74c1b01090ff38166f4dd512b4a08a3bb9de59fccf53a9fc097058a6b7ba9765");
+
+        let report = json!({ "ticket": visit.claim().await, "signature": signature }).to_string();
+        assert_eq!(visit.post("result", &report).await.body, json!({ "signed": is_valid }).to_string());
+        assert_eq!(visit.result.await.unwrap().as_deref(), is_valid.then_some(SIGNATURE));
     }
 }
 

@@ -1,0 +1,50 @@
+//! Rows of the page that say what a Safe does, from the signed or sent bytes alone.
+
+use hearth_api::wallet::DataPart;
+use hearth_shared_stake::{
+    Action, Decoded, FACTORY, SafeId, SafeSetup, SafeTransaction, Transfer, format_eth, to_wei,
+};
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+
+use crate::call::Call;
+
+pub(super) fn row(meaning: String, digits: impl ToString) -> DataPart {
+    DataPart { meaning, digits: digits.to_string() }
+}
+
+/// Only a creation and an execution have rows.
+pub(super) fn of_call(call: &Call) -> Vec<DataPart> {
+    if call.to == FACTORY {
+        let created = SafeSetup::from_creation(&call.data).map(|setup| checksum_address(&setup.address()));
+        return Vec::from_iter(created.map(|safe| row(text!("shared.page.newSafe"), safe)));
+    }
+    let safe = SafeId { chain_id: call.transaction.chain_id, address: call.to };
+    SafeTransaction::from_execution(safe, 0, &call.data).map(|(inner, _)| of_action(&inner)).unwrap_or_default()
+}
+
+pub(super) fn of_message(transaction: &SafeTransaction) -> Vec<DataPart> {
+    let mut rows = of_action(transaction);
+    rows.push(row(text!("shared.page.domainHash"), transaction.domain_hash()));
+    rows.push(row(text!("shared.page.messageHash"), transaction.message_hash()));
+    rows
+}
+
+fn of_action(transaction: &SafeTransaction) -> Vec<DataPart> {
+    let Some(Decoded::Proposal { action, validator, .. }) = Decoded::of(transaction) else { return Vec::new() };
+    let sends =
+        |Transfer { to, wei }| row(text!("shared.page.sends", amount = format_eth(wei)), checksum_address(&to));
+    let mut rows = match action {
+        Action::Deposit { amount } => vec![sends(Transfer { to: transaction.to, wei: to_wei(amount) })],
+        Action::ForceExit { fee_wei } => vec![sends(Transfer { to: transaction.to, wei: fee_wei })],
+        Action::Distribute { transfers } => transfers.into_iter().map(sends).collect(),
+        Action::Release { transfer, .. } => vec![sends(transfer)],
+        Action::ReplaceWallet { old, new, .. } => vec![
+            row(text!("shared.party.old"), checksum_address(&old)),
+            row(text!("shared.party.new"), checksum_address(&new)),
+        ],
+        Action::Cancel => Vec::new(),
+    };
+    rows.extend(validator.map(|key| row(text!("shared.page.validator"), key)));
+    rows
+}

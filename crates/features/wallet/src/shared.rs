@@ -1,0 +1,244 @@
+//! The app's side of a shared stake. It checks a node, which may be hostile, against its own copy of the plan.
+//!
+//! ```text
+//! copy      the plan, its chain, its validator and the member's position
+//! store     the copies that the member has confirmed on this computer
+//! purpose   the meaning of a reply, if it fits the copy and the request
+//! payload   the transaction or message of a reply, if it has that purpose
+//! sheet     the purpose in the app's own words
+//! ```
+
+mod copy;
+mod payload;
+mod purpose;
+mod sheet;
+mod store;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_api::shared_stake::{
+    ChangeSharedRequest, PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedChange, SharedStakeView,
+};
+use hearth_api::wallet::{SafeMessage, Transaction};
+use hearth_text::text;
+use hearth_types::{ClusterId, Root};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use crate::decode::require;
+use crate::error::WalletError;
+use copy::PlanCopy;
+use purpose::Purpose;
+
+/// Most sheets that are kept, the latest ones.
+const MAX_SHEETS: usize = 50;
+
+/// Origin of the plan that a node's replies must fit.
+#[derive(Clone, Debug)]
+pub enum PlanSource {
+    /// The node, because it runs on this computer.
+    Node,
+    /// This file, with the plans that the member has confirmed.
+    Confirmed(PathBuf),
+}
+
+/// Way to a node.
+pub trait Ask: Sync {
+    fn ask(&self, command: &str, request: Value) -> impl Future<Output = Result<Value, UiError>> + Send;
+}
+
+#[derive(Deserialize)]
+struct OfCluster {
+    cluster: ClusterId,
+}
+
+#[derive(Deserialize)]
+struct Confirmation {
+    cluster: ClusterId,
+    chain_id: u64,
+    safe: String,
+    wallet: String,
+}
+
+/// Sheet that the window has received, with the payload of its second reply.
+#[derive(Debug)]
+struct Shown {
+    key: (ClusterId, SharedAction, Root),
+    purpose: Purpose,
+    transaction: Option<Transaction>,
+    message: Option<SafeMessage>,
+}
+
+/// Stands between the window and a node.
+#[derive(Debug, Default)]
+pub struct SharedReview {
+    /// The first plan that a server has named for each cluster, so that the member confirms the one that they read.
+    offered: Mutex<BTreeMap<ClusterId, PlanCopy>>,
+    sheets: Mutex<VecDeque<Shown>>,
+}
+
+impl SharedReview {
+    /// Runs a command of the window, and passes each reply that is not about a shared stake through `review`.
+    pub async fn answer(
+        &self,
+        node: &impl Ask,
+        source: &PlanSource,
+        command: &str,
+        request: Value,
+        review: impl FnOnce(Value, Value) -> Result<Value, UiError>,
+    ) -> Result<Value, UiError> {
+        let reply = match (command, source) {
+            ("app_shared_plan", _) => return self.show(node, source, parse(&request)?).await,
+            ("app_confirm_plan", PlanSource::Confirmed(file)) => {
+                self.confirm(file, &parse(&request)?)?;
+                return self.show(node, source, parse(&request)?).await;
+            }
+            ("prepare_shared", _) => return self.prepare(node, source, request).await,
+            ("change_shared", PlanSource::Confirmed(file)) => change(node, file, &request).await?,
+            ("prepare_stake", PlanSource::Confirmed(file)) => {
+                let reply = node.ask(command, request.clone()).await?;
+                let order = parse(&request)?;
+                let is_shared = store::read(file).values().any(|copy| copy.is_funded_by(&order, &reply));
+                require(!is_shared, WalletError::SharedStake)?;
+                reply
+            }
+            _ => node.ask(command, request.clone()).await?,
+        };
+        review(request, reply)
+    }
+
+    /// Whether the window has received this transaction from [`Self::answer`].
+    pub fn has_transaction(&self, transaction: &Transaction) -> bool {
+        lock(&self.sheets).iter().any(|shown| shown.transaction.as_ref() == Some(transaction))
+    }
+
+    /// The same for a message.
+    pub fn has_message(&self, message: &SafeMessage) -> bool {
+        lock(&self.sheets).iter().any(|shown| shown.message.as_ref() == Some(message))
+    }
+
+    async fn show(
+        &self,
+        node: &impl Ask,
+        source: &PlanSource,
+        OfCluster { cluster }: OfCluster,
+    ) -> Result<Value, UiError> {
+        let view = view(node, cluster).await;
+        if let PlanSource::Confirmed(file) = source
+            && let Some(copy) = store::read(file).get(&cluster)
+        {
+            return Ok(copy.summary(true, view.as_ref().ok()));
+        }
+        let view = view?;
+        match source {
+            _ if view.plan.is_empty() => Ok(Value::Null),
+            PlanSource::Node => Ok(PlanCopy::trusting(&view)?.summary(true, Some(&view))),
+            PlanSource::Confirmed(file) => {
+                let named = PlanCopy::of_plan(&view)?;
+                // A new id of the cluster changes neither the chain nor the validator nor a wallet.
+                let known = store::read(file).into_values().find(|it| it.roster.plan() == named.roster.plan());
+                Ok(lock(&self.offered)
+                    .entry(cluster)
+                    .or_insert(known.unwrap_or(named))
+                    .summary(false, Some(&view)))
+            }
+        }
+    }
+
+    fn confirm(
+        &self,
+        file: &Path,
+        Confirmation { cluster, chain_id, safe, wallet }: &Confirmation,
+    ) -> Result<(), UiError> {
+        let shown = store::read(file).remove(cluster).or_else(|| lock(&self.offered).get(cluster).cloned());
+        let shown = shown.filter(|copy| copy.chain_id() == *chain_id).ok_or_else(unconfirmed)?;
+        store::write(file, *cluster, shown.confirmed(safe, wallet)?)
+    }
+
+    async fn prepare(&self, node: &impl Ask, source: &PlanSource, request: Value) -> Result<Value, UiError> {
+        let OfCluster { cluster } = parse(&request)?;
+        let order: PrepareSharedRequest = parse(&request)?;
+        let copy = match source {
+            PlanSource::Node => PlanCopy::trusting(&view(node, cluster).await?)?,
+            PlanSource::Confirmed(file) => store::read(file).remove(&cluster).ok_or_else(unconfirmed)?,
+        };
+        let reply = node.ask("prepare_shared", request).await?;
+        let mut reply = PrepareSharedReply::deserialize(reply).map_err(|_| WalletError::UnknownCall)?;
+
+        let purpose = Purpose::of(&copy, &order, &reply)?;
+        sheet::rewrite(&mut reply, &copy, &order.action, &purpose)?;
+        payload::rewrite(&mut reply, &copy, &order, &purpose)?;
+        self.keep(cluster, order, purpose, &reply)?;
+        Ok(json!(reply))
+    }
+
+    /// A hash keeps the purpose of its first sheet, so the wallet gets what the member has read.
+    fn keep(
+        &self,
+        cluster: ClusterId,
+        order: PrepareSharedRequest,
+        purpose: Purpose,
+        reply: &PrepareSharedReply,
+    ) -> Result<(), WalletError> {
+        let key = (cluster, order.action, reply.hash);
+        let mut sheets = lock(&self.sheets);
+        let is_same = match sheets.iter().find(|shown| shown.key == key) {
+            Some(first) => first.purpose == purpose && order.seen.is_none_or(|seen| seen == reply.hash),
+            None => order.seen.is_none(),
+        };
+        require(is_same, WalletError::NotOrdered)?;
+        sheets.truncate(MAX_SHEETS - 1);
+        sheets.push_front(Shown {
+            key,
+            purpose,
+            transaction: reply.transaction.clone(),
+            message: reply.message.clone(),
+        });
+        Ok(())
+    }
+}
+
+/// Forwards a change. A pasted wallet also enters the copy.
+async fn change(node: &impl Ask, file: &Path, request: &Value) -> Result<Value, UiError> {
+    let ChangeSharedRequest { cluster: Some(cluster), change: SharedChange::ConfirmWallet { address } } =
+        parse(request)?
+    else {
+        return node.ask("change_shared", request.clone()).await;
+    };
+    let mut copy = store::read(file).remove(&cluster).ok_or_else(unconfirmed)?;
+    let wallet = copy.read_pasted(&address)?;
+    // The node refuses a wallet that it has already, for example from its command line.
+    let mut view = view(node, cluster).await?;
+    if copy::position_in(&view, wallet).is_none() {
+        view = parse(&node.ask("change_shared", request.clone()).await?)?;
+    }
+    copy.adopt(wallet, &view)?;
+    store::write(file, cluster, copy)?;
+    Ok(json!(view))
+}
+
+async fn view(node: &impl Ask, cluster: ClusterId) -> Result<SharedStakeView, UiError> {
+    parse(&node.ask("shared_stake", json!({ "cluster": cluster })).await?)
+}
+
+fn unconfirmed() -> UiError {
+    UiError {
+        message: text!("shared.app.unconfirmed.message"),
+        remedy: text!("shared.app.unconfirmed.remedy"),
+        ..UiError::new(ErrorCode::NotAllowed, None)
+    }
+}
+
+fn parse<T: DeserializeOwned>(value: &Value) -> Result<T, UiError> {
+    T::deserialize(value).map_err(|error| UiError::because(ErrorCode::BadRequest, error))
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,165 @@
+//! The app's copy of a plan.
+
+use hearth_api::error::UiError;
+use hearth_api::payment::AddressProof;
+use hearth_api::shared_stake::SharedStakeView;
+use hearth_api::stake::{PrepareStakeRequest, StakeKind};
+use hearth_api::wallet::Transaction;
+use hearth_shared_stake::{PlanError, Refusal, Roster, to_wei};
+use hearth_text::text;
+use hearth_types::typed::{PayeeAddress, checksum_address};
+use hearth_types::{ExecutionAddress, ValidatorPubkey};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::call::{Call, network_name};
+use crate::decode::{Effect, FOREIGN_CHAINS, decode, require};
+use crate::error::WalletError;
+use crate::order::pasted;
+
+/// The Safe's address proves the plan. Chain and validator are those that the node has named at first.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(super) struct PlanCopy {
+    pub(super) roster: Roster,
+    pub(super) validator: ValidatorPubkey,
+    /// Position of this member.
+    pub(super) own: Option<usize>,
+    /// Names by position, only from a node of this computer.
+    #[serde(skip)]
+    names: Vec<Option<String>>,
+}
+
+impl PlanCopy {
+    /// Takes no wallet and no position from the node.
+    pub(super) fn of_plan(view: &SharedStakeView) -> Result<Self, WalletError> {
+        require(!FOREIGN_CHAINS.contains(&view.chain_id), Refusal::Plan(PlanError::Network).into())?;
+        let roster =
+            view.plan.parse().and_then(|plan| Roster::new(plan, view.chain_id)).map_err(Refusal::Plan)?;
+        let validator = view.validator.parse().map_err(|_| WalletError::Field("validator"))?;
+        Ok(Self { roster, validator, own: None, names: Vec::new() })
+    }
+
+    pub(super) fn trusting(view: &SharedStakeView) -> Result<Self, WalletError> {
+        let mut copy = Self::of_plan(view)?;
+        for member in &view.members {
+            copy.adopt(pasted(&member.wallet, view.chain_id).ok_or(WalletError::Field("wallet"))?, view)?;
+            copy.names.push(member.name.clone());
+        }
+        Ok(Self { own: view.members.iter().position(|member| member.own), ..copy })
+    }
+
+    /// The wallet must be one of the copy. A server that has put its own into the plan could call that one replaced.
+    pub(super) fn confirmed(self, safe: &str, wallet: &str) -> Result<Self, UiError> {
+        if self.read_pasted(safe)? != self.safe() {
+            return Err(UiError::value_refused(text!("shared.app.otherSafe")));
+        }
+        match self.roster.position_ever(self.read_pasted(wallet)?) {
+            None => Err(UiError::value_refused(text!("shared.app.otherWallet"))),
+            own => Ok(Self { own, ..self }),
+        }
+    }
+
+    /// Gives a wallet the position that it has in the view.
+    pub(super) fn adopt(
+        &mut self,
+        wallet: ExecutionAddress,
+        view: &SharedStakeView,
+    ) -> Result<(), WalletError> {
+        let position = position_in(view, wallet).ok_or(Refusal::NoNewOwner)?;
+        if self.roster.wallet(position) != Some(wallet) {
+            self.roster.replace(position, wallet)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn read_pasted(&self, text: &str) -> Result<ExecutionAddress, UiError> {
+        let address = PayeeAddress::on_chain(text, self.chain_id()).and_then(|it| it.owned_on(self.chain_id()));
+        address.map_err(|error| UiError::value_refused(hearth_text::capitalized(&error.to_string())))
+    }
+
+    pub(super) const fn chain_id(&self) -> u64 {
+        self.roster.safe().chain_id
+    }
+
+    pub(super) const fn safe(&self) -> ExecutionAddress {
+        self.roster.safe().address
+    }
+
+    pub(super) fn own_wallet(&self) -> Result<ExecutionAddress, WalletError> {
+        Ok(self.own.and_then(|own| self.roster.wallet(own)).ok_or(Refusal::OwnWalletUnknown)?)
+    }
+
+    /// A member, for people. A server names the position of a new wallet, so the first wallet stays visible.
+    pub(super) fn name(&self, position: usize) -> String {
+        let name = match self.names.get(position) {
+            Some(Some(name)) => name.clone(),
+            _ if self.own == Some(position) => text!("shared.app.you", number = position + 1),
+            _ => text!("shared.app.member", number = position + 1),
+        };
+        match self.roster.plan().members().get(position) {
+            Some(first) if self.roster.wallet(position) != Some(first.wallet) => {
+                text!("shared.app.formerly", name, wallet = abbreviated(first.wallet))
+            }
+            _ => name,
+        }
+    }
+
+    /// Whether an ordinary change of a stake would put the owner's money into this shared one.
+    pub(super) fn is_funded_by(&self, order: &PrepareStakeRequest, reply: &Value) -> bool {
+        let names_safe = matches!(&order.proof, Some(AddressProof::Pasted { address })
+            if pasted(address, self.chain_id()) == Some(self.safe()));
+        let is_ordered = matches!(order.kind, StakeKind::Deposit | StakeKind::Add)
+            && (names_safe || order.validator.parse().ok() == Some(self.validator));
+        let effect = reply.get("transaction").and_then(|transaction| {
+            Some(decode(&Call::new(&Transaction::deserialize(transaction).ok()?).ok()?).ok()?.effect)
+        });
+        is_ordered
+            || effect.as_ref().and_then(Effect::receiver) == Some(self.validator)
+            || matches!(effect, Some(Effect::Deposit { withdrawal_address, .. }) if withdrawal_address == self.safe())
+    }
+
+    /// The copy for the window, with its differences from the node's view.
+    pub(super) fn summary(&self, is_confirmed: bool, view: Option<&SharedStakeView>) -> Value {
+        let (plan, wallets) = (self.roster.plan(), self.roster.wallets());
+        let members = plan.members().iter().zip(&wallets).enumerate().map(|(position, (member, wallet))| {
+            let part_wei = to_wei(member.part).to_string();
+            json!({ "wallet": checksum_address(wallet), "part_wei": part_wei, "own": self.own == Some(position) })
+        });
+        let of_node = view.iter().flat_map(|view| &view.members).zip(&wallets);
+        let new = of_node
+            .filter_map(|(member, known)| pasted(&member.wallet, self.chain_id()).filter(|it| it != known));
+        json!({
+            "confirmed": is_confirmed,
+            "differs": view.is_some_and(|view| !self.is_shown_by(view)),
+            "safe": checksum_address(&self.safe()),
+            "chain_id": self.chain_id(),
+            "network": network_name(self.chain_id()),
+            "threshold": plan.threshold(),
+            "risk": plan.risk(),
+            "members": Vec::from_iter(members),
+            "wallets_to_confirm": Vec::from_iter(new.map(abbreviated)),
+        })
+    }
+
+    fn is_shown_by(&self, view: &SharedStakeView) -> bool {
+        let plan = self.roster.plan();
+        let own = view.members.iter().position(|member| member.own);
+        view.plan.parse().as_ref() == Ok(plan)
+            && (view.chain_id, view.threshold) == (self.chain_id(), plan.threshold())
+            && pasted(&view.safe, view.chain_id) == Some(self.safe())
+            && view.validator.parse().ok() == Some(self.validator)
+            && view.members.iter().map(|it| it.part).eq(plan.members().iter().map(|it| it.part))
+            && own.zip(self.own).is_none_or(|(of_node, own)| of_node == own)
+    }
+}
+
+pub(super) fn position_in(view: &SharedStakeView, wallet: ExecutionAddress) -> Option<usize> {
+    view.members.iter().position(|member| pasted(&member.wallet, view.chain_id) == Some(wallet))
+}
+
+/// Ends of an address, which are too little to paste.
+pub(super) fn abbreviated(address: ExecutionAddress) -> String {
+    let mut text = checksum_address(&address);
+    text.replace_range(6..38, "…");
+    text
+}

@@ -1,0 +1,143 @@
+//! Checks that the transaction or message of a reply has the purpose of its sheet.
+
+use hearth_api::shared_stake::{PrepareSharedReply, PrepareSharedRequest, SharedAction};
+use hearth_api::wallet::{DEPOSIT_CONTRACT, DataPart, SafeMessage, Transaction};
+use hearth_shared_stake::{CheckedCall, Decoded, NodeId, Proposal, Refusal, SafeTransaction, keccak};
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+use hearth_types::{ContractCall, ExecutionAddress, Root};
+
+use super::copy::PlanCopy;
+use super::purpose::Purpose;
+use crate::call::{Call, public_network};
+use crate::decode::{require, title_on_chain};
+use crate::error::WalletError;
+use crate::message::Message;
+use crate::order::pasted;
+
+const SIGNATURE_BYTES: usize = 65;
+
+/// Leaves only a payload that fits, with the sheet's title and no text of the node. A first reply has none.
+pub(super) fn rewrite(
+    reply: &mut PrepareSharedReply,
+    copy: &PlanCopy,
+    order: &PrepareSharedRequest,
+    purpose: &Purpose,
+) -> Result<(), WalletError> {
+    let is_message = matches!(purpose, Purpose::Trial | Purpose::Sign(_));
+    if is_message {
+        check_hashes(reply, copy)?;
+    } else {
+        (reply.domain_hash, reply.message_hash) = (None, None);
+    }
+
+    let title = title_on_chain(reply.sheet.title.clone(), copy.chain_id());
+    match (order.seen, &mut reply.transaction, &mut reply.message) {
+        (None, None, None) => {}
+        (Some(seen), None, Some(message)) if is_message => {
+            let checked = check_message(message, copy, purpose, seen)?;
+            require(checked.signer == signer(copy, &order.action)?, WalletError::NotOrdered)?;
+            *message = Message { title, ..checked }.to_api();
+        }
+        (Some(_), Some(transaction), None) if !is_message => {
+            *transaction = described(&check_transaction(transaction, copy, &order.action, purpose)?, title);
+        }
+        _ => return Err(WalletError::NotOrdered),
+    }
+    Ok(())
+}
+
+pub(super) fn signer(copy: &PlanCopy, action: &SharedAction) -> Result<ExecutionAddress, WalletError> {
+    match action {
+        SharedAction::Trial { wallet: Some(new) } => {
+            pasted(new, copy.chain_id()).ok_or(WalletError::Field("signer"))
+        }
+        _ => copy.own_wallet(),
+    }
+}
+
+/// A first reply lacks the bytes of a trial or a deposit. So its two hashes must give the digest, and the message of
+/// the second reply must have that digest. Source: EIP-712.
+fn check_hashes(reply: &mut PrepareSharedReply, copy: &PlanCopy) -> Result<(), WalletError> {
+    let domain = SafeTransaction::trial(copy.roster.safe(), NodeId([0; 33])).domain_hash();
+    let message = reply.message_hash.ok_or(WalletError::Field("hash"))?;
+    let digest = keccak(&[b"\x19\x01".as_slice(), domain.as_bytes(), message.as_bytes()].concat());
+    reply.domain_hash = Some(domain);
+    require(reply.hash == Root::new(digest), Refusal::NotOfPlan.into())
+}
+
+fn check_message(
+    message: &SafeMessage,
+    copy: &PlanCopy,
+    purpose: &Purpose,
+    seen: Root,
+) -> Result<Message, WalletError> {
+    let message = Message::for_review(message)?;
+    let fits = match (purpose, copy.roster.check_message(&message.transaction)?) {
+        (Purpose::Trial, Decoded::Trial(_)) => true,
+        (Purpose::Sign(proposal), decoded) => {
+            proposal.nonce == message.transaction.nonce && is_proposed(copy, proposal, &decoded)
+        }
+        _ => false,
+    };
+    require(fits && message.transaction.hash() == seen, WalletError::NotOrdered)?;
+    Ok(message)
+}
+
+fn check_transaction(
+    transaction: &Transaction,
+    copy: &PlanCopy,
+    action: &SharedAction,
+    purpose: &Purpose,
+) -> Result<Call, WalletError> {
+    let call = Call::for_review(transaction)?;
+    let sent =
+        ContractCall { from: call.from, to: call.to, value_wei: call.value_wei, data: call.data.clone() };
+    let fits = match (purpose, copy.roster.check_call(transaction.chain_id, &sent)?) {
+        (&Purpose::Create { reserve }, found) => found == CheckedCall::Create { reserve },
+        (&Purpose::Pay { position, wei }, found) => {
+            found == CheckedCall::Pay { position } && wei == call.value_wei
+        }
+        (Purpose::Execute(proposal), CheckedCall::Execute(decoded)) => {
+            let execution = SafeTransaction::from_execution(copy.roster.safe(), proposal.nonce, &call.data);
+            let (inner, signatures) = execution.ok_or(WalletError::UnknownCall)?;
+            *action == SharedAction::Execute { hash: inner.hash() }
+                && is_proposed(copy, proposal, &decoded)
+                && are_signatures(&signatures)
+        }
+        _ => false,
+    };
+    require(fits, WalletError::NotOrdered)?;
+    Ok(call)
+}
+
+/// With a `v` of 1, the Safe would count the sending of an execution as the sender's approval.
+fn are_signatures(bytes: &[u8]) -> bool {
+    bytes.chunks(SIGNATURE_BYTES).all(|signature| matches!(signature.get(SIGNATURE_BYTES - 1), Some(27 | 28)))
+}
+
+/// Only the node knows the deposit contract of a private chain.
+fn is_proposed(copy: &PlanCopy, proposal: &Proposal, decoded: &Decoded) -> bool {
+    let Decoded::Proposal { action, validator, deposit_contract } = decoded else { return false };
+    let is_private = public_network(copy.chain_id()).is_none();
+    *action == proposal.action
+        && validator.is_none_or(|key| key == copy.validator)
+        && deposit_contract.is_none_or(|contract| is_private || DEPOSIT_CONTRACT.parse() == Ok(contract))
+}
+
+fn described(call: &Call, title: String) -> Transaction {
+    let part = |bytes: &[u8], meaning| DataPart { digits: hex::encode(bytes), meaning };
+    let parts = call.data.split_first_chunk::<4>().map(|(function, arguments)| {
+        vec![part(function, text!("shared.data.function")), part(arguments, text!("shared.data.arguments"))]
+    });
+    Transaction {
+        title,
+        chain_id: call.transaction.chain_id,
+        from: call.from.as_ref().map(checksum_address),
+        from_safe: false,
+        to: checksum_address(&call.to),
+        value_wei: call.value_wei.to_string(),
+        fee_unread: false,
+        parts: parts.unwrap_or_default(),
+    }
+}

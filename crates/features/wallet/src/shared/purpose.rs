@@ -1,0 +1,100 @@
+//! Purpose of a reply, if it fits the app's copy of the plan and the member's request.
+
+use hearth_api::shared_stake::{PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedIntent};
+use hearth_shared_stake::{Action, Proposal, Recipient, Refusal};
+use hearth_types::ContractCall;
+use serde::Deserialize;
+use serde_json::json;
+
+use super::copy::PlanCopy;
+use crate::decode::require;
+use crate::error::WalletError;
+use crate::order::pasted;
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(super) enum Purpose {
+    Trial,
+    Create { reserve: Option<usize> },
+    Pay { position: usize, wei: u128 },
+    Sign(Proposal),
+    Execute(Proposal),
+}
+
+impl Purpose {
+    pub(super) fn of(
+        copy: &PlanCopy,
+        order: &PrepareSharedRequest,
+        reply: &PrepareSharedReply,
+    ) -> Result<Self, WalletError> {
+        Ok(match &order.action {
+            SharedAction::Trial { .. } => Self::Trial,
+            SharedAction::Create { reserve } => Self::Create { reserve: reserve.map(usize::from) },
+            SharedAction::Pay => {
+                let wei = reply.transfers.first().and_then(|transfer| transfer.amount_wei.parse().ok());
+                let wei = wei.ok_or(WalletError::Field("value"))?;
+                let call = ContractCall {
+                    from: Some(copy.own_wallet()?),
+                    to: copy.safe(),
+                    value_wei: wei,
+                    data: Vec::new(),
+                };
+                copy.roster.check_call(copy.chain_id(), &call)?;
+                Self::Pay { position: copy.own.ok_or(Refusal::OwnWalletUnknown)?, wei }
+            }
+            SharedAction::Propose { proposal: intent } => {
+                let (proposal, recipients) = proposal(copy, reply)?;
+                require(is_intended(copy, intent, &proposal.action, &recipients), WalletError::NotOrdered)?;
+                Self::Sign(proposal)
+            }
+            SharedAction::Sign { hash } => {
+                let (proposal, _) = proposal(copy, reply)?;
+                require(reply.hash == *hash, WalletError::NotOrdered)?;
+                if let (&Action::ReplaceWallet { new, .. }, Some(_)) = (&proposal.action, order.seen) {
+                    let told = order.confirmations.wallet.as_ref().and_then(|it| pasted(it, copy.chain_id()));
+                    require(told == Some(new), Refusal::NewWalletUnconfirmed.into())?;
+                }
+                Self::Sign(proposal)
+            }
+            SharedAction::Execute { .. } => Self::Execute(proposal(copy, reply)?.0),
+        })
+    }
+}
+
+fn proposal(copy: &PlanCopy, reply: &PrepareSharedReply) -> Result<(Proposal, Vec<Recipient>), WalletError> {
+    let digits = reply.proposal.as_deref().unwrap_or_default().trim_start_matches("0x");
+    let proposal = Proposal::deserialize(json!(format!("0x{digits}"))).map_err(|_| WalletError::UnknownCall)?;
+    let recipients = copy.roster.check_action(&proposal.action)?;
+    Ok((proposal, recipients))
+}
+
+fn is_intended(copy: &PlanCopy, intent: &SharedIntent, action: &Action, recipients: &[Recipient]) -> bool {
+    let recipient = |position: u8| recipients.iter().find(|it| it.position == usize::from(position));
+    let are_reserved =
+        |positions: &[u8]| positions.iter().all(|at| recipient(*at).is_none_or(|it| it.is_reserve));
+    match (intent, action) {
+        (SharedIntent::Deposit, Action::Deposit { .. })
+        | (SharedIntent::ForceExit, Action::ForceExit { .. })
+        | (SharedIntent::Cancel, Action::Cancel) => true,
+        (SharedIntent::Payout { reserved }, _) => are_reserved(reserved) && follows_parts(copy, action),
+        // Only the chain shows the rest of each amount.
+        (SharedIntent::Refund { assignment, reserved, .. }, Action::Distribute { .. }) => {
+            let gets = |position| recipient(position).map_or(0, |it| it.wei);
+            are_reserved(reserved)
+                && assignment
+                    .iter()
+                    .all(|it| it.amount_wei.parse().is_ok_and(|wei: u128| wei <= gets(it.position)))
+        }
+        (SharedIntent::ReplaceWallet { position, wallet }, Action::ReplaceWallet { old, new, .. }) => {
+            copy.roster.wallet(usize::from(*position)) == Some(*old)
+                && pasted(wallet, copy.chain_id()) == Some(*new)
+        }
+        (SharedIntent::Release { position }, Action::Release { .. }) => recipient(*position).is_some(),
+        _ => false,
+    }
+}
+
+/// Whether an action divides some total by the members' parts.
+pub(super) fn follows_parts(copy: &PlanCopy, action: &Action) -> bool {
+    let Action::Distribute { transfers } = action else { return false };
+    copy.roster.amounts(transfers).is_some_and(|amounts| copy.roster.plan().is_payout(&amounts))
+}

@@ -1,0 +1,180 @@
+//! The purpose of a reply in the app's own words.
+
+use hearth_api::shared_stake::{PrepareSharedReply, SharedAction, SharedIntent, SharedTransfer};
+use hearth_api::sheet::{SheetParty, TransactionSheet, rounded_ether};
+use hearth_shared_stake::{Action, FACTORY, FIRST_DEPOSIT, Recipient, Refusal, Warning, format_eth, to_wei};
+use hearth_text::text;
+use hearth_types::ExecutionAddress;
+use hearth_types::typed::checksum_address;
+
+use super::copy::{PlanCopy, abbreviated};
+use super::payload::signer;
+use super::purpose::{Purpose, follows_parts};
+use crate::error::WalletError;
+
+/// Replaces the sheet and the transfers. Durations, background and further warnings need the chain, so they stay.
+pub(super) fn rewrite(
+    reply: &mut PrepareSharedReply,
+    copy: &PlanCopy,
+    order: &SharedAction,
+    purpose: &Purpose,
+) -> Result<(), WalletError> {
+    let recipients = match *purpose {
+        Purpose::Trial | Purpose::Create { .. } => Vec::new(),
+        Purpose::Pay { position, wei } => vec![Recipient { position, to: copy.safe(), wei, is_reserve: false }],
+        Purpose::Sign(ref proposal) | Purpose::Execute(ref proposal) => {
+            copy.roster.check_action(&proposal.action)?
+        }
+    };
+    let mut own = match purpose {
+        Purpose::Trial => {
+            let (title, effect) = (text!("shared.title.trial"), text!("shared.effect.trial"));
+            TransactionSheet::new(title, effect, wallet(signer(copy, order)?), safe(copy))
+        }
+        Purpose::Create { reserve } => creation(copy, *reserve)?,
+        Purpose::Pay { wei, .. } => payment(copy, *wei)?,
+        Purpose::Sign(proposal) | Purpose::Execute(proposal) => {
+            of_action(copy, order, &proposal.action, &recipients)
+        }
+    };
+    for &Recipient { position, wei, .. } in recipients.iter().filter(|it| it.is_reserve) {
+        own.warnings
+            .extend(copy.roster.wallet(position).map(|wallet| Warning::Reserved { wallet, wei }.to_string()));
+    }
+
+    let TransactionSheet { duration, block_ms, permanent, mut warnings, background, .. } = reply.sheet.clone();
+    warnings.retain(|warning| !own.warnings.contains(warning));
+    own.warnings.append(&mut warnings);
+    reply.sheet =
+        TransactionSheet { duration, block_ms, background, permanent: own.permanent || permanent, ..own };
+    reply.transfers = Vec::from_iter(recipients.iter().map(|recipient| SharedTransfer {
+        position: u8::try_from(recipient.position).unwrap_or(u8::MAX),
+        name: copy.name(recipient.position),
+        to: checksum_address(&recipient.to),
+        amount_wei: recipient.wei.to_string(),
+        reserved: recipient.is_reserve,
+    }));
+    Ok(())
+}
+
+fn creation(copy: &PlanCopy, reserve: Option<usize>) -> Result<TransactionSheet, WalletError> {
+    let (title, effect) = match reserve {
+        None => {
+            (text!("shared.title.create"), text!("shared.effect.create", safe = checksum_address(&copy.safe())))
+        }
+        Some(position) => {
+            copy.roster.wallet(position).ok_or(Refusal::NotMember)?;
+            (text!("shared.title.reserve"), text!("shared.effect.reserve", name = copy.name(position)))
+        }
+    };
+    Ok(TransactionSheet::new(
+        title,
+        effect,
+        SheetParty::wallet(None),
+        party(text!("shared.party.factory"), FACTORY),
+    ))
+}
+
+fn payment(copy: &PlanCopy, wei: u128) -> Result<TransactionSheet, WalletError> {
+    let amount = format_eth(wei);
+    let (title, effect) = (text!("shared.title.pay", amount), text!("shared.effect.pay"));
+    Ok(TransactionSheet {
+        amount: Some(amount),
+        permanent: true,
+        warnings: vec![copy.roster.plan().risk()],
+        ..TransactionSheet::new(title, effect, wallet(copy.own_wallet()?), safe(copy))
+    })
+}
+
+fn of_action(
+    copy: &PlanCopy,
+    order: &SharedAction,
+    action: &Action,
+    recipients: &[Recipient],
+) -> TransactionSheet {
+    let validator =
+        SheetParty { name: text!("sheet.validator", name = copy.validator.abbreviated()), address: None };
+    let sheet = |title, effect, to, amount| TransactionSheet {
+        amount,
+        permanent: true,
+        ..TransactionSheet::new(title, effect, safe(copy), to)
+    };
+    match *action {
+        Action::Deposit { amount } => {
+            let effect = if amount == FIRST_DEPOSIT {
+                text!("shared.effect.first")
+            } else {
+                text!("shared.effect.rest")
+            };
+            let title = text!("shared.title.deposit", amount = rounded_ether(to_wei(amount)));
+            sheet(title, effect, validator, Some(format_eth(to_wei(amount))))
+        }
+        Action::Distribute { .. } => {
+            let wei = recipients.iter().map(|it| it.wei).fold(0, u128::saturating_add);
+            let amount = rounded_ether(wei);
+            let own =
+                format_eth(recipients.iter().find(|it| Some(it.position) == copy.own).map_or(0, |it| it.wei));
+            // Only the chain tells a payout from a refund with the same amounts.
+            let (title, effect) = match order {
+                SharedAction::Propose { proposal: SharedIntent::Payout { .. } } => {
+                    (text!("shared.title.payout", amount), text!("shared.app.effect.byParts", own))
+                }
+                SharedAction::Sign { .. } | SharedAction::Execute { .. } if follows_parts(copy, action) => {
+                    (text!("shared.app.title.send", amount), text!("shared.app.effect.byParts", own))
+                }
+                _ => (text!("shared.title.refund", amount), text!("shared.app.effect.refund", own)),
+            };
+            sheet(
+                title,
+                effect,
+                SheetParty { name: text!("shared.party.members"), address: None },
+                Some(format_eth(wei)),
+            )
+        }
+        Action::ForceExit { fee_wei } => {
+            let effect = text!("shared.effect.exit", fee = format_eth(fee_wei));
+            let amount = Some(text!("sheet.wholeBalance"));
+            TransactionSheet {
+                from: validator,
+                ..sheet(text!("shared.title.exit"), effect, safe(copy), amount)
+            }
+        }
+        Action::ReplaceWallet { old, new, .. } => {
+            let name = copy.roster.position(old).map(|position| copy.name(position)).unwrap_or_default();
+            let from = party(text!("shared.party.old"), old);
+            let to = SheetParty { name: text!("shared.party.new"), address: Some(abbreviated(new)) };
+            TransactionSheet::new(text!("shared.title.replace"), text!("shared.effect.replace", name), from, to)
+        }
+        Action::Release { reserve, transfer } => {
+            let amount = format_eth(transfer.wei);
+            let to = party(recipients.iter().map(|it| copy.name(it.position)).collect(), transfer.to);
+            TransactionSheet {
+                from: party(text!("shared.party.reserve"), reserve),
+                ..sheet(
+                    text!("shared.title.release", amount = rounded_ether(transfer.wei)),
+                    text!("shared.effect.release"),
+                    to,
+                    Some(amount),
+                )
+            }
+        }
+        Action::Cancel => TransactionSheet::new(
+            text!("shared.title.cancel"),
+            text!("shared.effect.cancel"),
+            safe(copy),
+            safe(copy),
+        ),
+    }
+}
+
+fn party(name: String, address: ExecutionAddress) -> SheetParty {
+    SheetParty { name, address: Some(checksum_address(&address)) }
+}
+
+fn safe(copy: &PlanCopy) -> SheetParty {
+    party(text!("shared.party.safe"), copy.safe())
+}
+
+fn wallet(address: ExecutionAddress) -> SheetParty {
+    SheetParty::wallet(Some(checksum_address(&address)))
+}

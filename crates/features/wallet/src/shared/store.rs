@@ -1,0 +1,32 @@
+//! File with the plans that the member has confirmed on this computer.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+use std::sync::Mutex;
+
+use hearth_api::error::{ErrorCode, UiError};
+use hearth_files::write::{parent, replace_private};
+use hearth_types::ClusterId;
+use serde_json::json;
+
+use super::copy::PlanCopy;
+
+/// A missing or damaged file has no plan, so the member confirms again.
+pub(super) fn read(file: &Path) -> BTreeMap<ClusterId, PlanCopy> {
+    fs::read(file).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default()
+}
+
+/// Also replaces the copies of this plan under earlier ids of its cluster, which would keep a replaced wallet.
+pub(super) fn write(file: &Path, cluster: ClusterId, copy: PlanCopy) -> Result<(), UiError> {
+    static ONE_WRITER: Mutex<()> = Mutex::new(());
+    let _turn = ONE_WRITER.lock();
+    let mut copies = read(file);
+    for earlier in copies.values_mut().filter(|it| it.roster.plan() == copy.roster.plan()) {
+        earlier.clone_from(&copy);
+    }
+    copies.insert(cluster, copy);
+    let content = format!("{:#}\n", json!(copies));
+    let written = fs::create_dir_all(parent(file)).and_then(|()| replace_private(file, content.as_bytes()));
+    written.map_err(|error| UiError::because(ErrorCode::Unwritable, error))
+}
