@@ -1,6 +1,6 @@
-//! Hearth next to the programs of others: Lodestar, Geth and Prysm, Charon, and the programs of SSV Network.
+//! Hearth next to the programs of others: Lodestar, Anvil and Safe, Geth and Prysm, Charon, and the programs of SSV Network.
 //!
-//! The tests install Lodestar. The other programs are named by variables, which `tests/README.md` lists.
+//! The tests install Lodestar, Anvil and Safe. The other programs are named by variables, which `tests/README.md` lists.
 
 #![allow(
     clippy::indexing_slicing,
@@ -10,5 +10,6 @@
 )]
 
 mod devnet;
+mod evm;
 mod interop;
 mod realchain;

@@ -15,7 +15,7 @@ mod genesis;
 mod guards;
 #[cfg(target_os = "linux")]
 mod homes;
-mod http;
+pub(crate) mod http;
 mod life;
 mod link;
 mod managed;
@@ -26,6 +26,7 @@ mod renewal;
 mod restart;
 mod reth;
 mod safe;
+mod shared;
 mod stake;
 mod stalled;
 mod unjustified;

@@ -42,10 +42,12 @@ enum Part {
     Guards,
     /// Hearth runs Reth for one operator. The folder also needs the program reth.
     Reth,
-    /// The owner's wallet changes the stake. HEARTH_SAFE_CONTRACTS adds a Safe: see tests/README.md.
+    /// The owner's wallet changes the stake, also through a Safe.
     Stake,
     /// Validators of Prysm's client move into a cluster, in the window. Then the owner forces the exit.
     Moving,
+    /// Four friends share a stake, from the plan to the last payout.
+    Shared,
 }
 
 impl Part {
@@ -62,6 +64,7 @@ impl Part {
             Self::Reth => "reth::",
             Self::Stake => "stake::",
             Self::Moving => "moving::",
+            Self::Shared => "shared::",
         }
     }
 }
@@ -96,7 +99,7 @@ pub(crate) fn run(Arguments { programs, part }: &Arguments) -> Result<()> {
             parts.retain(|part| *part != optional);
         }
     }
-    let mut runner = Runner::new(3 + parts.len());
+    let mut runner = Runner::new(4 + parts.len());
     runner.step(
         "Building hearth as it is released",
         cargo(["build", "--release", "--workspace", "--bin", "hearth"]),
@@ -105,6 +108,9 @@ pub(crate) fn run(Arguments { programs, part }: &Arguments) -> Result<()> {
     let mut screens = Command::new("sh");
     screens.args(["-c", "npm ci && npm run build:test"]).current_dir(steps::root().join("ui"));
     runner.step("Building the screens", screens)?;
+    let mut safe = Command::new("npm");
+    safe.arg("ci").current_dir(steps::root().join("tests/external/evm"));
+    runner.step("Downloading the contracts of Safe", safe)?;
     for part in parts {
         let mut test = external_tests("test");
         test.args(["--offline", "--", "--ignored", "--nocapture"]);

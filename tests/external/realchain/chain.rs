@@ -46,6 +46,14 @@ impl Beginning {
     pub(crate) const GENESIS: Self = Self { slot: 0, first_proposal: 8 };
 }
 
+/// Rules and contracts of a chain.
+#[derive(Clone, Copy, PartialEq)]
+enum Kind {
+    Usual,
+    /// An epoch has 8 slots, and the fork is Electra, because Prysm's state of Fulu needs 32. It has Safe's contracts.
+    Quick,
+}
+
 pub(crate) struct Chain {
     /// Running programs by name: `validator`, and `geth` and `beacon` with the number of their pair.
     running: BTreeMap<String, Running>,
@@ -65,12 +73,13 @@ pub(crate) fn now_ms() -> u64 {
         .expect("few")
 }
 
-fn configuration(genesis_time: u64, seconds: u64) -> String {
+fn configuration(genesis_time: u64, seconds: u64, kind: Kind) -> String {
     let forks = (1..).zip(["ALTAIR", "BELLATRIX", "CAPELLA", "DENEB", "ELECTRA", "FULU", "GLOAS"]);
     let fork = |(number, name): (u8, &str)| {
-        let epoch = if name == "GLOAS" { u64::MAX } else { 0 };
+        let epoch = if name == "GLOAS" || (name, kind) == ("FULU", Kind::Quick) { u64::MAX } else { 0 };
         format!("{name}_FORK_VERSION: 0x0{number}{}\n{name}_FORK_EPOCH: {epoch}\n", &GENESIS_FORK_VERSION[4..])
     };
+    let preset = if kind == Kind::Quick { "SLOTS_PER_EPOCH: 8\nMAX_SEED_LOOKAHEAD: 1\n" } else { "" };
     // Short waits for exits and withdrawals, and enough churn for consolidations. Lighthouse has no defaults for
     // the six values before the fork versions, which are those of Mainnet.
     format!(
@@ -82,7 +91,7 @@ fn configuration(genesis_time: u64, seconds: u64) -> String {
          MIN_PER_EPOCH_CHURN_LIMIT_ELECTRA: 512000000000\nMAX_PER_EPOCH_ACTIVATION_EXIT_CHURN_LIMIT: 256000000000\n\
          INACTIVITY_SCORE_BIAS: 4\nINACTIVITY_SCORE_RECOVERY_RATE: 16\nEJECTION_BALANCE: 16000000000\n\
          MIN_PER_EPOCH_CHURN_LIMIT: 4\nCHURN_LIMIT_QUOTIENT: 65536\nPROPOSER_SCORE_BOOST: 40\n\
-         GENESIS_FORK_VERSION: {GENESIS_FORK_VERSION}\n{}",
+         GENESIS_FORK_VERSION: {GENESIS_FORK_VERSION}\n{preset}{}",
         forks.map(fork).collect::<String>()
     )
 }
@@ -111,6 +120,23 @@ impl Chain {
         pairs: u16,
         fillers: Fillers,
     ) -> Self {
+        Self::launch(Kind::Usual, beginning, folder, ours, seconds, pairs, fillers)
+    }
+
+    /// Starts a chain with epochs of 24 s, on which a validator's whole life takes minutes. [`SLOTS`] does not apply.
+    pub(crate) fn start_quick(folder: &Path) -> Self {
+        Self::launch(Kind::Quick, Beginning::GENESIS, folder, &[], 3, 1, Fillers::NoSyncCommittee)
+    }
+
+    fn launch(
+        kind: Kind,
+        beginning: Beginning,
+        folder: &Path,
+        ours: &[ValidatorPubkey],
+        seconds: u64,
+        pairs: u16,
+        fillers: Fillers,
+    ) -> Self {
         let programs =
             std::env::var_os("HEARTH_CHAIN_PROGRAMS").expect("`cargo xtask realchain` sets it").into();
         let genesis_time = now_ms() / 1_000 + SECONDS_TO_BEGINNING - beginning.slot * seconds;
@@ -124,15 +150,19 @@ impl Chain {
         };
         let write =
             |name: &str, text: String| std::fs::write(folder.join(name), text).expect("the folder is ours");
-        write("config.yaml", configuration(genesis_time, seconds));
+        write("config.yaml", configuration(genesis_time, seconds, kind));
         write("jwt.hex", hex::encode(rand::random::<[u8; 32]>()));
+        let fork = if kind == Kind::Quick { "electra" } else { "fulu" };
         let generate = format!(
-            "prysmctl testnet generate-genesis --fork fulu --genesis-time {genesis_time} --chain-config-file config.yaml \
+            "prysmctl testnet generate-genesis --fork {fork} --genesis-time {genesis_time} --chain-config-file config.yaml \
              --output-ssz genesis.ssz --geth-genesis-json-out genesis.json --num-validators {}",
             FILLERS + ours.len() + 1
         );
         chain.output(&generate);
         genesis::complete_execution(&folder.join("genesis.json"), &chain.output("geth --dev dumpgenesis"));
+        if kind == Kind::Quick {
+            genesis::add_safe(&folder.join("genesis.json"));
+        }
         chain.output(&format!("{generate} --geth-genesis-json-in genesis.json"));
         genesis::complete_beacon(&folder.join("genesis.ssz"), ours, fillers, beginning.first_proposal);
         for pair in 0..pairs {

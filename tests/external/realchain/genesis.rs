@@ -5,10 +5,11 @@ use std::path::Path;
 use hearth_types::{ExecutionAddress, ValidatorPubkey};
 use serde_json::{Value, json};
 
+use crate::evm::packages::Packages;
 use crate::realchain::chain::{CHAIN_ID, FILLERS};
 use crate::realchain::wallet::ACCOUNT;
 
-// Positions in a state of Fulu in SSZ, with the mainnet preset.
+// Positions in a state of Electra or Fulu in SSZ, with the mainnet preset.
 const FIRST_OFFSET: usize = 8 + 32 + 8 + 16 + 112 + 2 * 8_192 * 32;
 const VALIDATORS_OFFSET: usize = FIRST_OFFSET + 4 + 72 + 4 + 8;
 const SYNC_COMMITTEES: usize = VALIDATORS_OFFSET + 8 + 65_536 * 32 + 8_192 * 8 + 8 + 1 + 3 * 40 + 4;
@@ -47,6 +48,15 @@ pub(crate) fn complete_execution(path: &Path, development: &[u8]) {
     genesis["baseFeePerGas"] = "0x3b9aca00".into();
     for name in ["difficulty", "excessBlobGas", "blobGasUsed"] {
         genesis[name] = "0x0".into();
+    }
+    std::fs::write(path, genesis.to_string()).expect("the folder is ours");
+}
+
+/// Puts the contracts of Safe at their canonical addresses.
+pub(crate) fn add_safe(path: &Path) {
+    let mut genesis: Value = serde_json::from_slice(&std::fs::read(path).expect("it was made")).expect("JSON");
+    for (address, code) in Packages::install().expect("`cargo xtask realchain` installs them").contracts() {
+        genesis["alloc"][&address[2..]] = json!({ "balance": "0x0", "nonce": "0x1", "code": code });
     }
     std::fs::write(path, genesis.to_string()).expect("the folder is ours");
 }

@@ -34,6 +34,13 @@ pub(crate) fn number(value: &Value) -> u64 {
     value.as_str().and_then(|text| text.parse().ok()).unwrap_or_else(|| panic!("{value} is no number"))
 }
 
+/// Number in a hexadecimal text.
+#[track_caller]
+pub(crate) fn quantity(value: &Value) -> u128 {
+    let digits = value.as_str().and_then(|text| text.strip_prefix("0x"));
+    digits.and_then(|it| u128::from_str_radix(it, 16).ok()).unwrap_or_else(|| panic!("{value} is no quantity"))
+}
+
 /// Bytes in a hexadecimal text.
 #[track_caller]
 pub(crate) fn bytes(value: &Value) -> Vec<u8> {

@@ -144,7 +144,8 @@ async fn split(life: &mut Life, owner: &mut Owner) {
         let at = Some(address(operator));
         let seat =
             OwnSeat { nickname: format!("Friend {operator}"), listen: at.clone(), address: at, relay: None };
-        life.window(operator).await.take_seat(TakeSeatRequest { link, seat }).await.expect("the seat is free");
+        let request = TakeSeatRequest { link, wallet: None, seat };
+        life.window(operator).await.take_seat(request).await.expect("the seat is free");
     }
     all_reach(life, FormingStage::Agreeing).await;
     owner.does(&[&["see", "The organizer has their full keys"]]);

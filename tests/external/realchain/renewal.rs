@@ -20,7 +20,7 @@ pub(crate) async fn renew(life: &mut Life) -> u64 {
     let planned =
         life.window(0).await.plan_change(change).await.expect("a plan").forming.expect("it is prepared");
     for (operator, link) in (1..).zip(planned.seats.into_iter().filter_map(|seat| seat.link)) {
-        let request = TakeSeatRequest { link, seat: seat(operator) };
+        let request = TakeSeatRequest { link, wallet: None, seat: seat(operator) };
         life.window(operator).await.take_seat(request).await.expect("the seat is free");
     }
     let last = life.chain.slot() + SLOTS;

@@ -1,13 +1,11 @@
 //! A real Safe, of which the test account is the only owner.
-//!
-//! `HEARTH_SAFE_CONTRACTS` names a folder with `Safe.json` and `SafeProxy.json`, from `build/artifacts` of the npm
-//! package `@safe-global/safe-contracts` 1.4.1.
 
 use std::path::Path;
 
 use hearth_crypto::k1::keccak256;
 use serde_json::Value;
 
+use crate::evm::packages::Packages;
 use crate::realchain::http::{bytes, items};
 use crate::realchain::wallet::{ACCOUNT, transact};
 
@@ -40,21 +38,21 @@ fn call(safe: &str, wei: u128, function: &str, values: &[Vec<u8>]) {
     succeed(Some(safe), wei, &[&keccak256(function.as_bytes())[..4], &values.concat()].concat());
 }
 
-/// Deploys a Safe, and returns its address in lower case. `None`: no folder with its contracts is named.
+/// Deploys a Safe, and returns its address in lower case.
 ///
 /// The first of its three transactions needs more than five million gas.
-pub(crate) fn deploy() -> Option<String> {
-    let folder = std::env::var_os("HEARTH_SAFE_CONTRACTS")?;
-    let create = |file: &str, values: Vec<u8>| {
-        let code = bytes(&read(&Path::new(&folder).join(file))["bytecode"]);
+pub(crate) fn deploy() -> String {
+    let packages = Packages::install().expect("`cargo xtask realchain` installs them");
+    let create = |contract: &str, values: Vec<u8>| {
+        let code = bytes(&packages.artifact(contract)["bytecode"]);
         succeed(None, 0, &[code, values].concat())["contractAddress"].as_str().expect("an address").to_owned()
     };
-    let safe = create("SafeProxy.json", address(&create("Safe.json", Vec::new())));
+    let safe = create("proxies/SafeProxy", address(&create("Safe", Vec::new())));
     // Position of the owners, threshold, no further call and its position, no fallback handler, no payment.
     let head = [256, 1, 0, 320, 0, 0, 0, 0].map(word).concat();
     let setup = "setup(address[],uint256,address,bytes,address,address,uint256,address)";
     call(&safe, 0, setup, &[head, word(1), address(ACCOUNT), sized(&[])]);
-    Some(safe)
+    safe
 }
 
 /// Lets the Safe send the transactions of a file for its Transaction Builder. The owner supplies their value.

@@ -15,7 +15,7 @@ use crate::realchain::{browser, deposit, safe, wallet};
 const TARGET: usize = FILLERS;
 const FORCED_OUT: usize = FILLERS + 1;
 const STOLEN: usize = FILLERS + 2;
-/// Validators of Prysm's client. The second one belongs to a Safe, or else to an unknown account.
+/// Validators of Prysm's client. The second one belongs to a Safe.
 const SOLO: usize = 3;
 const FOREIGN: usize = FILLERS - 1;
 /// It has no withdrawal address, and is never active.
@@ -166,14 +166,13 @@ async fn withdrawal(life: &mut Life) {
     refuses(life, "deposit", "");
 }
 
-async fn theft(life: &mut Life, has_safe: bool) {
+async fn theft(life: &mut Life) {
     let alert = unannounced(life).await;
     life.row("announced requests raise no alert at another operator", alert.is_none(), &alert);
-    let line = if has_safe { format!("move {STOLEN} {FOREIGN}") } else { format!("compound {STOLEN}") };
-    Request::of(&line).send();
+    Request::of(&format!("move {STOLEN} {FOREIGN}")).send();
     life.expect("an unannounced one does", life.chain.slot() + 2 * SLOTS, async |life| {
         let alert = unannounced(life).await;
-        (alert.as_ref().is_some_and(|(severity, _)| (*severity == Severity::Critical) == has_safe), alert)
+        (alert.as_ref().is_some_and(|(severity, _)| *severity == Severity::Critical), alert)
     })
     .await;
 }
@@ -203,32 +202,27 @@ async fn ends(life: &mut Life) {
 #[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
 async fn stake_by_the_wallet() {
     // The genesis needs the address of the Safe. The same transactions give it on every chain.
-    let address = std::env::var_os("HEARTH_SAFE_CONTRACTS").and_then(|_| {
+    let address = {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let _chain = Chain::start(folder.path(), &[], 3, 1);
         safe::deploy()
-    });
-    let foreign = address.clone().unwrap_or_else(|| format!("0x{:040x}", 0xbad));
+    };
     let folder = create(4);
-    let fillers = Fillers::LastPaysTo(foreign.parse().expect("an address"));
+    let fillers = Fillers::LastPaysTo(address.parse().expect("an address"));
     let chain = Chain::start_with(folder.path(), &pubkeys(folder.path())[..3], 3, 1, fillers);
     let url = format!("http://127.0.0.1:{BEACON}");
     let mut commands = node_commands(folder.path(), OPERATORS, |_| &url);
     commands[0].args(["--execution-client-rpc-endpoint", &format!("http://127.0.0.1:{EXECUTION}")]);
     let mut life = Life::with(folder, chain, commands);
-    let deployed = address.as_ref().and_then(|_| safe::deploy());
-    assert_eq!(deployed, address);
+    assert_eq!(safe::deploy(), address);
     life.until_slot(4).await;
 
     first_epoch(&mut life).await;
-    match &address {
-        Some(address) => with_safe(&mut life, address).await,
-        None => println!("| | the Safe | skipped | HEARTH_SAFE_CONTRACTS is not set |"),
-    }
+    with_safe(&mut life, &address).await;
     life.until_slot(SLOTS + 1).await;
     consolidation(&mut life).await;
     withdrawal(&mut life).await;
-    theft(&mut life, address.is_some()).await;
+    theft(&mut life).await;
     life.nodes[1..].iter_mut().for_each(|node| node.terminate());
     sign(&mut life, &format!("force-exit {FORCED_OUT}"), &format!("Exit validator {FORCED_OUT}")).await;
     ends(&mut life).await;

@@ -52,7 +52,7 @@ fn send(to: &str, wei: u128, data: &[u8], blobs: usize) -> Value {
     send_as(&key, next_nonce(&key), to, wei, data, blobs)
 }
 
-fn account_key(number: u8) -> NodeKey {
+pub(crate) fn account_key(number: u8) -> NodeKey {
     NodeKey::from_hex(&format!("{number:064x}")).expect("a key")
 }
 
@@ -91,6 +91,11 @@ fn pay(to: &str, wei: u128, data: &[u8]) {
 /// Sends a transaction, and returns its receipt. Without a receiver, it creates a contract.
 pub(crate) fn transact(to: Option<&str>, wei: u128, data: &[u8]) -> Value {
     receipt_of(&send(to.unwrap_or("0x"), wei, data, 0))
+}
+
+/// The same from another account.
+pub(crate) fn transact_as(key: &NodeKey, to: &str, wei: u128, data: &[u8]) -> Value {
+    receipt_of(&send_as(key, next_nonce(key), to, wei, data, 0))
 }
 
 /// Creates a contract and calls it, without waiting for a block in between. Returns the receipt of the last call.

@@ -18,7 +18,7 @@ pub(crate) enum Part {
     Everyday,
     /// Real nodes and connections: commands, faults, home routers, and the files of earlier versions.
     Processes,
-    /// Clusters on the chain of a real consensus client.
+    /// Clusters on the chain of a real consensus client, and the rules of a shared stake on a real EVM.
     Lodestar,
     /// The screens in a browser, and the desktop app.
     Window,
@@ -92,6 +92,7 @@ const TABLE: &[Row] = &[
     everyday("hearth-slashing", 30),
     everyday("hearth-obol", 30),
     everyday("hearth-ssv", 20),
+    everyday("hearth-shared-stake", 10),
     everyday("hearth-dkg", 10),
     everyday("hearth-crypto", 10),
     everyday("hearth-qbft", 5),
@@ -103,6 +104,7 @@ const TABLE: &[Row] = &[
     everyday("hearth-types", 1),
     everyday("hearth-files", 1),
     //
+    row(EXTERNAL, "evm::", Part::Lodestar, Load::LIGHT, 20),
     row(EXTERNAL, "devnet::", Part::Lodestar, Load::PUNCTUAL, 300),
     row(
         WAITING,
@@ -135,6 +137,7 @@ const TABLE: &[Row] = &[
     processes(WAITING, "deposit::rest_is_due", Load::LIGHT, 50),
     processes(WAITING, "power::three_operators", Load::LIGHT, 50),
     processes(WAITING, "rehearsal::committee::", Load::LIGHT, 100),
+    processes(WAITING, "rehearsal::shared_stake::", Load::LIGHT, 150),
     processes(WAITING, "", Load::CLUSTER, 50),
     processes(PROCESSES, "end_to_end::cluster_of_a_key_ceremony", Load::BUSY, 30),
     processes(PROCESSES, "end_to_end::cluster_stops_without_two", Load::BUSY, 30),

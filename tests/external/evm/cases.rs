@@ -1,0 +1,220 @@
+//! Cases that hold on a real EVM and on the model. Each begins after the key ceremony.
+
+use hearth_shared_stake::{
+    Change, Contract, ETH, FACTORY, Life, MULTI_SEND, NodeId, Refusal, Request, SafeId, SafeTransaction, Scope,
+    Stake,
+};
+use hearth_sim::requests::WITHDRAWAL_CONTRACT;
+use hearth_types::{ContractCall, Gwei};
+
+use super::members::{Members, NEW_WALLET, PAYOUT, SAVINGS, STRANGER, deposited, signature, wallet};
+
+pub(super) const ALL: [fn(&mut Members); 12] = [
+    whole_life_leaves_three_wei,
+    payment_needs_the_safe_and_all_trials,
+    absent_factory_is_refused_although_its_call_succeeds,
+    absent_batch_is_refused_because_it_would_only_use_the_nonce,
+    direct_first_deposit_opens_only_a_refund,
+    excess_returns_before_the_deposit_and_all_bear_a_lost_one,
+    payment_before_the_creation_is_of_unknown_origin,
+    reserve_keeps_the_part_of_a_wallet_that_rejects_ether,
+    new_wallet_gets_the_part_and_the_reserve_of_the_old_one,
+    module_blocks_all_but_the_exit,
+    one_of_competing_proposals_runs_once,
+    safe_needs_sorted_signatures_of_three_owners_for_its_chain,
+];
+
+/// Balance of a member after the payment.
+const REST: u128 = SAVINGS - 8 * ETH;
+const EXIT: Request = Request::ForceExit { fee_wei: 1 };
+// Source: safe-smart-account 1.4.1, docs/error_codes.md.
+const CALL_FAILED: &str = "GS013";
+const TOO_FEW_SIGNATURES: &str = "GS020";
+const INVALID_OWNER: &str = "GS026";
+
+const fn refund(scope: Scope) -> Request {
+    Request::Refund { scope, assignment: Vec::new(), reserved: Vec::new() }
+}
+
+fn whole_life_leaves_three_wei(members: &mut Members) {
+    members.earn(4 * ETH);
+    assert_eq!((members.balances(), members.reading().safe.balance), ([REST; 4], 4 * ETH));
+    members.decide(&PAYOUT);
+    assert_eq!(members.balances(), [REST + ETH; 4]);
+
+    // The Safe is empty, so the executor brings the fee.
+    members.decide(&EXIT);
+    assert_eq!([wallet(STRANGER), WITHDRAWAL_CONTRACT].map(|it| members.chain.balance(it)), [SAVINGS - 1, 1]);
+    members.stake = Stake::Complete { balance: Gwei::new(0), life: Life::Exited };
+    members.receive(32 * ETH + 7);
+    members.decide(&PAYOUT);
+    assert_eq!((members.balances(), members.reading().safe.balance), ([SAVINGS + ETH + 1; 4], 3));
+    for account in members.rules(1).accounts().members {
+        assert_eq!((account.paid_out, account.earned), (Some(9 * ETH + 1), Some(ETH as i128 + 1)));
+    }
+}
+
+fn payment_needs_the_safe_and_all_trials(members: &mut Members) {
+    (0..3).for_each(|member| members.prove(member, member));
+    assert_eq!(members.pay(0), Err(Refusal::NotCreated));
+    members.create(None);
+    assert!(members.send(&members.plan.setup().creation()).is_err());
+    assert_eq!(members.pay(0), Err(Refusal::TrialsMissing { count: 1 }));
+    members.prove(3, 3);
+    (0..4).for_each(|member| assert_eq!(members.pay(member), Ok(())));
+    members.read();
+    assert_eq!(members.refusal(&Request::Deposit), Refusal::PaymentNotFinal);
+}
+
+fn absent_factory_is_refused_although_its_call_succeeds(members: &mut Members) {
+    members.chain.remove_contract(FACTORY);
+    assert_eq!(members.send(&members.plan.setup().creation()), Ok(()));
+    members.read();
+    assert_eq!(members.reading().safe.contract, None);
+    assert_eq!(members.rules(0).create(None), Err(Refusal::Contract(Contract::Factory)));
+}
+
+fn absent_batch_is_refused_because_it_would_only_use_the_nonce(members: &mut Members) {
+    members.collect(3);
+    let call = members.agree(&refund(Scope::All));
+    members.chain.remove_contract(MULTI_SEND);
+    members.read();
+    assert_eq!(members.pay(3), Err(Refusal::Contract(Contract::MultiSend)));
+    assert_eq!(members.refusal(&refund(Scope::All)), Refusal::Contract(Contract::MultiSend));
+
+    assert_eq!(members.send(&call), Ok(()));
+    members.read();
+    assert_eq!((members.reading().nonce(), members.reading().safe.balance), (1, 24 * ETH));
+}
+
+fn direct_first_deposit_opens_only_a_refund(members: &mut Members) {
+    members.collect(3);
+    members.stake = deposited(1);
+    members.read();
+    assert_eq!(members.refusal(&PAYOUT), Refusal::StakeIncomplete);
+    assert_eq!(members.refusal(&Request::Deposit), Refusal::NotFunded { wei: 7 * ETH });
+    members.decide(&refund(Scope::All));
+    assert_eq!(members.balances(), [SAVINGS; 4]);
+}
+
+fn excess_returns_before_the_deposit_and_all_bear_a_lost_one(members: &mut Members) {
+    members.collect(4);
+    members.transfer(2, 8 * ETH);
+    members.settle();
+    assert_eq!(members.refusal(&Request::Deposit), Refusal::Overpaid { wallet: wallet(2), wei: 8 * ETH });
+    members.decide(&refund(Scope::Excess));
+    assert_eq!(members.balances(), [REST; 4]);
+
+    members.decide(&Request::Deposit);
+    members.stake = Stake::Elsewhere;
+    members.read();
+    assert_eq!(members.refusal(&Request::Deposit), Refusal::StakeElsewhere);
+    members.decide(&refund(Scope::All));
+    assert_eq!(members.balances(), [SAVINGS - ETH / 4; 4]);
+}
+
+fn payment_before_the_creation_is_of_unknown_origin(members: &mut Members) {
+    members.transfer(3, 8 * ETH);
+    members.collect(3);
+    let accounts = members.rules(0).accounts();
+    assert_eq!((accounts.unknown_origin, accounts.members[3].paid), (8 * ETH, None));
+    members.decide(&Request::Refund {
+        scope: Scope::All,
+        assignment: vec![(3, 8 * ETH)],
+        reserved: Vec::new(),
+    });
+    assert_eq!(members.balances(), [SAVINGS; 4]);
+}
+
+fn reserve_keeps_the_part_of_a_wallet_that_rejects_ether(members: &mut Members) {
+    let (past_it, release) = (Request::Payout { reserved: vec![2] }, Request::Release { position: 2 });
+    members.earn(4 * ETH);
+    members.chain.reject_ether(wallet(2), true);
+    let call = members.agree(&PAYOUT);
+    members.assert_reverts(&call, CALL_FAILED);
+
+    // The reserve receives before and after its creation. The delegated wallet is among the signers.
+    members.decide(&past_it);
+    assert_eq!(members.refusal(&release), Refusal::ReserveNotCreated);
+    members.create(Some(2));
+    members.receive(4 * ETH);
+    members.decide(&past_it);
+    assert_eq!(members.balances(), [REST + 2 * ETH, REST + 2 * ETH, REST, REST + 2 * ETH]);
+    assert_eq!(members.rules(0).accounts().members[2].in_reserve, 2 * ETH);
+
+    let call = members.agree(&release);
+    members.assert_reverts(&call, CALL_FAILED);
+    members.chain.reject_ether(wallet(2), false);
+    let SafeTransaction { to, data, .. } = transaction_in(members, &call);
+    let without_the_safe = ContractCall { from: Some(wallet(2)), to, value_wei: 0, data };
+    assert!(members.send(&without_the_safe).is_err());
+    assert_eq!(members.send(&call), Ok(()));
+    assert_eq!(members.balances(), [REST + 2 * ETH; 4]);
+}
+
+/// The new wallet sorts last, so positions and signatures have different orders.
+fn new_wallet_gets_the_part_and_the_reserve_of_the_old_one(members: &mut Members) {
+    members.earn(4 * ETH);
+    members.decide(&Request::Payout { reserved: vec![2] });
+    members.prove(2, NEW_WALLET);
+    members.decide(&Request::ReplaceWallet { position: 2, new: wallet(NEW_WALLET) });
+    members.receive(8 * ETH);
+    assert_eq!(members.refusal(&PAYOUT), Refusal::WalletUnconfirmed { old: wallet(2) });
+    assert_eq!(members.rules(0).change(), None);
+
+    members.confirm_new_wallet();
+    members.decide(&PAYOUT);
+    members.create(Some(2));
+    members.decide(&Request::Release { position: 2 });
+    assert_eq!(members.balances(), [REST + 3 * ETH, REST + 3 * ETH, REST, REST + 3 * ETH]);
+    assert_eq!(members.chain.balance(wallet(NEW_WALLET)), SAVINGS + 3 * ETH);
+}
+
+fn module_blocks_all_but_the_exit(members: &mut Members) {
+    members.earn(ETH);
+    members.chain.enable_module(members.plan.safe(), wallet(STRANGER));
+    members.read();
+    assert_eq!(members.refusal(&PAYOUT), Refusal::Changed(Change::Module));
+    members.decide(&EXIT);
+}
+
+fn one_of_competing_proposals_runs_once(members: &mut Members) {
+    members.collect(4);
+    let [deposit, cancel] = [Request::Deposit, Request::Cancel].map(|request| members.agree(&request));
+    assert_eq!(members.rules(1).proposals().len(), 2);
+    assert_eq!(members.send(&cancel), Ok(()));
+    members.read();
+    assert_eq!(members.refusal(&Request::Deposit), Refusal::ExecutionNotFinal);
+
+    members.assert_reverts(&deposit, INVALID_OWNER);
+    members.assert_reverts(&cancel, INVALID_OWNER);
+    members.settle();
+    (0..4).for_each(|member| assert_eq!(members.rules(member).proposals(), []));
+    assert_eq!((members.reading().nonce(), members.reading().safe.balance), (1, 32 * ETH));
+}
+
+fn safe_needs_sorted_signatures_of_three_owners_for_its_chain(members: &mut Members) {
+    members.collect(4);
+    let call = members.agree(&refund(Scope::All));
+    let own = transaction_in(members, &call);
+    let of_mainnet = SafeTransaction { safe: SafeId { chain_id: 1, ..own.safe }, ..own.clone() };
+    let trial = SafeTransaction::trial(own.safe, NodeId([1; 33]));
+    let signed = |transaction: &SafeTransaction, holders: &[usize]| {
+        let signatures =
+            Vec::from_iter(holders.iter().flat_map(|it| *signature(*it, transaction.hash()).as_bytes()));
+        ContractCall { data: transaction.execution_data(&signatures), ..call.clone() }
+    };
+    members.assert_reverts(&signed(&own, &[0, 1]), TOO_FEW_SIGNATURES);
+    for holders in [[1, 0, 2], [0, 1, 1], [0, 1, STRANGER]] {
+        members.assert_reverts(&signed(&own, &holders), INVALID_OWNER);
+    }
+    for other in [of_mainnet, trial] {
+        members.assert_reverts(&signed(&other, &[0, 1, 2]), INVALID_OWNER);
+    }
+    assert_eq!(members.send(&signed(&own, &[0, 1, 2])), Ok(()));
+}
+
+fn transaction_in(members: &Members, call: &ContractCall) -> SafeTransaction {
+    let safe = SafeId { chain_id: members.chain.id(), address: members.plan.safe() };
+    SafeTransaction::from_execution(safe, members.reading().nonce(), &call.data).expect("an execution").0
+}
