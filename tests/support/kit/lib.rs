@@ -226,6 +226,7 @@ pub fn cluster_view() -> ClusterView {
         is_committee: false,
         for_customers: false,
         asks_disclosure: false,
+        shared: None,
         budget: None,
         deposit: Default::default(),
         next_duty: None,

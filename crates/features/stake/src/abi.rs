@@ -10,11 +10,15 @@ sol! {
     function deposit(bytes pubkey, bytes withdrawal_credentials, bytes signature, bytes32 deposit_data_root);
 }
 
-// Source: safe-smart-account, `OwnerManager.sol` and `ModuleManager.sol`.
+// Source: safe-smart-account, `Safe.sol`, `OwnerManager.sol` and `ModuleManager.sol`.
 sol! {
     function getOwners() returns (address[]);
     function getThreshold() returns (uint256);
     function getModulesPaginated(address start, uint256 pageSize) returns (address[] modules, address next);
+
+    event SafeSetup(
+        address indexed initiator, address[] owners, uint256 threshold, address initializer, address fallbackHandler
+    );
 }
 
 // Source: obol-splits at fd5ff50, `IObolValidatorManager.sol` and `ObolValidatorManagerFactory.sol`.

@@ -17,7 +17,7 @@ mod terms;
 mod verdict;
 
 pub(crate) use due::{Due, by_all, next_of_plan, room_of, top_up, unpaid};
-pub(crate) use payment::{Payment, Way};
+pub(crate) use payment::{Payment, Way, abbreviated};
 pub(crate) use status::{CheckedStakes, compare_status, stake_before_outside};
 pub(crate) use terms::check_terms;
 pub(crate) use verdict::{Finding, PaymentVerdict};

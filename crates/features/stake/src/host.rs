@@ -9,10 +9,13 @@ use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::lido::LidoValidator;
 use hearth_api::payment::Objection;
+use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{StakeAnnouncement, StakeView};
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::StakePlan;
 use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey};
+
+use crate::shared::folder::StakeFolder;
 
 /// Facts that other parts of the node own.
 #[derive(Default)]
@@ -41,6 +44,14 @@ pub trait Host: Send + Sync + 'static {
     fn show(&self, stake: StakeView);
     /// Shows the deposit of a cluster.
     fn show_deposit(&self, cluster: ClusterId, deposit: DepositView);
+    /// Shows the shared stake of a cluster.
+    fn show_shared(&self, cluster: ClusterId, shared: SharedStakeView);
+    /// Notes about it, with the numbers of their operators. Only the authors are checked.
+    fn shared_notes(&self, cluster: ClusterId) -> Vec<(u8, Vec<u8>)>;
+    /// Replaces this operator's note, if the cluster runs.
+    fn send_shared_note(&self, cluster: ClusterId, note: Vec<u8>) -> impl Future<Output = ()> + Send;
+    /// Folders with a shared stake whose cluster continues without this operator.
+    fn left_folders(&self) -> Vec<StakeFolder>;
     /// Beacon nodes, once one has answered.
     fn beacons(&self) -> Option<Arc<BeaconNodes>>;
     /// Address of its execution client.

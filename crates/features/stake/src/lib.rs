@@ -19,6 +19,7 @@
 //!         contracts       execution client
 //!         controller      who controls a withdrawal address, and the form of its requests
 //!         lido            Lido's requests to exit validators, and its rule on their fees
+//!         shared          a stake that the operators share through a Safe
 //!         service         commands, the task that follows transactions, and the watch of each cluster's deposit
 //!         host            what they need from the node
 //! ```
@@ -27,6 +28,7 @@
 //!
 //! - Only [`check`] makes a request, and only a verdict of [`deposit`] makes a payment.
 //! - All beacon nodes must agree on a transaction, except on a forced exit.
+//! - Only its Safe pays the deposits of a shared stake, also if the plan is lost.
 //! - A consolidation stays with one withdrawal address, and a partial withdrawal is never 0.
 //! - A transaction is stored before the owner gets it, and blocks another one of its kind until it is final.
 
@@ -45,6 +47,7 @@ mod read;
 mod refusal;
 mod rules;
 mod service;
+mod shared;
 mod split;
 mod ssv_fees;
 mod state;
@@ -55,3 +58,5 @@ mod watch;
 
 pub use host::{ClusterFacts, Host, NodeFacts};
 pub use service::{DepositWatch, StakeService, StartedCluster, exit_without_node};
+pub use shared::folder::StakeFolder;
+pub use shared::safe::read_safe;

@@ -137,6 +137,36 @@ pub(crate) enum Refusal {
         address: ExecutionAddress,
     },
 
+    // A shared stake.
+    SharedRule(hearth_shared_stake::Refusal),
+    NoSharedPlan {
+        reason: String,
+    },
+    NotShared,
+    SeveralShared,
+    OnlyTheSafePays,
+    NotForSharedStake,
+    SharedStateUnreadable {
+        path: PathBuf,
+    },
+    PaymentNotStored {
+        reason: String,
+    },
+    NoExecutionClient,
+    ExecutionClientBehind,
+    SafeNotRead,
+    SafeUnread {
+        reason: String,
+    },
+    Reorganized,
+    TrialPassed,
+    UnknownMessage,
+    NoSignature,
+    ExecutionFails,
+    WalletRejects {
+        names: String,
+    },
+
     /// Finding that arrives as sentences, such as that of another feature. A new rule gets a variant instead.
     Quoted(String),
 }
@@ -149,6 +179,12 @@ pub(crate) struct RuleLimits {
     /// Epochs from a validator's activation to its first request.
     youth: u64,
     epoch_ms: u64,
+}
+
+impl From<hearth_shared_stake::Refusal> for Refusal {
+    fn from(rule: hearth_shared_stake::Refusal) -> Self {
+        Self::SharedRule(rule)
+    }
 }
 
 impl Refusal {

@@ -7,6 +7,7 @@ mod deposit_watch;
 mod files;
 mod pay;
 mod prepare;
+mod shared;
 mod show;
 mod split;
 mod task;
@@ -38,6 +39,7 @@ use crate::follow::Request;
 use crate::host::Host;
 pub use deposit_watch::{DepositWatch, StartedCluster};
 pub use prepare::exit_without_node;
+use shared::SharedStakes;
 use watched::WatchedDeposits;
 
 /// Least share of the duties of a day, per thousand, with which a cluster gets more stake.
@@ -51,6 +53,7 @@ pub struct StakeService<H> {
     memory: Mutex<Memory>,
     deposits: WatchedDeposits,
     checked: CheckedStakes,
+    shared: SharedStakes,
     changed: Notify,
 }
 
@@ -128,6 +131,7 @@ impl<H: Host> StakeService<H> {
             memory: Mutex::default(),
             deposits: WatchedDeposits::default(),
             checked: CheckedStakes::default(),
+            shared: SharedStakes::default(),
             changed: Notify::new(),
         }
     }

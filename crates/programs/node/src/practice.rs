@@ -113,7 +113,8 @@ fn refusal(request: &Request, settings: &Settings) -> Option<String> {
         | Agree(_) | SetReady(_) | BeginCeremony(_) | LeaveForming(_) | Ssv(_) | SsvStop(_) | SsvFollow(_)
         | SsvDirectory(_) | Slashing(_) | SlashingExport(_) | SlashingImport(_) | Resume(_) | Exit(_)
         | SetFeeRecipient(_) | Away(_) | Drill(_) | Restart(_) | Stop(_) | SkipStep(_)
-        | PlanConsolidation(_) | PlanSeats(_) | LinkCode(_) | Committee(_) => None,
+        | PlanConsolidation(_) | PlanSeats(_) | LinkCode(_) | Committee(_) | SharedStake(_)
+        | PrepareShared(_) | ChangeShared(_) => None,
     }
 }
 

@@ -1,7 +1,7 @@
 //! The node as the host of the transactions that change the stake.
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 
 use hearth_api::cluster::ClusterReply;
@@ -10,15 +10,16 @@ use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
 use hearth_api::lido::LidoValidator;
 use hearth_api::payment::Objection;
+use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{StakeAnnouncement, StakeView};
 use hearth_api::view::ClusterView;
 use hearth_beacon::BeaconNodes;
-use hearth_cluster::StakePlan;
+use hearth_cluster::{StakePlan, VerifyOptions, left_shared_stakes};
 use hearth_monitor::status::{Question, StatusEvent, StatusSender, ViewPart};
 use hearth_runtime::Mailbox;
 use hearth_settings::SettingsHandle;
 use hearth_ssv_owner::{CopyWatch, RegistrationCheck};
-use hearth_stake::{ClusterFacts, Host, NodeFacts};
+use hearth_stake::{ClusterFacts, Host, NodeFacts, StakeFolder};
 use hearth_status::Publisher;
 use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey};
 use tokio::sync::watch;
@@ -27,6 +28,7 @@ use crate::cluster_handles::ClusterHandles;
 
 /// Parts of the node that the stake concerns.
 pub(crate) struct StakeHost {
+    pub(crate) home: PathBuf,
     pub(crate) publisher: Publisher,
     pub(crate) events: StatusSender,
     pub(crate) questions: Mailbox<Question>,
@@ -68,6 +70,29 @@ impl Host for StakeHost {
 
     fn show(&self, stake: StakeView) {
         self.events.send(StatusEvent::Stake(Box::new(stake)));
+    }
+
+    fn show_shared(&self, cluster: ClusterId, shared: SharedStakeView) {
+        self.events.of(cluster).show(ViewPart::SharedStake(Box::new(shared)));
+    }
+
+    fn shared_notes(&self, cluster: ClusterId) -> Vec<(u8, Vec<u8>)> {
+        self.clusters
+            .running(Some(cluster), Feature::Deposits)
+            .map(|it| it.shared.announced())
+            .unwrap_or_default()
+    }
+
+    async fn send_shared_note(&self, cluster: ClusterId, note: Vec<u8>) {
+        if let Ok(handles) = self.clusters.running(Some(cluster), Feature::Deposits) {
+            let _repeated_later = handles.shared.announce(note).await;
+        }
+    }
+
+    fn left_folders(&self) -> Vec<StakeFolder> {
+        let options = VerifyOptions::of(&self.settings.in_effect());
+        let folders = left_shared_stakes(&self.home).into_iter();
+        folders.map(|path| StakeFolder { path, options: options.clone() }).collect()
     }
 
     fn beacons(&self) -> Option<Arc<BeaconNodes>> {

@@ -1,7 +1,7 @@
 // Made from crates/services/api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 21;
+export const LEVEL = 22;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
@@ -97,6 +97,9 @@ export type Commands = {
   prepare_stake: { request: PrepareStakeRequest; reply: PrepareStakeReply; acts: true };
   report_stake: { request: ReportStakeRequest; reply: StakeView; acts: true };
   stake_address: { request: StakeAddressRequest; reply: StakeAddressReply; acts: true };
+  shared_stake: { request: SharedStakeRequest; reply: SharedStakeView; acts: false };
+  prepare_shared: { request: PrepareSharedRequest; reply: PrepareSharedReply; acts: true };
+  change_shared: { request: ChangeSharedRequest; reply: SharedStakeView; acts: true };
   find_keystores: { request: FindKeystoresRequest; reply: FindKeystoresReply; acts: true };
   open_keystores: { request: OpenKeystoresRequest; reply: OpenKeystoresReply; acts: true };
   forming: { request: FormingRequest; reply: FormingReply; acts: true };
@@ -323,7 +326,15 @@ export type AlertKind = { "code": "not_signing",
   /** The requests in whole sentences. */
   reason: string,
   /** Ids of the requests, also of those that the sentences only count. */
-  requests: Array<string>, } | { "code": "fees_wanted",
+  requests: Array<string>, } | { "code": "safe_changed",
+  /** The difference, in whole sentences. */
+  reason: string, } | { "code": "safe_transaction_unknown",
+  /** Nonce of the latest such transaction. */
+  nonce: number,
+  /** The transaction, in whole sentences. */
+  reason: string, } | { "code": "safe_unreadable",
+  /** The cause, in whole sentences. */
+  reason: string, } | { "code": "fees_wanted",
   /** The proposed address. */
   fee_recipient: string,
   /** Names of the operators that propose it. */
@@ -639,6 +650,8 @@ export type ChangeSettingsRequest = {
   gas_limit?: string,
   /** Address at which the operator of SSV Network takes part in key ceremonies; empty turns that off. */
   ssv_ceremonies?: string, };
+
+export type ChangeSharedRequest = { cluster: string | null, change: SharedChange, };
 
 export type ChannelKind = "webhook" | "ntfy" | "telegram" | "email";
 
@@ -986,7 +999,9 @@ export type ClusterPlan = {
   /** Why a typing error in a withdrawal address would not show, as a text for people. */
   address_warning: string | null,
   /** Existing validators whose keys the organizer has and splits. Empty: the keys are new. */
-  split: string[], };
+  split: string[],
+  /** Who funds the validator, if the operators share its stake. */
+  shared?: PlannedStake, };
 
 export type ClusterReply = {
   /** Hash of its lock. */
@@ -1064,6 +1079,8 @@ export type ClusterView = {
   budget: BudgetStatus | null,
   /** State of the deposit for its validators. */
   deposit: DepositView,
+  /** The stake, if its operators share it through a Safe. No wallet then pays a deposit directly. */
+  shared?: SharedStakeView,
   /** Next duty; `None` if none is known. */
   next_duty: NextDuty | null,
   /** Next block and sync committee. */
@@ -2774,6 +2791,8 @@ export type PaidBack = { gwei: string,
   address: string | null,
   /** Time of the latest payout. */
   at_ms: number,
+  /** Whether the stake of a further validator has left without a payout that this node has read. Default: no. */
+  partial?: boolean,
   /** Amount and address, in a sentence. */
   sentence: string, };
 
@@ -2870,6 +2889,8 @@ export type PlanClusterRequest = {
   compounding: boolean,
   /** Validators of `open_keystores` whose keys are split. Default: the keys are new. */
   split?: Array<string>,
+  /** Members who share the stake. Both addresses must be empty then, because they follow from the members. */
+  shared?: StakeToShare,
   /** Name and addresses of the organizer. */
   seat: OwnSeat, };
 
@@ -2895,6 +2916,24 @@ export type PlanSeatsRequest = {
   /** All seats. */
   seats: Array<SeatKind>, };
 
+export type PlannedMember = {
+  /** Address with checksum. */
+  wallet: string,
+  /** Part of the 32 ETH. */
+  part: string, };
+
+export type PlannedStake = {
+  /** How the money can be lost, as a text for people. It comes before everything else. */
+  risk: string,
+  /** Address of the Safe, with checksum. This node has derived it from the plan. */
+  safe: string,
+  /** Wallets that must sign a transaction of the Safe. */
+  threshold: number,
+  /** In the order of the Safe's owners, which is not that of the seats. */
+  members: Array<PlannedMember>,
+  /** The wallet that this operator has pasted, with checksum. */
+  own_wallet: string | null, };
+
 export type PowerSource = "unknown" | "mains_only" | "mains" | "battery";
 
 export type PracticeOperator = {
@@ -2912,6 +2951,34 @@ export type PracticeOperator = {
   outside?: boolean, };
 
 export type PracticeOperatorState = "running" | "stopped" | "lost";
+
+export type PracticeWallet = {
+  /** Nickname of the friend who has it. `None`: the owner. */
+  name: string | null,
+  /** Address with checksum. */
+  address: string,
+  /** Balance in wei, as a decimal number. */
+  balance_wei: string, };
+
+export type PrepareSharedReply = {
+  /** Title, effect and warnings. */
+  sheet: TransactionSheet,
+  /** Money that goes to members, or the payment of this member to the Safe. */
+  transfers: Array<SharedTransfer>, asks: SharedQuestion | null,
+  /** The proposal that is signed or executed, as its bytes in hex, so that the app can build it again. */
+  proposal: string | null,
+  /** For a message: the first hash that a hardware wallet shows. */
+  domain_hash: string | null,
+  /** The second one. */
+  message_hash: string | null,
+  /** Identifies what the owner has read. For a message it is the Safe's hash, which the wallet signs. */
+  hash: string, transaction: Transaction | null, message: SafeMessage | null, };
+
+export type PrepareSharedRequest = { cluster: string | null, action: SharedAction,
+  /** Hash from the first reply. */
+  seen: string | null,
+  /** Answers to [`PrepareSharedReply::asks`], in the second call. */
+  confirmations: SharedConfirmations, };
 
 export type PrepareStakeReply = {
   /** The request's purpose in a few words. */
@@ -3023,13 +3090,15 @@ export type RehearsalCommand = { "kind": "invite" } | { "kind": "stop",
   /** Id of its operator. */
   operator: number, } | { "kind": "lose",
   /** Id of its operator. */
-  operator: number, } | { "kind": "lose_computer" } | { "kind": "pay", transaction: Transaction, };
+  operator: number, } | { "kind": "lose_computer" } | { "kind": "pay", transaction: Transaction, } | { "kind": "sign", message: SafeMessage, };
 
 export type RehearsalMessage = { "kind": "state", state: RehearsalState, } | { "kind": "done",
   /** Number of the request. */
   id: number,
   /** Hash of a transaction. */
-  hash: string | null, } | { "kind": "failed",
+  hash: string | null,
+  /** Signature of a message: `0x` and 65 bytes. */
+  signature?: string, } | { "kind": "failed",
   /** Number of the request, or 0 if the line is none. */
   id: number, error: UiError, };
 
@@ -3044,6 +3113,8 @@ export type RehearsalState = {
   files: string,
   /** Address of the practice wallet, with checksum. */
   wallet: string,
+  /** All practice wallets: that of the owner, then those of the friends in the order of their invitations. */
+  wallets?: Array<PracticeWallet>,
   /** Invitations that no practice operator has received. */
   open_invitations: number,
   /** The practice operators. */
@@ -3158,6 +3229,20 @@ export type RunbookStep = {
   done: boolean | null,
   /** Help for the step; `None` if it only takes time. */
   then: StepAction | null, };
+
+export type SafeMessage = {
+  /** The purpose in a few words. */
+  title: string, chain_id: number, safe: string,
+  /** Wallet that must sign. */
+  signer: string, to: string,
+  /** A decimal number. */
+  value_wei: string,
+  /** Hex digits with `0x`. */
+  data: string,
+  /** 0 for a call, 1 for a delegatecall. */
+  operation: number,
+  /** A decimal number, because that of a trial is too large for JavaScript. */
+  nonce: string, };
 
 export type SaveInviteRequest = { seat: number,
   /** Path of the new file. */
@@ -3343,6 +3428,104 @@ export type SetupView = {
 
 export type Severity = "info" | "warning" | "critical";
 
+export type SharedAction = { "kind": "trial",
+  /** A wallet that is to replace one. Default: this member's. */
+  wallet: string | null, } | { "kind": "create",
+  /** Creates the reserve of this position instead. */
+  reserve: number | null, } | { "kind": "pay" } | { "kind": "propose", proposal: SharedIntent, } | { "kind": "sign", hash: string, } | { "kind": "execute", hash: string, };
+
+export type SharedAssignment = { position: number, amount_wei: string, };
+
+export type SharedChange = { "kind": "signed",
+  /** [`PrepareSharedReply::hash`]. */
+  hash: string,
+  /** 65 bytes in hex. */
+  signature: string, } | { "kind": "import", text: string, } | { "kind": "sent", result: WalletResult, } | { "kind": "confirm_wallet", address: string, } | { "kind": "set_plan", text: string,
+  /** This member's wallet. */
+  wallet: string | null, };
+
+export type SharedConfirmations = {
+  /** Whether the money of unknown origin is assigned to its owners. */
+  assignment: boolean,
+  /** The new wallet, as its owner has told it. */
+  wallet: string | null, };
+
+export type SharedIntent = { "kind": "deposit" } | { "kind": "refund",
+  /** Returns only what members have paid above their parts. */
+  only_excess: boolean,
+  /** Owners of the money of unknown origin. */
+  assignment: Array<SharedAssignment>,
+  /** As in a payout. */
+  reserved: Array<number>, } | { "kind": "payout",
+  /** Positions whose amounts go to their reserves. The node adds those whose wallets reject ETH. */
+  reserved: Array<number>, } | { "kind": "force_exit" } | { "kind": "replace_wallet", position: number, wallet: string, } | { "kind": "release", position: number, } | { "kind": "cancel" };
+
+export type SharedKind = "trial" | "create" | "pay" | "deposit" | "refund" | "refund_excess" | "payout" | "force_exit" | "replace_wallet" | "release" | "cancel";
+
+export type SharedMember = { position: number,
+  /** The wallet that this node has confirmed. */
+  wallet: string,
+  /** Another wallet that the Safe has at this position. It is abbreviated, because the member must paste it. */
+  wallet_to_confirm: string | null,
+  /** Number of the operator whose trial this wallet has signed. */
+  operator: number | null,
+  /** Name of that operator. */
+  name: string | null,
+  /** Whether this is the owner of this node. */
+  own: boolean,
+  /** Part of the 32 ETH, in Gwei. */
+  part: string, has_trial: boolean,
+  /** Payments less refunds, also those that are not final. */
+  paid_wei: string | null,
+  /** Part of the validator's balance. */
+  staked_wei: string | null,
+  /** Part of the Safe's balance. */
+  waiting_wei: string | null,
+  /** Sum of all payouts. */
+  paid_out_wei: string | null,
+  /** Rewards less penalties. It can be negative. */
+  earned_wei: string | null,
+  /** Address of the Safe that keeps this member's money while their wallet rejects ETH. */
+  reserve: string,
+  /** Balance of that reserve. `None`: it has none. */
+  reserve_wei: string | null,
+  /** Whether the reserve was created, which a release needs. */
+  reserve_exists: boolean, };
+
+export type SharedObstacle = { kind: SharedObstacleKind,
+  /** The fault and its remedy, in whole sentences. */
+  reason: string, };
+
+export type SharedObstacleKind = "changed" | "new_wallet" | "unreadable" | "unsupported" | "no_plan";
+
+export type SharedOffer = { kind: SharedKind,
+  /** Reason against it, in whole sentences. */
+  refusal: string | null, };
+
+export type SharedPayment = { amount_wei: string, at_ms: number, result: WalletResult, };
+
+export type SharedProposal = {
+  /** The Safe's hash of the transaction. */
+  hash: string, kind: SharedKind,
+  /** The purpose in a few words. */
+  title: string,
+  /** Positions that have signed. */
+  signed_by: Array<number>,
+  /** Positions that have not. */
+  missing: Array<number>,
+  /** Further signatures that it needs. */
+  needed: number,
+  /** Whether it is allowed, and lacks this member's signature. */
+  can_sign: boolean,
+  /** Whether it is allowed, and has enough signatures. */
+  can_execute: boolean,
+  /** Reason why it is not allowed, in whole sentences. */
+  refusal: string | null,
+  /** The proposal with its signatures, for [`SharedChange::Import`] on another node. */
+  text: string, };
+
+export type SharedQuestion = { "kind": "assignment", text: string, } | { "kind": "wallet", text: string, };
+
 export type SharedRisk = { on: Dependency,
   /** The part's name. */
   value: string,
@@ -3352,6 +3535,50 @@ export type SharedRisk = { on: Dependency,
   operators: Array<number>,
   /** The effect in a sentence. */
   sentence: string, };
+
+export type SharedStakeRequest = { cluster: string | null, };
+
+export type SharedStakeView = {
+  /** The plan as text. Empty, as all lists are, with [`SharedObstacleKind::NoPlan`]. */
+  plan: string, chain_id: number,
+  /** Address of the Safe. */
+  safe: string,
+  /** Public key of the validator. */
+  validator: string,
+  /** Wallets that must sign. */
+  threshold: number,
+  /** What those wallets can do, in whole sentences. */
+  risk: string, step: SharedStep,
+  /** The state and the next step, in whole sentences. */
+  summary: string, obstacle: SharedObstacle | null,
+  /** The Safe's latest transaction that no known proposal explains, for a week. */
+  unknown_transaction: UnknownTransaction | null,
+  /** Whether the Safe's last transaction is not final. Nothing but a forced exit is signed meanwhile. */
+  settling: boolean,
+  /** Balance of the Safe. `None` until it is read. */
+  balance_wei: string | null,
+  /** Money that is assigned to no member, while the stake is incomplete. `None`: there is none. */
+  unknown_origin_wei: string | null,
+  /** By position. */
+  members: Array<SharedMember>,
+  /** This member's payment, until a block has it. It blocks another one. */
+  payment: SharedPayment | null,
+  /** Proposals for the Safe's next transaction. Only one of them can run. */
+  proposals: Array<SharedProposal>,
+  /** One for each [`SharedKind`]. */
+  offers: Array<SharedOffer>,
+  /** Whether enough wallets have signed a forced exit. */
+  exit_agreed?: boolean,
+  /** Trial of a new wallet at this node, as text for the member who proposes the replacement. */
+  new_wallet_trial?: string, };
+
+export type SharedStep = "trial" | "create" | "pay" | "deposit" | "staking" | "exited";
+
+export type SharedTransfer = { position: number,
+  /** The member, for people. */
+  name: string, to: string, amount_wei: string,
+  /** Whether `to` is the member's reserve. */
+  reserved: boolean, };
 
 export type SheetParty = { name: string,
   /** `None`: any wallet, a validator, or unknown. It is abbreviated while the payer must prove it. */
@@ -3886,6 +4113,12 @@ export type StakeRequest = {
   /** The validator's index or public key. */
   validator: string, };
 
+export type StakeToShare = {
+  /** One for each operator, in any order. */
+  members: Array<PlannedMember>,
+  /** The organizer's wallet among them. */
+  own_wallet: string, };
+
 export type StakeView = {
   /** Open ones and those of the last weeks, newest first. */
   requests: Array<FollowedRequest>,
@@ -3947,6 +4180,8 @@ export type SyncCommitteeTerm = { from_ms: number, until_ms: number,
   validators: number, };
 
 export type TakeSeatRequest = { link: string,
+  /** Address from this operator's own wallet. A new cluster with a shared stake requires it. */
+  wallet?: string,
   /** Name and addresses of this operator. */
   seat: OwnSeat, };
 
@@ -3972,7 +4207,7 @@ export type TaskSubject = { "kind": "pause" } | { "kind": "stopped" } | { "kind"
   /** The operator's number. */
   seat: number, } | { "kind": "exit" } | { "kind": "fee_recipient" } | { "kind": "alert",
   /** Code of its kind. */
-  code: string, } | { "kind": "backup" } | { "kind": "backup_test" } | { "kind": "old_shares" } | { "kind": "deposit" } | { "kind": "activation" } | { "kind": "consolidation",
+  code: string, } | { "kind": "backup" } | { "kind": "backup_test" } | { "kind": "old_shares" } | { "kind": "deposit" } | { "kind": "shared_stake" } | { "kind": "activation" } | { "kind": "consolidation",
   /** Index of the validator whose stake moves. */
   validator: string, } | { "kind": "step", step: SetupStepKind, } | { "kind": "awake" } | { "kind": "disclosure" } | { "kind": "setting" } | { "kind": "unknown" };
 
@@ -4090,6 +4325,10 @@ export type UnexpectedExit = {
   reason: string | null,
   /** Whether a notification channel has delivered a message about it. */
   told: boolean, };
+
+export type UnknownTransaction = { nonce: number,
+  /** In whole sentences. */
+  reason: string, };
 
 export type UpcomingDuties = {
   /** Time of the next block; `None` if none is assigned. The chain assigns blocks one or two epochs ahead. */

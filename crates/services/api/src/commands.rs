@@ -68,6 +68,9 @@ pub use crate::reach::SetReachRequest;
 pub use crate::seats::{PlanSeatsRequest, SeatPlan};
 pub use crate::settings::{ChangeSettingsRequest, SettingsReply, SettingsRequest};
 pub use crate::setup::{PlanConsolidationRequest, SetupChoiceReply, SkipStepRequest};
+pub use crate::shared_stake::{
+    ChangeSharedRequest, PrepareSharedReply, PrepareSharedRequest, SharedStakeRequest, SharedStakeView,
+};
 pub use crate::slashing::{
     ResumeReply, ResumeRequest, SlashingExportReply, SlashingExportRequest, SlashingImportReply,
     SlashingImportRequest, SlashingReply, SlashingRequest,
@@ -344,6 +347,12 @@ commands! {
         ACTS report_stake: ReportStake(ReportStakeRequest) -> StakeView;
         /// Accounts that can take the stake of a withdrawal address. Asks the execution client.
         ACTS stake_address: StakeAddress(StakeAddressRequest) -> StakeAddressReply;
+        /// Members, money and proposals of a shared stake.
+        READS shared_stake: SharedStake(SharedStakeRequest) -> SharedStakeView;
+        /// Checks and explains an action of a member. The second call returns it for the wallet.
+        ACTS prepare_shared: PrepareShared(PrepareSharedRequest) -> PrepareSharedReply;
+        /// Takes a signature, a proposal as text, or a confirmation.
+        ACTS change_shared: ChangeShared(ChangeSharedRequest) -> SharedStakeView;
     }
 
     /// The lobby of a new or changed cluster.

@@ -36,6 +36,7 @@
 //! ssv_directory.rs  names and claims of those operators
 //! reach.rs          how the other operators reach the node meanwhile
 //! stake.rs          transactions that change the stake of a validator
+//! shared_stake.rs   a stake that the operators share through a Safe
 //! wallet.rs         transactions for the owner's wallet
 //! fee_recipient.rs  fee recipient of a cluster's blocks
 //! updates.rs        updates of Hearth, and the versions of the other operators
@@ -110,6 +111,7 @@ pub mod self_report;
 pub mod server;
 pub mod setup;
 mod severity;
+pub mod shared_stake;
 pub mod sheet;
 pub mod socket_path;
 pub mod ssv;

@@ -33,6 +33,7 @@ use crate::restart::RestartTime;
 use crate::selection::{Selectable, select};
 use crate::self_report::{IdleReason, SelfReport};
 use crate::setup::SetupView;
+use crate::shared_stake::SharedStakeView;
 use crate::ssv::PaidFees;
 use crate::ssv_operator::OwnPart;
 use crate::stake::StakeView;
@@ -291,6 +292,10 @@ pub struct ClusterView {
     /// State of the deposit for its validators.
     #[serde(default)]
     pub deposit: DepositView,
+    /// The stake, if its operators share it through a Safe. No wallet then pays a deposit directly.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub shared: Option<Box<SharedStakeView>>,
     /// Next duty; `None` if none is known.
     pub next_duty: Option<NextDuty>,
     /// Next block and sync committee.
@@ -394,6 +399,7 @@ pub(crate) fn cluster_view() -> ClusterView {
         is_committee: false,
         for_customers: false,
         asks_disclosure: false,
+        shared: None,
         gloas: GloasView::default(),
         budget: None,
         deposit: Default::default(),

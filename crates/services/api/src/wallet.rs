@@ -52,6 +52,28 @@ impl Transaction {
     }
 }
 
+/// Transaction of a Safe, which one of its owners signs as typed data. Its five fields for gas are zero.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields)]
+pub struct SafeMessage {
+    /// The purpose in a few words.
+    pub title: String,
+    pub chain_id: u64,
+    pub safe: String,
+    /// Wallet that must sign.
+    pub signer: String,
+    pub to: String,
+    /// A decimal number.
+    pub value_wei: String,
+    /// Hex digits with `0x`.
+    pub data: String,
+    /// 0 for a call, 1 for a delegatecall.
+    pub operation: u8,
+    /// A decimal number, because that of a trial is too large for JavaScript.
+    pub nonce: String,
+}
+
 /// End of a visit to the wallet. It is only a hint: the chain decides.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]

@@ -1,7 +1,7 @@
 //! Execution client over JSON-RPC, for contract calls and the events of a contract.
 //!
-//! Source: execution-apis, `eth_chainId`, `eth_call`, `eth_getCode`, `eth_getStorageAt`, `eth_getBlockByNumber` and
-//! `eth_getLogs`.
+//! Source: execution-apis, `eth_chainId`, `eth_call`, `eth_getBalance`, `eth_getCode`, `eth_getStorageAt`,
+//! `eth_getBlockByNumber` and `eth_getLogs`.
 
 use std::time::Duration;
 
@@ -20,6 +20,7 @@ use crate::url::{NodeUrl, RedactedUrl};
 
 const CHAIN_ID: Route = Route { name: "eth_chainId", limit_bytes: 64 << 10 };
 const CALL: Route = Route { name: "eth_call", limit_bytes: 64 << 10 };
+const BALANCE: Route = Route { name: "eth_getBalance", limit_bytes: 64 << 10 };
 const CODE: Route = Route { name: "eth_getCode", limit_bytes: 256 << 10 };
 const STORAGE: Route = Route { name: "eth_getStorageAt", limit_bytes: 64 << 10 };
 /// A block lists the hashes of its transactions.
@@ -100,6 +101,13 @@ impl ExecutionClient {
         }
     }
 
+    /// Returns the balance of an address in wei, at the block with this number.
+    pub async fn balance(&self, of: &ExecutionAddress, block: u64) -> Result<u128, BeaconError> {
+        let wei = self.request::<String>(BALANCE, &json!([of, tag(Some(block))]), TIMEOUT).await?;
+        wei.and_then(|wei| u128::from_str_radix(wei.strip_prefix("0x")?, 16).ok())
+            .ok_or_else(|| self.malformed(BALANCE, "the balance is no number"))
+    }
+
     /// Returns the code of an address, at the block with this number or at the latest one.
     pub async fn code(&self, of: &ExecutionAddress, block: Option<u64>) -> Result<Vec<u8>, BeaconError> {
         let code = self.request::<String>(CODE, &json!([of, tag(block)]), TIMEOUT).await?;
@@ -113,8 +121,21 @@ impl ExecutionClient {
         slot: u64,
         block: Option<u64>,
     ) -> Result<[u8; 32], BeaconError> {
-        let word =
-            self.request::<String>(STORAGE, &json!([of, format!("{slot:#x}"), tag(block)]), TIMEOUT).await?;
+        self.request_storage(&json!([of, format!("{slot:#x}"), tag(block)])).await
+    }
+
+    /// The same for a slot whose number is a whole word.
+    pub async fn storage_at(
+        &self,
+        of: &ExecutionAddress,
+        slot: &[u8; 32],
+        block: u64,
+    ) -> Result<[u8; 32], BeaconError> {
+        self.request_storage(&json!([of, format!("0x{}", hex::encode(slot)), tag(Some(block))])).await
+    }
+
+    async fn request_storage(&self, params: &Value) -> Result<[u8; 32], BeaconError> {
+        let word = self.request::<String>(STORAGE, params, TIMEOUT).await?;
         word.and_then(|word| bytes(&word)?.try_into().ok())
             .ok_or_else(|| self.malformed(STORAGE, "the value is no word"))
     }

@@ -182,7 +182,7 @@ impl Payment {
 }
 
 /// Ends of an address, enough to find its account in a wallet.
-fn abbreviated(address: &str) -> String {
+pub(crate) fn abbreviated(address: &str) -> String {
     format!("{}…{}", address.get(..6).unwrap_or_default(), address.get(38..).unwrap_or_default())
 }
 

@@ -2,11 +2,13 @@
 
 use hearth_api::lido::Lido;
 use hearth_api::payment::{DepositVerdict, NextDeposit};
+use hearth_shared_stake::SafeId;
 use hearth_text::text;
+use hearth_types::ExecutionAddress;
 
 use super::Due;
 use crate::controller::{Controller, Gap, Manager};
-use crate::refusal::{Objection, Refusal};
+use crate::refusal::{Objection, Refusal, require};
 
 /// Result of a check outside the beacon chain, such as that for copied key shares. It can pass with a warning.
 pub(crate) type Finding = Result<Option<String>, Objection>;
@@ -74,6 +76,27 @@ impl PaymentVerdict {
             | Controller::Split(_)
             | Controller::Contract => Self::Pay(cleared),
         }
+    }
+
+    /// Applies the verdict to a deposit that the Safe of a shared stake sends to this contract. Returns its warnings.
+    ///
+    /// `is_rest`: it is larger than the first deposit.
+    pub(crate) fn through_safe(
+        self,
+        safe: SafeId,
+        contract: ExecutionAddress,
+        is_rest: bool,
+    ) -> Result<Vec<String>, Refusal> {
+        let Cleared { due, warnings, .. } = match self {
+            Self::Pay(cleared) => cleared,
+            Self::ToManager(_) => return Err(Refusal::NeedsManager),
+            Self::ToLido(..) => return Err(Refusal::LidoPays),
+            Self::Objection(objection) => return Err(objection.reason()),
+        };
+        let is_same = (due.chain_id, due.address, due.call?.0) == (safe.chain_id, safe.address, contract);
+        require(is_same, Refusal::OtherNetwork)?;
+        require(!is_rest || due.batch.is_some_and(|batch| batch.rest.is_some()), Refusal::BeaconNodesDisagree)?;
+        Ok(warnings)
     }
 
     pub(crate) fn shown(self) -> DepositVerdict {

@@ -106,7 +106,27 @@ impl fmt::Display for Refusal {
                 text!("split.otherAddress", address = checksum_address(address))
             }
 
-            Self::Quoted(sentences) => sentences.clone(),
+            Self::SharedRule(rule) => rule.to_string(),
+            Self::NotShared => text!("shared.node.notShared"),
+            Self::SeveralShared => text!("shared.node.severalShared"),
+            Self::OnlyTheSafePays => text!("shared.node.onlyTheSafePays"),
+            Self::NotForSharedStake => text!("shared.node.notForSharedStake"),
+            Self::SharedStateUnreadable { path } => {
+                text!("shared.node.sharedStateUnreadable", path = path.display())
+            }
+            Self::PaymentNotStored { reason } => text!("shared.node.paymentNotStored", reason),
+            Self::NoExecutionClient => text!("shared.node.noExecutionClient"),
+            Self::ExecutionClientBehind => text!("shared.node.executionClientBehind"),
+            Self::SafeNotRead => text!("shared.node.safeNotRead"),
+            Self::SafeUnread { reason } => text!("shared.node.safeUnread", reason),
+            Self::Reorganized => text!("shared.node.reorganized"),
+            Self::TrialPassed => text!("shared.node.trialPassed"),
+            Self::UnknownMessage => text!("shared.node.unknownMessage"),
+            Self::NoSignature => text!("shared.node.noSignature"),
+            Self::ExecutionFails => text!("shared.node.executionFails"),
+            Self::WalletRejects { names } => text!("shared.node.walletRejects", names),
+
+            Self::NoSharedPlan { reason: sentences } | Self::Quoted(sentences) => sentences.clone(),
         })
     }
 }

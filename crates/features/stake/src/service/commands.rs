@@ -1,7 +1,8 @@
 //! The commands of the local socket that this crate answers.
 
 use hearth_api::commands::{
-    PrepareStakeReply, PrepareStakeRequest, ReportStakeRequest, StakeAddressReply, StakeAddressRequest,
+    ChangeSharedRequest, PrepareSharedReply, PrepareSharedRequest, PrepareStakeReply, PrepareStakeRequest,
+    ReportStakeRequest, SharedStakeRequest, SharedStakeView, StakeAddressReply, StakeAddressRequest,
     StakeCommands, StakeReply, StakeRequest, StakeView,
 };
 use hearth_api::error::UiError;
@@ -23,5 +24,17 @@ impl<H: Host> StakeCommands for StakeService<H> {
 
     async fn stake_address(&self, request: StakeAddressRequest) -> Result<StakeAddressReply, UiError> {
         Box::pin(self.address(request)).await
+    }
+
+    async fn shared_stake(&self, request: SharedStakeRequest) -> Result<SharedStakeView, UiError> {
+        Box::pin(self.show_shared(request)).await
+    }
+
+    async fn prepare_shared(&self, request: PrepareSharedRequest) -> Result<PrepareSharedReply, UiError> {
+        Box::pin(self.prepare_action(request)).await
+    }
+
+    async fn change_shared(&self, request: ChangeSharedRequest) -> Result<SharedStakeView, UiError> {
+        Box::pin(self.apply_shared(request)).await
     }
 }

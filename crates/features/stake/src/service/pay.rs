@@ -27,6 +27,7 @@ impl<H: Host> StakeService<H> {
         let name = parse(&validator)?;
         let key = clusters.key(name);
         let source = if kind == StakeKind::Add {
+            key.map_or(Ok(()), |key| self.require_unshared(&clusters, key))?;
             // With the key, no beacon node can give the index to another validator.
             let name = key.map_or(name, ValidatorName::Key);
             Source::TopUp(name, amount.ok_or(Refusal::NoAmount)?)
@@ -39,6 +40,8 @@ impl<H: Host> StakeService<H> {
         let judged = self.book(&mut *self.memory.lock().await).await?;
         let Judgment { verdict, states, watched } = self.judge(&source, key, &clusters, &judged).await;
         let payment = Payment::new(verdict, file_for, proof.as_ref())?;
+        // The node may not have known the index.
+        self.require_unshared(&clusters, payment.due().subject.validator)?;
         let state = states.first().ok_or(Refusal::NoBeaconNode)?;
         // An announcement can end during the check, whose answers may lack its deposit.
         let announced = BTreeSet::from_iter(

@@ -64,6 +64,15 @@ impl<H: Host> StakeService<H> {
             Some(beacons) => of_each(&beacons, &wanted).await,
             None => Vec::new(),
         };
+        // A forced exit stays: its values serve in any tool for Safes, also without an execution client.
+        if !is_exit {
+            for name in &wanted.names {
+                let on_chain = states.iter().flatten().filter_map(|state| Some(state.named(*name)?.pubkey));
+                on_chain
+                    .chain(clusters.key(*name))
+                    .try_for_each(|key| self.require_unshared(&clusters, key))?;
+            }
+        }
         // This comes first, so that no advice to wait hides it.
         let gaining = match (kind, target) {
             (StakeKind::Move, Some(name)) => {

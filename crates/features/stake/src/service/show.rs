@@ -35,7 +35,8 @@ impl<H: Host> StakeService<H> {
             .validators
             .iter()
             .filter(|it| it.index.is_some() && Some(it.pubkey) != own.map(|own| own.pubkey));
-        let others = Vec::from_iter(others.take(MAX_TARGETS).map(|it| ValidatorName::Key(it.pubkey)));
+        let others = others.take(MAX_TARGETS).filter(|it| self.require_unshared(&clusters, it.pubkey).is_ok());
+        let others = Vec::from_iter(others.map(|it| ValidatorName::Key(it.pubkey)));
         let wanted = Wanted {
             names: others.iter().copied().chain([name]).collect(),
             deposits: Some(QueueRead::Watch),
@@ -58,8 +59,11 @@ impl<H: Host> StakeService<H> {
         let mut actions = Vec::new();
         let mut targets = Vec::new();
         let book = self.book(&mut *self.memory.lock().await).await;
+        let is_shared = self.require_unshared(&clusters, pubkey).is_err();
+        let safe_sheet = self.safe_sheet(&clusters, pubkey).await.unwrap_or_default();
         for kind in KINDS {
             let offer = match &known {
+                _ if is_shared && kind != StakeKind::ForceExit => Err(Refusal::NotForSharedStake),
                 Ok((validator, state)) if kind == StakeKind::Move => {
                     let tried = others.iter().map(|target| {
                         (target, offer(kind, validator, Some(*target), state, &clusters.validators))
@@ -97,7 +101,7 @@ impl<H: Host> StakeService<H> {
                 .as_ref()
                 .map_or_else(ToString::to_string, |(validator, state)| summary(validator, state)),
             pending: state.as_ref().map(|state| pending(pubkey, state)).unwrap_or_default(),
-            emergency_sheet: emergency_sheet(chain_id, &[(pubkey, address.clone())]),
+            emergency_sheet: emergency_sheet(chain_id, &[(pubkey, address.clone())]) + &safe_sheet,
             withdrawal_address: address,
             actions,
             targets,

@@ -24,7 +24,7 @@ use crate::watch::{Author, described, note_switches, unannounced};
 /// Pause while the node has no beacon node.
 const WAITING: Duration = Duration::from_secs(5);
 /// Slots between two looks while a new transaction is expected. Otherwise there is one in each epoch.
-const SOON_SLOTS: u64 = 3;
+pub(super) const SOON_SLOTS: u64 = 3;
 /// Time for the search in the events of a contract.
 const SEARCH: Duration = Duration::from_secs(120);
 

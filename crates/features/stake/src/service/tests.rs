@@ -1,9 +1,13 @@
 mod announcements;
+mod members;
+mod shared;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
 use hearth_api::payment::Objection;
+use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{PrepareStakeRequest, RequestStage, StakeAnnouncement};
 use hearth_api::wallet::WalletResult;
 use hearth_beacon::BeaconNodes;
@@ -11,6 +15,7 @@ use hearth_cluster::{StakePlan, single_deposit_file};
 use hearth_types::Gwei;
 
 use super::*;
+use crate::StakeFolder;
 use crate::deposit::tests::{create, network};
 use crate::host::NodeFacts;
 use crate::limits::ETH;
@@ -65,6 +70,14 @@ struct SlowHost {
     is_checking: Notify,
     ends_check: Notify,
     announced: std::sync::Mutex<Vec<(DepositProgress, Gwei)>>,
+    execution_client: Option<String>,
+    clusters: Vec<ClusterReply>,
+    /// Result of the search, if it ends at once.
+    copies: Option<Result<Option<String>, Objection>>,
+    /// Number of its operator, and the notes that it shares with its peers.
+    me: u8,
+    notes: Arc<std::sync::Mutex<BTreeMap<u8, Vec<u8>>>>,
+    left: Vec<StakeFolder>,
 }
 
 impl Host for SlowHost {
@@ -76,12 +89,26 @@ impl Host for SlowHost {
 
     fn show(&self, _stake: StakeView) {}
 
+    fn show_shared(&self, _cluster: ClusterId, _shared: SharedStakeView) {}
+
+    fn shared_notes(&self, _cluster: ClusterId) -> Vec<(u8, Vec<u8>)> {
+        self.notes.lock().unwrap().clone().into_iter().collect()
+    }
+
+    async fn send_shared_note(&self, _cluster: ClusterId, note: Vec<u8>) {
+        self.notes.lock().unwrap().insert(self.me, note);
+    }
+
+    fn left_folders(&self) -> Vec<StakeFolder> {
+        self.left.clone()
+    }
+
     fn beacons(&self) -> Option<Arc<BeaconNodes>> {
         self.beacons.clone()
     }
 
     fn execution_client(&self) -> Option<String> {
-        None
+        self.execution_client.clone()
     }
 
     fn uses_builders(&self) -> bool {
@@ -93,7 +120,7 @@ impl Host for SlowHost {
     }
 
     async fn clusters(&self) -> Vec<ClusterReply> {
-        Vec::new()
+        self.clusters.clone()
     }
 
     fn plan(&self, _cluster: ClusterId) -> Option<StakePlan> {
@@ -121,6 +148,9 @@ impl Host for SlowHost {
         _keys: &[ValidatorPubkey],
         _are_own: bool,
     ) -> Result<Option<String>, Objection> {
+        if let Some(result) = &self.copies {
+            return result.clone();
+        }
         self.is_checking.notify_one();
         self.ends_check.notified().await;
         Ok(None)

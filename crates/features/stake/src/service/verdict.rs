@@ -80,6 +80,9 @@ impl<H: Host> StakeService<H> {
     }
 
     pub(super) async fn source(&self, request: CheckDepositRequest) -> Result<Source, Objection> {
+        if request.cluster.is_some_and(|id| self.shared.has(id)) {
+            return Err(Objection::Refuse(Refusal::OnlyTheSafePays));
+        }
         let Some(keyshares) = request.keyshares else {
             let source = request.cluster.and_then(|id| Some(Source::Cluster(id, self.host.plan(id)?)));
             return source.ok_or(Objection::Unknown(Refusal::NotInCluster));

@@ -26,6 +26,10 @@ impl DepositCommands for DepositHandler {
     async fn deposit(&self, request: DepositRequest) -> Result<DepositReply, UiError> {
         // Without a running cluster there is no chain to query, but the files can still be checked.
         let mut reply = self.clusters.keys(request.cluster, Feature::Deposits)?.deposit().await?;
+        if let Some(reason) = self.clusters.id(request.cluster)?.and_then(|id| self.stake.withholds_files(id)) {
+            DepositVerdict::Refuse { reason }.withhold(&mut reply);
+            return Ok(DepositReply { launchpad: None, top_up: None, ..reply });
+        }
         // Lido's page takes the files without an announcement.
         if reply.lido.is_some() {
             let check = CheckDepositRequest { cluster: request.cluster, keyshares: None };

@@ -71,6 +71,7 @@ fn start_stake(
     tasks: &mut Tasks,
 ) -> Arc<StakeService<StakeHost>> {
     let host = StakeHost {
+        home: base.path().to_owned(),
         publisher: monitor.view.publisher.clone(),
         events: monitor.view.events.clone(),
         questions: monitor.view.questions.clone(),

@@ -6,12 +6,14 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use hearth_api::publish::Watcher;
+use hearth_cluster::VerifyOptions;
 use hearth_home::folder::cluster_folders;
 use hearth_monitor::Services;
 use hearth_monitor::status::ClusterStatusSender;
-use hearth_obol_node::{ObolServices, OpenCluster, SignerPlace};
+use hearth_obol_node::{ObolServices, OpenCluster, SharedNotes, SignerPlace};
 use hearth_runtime::{DriverError, Tasks};
-use hearth_stake::{DepositWatch, StakeService, StartedCluster};
+use hearth_stake::{DepositWatch, StakeFolder, StakeService, StartedCluster};
+use hearth_types::{ChainSpec, ClusterId};
 use tokio_util::sync::CancellationToken;
 
 use super::{Clusters, Duties, Opening, Runner, RunnerKind};
@@ -38,6 +40,7 @@ impl RunnerKind for ObolKind {
             let cluster = OpenCluster::open(home, path, settings, &self.signer, events).await?;
             Ok(Box::new(ObolRunner {
                 cluster,
+                path: path.to_owned(),
                 node: self.node.clone(),
                 commands: self.commands.clone(),
                 stake: Arc::clone(&self.stake),
@@ -48,6 +51,7 @@ impl RunnerKind for ObolKind {
 
 struct ObolRunner {
     cluster: OpenCluster,
+    path: PathBuf,
     node: ObolServices,
     commands: ClusterHandles,
     stake: Arc<StakeService<StakeHost>>,
@@ -59,8 +63,11 @@ impl Runner for ObolRunner {
     }
 
     fn admitted(&self) {
-        let Self { cluster, node, commands, .. } = self;
-        commands.set_opened(cluster.id(), cluster.keys(), cluster.settings(&node.settings));
+        let Self { cluster, path, node, commands, stake } = self;
+        let settings = cluster.settings(&node.settings);
+        let options = VerifyOptions::of(&settings.in_effect());
+        stake.add_folder(cluster.id(), StakeFolder { path: path.clone(), options });
+        commands.set_opened(cluster.id(), cluster.keys(), settings);
     }
 
     fn failed(&self) -> BoxFuture<'_, DriverError> {
@@ -82,13 +89,19 @@ impl Runner for ObolRunner {
         stop: CancellationToken,
     ) -> BoxFuture<'static, Result<Duties, RunError>> {
         let id = self.cluster.id();
-        let Self { cluster, node, commands, stake } = *self;
+        let Self { cluster, node, commands, stake, .. } = *self;
         Box::pin(async move {
             let mut tasks = Tasks::new(&services.task_monitor);
             let beacon = Arc::clone(&services.beacon);
             let spec = Arc::clone(&services.spec);
             let (running, handles) = Box::pin(cluster.start(services, node)).await?;
 
+            let shared = SharedWatch {
+                stake: Arc::clone(&stake),
+                id,
+                spec: Arc::clone(&spec),
+                notes: handles.shared.clone(),
+            };
             let started = StartedCluster {
                 id,
                 me: handles.me.share().get(),
@@ -102,6 +115,7 @@ impl Runner for ObolRunner {
                 Box::pin(watch.run())
             });
             commands.set_running(id, handles);
+            tasks.start("the watch of the shared stake", shared, |watch| Box::pin(watch.run()));
 
             let listener = running.listener();
             let duties = Box::pin(running.run(stop));
@@ -112,5 +126,26 @@ impl Runner for ObolRunner {
             };
             Ok(Duties { listener, work: Box::pin(work) })
         })
+    }
+}
+
+struct SharedWatch {
+    stake: Arc<StakeService<StakeHost>>,
+    id: ClusterId,
+    spec: Arc<ChainSpec>,
+    notes: SharedNotes,
+}
+
+impl SharedWatch {
+    /// A plan from a peer changes the notes too, because this node then offers it itself.
+    async fn run(&self) {
+        let mut notes = self.notes.clone();
+        let mut watch = Box::pin(self.stake.watch_shared(self.id, &self.spec));
+        loop {
+            tokio::select! {
+                () = &mut watch => return,
+                () = notes.changed() => self.stake.wake_shared(self.id),
+            }
+        }
     }
 }

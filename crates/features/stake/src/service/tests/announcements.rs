@@ -201,19 +201,22 @@ fn take_announced(service: &StakeService<SlowHost>) -> Vec<(DepositProgress, u64
 
 /// Beacon node of a new chain with the plan's fork version, whose genesis has the deposits of this file.
 async fn with_first_deposit(plan: &StakePlan, file: &Path) -> Server {
-    let fork = |name: ForkName| {
-        let later = ForkVersion::new([u8::try_from(name.number()).unwrap(); 4]);
-        let version = if name == ForkName::Phase0 { plan.genesis() } else { later };
-        ScheduledFork { name, version, epoch: Epoch::new(0) }
-    };
-    let forks = ForkName::ALL.into_iter().filter(|name| *name <= ForkName::Fulu).map(fork).collect();
-    let forks = ForkSchedule::new(forks, Epoch::FAR_FUTURE).unwrap();
     let genesis = UnixMillis::new(clock::now().get() / 1_000 * 1_000);
-    let spec = ChainSpec::new(genesis, Root::new([7; 32]), 12_000, 32, forks).unwrap();
+    let spec = ChainSpec::new(genesis, Root::new([7; 32]), 12_000, 32, forks_from(plan.genesis())).unwrap();
 
     let keys = plan.validators().into_iter().map(|key| PublicKey::from_bytes(key.as_bytes()).unwrap());
     let chain = SharedChain::new(Chain::new(spec, keys.collect()));
     chain.deposits().expect(plan.validators());
     chain.deposits().take_file(&std::fs::read(file).unwrap(), Slot::new(0)).unwrap();
     Server::start(chain).await.unwrap()
+}
+
+pub(super) fn forks_from(genesis: ForkVersion) -> ForkSchedule {
+    let fork = |name: ForkName| {
+        let later = ForkVersion::new([u8::try_from(name.number()).unwrap(); 4]);
+        let version = if name == ForkName::Phase0 { genesis } else { later };
+        ScheduledFork { name, version, epoch: Epoch::new(0) }
+    };
+    let forks = ForkName::ALL.into_iter().filter(|name| *name <= ForkName::Fulu).map(fork).collect();
+    ForkSchedule::new(forks, Epoch::FAR_FUTURE).unwrap()
 }

@@ -1,0 +1,82 @@
+//! Takes signatures, text and confirmations for a shared stake.
+
+use hearth_api::error::UiError;
+use hearth_api::shared_stake::{ChangeSharedRequest, SharedChange, SharedStakeView};
+use hearth_runtime::run_blocking;
+use hearth_shared_stake::{Plan, Refusal as Rule};
+use hearth_types::typed::{PayeeAddress, bare};
+use hearth_types::{ClusterId, ExecutionAddress};
+
+use super::{Host, Shared, StakeService};
+use crate::refusal::{Refusal, require};
+use crate::shared::session::Session;
+use crate::shared::validator::Freshness;
+
+/// Reads the address of a wallet.
+pub(super) fn pasted(address: &str, session: &Session) -> Result<ExecutionAddress, Refusal> {
+    let chain_id = session.state().roster().safe().chain_id;
+    let wallet = PayeeAddress::on_chain(address, chain_id).and_then(|it| it.owned_on(chain_id));
+    wallet.map_err(|error| Refusal::InvalidAddressPasted { error })
+}
+
+/// These commands prepare no transaction, so their errors do not speak of one.
+fn refused(refusal: impl Into<Refusal>) -> UiError {
+    UiError::value_refused(refusal.into().to_string())
+}
+
+impl<H: Host> StakeService<H> {
+    /// Errors: the input does not fit the plan or the chain. Nothing is changed then.
+    pub async fn apply_shared(&self, request: ChangeSharedRequest) -> Result<SharedStakeView, UiError> {
+        let ChangeSharedRequest { cluster, change } = request;
+        if let SharedChange::SetPlan { text, .. } = &change {
+            self.adopt(cluster, text).await?;
+        }
+        let shared = self.select(cluster, Shared::is_shared).await?;
+        match &change {
+            // A proposal needs the present nonce, and a block may have the payment.
+            SharedChange::Import { .. } | SharedChange::Sent { .. } => self.try_refresh(&shared).await,
+            SharedChange::ConfirmWallet { .. } => {
+                self.refresh(&shared, Freshness::Watch).await.map_err(refused)?;
+            }
+            SharedChange::SetPlan { wallet: Some(wallet), .. } => self.set_wallet(&shared, wallet).await?,
+            SharedChange::SetPlan { wallet: None, .. } | SharedChange::Signed { .. } => {}
+        }
+
+        let apply = |session: &mut Session| match change {
+            SharedChange::Signed { hash, signature } => {
+                session.add_signature(hash, bare(&signature).parse().map_err(|_| Refusal::NoSignature)?)
+            }
+            SharedChange::Import { text } => Ok(session.stored.state.import(&session.cluster, &text)?),
+            SharedChange::Sent { result } => session.report_payment(result),
+            SharedChange::ConfirmWallet { address } => session.confirm_wallet(pasted(&address, session)?),
+            SharedChange::SetPlan { .. } => Ok(()),
+        };
+        let view = self.update(&shared, apply).await.map_err(refused)?.view;
+        shared.wake.notify_one();
+        Ok(view)
+    }
+
+    async fn adopt(&self, cluster: Option<ClusterId>, text: &str) -> Result<(), UiError> {
+        let plan: Plan = text.parse().map_err(Rule::Plan).map_err(refused)?;
+        let shared = self.select(cluster, |_| true).await?;
+        let folder = shared.folder.clone();
+        run_blocking(move || folder.adopt(plan)).await?;
+        shared.wake.notify_one();
+        Ok(())
+    }
+
+    /// A node that knows its member's position keeps it.
+    async fn set_wallet(&self, shared: &Shared, address: &str) -> Result<(), UiError> {
+        let set = |session: &mut Session| {
+            let wallet = pasted(address, session)?;
+            let position = session.state().roster().position_ever(wallet).ok_or(Rule::NotMember)?;
+            let own = session.state().own_position(&session.cluster);
+            require(own.is_none_or(|own| own == position), Rule::WalletTaken.into())?;
+            session.cluster.own_wallet = Some(wallet);
+            Ok(wallet)
+        };
+        let wallet = self.update(shared, set).await.map_err(refused)?.value;
+        let folder = shared.folder.clone();
+        run_blocking(move || Ok::<_, UiError>(folder.cluster()?.set_wallet(wallet)?)).await
+    }
+}

@@ -1,0 +1,242 @@
+//! Checks and explains an action of a member, and hands it to their wallet. Both calls make all checks.
+
+use hearth_api::error::UiError;
+use hearth_api::shared_stake::{
+    PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedAssignment, SharedIntent, SharedPayment,
+};
+use hearth_api::wallet::{MIN_REQUEST_WEI, WalletResult};
+use hearth_home::clock;
+use hearth_shared_stake::{
+    Action, Confirmations, Execution, FIRST_DEPOSIT, MAX_EXIT_FEE, Refusal as Rule, Request, Review, Scope,
+};
+use hearth_text::listed;
+use hearth_types::Root;
+
+use super::change::pasted;
+use super::{Host, Shared, StakeService};
+use crate::refusal::{Refusal, require};
+use crate::service::verdict::Source;
+use crate::shared::safe::SafeReader;
+use crate::shared::session::Session;
+use crate::shared::sheet::{Sheets, with_message};
+use crate::shared::validator::Freshness;
+use crate::transaction::request_value;
+
+type Prepared = Result<PrepareSharedReply, Refusal>;
+
+/// One call of the command.
+struct Order<'a, H> {
+    service: &'a StakeService<H>,
+    shared: &'a Shared,
+    request: &'a PrepareSharedRequest,
+}
+
+impl<H: Host> StakeService<H> {
+    /// Explains an action. With the hash of that explanation, returns its transaction or message.
+    pub async fn prepare_action(&self, request: PrepareSharedRequest) -> Result<PrepareSharedReply, UiError> {
+        let shared = self.select(request.cluster, Shared::is_shared).await?;
+        let order = Order { service: self, shared: &shared, request: &request };
+        Ok(match &request.action {
+            SharedAction::Trial { wallet } => order.trial(wallet.as_deref()).await,
+            SharedAction::Create { reserve } => order.create(reserve.map(usize::from)).await,
+            SharedAction::Pay => order.pay().await,
+            SharedAction::Propose { proposal } => Box::pin(order.propose(proposal)).await,
+            SharedAction::Sign { hash } => Box::pin(order.sign(*hash)).await,
+            SharedAction::Execute { hash } => Box::pin(order.execute(*hash)).await,
+        }?)
+    }
+}
+
+impl<H: Host> Order<'_, H> {
+    async fn read(&self) -> Result<(Session, SafeReader), Refusal> {
+        self.service.refresh(self.shared, Freshness::Check).await
+    }
+
+    fn sheets<'a>(&self, session: &'a Session) -> Sheets<'a> {
+        Sheets { session, members: session.members(&self.service.names(self.shared)) }
+    }
+
+    /// Whether this is the second call.
+    fn confirms(&self, first: &PrepareSharedReply) -> Result<bool, Refusal> {
+        require(self.request.seen.is_none_or(|seen| seen == first.hash), Refusal::ChangedSinceShown)?;
+        Ok(self.request.seen.is_some())
+    }
+
+    async fn change(&self, change: impl FnOnce(&mut Session)) -> Result<(), Refusal> {
+        let change = |session: &mut Session| {
+            change(session);
+            Ok(())
+        };
+        self.service.update(self.shared, change).await.map(drop)
+    }
+
+    async fn trial(&self, wallet: Option<&str>) -> Prepared {
+        let session = self.service.session(self.shared).await?;
+        let wallet = match wallet {
+            Some(address) => pasted(address, &session)?,
+            None => session.state().own_wallet(&session.cluster).ok_or(Rule::OwnWalletUnknown)?,
+        };
+        let trial = session.state().trial(&session.cluster, wallet)?;
+        let first = self.sheets(&session).trial(&trial);
+        if !self.confirms(&first)? {
+            return Ok(first);
+        }
+        self.change(|session| session.expect_signature(wallet, None)).await?;
+        Ok(with_message(first, &trial))
+    }
+
+    async fn create(&self, reserve: Option<usize>) -> Prepared {
+        let (session, _) = self.service.refresh(self.shared, Freshness::Watch).await?;
+        let call = session.rules()?.create(reserve)?;
+        let sheets = self.sheets(&session);
+        let first = sheets.creation(&call, reserve);
+        Ok(if self.confirms(&first)? { sheets.with_call(first, &call) } else { first })
+    }
+
+    /// The rules decide under the lock, so that only one of two calls gets the payment.
+    async fn pay(&self) -> Prepared {
+        self.read().await?;
+        let begin = |session: &mut Session| {
+            let rules = session.rules()?;
+            let payment = rules.verify()?.payment()?;
+            let mut first = self.sheets(session).payment(&payment);
+            first.sheet.warnings.extend(rules.funding_warning().map(|warning| warning.to_string()));
+            if !self.confirms(&first)? {
+                return Ok(first);
+            }
+            let amount_wei = payment.wei().to_string();
+            session.stored.payment =
+                Some(SharedPayment { amount_wei, at_ms: clock::now().get(), result: WalletResult::Unknown });
+            let call = session.stored.state.begin_payment(payment);
+            Ok(self.sheets(session).with_call(first, &call))
+        };
+        let updated = self.service.update(self.shared, begin).await?;
+        if updated.stored.is_err() && updated.value.transaction.is_some() {
+            self.change(|session| session.stored.state.abandon_payment()).await?;
+        }
+        updated.stored.map(|()| updated.value)
+    }
+
+    async fn propose(&self, intent: &SharedIntent) -> Prepared {
+        let (session, reader) = self.read().await?;
+        if let Some(shown) = self.shown(&session) {
+            let review = session.allowed(session.rules()?.review(&shown.proposal))?;
+            return self.for_signature(&session, &reader, review).await;
+        }
+
+        let mut request = request_of(intent, &session, &reader).await?;
+        let review = session.allowed(session.rules()?.propose(&request))?;
+        if let Request::Refund { reserved, .. } | Request::Payout { reserved } = &mut request {
+            reserved.extend(reader.rejecting(session.state().plan().safe(), &review.recipients).await?);
+        }
+        let review = session.rules()?.propose(&request)?;
+        self.for_signature(&session, &reader, review).await
+    }
+
+    async fn sign(&self, hash: Root) -> Prepared {
+        let (session, reader) = self.read().await?;
+        let entry = session.state().entry(hash).ok_or(Rule::UnknownProposal)?;
+        let review = session.allowed(session.rules()?.review(&entry.proposal))?;
+        self.for_signature(&session, &reader, review).await
+    }
+
+    fn shown<'a>(&self, session: &'a Session) -> Option<&'a Review> {
+        session.shown(&self.request.action, self.request.seen?)
+    }
+
+    async fn for_signature(&self, session: &Session, reader: &SafeReader, review: Review) -> Prepared {
+        let PrepareSharedRequest { action, confirmations, .. } = self.request;
+        session.rules()?.signer(&review)?;
+        let mut first = self.sheets(session).signature(&review);
+        first.sheet.warnings.extend(self.deposit_verdict(session, &review).await?);
+        // A wallet can change its code at any time, so it must not be able to prevent a signature.
+        let rejection = self.rejection(session, reader, &review).await?;
+        first.sheet.warnings.extend(rejection.map(|refusal| refusal.to_string()));
+        let mut new_wallet = confirmations.wallet.as_ref();
+        if let SharedAction::Propose { proposal: SharedIntent::ReplaceWallet { wallet, .. } } = action {
+            (new_wallet, first.asks) = (Some(wallet), None);
+        }
+        if !self.confirms(&first)? {
+            self.change(|session| session.show(action, review)).await?;
+            return Ok(first);
+        }
+
+        let assignment = match self.shown(session) {
+            Some(shown) if shown.kind != review.kind => return Err(Refusal::ChangedSinceShown),
+            Some(shown) if confirmations.assignment => shown.assignment.clone(),
+            _ => Vec::new(),
+        };
+        let new_wallet = new_wallet.map(|address| pasted(address, session)).transpose()?;
+        let message = session.rules()?.sign(&review.proposal, &Confirmations { assignment, new_wallet })?;
+        self.change(|session| session.expect_signature(message.signer(), Some(review.proposal))).await?;
+        Ok(with_message(first, &message))
+    }
+
+    async fn execute(&self, hash: Root) -> Prepared {
+        let (session, reader) = self.read().await?;
+        let Execution { review, call, .. } = session.rules()?.execute(hash)?;
+        let review = session.allowed(Ok(review))?;
+        let mut senders = session.state().roster().wallets();
+        senders.push(session.cluster.validator.deposit_contract);
+        if !reader.executes(&call, &senders).await? {
+            return Err(self.rejection(&session, &reader, &review).await?.unwrap_or(Refusal::ExecutionFails));
+        }
+
+        let sheets = self.sheets(&session);
+        let mut first = sheets.execution(&review);
+        first.sheet.warnings.extend(self.deposit_verdict(&session, &review).await?);
+        Ok(if self.confirms(&first)? { sheets.with_call(first, &call) } else { first })
+    }
+
+    /// Names the recipients whose wallets reject ETH.
+    async fn rejection(
+        &self,
+        session: &Session,
+        reader: &SafeReader,
+        review: &Review,
+    ) -> Result<Option<Refusal>, Refusal> {
+        let from = match review.proposal.action {
+            Action::Release { reserve, .. } => reserve,
+            _ => session.state().plan().safe(),
+        };
+        let sheets = self.sheets(session);
+        let positions = reader.rejecting(from, &review.recipients).await?;
+        let names = Vec::from_iter(positions.into_iter().map(|position| sheets.name(position)));
+        Ok((!names.is_empty()).then(|| Refusal::WalletRejects { names: listed(&names) }))
+    }
+
+    /// For a deposit, the verdict that each deposit gets. Returns its warnings.
+    async fn deposit_verdict(&self, session: &Session, review: &Review) -> Result<Vec<String>, Refusal> {
+        let Action::Deposit { amount } = review.proposal.action else { return Ok(Vec::new()) };
+        let service = self.service;
+        let book = service.book(&mut *service.memory.lock().await).await;
+        let book = book.map_err(|error| Refusal::Quoted(error.remedy))?;
+        let source = Source::Cluster(self.shared.id, session.deposits.clone());
+        let verdict = Box::pin(service.judge(&source, None, &service.clusters().await, &book)).await.verdict;
+        let contract = session.cluster.validator.deposit_contract;
+        verdict.through_safe(session.state().roster().safe(), contract, amount > FIRST_DEPOSIT)
+    }
+}
+
+async fn request_of(intent: &SharedIntent, session: &Session, reader: &SafeReader) -> Result<Request, Refusal> {
+    let positions = |positions: &[u8]| positions.iter().copied().map(usize::from).collect();
+    let assigned = |it: &SharedAssignment| Some((it.position.into(), it.amount_wei.parse().ok()?));
+    Ok(match intent {
+        SharedIntent::Deposit => Request::Deposit,
+        SharedIntent::Refund { only_excess, assignment, reserved } => Request::Refund {
+            scope: if *only_excess { Scope::Excess } else { Scope::All },
+            assignment: assignment.iter().map(assigned).collect::<Option<_>>().ok_or(Refusal::NoAmount)?,
+            reserved: positions(reserved),
+        },
+        SharedIntent::Payout { reserved } => Request::Payout { reserved: positions(reserved) },
+        SharedIntent::ForceExit => {
+            let with_margin = |fee| request_value(fee).unwrap_or(fee).min(MAX_EXIT_FEE).max(fee);
+            Request::ForceExit { fee_wei: reader.exit_fee().await.map_or(MIN_REQUEST_WEI, with_margin) }
+        }
+        SharedIntent::ReplaceWallet { position, wallet } => {
+            Request::ReplaceWallet { position: (*position).into(), new: pasted(wallet, session)? }
+        }
+        SharedIntent::Release { position } => Request::Release { position: (*position).into() },
+        SharedIntent::Cancel => Request::Cancel,
+    })
+}

@@ -1,0 +1,141 @@
+//! Reads the Safe and the validator of a shared stake: regularly, and for each command.
+
+use std::time::Duration;
+
+use hearth_api::error::UiError;
+use hearth_api::shared_stake::{SharedStakeRequest, SharedStakeView, SharedStep};
+use hearth_shared_stake::{Reading, Stake};
+use hearth_types::{ChainSpec, ClusterId};
+use tokio::time::{sleep, timeout};
+
+use super::{Host, Shared, StakeService};
+use crate::refusal::Refusal;
+use crate::service::task::SOON_SLOTS;
+use crate::shared::safe::{Blocks, SafeReader};
+use crate::shared::session::Session;
+use crate::shared::validator::{Freshness, ValidatorReader, ValidatorReading};
+
+/// Time for which a command waits for a read that it can do without.
+const PATIENCE: Duration = Duration::from_secs(8);
+
+#[derive(Default)]
+pub(super) struct Reads {
+    validator: ValidatorReader,
+    /// Those of the last reading. The watch reads the Safe once for each.
+    blocks: Option<Blocks>,
+}
+
+impl<H: Host> StakeService<H> {
+    /// Runs until it is dropped. Without a shared stake, it only waits for a plan.
+    pub async fn watch_shared(&self, id: ClusterId, spec: &ChainSpec) {
+        let Some(shared) = self.shared.get(id) else { return };
+        while !shared.is_shared() {
+            shared.wake.notified().await;
+        }
+
+        let slots = |count: u64| Duration::from_millis(spec.slot_ms().saturating_mul(count));
+        let epoch = spec.slots_per_epoch();
+        let mut before = self.shared_view(&shared).await;
+        loop {
+            let _shown = self.refresh(&shared, Freshness::Watch).await;
+            let view = self.shared_view(&shared).await;
+            let is_moving = expects_change(&view) || view.balance_wei != before.balance_wei;
+            let pause = if is_moving { SOON_SLOTS.min(epoch) } else { epoch };
+            before = view;
+            // No peer can cause more than one read in a slot.
+            sleep(slots(1)).await;
+            let _due = timeout(slots(pause.saturating_sub(1)), shared.wake.notified()).await;
+        }
+    }
+
+    /// Has the watch take new notes, or a new plan.
+    pub fn wake_shared(&self, id: ClusterId) {
+        if let Some(shared) = self.shared.get(id) {
+            shared.wake.notify_one();
+        }
+    }
+
+    /// Errors: the cluster has no shared stake. All other faults are in the view.
+    pub async fn show_shared(&self, request: SharedStakeRequest) -> Result<SharedStakeView, UiError> {
+        let shared = self.select(request.cluster, Shared::is_shared).await?;
+        self.try_refresh(&shared).await;
+        Ok(self.shared_view(&shared).await)
+    }
+
+    /// Leaves a slow read to the watch.
+    pub(super) async fn try_refresh(&self, shared: &Shared) {
+        if timeout(PATIENCE, self.refresh(shared, Freshness::Watch)).await.is_err() {
+            shared.wake.notify_one();
+        }
+    }
+
+    /// Gives the state a new reading. Returns a copy of it, and the client at the block of that reading.
+    pub(super) async fn refresh(
+        &self,
+        shared: &Shared,
+        freshness: Freshness,
+    ) -> Result<(Session, SafeReader), Refusal> {
+        Box::pin(async {
+            let mut reads = shared.reads.lock().await;
+            let before = self.session(shared).await?;
+            // The queue can take minutes, so the Safe comes second.
+            let ValidatorReading { stake, against_exit } =
+                self.read_validator(&before, &mut reads, freshness).await;
+            let known = reads.blocks.take();
+            let known = if freshness == Freshness::Watch { known } else { None };
+            let mut read = self.read_safe(&before, stake, known).await;
+            if matches!(read, Err(Refusal::Reorganized)) {
+                read = self.read_safe(&before, stake, None).await;
+            }
+
+            let reading = read.as_ref().map(|(reading, _)| reading.clone()).map_err(Clone::clone);
+            let observe = |session: &mut Session| {
+                session.against_exit = against_exit;
+                session.observe(reading)
+            };
+            self.update(shared, observe).await?;
+            let (reading, reader) = read?;
+            reads.blocks = Some(reader.blocks);
+            if before.reading.is_some_and(|last| !last.stake.is_complete() && last.stake != reading.stake) {
+                self.deposits.refresh(shared.id);
+            }
+            Ok((self.session(shared).await?, reader))
+        })
+        .await
+    }
+
+    async fn read_validator(
+        &self,
+        session: &Session,
+        reads: &mut Reads,
+        freshness: Freshness,
+    ) -> ValidatorReading {
+        let Some(beacons) = self.host.beacons() else { return ValidatorReading::UNKNOWN };
+        let subject = (session.cluster.validator.pubkey, session.state().plan().safe());
+        let has_executed = session.reading.as_ref().is_some_and(|reading| reading.nonce() > 0);
+        Box::pin(reads.validator.read(&beacons, subject, freshness, has_executed)).await
+    }
+
+    /// `known`: the blocks for which the last reading serves.
+    async fn read_safe(
+        &self,
+        session: &Session,
+        stake: Stake,
+        known: Option<Blocks>,
+    ) -> Result<(Reading, SafeReader), Refusal> {
+        let reader = Box::pin(SafeReader::connect(self.host.execution_client())).await?;
+        let reading = match &session.reading {
+            Some(last) if known == Some(reader.blocks) => Reading { stake, ..last.clone() },
+            _ => reader.read(session.state(), stake).await?,
+        };
+        Ok((reading, reader))
+    }
+}
+
+/// Whether a transaction can arrive for which the members wait.
+fn expects_change(view: &SharedStakeView) -> bool {
+    (SharedStep::Create..SharedStep::Staking).contains(&view.step)
+        || view.settling
+        || view.obstacle.is_some()
+        || view.proposals.iter().any(|proposal| proposal.can_execute)
+}

@@ -1,0 +1,231 @@
+//! A shared stake through the commands of its members.
+
+use std::fs;
+
+use hearth_api::commands::StakeCommands;
+use hearth_api::payment::{AddressProof, CheckDepositRequest, DepositVerdict};
+use hearth_api::shared_stake::SharedAction::{Create, Execute, Pay, Propose, Sign, Trial};
+use hearth_api::shared_stake::*;
+use hearth_api::stake::StakeRequest;
+use hearth_files::state::{SHARED_PLAN, SHARED_STATE};
+use hearth_shared_stake::{Change, ETH, Refusal as Rule};
+use hearth_types::typed::checksum_address;
+
+use super::members::{Members, spare_wallet};
+use super::*;
+use crate::refusal::Refusal;
+
+const PAYOUT: SharedIntent = SharedIntent::Payout { reserved: Vec::new() };
+
+fn obstacle(view: &SharedStakeView) -> Option<SharedObstacleKind> {
+    view.obstacle.as_ref().map(|it| it.kind)
+}
+
+#[tokio::test]
+async fn members_pay_once_and_deposit_by_the_verdict_across_restarts() {
+    let mut all = Members::new(false).await;
+    assert_eq!(all.nodes[0].explain(Pay).await, Err(Rule::NotCreated.to_string()));
+    all.open_payments().await;
+
+    let node = &mut all.nodes[0];
+    let pay = node.explain(Pay).await.unwrap();
+    let (one, other) = tokio::join!(node.prepare(pay.clone()), node.prepare(pay));
+    assert_eq!(one.ok().xor(other.ok()).unwrap().transaction.unwrap().value_wei, (8 * ETH).to_string());
+    node.restart();
+    assert_eq!(node.explain(Pay).await, Err(Rule::PaymentOnItsWay.to_string()));
+    let not_sent = SharedChange::Sent { result: WalletResult::NotSent };
+    node.change(not_sent.clone()).await.unwrap();
+    for node in &all.nodes {
+        node.act(Pay).await;
+    }
+    all.advance(2);
+    assert_eq!(all.nodes[0].change(not_sent).await, Err(Refusal::AlreadyOnChain.to_string()));
+    all.finalize();
+
+    // A competing proposal, whose node restarts while the wallet signs.
+    let node = &mut all.nodes[3];
+    let cancel = node.explain(Propose { proposal: SharedIntent::Cancel }).await.unwrap();
+    let cancel = node.prepare(cancel).await.unwrap();
+    node.service.host.copies = Some(Err(Objection::Refuse("copied".into())));
+    node.restart();
+    node.use_wallet(&cancel).await;
+    let hash = all.agree(SharedIntent::Deposit).await;
+    for action in [Sign { hash }, Execute { hash }] {
+        assert_eq!(all.nodes[3].explain(action).await, Err("copied".into()));
+    }
+    assert_eq!(all.nodes[0].view().await.proposals.len(), 2);
+    all.nodes[0].act(Execute { hash }).await;
+    all.finalize();
+    for node in &mut all.nodes {
+        node.restart();
+        assert_eq!(node.view().await.proposals, []);
+    }
+
+    assert_eq!(
+        all.nodes[0].explain(Propose { proposal: PAYOUT }).await,
+        Err(Rule::StakeIncomplete.to_string())
+    );
+    all.execute(SharedIntent::Deposit).await;
+    let view = all.nodes[3].view().await;
+    assert_eq!((view.step, view.balance_wei.as_deref()), (SharedStep::Staking, Some("0")));
+    assert_eq!(view.own().unwrap().staked_wei, Some((8 * ETH).to_string()));
+}
+
+#[tokio::test]
+async fn restored_nodes_without_peers_exit_and_pay_out_by_text() {
+    let mut all = Members::new(true).await;
+    let safe = all.cluster.plan.safe();
+    all.chain.fund(safe, ETH);
+    all.advance(2);
+    let payout = all.nodes[0].explain(Propose { proposal: PAYOUT }).await.unwrap();
+    all.chain.fund(safe, ETH);
+    all.advance(2);
+    let shown = payout.seen;
+    assert_eq!(Some(all.nodes[0].prepare(payout).await.unwrap().hash), shown, "later rewards change nothing");
+    all.execute(PAYOUT).await;
+
+    // One member has also left the operators.
+    all.nodes[1].service.host.left = vec![all.nodes[1].folder.clone()];
+    for node in &mut all.nodes {
+        node.restore();
+        let view = node.view().await;
+        assert_eq!((view.step, view.unknown_transaction), (SharedStep::Staking, None));
+    }
+    all.execute(SharedIntent::ForceExit).await;
+    all.advance(20);
+    assert!(all.nodes[0].view().await.exit_agreed);
+    let uninformed = all.nodes[3].view().await;
+    assert_eq!((uninformed.exit_agreed, uninformed.unknown_transaction.map(|it| it.nonce)), (false, Some(1)));
+
+    let (before, stake) = (all.balances(), all.chain.balance_of(safe));
+    assert!(stake > 31 * ETH);
+    all.execute(PAYOUT).await;
+    assert_eq!(all.gains_since(&before), [stake / 4; 4]);
+}
+
+#[tokio::test]
+async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_only_the_exit() {
+    let mut all = Members::new(true).await;
+    let safe = all.cluster.plan.safe();
+    all.chain.fund(safe, 4 * ETH);
+    all.advance(2);
+    let hash = all.agree(PAYOUT).await;
+    all.chain.reject_ether(all.nodes[3].wallet, true);
+    all.advance(2);
+    assert!(all.nodes[0].explain(Execute { hash }).await.unwrap_err().contains("rejects ETH"));
+    let (before, part) = (all.balances(), all.chain.balance_of(safe) / 4);
+    all.execute(PAYOUT).await;
+    assert_eq!(all.gains_since(&before), [part, part, part, 0]);
+
+    all.nodes[3].act(Trial { wallet: Some(spare_wallet()) }).await;
+    all.nodes[3].act(Create { reserve: Some(3) }).await;
+    all.execute(SharedIntent::ReplaceWallet { position: 3, wallet: spare_wallet() }).await;
+    for node in &all.nodes {
+        assert_eq!(obstacle(&node.view().await), Some(SharedObstacleKind::NewWallet));
+        node.change(SharedChange::ConfirmWallet { address: spare_wallet() }).await.unwrap();
+    }
+    all.nodes[3].wallet = spare_wallet().parse().unwrap();
+    let before = all.balances();
+    all.execute(SharedIntent::Release { position: 3 }).await;
+    assert_eq!(all.gains_since(&before), [0, 0, 0, part]);
+
+    all.chain.enable_module(safe, ExecutionAddress::new([9; 20]));
+    all.advance(2);
+    let node = &mut all.nodes[3];
+    assert_eq!(
+        node.explain(Propose { proposal: PAYOUT }).await,
+        Err(Rule::Changed(Change::Module).to_string())
+    );
+    assert!(node.view().await.allows(SharedKind::ForceExit));
+    node.service.host.execution_client = None;
+    assert_eq!(obstacle(&node.view().await), Some(SharedObstacleKind::Changed));
+}
+
+#[tokio::test]
+async fn pruned_payment_is_of_unknown_origin_and_its_refund_needs_a_confirmation() {
+    let mut all = Members::new(false).await;
+    all.open_payments().await;
+    all.nodes[0].act(Pay).await;
+    all.finalize();
+    let kept = all.chain.lock().head().next();
+    all.nodes[1].act(Pay).await;
+    all.finalize();
+    all.chain.prune_logs(kept.get());
+    all.nodes[0].restore();
+
+    let view = all.nodes[0].view().await;
+    let amount_wei = (8 * ETH).to_string();
+    let paid = Vec::from_iter(view.members.iter().map(|member| member.paid_wei.as_ref()));
+    assert_eq!(paid, [None, Some(&amount_wei), None, None]);
+    assert_eq!(view.unknown_origin_wei.as_ref(), Some(&amount_wei));
+
+    let assignment = vec![SharedAssignment { position: 0, amount_wei }];
+    let refund = SharedIntent::Refund { only_excess: false, assignment, reserved: Vec::new() };
+    let unconfirmed = all.nodes[0].explain(Propose { proposal: refund.clone() }).await.unwrap();
+    assert_eq!(all.nodes[0].prepare(unconfirmed).await, Err(Rule::AssignmentUnconfirmed.to_string()));
+    let before = all.balances();
+    all.execute(refund).await;
+    assert_eq!(all.gains_since(&before), [8 * ETH, 8 * ETH, 0, 0]);
+}
+
+#[tokio::test]
+async fn no_damaged_or_lost_file_opens_another_way_to_pay() {
+    use SharedObstacleKind::{NoPlan, Unreadable};
+    let mut all = Members::new(false).await;
+    all.open_payments().await;
+    let (node, validator) = (&mut all.nodes[0], all.cluster.validator.to_string());
+    let [plan, state] = [SHARED_PLAN, SHARED_STATE].map(|name| node.folder.path.join(name));
+
+    let pay = node.explain(Pay).await.unwrap();
+    fs::remove_file(&state).and_then(|()| fs::create_dir(&state)).unwrap();
+    assert!(node.prepare(pay).await.unwrap_err().contains("cannot store the payment"));
+    fs::remove_dir(&state).unwrap();
+    assert!(node.view().await.allows(SharedKind::Pay));
+
+    // Each fault adds to the earlier ones. The state's copy mends the first.
+    for (file, is_lost, expected) in [
+        (&plan, true, None),
+        (&state, false, Some(Unreadable)),
+        (&plan, true, Some(NoPlan)),
+        (&plan, false, Some(NoPlan)),
+        (&state, true, Some(NoPlan)),
+    ] {
+        if is_lost { fs::remove_file(file) } else { fs::write(file, "{") }.unwrap();
+        node.restart();
+        let reason = node.service.withholds_files(node.id).unwrap();
+        let mut direct = PrepareStakeRequest::new(StakeKind::Deposit, &validator, None);
+        direct.proof = Some(AddressProof::Waived);
+        assert_eq!(node.service.prepare_stake(direct).await.unwrap_err().remedy, reason);
+        let check = CheckDepositRequest { cluster: Some(node.id), keyshares: None };
+        assert_eq!(Box::pin(node.service.check_deposit(check)).await, Ok(DepositVerdict::Refuse { reason }));
+        assert_eq!(obstacle(&node.view().await), expected);
+        assert_eq!(node.explain(Pay).await.is_ok(), expected.is_none());
+    }
+
+    let (text, wallet) = (all.cluster.plan.to_string(), Some(checksum_address(&node.wallet)));
+    node.change(SharedChange::SetPlan { text: text.clone(), wallet }).await.unwrap();
+    assert!(node.view().await.allows(SharedKind::Pay));
+    let sheet = node.service.stake(StakeRequest { validator }).await.unwrap().emergency_sheet;
+    assert!(sheet.contains(&text) && sheet.contains(&checksum_address(&all.cluster.plan.reserves()[3])));
+}
+
+#[tokio::test]
+async fn shared_validator_takes_no_request_but_the_exit() {
+    use StakeKind::{Add, Compound, ForceExit, Move, Withdraw};
+    let all = Members::new(true).await;
+    let (service, key) = (&all.nodes[0].service, all.cluster.validator.to_string());
+    for (kind, validator, target) in [
+        (Add, key.as_str(), None),
+        (Compound, "0", None),
+        (Withdraw, &key, None),
+        (Move, &key, Some("7")),
+        (Move, "7", Some("0")),
+    ] {
+        let mut request = PrepareStakeRequest::new(kind, validator, Some(Gwei::new(1_000_000_000)));
+        request.target = target.map(str::to_owned);
+        let refusal = service.prepare_stake(request).await.unwrap_err().remedy;
+        assert_eq!(refusal, Refusal::NotForSharedStake.to_string(), "{kind:?}");
+    }
+    let offers = service.stake(StakeRequest { validator: key }).await.unwrap().actions;
+    assert_eq!(Vec::from_iter(offers.iter().filter(|it| it.refusal.is_none()).map(|it| it.kind)), [ForceExit]);
+}

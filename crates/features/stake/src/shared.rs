@@ -1,0 +1,21 @@
+//! A shared stake between the chain, the disk and its member. `hearth-shared-stake` has all rules for its money.
+//!
+//! ```text
+//! IO      safe        reads the Safe from the execution client, and simulates calls
+//!         events      its events, from a client that limits or prunes them
+//!         validator   reads the stake from all beacon nodes
+//!         folder      the plan and the state in a cluster's folder
+//! pure    session     that state with the last reading
+//!         view        members, proposals and offers
+//!         summary     the next step, in sentences
+//!         sheet       the explanation of an action, and its form for a wallet
+//! ```
+
+mod events;
+pub(crate) mod folder;
+pub(crate) mod safe;
+pub(crate) mod session;
+pub(crate) mod sheet;
+mod summary;
+pub(crate) mod validator;
+pub(crate) mod view;

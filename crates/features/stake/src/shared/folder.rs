@@ -1,0 +1,74 @@
+//! The plan and the state of a shared stake, in the folder of its cluster. All functions block.
+
+use std::path::PathBuf;
+
+use hearth_cluster::{ChainStake, SharedCluster, SharedStakeError, StoredPlan, VerifyOptions};
+use hearth_crypto::k1;
+use hearth_files::state::{SHARED_STATE, StateFile};
+use hearth_shared_stake::{Cluster, FIRST_DEPOSIT, NodeId, Plan, Refusal as Rule, SharedStake, Validator};
+use hearth_text::text;
+use hearth_types::{ExecutionAddress, SignatureBytes};
+
+use super::session::{Session, Stored};
+use crate::refusal::Refusal;
+
+/// Folder of a cluster, which may have a shared stake.
+#[derive(Clone)]
+pub struct StakeFolder {
+    pub path: PathBuf,
+    pub options: VerifyOptions,
+}
+
+fn recover(digest: &[u8; 32], signature: &[u8; 65]) -> Option<ExecutionAddress> {
+    k1::recover(digest, signature).ok().as_ref().map(k1::ethereum_address)
+}
+
+impl StakeFolder {
+    /// Either file shows it, also a damaged one.
+    pub(crate) fn is_shared(&self) -> bool {
+        StoredPlan::is_in(&self.path) || self.state_file().path().symlink_metadata().is_ok()
+    }
+
+    pub(crate) fn state_file(&self) -> StateFile<Stored> {
+        StateFile::new(&self.path, SHARED_STATE)
+    }
+
+    /// The cluster with its plan. The copy in the state replaces one that is lost.
+    pub(crate) fn cluster(&self) -> Result<SharedCluster, Refusal> {
+        let reason = match SharedCluster::open(&self.path, &self.options) {
+            Ok(Some(cluster)) => return Ok(cluster),
+            Ok(None) => text!("shared.node.planLost"),
+            Err(error) => error.to_string(),
+        };
+        let copy = self.state_file().read().ok().flatten().map(|stored| stored.state.plan().clone());
+        copy.and_then(|plan| self.adopt(plan).ok()).ok_or(Refusal::NoSharedPlan { reason })
+    }
+
+    pub(crate) fn adopt(&self, plan: Plan) -> Result<SharedCluster, SharedStakeError> {
+        SharedCluster::adopt(&self.path, &self.options, plan)
+    }
+
+    /// Errors: the state is damaged. It then never counts as new, which would allow a second payment.
+    pub(crate) fn open(
+        &self,
+        cluster: SharedCluster,
+        deposit_contract: ExecutionAddress,
+    ) -> Result<Session, Refusal> {
+        let SharedCluster { chain_id, plan, wallet, me, node_keys, validator: pubkey, stake, .. } = cluster;
+        let new = SharedStake::new(plan, chain_id).map_err(Rule::Plan)?;
+        let file = self.state_file();
+        let stored = match file.read() {
+            Ok(None) => Stored::new(new),
+            Ok(Some(stored)) if stored.state.roster().safe() == new.roster().safe() => stored,
+            _ => return Err(Refusal::SharedStateUnreadable { path: file.path().to_owned() }),
+        };
+
+        let first =
+            stake.next_deposit(pubkey, &ChainStake::default()).ok().filter(|it| it.amount == FIRST_DEPOSIT);
+        let signature = first.and_then(|it| it.signature.try_into().ok()).ok_or(Refusal::DepositUnsigned)?;
+        let validator = Validator { pubkey, first_signature: SignatureBytes::new(signature), deposit_contract };
+        let nodes = Vec::from_iter(node_keys.into_iter().map(NodeId));
+        let own_node = *nodes.get(usize::from(me.share().get()) - 1).ok_or(Refusal::NotInCluster)?;
+        Ok(Session::new(Cluster { validator, nodes, own_node, own_wallet: wallet, recover }, stake, stored))
+    }
+}

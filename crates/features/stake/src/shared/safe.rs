@@ -1,0 +1,219 @@
+//! Reads a Safe from the execution client, and simulates calls, all at one block.
+
+use alloy_primitives::U256;
+use alloy_sol_types::SolCall;
+use futures::future::try_join_all;
+use hearth_api::error::UiError;
+use hearth_api::stake::WITHDRAWAL_CONTRACT;
+use hearth_beacon::{BeaconError, CallOutcome, ExecutionClient, Problem};
+use hearth_home::clock;
+use hearth_shared_stake::{
+    AccountState, CodeHashes, FACTORY, FALLBACK_HANDLER_SLOT, Finalized, GUARD_SLOT, MULTI_SEND, Plan, Reading,
+    Recipient, SENTINEL, SINGLETON, SINGLETON_SLOT, SafeState, SharedStake, Stake, abi, keccak,
+};
+use hearth_types::{BlockRef, ContractCall, ExecutionAddress, Root};
+
+use super::events;
+use crate::abi::decoder_config;
+use crate::refusal::{Refusal, require};
+
+/// Age of its newest block above which a client is not synced.
+const BEHIND_MS: u64 = 600_000;
+
+/// Synced execution client, with its newest block at the connection.
+pub(crate) struct SafeReader {
+    client: ExecutionClient,
+    chain_id: u64,
+    pub(crate) blocks: Blocks,
+}
+
+/// The blocks that determine a reading.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(crate) struct Blocks {
+    head: BlockRef,
+    finalized: Option<u64>,
+}
+
+fn unread(error: BeaconError) -> Refusal {
+    let BeaconError { problem, .. } = error;
+    Refusal::SafeUnread { reason: problem.to_string() }
+}
+
+/// The next reading for this state, from the execution client at this address.
+pub async fn read_safe(url: &str, state: &SharedStake, stake: Stake) -> Result<Reading, UiError> {
+    Ok(SafeReader::connect(Some(url.to_owned())).await?.read(state, stake).await?)
+}
+
+impl SafeReader {
+    pub(crate) async fn connect(url: Option<String>) -> Result<Self, Refusal> {
+        let client = url.and_then(|url| ExecutionClient::new(url.parse().ok()?).ok());
+        let client = client.ok_or(Refusal::NoExecutionClient)?;
+        let (chain_id, finalized) =
+            tokio::try_join!(client.chain_id(), client.finalized_block()).map_err(unread)?;
+        let head = client.block(None).await.map_err(unread)?;
+        let head = head.filter(|head| clock::now().get().saturating_sub(head.time.get()) < BEHIND_MS);
+        let head = head.ok_or(Refusal::ExecutionClientBehind)?.block;
+        Ok(Self { client, chain_id, blocks: Blocks { head, finalized } })
+    }
+
+    const fn head(&self) -> u64 {
+        self.blocks.head.number
+    }
+
+    pub(crate) async fn read(&self, state: &SharedStake, stake: Stake) -> Result<Reading, Refusal> {
+        let reading =
+            Box::pin(self.read_by_number(state.plan(), state.next_block(), stake)).await.map_err(unread)?;
+        let head = self.client.block(Some(self.head())).await.map_err(unread)?;
+        require(head.is_some_and(|head| head.block == self.blocks.head), Refusal::Reorganized)?;
+        Ok(reading)
+    }
+
+    async fn read_by_number(
+        &self,
+        plan: &Plan,
+        next_block: Option<u64>,
+        stake: Stake,
+    ) -> Result<Reading, BeaconError> {
+        // A client keeps the states of about 128 blocks, so the oldest one comes first, and the events last.
+        let at_final = match self.blocks.finalized.filter(|block| Some(*block) >= next_block) {
+            Some(block) => match self.at_final(plan.safe(), block).await {
+                Err(BeaconError { problem: Problem::Call { .. }, .. }) => None,
+                read => read?,
+            },
+            None => None,
+        };
+        let (singleton, factory, multi_send) =
+            tokio::try_join!(self.code_hash(SINGLETON), self.code_hash(FACTORY), self.code_hash(MULTI_SEND))?;
+        let safe = AccountState {
+            balance: self.client.balance(&plan.safe(), self.head()).await?,
+            contract: self.contract(plan.safe()).await?,
+        };
+        let reserves = try_join_all(plan.reserves().iter().map(|reserve| self.reserve(*reserve))).await?;
+
+        let first = match at_final {
+            Some((Finalized { block, .. }, false)) => block,
+            _ => next_block.unwrap_or(0),
+        };
+        let mut logs = Vec::new();
+        if safe.contract.is_some() {
+            logs =
+                events::search(&self.client, plan.safe(), first..=self.head(), self.blocks.finalized).await?;
+        }
+        Ok(Reading {
+            chain_id: self.chain_id,
+            head: self.head(),
+            code: CodeHashes { singleton, factory, multi_send },
+            safe,
+            reserves,
+            finalized: at_final.map(|(finalized, _)| finalized),
+            logs,
+            stake,
+        })
+    }
+
+    /// The Safe at a final block, and whether it exists there. `None`: it has other code, which tells no nonce.
+    async fn at_final(
+        &self,
+        safe: ExecutionAddress,
+        block: u64,
+    ) -> Result<Option<(Finalized, bool)>, BeaconError> {
+        let balance = self.client.balance(&safe, block).await?;
+        if self.client.code(&safe, Some(block)).await?.is_empty() {
+            return Ok(Some((Finalized { block, balance, nonce: 0 }, false)));
+        }
+        let nonce = self.view(safe, abi::nonceCall {}, block).await?;
+        Ok(nonce.map(|nonce| (Finalized { block, balance, nonce: nonce.saturating_to() }, true)))
+    }
+
+    async fn code_hash(&self, of: ExecutionAddress) -> Result<Root, BeaconError> {
+        Ok(Root::new(keccak(&self.client.code(&of, Some(self.head())).await?)))
+    }
+
+    async fn reserve(&self, address: ExecutionAddress) -> Result<AccountState, BeaconError> {
+        let balance = self.client.balance(&address, self.head()).await?;
+        Ok(AccountState { balance, contract: if balance > 0 { self.contract(address).await? } else { None } })
+    }
+
+    /// A Safe with other code may refuse any call. Each missing answer becomes a value that fails its verification.
+    async fn contract(&self, safe: ExecutionAddress) -> Result<Option<SafeState>, BeaconError> {
+        let head = self.head();
+        let code = self.client.code(&safe, Some(head)).await?;
+        if code.is_empty() {
+            return Ok(None);
+        }
+        let page = abi::getModulesPaginatedCall { start: abi::to_address(&SENTINEL), pageSize: U256::ONE };
+        let owners = self.view(safe, abi::getOwnersCall {}, head).await?.unwrap_or_default();
+        let threshold = self.view(safe, abi::getThresholdCall {}, head).await?;
+        let nonce = self.view(safe, abi::nonceCall {}, head).await?;
+        Ok(Some(SafeState {
+            code_hash: Root::new(keccak(&code)),
+            singleton: self.client.storage_at(&safe, &SINGLETON_SLOT, head).await?,
+            owners: owners.into_iter().map(abi::from_address).collect(),
+            threshold: threshold.unwrap_or(U256::MAX).saturating_to(),
+            has_modules: self.view(safe, page, head).await?.is_none_or(|page| !page.modules.is_empty()),
+            guard: self.client.storage_at(&safe, &GUARD_SLOT, head).await?,
+            fallback_handler: self.client.storage_at(&safe, &FALLBACK_HANDLER_SLOT, head).await?,
+            nonce: nonce.unwrap_or(U256::MAX).saturating_to(),
+        }))
+    }
+
+    async fn view<C: SolCall>(
+        &self,
+        to: ExecutionAddress,
+        call: C,
+        block: u64,
+    ) -> Result<Option<C::Return>, BeaconError> {
+        let call = ContractCall { from: None, to, value_wei: 0, data: call.abi_encode() };
+        Ok(match self.client.try_call(&call, Some(block)).await? {
+            CallOutcome::Returned(data) => C::abi_decode_returns_with_config(&data, decoder_config(&data)).ok(),
+            CallOutcome::Reverted(_) => None,
+        })
+    }
+
+    /// Fee of a forced exit, in wei. Source: EIP-7002.
+    pub(crate) async fn exit_fee(&self) -> Option<u128> {
+        let word = self.client.call(&WITHDRAWAL_CONTRACT, &[]).await.ok()?;
+        Some(U256::from_be_bytes::<32>(word.try_into().ok()?).saturating_to())
+    }
+
+    /// Whether an execution succeeds. A client simulates a value only from an account that has it, as one of `senders`.
+    pub(crate) async fn executes(
+        &self,
+        call: &ContractCall,
+        senders: &[ExecutionAddress],
+    ) -> Result<bool, Refusal> {
+        let mut call = call.clone();
+        for sender in senders {
+            if self.client.balance(sender, self.head()).await.is_ok_and(|wei| wei >= call.value_wei) {
+                call.from = Some(*sender);
+                break;
+            }
+        }
+        let outcome = self.client.try_call(&call, Some(self.head())).await.map_err(unread)?;
+        Ok(outcome == CallOutcome::Returned(abi::number_word(1).to_vec()))
+    }
+
+    /// Positions whose wallets reject their transfers from this account.
+    pub(crate) async fn rejecting(
+        &self,
+        from: ExecutionAddress,
+        recipients: &[Recipient],
+    ) -> Result<Vec<usize>, Refusal> {
+        let mut positions = Vec::new();
+        for &Recipient { position, to, wei, is_reserve } in recipients {
+            if is_reserve || self.client.code(&to, Some(self.head())).await.map_err(unread)?.is_empty() {
+                continue;
+            }
+            let transfer = ContractCall { from: Some(from), to, value_wei: wei, data: Vec::new() };
+            match self.client.try_call(&transfer, Some(self.head())).await {
+                Ok(CallOutcome::Returned(_)) => {}
+                // Code that uses up all gas gives an error, and no revert.
+                Ok(CallOutcome::Reverted(_)) | Err(BeaconError { problem: Problem::Call { .. }, .. }) => {
+                    positions.push(position);
+                }
+                Err(error) => return Err(unread(error)),
+            }
+        }
+        Ok(positions)
+    }
+}

@@ -1,0 +1,177 @@
+//! The stored state of a shared stake, with the last reading of its Safe.
+
+use hearth_api::shared_stake::{SharedAction, SharedPayment, SharedStep};
+use hearth_api::wallet::WalletResult;
+use hearth_cluster::StakePlan;
+use hearth_shared_stake::{
+    Cluster, Note, Proposal, Reading, Review, Rules, SafeTransaction, SharedStake, Signature, Stake, Step,
+};
+use hearth_types::{ExecutionAddress, Root};
+use serde::{Deserialize, Serialize};
+
+use crate::refusal::{Refusal, require};
+
+/// Most messages that wait for a confirmation, or for a signature. The oldest gives way.
+const MAX_WAITING: usize = 8;
+
+/// Content of the state file.
+#[derive(Clone, Deserialize, PartialEq, Serialize)]
+pub(crate) struct Stored {
+    pub(crate) state: SharedStake,
+    /// The last payment that the member has received.
+    pub(crate) payment: Option<SharedPayment>,
+    drafts: Vec<Draft>,
+    /// As of the last reading, for the view after a start.
+    pub(super) step: SharedStep,
+    /// Head of the first reading. A restored node cannot know the executions before it.
+    pub(super) first_block: Option<u64>,
+    /// Number of unknown executions, and the Safe's last used nonce when that number rose.
+    pub(super) unknown: (usize, u64),
+}
+
+/// Message that a wallet has received.
+#[derive(Clone, Deserialize, PartialEq, Serialize)]
+struct Draft {
+    signer: ExecutionAddress,
+    /// `None` for a trial.
+    proposal: Option<Proposal>,
+}
+
+impl Stored {
+    pub(super) fn new(state: SharedStake) -> Self {
+        let step = SharedStep::default();
+        Self { state, payment: None, drafts: Vec::new(), step, first_block: None, unknown: (0, 0) }
+    }
+}
+
+#[derive(Clone)]
+pub(crate) struct Session {
+    pub(crate) cluster: Cluster,
+    pub(crate) deposits: StakePlan,
+    pub(crate) stored: Stored,
+    pub(crate) reading: Option<Reading>,
+    /// Reason why the last read has failed.
+    pub(crate) failure: Option<Refusal>,
+    /// Reason why the beacon chain would ignore a forced exit.
+    pub(crate) against_exit: Option<Refusal>,
+    /// Proposals as the member has read them. Rewards that arrive before the confirmation change none.
+    shown: Vec<(SharedAction, Review)>,
+}
+
+impl Session {
+    pub(super) const fn new(cluster: Cluster, deposits: StakePlan, stored: Stored) -> Self {
+        Self { cluster, deposits, stored, reading: None, failure: None, against_exit: None, shown: Vec::new() }
+    }
+
+    pub(crate) const fn state(&self) -> &SharedStake {
+        &self.stored.state
+    }
+
+    /// The rules at the last reading, for display.
+    pub(super) fn last_rules(&self) -> Option<Rules<'_>> {
+        Some(self.state().rules(&self.cluster, self.reading.as_ref()?))
+    }
+
+    /// Errors: the last read has failed.
+    pub(crate) fn rules(&self) -> Result<Rules<'_>, Refusal> {
+        self.failure.clone().map_or_else(|| self.last_rules().ok_or(Refusal::SafeNotRead), Err)
+    }
+
+    /// Takes the result of a read, and returns its failure.
+    pub(crate) fn observe(&mut self, read: Result<Reading, Refusal>) -> Result<(), Refusal> {
+        let observed = read.and_then(|reading| {
+            self.stored.state.observe(&self.cluster, &reading)?;
+            self.stored.first_block.get_or_insert(reading.head);
+            self.reading = Some(reading);
+            Ok(())
+        });
+        self.failure = observed.clone().err();
+        observed
+    }
+
+    /// Takes the notes of the operators, with their numbers. Its own one gives a restored node its trial back.
+    pub(crate) fn receive(&mut self, notes: &[(u8, Vec<u8>)]) {
+        let has_trial = !self.state().note(&self.cluster).trials.is_empty();
+        for (number, body) in notes {
+            let author = usize::from(*number).checked_sub(1).and_then(|index| self.cluster.nodes.get(index));
+            if let (Some(author), Some(note)) = (author, Note::from_bytes(body))
+                && !(has_trial && *author == self.cluster.own_node)
+            {
+                self.stored.state.receive(&self.cluster, *author, &note);
+            }
+        }
+    }
+
+    /// Updates what the view needs beyond one reading.
+    pub(crate) fn note_progress(&mut self) {
+        let (Some(rules), Some(reading)) = (self.last_rules(), &self.reading) else { return };
+        let step = match rules.step() {
+            Step::Trial => SharedStep::Trial,
+            Step::Create => SharedStep::Create,
+            Step::Pay => SharedStep::Pay,
+            Step::Deposit => SharedStep::Deposit,
+            Step::Staking => SharedStep::Staking,
+            Step::Exited => SharedStep::Exited,
+        };
+        let count = rules.accounts().unknown_executions.len();
+        let (known, nonce) = self.stored.unknown;
+        self.stored.unknown = (count, if count > known { reading.nonce().saturating_sub(1) } else { nonce });
+        self.stored.step = if reading.stake == Stake::Unknown { step.max(self.stored.step) } else { step };
+    }
+
+    pub(crate) fn show(&mut self, action: &SharedAction, review: Review) {
+        self.shown.retain(|(known, it)| (known, it.hash) != (action, review.hash));
+        self.shown.insert(0, (action.clone(), review));
+        self.shown.truncate(MAX_WAITING);
+    }
+
+    pub(crate) fn shown(&self, action: &SharedAction, hash: Root) -> Option<&Review> {
+        self.shown.iter().find(|(known, it)| (known, it.hash) == (action, hash)).map(|(_, review)| review)
+    }
+
+    /// Notes a message that goes to a wallet. `proposal`: `None` for a trial.
+    pub(crate) fn expect_signature(&mut self, signer: ExecutionAddress, proposal: Option<Proposal>) {
+        let draft = Draft { signer, proposal };
+        self.stored.drafts.retain(|known| *known != draft);
+        self.stored.drafts.insert(0, draft);
+        self.stored.drafts.truncate(MAX_WAITING);
+    }
+
+    /// Takes the signature of the newest such message with this hash. The trials of all wallets have the same one.
+    pub(crate) fn add_signature(&mut self, hash: Root, signature: Signature) -> Result<(), Refusal> {
+        let safe = self.state().roster().safe();
+        let mut messages = self.stored.drafts.iter().map(|Draft { signer, proposal }| match proposal {
+            Some(proposal) => (*signer, proposal.transaction(safe, &self.cluster.validator)),
+            None => (*signer, SafeTransaction::trial(safe, self.cluster.own_node)),
+        });
+        let (signer, message) = messages.find(|(_, it)| it.hash() == hash).ok_or(Refusal::UnknownMessage)?;
+        Ok(self.stored.state.add_signature(&self.cluster, &message, signer, signature)?)
+    }
+
+    pub(crate) fn confirm_wallet(&mut self, wallet: ExecutionAddress) -> Result<(), Refusal> {
+        let reading = self.reading.as_ref().ok_or(Refusal::SafeNotRead)?;
+        self.stored.state.confirm_wallet(&self.cluster, reading, wallet)?;
+        Ok(())
+    }
+
+    /// This member's payment, until a block has it.
+    pub(super) fn unseen_payment(&self) -> Option<SharedPayment> {
+        let accounts = self.last_rules().map(|rules| rules.accounts().members).unwrap_or_default();
+        let is_in_block = accounts.iter().any(|account| account.is_own && account.unsettled > 0);
+        if self.state().is_paying() && !is_in_block { self.stored.payment.clone() } else { None }
+    }
+
+    /// Takes the word of the member or the wallet about the payment.
+    pub(crate) fn report_payment(&mut self, result: WalletResult) -> Result<(), Refusal> {
+        if result == WalletResult::NotSent && self.state().is_paying() {
+            require(self.unseen_payment().is_some(), Refusal::AlreadyOnChain)?;
+            self.stored.state.abandon_payment();
+        }
+        if let Some(payment) = &mut self.stored.payment
+            && result != WalletResult::Unknown
+        {
+            payment.result = result;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,255 @@
+//! Explains an action of a member, and gives it the form for a wallet.
+
+use hearth_api::shared_stake::{PrepareSharedReply, SharedMember, SharedQuestion, SharedTransfer};
+use hearth_api::sheet::{SheetParty, TransactionSheet, rounded_ether};
+use hearth_api::wallet::{DataPart, SafeMessage, Transaction};
+use hearth_shared_stake::{
+    Action, FIRST_DEPOSIT, Kind, Payment, Recipient, Review, Scope, Signable, format_eth, to_wei,
+};
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+use hearth_types::{ContractCall, ExecutionAddress, Root};
+use sha2::{Digest, Sha256};
+
+use super::session::Session;
+use super::view::{called, small};
+use crate::deposit::abbreviated;
+
+/// Money that a proposal moves, in wei.
+fn amount_of(action: &Action) -> Option<u128> {
+    match action {
+        Action::Deposit { amount } => Some(to_wei(*amount)),
+        Action::Distribute { transfers } => transfers.iter().map(|it| it.wei).reduce(u128::saturating_add),
+        Action::Release { transfer, .. } => Some(transfer.wei),
+        Action::ForceExit { .. } | Action::ReplaceWallet { .. } | Action::Cancel => None,
+    }
+}
+
+pub(super) fn title(kind: Kind, action: &Action) -> String {
+    let amount = rounded_ether(amount_of(action).unwrap_or(0));
+    match kind {
+        Kind::Deposit => text!("shared.title.deposit", amount),
+        Kind::Refund(Scope::All) => text!("shared.title.refund", amount),
+        Kind::Refund(Scope::Excess) => text!("shared.title.excess", amount),
+        Kind::Payout => text!("shared.title.payout", amount),
+        Kind::ForceExit => text!("shared.title.exit"),
+        Kind::ReplaceWallet => text!("shared.title.replace"),
+        Kind::Release => text!("shared.title.release", amount),
+        Kind::Cancel => text!("shared.title.cancel"),
+    }
+}
+
+fn party(name: String, address: ExecutionAddress) -> SheetParty {
+    SheetParty { name, address: Some(checksum_address(&address)) }
+}
+
+fn reply(sheet: TransactionSheet, hash: Root) -> PrepareSharedReply {
+    PrepareSharedReply {
+        sheet,
+        transfers: Vec::new(),
+        asks: None,
+        proposal: None,
+        domain_hash: None,
+        message_hash: None,
+        hash,
+        transaction: None,
+        message: None,
+    }
+}
+
+fn hash_of(value: &impl std::fmt::Debug) -> Root {
+    Root::new(Sha256::digest(format!("{value:?}")).into())
+}
+
+/// Writes the first replies.
+pub(crate) struct Sheets<'a> {
+    pub(crate) session: &'a Session,
+    pub(crate) members: Vec<SharedMember>,
+}
+
+impl Sheets<'_> {
+    fn safe(&self) -> SheetParty {
+        party(text!("shared.party.safe"), self.session.state().plan().safe())
+    }
+
+    pub(crate) fn name(&self, position: usize) -> String {
+        self.members.get(position).map(called).unwrap_or_default()
+    }
+
+    fn transfer(&self, Recipient { position, to, wei, is_reserve }: Recipient) -> SharedTransfer {
+        SharedTransfer {
+            position: small(position),
+            name: self.name(position),
+            to: checksum_address(&to),
+            amount_wei: wei.to_string(),
+            reserved: is_reserve,
+        }
+    }
+
+    pub(crate) fn trial(&self, trial: &Signable) -> PrepareSharedReply {
+        let wallet = SheetParty::wallet(Some(checksum_address(&trial.signer())));
+        let sheet = TransactionSheet {
+            duration: text!("shared.duration.atOnce"),
+            background: vec![text!("shared.background.hardware")],
+            ..TransactionSheet::new(
+                text!("shared.title.trial"),
+                text!("shared.effect.trial"),
+                wallet,
+                self.safe(),
+            )
+        };
+        let message = trial.transaction();
+        PrepareSharedReply {
+            domain_hash: Some(message.domain_hash()),
+            message_hash: Some(message.message_hash()),
+            ..reply(sheet, message.hash())
+        }
+    }
+
+    pub(crate) fn creation(&self, call: &ContractCall, reserve: Option<usize>) -> PrepareSharedReply {
+        let safe = checksum_address(&self.session.state().plan().safe());
+        let (title, effect) = match reserve {
+            None => (text!("shared.title.create"), text!("shared.effect.create", safe)),
+            Some(at) => (text!("shared.title.reserve"), text!("shared.effect.reserve", name = self.name(at))),
+        };
+        let factory = party(text!("shared.party.factory"), call.to);
+        let mut sheet = TransactionSheet::new(title, effect, SheetParty::wallet(None), factory);
+        sheet.background.push(text!("shared.background.anyAccount"));
+        reply(sheet, hash_of(call))
+    }
+
+    pub(crate) fn payment(&self, payment: &Payment) -> PrepareSharedReply {
+        let (state, wei) = (self.session.state(), payment.wei());
+        let wallet = SheetParty::wallet(Some(checksum_address(&payment.wallet())));
+        let title = text!("shared.title.pay", amount = format_eth(wei));
+        let sheet = TransactionSheet {
+            amount: Some(format_eth(wei)),
+            permanent: true,
+            warnings: vec![state.plan().risk()],
+            background: vec![text!("shared.background.ownWallet")],
+            ..TransactionSheet::new(title, text!("shared.effect.pay"), wallet, self.safe())
+        };
+        let row =
+            |position| self.transfer(Recipient { position, to: state.plan().safe(), wei, is_reserve: false });
+        let transfers = Vec::from_iter(state.roster().position(payment.wallet()).map(row));
+        PrepareSharedReply { transfers, ..reply(sheet, hash_of(&(payment, state.roster().safe()))) }
+    }
+
+    pub(crate) fn signature(&self, review: &Review) -> PrepareSharedReply {
+        let mut reply = self.proposal(review);
+        let threshold = self.session.state().plan().threshold();
+        reply.sheet.duration = text!("shared.duration.signed", threshold);
+        reply.sheet.background =
+            vec![text!("shared.background.signature"), text!("shared.background.hardware")];
+        reply.domain_hash = Some(review.domain_hash);
+        reply.message_hash = Some(review.message_hash);
+        if review.kind == Kind::ReplaceWallet {
+            reply.asks = Some(SharedQuestion::Wallet { text: text!("shared.question.wallet") });
+        } else if !review.assignment.is_empty() {
+            reply.asks = Some(SharedQuestion::Assignment { text: text!("shared.question.assignment") });
+        }
+        reply
+    }
+
+    pub(crate) fn execution(&self, review: &Review) -> PrepareSharedReply {
+        let mut reply = self.proposal(review);
+        reply.sheet.background.push(text!("shared.background.anyAccount"));
+        if review.kind == Kind::ForceExit {
+            reply.sheet.duration = text!("sheet.unknownQueue");
+        }
+        reply
+    }
+
+    fn proposal(&self, review: &Review) -> PrepareSharedReply {
+        let action = &review.proposal.action;
+        let (from, to) = self.parties(review);
+        let sheet = TransactionSheet {
+            amount: match action {
+                Action::ForceExit { .. } => Some(text!("sheet.wholeBalance")),
+                _ => amount_of(action).map(format_eth),
+            },
+            permanent: !matches!(review.kind, Kind::Cancel | Kind::ReplaceWallet),
+            warnings: review.warnings.iter().map(ToString::to_string).collect(),
+            ..TransactionSheet::new(title(review.kind, action), self.effect(review), from, to)
+        };
+        PrepareSharedReply {
+            transfers: review.recipients.iter().map(|recipient| self.transfer(*recipient)).collect(),
+            proposal: serde_json::json!(review.proposal).as_str().map(str::to_owned),
+            ..reply(sheet, review.hash)
+        }
+    }
+
+    fn parties(&self, review: &Review) -> (SheetParty, SheetParty) {
+        let named = |name| SheetParty { name, address: None };
+        match review.proposal.action {
+            Action::Deposit { .. } => {
+                let contract = self.session.cluster.validator.deposit_contract;
+                (self.safe(), party(text!("sheet.depositContract"), contract))
+            }
+            Action::Distribute { .. } => (self.safe(), named(text!("shared.party.members"))),
+            Action::ForceExit { .. } => (named(text!("shared.party.validator")), self.safe()),
+            // Each signer must get the new address from its holder, and not from this sheet.
+            Action::ReplaceWallet { old, new, .. } => {
+                let address = Some(abbreviated(&checksum_address(&new)));
+                (party(text!("shared.party.old"), old), SheetParty { name: text!("shared.party.new"), address })
+            }
+            Action::Release { reserve, transfer } => {
+                (party(text!("shared.party.reserve"), reserve), party(self.holder(transfer.to), transfer.to))
+            }
+            Action::Cancel => (self.safe(), self.safe()),
+        }
+    }
+
+    fn holder(&self, wallet: ExecutionAddress) -> String {
+        self.session.state().roster().position(wallet).map(|position| self.name(position)).unwrap_or_default()
+    }
+
+    fn effect(&self, review: &Review) -> String {
+        match (&review.proposal.action, review.kind) {
+            (Action::Deposit { amount }, _) if *amount == FIRST_DEPOSIT => text!("shared.effect.first"),
+            (Action::Deposit { .. }, _) => text!("shared.effect.rest"),
+            (Action::Distribute { .. }, Kind::Refund(Scope::All)) => text!("shared.effect.refund"),
+            (Action::Distribute { .. }, Kind::Refund(Scope::Excess)) => text!("shared.effect.excess"),
+            (Action::Distribute { .. }, _) => text!("shared.effect.payout"),
+            (Action::ForceExit { fee_wei }, _) => text!("shared.effect.exit", fee = format_eth(*fee_wei)),
+            (Action::ReplaceWallet { old, .. }, _) => text!("shared.effect.replace", name = self.holder(*old)),
+            (Action::Release { .. }, _) => text!("shared.effect.release"),
+            (Action::Cancel, _) => text!("shared.effect.cancel"),
+        }
+    }
+
+    /// The second reply for a transaction.
+    pub(crate) fn with_call(&self, first: PrepareSharedReply, call: &ContractCall) -> PrepareSharedReply {
+        let parts = call.data.split_at_checked(4).map(|(function, arguments)| {
+            [(function, text!("shared.data.function")), (arguments, text!("shared.data.arguments"))]
+                .map(|(bytes, meaning)| DataPart { digits: hex::encode(bytes), meaning })
+        });
+        let transaction = Transaction {
+            title: first.sheet.title.clone(),
+            chain_id: self.session.state().roster().safe().chain_id,
+            from: call.from.as_ref().map(checksum_address),
+            to: checksum_address(&call.to),
+            value_wei: call.value_wei.to_string(),
+            parts: parts.into_iter().flatten().collect(),
+            ..Transaction::default()
+        };
+        PrepareSharedReply { transaction: Some(transaction), ..first }
+    }
+}
+
+/// The second reply for a message.
+pub(crate) fn with_message(first: PrepareSharedReply, signable: &Signable) -> PrepareSharedReply {
+    let transaction = signable.transaction();
+    let message = SafeMessage {
+        title: first.sheet.title.clone(),
+        chain_id: transaction.safe.chain_id,
+        safe: checksum_address(&transaction.safe.address),
+        signer: checksum_address(&signable.signer()),
+        to: checksum_address(&transaction.to),
+        value_wei: transaction.value_wei.to_string(),
+        data: format!("0x{}", hex::encode(&transaction.data)),
+        operation: transaction.operation.number(),
+        nonce: transaction.nonce.to_string(),
+    };
+    PrepareSharedReply { message: Some(message), ..first }
+}

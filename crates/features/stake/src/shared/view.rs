@@ -1,0 +1,243 @@
+//! Members, proposals and offers of a shared stake.
+
+use std::collections::BTreeMap;
+
+use hearth_api::shared_stake::{
+    SharedKind, SharedMember, SharedObstacle, SharedObstacleKind, SharedOffer, SharedProposal, SharedStakeView,
+    UnknownTransaction,
+};
+use hearth_api::wallet::MIN_REQUEST_WEI;
+use hearth_shared_stake::{Action, Kind, OpenProposal, Refusal as Rule, Request, Review, Rules, Scope};
+use hearth_text::text;
+use hearth_types::typed::checksum_address;
+
+use super::session::Session;
+use super::sheet::title;
+use super::summary::{of_obstacle, summary};
+use crate::deposit::abbreviated;
+use crate::refusal::{Refusal, require};
+
+/// Blocks for which an unknown transaction is reported: a week.
+const REPORTED_BLOCKS: u64 = 50_400;
+const KINDS: [SharedKind; 11] = [
+    SharedKind::Trial,
+    SharedKind::Create,
+    SharedKind::Pay,
+    SharedKind::Deposit,
+    SharedKind::Refund,
+    SharedKind::RefundExcess,
+    SharedKind::Payout,
+    SharedKind::ForceExit,
+    SharedKind::ReplaceWallet,
+    SharedKind::Release,
+    SharedKind::Cancel,
+];
+
+/// A position or a count of members, as the API has it.
+pub(super) fn small(number: usize) -> u8 {
+    u8::try_from(number).unwrap_or(u8::MAX)
+}
+
+/// A member's name, or else the ends of their wallet.
+pub(super) fn called(member: &SharedMember) -> String {
+    member.name.clone().unwrap_or_else(|| abbreviated(&member.wallet))
+}
+
+impl Session {
+    /// `names`: of the operators, by their numbers.
+    pub(crate) fn view(&self, names: &BTreeMap<u8, String>) -> SharedStakeView {
+        let (state, plan) = (self.state(), self.state().plan());
+        let offer = |kind| SharedOffer { kind, refusal: self.offer(kind).err().map(|it| it.to_string()) };
+        let own_trial = state.candidates().into_iter().find(|(_, it)| it.node == self.cluster.own_node);
+        let executed = state.note(&self.cluster).executed;
+        let mut view = SharedStakeView {
+            plan: plan.to_string(),
+            chain_id: state.roster().safe().chain_id,
+            safe: checksum_address(&plan.safe()),
+            validator: self.cluster.validator.pubkey.to_string(),
+            threshold: plan.threshold(),
+            risk: plan.risk(),
+            step: self.stored.step,
+            obstacle: self.obstacle(),
+            members: self.members(names),
+            payment: self.unseen_payment(),
+            offers: KINDS.map(offer).into(),
+            exit_agreed: executed.iter().any(|it| matches!(it.action, Action::ForceExit { .. })),
+            new_wallet_trial: own_trial.map(|(_, trial)| trial.to_string()),
+            ..SharedStakeView::default()
+        };
+        if let Some(rules) = self.last_rules() {
+            self.add_money(&mut view, &rules);
+            let open = rules.proposals();
+            view.exit_agreed |= open.iter().any(|it| it.kind == Kind::ForceExit && it.missing == 0);
+            view.settling = open.iter().any(|it| it.is_executed)
+                || rules.propose(&Request::Cancel) == Err(Rule::ExecutionNotFinal);
+            let waiting = open.into_iter().filter(|it| !it.is_executed);
+            view.proposals = waiting.map(|it| self.proposal(it, &rules, view.members.len())).collect();
+            view.unknown_transaction = self.unknown_transaction(&rules);
+        }
+        view.summary = summary(&view, self.reading.as_ref().map(|reading| reading.stake));
+        view
+    }
+
+    /// The members without their money.
+    pub(crate) fn members(&self, names: &BTreeMap<u8, String>) -> Vec<SharedMember> {
+        let (state, plan) = (self.state(), self.state().plan());
+        let planned = plan.members().iter().zip(plan.reserves());
+        let present = state.roster().wallets().into_iter().zip(state.operators(&self.cluster));
+        let own_index = self.cluster.nodes.iter().position(|node| *node == self.cluster.own_node);
+        let members =
+            planned.zip(present).enumerate().map(|(position, ((member, reserve), (wallet, index)))| {
+                let own = state.own_position(&self.cluster) == Some(position);
+                let operator = if own { own_index } else { index }.map(|index| small(index + 1));
+                SharedMember {
+                    position: small(position),
+                    wallet: checksum_address(&wallet),
+                    operator,
+                    name: operator.and_then(|number| names.get(&number).cloned()),
+                    own,
+                    part: member.part,
+                    has_trial: index.is_some(),
+                    reserve: checksum_address(reserve),
+                    ..SharedMember::default()
+                }
+            });
+        members.collect()
+    }
+
+    fn add_money(&self, view: &mut SharedStakeView, rules: &Rules<'_>) {
+        let decimal = |wei: u128| wei.to_string();
+        let if_any = |wei: u128| (wei > 0).then(|| wei.to_string());
+        let accounts = rules.accounts();
+        view.balance_wei = Some(decimal(accounts.balance));
+        view.unknown_origin_wei = if_any(accounts.unknown_origin);
+
+        let reserves = self.reading.iter().flat_map(|reading| &reading.reserves);
+        for ((member, account), reserve) in view.members.iter_mut().zip(accounts.members).zip(reserves) {
+            member.paid_wei = account.paid.map(decimal);
+            member.staked_wei = account.in_validator.map(decimal);
+            member.waiting_wei = Some(decimal(account.in_safe));
+            member.paid_out_wei = account.paid_out.map(decimal);
+            member.earned_wei = account.earned.map(|wei| wei.to_string());
+            member.reserve_wei = if_any(account.in_reserve);
+            member.reserve_exists = reserve.contract.is_some();
+        }
+        // A wallet is confirmed only once its transaction is final.
+        if matches!(rules.verify(), Err(Rule::WalletUnconfirmed { .. })) {
+            for owner in rules.new_owners() {
+                if let Some(member) = view.members.get_mut(owner.position) {
+                    member.wallet_to_confirm = Some(abbreviated(&checksum_address(&owner.new)));
+                }
+            }
+        }
+    }
+
+    /// A change stays while the Safe cannot be read.
+    fn obstacle(&self) -> Option<SharedObstacle> {
+        let rules = self.last_rules();
+        let unverified = rules.as_ref().and_then(|rules| rules.verify().err());
+        let (kind, reason) = match (rules.as_ref().and_then(Rules::change), &self.failure, unverified) {
+            (Some(change), ..) => (SharedObstacleKind::Changed, Rule::Changed(change).to_string()),
+            (_, Some(failure), _) => (SharedObstacleKind::Unreadable, failure.to_string()),
+            (.., Some(rule @ Rule::WalletUnconfirmed { .. })) => {
+                (SharedObstacleKind::NewWallet, rule.to_string())
+            }
+            (.., Some(rule @ (Rule::Contract(_) | Rule::Plan(_)))) => {
+                (SharedObstacleKind::Unsupported, rule.to_string())
+            }
+            _ => return None,
+        };
+        Some(SharedObstacle { kind, reason })
+    }
+
+    fn unknown_transaction(&self, rules: &Rules<'_>) -> Option<UnknownTransaction> {
+        let latest = *rules.accounts().unknown_executions.last()?;
+        let since = self.stored.first_block?.max(self.reading.as_ref()?.head.saturating_sub(REPORTED_BLOCKS));
+        let reason = match latest.hash {
+            Some(_) => text!("shared.unknown.inBlock", block = latest.block),
+            None => text!("shared.unknown.pruned"),
+        };
+        (latest.block > since).then_some(UnknownTransaction { nonce: self.stored.unknown.1, reason })
+    }
+
+    /// Adds the node's own reasons to the verdict of the rules.
+    pub(crate) fn allowed(&self, review: Result<Review, Rule>) -> Result<Review, Refusal> {
+        match (&self.failure, review?, &self.against_exit) {
+            (Some(refusal), ..) | (_, Review { kind: Kind::ForceExit, .. }, Some(refusal)) => {
+                Err(refusal.clone())
+            }
+            (_, review, _) => Ok(review),
+        }
+    }
+
+    fn proposal(&self, open: OpenProposal, rules: &Rules<'_>, members: usize) -> SharedProposal {
+        let OpenProposal { hash, kind, entry, signed_by, missing, review, .. } = open;
+        let review = self.allowed(review);
+        SharedProposal {
+            hash,
+            kind: match kind {
+                Kind::Deposit => SharedKind::Deposit,
+                Kind::Refund(Scope::All) => SharedKind::Refund,
+                Kind::Refund(Scope::Excess) => SharedKind::RefundExcess,
+                Kind::Payout => SharedKind::Payout,
+                Kind::ForceExit => SharedKind::ForceExit,
+                Kind::ReplaceWallet => SharedKind::ReplaceWallet,
+                Kind::Release => SharedKind::Release,
+                Kind::Cancel => SharedKind::Cancel,
+            },
+            title: title(kind, &entry.proposal.action),
+            missing: (0..members).filter(|position| !signed_by.contains(position)).map(small).collect(),
+            signed_by: signed_by.into_iter().map(small).collect(),
+            needed: small(missing),
+            can_sign: review.as_ref().is_ok_and(|review| rules.signer(review).is_ok()),
+            can_execute: review.is_ok() && missing == 0,
+            refusal: review.err().map(|refusal| refusal.to_string()),
+            text: entry.to_string(),
+        }
+    }
+
+    fn offer(&self, kind: SharedKind) -> Result<(), Refusal> {
+        let refund = |scope| Request::Refund { scope, assignment: Vec::new(), reserved: Vec::new() };
+        match kind {
+            SharedKind::Trial => {
+                let own = self.members(&BTreeMap::new()).into_iter().find(|member| member.own);
+                require(own.is_none_or(|own| !own.has_trial), Refusal::TrialPassed)
+            }
+            SharedKind::Create => Ok(self.rules()?.create(None).map(drop)?),
+            SharedKind::Pay => Ok(self.rules()?.verify()?.payment().map(drop)?),
+            SharedKind::Deposit => self.offer_proposal(&Request::Deposit),
+            SharedKind::Refund => self.offer_proposal(&refund(Scope::All)),
+            SharedKind::RefundExcess => self.offer_proposal(&refund(Scope::Excess)),
+            SharedKind::Payout => self.offer_proposal(&Request::Payout { reserved: Vec::new() }),
+            SharedKind::ForceExit => self.offer_proposal(&Request::ForceExit { fee_wei: MIN_REQUEST_WEI }),
+            // It begins with the trial of the new wallet, so it needs only a Safe that takes any proposal.
+            SharedKind::ReplaceWallet => Ok(self.rules()?.propose(&Request::Cancel).map(drop)?),
+            SharedKind::Release => {
+                let positions = 0..self.state().plan().members().len();
+                let each = positions.map(|position| self.offer_proposal(&Request::Release { position }));
+                let empty = Err(Rule::ReserveEmpty.into());
+                each.filter(|offer| *offer != empty).reduce(Result::or).unwrap_or(empty)
+            }
+            SharedKind::Cancel => self.offer_proposal(&Request::Cancel),
+        }
+    }
+
+    fn offer_proposal(&self, request: &Request) -> Result<(), Refusal> {
+        let rules = self.rules()?;
+        match rules.propose(request) {
+            // The member supplies these on the way.
+            Err(Rule::AssignmentNeeded { .. } | Rule::ReserveNotCreated) => Ok(()),
+            review => Ok(rules.signer(&self.allowed(review)?).map(drop)?),
+        }
+    }
+}
+
+/// View of a shared stake whose files cannot be opened.
+pub(crate) fn unopened(refusal: &Refusal) -> SharedStakeView {
+    let kind = match refusal {
+        Refusal::NoSharedPlan { .. } => SharedObstacleKind::NoPlan,
+        _ => SharedObstacleKind::Unreadable,
+    };
+    let obstacle = Some(SharedObstacle { kind, reason: refusal.to_string() });
+    SharedStakeView { summary: of_obstacle(kind), obstacle, ..SharedStakeView::default() }
+}
