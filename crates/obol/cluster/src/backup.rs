@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use age::secrecy::SecretString;
 use document::{CheckedDocument, Document, gather, settings_in};
 use hearth_files::passphrase::{UnclearPassphrase, readings, words};
-use hearth_files::state::{PREVIOUS, SWITCH_STEPS};
+use hearth_files::state::{PREVIOUS, SHARED_PLAN, SHARED_STATE, SWITCH_STEPS};
 use hearth_home::draft::{Draft, Unwritable, put, put_whole, refuse_occupied};
 use hearth_home::folder::{BACKUP_MARK, LOCK, RESTORED, cluster_folders, home_of};
 use hearth_home::{BackupNotes, Installation, LeftBehind, NodePart, channels_file, clock};
@@ -210,8 +210,12 @@ pub fn restore(
     let key = installation.sealing_key().map_err(OpenClusterError::from)?;
     let keystores = KeystoreFolder { folder: &folder.join(FOLDER_NAME), passwords: Passwords::Sealed(&key) };
     whole.keys.put(keystores, &mut rand::rng())?;
-    if let Some(previous) = &whole.document.previous_cluster {
-        put(&folder.join(PREVIOUS), previous.as_bytes(), 0o600)?;
+    let Document { previous_cluster, shared_plan, shared_state, .. } = &whole.document;
+    for (name, text) in [(PREVIOUS, previous_cluster), (SHARED_PLAN, shared_plan), (SHARED_STATE, shared_state)]
+    {
+        if let Some(text) = text {
+            put(&folder.join(name), text.as_bytes(), 0o600)?;
+        }
     }
     if let Some(steps) = &whole.document.switch_steps {
         put(&folder.join(SWITCH_STEPS), steps, 0o600)?;
@@ -470,7 +474,9 @@ mod tests {
 
         let document = gather(&world.node, &world.options, &world.installation("state"), 7).unwrap();
         let mut older = serde_json::to_value(&document).unwrap();
-        older.as_object_mut().unwrap().remove("channels").unwrap();
+        for later in ["channels", "shared_plan", "shared_state"] {
+            older.as_object_mut().unwrap().remove(later).unwrap();
+        }
         let older = read_document(&world.node, older.to_string().as_bytes()).unwrap();
         assert!(older.channels.is_none() && older.fit(&world.node, &world.options).is_ok());
     }

@@ -21,6 +21,7 @@ use thiserror::Error;
 use crate::cluster_member::locked_validators;
 use crate::generation::Replacement;
 use crate::old_generation::is_being_replaced;
+use crate::shared_stake::StoredPlan;
 use crate::verify::{ClusterFileError, VerifyOptions};
 
 /// Reason why an operator cannot begin a change.
@@ -38,6 +39,12 @@ pub enum ChangeError {
     /// The operators have agreed to replace the key shares in this folder.
     #[error("{}", text!("changeError.beingReplaced", path = .0.display()))]
     BeingReplaced(PathBuf),
+    /// A shared stake has one validator.
+    #[error("{}", text!("shared.folder.addValidators"))]
+    SharedValidators,
+    /// A new operator of a shared stake needs Hearth and the plan, which only an invitation ensures.
+    #[error("{}", text!("shared.folder.addOperators"))]
+    SharedNewcomer,
     /// The node key is not readable.
     #[error(transparent)]
     Identity(#[from] IdentityError),
@@ -60,6 +67,15 @@ pub fn plan_change(
     // The lock of a replaced cluster has another name.
     if !folder.join(LOCK).exists() && Replacement::in_folder(folder).is_some() {
         return Err(ChangeError::Replaced(folder.to_owned()));
+    }
+    if StoredPlan::is_in(folder) {
+        match change {
+            Change::AddValidators(_) => return Err(ChangeError::SharedValidators),
+            Change::AddOperators(_) | Change::Grow(_) | Change::ReplaceOperator { .. } => {
+                return Err(ChangeError::SharedNewcomer);
+            }
+            Change::RenewShares | Change::RemoveOperators(_) => {}
+        }
     }
     let (lock, mut warnings) = options.usable_lock(&folder.join(LOCK))?;
     let plan = ChangePlan::new(lock, change, &options.networks())?;

@@ -24,6 +24,7 @@ use crate::charon::{copy_files, is_deposit_file};
 use crate::copied_history::{HistoryError, copy_history};
 use crate::formed::{Keystores, SaveError, bytes_for, bytes_of, refuse_full, write_files};
 use crate::generation::{confirm, copy_decisions};
+use crate::shared_stake::copy_shared_stake;
 
 /// Folder for a changed cluster.
 #[derive(Clone, Debug)]
@@ -101,6 +102,8 @@ impl ChangedFolder {
     fn copy_to(&self, node: &Path, network: &Network, wanted: impl Fn(&str) -> bool) -> Result<(), SaveError> {
         let old = &self.old;
         copy_files(old, node, |name| name == OVERRIDES_FILE || (is_deposit_file(name) && wanted(name)))?;
+        // A new operator has no decisions to copy, but has the plan from the invitation.
+        copy_shared_stake(old, node)?;
         let key = identity::load(&old.join(identity::FILE_NAME))?;
         identity::store(&node.join(identity::FILE_NAME), &key, &mut rand::rng())?;
         let text = settings_text(old, network).map_err(|source| {
@@ -136,7 +139,7 @@ fn settings_text(old: &Path, network: &Network) -> io::Result<String> {
 mod tests {
     use std::fs;
 
-    use hearth_files::state::{DESCRIPTIONS, DISCLOSURE};
+    use hearth_files::state::{DESCRIPTIONS, DISCLOSURE, SHARED_PLAN};
     use hearth_signer::folder::FOLDER_NAME;
     use hearth_signer::keystore::Cost;
     use hearth_slashing::{Form, ImportOptions, Interchange, SignedBlock, SigningHistory};
@@ -196,6 +199,11 @@ mod tests {
             db.export(Form::Complete).unwrap()
         };
         assert_eq!(exported(&new), exported(&old));
+
+        own(SHARED_PLAN.name());
+        let running = ChangedFolder::new(&old, &home.path().join("running"), None);
+        running.save(&formed, &network, KEYSTORES, &mut |_, _| {}).unwrap();
+        assert_eq!(read(running.path(), SHARED_PLAN.name()).unwrap(), SHARED_PLAN.name().as_bytes());
 
         let taken = folder.check(&network, 2).unwrap_err();
         assert!(matches!(&taken, SaveError::Occupied(folder) if folder.path == new), "{taken}");

@@ -9,6 +9,8 @@ use hearth_home::draft::{CopyError, put};
 use hearth_home::folder::LOCK;
 use hearth_obol::cluster::{KEY_LOCK_FILE, MAX_FILE_BYTES, OVERRIDES_FILE};
 
+use crate::shared_stake::copy_shared_stake;
+
 /// Signing history for the validator client next to Charon, as written by `export charon` or a split.
 pub(super) const HISTORY: &str = "slashing-protection.json";
 
@@ -24,12 +26,13 @@ pub(super) fn is_open_file(name: &str) -> bool {
 }
 
 /// Copies the files without secrets: lock, definition, changed fee recipients and deposit data. Also copies the
-/// lock file of the node key, which keeps its waiting time.
+/// lock file of the node key, which keeps its waiting time, and the files of a shared stake.
 pub(super) fn copy_open_files(from: &Path, to: &Path) -> Result<(), CopyError> {
-    copy_files(from, to, |_| true)
+    copy_files(from, to, |_| true)?;
+    copy_shared_stake(from, to)
 }
 
-/// Like [`copy_open_files`], but only the files whose names are `wanted`.
+/// Like [`copy_open_files`], but only Charon's files whose names are `wanted`.
 pub(super) fn copy_files(from: &Path, to: &Path, wanted: impl Fn(&str) -> bool) -> Result<(), CopyError> {
     let unreadable = |path: &Path, source| CopyError::Unreadable { path: path.to_owned(), source };
     let names = file_names(from).map_err(|source| unreadable(from, source))?;

@@ -143,6 +143,17 @@ impl Creation {
         Self { folder: folder.to_owned(), blueprint, insecure_keys: true, history: None }
     }
 
+    /// The same cluster for tests, with this withdrawal address and fee recipient.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn paying(mut self, address: hearth_types::ExecutionAddress) -> Self {
+        if let Blueprint::Options { options, .. } = &mut self.blueprint {
+            options.withdrawal_addresses = vec![hearth_types::typed::checksum_address(&address)];
+            options.fee_recipients.clone_from(&options.withdrawal_addresses);
+        }
+        self
+    }
+
     fn operators(&self) -> usize {
         match &self.blueprint {
             Blueprint::Options { operators, .. } => usize::from(*operators),

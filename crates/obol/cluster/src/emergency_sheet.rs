@@ -1,6 +1,7 @@
 //! Text with which the owner of the withdrawal address exits validators without Hearth and without the operators.
 
 use hearth_model::money::WITHDRAWAL_CONTRACT;
+use hearth_shared_stake::{FACTORY, Member, Plan, SafeSetup, format_eth, to_wei};
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 use hearth_types::typed::checksum_address;
@@ -17,6 +18,25 @@ pub fn emergency_sheet(chain_id: Option<u64>, validators: &[(ValidatorPubkey, Op
     let head = text!("emergencySheet.head", chain, contract = checksum_address(&WITHDRAWAL_CONTRACT));
     let parts = Vec::from_iter(std::iter::once(head).chain(validators.iter().map(one)));
     parts.join("\n\n") + "\n"
+}
+
+/// Continues the sheet with all that the owners of a shared stake need for any tool for Safes.
+pub fn shared_sheet(plan: &Plan) -> String {
+    let creation = |setup: SafeSetup| {
+        let data = format!("0x{}", hex::encode(setup.creation().data));
+        text!("shared.emergency.creation", address = checksum_address(&setup.address()), data)
+    };
+    let member = |(Member { wallet, part }, reserve): (&Member, _)| {
+        let [wallet, reserve] = [wallet, reserve].map(checksum_address);
+        text!("shared.emergency.member", wallet, part = format_eth(to_wei(*part)), reserve)
+    };
+    let safe = checksum_address(&plan.safe());
+    let mut parts = vec![text!("shared.emergency.head", safe, threshold = plan.threshold(), plan)];
+    parts.extend(plan.members().iter().zip(plan.reserves()).map(member));
+    parts.push(text!("shared.emergency.factory", factory = checksum_address(&FACTORY)));
+    parts.push(creation(plan.setup()));
+    parts.extend((0..plan.members().len()).filter_map(|position| plan.reserve_setup(position)).map(creation));
+    format!("\n{}\n", parts.join("\n\n"))
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use hearth_signer::Progress;
 use hearth_signer::folder::{FOLDER_NAME, KeystoreFolder, TransferError, transfer};
 use hearth_slashing::{Form, HistoryGap, Interchange, OpenError, SlashingDb, StorageError};
 use hearth_slashing_data::{ClusterKeys, SlashingDataError, check_chain, read_file};
+use hearth_text::text;
 use hearth_types::{LockHash, OperatorIndex};
 use thiserror::Error;
 
@@ -19,6 +20,7 @@ use crate::cluster_folder::{ClusterFolder, OpenClusterError, store_identity};
 use crate::cluster_member::locked_validators;
 use crate::generation::PreviousCluster;
 use crate::history_marker::HistoryMarker;
+use crate::shared_stake::StoredPlan;
 use crate::signing_history::cluster_keys;
 use crate::verify::VerifyOptions;
 
@@ -99,6 +101,7 @@ pub fn export_charon(
     copy_open_files(from, &folder)?;
     let shares = cluster.key_shares(installation)?;
     let ClusterFolder { lock, me, mut warnings, .. } = cluster;
+    warnings.extend(StoredPlan::is_in(from).then(|| text!("shared.folder.exported")));
     let there = folder.join(FOLDER_NAME);
     let locked = locked_validators(&lock);
     let mut proceed = true;

@@ -361,11 +361,14 @@ pub fn previous_clusters(home: &Path) -> Vec<PreviousCluster> {
 /// Replaced clusters whose successor this node does not run, with their folders: this operator has left, the
 /// successor cannot start, or the folder comes from a backup. Without those whose key shares are deleted.
 pub fn left_clusters(home: &Path) -> Vec<PathBuf> {
+    without_successor(home).filter(|folder| folder.join(FOLDER_NAME).exists()).collect()
+}
+
+/// Like [`left_clusters`], with those whose key shares are deleted.
+pub(crate) fn without_successor(home: &Path) -> impl Iterator<Item = PathBuf> {
     let own: Vec<LockHash> = previous_clusters(home).iter().map(|previous| previous.next).collect();
-    let is_left = |(folder, replaced): &(PathBuf, Replacement)| {
-        !own.contains(&replaced.by) && folder.join(FOLDER_NAME).exists()
-    };
-    replaced_clusters(home).into_iter().filter(is_left).map(|(folder, _)| folder).collect()
+    let replaced = replaced_clusters(home).into_iter();
+    replaced.filter(move |(_, replacement)| !own.contains(&replacement.by)).map(|(folder, _)| folder)
 }
 
 /// Replaced clusters of a node, with their folders.
@@ -457,7 +460,7 @@ pub(crate) fn copy_decisions(old: &Path, change: &Path, numbers: &[Option<u8>]) 
 }
 
 /// Copies a file if it exists.
-fn copy_existing(from: &Path, to: &Path) -> Result<(), CopyError> {
+pub(crate) fn copy_existing(from: &Path, to: &Path) -> Result<(), CopyError> {
     match copy_private(from, to) {
         Err(CopyError::Unreadable { source, .. }) if source.kind() == io::ErrorKind::NotFound => Ok(()),
         copied => copied,

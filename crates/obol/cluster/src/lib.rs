@@ -12,6 +12,7 @@
 //! report                 monthly reports as files, and their verification
 //! backup                 creating, testing and restoring the encrypted backup
 //! deposits, stake_plan   checking the deposit files for the launchpad, and the stake on the chain
+//! shared_stake           plan of a stake that the operators share
 //! activation             estimate of a cluster's first duty
 //! import, export         folders of Charon; both use the module charon
 //! history_marker         gap or second signer of an exported signing history
@@ -64,6 +65,7 @@ mod old_shares;
 mod plan;
 mod registrations;
 mod report;
+mod shared_stake;
 mod show;
 mod signing_history;
 mod stake_plan;
@@ -90,7 +92,7 @@ pub use combine::{
 pub use copied_history::HistoryError;
 pub use create::{Blueprint, CreateError, Created, Creation, Keys, create_cluster};
 pub use deposits::{DepositsError, add_deposits, checked_deposits, leave_out_funded, single_deposit_file};
-pub use emergency_sheet::emergency_sheet;
+pub use emergency_sheet::{emergency_sheet, shared_sheet};
 pub use exit_files::{ActiveValidator, ExitFileError, ExitOutcome, ExitSigner};
 pub use export::{ExportError, Exported, export_charon};
 pub use formed::{Keystores, SaveError, check_room, holds, save};
@@ -118,6 +120,7 @@ pub use registrations::{FileState, RegistrationFile, RegistrationFileError};
 #[doc(hidden)]
 pub use report::read_any as read_any_report;
 pub use report::{ReportError, make_report, missing_notes, verify_report};
+pub use shared_stake::{SharedCluster, SharedStakeError, StoredPlan, left_shared_stakes};
 pub use show::{ClusterFacts, OperatorFacts, ValidatorFacts, fee_recipients, show, withdrawals};
 pub use signing_history::stopped_cluster;
 pub use stake_plan::{ChainStake, StakePlan, StakeState};

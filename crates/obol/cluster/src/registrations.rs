@@ -1,5 +1,5 @@
 //! Registrations that a cluster signed after its lock, in the file that Charon reads and writes. The latest one
-//! of a validator sets its fee recipient.
+//! of a validator sets its fee recipient. A cluster with a shared stake has none, because its blocks pay the Safe.
 //!
 //! Source: obol-cluster.md 6.4.
 
@@ -8,12 +8,13 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
-use hearth_files::write::replace_private;
+use hearth_files::write::{parent, replace_private};
 use hearth_obol::cluster::{OVERRIDES_FILE, OverridesError, merge_overrides, read_overrides, write_overrides};
 use hearth_text::text;
 use hearth_types::{ForkVersion, SignedObject, ValidatorRegistration};
 use thiserror::Error;
 
+use crate::shared_stake::StoredPlan;
 use crate::verify::{ClusterFileError, read_bounded};
 
 /// Error of the file.
@@ -73,7 +74,7 @@ impl RegistrationFile {
 
     /// Reads the file and checks every signature. Without a file there are no registrations.
     pub fn read(&self) -> Result<Vec<SignedObject<ValidatorRegistration>>, RegistrationFileError> {
-        if self.state()?.is_none() {
+        if self.state()?.is_none() || StoredPlan::is_in(parent(&self.path)) {
             return Ok(Vec::new());
         }
         let content = read_bounded(&self.path)?;
@@ -87,7 +88,7 @@ impl RegistrationFile {
         let _turn = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
         let known = self.read()?;
         let merged = merge_overrides(known.clone(), new);
-        if merged == known {
+        if merged == known || StoredPlan::is_in(parent(&self.path)) {
             return Ok(false);
         }
         let unwritable = |source| RegistrationFileError::Unwritable { path: self.path.clone(), source };
@@ -128,6 +129,15 @@ mod tests {
         assert!(file.add(&[registration(2, 1)]).unwrap());
         assert_ne!(file.state().unwrap(), state);
         assert_eq!(file.read().unwrap().len(), 2);
+    }
+
+    #[test]
+    fn shared_stake_takes_no_later_registration() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = RegistrationFile::in_folder(folder.path(), GENESIS);
+        assert!(file.add(&[registration(1, 5)]).unwrap());
+        std::fs::write(folder.path().join(hearth_files::state::SHARED_PLAN), "").unwrap();
+        assert!(!file.add(&[registration(1, 6)]).unwrap() && file.read().unwrap().is_empty());
     }
 
     #[cfg(unix)]

@@ -61,6 +61,10 @@ table! {
     DISCLOSURE: "disclosure.json", Carried;
     /// Validators whose keys a ceremony of this node has generated.
     GENERATED_KEYS: "generated-keys.json", Carried;
+    /// Plan of a shared stake, and the wallet of this operator.
+    SHARED_PLAN: "shared-stake.json", Carried;
+    /// Its trials, payments and proposals.
+    SHARED_STATE: "shared-stake-state.json", Carried;
     /// Programs and surroundings of the operators, as the owner typed them in.
     DESCRIPTIONS: "operator-descriptions.json", Plain;
     /// Operators whose lock the owner has compared.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use hearth_crypto::k1::NodeKey;
-use hearth_files::state::{PREVIOUS, SWITCH_STEPS};
+use hearth_files::state::{PREVIOUS, SHARED_PLAN, SHARED_STATE, SWITCH_STEPS};
 use hearth_home::folder::LOCK;
 use hearth_home::{Installation, LeftBehind};
 use hearth_obol::cluster::UsableLock;
@@ -21,6 +21,8 @@ use super::{BackupError, BackupFacts, Opened, malformed};
 use crate::charon::{file_names, is_open_file, read};
 use crate::cluster_folder::{ClusterFolder, OpenClusterError, operator_of};
 use crate::cluster_member::locked_validators;
+use crate::emergency_sheet::{emergency_sheet, shared_sheet};
+use crate::shared_stake::{StoredPlan, validator_of};
 use crate::verify::VerifyOptions;
 
 /// Format version of the document inside.
@@ -46,6 +48,10 @@ pub(super) struct Document {
     pub(super) previous_cluster: Option<String>,
     /// Content of [`SWITCH_STEPS`].
     pub(super) switch_steps: Option<Vec<u8>>,
+    /// Content of [`SHARED_PLAN`]. A damaged plan must not cost the key shares, so the restored node checks it.
+    pub(super) shared_plan: Option<String>,
+    /// Content of [`SHARED_STATE`]. It has payments that an execution client may have pruned.
+    pub(super) shared_state: Option<String>,
     /// Other parts of its node, which a restore cannot see.
     #[serde(default)]
     pub(super) left_behind: LeftBehind,
@@ -112,6 +118,7 @@ pub(super) fn gather(
         Err(source) if source.kind() == std::io::ErrorKind::NotFound => Ok(None),
         Err(source) => Err(unreadable(&folder.join(name), source)),
     };
+    let as_text = |content: Vec<u8>| String::from_utf8_lossy(&content).into_owned();
     let previous = read_optional(PREVIOUS.name())?;
     let switch_steps = read_optional(SWITCH_STEPS.name())?;
     let shares = cluster.key_shares(installation)?;
@@ -131,8 +138,10 @@ pub(super) fn gather(
         node_settings: None,
         channels: None,
         keystores: keystores.collect(),
-        previous_cluster: previous.map(|text| String::from_utf8_lossy(&text).into_owned()),
+        previous_cluster: previous.map(as_text),
         switch_steps,
+        shared_plan: read_optional(SHARED_PLAN.name())?.map(as_text),
+        shared_state: read_optional(SHARED_STATE.name())?.map(as_text),
         left_behind: LeftBehind::default(),
     })
 }
@@ -176,13 +185,13 @@ impl Document {
             lock.validators().iter().map(|keys| hearth_types::ValidatorPubkey::new(keys.group.to_bytes()));
         let validators = Vec::from_iter(keys_of.enumerate().map(|(at, key)| (key, address(at))));
         let chain_id = options.networks().by_fork_version(lock.fork_version()).map(|network| network.chain_id);
-        Ok(CheckedDocument {
-            sheet: crate::emergency_sheet::emergency_sheet(chain_id, &validators),
-            document: self,
-            identity,
-            keys,
-            facts,
-        })
+        let mut sheet = emergency_sheet(chain_id, &validators);
+        if let Some(Ok(StoredPlan { plan, .. })) = self.shared_plan.as_deref().map(serde_json::from_str)
+            && validator_of(&plan, &lock).is_some()
+        {
+            sheet.push_str(&shared_sheet(&plan));
+        }
+        Ok(CheckedDocument { sheet, document: self, identity, keys, facts })
     }
 
     /// Runs the checks that do not open key shares.

@@ -27,6 +27,7 @@ use crate::exits::ExitHandle;
 use crate::obol_api::ObolApi;
 use crate::peer_protocols::{PeerProtocols, PeerProtocolsHandle};
 use crate::registration_watch::RegistrationWatch;
+use crate::shared_notes::SharedNotes;
 use crate::signing::Work;
 use crate::signing_history::SigningHistoryHandle;
 use crate::ssv_watch::SsvWatch;
@@ -69,6 +70,8 @@ pub struct RunningHandles {
     pub stake_plan: StakePlan,
     /// Notes about requests for the withdrawal address.
     pub stake_notes: StakeNotes,
+    /// Notes about a shared stake.
+    pub shared: SharedNotes,
     /// The owner's descriptions of the operators.
     pub descriptions: DescriptionsHandle,
     /// Exchanges with operators who run Charon.
@@ -144,6 +147,7 @@ impl Features<'_> {
                 peer_protocols: self.peers.clone(),
                 notes: self.protocols.operator_notes(),
             },
+            shared: self.shared_notes(),
             absence: self.absences(),
             obol_api: self.obol_api(signed_exits),
             descriptions: DescriptionsHandle::new(path, cluster.operators, events.clone()),
@@ -157,6 +161,26 @@ impl Features<'_> {
             disclosure,
             charter,
         }
+    }
+
+    /// Exchanges the plan of a shared stake, if the cluster can have one.
+    fn shared_notes(&mut self) -> SharedNotes {
+        let notes = SharedNotes {
+            folder: self.folder.path().to_owned(),
+            options: VerifyOptions::of(self.settings),
+            peer_protocols: self.peers.clone(),
+            notes: self.protocols.operator_notes(),
+        };
+        if let [validator] = self.member.facts.validators.as_slice()
+            && let Ok(address) = validator.withdrawal_address.parse()
+        {
+            self.tasks.start(
+                "the exchange of a shared stake's plan",
+                (notes.clone(), address),
+                |(notes, address)| Box::pin(notes.clone().exchange_plan(*address)),
+            );
+        }
+        notes
     }
 
     /// Agrees on absences, and tells operators that their nodes are offline.

@@ -8,7 +8,7 @@ use hearth_api::deposit::{
 };
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_beacon::WebService;
-use hearth_cluster::add_deposits;
+use hearth_cluster::{StoredPlan, add_deposits};
 use hearth_monitor::status::network_view;
 use hearth_obol::cluster::{Collected, Deposit, read_collected_deposits};
 use hearth_runtime::run_blocking;
@@ -30,6 +30,9 @@ impl ObolApi {
     }
 
     fn new_deposits(&self, validators: &[ValidatorPubkey], amounts: &[Gwei]) -> Result<NewDeposits, UiError> {
+        if StoredPlan::is_in(&self.folder) {
+            return Err(UiError::value_refused(text!("shared.folder.deposits")));
+        }
         let deposits = self.plan.new_deposits(validators, amounts);
         let messages = deposits.map_err(|error| UiError::because(ErrorCode::ValueRefused, error))?;
         Ok(NewDeposits { messages, coin: network_view(&self.spec).coin })

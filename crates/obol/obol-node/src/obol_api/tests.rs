@@ -190,6 +190,9 @@ async fn deposit_is_complete_once_enough_operators_signed_it() {
         assert_eq!((fetched.files.len(), fetched.incomplete, fetched.elsewhere), expected);
     }
     assert!(operators.folder.path().join("node0/deposit-data-8eth.json").exists());
+
+    std::fs::write(operators.api(3).folder.join(hearth_files::state::SHARED_PLAN), "").unwrap();
+    assert!(operators.api(3).sign_deposits(eight()).await.unwrap_err().remedy.contains("shared stake"));
 }
 
 #[tokio::test]

@@ -1,12 +1,12 @@
 //! Fee recipient of a cluster: stores the operators' proposals, exchanges them, and applies an agreement.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use hearth_api::error::UiError;
 use hearth_api::fee_recipient::{FeeRecipientProposal, SetFeeRecipientReply};
-use hearth_cluster::{OldGeneration, PreviousCluster};
+use hearth_cluster::{OldGeneration, PreviousCluster, StoredPlan};
 use hearth_crypto::k1::checksum_address;
 use hearth_duties::{Cluster, Input};
 use hearth_files::state::{AGREED_FEES, EARLIER_FEES, StateFile};
@@ -68,6 +68,9 @@ pub(crate) struct FeeRecipientStore {
     /// Agreement from before the last change of the cluster, and its time.
     earlier: Option<(ExecutionAddress, u64)>,
     file: StoredFile,
+    folder: PathBuf,
+    /// Whether the cluster has a shared stake. Its blocks pay the Safe, whatever operators vote for.
+    is_fixed: bool,
     /// Number of proposals that tasks are storing for the owner. Other votes wait, because storing them would
     /// remove these proposals from the file.
     unstored: usize,
@@ -123,7 +126,8 @@ impl FeeRecipientStore {
         let earlier = earlier_agreement(folder);
         let file = StoredFile::new(file);
         let rounds = Rounds::default();
-        Self { votes, known_s, earlier, file, unstored: 0, is_new, rounds }
+        let is_fixed = StoredPlan::is_in(folder);
+        Self { votes, known_s, earlier, file, folder: folder.to_owned(), is_fixed, unstored: 0, is_new, rounds }
     }
 
     /// Fee recipient that the operators agreed on, and since when, in seconds since 1970. `None`: they never
@@ -132,7 +136,7 @@ impl FeeRecipientStore {
     /// The time is the same at all nodes, unless only earlier versions signed the change. Then it is the time
     /// at which this node learned of it.
     pub(crate) fn agreed(&self) -> Option<(ExecutionAddress, u64)> {
-        dated(&self.votes, self.known_s).or(self.earlier)
+        if self.is_fixed { None } else { dated(&self.votes, self.known_s).or(self.earlier) }
     }
 
     /// Whether the operators agreed on this address, and no registration has changed it since.
@@ -149,6 +153,9 @@ impl FeeRecipientStore {
         now: UnixMillis,
         node: &NodeContext<'_>,
     ) -> Result<FeeRecipientVotes, UiError> {
+        if self.is_fixed && address.is_some() {
+            return Err(UiError::value_refused(text!("shared.folder.feeRecipient")));
+        }
         let mut votes = self.votes.clone();
         if let Some(address) = address.filter(|address| !self.is_in_force(*address, node.cluster)) {
             votes.vote(node.me, node.identity, address, now);
@@ -176,6 +183,8 @@ impl FeeRecipientStore {
     pub(super) fn handle(&mut self, event: FeeRecipientEvent, node: &NodeContext<'_>) -> Option<Effect> {
         match event {
             FeeRecipientEvent::Proposed(address, reply) => {
+                // The plan may have arrived since the start.
+                self.is_fixed |= StoredPlan::is_in(&self.folder);
                 let now = clock::now();
                 let next = match self.with_proposal(address, now, node) {
                     Ok(next) => next,
@@ -236,6 +245,9 @@ impl FeeRecipientStore {
 
     /// Adds votes received from another operator.
     fn receive(&mut self, from: OperatorIndex, bytes: &[u8], node: &NodeContext<'_>) -> Option<Effect> {
+        if self.is_fixed {
+            return None;
+        }
         let before = self.votes.changes();
         match self.votes.receive(bytes) {
             // The node confirms its operator's vote once enough operators propose the same address.
@@ -344,6 +356,33 @@ mod tests {
 
     use super::super::test_node::TestNode;
     use super::*;
+
+    #[tokio::test]
+    async fn shared_stake_keeps_its_fee_recipient_against_the_owner_and_the_other_operators() {
+        let (node, _results) = TestNode::start().await;
+        let no_votes = || FeeRecipientVotes::new(node.id, node.operators.clone(), node.cluster.threshold);
+        let other = ExecutionAddress::new([7; 20]);
+        let peers = [1, 2, 3].map(|at| (operator(at), NodeKey::from_bytes(&[at + 1; 32]).unwrap()));
+        let mut votes = no_votes();
+        for (peer, key) in &peers {
+            votes.vote(*peer, key, other, clock::now());
+        }
+        for (peer, key) in &peers {
+            votes.confirm(*peer, key, clock::now());
+        }
+        assert_eq!(votes.agreed(), Some(other));
+
+        let folder = tempfile::tempdir().unwrap();
+        let mut running = FeeRecipientStore::in_folder(folder.path(), no_votes());
+        std::fs::write(folder.path().join(hearth_files::state::SHARED_PLAN), "").unwrap();
+        let (reply, mut answer) = oneshot::channel();
+        running.handle(FeeRecipientEvent::Proposed(Some(other), reply), &node.context());
+        assert!(answer.try_recv().unwrap().unwrap_err().remedy.contains("Safe"));
+
+        let mut started = FeeRecipientStore::in_folder(folder.path(), no_votes());
+        assert!(started.receive(operator(1), &votes.write(), &node.context()).is_none());
+        assert_eq!((started.agreed(), started.votes.agreed()), (None, None));
+    }
 
     #[tokio::test]
     async fn proposal_is_on_disk_before_it_is_answered_and_sent() {

@@ -7,6 +7,7 @@ use hearth_obol::wire::about_note::{ABOUT_NOTE, AboutNote, WakeAddress};
 use hearth_obol::wire::absence_note::ABSENCE_NOTE;
 use hearth_obol::wire::drill_note::{DRILL_NOTE, DrillNote};
 use hearth_obol::wire::notes::{Note, Notes};
+use hearth_obol::wire::shared_note::{PLAN_NOTE, SHARED_NOTE};
 use hearth_obol::wire::stake_note::{NotedRequest, STAKE_NOTE, StakeNote};
 use hearth_obol::wire::state_note::{STATE_NOTE, StateNote};
 use hearth_types::{OperatorIndex, UnixMillis};
@@ -31,6 +32,10 @@ pub(crate) struct OperatorNotes {
     pub(crate) states: BTreeMap<OperatorIndex, StateNote>,
     /// Requests that operators have prepared for the withdrawal address.
     pub(crate) stake: Vec<(OperatorIndex, NotedRequest)>,
+    /// Bodies of the notes about a shared stake, with the numbers of their authors.
+    pub(crate) shared: Vec<(u8, Vec<u8>)>,
+    /// Plans of a shared stake. **Not checked**.
+    pub(crate) plans: BTreeSet<Vec<u8>>,
     /// Connected operators that take part in agreements about absences.
     pub(crate) partners: BTreeSet<OperatorIndex>,
     /// Whether this operator takes no part in them.
@@ -50,6 +55,8 @@ impl OperatorNotes {
         };
         Self {
             stake: notes.of_kind(STAKE_NOTE).flat_map(requests).collect(),
+            shared: notes.of_kind(SHARED_NOTE).map(|(by, note)| (by.share().get(), note.body)).collect(),
+            plans: notes.of_kind(PLAN_NOTE).map(|(_, note)| note.body).collect(),
             absences: AbsenceBoard::read(notes),
             drills: notes.of_kind(DRILL_NOTE).filter_map(drill).collect(),
             contacts: notes.of_kind(ABOUT_NOTE).filter_map(contact).collect(),

@@ -28,6 +28,7 @@ mod peerinfo;
 pub mod priority;
 pub(crate) mod proto;
 pub mod seen_note;
+pub mod shared_note;
 mod signed;
 pub mod signing_history;
 pub mod stake_note;

@@ -4,14 +4,15 @@ use hearth_obol::wire::about_note::ABOUT_NOTE;
 use hearth_obol::wire::charter_note::{CHARTER_NOTE, CharterNote};
 use hearth_obol::wire::deposit_note::DEPOSIT_NOTE;
 use hearth_obol::wire::notes::{Note, Notes};
+use hearth_obol::wire::shared_note::{PLAN_NOTE, SHARED_NOTE};
 use hearth_obol::wire::state_note::STATE_NOTE;
 use hearth_types::{LockHash, OperatorIndex, UnixMillis};
 
 /// Time in which a withdrawn statement also reaches operators that are offline at first.
 const WITHDRAWAL_MS: u64 = 24 * 3_600_000;
 
-/// Whether this operator has notes for the others: about its node, a signed charter, or a deposit. Without them,
-/// only agreements about absences need the exchange.
+/// Whether this operator has notes for the others: about its node, a signed charter, a deposit or a shared stake.
+/// Without them, only agreements about absences need the exchange.
 pub(super) fn has_notes_for_others(
     notes: &Notes,
     cluster: &LockHash,
@@ -26,7 +27,7 @@ pub(super) fn has_notes_for_others(
         DEPOSIT_NOTE => false,
         _ => !note.body.is_empty(),
     };
-    [ABOUT_NOTE, STATE_NOTE, CHARTER_NOTE, DEPOSIT_NOTE].into_iter().any(|kind| {
+    [ABOUT_NOTE, STATE_NOTE, CHARTER_NOTE, DEPOSIT_NOTE, PLAN_NOTE, SHARED_NOTE].into_iter().any(|kind| {
         let mut own = notes.of_kind(kind).filter(|(author, _)| *author == me);
         own.any(|(_, note)| applies(kind, &note) || now.millis_since(note.at) < WITHDRAWAL_MS)
     })
@@ -38,7 +39,9 @@ mod tests {
 
     use hearth_crypto::k1::NodeKey;
     use hearth_obol::wire::charter_note::{Charter, CharterSignature};
+    use hearth_obol::wire::shared_note::shared_note;
     use hearth_p2p::{Event, SendError};
+    use hearth_shared_stake::{MAX_MEMBERS, MAX_NOTE_BYTES};
     use hearth_testkit::operator;
 
     use super::super::super::test_node::TestNode;
@@ -64,6 +67,8 @@ mod tests {
         for (name, note, matters_later) in [
             ("a fact", about(Some("Telekom")), true),
             ("no fact", about(None), false),
+            ("the longest plan", shared_note(PLAN_NOTE, vec![1; 19 + 28 * MAX_MEMBERS], NOW), true),
+            ("the most signatures", shared_note(SHARED_NOTE, vec![1; MAX_NOTE_BYTES], NOW), true),
             ("a signed charter", charter(None), true),
             ("a charter that was left", charter(Some(NOW)), false),
         ] {

@@ -42,7 +42,7 @@ pub(super) struct Limits {
 }
 
 /// Kinds that this version knows.
-pub(super) static KINDS: [Limits; 9] = [
+pub(super) static KINDS: [Limits; 11] = [
     Limits { kind: "deposit", bytes: 1 << 10, notes: 1, kept_ms: 62 * DAY, every_ms: SECOND, changes: true },
     Limits { kind: "about", bytes: 2 << 10, notes: 1, kept_ms: FOREVER, every_ms: MINUTE, changes: true },
     Limits { kind: "state", bytes: 1 << 10, notes: 1, kept_ms: 15 * MINUTE, every_ms: MINUTE, changes: true },
@@ -52,6 +52,8 @@ pub(super) static KINDS: [Limits; 9] = [
     Limits { kind: "seen", bytes: 3_584, notes: 62, kept_ms: 62 * DAY, every_ms: HOUR, changes: true },
     Limits { kind: "result", bytes: 1 << 10, notes: 24, kept_ms: 731 * DAY, every_ms: MINUTE, changes: false },
     Limits { kind: "stake", bytes: 1 << 10, notes: 1, kept_ms: 62 * DAY, every_ms: SECOND, changes: true },
+    Limits { kind: "shared-plan", bytes: 512, notes: 1, kept_ms: FOREVER, every_ms: MINUTE, changes: true },
+    Limits { kind: "shared", bytes: 4 << 10, notes: 1, kept_ms: FOREVER, every_ms: SECOND, changes: true },
 ];
 
 /// Limits of all other kinds together. Later versions may send them.
