@@ -557,6 +557,7 @@ fn lobby(recorded: &All, all: &mut All) {
         fee_recipient: [0xa4; 20],
         compounding: true,
         split: None,
+        shared: None,
     };
     let secret = SeatSecret::generate(&mut ChaCha20Rng::seed_from_u64(1));
     let organizer = node_key(0);

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use hearth_api::earnings::REAL_MONEY_WARNING;
-use hearth_api::forming::{AddressShare, ClusterPlan};
+use hearth_api::earnings::{Coin, REAL_MONEY_WARNING};
+use hearth_api::forming::{AddressShare, ClusterPlan, PlannedMember, PlannedStake};
 use hearth_api::lido::Lido;
 use hearth_types::Quorum;
 use hearth_types::typed::{PayeeAddress, Prefixed};
@@ -44,11 +44,12 @@ pub(crate) fn plan_text(plan: &ClusterPlan, effect: &[String]) -> PlanText {
         threshold_warning,
         address_warning,
         split,
+        shared,
     } = plan;
 
     let money = if *real_money { "with real money" } else { "a test network" };
-    let mut lines =
-        vec![format!("  cluster  {}", plain(name)), format!("  network  {}, {money}", plain(network))];
+    let mut lines = shared.as_ref().map(shared_stake).unwrap_or_default();
+    lines.extend([format!("  cluster  {}", plain(name)), format!("  network  {}, {money}", plain(network))]);
     for AddressShare { address, validators } in withdrawals {
         let validators = counted(usize::try_from(*validators).unwrap_or(usize::MAX), "validator");
         lines.push(format!("  stake and rewards of {validators} go to {}", plain(address)));
@@ -80,6 +81,18 @@ pub(crate) fn plan_text(plan: &ClusterPlan, effect: &[String]) -> PlanText {
     let lido_warning = lido_of(withdrawal_address).map(|_| LIDO_WARNING);
     let warnings = [money_warning, lido_warning, threshold_warning.as_deref(), address_warning.as_deref()];
     PlanText { facts: lines.join("\n"), warnings: warnings.into_iter().flatten().map(plain).collect() }
+}
+
+/// The risk, then the members and their Safe.
+fn shared_stake(PlannedStake { risk, safe, threshold, members, own_wallet }: &PlannedStake) -> Vec<String> {
+    let mut lines = vec![format!("{}\n", plain(risk))];
+    for PlannedMember { wallet, part } in members {
+        let own = if own_wallet.as_ref() == Some(wallet) { " (you)" } else { "" };
+        lines.push(format!("  member   {}  {}{own}", plain(wallet), Coin::default().exact(part.get())));
+    }
+    lines.push(format!("  Safe     {}, which needs {threshold} of these wallets", plain(safe)));
+    lines.push("  each member's node needs an execution client\n".to_owned());
+    lines
 }
 
 /// Lido, if this withdrawal address is its vault.

@@ -19,7 +19,7 @@ use hearth_types::ClusterId;
 
 use super::{agreed, charon_seat, old_client, print_json, reach};
 use crate::output;
-use crate::plan_text::{lido_of, plan_text};
+use crate::plan_text::{PlanText, lido_of, plan_text};
 
 /// Time between two requests for the state.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -75,6 +75,8 @@ pub(super) enum Change {
     NewCluster(Box<PlanClusterRequest>),
     /// Accepts an invitation.
     Accept(String),
+    /// Accepts an invitation to a shared stake, as the member with this wallet.
+    Share { link: String, wallet: String },
     /// Has done one of these before.
     Continue,
 }
@@ -92,7 +94,10 @@ pub(super) async fn run(
             node.plan_change(PlanChangeRequest { cluster, leaving, joins, seat }).await?
         }
         Change::NewCluster(plan) => node.plan_cluster(PlanClusterRequest { seat, ..*plan }).await?,
-        Change::Accept(link) => node.take_seat(TakeSeatRequest { link, seat }).await?,
+        Change::Accept(link) => node.take_seat(TakeSeatRequest { link, wallet: None, seat }).await?,
+        Change::Share { link, wallet } => {
+            node.take_seat(TakeSeatRequest { link, wallet: Some(wallet), seat }).await?
+        }
         Change::Continue => node.forming(FormingRequest::default()).await?,
     };
     let mut current = reply.forming;
@@ -286,8 +291,11 @@ fn inviting(forming: &Forming) -> Vec<String> {
         }
         return lines;
     }
-    let warnings = plan_text(&forming.plan, &[]).warnings;
+    let PlanText { facts, warnings } = plan_text(&forming.plan, &[]);
     let mut lines = Vec::from_iter(warnings.iter().map(|warning| format!("Warning: {warning}\n")));
+    if forming.plan.shared.is_some() && forming.change.is_none() {
+        lines.insert(0, format!("{facts}\n"));
+    }
     lines.push("Send each operator their own invitation:".to_owned());
     if forming.change.is_some() {
         lines.push("Operators who stay also get theirs in Hearth: on Home, or with hearth join.".to_owned());
@@ -319,6 +327,9 @@ fn steps_to_stake(forming: &Forming) -> &'static str {
     if lido_of(&forming.plan.withdrawal_address).is_some() {
         "Next: hearth backup create FILE, hearth backup test FILE\n\
          Make no deposit. One of you hands the deposit data to Lido. To see the file and Lido's page: hearth deposit"
+    } else if forming.plan.shared.is_some() {
+        "Next: hearth backup create FILE, hearth backup test FILE, hearth safe\n\
+         Send no ETH before hearth safe asks for your payment."
     } else {
         "Next: hearth backup create FILE, hearth backup test FILE, hearth deposit"
     }
@@ -394,7 +405,7 @@ fn text(forming: &Forming) -> String {
 
 #[cfg(test)]
 mod tests {
-    use hearth_api::forming::{AddressShare, ClusterChangeView, ClusterPlan};
+    use hearth_api::forming::{AddressShare, ClusterChangeView, ClusterPlan, PlannedMember, PlannedStake};
     use hearth_api::reach::{ReachWay, Reachability};
 
     use super::*;
@@ -531,6 +542,23 @@ mod tests {
         forming.plan.withdrawal_address = hearth_api::lido::LIDO[0].vault.into();
         let shown = text(&forming);
         assert!(shown.contains("Make no deposit") && shown.contains("deposit data to Lido"), "{shown}");
+    }
+
+    #[test]
+    fn shared_stake_begins_with_its_risk_and_ends_without_a_deposit() {
+        let mut forming = inviting(1, ReachWay::Entered);
+        forming.plan.shared = Some(PlannedStake {
+            risk: "They can take it.".into(),
+            members: vec![PlannedMember { wallet: "0xA".into(), part: hearth_types::Gwei::new(7_500_000_000) }],
+            own_wallet: Some("0xA".into()),
+            ..PlannedStake::default()
+        });
+        for stage in [FormingStage::Inviting, FormingStage::Agreeing] {
+            let shown = text(&Forming { stage, ..forming.clone() });
+            assert!(shown.contains("They can take it.\n\n  member   0xA  7.5 ETH (you)\n"), "{shown}");
+        }
+        let shown = text(&Forming { stage: FormingStage::Formed, ..forming });
+        assert!(shown.contains("hearth safe") && !shown.contains("hearth deposit"), "{shown}");
     }
 
     #[test]

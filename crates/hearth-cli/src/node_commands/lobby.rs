@@ -1,5 +1,7 @@
 //! `hearth invite` and `hearth join`: form a cluster by links, as the window does.
 
+mod shared;
+
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
@@ -15,6 +17,7 @@ use hearth_api::forming::{
     ReadChangeRequest, ReadInviteRequest, SetDefinitionRequest,
 };
 use hearth_api::view::NodeView;
+use shared::{SharedArguments, own_wallet};
 
 use super::charon_seat::CharonArguments;
 use super::key_change::{self, Change, Options};
@@ -41,9 +44,9 @@ pub(crate) struct InviteArguments {
     /// Address that gets the fees of blocks. Default: the withdrawal address, or the one that Lido requires
     #[arg(long, value_name = "ADDRESS", requires = "cluster")]
     fee_recipient: Option<String>,
-    /// Number of operators, including you.
-    #[arg(long, default_value_t = 4, requires = "cluster")]
-    operators: u8,
+    /// Number of operators, including you. Default: 4, or one for each member of a shared stake
+    #[arg(long, requires = "cluster")]
+    operators: Option<u8>,
     /// Number of validators.
     #[arg(long, default_value_t = 1, requires = "cluster")]
     validators: u32,
@@ -53,6 +56,8 @@ pub(crate) struct InviteArguments {
     /// Cancel the planned cluster. Its invitations become invalid.
     #[arg(long, conflicts_with = "cluster")]
     cancel: bool,
+    #[command(flatten)]
+    shared: SharedArguments,
     #[command(flatten)]
     split: SplitArguments,
     #[command(flatten)]
@@ -75,6 +80,12 @@ pub(crate) struct JoinArguments {
     /// Take or give up the seat without the question. You still have to compare the words.
     #[arg(long)]
     yes: bool,
+    /// Your own wallet, if the invitation shares a stake. Default: the command asks, also with --yes
+    ///
+    /// Copy the address from your wallet, never from the invitation. The node takes the seat only if the plan has
+    /// exactly this wallet, because your part is paid to it.
+    #[arg(long, value_name = "ADDRESS", requires = "link")]
+    wallet: Option<String>,
     /// File or https address of the cluster definition, if the node has made its record and waits for one.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["link", "leave"])]
     definition: Option<String>,
@@ -113,6 +124,24 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
             .into_iter()
             .for_each(output::stderr_line);
 
+        if let Some(stake) = arguments.shared.stake()? {
+            let plan = PlanClusterRequest {
+                name: name.clone(),
+                network: network.clone(),
+                operators: arguments.operators.unwrap_or(u8::try_from(stake.members.len()).unwrap_or(u8::MAX)),
+                validators: arguments.validators,
+                shared: Some(stake),
+                ..PlanClusterRequest::default()
+            };
+            return key_change::run(
+                &mut node,
+                Change::NewCluster(Box::new(plan)),
+                options,
+                arguments.node.json,
+            )
+            .await;
+        }
+
         let opened = arguments.split.open(&mut node).await?;
         let split = opened.as_ref().map(|opened| arguments.split.choose(opened)).transpose()?;
         let on_chain = opened.as_ref().and_then(|opened| opened.withdrawal_address.as_ref());
@@ -122,7 +151,7 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
         let plan = PlanClusterRequest {
             name: name.clone(),
             network: network.clone(),
-            operators: arguments.operators,
+            operators: arguments.operators.unwrap_or(4),
             threshold: None,
             validators: split.as_ref().map_or(Ok(arguments.validators), |keys| keys.len().try_into())?,
             withdrawal_address: withdrawal.clone(),
@@ -132,6 +161,7 @@ pub(crate) fn invite(arguments: &InviteArguments) -> anyhow::Result<ExitCode> {
                 .to_owned(),
             compounding: opened.as_ref().map_or(arguments.compounding, |opened| opened.compounding),
             split,
+            shared: None,
             seat: OwnSeat::default(),
         };
         key_change::run(&mut node, Change::NewCluster(Box::new(plan)), options, arguments.node.json).await
@@ -181,8 +211,14 @@ pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
         if let Some(obstacle) = &invite.obstacle {
             bail!("you cannot use this invitation: {}", output::plain(obstacle));
         }
-        let addresses = Vec::from_iter(invite.plan.withdrawals.iter().map(|share| share.address.as_str()));
-        mention(&arguments.node, &addresses, Some(&invite.plan.network)).await;
+        if invite.committee.is_some() && arguments.wallet.is_some() {
+            bail!("this invitation is for a committee, and gives your wallet no part of a stake");
+        }
+        // The Safe of a shared stake is created later, so the chain knows nothing about it.
+        if invite.plan.shared.is_none() {
+            let addresses = Vec::from_iter(invite.plan.withdrawals.iter().map(|share| share.address.as_str()));
+            mention(&arguments.node, &addresses, Some(&invite.plan.network)).await;
+        }
         let options = &options.with_name(&mut node).await?;
         if !arguments.yes
             && !agreed("Do you know the organizer, and want this seat? Type yes to continue:", "yes")
@@ -195,7 +231,13 @@ pub(crate) fn join(arguments: &JoinArguments) -> anyhow::Result<ExitCode> {
             committee::show(&node.committee(request).await?, &arguments.node);
             return Ok(ExitCode::SUCCESS);
         }
-        key_change::run(&mut node, Change::Accept(invite.link), options, json).await
+        let offers_part = invite.plan.shared.is_some() && invite.change.is_none();
+        let change = if offers_part || arguments.wallet.is_some() {
+            Change::Share { link: invite.link, wallet: own_wallet(arguments.wallet.clone())? }
+        } else {
+            Change::Accept(invite.link)
+        };
+        key_change::run(&mut node, change, options, json).await
     })
 }
 

@@ -27,6 +27,10 @@ pub const LINK: &str = "hearth://join/1/";
 pub const CHANGE_LINK: &str = "hearth://join/2/";
 /// Prefix of invitations to a cluster of existing validators. Earlier versions would make new keys.
 const SPLIT_LINK: &str = "hearth://join/3/";
+/// Prefix of invitations to a new cluster with a shared stake. Earlier versions would skip its plan.
+const SHARED_LINK: &str = "hearth://join/5/";
+/// Prefix of invitations to a change of such a cluster.
+const SHARED_CHANGE_LINK: &str = "hearth://join/6/";
 /// Prefix of all links.
 const ANY_LINK: &str = "hearth://join/";
 /// Longest text that is searched for an invitation, in bytes. Invitations are much shorter.
@@ -165,6 +169,8 @@ impl Invite {
 
     const fn prefix(&self) -> &'static str {
         match (&self.change, &self.terms.split) {
+            (Some(_), _) if self.terms.shared.is_some() => SHARED_CHANGE_LINK,
+            (None, _) if self.terms.shared.is_some() => SHARED_LINK,
             (Some(_), _) => CHANGE_LINK,
             (None, Some(_)) => SPLIT_LINK,
             (None, None) => LINK,
@@ -208,21 +214,31 @@ impl Invite {
     }
 
     fn decode(version: &str, data: &str) -> Result<Self, InviteError> {
-        let kind = match version.parse::<u32>() {
-            Ok(1) => (false, false),
-            Ok(2) => (true, false),
-            Ok(3) => (false, true),
+        let prefix = match version.parse::<u32>() {
+            Ok(1) => LINK,
+            Ok(2) => CHANGE_LINK,
+            Ok(3) => SPLIT_LINK,
             Ok(4) => return Err(InviteError::Committee),
-            Ok(5..) => return Err(InviteError::Newer),
+            Ok(5) => SHARED_LINK,
+            Ok(6) => SHARED_CHANGE_LINK,
+            Ok(7..) => return Err(InviteError::Newer),
             _ => return Err(InviteError::Foreign),
         };
         let invite = verified(SIGNED, data, Self::organizer)?;
-        let genuine = kind == (invite.change.is_some(), invite.terms.split.is_some());
-        if genuine && invite.is_well_formed() { Ok(invite) } else { Err(InviteError::Damaged) }
+        if invite.prefix() == prefix && invite.is_well_formed() {
+            Ok(invite)
+        } else {
+            Err(InviteError::Damaged)
+        }
     }
 
     fn is_well_formed(&self) -> bool {
+        let fits_its_kind = match self.change {
+            Some(_) => self.terms.split.is_none(),
+            None => self.terms.shared_plan().is_none_or(|plan| self.terms.have_seats_of(plan)),
+        };
         self.terms.is_sensible()
+            && fits_its_kind
             && self.nickname.len() <= NAME_BYTES
             && (2..=MAX_OPERATORS.min(self.terms.operators)).contains(&self.seat)
             && self

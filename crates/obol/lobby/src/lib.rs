@@ -41,7 +41,7 @@ pub use message::{
 pub use organizer::{CannotStart, Organizer};
 pub use participant::{JoinError, Participant, ReplyEffect};
 pub use seat::{Seat, SeatAccess};
-pub use terms::{ClusterTerms, Difference, Field, SplitTerms};
+pub use terms::{ClusterTerms, Difference, Field, SharedTerms, SplitTerms};
 
 /// Longest name of a cluster or operator, in bytes.
 pub const NAME_BYTES: usize = 40;

@@ -92,6 +92,9 @@ pub enum JoinError {
     /// The organizer's node creates the definition alone, so the words would not bind the organizer.
     #[error("{}", text!("lobby.organizerOutdated"))]
     Outdated,
+    /// A seat of a shared stake belongs to a node that takes no part in the lobby, and so never sees the plan.
+    #[error("{}", text!("shared.forming.absentMember"))]
+    AbsentMember,
     /// The definition differs from the invitation.
     #[error(transparent)]
     Differs(#[from] Difference),
@@ -311,6 +314,9 @@ impl Participant {
         let mut definition = Definition::from_json(json.as_bytes()).map_err(|_| JoinError::Unreadable)?;
         definition.rehash().map_err(|_| JoinError::Unreadable)?;
         self.check(&definition, key)?;
+        if self.invite.terms.shared.is_some() && !contributions.are_from_all() {
+            return Err(JoinError::AbsentMember);
+        }
         if !definition.uuid.is_empty() {
             return Err(JoinError::Unreadable);
         }

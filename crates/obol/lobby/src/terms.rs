@@ -1,5 +1,7 @@
 //! Parameters of the future cluster.
 
+mod shared;
+
 use std::collections::BTreeSet;
 
 use hearth_crypto::PublicKey;
@@ -10,6 +12,7 @@ use hearth_text::text;
 use hearth_types::{ExecutionAddress, ForkVersion, Network};
 use minicbor::bytes::ByteArray;
 use minicbor::{Decode, Encode};
+pub use shared::SharedTerms;
 use thiserror::Error;
 
 use crate::{MAX_OPERATORS, MAX_SPLIT, NAME_BYTES};
@@ -49,6 +52,9 @@ pub struct ClusterTerms {
     /// Existing validators whose keys the organizer splits. `None`: the keys are new.
     #[n(8)]
     pub split: Option<SplitTerms>,
+    /// Wallets and parts from which both addresses follow. `None`: the operators share no stake.
+    #[n(9)]
+    pub shared: Option<SharedTerms>,
 }
 
 /// Existing validators of a new cluster. A definition cannot name them, so the key ceremony compares them.
@@ -163,6 +169,7 @@ impl ClusterTerms {
             && *validators > 0
             && *validators <= 1_000
             && self.split.as_ref().is_none_or(|split| split.has(*validators))
+            && self.shared_plan().is_none_or(|plan| self.pay_safe_of(plan))
     }
 
     /// Creates the definition with these operators, given by their records.

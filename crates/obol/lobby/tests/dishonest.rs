@@ -99,6 +99,7 @@ fn terms() -> ClusterTerms {
         fee_recipient: [0xcd; 20],
         compounding: false,
         split: None,
+        shared: None,
     }
 }
 

@@ -2,6 +2,9 @@
 
 #![allow(clippy::indexing_slicing, clippy::panic, reason = "helpers of a test fail as tests do")]
 
+#[path = "lobby/shared.rs"]
+mod shared;
+
 use hearth_crypto::k1::NodeKey;
 use hearth_lobby::{
     CHANGE_LINK, CannotStart, Check, CheckKind, ClusterChange, ClusterTerms, ExpectedOperator, FRAME_BYTES,
@@ -33,6 +36,7 @@ fn terms() -> ClusterTerms {
         fee_recipient: [0xcd; 20],
         compounding: false,
         split: None,
+        shared: None,
     }
 }
 
@@ -54,9 +58,13 @@ struct Lobby {
 
 impl Lobby {
     fn new() -> Self {
+        Self::with(terms())
+    }
+
+    fn with(terms: ClusterTerms) -> Self {
         let mut rng = ChaCha20Rng::seed_from_u64(7);
         let of_organizer = (record(&key(1)), "Sam".to_owned());
-        let organizer = Organizer::new(terms(), of_organizer, NOW, &mut rng);
+        let organizer = Organizer::new(terms, of_organizer, NOW, &mut rng);
         let mut lobby = Self { organizer, participants: Vec::new(), now: NOW, rng };
         for seat in 2..=4 {
             let participant = Participant::new(lobby.invite(seat), record(&key(seat)), format!("guest {seat}"));
@@ -212,7 +220,7 @@ fn foreign_damaged_and_newer_invitations_are_told_apart() {
         ("hearth://join/1/", InviteError::Damaged),
         ("hearth://join/1/@@@", InviteError::Damaged),
         ("hearth://join/4/abcd", InviteError::Committee),
-        ("hearth://join/5/abcd", InviteError::Newer),
+        ("hearth://join/7/abcd", InviteError::Newer),
         (&link[..link.len() - 20], InviteError::Damaged),
         (&changed, InviteError::Damaged),
         (&other_key, InviteError::Damaged),

@@ -21,6 +21,7 @@ mod reach;
 mod requests;
 mod route_search;
 mod routes;
+mod shared;
 mod show;
 mod split_guard;
 #[cfg(test)]
@@ -50,6 +51,7 @@ use hearth_types::{ExecutionAddress, Networks, Root, ValidatorPubkey};
 pub use input::own_name;
 use keystores::{Keystores, OpenedFolder, OpenedKeys, pick};
 use lobby::Lobby;
+use plan_refusal::PlanRefusal;
 pub use requests::{ChangeRequests, requests_change};
 pub use show::link_code;
 pub use split_guard::{CheckedSplit, SplitChecks};
@@ -240,6 +242,8 @@ impl FormingHandle {
                 Some(obstacle)
             } else if invite.is_over(clock::now()) {
                 Some(InviteError::Expired.to_string())
+            } else if let Some(obstacle) = shared::obstacle(&invite.terms, &networks) {
+                Some(obstacle)
             } else if invite.change().is_some() && plan.network_known {
                 // The operators have decided on their threshold. The plan has a warning.
                 None
@@ -317,7 +321,9 @@ async fn execute(
             }
             let split = terms.split.as_ref().map(|split| split.validators()).unwrap_or_default();
             let keys = pick(&keystores.keys, &split).ok_or(Refusal::KeystoresNotOpen)?;
-            let mut lobby = Lobby::plan(resources, terms, &request.seat).await?;
+            let pasted = request.shared.as_ref().map(|stake| stake.own_wallet.as_str());
+            let wallet = shared::own_wallet(&terms, pasted, &networks)?;
+            let mut lobby = Lobby::plan(resources, terms, wallet, &request.seat).await?;
             lobby.offer_keys(&Keystores { keys, ..keystores })?;
             follow(current, lobby).await
         }
@@ -326,23 +332,9 @@ async fn execute(
             free(current)?;
             follow(current, Lobby::plan_change(resources, &request, &names).await?).await
         }
-        LobbyOrder::Take(TakeSeatRequest { link, seat }, _checked) => {
+        LobbyOrder::Take(request, _checked) => {
             free(current)?;
-            let invite = Invite::read(&link).map_err(Refusal::from)?;
-            if invite.is_over(clock::now()) {
-                return Err(Refusal::from(InviteError::Expired).into());
-            }
-            let settings = resources.settings.in_effect();
-            if let Some(obstacle) = settings.practice_obstacle(invite.terms.network(), &invite.rendezvous) {
-                return Err(Refusal::Quoted(obstacle).into());
-            }
-            let networks = settings.networks();
-            if invite.change().is_none()
-                && let Some(weak) = weak(&invite.terms, &networks)
-            {
-                return Err(Refusal::Quoted(weak).into());
-            }
-            follow(current, Lobby::join(resources, invite, &seat).await?).await
+            follow(current, accept(resources, request).await?).await
         }
         LobbyOrder::Prepare(seat) => {
             free(current)?;
@@ -364,14 +356,49 @@ async fn execute(
                 definition_hash.parse().map_err(|error| UiError::because(ErrorCode::BadRequest, error))?;
             there(current)?.agree(hash).await
         }
-        LobbyOrder::Ready(ready) => there(current)?.set_ready(ready).await,
+        LobbyOrder::Ready(ready) => {
+            let lobby = there(current)?;
+            if ready {
+                lobby.check_execution_client(resources)?;
+            }
+            lobby.set_ready(ready).await
+        }
         LobbyOrder::Begin(request, history, checked) => {
             let lobby = there(current)?;
             checked.require_keys(&lobby.show(None).plan.split)?;
+            lobby.check_execution_client(resources)?;
             lobby.check_split(request.keys_removed == Some(true))?;
             lobby.begin(resources, history).await
         }
     }
+}
+
+/// Opens the lobby of an invitation.
+async fn accept(resources: &LobbyResources, request: TakeSeatRequest) -> Result<Lobby, UiError> {
+    let TakeSeatRequest { link, wallet, seat } = request;
+    let invite = Invite::read(&link).map_err(Refusal::from)?;
+    if invite.is_over(clock::now()) {
+        return Err(Refusal::from(InviteError::Expired).into());
+    }
+    let settings = resources.settings.in_effect();
+    if let Some(obstacle) = settings.practice_obstacle(invite.terms.network(), &invite.rendezvous) {
+        return Err(Refusal::Quoted(obstacle).into());
+    }
+    let networks = settings.networks();
+    if let Some(obstacle) = shared::obstacle(&invite.terms, &networks) {
+        return Err(Refusal::Quoted(obstacle).into());
+    }
+    if invite.change().is_none()
+        && let Some(weak) = weak(&invite.terms, &networks)
+    {
+        return Err(Refusal::Quoted(weak).into());
+    }
+    let wallet = match (invite.change(), wallet) {
+        (None, pasted) => shared::own_wallet(&invite.terms, pasted.as_deref(), &networks)?,
+        (Some(_), Some(_)) => return Err(PlanRefusal::NoPartOffered.into()),
+        (Some(_), None) => None,
+    };
+    Lobby::join(resources, invite, wallet, &seat).await
 }
 
 /// Reason why these terms are not allowed with real money, or with Lido.

@@ -130,6 +130,7 @@ fn summary(definition: &Definition, network: Option<&Network>) -> ClusterPlan {
         threshold_warning: warning(operators, definition.threshold),
         address_warning: address_warning(&withdrawals),
         split: Vec::new(),
+        shared: None,
     }
 }
 

@@ -58,6 +58,10 @@ pub(crate) enum Refusal {
         validator: ValidatorPubkey,
     },
 
+    // A shared stake.
+    SharedNeedsHearth,
+    SharedNeedsClient,
+
     // Changes of a cluster.
     ChangeNeedsHearth,
     NewcomerUnconfirmed,

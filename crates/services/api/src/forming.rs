@@ -1,6 +1,6 @@
 //! A cluster that is being formed: planned, joined, confirmed, and created in a key ceremony.
 
-use hearth_types::{ClusterId, ValidatorPubkey};
+use hearth_types::{ClusterId, Gwei, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::reach::Reachability;
@@ -167,6 +167,48 @@ pub struct ClusterPlan {
     #[serde(default)]
     #[cfg_attr(test, ts(type = "string[]"))]
     pub split: Vec<ValidatorPubkey>,
+    /// Members and Safe, if the operators share the stake.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub shared: Option<PlannedStake>,
+}
+
+/// Plan of a shared stake, before its cluster exists.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct PlannedStake {
+    /// How the money can be lost, as a text for people. It comes before everything else.
+    pub risk: String,
+    /// Address of the Safe, with checksum. This node has derived it from the plan.
+    pub safe: String,
+    /// Wallets that must sign a transaction of the Safe.
+    pub threshold: u8,
+    /// In the order of the Safe's owners, which is not that of the seats.
+    pub members: Vec<PlannedMember>,
+    /// The wallet that this operator has pasted, with checksum.
+    pub own_wallet: Option<String>,
+}
+
+/// Member of a shared stake.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct PlannedMember {
+    /// Address with checksum.
+    pub wallet: String,
+    /// Part of the 32 ETH.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub part: Gwei,
+}
+
+/// Shared stake, as its organizer enters it.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(deny_unknown_fields, default)]
+pub struct StakeToShare {
+    /// One for each operator, in any order.
+    pub members: Vec<PlannedMember>,
+    /// The organizer's wallet among them.
+    pub own_wallet: String,
 }
 
 /// Address with the number of validators that use it.
@@ -303,6 +345,10 @@ pub struct PlanClusterRequest {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional, as = "Option<Vec<String>>"))]
     pub split: Option<Vec<ValidatorPubkey>>,
+    /// Members who share the stake. Both addresses must be empty then, because they follow from the members.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub shared: Option<StakeToShare>,
     /// Name and addresses of the organizer.
     pub seat: OwnSeat,
 }
@@ -407,6 +453,11 @@ pub struct InviteReply {
 #[serde(deny_unknown_fields, default)]
 pub struct TakeSeatRequest {
     pub link: String,
+    /// Address from this operator's own wallet. A new cluster with a shared stake requires it.
+    // Nodes of earlier versions reject unknown fields, so this one is left out without a value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub wallet: Option<String>,
     /// Name and addresses of this operator.
     pub seat: OwnSeat,
 }

@@ -14,12 +14,12 @@ use hearth_obol::cluster::payee_on;
 use hearth_p2p::{check_listen_address, check_peer_address, check_relay_address, free_ports, is_relay_url};
 use hearth_settings::Settings;
 use hearth_types::typed::{AddressError, PayeeAddress, bare, without_prefix};
-use hearth_types::{Networks, is_public_address};
+use hearth_types::{Network, Networks, is_public_address};
 use minicbor::{Decode, Encode};
 
 use super::plan_refusal::PlanRefusal;
 use super::reach::KeptPort;
-use super::usual_relays;
+use super::{shared, usual_relays};
 use crate::refusal::Refusal;
 use crate::relay_finder::{RelayQuery, find};
 
@@ -46,11 +46,12 @@ pub(super) fn terms(request: &PlanClusterRequest, networks: &Networks) -> Result
     }
     let usual = (u16::from(request.operators) * 2).div_ceil(3);
     let threshold = request.threshold.unwrap_or(u8::try_from(usual).unwrap_or(u8::MAX));
-    let payee = |text: &str| payee_on(without_prefix(text, network.chain_id)?, network.holds_real_money());
-    let bytes = |payee: Result<PayeeAddress, AddressError>| payee.map(|payee| *payee.account().as_bytes());
-    let withdrawal = payee(&request.withdrawal_address).and_then(PayeeAddress::checked);
-    let withdrawal = bytes(withdrawal).map_err(PlanRefusal::WithdrawalAddress)?;
-    let fee_recipient = bytes(payee(&request.fee_recipient)).map_err(PlanRefusal::FeeRecipient)?;
+    let plan = request.shared.as_ref().map(|stake| shared::plan(request, stake, threshold, network.chain_id));
+    let plan = plan.transpose()?;
+    let [withdrawal, fee_recipient] = match &plan {
+        Some(plan) => [*plan.safe().as_bytes(); 2],
+        None => payees(request, network)?,
+    };
     if request.split.as_ref().is_some_and(|keys| keys.len() > MAX_SPLIT) {
         return Err(PlanRefusal::TooManyKeysToSplit);
     }
@@ -65,11 +66,22 @@ pub(super) fn terms(request: &PlanClusterRequest, networks: &Networks) -> Result
         fee_recipient,
         compounding: request.compounding,
         split: split.map(|keys| SplitTerms::new(keys, clock::now().get() / 1_000)),
+        shared: plan.map(Into::into),
     };
     if terms.is_sensible() {
         return Ok(terms);
     }
     Err(PlanRefusal::ValidatorsOrThreshold)
+}
+
+/// The entered withdrawal address and fee recipient.
+fn payees(request: &PlanClusterRequest, network: &Network) -> Result<[[u8; 20]; 2], PlanRefusal> {
+    let payee = |text: &str| payee_on(without_prefix(text, network.chain_id)?, network.holds_real_money());
+    let bytes = |payee: Result<PayeeAddress, AddressError>| payee.map(|payee| *payee.account().as_bytes());
+    let withdrawal = payee(&request.withdrawal_address).and_then(PayeeAddress::checked);
+    let withdrawal = bytes(withdrawal).map_err(PlanRefusal::WithdrawalAddress)?;
+    let fee_recipient = bytes(payee(&request.fee_recipient)).map_err(PlanRefusal::FeeRecipient)?;
+    Ok([withdrawal, fee_recipient])
 }
 
 /// Name and addresses of this node.

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use hearth_files::state::{LOBBY, StateFile};
 use hearth_home::folder::{CLUSTERS, LOCK};
-use hearth_lobby::{ClusterChange, Organizer, Participant};
+use hearth_lobby::{ClusterChange, ClusterTerms, Organizer, Participant};
 use hearth_types::LockHash;
 use minicbor::{Decode, Encode};
 
@@ -25,6 +25,15 @@ pub(super) enum Side {
 }
 
 impl Side {
+    /// Terms of the invitations, if there are any.
+    pub(super) fn terms(&self) -> Option<&ClusterTerms> {
+        match self {
+            Self::Organizer(organizer) => Some(organizer.terms()),
+            Self::Participant(participant) => Some(&participant.invite().terms),
+            Self::Named(_) => None,
+        }
+    }
+
     /// Lock hash of the cluster that the lobby changes. `None`: a new cluster.
     pub(super) fn changed(&self) -> Option<LockHash> {
         match self {

@@ -7,6 +7,7 @@ mod facts;
 mod found;
 mod own_routes;
 mod reach_checks;
+mod shared;
 mod split;
 
 use std::collections::BTreeMap;
@@ -17,7 +18,7 @@ use change::ChangeTask;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{FormedCluster, OwnSeat};
 use hearth_api::split::{FoundHistory, KeysToRemove};
-use hearth_cluster::{DEFINITION, check_room, joined_earlier};
+use hearth_cluster::{DEFINITION, StoredPlan, check_room, joined_earlier};
 use hearth_crypto::k1::NodeKey;
 use hearth_files::write::replace_private;
 use hearth_home::disk::reported_free_mib;
@@ -31,7 +32,7 @@ use hearth_obol::enr::Enr;
 use hearth_runtime::run_blocking;
 use hearth_signer::identity;
 use hearth_text::text;
-use hearth_types::{LockHash, Network, Root, UnixMillis};
+use hearth_types::{ExecutionAddress, LockHash, Network, Root, UnixMillis};
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -67,6 +68,8 @@ pub(super) struct Lobby {
     local: LocalNode,
     /// Change that this lobby prepares. `None`: a new cluster.
     change: Option<ChangeTask>,
+    /// Wallet of this operator in a new shared stake.
+    wallet: Option<ExecutionAddress>,
     /// Keys that the organizer splits.
     keys: Keys,
     /// Folder and indexes of the keys.
@@ -121,19 +124,21 @@ impl Lobby {
     pub(super) async fn plan(
         resources: &LobbyResources,
         terms: ClusterTerms,
+        wallet: Option<ExecutionAddress>,
         seat: &OwnSeat,
     ) -> Result<Self, UiError> {
         let make = |record: String, local: &LocalNode| {
             let organizer = (record, local.nickname.clone());
             Side::Organizer(Box::new(Organizer::new(terms, organizer, clock::now(), &mut rand::rng())))
         };
-        Self::begin_with(resources, seat, Vec::new(), true, None, make).await
+        Self::begin_with(resources, seat, Vec::new(), true, None, wallet, make).await
     }
 
     /// Accepts an invitation, with a new folder and node key.
     pub(super) async fn join(
         resources: &LobbyResources,
         invite: Invite,
+        wallet: Option<ExecutionAddress>,
         seat: &OwnSeat,
     ) -> Result<Self, UiError> {
         if let Some(cluster) = invite.change()
@@ -146,13 +151,13 @@ impl Lobby {
         let make = |record: String, local: &LocalNode| {
             Side::Participant(Box::new(Participant::new(invite, record, local.nickname.clone())))
         };
-        Self::begin_with(resources, seat, met_at, true, changed, make).await
+        Self::begin_with(resources, seat, met_at, true, changed, wallet, make).await
     }
 
     /// Creates a node key in a new folder, for a definition from another source.
     pub(super) async fn prepare(resources: &LobbyResources, seat: &OwnSeat) -> Result<Self, UiError> {
         let make = |_, _: &LocalNode| Side::Named(Box::default());
-        Self::begin_with(resources, seat, Vec::new(), false, None, make).await
+        Self::begin_with(resources, seat, Vec::new(), false, None, None, make).await
     }
 
     async fn begin_with(
@@ -161,6 +166,7 @@ impl Lobby {
         met_at: Vec<String>,
         finds_routes: bool,
         changed: Option<LockHash>,
+        wallet: Option<ExecutionAddress>,
         make: impl FnOnce(String, &LocalNode) -> Side,
     ) -> Result<Self, UiError> {
         let local = local_node(&resources.home, &resources.settings.in_effect(), seat, &met_at, finds_routes)?;
@@ -175,6 +181,8 @@ impl Lobby {
         let key = key.await?;
         let side = make(Enr::create(&key).text().to_owned(), &local);
         let mut lobby = Self::new(resources, folder, (key, side, local)).ok_or(Refusal::UnknownNetwork)?;
+        lobby.wallet = wallet;
+        lobby.store_shared_plan()?;
         lobby.keep()?;
         lobby.poll(resources).await;
         Ok(lobby)
@@ -200,6 +208,7 @@ impl Lobby {
         let mut polls = tokio::time::interval(POLL_INTERVAL);
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
         Some(Self {
+            wallet: StoredPlan::read(&folder).ok().flatten().and_then(|stored| stored.wallet),
             folder,
             key,
             side,

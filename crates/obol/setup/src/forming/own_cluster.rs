@@ -8,12 +8,12 @@ use std::sync::Arc;
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::PlanChangeRequest;
-use hearth_cluster::{VerifyOptions, check_key_files, is_being_replaced, read_bounded};
+use hearth_cluster::{SharedCluster, VerifyOptions, check_key_files, is_being_replaced, read_bounded};
 use hearth_crypto::k1::NodeKey;
 use hearth_files::state::AGREED_FEES;
 use hearth_home::Installation;
 use hearth_home::folder::{LOCK, cluster_folders};
-use hearth_lobby::{ClusterTerms, ExpectedOperator, NAME_BYTES, Numbering, Organizer};
+use hearth_lobby::{ClusterTerms, ExpectedOperator, NAME_BYTES, Numbering, Organizer, SharedTerms};
 use hearth_obol::change::{ChangeEffect, Switch};
 use hearth_obol::cluster::{Lock, OVERRIDES_FILE, UsableLock};
 use hearth_runtime::run_blocking;
@@ -38,6 +38,7 @@ pub(super) struct OwnCluster {
     /// Settings of the running cluster.
     pub(super) settings: Settings,
     pub(super) me: OperatorIndex,
+    shared: Option<SharedTerms>,
 }
 
 fn unreadable(error: impl ToString) -> UiError {
@@ -67,6 +68,7 @@ pub(super) fn terms_after(lock: &UsableLock, (threshold, operators): (Threshold,
         fee_recipient: addresses.map(|addresses| payee(&addresses.fee_recipient)).unwrap_or_default(),
         compounding: definition.compounding,
         split: None,
+        shared: None,
     }
 }
 
@@ -162,7 +164,8 @@ impl OwnCluster {
             return Err(UiError::because(ErrorCode::NotReady, text!("change.underWay")));
         }
         let json = String::from_utf8(json).map_err(unreadable)?;
-        Ok((Self { folder, lock, json, settings, me }, key))
+        let shared = SharedCluster::open(&folder, &VerifyOptions::of(&settings))?.map(|it| it.plan.into());
+        Ok((Self { folder, lock, json, settings, me, shared }, key))
     }
 
     /// Registrations that the cluster signed later. It can sign others while the invitation is open.
@@ -248,7 +251,7 @@ impl OwnCluster {
             Ordering::Equal => threshold,
             Ordering::Greater => ChangeEffect::grown(threshold, after),
         };
-        let terms = terms_after(&self.lock, (threshold, after));
+        let terms = ClusterTerms { shared: self.shared.clone(), ..terms_after(&self.lock, (threshold, after)) };
         let fits = fits_message(&self.json, self.registrations().as_deref(), self.fees().as_deref());
         if fits && terms.is_sensible() { Ok(terms) } else { Err(Refusal::ClusterTooLarge) }
     }

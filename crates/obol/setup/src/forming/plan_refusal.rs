@@ -2,6 +2,7 @@
 
 use hearth_api::error::{InputField, UiError};
 use hearth_lobby::{MAX_OPERATORS, MAX_SPLIT, NAME_BYTES};
+use hearth_shared_stake::PlanError;
 use hearth_text::text;
 use hearth_types::typed::AddressError;
 
@@ -14,6 +15,21 @@ pub(super) enum PlanRefusal {
     FeeRecipient(AddressError),
     TooManyKeysToSplit,
     ValidatorsOrThreshold,
+
+    // A shared stake.
+    Shared(PlanError),
+    SharedValidators,
+    SharedAddresses,
+    MemberCount { operators: u8 },
+    NoOwnWallet,
+    NotAMember,
+    NoPartOffered,
+}
+
+impl From<PlanError> for PlanRefusal {
+    fn from(error: PlanError) -> Self {
+        Self::Shared(error)
+    }
 }
 
 impl From<PlanRefusal> for UiError {
@@ -34,6 +50,19 @@ impl From<PlanRefusal> for UiError {
                 (InputField::Validators, text!("split.tooMany", most = MAX_SPLIT))
             }
             PlanRefusal::ValidatorsOrThreshold => (InputField::Validators, text!("plan.validators")),
+
+            PlanRefusal::Shared(error @ (PlanError::Mainnet | PlanError::Network)) => {
+                (InputField::Network, error.to_string())
+            }
+            PlanRefusal::Shared(error) => (InputField::WithdrawalAddress, error.to_string()),
+            PlanRefusal::SharedValidators => (InputField::Validators, text!("shared.forming.validators")),
+            PlanRefusal::SharedAddresses => (InputField::FeeRecipient, text!("shared.forming.addresses")),
+            PlanRefusal::MemberCount { operators } => {
+                (InputField::WithdrawalAddress, text!("shared.forming.members", operators))
+            }
+            PlanRefusal::NoOwnWallet => (InputField::WithdrawalAddress, text!("shared.forming.ownWallet")),
+            PlanRefusal::NotAMember => (InputField::WithdrawalAddress, text!("shared.forming.notAMember")),
+            PlanRefusal::NoPartOffered => (InputField::WithdrawalAddress, text!("shared.forming.noPart")),
         };
         Self { field: Some(field), ..Self::value_refused(remedy) }
     }

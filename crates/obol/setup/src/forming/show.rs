@@ -10,6 +10,7 @@ use hearth_types::{Network, Networks, Threshold, ValidatorPubkey};
 use qrcode::{EcLevel, QrCode};
 
 use super::lobby::Lobby;
+use super::shared;
 use crate::planned::warning;
 pub(super) use crate::planned::{count, name};
 
@@ -163,6 +164,7 @@ pub(super) fn plan_on(terms: &ClusterTerms, network: Option<&Network>) -> Cluste
         // The organizer's node accepts only addresses with their checksum.
         address_warning: None,
         split: split.map(|key| ValidatorPubkey::new(key.to_bytes())).collect(),
+        shared: terms.shared_plan().map(|plan| shared::show(plan, None)),
     }
 }
 

@@ -32,6 +32,7 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
         fee_recipient: ADDRESS.into(),
         compounding: false,
         split: None,
+        shared: None,
         seat: OwnSeat::default(),
     };
     let keys = [1, 2, 3, 4].map(|byte| NodeKey::from_bytes(&[byte; 32]).unwrap());
@@ -39,7 +40,7 @@ async fn app_neither_plans_nor_joins_two_of_four_on_mainnet() {
     let seat = (2, SeatSecret::generate(&mut rand::rng()));
     let organizer = (&keys[0].public(), "Sam".to_owned());
     let invite = Invite::new(terms, organizer, vec!["127.0.0.1:1".into()], seat, UnixMillis::new(u64::MAX / 2));
-    let invited = TakeSeatRequest { link: invite.link(&keys[0]), seat: OwnSeat::default() };
+    let invited = TakeSeatRequest { link: invite.link(&keys[0]), ..TakeSeatRequest::default() };
     for order in [
         LobbyOrder::Plan(request, Keystores::default(), CheckedSplit::NO_KEYS),
         LobbyOrder::Take(invited, CheckedSplit::NO_KEYS),
@@ -103,7 +104,7 @@ async fn real_node_and_practice_node_refuse_the_invitations_of_each_other() {
         assert!(read.obstacle.unwrap().contains(reason), "{network} at {address}");
         // Without a name, no lobby would connect even if the check were missing.
         let take = LobbyOrder::Take(
-            TakeSeatRequest { link: read.link, seat: OwnSeat::default() },
+            TakeSeatRequest { link: read.link, ..TakeSeatRequest::default() },
             CheckedSplit::NO_KEYS,
         );
         assert!(node.order(take).await.unwrap_err().remedy.contains(reason), "{network} at {address}");

@@ -72,6 +72,9 @@ impl fmt::Display for Refusal {
             Self::UnusableHistory { error } => sentence(&text!("split.historyUnusable", error)),
             Self::NotInHistory { validator } => text!("split.unlisted", validator = validator.abbreviated()),
 
+            Self::SharedNeedsHearth => text!("shared.forming.onlyHearth"),
+            Self::SharedNeedsClient => text!("shared.forming.executionClient"),
+
             Self::ChangeNeedsHearth => text!("change.onlyHearth"),
             Self::NewcomerUnconfirmed => text!("change.needsContact"),
             Self::OrganizerLeaves => text!("change.ownSeat"),

@@ -7,7 +7,7 @@ use std::time::Duration;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::forming::{AssignSeatRequest, SetDefinitionRequest};
 use hearth_cluster::{DEFINITION, OldHistory, VerifyOptions};
-use hearth_files::state::LOBBY;
+use hearth_files::state::{LOBBY, SHARED_PLAN};
 use hearth_home::clock;
 use hearth_lobby::{Organizer, OrganizerReply};
 use hearth_obol::cluster::{KEY_LOCK_FILE, OVERRIDES_FILE};
@@ -37,6 +37,9 @@ impl Lobby {
         }
         if self.split().is_some() {
             return Err(Refusal::SplitNeedsHearth.into());
+        }
+        if self.shared_plan().is_some() {
+            return Err(Refusal::SharedNeedsHearth.into());
         }
         let addresses = match bare(address) {
             "" => Vec::new(),
@@ -251,6 +254,7 @@ pub(super) fn remove(folder: &Path) -> Result<(), UiError> {
     let _key = std::fs::remove_file(folder.join(identity::FILE_NAME));
     let _lock = std::fs::remove_file(folder.join(KEY_LOCK_FILE));
     let _registrations = std::fs::remove_file(folder.join(OVERRIDES_FILE));
+    let _plan = std::fs::remove_file(folder.join(SHARED_PLAN));
     let _history = std::fs::remove_file(OldHistory::path_in(folder));
     // Succeeds only if the folder is empty.
     let _empty = std::fs::remove_dir(folder);

@@ -231,6 +231,7 @@ mod tests {
             fee_recipient: [2; 20],
             compounding: false,
             split: None,
+            shared: None,
         }
     }
 

@@ -15,7 +15,7 @@ use hearth_types::{Approvable, Approved, Root};
 
 use super::super::dkg_task::DkgTask;
 use super::super::kept::Side;
-use super::super::{charon_message, show};
+use super::super::{charon_message, shared, show};
 use super::Lobby;
 use super::change::ChangeTask;
 use crate::forming::ChangeRequests;
@@ -39,12 +39,9 @@ impl Lobby {
 
     /// Plan as the organizer has announced it. It is shown until there is one to approve.
     pub(in super::super) fn announced(&self) -> ClusterPlan {
-        let network = self.network.as_ref();
-        match &self.side {
-            Side::Organizer(organizer) => show::plan_on(organizer.terms(), network),
-            Side::Participant(participant) => show::plan_on(&participant.invite().terms, network),
-            Side::Named(_) => ClusterPlan::default(),
-        }
+        let Some(terms) = self.side.terms() else { return ClusterPlan::default() };
+        let shared = terms.shared_plan().map(|plan| shared::show(plan, self.wallet));
+        ClusterPlan { shared, ..show::plan_on(terms, self.network.as_ref()) }
     }
 
     /// ENR of this node if the definition comes from another source.
@@ -76,7 +73,11 @@ impl Lobby {
         let mut view = change.or_else(|| Some(self.planned_cluster()?.view()))?;
         view.words.truncate(self.word_count());
         // A definition cannot name them. They never change in a lobby.
-        view.cluster.split = self.announced().split;
+        let ClusterPlan { split, shared, .. } = self.announced();
+        if shared.is_some() && self.change.is_some() {
+            view.effect.push(text!("shared.forming.change"));
+        }
+        view.cluster = ClusterPlan { split, shared, ..view.cluster };
         Some(view)
     }
 
@@ -160,7 +161,7 @@ impl Lobby {
         hash: Option<Root>,
     ) -> Option<String> {
         let Side::Organizer(organizer) = &self.side else { return None };
-        if self.change.is_some() || organizer.terms().split.is_some() {
+        if self.change.is_some() || organizer.terms().split.is_some() || self.shared_plan().is_some() {
             return None;
         }
         if kind == Kind::Named {

@@ -18,7 +18,10 @@ pub(super) fn check(
     leaving: Option<&[u8]>,
     me: &NodePublicKey,
 ) -> Result<(), Refusal> {
-    if terms_after(plan.lock(), plan.effect().after) != *invited {
+    // The plan of a shared stake is bound to the addresses, which are compared.
+    let terms =
+        ClusterTerms { shared: invited.shared.clone(), ..terms_after(plan.lock(), plan.effect().after) };
+    if terms != *invited {
         return Err(Refusal::ChangeNotAsInvited);
     }
     if leaving.is_some_and(|leaving| leaving != plan.effect().leaving) {

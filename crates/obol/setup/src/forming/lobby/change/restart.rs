@@ -150,6 +150,7 @@ pub(super) mod tests {
             fee_recipient: [2; 20],
             compounding: false,
             split: None,
+            shared: None,
         };
         invited(node, cluster, terms)
     }
