@@ -140,6 +140,10 @@ pub struct PaidBack {
     pub address: Option<String>,
     /// Time of the latest payout.
     pub at_ms: u64,
+    /// Whether the stake of a further validator has left without a payout that this node has read. Default: no.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub partial: Option<bool>,
     /// Amount and address, in a sentence.
     pub sentence: String,
 }

@@ -171,7 +171,7 @@ pub async fn run_searches(
                         continue;
                     }
                     if reviewed.replace(epoch) != Some(epoch) {
-                        review(&mut search, &balances, beacon, epoch, finds).await;
+                        review(&mut search, &mut balances, beacon, epoch, finds).await;
                     }
                     balances.set_watched(&watched.borrow());
                     let others = watches.next_request(epoch, &watched.borrow(), &balances.ours());
@@ -280,7 +280,7 @@ async fn duties_of(
 /// Runs once in an epoch: follows finality, and looks for proposals that this node did not know.
 async fn review(
     search: &mut Search,
-    balances: &BalanceSearch,
+    balances: &mut BalanceSearch,
     beacon: &BeaconNodes,
     now: Epoch,
     finds: &ResultReceivers,
@@ -296,6 +296,7 @@ async fn review(
         |status: &NodeStatus| if status.usable() && !status.stalled { status.head_slot } else { None };
     let head = beacon.status().borrow().iter().filter_map(head_of).min();
     let Some(finalized) = beacon.finalized_slot().await else { return };
+    balances.finalize(finalized);
     if search.awaits_finality() {
         search.finalize(finalized);
     }

@@ -59,6 +59,9 @@ struct ChainFacts {
     /// Places of our validators in the sync committee of each period.
     committees: BTreeMap<u64, BTreeMap<ValidatorIndex, u64>>,
     blocks: Blocks,
+    /// Last finalized slot at the latest two calls of [`BalanceSearch::finalize`]. The earlier one counts, for the
+    /// reason of [`super::Search::finalize`].
+    finalized: [Option<Slot>; 2],
 }
 
 /// Balances of a cluster.
@@ -73,6 +76,8 @@ struct Accounts {
     earning: u64,
     /// Sum of their effective balances.
     stake: Gwei,
+    /// Slot of the first block, once the final chain has shown it.
+    confirmed_block: Option<Slot>,
 }
 
 /// Balances of a cluster whose earnings are not settled.
@@ -88,7 +93,13 @@ struct Reading {
 impl BalanceSearch {
     /// Search without clusters and watched validators.
     pub fn new(spec: Arc<ChainSpec>) -> Self {
-        let chain = ChainFacts { spec, active: None, committees: BTreeMap::new(), blocks: Blocks::default() };
+        let chain = ChainFacts {
+            spec,
+            active: None,
+            committees: BTreeMap::new(),
+            blocks: Blocks::default(),
+            finalized: [None; 2],
+        };
         Self {
             chain,
             clusters: BTreeMap::new(),
@@ -224,7 +235,13 @@ impl BalanceSearch {
     /// Slot of the next block to read, up to `newest`.
     pub fn missing_block(&self, newest: Slot) -> Option<Slot> {
         let blocks = self.gaps().filter_map(|gap| if let Gap::Block(slot) = gap { Some(slot) } else { None });
-        blocks.filter(|slot| *slot <= newest).min()
+        let to_confirm = || self.clusters.values().find_map(|accounts| accounts.block_to_confirm(&self.chain));
+        blocks.filter(|slot| *slot <= newest).min().or_else(to_confirm)
+    }
+
+    /// Sets the last finalized block, once in an epoch.
+    pub const fn finalize(&mut self, newest: Slot) {
+        self.chain.finalized = [self.chain.finalized[1], Some(newest)];
     }
 
     /// Slot and hash of the next payload to read.
@@ -249,6 +266,7 @@ impl BalanceSearch {
         }
         let ours = self.ours();
         self.chain.blocks.add(slot, block, |validator| ours.contains(&validator));
+        self.clusters.values_mut().for_each(|accounts| accounts.confirm_block(&self.chain, slot, block));
     }
 
     /// Handles the withdrawals in the payload of a slot.

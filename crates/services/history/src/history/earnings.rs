@@ -67,8 +67,11 @@ pub struct Balances {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Milestones {
     pub(crate) proposals: Proposals,
-    /// Without its sentence.
+    /// Sum of the payouts that the balances confirm, without its sentence. Earlier versions store only this sum.
     pub(crate) paid_back: Option<PaidBack>,
+    /// Withdrawal that has emptied each validator.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) payouts: BTreeMap<ValidatorIndex, PaidBack>,
 }
 
 /// Blocks that a cluster's validators have ever proposed.
@@ -299,13 +302,15 @@ mod tests {
         let mut first = update(DAY, DAY, None);
         let block = FirstBlock { at_ms: DAY, ..FirstBlock::default() };
         let paid_back = Some(PaidBack { gwei: Gwei::new(33), ..PaidBack::default() });
+        let payouts = paid_back.iter().map(|paid| (ValidatorIndex::new(7), paid.clone())).collect();
         first.balances.milestones =
-            Milestones { proposals: Proposals::Since(block), paid_back: paid_back.clone() };
+            Milestones { proposals: Proposals::Since(block), paid_back: paid_back.clone(), payouts };
         store.store_balances(CLUSTER, &first).unwrap();
         drop(store);
         let mut store = Store::open(&folder.path().join("history.sqlite")).unwrap();
         let view = store.earnings(CLUSTER, DAY).unwrap();
         assert_eq!((view.first_block, view.paid_back), (Some(block), paid_back));
+        assert_eq!(store.balances(CLUSTER).unwrap(), Some(first.balances));
 
         let earlier: Balances = serde_json::from_str(r#"{"at_ms":1,"validators":{},"miss":null}"#).unwrap();
         assert_eq!(earlier.milestones.proposals, Proposals::Unknown);

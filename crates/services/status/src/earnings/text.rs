@@ -26,6 +26,9 @@ pub(crate) fn describe(view: &mut NodeView) {
                 Some(address) => text!("earnings.paidBack", amount, address),
                 None => text!("earnings.paidBackToSeveral", amount),
             };
+            if paid.partial == Some(true) {
+                paid.sentence = text!("earnings.paidBackInPart", paid = paid.sentence);
+            }
         }
     }
 }

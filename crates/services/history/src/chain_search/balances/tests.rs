@@ -11,6 +11,7 @@ const STAKE: u64 = 32_000_000_000;
 const SLOT_MS: u64 = 12_000;
 /// Validator of the cluster.
 const OURS: ValidatorIndex = ValidatorIndex::new(7);
+const SECOND: ValidatorIndex = ValidatorIndex::new(8);
 
 /// Search on a chain with epochs of four slots and 4,000 active validators.
 fn new_search() -> BalanceSearch {
@@ -521,5 +522,83 @@ fn stake_is_paid_back_only_by_a_withdrawal_that_empties_the_validator() {
             let paid = read_inactive(&mut search, slot, left, false).paid_back;
             assert_eq!(paid.map(|it| (it.gwei.get(), it.address, it.at_ms)), expected, "{name}");
         }
+    }
+}
+
+/// Search for two exited validators, which continues stored balances.
+fn search_of_two(last: Option<Balances>) -> BalanceSearch {
+    let mut search = new_search();
+    search.clusters.clear();
+    search.add(BalancesQuery { cluster: CLUSTER, validators: vec![OURS, SECOND], last });
+    search
+}
+
+/// Reports their balances after an epoch that has paid out `paid`. Returns the sum, and whether it is a part.
+fn read_two(
+    search: &mut BalanceSearch,
+    slot: u64,
+    left: [u64; 2],
+    paid: Option<ValidatorIndex>,
+) -> Option<(u64, bool)> {
+    let exited = |gwei| ValidatorBalance {
+        balance: Gwei::new(gwei),
+        credentials: 1,
+        earns: false,
+        ..compounding(0)[&OURS]
+    };
+    (slot - 3..slot).for_each(|slot| search.block(Slot::new(slot), None));
+    search.block(Slot::new(slot), Some(&block(slot, Some(paid.map(|it| (it, STAKE)).as_slice()))));
+    search.balances(Slot::new(slot), &[OURS, SECOND].into_iter().zip(left.map(exited)).collect());
+    let sum = search.take_updates().remove(0).1.balances.milestones.paid_back?;
+    Some((sum.gwei.get(), sum.partial == Some(true)))
+}
+
+#[test]
+fn payout_counts_once_and_only_while_its_validator_is_empty() {
+    for (name, again) in [("a reorg repeats it", Some(OURS)), ("one reply was false", None)] {
+        let mut search = search_of_two(None);
+        read_two(&mut search, 4, [STAKE, STAKE], None);
+        assert_eq!(read_two(&mut search, 8, [0, STAKE], Some(OURS)), Some((STAKE, false)), "{name}");
+        assert_eq!(read_two(&mut search, 12, [STAKE, STAKE], None), None, "{name}");
+        assert_eq!(read_two(&mut search, 16, [0, STAKE], again), Some((STAKE, false)), "{name}");
+        assert_eq!(read_two(&mut search, 20, [0, 0], Some(SECOND)), Some((2 * STAKE, false)), "{name}");
+    }
+}
+
+#[test]
+fn sum_without_a_payout_during_an_absence_is_a_part() {
+    let mut search = search_of_two(None);
+    read_two(&mut search, 4, [STAKE, STAKE], None);
+    read_two(&mut search, 8, [0, STAKE], Some(OURS));
+    assert_eq!(read_two(&mut search, 12 + MAX_BLOCKS, [0, 0], None), Some((STAKE, true)));
+}
+
+#[test]
+fn sum_of_an_earlier_version_is_continued() {
+    let stored = r#"{"at_ms":48000,"validators":{"7":"0","8":"32000000000"},"miss":null,"milestones":
+        {"proposals":"unknown","paid_back":{"gwei":"32000000005","address":null,"at_ms":1,"sentence":""}}}"#;
+    let mut search = search_of_two(serde_json::from_str(stored).unwrap());
+    assert_eq!(read_two(&mut search, 8, [0, STAKE], None), Some((STAKE + 5, false)));
+    assert_eq!(read_two(&mut search, 12, [0, 0], Some(SECOND)), Some((2 * STAKE + 5, false)));
+}
+
+#[test]
+fn first_block_stays_only_if_the_final_chain_has_it() {
+    let own = Block { proposer_index: OURS, ..block(6, Some(&[])) };
+    for (finally, stays) in [(Some(&own), true), (Some(&block(6, Some(&[]))), false), (None, false)] {
+        let mut search = new_search();
+        read_inactive(&mut search, 4, STAKE, true);
+        (5..=12).for_each(|slot| search.block(Slot::new(slot), (slot == 6).then_some(&own)));
+        let first = read(&mut search, 8, STAKE + 40_000_000).unwrap().balances.milestones.proposals;
+        assert!(matches!(first, Proposals::Since(_)));
+
+        for (finalized, wanted) in [(4, None), (8, None), (12, Some(own.slot))] {
+            search.finalize(Slot::new(finalized));
+            assert_eq!(search.missing_block(Slot::new(99)), wanted);
+        }
+        search.block(own.slot, finally);
+        assert_eq!(search.missing_block(Slot::new(99)), None);
+        let later = read(&mut search, 12, STAKE + 40_000_000).unwrap().balances.milestones.proposals;
+        assert_eq!(later, if stays { first } else { Proposals::Unknown });
     }
 }
