@@ -1,4 +1,4 @@
-import type { Coin, DutyRecord, EarnedDay } from "$api";
+import type { Coin, DutyRecord, EarnedDay, SharedMember } from "$api";
 
 import { count, t } from "../lib/messages";
 import { exact } from "../lib/money";
@@ -99,8 +99,16 @@ export function validatorsCsv(rows: readonly ValidatorRow[], coin: Coin): string
   return csv([head, ...lines]);
 }
 
-/** Earnings of each day of UTC as CSV, with amounts in coins. */
-export function earningsCsv(days: readonly EarnedDay[], coin: Coin): string {
+/** Earnings of each day of UTC as CSV, with amounts in coins. A shared stake adds the part of this member. */
+export function earningsCsv(
+  days: readonly EarnedDay[],
+  coin: Coin,
+  members: readonly Pick<SharedMember, "own" | "part">[] = [],
+): string {
+  const stake = members.reduce((sum, { part }) => sum + BigInt(part), 0n);
+  const part = BigInt(members.find(({ own }) => own)?.part ?? 0);
+  const ownPart = (whole: bigint | string | number) => exact(String((BigInt(whole) * part) / stake), coin);
+  const isMember = part > 0n;
   const lines = days.map(({ from_ms: fromMs, since_ms: sinceMs, earned }) => {
     const { gwei, withdrawn, deposited, moved, unknown_hours: unknown } = earned;
     const amounts = [gwei, withdrawn, deposited, moved].map((one) => exact(one, coin));
@@ -111,12 +119,22 @@ export function earningsCsv(days: readonly EarnedDay[], coin: Coin): string {
       unknown,
       new Date(sinceMs).toISOString(),
       note(unknown, hasEstimate(earned)),
+      ...(isMember ? [stake, gwei, withdrawn].map(ownPart) : []),
     ];
   });
-  return csv([
-    ["day_utc", "currency", "earned", "withdrawn", "deposited", "moved", "unknown_hours", "covers_from", "note"],
-    ...lines,
-  ]);
+  const head = [
+    "day_utc",
+    "currency",
+    "earned",
+    "withdrawn",
+    "deposited",
+    "moved",
+    "unknown_hours",
+    "covers_from",
+    "note",
+  ];
+  if (isMember) head.push("my_part", "my_earned", "my_withdrawn_to_safe");
+  return csv([head, ...lines]);
 }
 
 /** Sentences for a row whose amounts are not exact. The file may reach a reader who has no manual. */

@@ -63,6 +63,20 @@ test("a loss is a negative number in a spreadsheet", () => {
   );
 });
 
+test("the export of a shared stake adds the member's part to the usual columns", () => {
+  const earned = { gwei: -32_001, withdrawn: "32016000000", deposited: "0", moved: "0", unknown_hours: 0 };
+  const days = [{ from_ms: 0, since_ms: 0, earned }];
+  const members = [
+    { own: false, part: "27000000000" },
+    { own: true, part: "5000000000" },
+  ];
+  const [head = "", row = ""] = earningsCsv(days, ETHER).split("\r\n");
+  expect(earningsCsv(days, ETHER, members).split("\r\n")).toEqual([
+    `${head},my_part,my_earned,my_withdrawn_to_safe`,
+    `${row},5,-0.000005,5.0025`,
+  ]);
+});
+
 test("an export with unknown hours says so in the file", () => {
   const reply = trends(guild(), true, START_MS);
   const days = reply.days.map((day, at) => ({ ...day, earned: { ...day.earned, unknown_hours: at < 2 ? 5 : 0 } }));

@@ -21,6 +21,7 @@
   const app = useApp();
   const trends = followTrends(app, () => cluster);
   const all = $derived(trends.latest?.days ?? []);
+  const members = $derived(app.node.view?.clusters.find(({ id }) => id === cluster)?.shared?.members);
   const from = $derived(startOfLastDays(days, app.node.minuteMs));
   const points = $derived(
     all
@@ -52,4 +53,4 @@
     {height}
   />
 {:else if trends.latest !== null}<p class="later small muted">{t("plot.later")}</p>{/if}
-{#if saves && all.length > 0}<SaveCsv name="earnings" csv={() => earningsCsv(all, coin)} />{/if}
+{#if saves && all.length > 0}<SaveCsv name="earnings" csv={() => earningsCsv(all, coin, members)} />{/if}
