@@ -323,6 +323,23 @@ pub enum AlertKind {
         #[serde(default)]
         requests: Vec<String>,
     },
+    /// The Safe of a shared stake differs from its plan.
+    SafeChanged {
+        /// The difference, in whole sentences.
+        reason: String,
+    },
+    /// The Safe of a shared stake has executed a transaction that matches no proposal.
+    SafeTransactionUnknown {
+        /// Nonce of the latest such transaction.
+        nonce: u64,
+        /// The transaction, in whole sentences.
+        reason: String,
+    },
+    /// The node cannot read the Safe of a shared stake, so it would not notice a change.
+    SafeUnreadable {
+        /// The cause, in whole sentences.
+        reason: String,
+    },
     /// Operators propose another fee recipient, and this operator has not proposed it.
     FeesWanted {
         /// The proposed address.

@@ -85,6 +85,8 @@ pub enum TaskSubject {
     OldShares,
     /// A deposit is missing.
     Deposit,
+    /// The next step of a shared stake. It takes the place of [`Self::Deposit`].
+    SharedStake,
     /// Any other state before the first duty.
     Activation,
     /// A planned consolidation is possible.

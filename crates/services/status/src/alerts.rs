@@ -20,6 +20,7 @@ mod operators;
 mod own_part;
 mod recalled;
 mod rejections;
+mod safe;
 mod signatures;
 mod ssv;
 mod stake;

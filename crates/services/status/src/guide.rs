@@ -2,6 +2,7 @@
 
 mod activation;
 mod cluster_steps;
+mod shared_stake;
 mod steps;
 mod tasks;
 
@@ -18,6 +19,7 @@ use hearth_text::text;
 use hearth_types::{ClusterId, ValidatorIndex, ValidatorPubkey};
 
 pub use cluster_steps::CLUSTER_STEPS;
+pub use shared_stake::MemberTurn;
 pub use steps::{clients as clients_step, is_connecting, step as setup_step};
 
 const MINUTE_MS: u64 = 60_000;

@@ -8,6 +8,7 @@ mod commands;
 mod examples;
 mod handbook;
 mod offline;
+mod safe;
 
 use hearth_api::alerts::AlertKind;
 use hearth_api::beacons::BeaconState;
@@ -61,6 +62,8 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
             step(text!("runbook.finalizesAgain"), None, None),
         ],
         Steps::SignedTwice => now.signed_twice(),
+        Steps::SafeChanged => now.safe_changed(),
+        Steps::SafeTransaction => now.safe_transaction(),
         Steps::Equivocated { name } => now.equivocated(name),
     };
     if let Some(last) = steps.last_mut() {
@@ -75,6 +78,7 @@ pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
         Waiting::Misses if now.view.node.lacks_finality => text!("runbook.wait.leak"),
         Waiting::Misses => now.cost_of_misses(),
         Waiting::Slashing => text!("runbook.wait.slashing"),
+        Waiting::Theft => text!("shared.runbook.waitTheft"),
         Waiting::Spare => text!("runbook.wait.spare"),
         Waiting::Nothing => text!("runbook.wait.nothing"),
         Waiting::LeftOut => text!("runbook.wait.leftOut"),
@@ -107,11 +111,14 @@ impl Situation<'_> {
         };
         let seats = self.cluster.into_iter().flat_map(|cluster| &cluster.seats).filter(absent);
         let note = self.note(&names, &seats.map(|seat| seat.number).collect::<Vec<_>>());
+        let is_shared = self.cluster.is_some_and(|cluster| cluster.shared.is_some());
+        let force_exit =
+            if is_shared { "hearth safe force-exit --help" } else { "hearth stake force-exit --help" };
         vec![
             self.internet(),
             step(text!("runbook.write", names), None, copy(note)),
             step(text!("runbook.call"), None, None),
-            step(text!("runbook.forceExit"), None, run("hearth stake force-exit --help")),
+            step(text!("runbook.forceExit"), None, run(force_exit)),
             step(text!("runbook.enoughOnline", needed), None, open(StepPlace::Cluster)),
         ]
     }

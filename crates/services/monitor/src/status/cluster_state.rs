@@ -383,6 +383,7 @@ impl ClusterState {
             ViewPart::Router(router) => cluster.router = router,
             ViewPart::FeeProposal(proposal) => cluster.fee_wish = proposal,
             ViewPart::Deposit(deposit) => cluster.deposit = deposit,
+            ViewPart::SharedStake(shared) => cluster.shared = Some(shared),
             ViewPart::About(reported) => self.dependencies.reported = reported,
             ViewPart::States(mut states) => {
                 cluster.seats.iter_mut().for_each(|seat| seat.condition = states.remove(&seat.number))

@@ -63,6 +63,7 @@ impl Membership {
             other_chain: 0,
             leaving: None,
             fee_wish: None,
+            shared: None,
             absences: AbsencesView::default(),
             features: Some(self.features.to_vec()),
             ignores_builder_urls: false,

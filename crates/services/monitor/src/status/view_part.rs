@@ -9,6 +9,7 @@ use hearth_api::contact::ContactView;
 use hearth_api::deposit::DepositView;
 use hearth_api::disclosure::NodeCondition;
 use hearth_api::fee_recipient::FeeRecipientProposal;
+use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::StakeAnnouncement;
 use hearth_types::{OperatorClients, OperatorIndex, ShareIndex};
 
@@ -25,6 +26,7 @@ pub enum ViewPart {
     /// Proposal for a new fee recipient, if there is one.
     FeeProposal(Option<FeeRecipientProposal>),
     Deposit(DepositView),
+    SharedStake(Box<SharedStakeView>),
     /// Facts that operators report about their nodes.
     About(BTreeMap<u8, OperatorClients>),
     /// Conditions that nodes of operators report, by their numbers.

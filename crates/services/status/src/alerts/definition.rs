@@ -74,6 +74,8 @@ pub(crate) enum Steps<'a> {
     OtherChain,
     NoFinality,
     SignedTwice,
+    SafeChanged,
+    SafeTransaction,
     Equivocated {
         name: &'a str,
     },
@@ -82,6 +84,8 @@ pub(crate) enum Steps<'a> {
 /// Cost of waiting with the steps.
 pub(crate) enum Waiting {
     Slashing,
+    /// The money in the Safe of a shared stake can be taken.
+    Theft,
     Misses,
     /// A further failure can cost duties.
     Spare,

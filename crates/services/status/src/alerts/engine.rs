@@ -30,7 +30,7 @@ use super::signatures::SignatureWatch;
 use super::ssv::{SsvCause, SsvReports};
 use super::track::{Track, Transition};
 use super::upgrades::{gloas_findings, new_rules_finding};
-use super::{budget, clients, computer, finality, forks};
+use super::{budget, clients, computer, finality, forks, safe};
 use crate::checks::{BEACON_SLOW_MS, no_beacon_node};
 use crate::operator_state::proof_slots;
 
@@ -107,6 +107,9 @@ pub(super) enum Cause {
     Slashed(ClusterId),
     SignedElsewhere(ClusterId),
     OtherWithdrawalAddress(ClusterId),
+    SafeChanged(ClusterId),
+    SafeTransactionUnknown(ClusterId),
+    SafeUnreadable(ClusterId),
     OtherChain(ClusterId),
     Leaving(ClusterId),
     FeesWanted(ClusterId),
@@ -374,6 +377,7 @@ impl AlertEngine {
             }
             findings.extend(key_findings(cluster));
             findings.push(withdrawal_finding(cluster));
+            findings.extend(safe::findings(cluster, blind));
             if cluster.stage == ClusterStage::Exited {
                 // It has no duties, so no operator needs to be online.
                 continue;

@@ -100,8 +100,9 @@ pub(super) fn other_chain_finding(cluster: &ClusterView, explained: bool) -> Fin
 pub(super) fn leaving_finding(now_ms: u64, cluster: &ClusterView) -> Finding {
     let ExitingValidators { validators, until_ms, unsigned, announced_by } =
         cluster.leaving.clone().unwrap_or_default();
+    let is_agreed = cluster.shared.as_ref().is_some_and(|shared| shared.exit_agreed);
     // Owners exit the validators of a committee without asking its operators.
-    let unsigned = if cluster.has(Feature::OwnValidators) { unsigned } else { 0 };
+    let unsigned = if cluster.has(Feature::OwnValidators) && !is_agreed { unsigned } else { 0 };
     let is_expected = unsigned == 0 && announced_by.is_empty();
     let authors = cluster.seats.iter().filter(|seat| announced_by.contains(&seat.number));
     let announced_by = authors.map(OperatorStatus::called).collect();

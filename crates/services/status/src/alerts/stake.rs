@@ -52,6 +52,10 @@ pub(super) fn has_further_request(alert: &AlertKind, finding: &Finding) -> bool 
             let count = |all: &[String], id: &String| all.iter().filter(|other| *other == id).count();
             requests.iter().any(|id| count(requests, id) > count(known, id))
         }
+        (
+            AlertKind::SafeTransactionUnknown { nonce: known, .. },
+            AlertKind::SafeTransactionUnknown { nonce, .. },
+        ) => nonce > known,
         _ => false,
     }
 }

@@ -1,6 +1,7 @@
 //! State of a cluster between its key ceremony and its first duty, for its step and for its task.
 
 use hearth_api::deposit::DepositStep;
+use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{RequestStage, StakeKind};
 use hearth_api::view::{ClusterView, NodeView};
 use hearth_text::text;
@@ -8,7 +9,9 @@ use hearth_text::text;
 use super::{GuideInputs, how_long};
 
 /// Progress of the deposit.
-pub(super) enum Activation {
+pub(super) enum Activation<'a> {
+    /// The Safe of a shared stake makes the next deposit.
+    Shared(&'a SharedStakeView),
     /// The chain has another withdrawal address.
     Elsewhere,
     /// The chain was not read.
@@ -24,7 +27,11 @@ pub(super) enum Activation {
 }
 
 /// Progress of a cluster's deposit, with its sentence.
-pub(super) fn activation(view: &NodeView, cluster: &ClusterView, inputs: &GuideInputs) -> (Activation, String) {
+pub(super) fn activation<'a>(
+    view: &NodeView,
+    cluster: &'a ClusterView,
+    inputs: &GuideInputs,
+) -> (Activation<'a>, String) {
     let (unpaid, due) = match cluster.deposit.step {
         DepositStep::Elsewhere { .. } => return (Activation::Elsewhere, text!("task.elsewhere")),
         DepositStep::Unknown => return (Activation::Unknown, text!("task.depositUnknown")),
@@ -38,6 +45,9 @@ pub(super) fn activation(view: &NodeView, cluster: &ClusterView, inputs: &GuideI
         DepositStep::First { validators, .. } => (validators, text!("task.deposit")),
         DepositStep::Rest { validators, .. } => (validators, text!("task.depositRest")),
     };
+    if let Some(shared) = &cluster.shared {
+        return (Activation::Shared(shared), shared.summary.clone());
+    }
 
     let mut payers = Vec::new();
     let mut sentences = Vec::new();

@@ -5,6 +5,7 @@ use hearth_api::duty::Mark;
 use hearth_api::forming::{Forming, FormingSeat, FormingStage};
 use hearth_api::setup::SetupStepState::{Done, Later, Open, Running, Waiting};
 use hearth_api::setup::{SetupStep, SetupStepKind as Kind};
+use hearth_api::shared_stake::{SharedStakeView, SharedStep};
 use hearth_api::text::plain;
 use hearth_api::view::{ClusterStage, ClusterView, NAME_BYTES, NodeView, OperatorStatus};
 use hearth_text::{listed, text};
@@ -12,6 +13,7 @@ use hearth_types::ClusterId;
 
 use super::GuideInputs;
 use super::activation::{Activation, activation};
+use super::shared_stake::{MemberTurn, awaited_signers};
 use super::steps::{step, with_command};
 
 /// Steps of a new cluster, in order.
@@ -48,7 +50,11 @@ pub(super) fn cluster_steps(
         (None, Some(cluster)) => {
             let backup = backup(cluster, inputs);
             let is_backed_up = backup.as_ref().is_none_or(|backup| backup.state == Done);
-            let mut steps = around(&on_chain(view, cluster, inputs, is_backed_up));
+            let mut current = on_chain(view, cluster, inputs, is_backed_up);
+            if cluster.shared.is_some() && current.kind == Kind::Deposit {
+                current = with_command(current, "hearth safe");
+            }
+            let mut steps = around(&current);
             steps.retain(|step| step.kind != Kind::Backup);
             steps.extend(backup);
             steps.sort_by_key(|step| step.kind);
@@ -159,7 +165,7 @@ fn on_chain(view: &NodeView, cluster: &ClusterView, inputs: &GuideInputs, is_bac
         (Activation::Elsewhere, text) => step(Kind::Deposit, Open, text),
         (Activation::Sent, text) => step(Kind::Deposit, Running, text),
         (Activation::Announced(names), text) => waiting(Kind::Deposit, text, names),
-        (Activation::Unknown | Activation::Due, _) if !is_backed_up => {
+        (Activation::Unknown | Activation::Due | Activation::Shared(_), _) if !is_backed_up => {
             step(Kind::Deposit, Later, String::new())
         }
         _ if cluster.seats.iter().any(|seat| seat.me && seat.chain.prevents_deposit()) => {
@@ -167,6 +173,18 @@ fn on_chain(view: &NodeView, cluster: &ClusterView, inputs: &GuideInputs, is_bac
         }
         (Activation::Unknown, text) => step(Kind::Deposit, Running, text),
         (Activation::Due, text) => awaited(cluster).unwrap_or_else(|| step(Kind::Deposit, Open, text)),
+        (Activation::Shared(shared), text) => through_safe(cluster, shared, text),
+    }
+}
+
+/// The deposit of a shared stake, from the trials on.
+fn through_safe(cluster: &ClusterView, shared: &SharedStakeView, text: String) -> SetupStep {
+    let signers = awaited_signers(shared);
+    match awaited(cluster) {
+        Some(step) if shared.step == SharedStep::Deposit => step,
+        _ if MemberTurn::of(shared).is_some() => step(Kind::Deposit, Open, text),
+        _ if signers.is_empty() => step(Kind::Deposit, Running, text),
+        _ => waiting(Kind::Deposit, text, signers),
     }
 }
 

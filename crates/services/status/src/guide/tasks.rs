@@ -20,6 +20,7 @@ use hearth_api::view::{
 use hearth_text::{capitalized, listed, text};
 
 use super::activation::{Activation, activation};
+use super::shared_stake::MemberTurn;
 use super::steps::{current, is_on_the_way};
 use super::{DoubtfulSettings, GuideInputs, MINUTE_MS, how_long};
 use crate::affected::undisturbed_pause;
@@ -55,6 +56,7 @@ pub(super) fn tasks(view: &NodeView, setup: &SetupView, inputs: &GuideInputs) ->
 
     for cluster in view.own_clusters() {
         tasks.extend(custody(cluster, inputs));
+        tasks.extend(member_turn(cluster));
         tasks.extend(deposit(view, cluster, setup, inputs));
     }
     tasks.extend(operator_backup(view, inputs));
@@ -348,13 +350,25 @@ fn custody(cluster: &ClusterView, inputs: &GuideInputs) -> Vec<OwnerTask> {
     tasks
 }
 
+/// A shared stake needs this member, at any stage of its validator.
+fn member_turn(cluster: &ClusterView) -> Option<OwnerTask> {
+    let shared = cluster.shared.as_deref()?;
+    let turn = MemberTurn::of(shared)?;
+    Some(of_cluster(cluster, turn.rank(), Subject::SharedStake, shared.summary.clone()))
+}
+
 fn deposit(
     view: &NodeView,
     cluster: &ClusterView,
     setup: &SetupView,
     inputs: &GuideInputs,
 ) -> Option<OwnerTask> {
-    (cluster.stage == ClusterStage::Queued).then(|| match activation(view, cluster, inputs) {
+    if cluster.stage != ClusterStage::Queued {
+        return None;
+    }
+    Some(match activation(view, cluster, inputs) {
+        (Activation::Shared(shared), _) if MemberTurn::of(shared).is_some() => return None,
+        (Activation::Shared(_), text) => of_cluster(cluster, Note, Subject::SharedStake, text),
         (Activation::Elsewhere, text) => of_cluster(cluster, Critical, Subject::Activation, text),
         (Activation::Due, text) => {
             let text = if setup.cluster == Some(cluster.id) { with_awaited(text, setup) } else { text };

@@ -1,6 +1,7 @@
 //! Runs the cases that `ui/tests/unit/guide.test.ts` runs on the fake node of the window.
 
 mod fake_node;
+mod shared_stake;
 
 use hearth_api::setup::SetupStepState;
 use hearth_api::tasks::TaskSubject;

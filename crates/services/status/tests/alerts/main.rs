@@ -18,6 +18,7 @@ mod operators;
 mod pauses;
 mod restarts;
 mod runbooks;
+mod safe;
 mod stake;
 mod upgrades;
 

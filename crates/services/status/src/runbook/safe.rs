@@ -1,0 +1,31 @@
+//! Steps for the Safe of a shared stake.
+
+use hearth_api::runbook::RunbookStep;
+use hearth_text::text;
+
+use super::{Situation, copy, step};
+
+impl Situation<'_> {
+    pub(super) fn safe_changed(&self) -> Vec<RunbookStep> {
+        let mut steps = vec![step(text!("shared.runbook.stop"), None, None)];
+        steps.extend(self.find_signers_of_safe());
+        steps.push(step(text!("shared.runbook.keepStaked"), None, None));
+        steps.push(step(text!("shared.runbook.undo"), None, None));
+        steps
+    }
+
+    pub(super) fn safe_transaction(&self) -> Vec<RunbookStep> {
+        let mut steps = Vec::from(self.find_signers_of_safe());
+        steps.push(step(text!("shared.runbook.replace"), None, None));
+        steps
+    }
+
+    fn find_signers_of_safe(&self) -> [RunbookStep; 2] {
+        let look_up = match self.cluster.and_then(|cluster| cluster.shared.as_ref()) {
+            Some(shared) => text!("shared.runbook.lookUpAddress", safe = shared.safe),
+            None => text!("shared.runbook.lookUp"),
+        };
+        let question = text!("shared.runbook.askNote", cluster = self.cluster_name());
+        [step(look_up, None, None), step(text!("shared.runbook.ask"), None, copy(question))]
+    }
+}
