@@ -10,6 +10,6 @@ mod text;
 
 pub use message::Message;
 pub use path::parse_path;
-pub use payee::{AddressError, PRACTICE_WALLET, PayeeAddress, checksum_address, lacks_checksum};
+pub use payee::{AddressError, PRACTICE_WALLETS, PayeeAddress, checksum_address, lacks_checksum};
 pub use prefix::{Prefixed, without_prefix};
 pub use text::{bare, items, parse_socket};

@@ -115,7 +115,7 @@ impl SharedChain {
     }
 
     /// Creates the blocks up to this slot, with their effects on balances and duties.
-    fn advance_to(&self, slot: Slot) {
+    pub fn advance_to(&self, slot: Slot) {
         let mut chain = self.lock();
         chain.advance(slot);
         self.balances.advance(&chain, &self.deposits);

@@ -9,8 +9,18 @@ use super::text::bare;
 use crate::explanation::{Explain, Explanation};
 use crate::{ExecutionAddress, Network};
 
-/// Address of the wallet in a rehearsal. It has no key, so only the simulated chain sends from it.
-pub const PRACTICE_WALLET: ExecutionAddress =
+/// Wallets of a rehearsal: that of the owner, then those of the practice friends. Their keys are public.
+pub const PRACTICE_WALLETS: [ExecutionAddress; 7] = [
+    ExecutionAddress::new(*b"\x54\xae\xca\x88\x21\x80\xf5\x26\x6a\x9f\x8c\x3e\xa0\xdc\x7f\x27\x8e\x40\xfd\x04"),
+    ExecutionAddress::new(*b"\xea\x31\x35\x4b\x04\xb9\x73\x60\xee\x10\x23\x03\x73\x55\x3f\x85\x44\x9c\x9f\x72"),
+    ExecutionAddress::new(*b"\xe7\x4c\x52\xd7\x18\x4d\xd3\x57\x4d\xe9\xbe\x23\x4c\x2a\xe0\x27\xa1\xc5\x62\x49"),
+    ExecutionAddress::new(*b"\xf4\xb7\x33\x19\x88\x32\x07\x32\xdc\x7c\x8b\xfe\x04\x77\x92\xfa\x74\xd8\x07\x08"),
+    ExecutionAddress::new(*b"\xd5\x04\x33\xee\x7d\x67\x21\xbf\x65\x69\x0f\xc0\x28\xe9\x74\xbf\xa2\xae\xc0\xde"),
+    ExecutionAddress::new(*b"\x7f\xb1\x9a\x12\x01\x5e\xf6\x4a\x62\x90\xfb\xf7\xca\x81\x94\x53\x8f\x2f\x76\xd7"),
+    ExecutionAddress::new(*b"\x24\xf1\xca\xfa\x59\xc0\xba\xe3\xcf\x79\x61\x25\xa6\xc7\xd0\x7c\x4c\xcf\x5c\x22"),
+];
+/// Wallet in the rehearsals of older versions.
+const KEYLESS_PRACTICE_WALLET: ExecutionAddress =
     ExecutionAddress::new([0x7e, 0x57, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x7e, 0x57]);
 
 /// Address that a person entered to receive money. Typing errors are rejected if the checksum shows them.
@@ -98,7 +108,8 @@ impl PayeeAddress {
         if self.is_zero() {
             return Err(AddressError::Zero);
         }
-        if self.account == PRACTICE_WALLET { Err(AddressError::Practice) } else { Ok(self.account) }
+        let is_practice = PRACTICE_WALLETS.contains(&self.account) || self.account == KEYLESS_PRACTICE_WALLET;
+        if is_practice { Err(AddressError::Practice) } else { Ok(self.account) }
     }
 
     /// The same on a known chain. That of a rehearsal accepts the practice wallet.
@@ -160,10 +171,12 @@ mod tests {
 
     #[test]
     fn practice_wallet_has_an_owner_only_in_a_rehearsal() {
-        let wallet: PayeeAddress = checksum_address(&PRACTICE_WALLET).parse().unwrap();
-        assert_eq!(wallet.owned(), Err(AddressError::Practice));
-        assert!(Network::public().all(|network| wallet.owned_on(network.chain_id).is_err()));
-        assert_eq!(wallet.owned_on(Network::practice().chain_id), Ok(PRACTICE_WALLET));
+        for address in PRACTICE_WALLETS.into_iter().chain([KEYLESS_PRACTICE_WALLET]) {
+            let wallet: PayeeAddress = checksum_address(&address).parse().unwrap();
+            assert_eq!(wallet.owned(), Err(AddressError::Practice));
+            assert!(Network::public().all(|network| wallet.owned_on(network.chain_id).is_err()));
+            assert_eq!(wallet.owned_on(Network::practice().chain_id), Ok(address));
+        }
     }
 
     #[test]

@@ -21,7 +21,7 @@ use crate::requests::{Constants, Effect, PendingWithdrawal, State, Validator};
 const ETHER: u64 = 1_000_000_000;
 const STAKE: u64 = 32 * ETHER;
 /// Number of stored states and withdrawals.
-const MAX_KEPT: usize = 256;
+pub(super) const MAX_KEPT: usize = 256;
 /// Number of states with more than the balances.
 const MAX_RECORDS: usize = 16;
 /// Epochs between the exit of a slashed validator and its payout.
@@ -93,14 +93,19 @@ impl Balances {
         self.lock().withdrawal_queues.get(&slot).cloned()
     }
 
-    /// Sum of all withdrawals to an address, in Gwei.
-    pub(super) fn paid_to(&self, address: ExecutionAddress) -> u64 {
+    /// Sum of all withdrawals to an address up to a recent slot, in Gwei.
+    pub(super) fn paid_until(&self, address: ExecutionAddress, slot: Slot) -> u64 {
         let ledger = self.lock();
         let own = ledger
             .stakes
             .iter()
             .filter(|(_, stake)| stake.credentials.as_bytes().ends_with(address.as_bytes()));
-        own.filter_map(|(index, _)| ledger.accounts.get(index)).map(|account| account.withdrawn).sum()
+        let paid = |index: &ValidatorIndex| {
+            let later = ledger.withdrawals.range(slot.next()..).flat_map(|(_, paid)| paid);
+            let later = later.filter(|(validator, _)| validator == index).map(|(_, gwei)| gwei).sum();
+            ledger.accounts.get(index).map_or(0, |account| account.withdrawn.saturating_sub(later))
+        };
+        own.map(|(index, _)| paid(index)).sum()
     }
 
     pub(super) fn with_state<T>(&self, read: impl FnOnce(&State) -> T) -> T {

@@ -52,11 +52,23 @@ impl Contracts {
         data: &[u8],
         slot: Slot,
     ) -> Result<(), &'static str> {
-        let request = Request::read(to, data).ok_or("it is no request")?;
-        let contract = self.0.iter_mut().find(|it| it.address == to && it.fee() <= value_wei);
-        let entries = &mut contract.ok_or("the value is below the fee")?.entries;
-        entries.push(Entry { sender, request, data: data.to_vec(), slot, passed: None });
+        let request = self.check(to, value_wei, data)?;
+        if let Some(contract) = self.0.iter_mut().find(|it| it.address == to) {
+            contract.entries.push(Entry { sender, request, data: data.to_vec(), slot, passed: None });
+        }
         Ok(())
+    }
+
+    /// Reads the request of a transaction, with the errors of [`Self::add`].
+    pub(super) fn check(
+        &self,
+        to: ExecutionAddress,
+        value_wei: u128,
+        data: &[u8],
+    ) -> Result<Request, &'static str> {
+        let request = Request::read(to, data).ok_or("it is no request")?;
+        let is_paid = self.fee(to).is_some_and(|fee| fee <= value_wei);
+        is_paid.then_some(request).ok_or("the value is below the fee")
     }
 
     /// Ends the block of a slot. Returns its requests for the beacon chain, with their senders.

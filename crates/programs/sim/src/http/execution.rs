@@ -46,6 +46,11 @@ pub(super) fn slot_in(tag: &str, head: Slot) -> Option<Slot> {
     }
 }
 
+/// Same as [`slot_in`], with the tag of the finalized block.
+pub(super) fn slot_or_final(tag: &str, spec: &ChainSpec, head: Slot) -> Option<Slot> {
+    if tag == "finalized" { Some(final_slot(spec, head)) } else { slot_in(tag, head) }
+}
+
 impl SharedChain {
     /// Puts a transaction for one of the three contracts into the next block. Returns its slot.
     ///
@@ -109,7 +114,8 @@ async fn call(State(shared): State<SharedChain>, Json(request): Json<Value>) -> 
     let of_wallet = shared
         .answer_wallet(&request)
         .map(|answer| answer.map_err(|refusal| json!({ "code": -32_003, "message": refusal.to_string() })));
-    let answer = of_wallet.or_else(|| shared.answer_contract(&request));
+    let answer =
+        of_wallet.or_else(|| shared.answer_contract(&request)).or_else(|| shared.answer_state(&request));
     let (name, value) = match answer.or_else(|| read(&shared, &request).map(Ok)) {
         Some(Ok(result)) => ("result", result),
         Some(Err(error)) => ("error", error),
@@ -159,10 +165,7 @@ pub(super) fn log_entry(log: &ContractLog) -> Value {
 fn answer(request: &Value, spec: &ChainSpec, contracts: &Contracts, head: Slot) -> Option<Value> {
     let text = |pointer: &str| request.pointer(pointer)?.as_str();
     let address = |pointer: &str| text(pointer)?.parse::<ExecutionAddress>().ok();
-    let block = |pointer: &str| match text(pointer)? {
-        "finalized" => Some(final_slot(spec, head)),
-        tag => slot_in(tag, head),
-    };
+    let block = |pointer: &str| slot_or_final(text(pointer)?, spec, head);
     let quantity = |number: u64| format!("{number:#x}");
     let word = |number: u128| format!("{number:#066x}");
     Some(match text("/method")? {

@@ -1,7 +1,12 @@
-//! Chain of a rehearsal. Its validators come from the deposits of a practice wallet.
+//! Chain of a rehearsal. Its validators come from the deposits of the practice wallets, or of their Safe.
 //!
 //! Its amounts are those of Mainnet, and its waits take seconds. A node reads both from the spec, as on any chain.
 
+mod abi;
+mod accounts;
+mod safe;
+mod state;
+mod switches;
 #[cfg(test)]
 mod tests;
 mod wallet;
@@ -12,8 +17,9 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use axum::routing::get;
 use hearth_types::{ChainSpec, Slot, ValidatorIndex};
+pub use safe::SafeTransaction;
 use serde_json::json;
-pub use wallet::{PaymentError, WALLET};
+pub use wallet::{PaymentError, WALLET, sign};
 pub(super) use wallet::{Wallet, call_in};
 
 use super::{SharedChain, data, refuse};

@@ -1,3 +1,5 @@
+mod safe;
+
 use hearth_crypto::SecretKey;
 use hearth_testkit::chain_spec;
 use hearth_types::{
@@ -7,7 +9,8 @@ use hearth_types::{
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use super::wallet::{FUNDS_WEI, MAX_TRANSACTIONS};
+use super::accounts::FUNDS_WEI;
+use super::wallet::MAX_TRANSACTIONS;
 use super::*;
 use crate::http::execution::{DEPOSIT_CONTRACT, GWEI};
 use crate::requests::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
@@ -67,7 +70,8 @@ fn send(chain: &SharedChain, transaction: &Value) -> Value {
 
 /// Whole ether that the wallet lacks.
 fn spent(chain: &SharedChain) -> u128 {
-    let balance = ask(chain, "eth_getBalance", &json!(WALLET)).unwrap();
+    let balance =
+        chain.answer_state(&json!({ "method": "eth_getBalance", "params": [WALLET] })).unwrap().unwrap();
     let balance = u128::from_str_radix(&balance.as_str().unwrap()[2..], 16).unwrap();
     (FUNDS_WEI + GWEI * GWEI / 2 - balance) / GWEI / GWEI
 }
@@ -114,7 +118,11 @@ fn validator_has_duties_only_from_its_activation_to_its_exit() {
     chain.lock().exit_by_request(FIRST);
     assert_eq!((pass(&chain, 9), state(&chain), spent(&chain)), (2, Some(("exited_unslashed", 32)), 32));
     assert_eq!((pass(&chain, 21), state(&chain), spent(&chain)), (0, Some(("withdrawal_done", 0)), 0));
-    assert_eq!(chain.balances.paid_to(WALLET), 32 * ETHER + 7 * 81, "seven rewards and no penalty");
+    assert_eq!(
+        chain.balances.paid_until(WALLET, chain.lock().head()),
+        32 * ETHER + 7 * 81,
+        "seven rewards and no penalty"
+    );
 }
 
 #[test]

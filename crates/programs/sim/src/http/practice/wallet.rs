@@ -1,25 +1,24 @@
-//! The one account of a practice chain. It needs no key and pays no gas.
+//! The wallets of a practice chain. Their transactions need no signature and no gas.
 //!
-//! Source: execution-apis, `eth_accounts`, `eth_getBalance`, `eth_sendTransaction`, `eth_getTransactionReceipt`.
+//! Source: execution-apis, `eth_accounts`, `eth_sendTransaction`, `eth_getTransactionReceipt`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use hearth_crypto::k1::keccak256;
-use hearth_types::{ContractCall, ContractLog, ExecutionAddress, LogTopic, Root};
+use hearth_crypto::k1::{NodeKey, keccak256};
+use hearth_types::typed::PRACTICE_WALLETS;
+use hearth_types::{ContractCall, ContractLog, ExecutionAddress, LogTopic, Root, Slot};
 use serde_json::{Value, json};
 use thiserror::Error;
 
+use super::accounts::{Accounts, Call, Effect, Run};
 use crate::chain::Chain;
 use crate::http::SharedChain;
-use crate::http::execution::{DEPOSIT_CONTRACT, GWEI, block_of, chain_id, deposit, log_entry};
-use crate::requests::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
+use crate::http::execution::{DEPOSIT_CONTRACT, block_of, chain_id, log_entry};
 
-/// Address of the practice wallet.
-pub const WALLET: ExecutionAddress = hearth_types::typed::PRACTICE_WALLET;
+/// Address of the owner's practice wallet.
+pub const WALLET: ExecutionAddress = PRACTICE_WALLETS[0];
 
-/// The wallet's balance at genesis.
-pub(super) const FUNDS_WEI: u128 = 10_000 * GWEI * GWEI;
 /// Most transactions. The chain keeps all of them.
 pub(super) const MAX_TRANSACTIONS: usize = 1_000;
 const DEPOSIT_EVENT: &[u8] = b"DepositEvent(bytes,bytes,bytes,bytes,bytes)";
@@ -49,81 +48,121 @@ pub enum PaymentError {
     TooMany,
 }
 
-#[derive(Debug, Default)]
-struct Payments {
-    spent_wei: u128,
-    /// The events of each transaction, by its hash.
-    events: BTreeMap<Root, Vec<ContractLog>>,
+#[derive(Debug)]
+struct Receipt {
+    from: ExecutionAddress,
+    to: ExecutionAddress,
+    slot: Slot,
+    events: Vec<ContractLog>,
 }
 
-/// Transactions of the account. Cheap to clone.
+#[derive(Debug, Default)]
+pub(super) struct Payments {
+    /// The accounts after each block that has changed them.
+    pub(super) blocks: BTreeMap<Slot, Accounts>,
+    receipts: BTreeMap<Root, Receipt>,
+    /// Accounts that send, apart from the practice wallets.
+    pub(super) other_senders: BTreeSet<ExecutionAddress>,
+    /// First block whose events the client has.
+    pub(super) first_log: u64,
+}
+
+impl Payments {
+    pub(super) fn accounts_at(&self, slot: Slot) -> Accounts {
+        self.blocks.range(..=slot).next_back().map(|(_, accounts)| accounts.clone()).unwrap_or_default()
+    }
+}
+
+/// Signs a digest with a `v` of 27 or 28. `None`: it is no practice wallet.
+pub fn sign(wallet: ExecutionAddress, digest: &[u8; 32]) -> Option<[u8; 65]> {
+    let number = 1 + PRACTICE_WALLETS.iter().position(|it| *it == wallet)?;
+    let key = NodeKey::from_bytes(&keccak256(format!("hearth: practice wallet {number}").as_bytes())).ok()?;
+    let mut signature = key.sign(digest);
+    signature[64] += 27;
+    Some(signature)
+}
+
+/// Transactions of all wallets. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Wallet(Arc<Mutex<Payments>>);
 
 impl Wallet {
     /// Lock it before the chain.
-    fn lock(&self) -> MutexGuard<'_, Payments> {
+    pub(super) fn lock(&self) -> MutexGuard<'_, Payments> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl SharedChain {
-    /// Puts a transaction of the practice wallet into the next block. Returns its hash.
+    /// Puts a transaction into the next block, by default from the owner's wallet. Returns its hash.
     pub fn pay(&self, call: &ContractCall) -> Result<Root, PaymentError> {
         let mut payments = self.wallet.as_ref().ok_or(PaymentError::OtherChain)?.lock();
-        if let Some(sender) = call.from.filter(|sender| *sender != WALLET) {
-            return Err(PaymentError::OtherSender(sender));
+        let from = call.from.unwrap_or(WALLET);
+        if !PRACTICE_WALLETS.contains(&from) && !payments.other_senders.contains(&from) {
+            return Err(PaymentError::OtherSender(from));
         }
-        if call.value_wei > self.balance_wei(&payments) {
-            return Err(PaymentError::Funds);
-        }
-        let nonce = payments.events.len();
+        let nonce = payments.receipts.len();
         if nonce >= MAX_TRANSACTIONS {
             return Err(PaymentError::TooMany);
         }
 
-        // As in the request contracts, the index of an event counts those of its contract.
-        let index = payments.events.values().flatten().filter(|event| event.contract == call.to).count() as u64;
-        let events = match self.contract.filter(|contract| contract.address == call.to) {
+        let mut chain = self.lock();
+        let slot = chain.head().next();
+        let mut run = Run::new(payments.accounts_at(slot), &self.balances, chain_id(chain.spec()), slot);
+        let sent = Call { from, to: call.to, wei: call.value_wei, data: &call.data };
+        if !run.is_covered(sent) {
+            return Err(PaymentError::Funds);
+        }
+        run.call(sent).map_err(PaymentError::Invalid)?;
+        let mut events = match self.contract.filter(|contract| contract.address == call.to) {
             Some(contract) => contract
-                .send(&mut self.lock(), &ContractCall { from: Some(WALLET), ..call.clone() })
+                .send(&mut chain, &ContractCall { from: Some(from), ..call.clone() })
                 .ok_or(PaymentError::Invalid("the contract refuses it"))?,
-            None => vec![self.execute(call, index, &mut self.lock())?],
+            None if call.data.is_empty() || run.accounts.takes_data(call.to) => Vec::new(),
+            None => return Err(PaymentError::OtherRecipient),
         };
+        for effect in run.effects {
+            events.push(self.apply(effect, &mut chain)?);
+        }
+
         let hash = Root::new(keccak256(&[&nonce.to_be_bytes()[..], &call.data].concat()));
-        payments.spent_wei += call.value_wei;
-        payments.events.insert(hash, events);
+        payments.blocks.insert(slot, run.accounts);
+        payments.receipts.insert(hash, Receipt { from, to: call.to, slot, events });
         Ok(hash)
     }
 
-    fn execute(&self, call: &ContractCall, index: u64, chain: &mut Chain) -> Result<ContractLog, PaymentError> {
+    /// Puts an effect into the next block. Returns its event, whose index counts those of its contract.
+    fn apply(&self, effect: Effect, chain: &mut Chain) -> Result<ContractLog, PaymentError> {
         let slot = chain.head().next();
-        let event =
-            |topics, data| ContractLog { block: block_of(slot), index, contract: call.to, topics, data };
-        if [WITHDRAWAL_CONTRACT, CONSOLIDATION_CONTRACT].contains(&call.to) {
-            self.balances
-                .with_contracts(|contracts, _| contracts.add(WALLET, call.to, call.value_wei, &call.data, slot))
-                .map_err(PaymentError::Invalid)?;
-            return Ok(event(Vec::new(), [&WALLET.as_bytes()[..], &call.data].concat()));
-        }
-        if call.to != DEPOSIT_CONTRACT {
-            return Err(PaymentError::OtherRecipient);
-        }
-
-        let deposit = deposit(call.value_wei, &call.data, slot)
-            .ok_or(PaymentError::Invalid("the deposit is not valid"))?;
-        if chain.index_of(&deposit.pubkey).is_none() {
-            self.deposits.expect([deposit.pubkey]);
-            chain.admit(deposit.pubkey);
-        }
-        let event = event(vec![LogTopic::new(keccak256(DEPOSIT_EVENT))], deposit.event(index));
+        let block = block_of(slot);
+        let count = |contract| chain.logs.iter().filter(|log| log.contract == contract).count() as u64;
+        let event = match effect {
+            Effect::Event { contract, topics, data } => {
+                ContractLog { block, index: count(contract), contract, topics, data }
+            }
+            Effect::Deposit(deposit) => {
+                let index = count(DEPOSIT_CONTRACT);
+                if chain.index_of(&deposit.pubkey).is_none() {
+                    self.deposits.expect([deposit.pubkey]);
+                    chain.admit(deposit.pubkey);
+                }
+                let topics = vec![LogTopic::new(keccak256(DEPOSIT_EVENT))];
+                let data = deposit.event(index);
+                self.deposits.add(deposit);
+                ContractLog { block, index, contract: DEPOSIT_CONTRACT, topics, data }
+            }
+            // These contracts keep their own events.
+            Effect::Request { from, contract, wei, data } => {
+                return self.balances.with_contracts(|contracts, _| {
+                    let index = contracts.events(contract).count() as u64;
+                    contracts.add(from, contract, wei, &data, slot).map_err(PaymentError::Invalid)?;
+                    let data = [&from.as_bytes()[..], &data].concat();
+                    Ok(ContractLog { block, index, contract, topics: Vec::new(), data })
+                });
+            }
+        };
         chain.logs.push(event.clone());
-        self.deposits.add(deposit);
         Ok(event)
-    }
-
-    fn balance_wei(&self, payments: &Payments) -> u128 {
-        (FUNDS_WEI + u128::from(self.balances.paid_to(WALLET)) * GWEI).saturating_sub(payments.spent_wei)
     }
 
     /// Answers a request of JSON-RPC. `None`: it is not for the wallet, or the chain has none.
@@ -132,9 +171,6 @@ impl SharedChain {
         let argument = request.pointer("/params/0").unwrap_or(&Value::Null);
         Some(match request.get("method")?.as_str()? {
             "eth_accounts" => Ok(json!([WALLET])),
-            "eth_getBalance" if address(argument)? == WALLET => {
-                Ok(json!(format!("{:#x}", self.balance_wei(&wallet.lock()))))
-            }
             "eth_sendTransaction" => self.send_transaction(argument).map(|hash| json!(hash)),
             "eth_getTransactionReceipt" => Ok(json!(self.receipt(wallet, argument.as_str()?.parse().ok()?))),
             _ => return None,
@@ -153,15 +189,15 @@ impl SharedChain {
     fn receipt(&self, wallet: &Wallet, hash: Root) -> Option<Value> {
         let head = self.balances.with_contracts(|_, head| head);
         let payments = wallet.lock();
-        let events = payments.events.get(&hash)?;
-        let event = events.first().filter(|event| event.block.number <= head.get())?;
+        let Receipt { from, to, slot, events } = payments.receipts.get(&hash).filter(|it| it.slot <= head)?;
+        let block = block_of(*slot);
         Some(json!({
             "transactionHash": hash,
             "status": "0x1",
-            "from": WALLET,
-            "to": event.contract,
-            "blockNumber": format!("{:#x}", event.block.number),
-            "blockHash": event.block.hash,
+            "from": from,
+            "to": to,
+            "blockNumber": format!("{:#x}", block.number),
+            "blockHash": block.hash,
             "logs": Value::from_iter(events.iter().map(log_entry)),
         }))
     }
@@ -186,10 +222,10 @@ fn digits(value: &Value) -> Option<&str> {
     value.as_str()?.strip_prefix("0x")
 }
 
-fn quantity(value: &Value) -> Option<u128> {
+pub(super) fn quantity(value: &Value) -> Option<u128> {
     u128::from_str_radix(digits(value)?, 16).ok()
 }
 
-fn address(value: &Value) -> Option<ExecutionAddress> {
+pub(super) fn address(value: &Value) -> Option<ExecutionAddress> {
     value.as_str()?.parse().ok()
 }

@@ -1,0 +1,154 @@
+//! Accounts of a practice chain, and the calls between them. There is no gas.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hearth_crypto::k1::keccak256;
+use hearth_types::typed::PRACTICE_WALLETS;
+use hearth_types::{ExecutionAddress, LogTopic, Slot};
+
+use super::abi::{Revert, Word};
+use super::safe::{Contract, NOT_MODELED, Safe};
+use crate::http::balances::Balances;
+use crate::http::deposits::PendingDeposit;
+use crate::http::execution::{DEPOSIT_CONTRACT, GWEI, deposit};
+use crate::requests::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
+
+/// Balance of each practice wallet at genesis.
+pub(super) const FUNDS_WEI: u128 = 10_000 * GWEI * GWEI;
+pub(super) const REQUEST_CONTRACTS: [ExecutionAddress; 2] = [WITHDRAWAL_CONTRACT, CONSOLIDATION_CONTRACT];
+/// Most calls within each other. On a real chain, gas limits them.
+const MAX_DEPTH: usize = 8;
+/// Start of the code of a wallet that has delegated to a contract. Source: EIP-7702.
+const DELEGATION: [u8; 3] = [0xef, 1, 0];
+
+/// State after a block.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Accounts {
+    /// Wei received minus wei sent, without the funds of genesis and the withdrawals.
+    moved: BTreeMap<ExecutionAddress, i128>,
+    pub(super) safes: BTreeMap<ExecutionAddress, Safe>,
+    /// Wallets that reject ether.
+    pub(super) rejecting: BTreeSet<ExecutionAddress>,
+    /// Contracts of Safe that the chain lacks.
+    pub(super) absent: BTreeSet<ExecutionAddress>,
+}
+
+impl Accounts {
+    /// Balance with the withdrawals up to this slot.
+    pub(super) fn balance(&self, address: ExecutionAddress, balances: &Balances, slot: Slot) -> u128 {
+        let funds = if PRACTICE_WALLETS.contains(&address) { FUNDS_WEI } else { 0 };
+        let withdrawn = u128::from(balances.paid_until(address, slot)) * GWEI;
+        (funds + withdrawn).saturating_add_signed(self.moved.get(&address).copied().unwrap_or(0))
+    }
+
+    pub(super) fn credit(&mut self, address: ExecutionAddress, wei: u128) {
+        let moved = self.moved.entry(address).or_default();
+        *moved = moved.saturating_add_unsigned(wei);
+    }
+
+    fn debit(&mut self, address: ExecutionAddress, wei: u128) {
+        let moved = self.moved.entry(address).or_default();
+        *moved = moved.saturating_sub_unsigned(wei);
+    }
+
+    pub(super) fn contract(&self, address: ExecutionAddress) -> Option<Contract> {
+        if self.absent.contains(&address) {
+            None
+        } else if self.safes.contains_key(&address) {
+            Some(Contract::Proxy)
+        } else {
+            Contract::at(address)
+        }
+    }
+
+    pub(super) fn code(&self, address: ExecutionAddress) -> Vec<u8> {
+        match self.contract(address) {
+            Some(contract) => contract.code(),
+            None if self.rejecting.contains(&address) => [&DELEGATION[..], &[0xde; 20]].concat(),
+            None => Vec::new(),
+        }
+    }
+
+    /// Whether a call with data can have a purpose there.
+    pub(super) fn takes_data(&self, address: ExecutionAddress) -> bool {
+        address == DEPOSIT_CONTRACT
+            || REQUEST_CONTRACTS.contains(&address)
+            || self.safes.contains_key(&address)
+            || Contract::at(address).is_some()
+    }
+}
+
+/// Call from one account to another.
+#[derive(Clone, Copy)]
+pub(super) struct Call<'a> {
+    pub(super) from: ExecutionAddress,
+    pub(super) to: ExecutionAddress,
+    pub(super) wei: u128,
+    pub(super) data: &'a [u8],
+}
+
+/// Result of a transaction outside of the accounts.
+pub(super) enum Effect {
+    Event { contract: ExecutionAddress, topics: Vec<LogTopic>, data: Vec<u8> },
+    Deposit(PendingDeposit),
+    Request { from: ExecutionAddress, contract: ExecutionAddress, wei: u128, data: Vec<u8> },
+}
+
+/// One transaction on a copy of the accounts. After a revert, or a simulation, the caller drops it.
+pub(super) struct Run<'a> {
+    pub(super) accounts: Accounts,
+    pub(super) effects: Vec<Effect>,
+    pub(super) chain_id: u64,
+    balances: &'a Balances,
+    slot: Slot,
+    depth: usize,
+}
+
+impl<'a> Run<'a> {
+    pub(super) const fn new(accounts: Accounts, balances: &'a Balances, chain_id: u64, slot: Slot) -> Self {
+        Self { accounts, effects: Vec::new(), chain_id, balances, slot, depth: 0 }
+    }
+
+    pub(super) fn is_covered(&self, call: Call<'_>) -> bool {
+        call.wei <= self.accounts.balance(call.from, self.balances, self.slot)
+    }
+
+    /// Transfers the value, and runs the recipient. Returns its result.
+    pub(super) fn call(&mut self, call: Call<'_>) -> Result<Vec<u8>, Revert> {
+        if !self.is_covered(call) {
+            return Err("the value is above the balance");
+        }
+        if self.depth == MAX_DEPTH {
+            return Err(NOT_MODELED);
+        }
+        self.accounts.debit(call.from, call.wei);
+        self.accounts.credit(call.to, call.wei);
+
+        self.depth += 1;
+        let result = match self.accounts.contract(call.to) {
+            Some(contract) => contract.run(self, call),
+            None => self.call_other(call).map(|()| Vec::new()),
+        };
+        self.depth -= 1;
+        result
+    }
+
+    fn call_other(&mut self, Call { from, to, wei, data }: Call<'_>) -> Result<(), Revert> {
+        if to == DEPOSIT_CONTRACT {
+            self.effects
+                .push(Effect::Deposit(deposit(wei, data, self.slot).ok_or("the deposit is not valid")?));
+        } else if REQUEST_CONTRACTS.contains(&to) {
+            self.balances.with_contracts(|contracts, _| contracts.check(to, wei, data))?;
+            self.effects.push(Effect::Request { from, contract: to, wei, data: data.to_vec() });
+        } else if self.accounts.rejecting.contains(&to) {
+            return Err("the wallet rejects ether");
+        }
+        Ok(())
+    }
+
+    /// Emits an event that has one indexed value.
+    pub(super) fn emit(&mut self, contract: ExecutionAddress, event: &str, indexed: Word, data: &[u8]) {
+        let topics = [keccak256(event.as_bytes()), indexed].map(LogTopic::new).into();
+        self.effects.push(Effect::Event { contract, topics, data: data.to_vec() });
+    }
+}
