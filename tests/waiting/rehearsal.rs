@@ -8,6 +8,7 @@
 )]
 
 mod committee;
+mod shared_stake;
 
 use std::path::Path;
 use std::process::Stdio;
@@ -18,10 +19,10 @@ use hearth_api::commands::*;
 use hearth_api::error::UiError;
 use hearth_api::forming::FormingStage;
 use hearth_api::message::Role;
-use hearth_api::rehearsal::{RehearsalCommand, RehearsalMessage, RehearsalRequest, RehearsalState};
+use hearth_api::rehearsal::{OWN_NODE, RehearsalCommand, RehearsalMessage, RehearsalRequest, RehearsalState};
 use hearth_api::stake::{RequestStage, StakeKind};
 use hearth_api::wallet::{Transaction, WalletResult};
-use hearth_demo::rehearsal::{PASSPHRASE, POLL_INTERVAL, back_up};
+use hearth_demo::rehearsal::{Outcome, PASSPHRASE, POLL_INTERVAL, back_up};
 use hearth_testkit::LATE;
 use hearth_tests::{BURN_ADDRESS, hearth, sign_exit};
 use hearth_types::{ClusterId, Gwei, Root, ValidatorPubkey};
@@ -135,18 +136,18 @@ impl App {
     }
 
     /// Reads a line. Returns the result of a command, if it is one.
-    async fn read(&mut self) -> Option<Result<Option<Root>, UiError>> {
+    async fn read(&mut self) -> Option<Result<Outcome, UiError>> {
         let line = tokio::time::timeout(TIMEOUT, self.lines.next_line()).await;
         let line = line.unwrap_or_else(|_| panic!("{LATE} no line after {:?}", self.state));
         match serde_json::from_str(&line.unwrap().unwrap()).unwrap() {
             RehearsalMessage::State { state } => self.state = state,
-            RehearsalMessage::Done { hash, .. } => return Some(Ok(hash)),
+            RehearsalMessage::Done { hash, signature, .. } => return Some(Ok(Outcome { hash, signature })),
             RehearsalMessage::Failed { error, .. } => return Some(Err(error)),
         }
         None
     }
 
-    async fn send(&mut self, command: RehearsalCommand) -> Result<Option<Root>, UiError> {
+    async fn send(&mut self, command: RehearsalCommand) -> Result<Outcome, UiError> {
         let line = serde_json::to_string(&RehearsalRequest { id: 1, command }).unwrap() + "\n";
         self.process.stdin.as_mut().unwrap().write_all(line.as_bytes()).await.unwrap();
         loop {
@@ -162,10 +163,20 @@ impl App {
 
     /// Repeats requests to the owner's node until they have a result.
     async fn until<T>(&self, what: &str, ask: impl AsyncFn(&mut Client) -> Result<Option<T>, UiError>) -> T {
+        self.until_at(OWN_NODE, what, ask).await
+    }
+
+    /// The same with the node of any operator.
+    async fn until_at<T>(
+        &self,
+        operator: u8,
+        what: &str,
+        ask: impl AsyncFn(&mut Client) -> Result<Option<T>, UiError>,
+    ) -> T {
         let deadline = Instant::now() + TIMEOUT;
-        let log =
-            || std::fs::read_to_string(Path::new(&self.state.folder).with_file_name("hearth.log")).unwrap();
-        let mut node = self.node().await;
+        let disk = Path::new(&self.state.files).with_file_name(operator.to_string());
+        let log = || std::fs::read_to_string(disk.join("hearth.log")).unwrap();
+        let mut node = Client::connect(&disk.join("node"), Role::Window).await.unwrap();
         loop {
             match ask(&mut node).await {
                 Ok(Some(result)) => return result,
@@ -229,7 +240,7 @@ impl App {
             Ok(reply.request.zip(reply.transaction))
         });
         let (request, transaction) = prepared.await;
-        let hash = self.send(RehearsalCommand::Pay { transaction }).await.unwrap();
+        let hash = self.send(RehearsalCommand::Pay { transaction }).await.unwrap().hash;
         let report = ReportStakeRequest { request, result: WalletResult::Sent { hash } };
         self.node().await.report_stake(report).await.unwrap();
     }

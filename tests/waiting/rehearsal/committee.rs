@@ -2,7 +2,6 @@
 
 use hearth_api::committee::{Committee, CommitteeAction as Action, CommitteeTerms};
 use hearth_api::forming::OwnSeat;
-use hearth_api::rehearsal::OWN_NODE;
 use hearth_api::seats::SeatKind::{Friend, Me, Professional};
 use hearth_api::ssv::{SsvReply, SsvServer, SsvTask};
 use hearth_api::ssv_changes::SsvChange;

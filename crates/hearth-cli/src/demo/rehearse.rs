@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::Context;
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::rehearsal::{RehearsalMessage, RehearsalRequest};
-use hearth_demo::rehearsal::{POLL_INTERVAL, Rehearsal};
+use hearth_demo::rehearsal::{Outcome, POLL_INTERVAL, Rehearsal};
 use terminal::Terminal;
 
 use super::stdin_control::lines;
@@ -68,7 +68,7 @@ async fn serve(rehearsal: &mut Rehearsal, mut terminal: Option<Terminal>) {
 async fn answer(rehearsal: &mut Rehearsal, line: &str) -> RehearsalMessage {
     match serde_json::from_str(line) {
         Ok(RehearsalRequest { id, command }) => match rehearsal.execute(command).await {
-            Ok(hash) => RehearsalMessage::Done { id, hash },
+            Ok(Outcome { hash, signature }) => RehearsalMessage::Done { id, hash, signature },
             Err(error) => RehearsalMessage::Failed { id, error },
         },
         Err(error) => RehearsalMessage::Failed { id: 0, error: UiError::because(ErrorCode::BadRequest, error) },

@@ -1,9 +1,11 @@
-//! Rehearsal: the owner's node without a cluster, practice operators and a practice wallet, on the simulated chain.
+//! Rehearsal: the owner's node without a cluster, practice operators and practice wallets, on the simulated chain.
 
 mod checklist;
 mod computer;
 mod friend;
+mod member;
 mod professionals;
+mod wallets;
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -18,16 +20,17 @@ use hearth_api::client::Client;
 use hearth_api::commands::{FormingRequest, StatusRequest};
 use hearth_api::committee::{CommitteeAction, CommitteeRequest, CommitteeSeat};
 use hearth_api::error::{ErrorCode, UiError};
-use hearth_api::forming::{Forming, FormingSeat, FormingStage};
+use hearth_api::forming::{Forming, FormingSeat, FormingStage, PlannedStake};
 use hearth_api::rehearsal::{
     MAX_PRACTICE_OPERATORS, OWN_NODE, PracticeOperator, PracticeOperatorState, RehearsalCommand, RehearsalState,
 };
-use hearth_api::wallet::Transaction;
+use hearth_api::shared_stake::SharedAction;
 use hearth_sim::http::practice::{SLOT_MS, SLOTS_PER_EPOCH, WALLET};
 use hearth_sim::http::{Server, SharedChain, now};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
-use hearth_types::{BeaconClients, ContractCall, ExecutionAddress, Network, Root, UnixMillis, client_name};
+use hearth_types::{BeaconClients, ExecutionAddress, Network, Root, UnixMillis, client_name};
+use member::Member;
 use professionals::{Directory, ID_OFFSET};
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
@@ -61,6 +64,15 @@ pub struct Rehearsal {
     seated: BTreeSet<u64>,
 }
 
+/// What a practice wallet has returned for a command.
+#[derive(Debug, Default, Eq, PartialEq)]
+pub struct Outcome {
+    /// Hash of a transaction.
+    pub hash: Option<Root>,
+    /// Signature of a message.
+    pub signature: Option<String>,
+}
+
 /// Parts that all computers share.
 struct World {
     program: PathBuf,
@@ -76,6 +88,8 @@ struct Operator {
     role: Role,
     /// Link of the last invitation that it has accepted.
     invitation: Option<String>,
+    /// Wallet with which it has accepted that invitation.
+    wallet: Option<String>,
 }
 
 enum Role {
@@ -142,15 +156,20 @@ impl Rehearsal {
             folder: self.own.data_folder().display().to_string(),
             files: self.world.files().display().to_string(),
             wallet: checksum_address(&WALLET),
+            wallets: wallets::show(&self.world.chain),
             open_invitations: u8::try_from(open).unwrap_or(u8::MAX),
             operators: self.operators.iter_mut().map(|operator| operator.show(&self.seated)).collect(),
         }
     }
 
-    /// Executes a command. Returns the hash of its transaction, if it has one.
-    pub async fn execute(&mut self, command: RehearsalCommand) -> Result<Option<Root>, UiError> {
+    /// Executes a command.
+    pub async fn execute(&mut self, command: RehearsalCommand) -> Result<Outcome, UiError> {
+        let mut outcome = Outcome::default();
         match command {
-            RehearsalCommand::Pay { transaction } => return self.pay(&transaction).map(Some),
+            RehearsalCommand::Pay { transaction } => {
+                outcome.hash = Some(wallets::pay(&self.world.chain, &transaction)?)
+            }
+            RehearsalCommand::Sign { message } => outcome.signature = Some(wallets::sign(&message)?),
             RehearsalCommand::Invite => self.invite().await?,
             RehearsalCommand::Stop { operator } => self.computer(operator)?.stop().await,
             RehearsalCommand::Start { operator } => {
@@ -170,7 +189,13 @@ impl Rehearsal {
                 self.own_node().await?;
             }
         }
-        Ok(None)
+        Ok(outcome)
+    }
+
+    /// Takes an action of the owner's shared stake with the practice wallet.
+    pub async fn perform(&mut self, action: SharedAction) -> Result<(), UiError> {
+        let node = &mut self.own_node().await?;
+        Member { node, chain: &self.world.chain, cluster: None }.perform(action).await
     }
 
     /// Ends all nodes, and deletes their files.
@@ -207,9 +232,15 @@ impl Rehearsal {
         computer.start().map_err(failed)?;
         let (sender, report) = watch::channel(Report::default());
         let seat = FriendSeat::new(self.world.chain.clone(), account_of(id));
-        let friend = Friend::new(computer.data_folder(), computer.disk().to_owned(), seat, sender);
+        let friend = Friend::new(
+            computer.data_folder(),
+            computer.disk().to_owned(),
+            self.world.chain.clone(),
+            seat,
+            sender,
+        );
         let role = Role::Friend { _person: AbortOnDropHandle::new(tokio::spawn(friend.run())), report };
-        self.operators.push(Operator { id, name, computer, role, invitation: None });
+        self.operators.push(Operator { id, name, computer, role, invitation: None, wallet: None });
         Ok(id)
     }
 
@@ -292,10 +323,20 @@ impl Rehearsal {
             let may_be_member = forming.change.is_some() && operator.invitation.is_some();
             is_seated || may_be_member
         };
+        // A change of the operators moves no part.
+        let mut free_wallets = match (&forming.plan.shared, &forming.change) {
+            (Some(stake), None) => wallets_of_friends(stake)?,
+            _ => Vec::new(),
+        };
+        free_wallets.retain(|wallet| {
+            !self.operators.iter().any(|it| is_busy(it) && it.wallet.as_ref() == Some(wallet))
+        });
+        let mut free_wallets = free_wallets.into_iter();
         for link in links {
             let id = self.free_operator(is_busy).await?;
             let operator = self.operator(id)?;
-            friend::accept(&mut operator.computer.connect().await?, &link).await?;
+            operator.wallet = free_wallets.next();
+            friend::accept(&mut operator.computer.connect().await?, &link, operator.wallet.clone()).await?;
             operator.invitation = Some(link);
         }
         Ok(())
@@ -309,13 +350,6 @@ impl Rehearsal {
             }
         }
         self.add_operator().await
-    }
-
-    fn pay(&self, transaction: &Transaction) -> Result<Root, UiError> {
-        self.world.chain.pay(&call_of(transaction)?).map_err(|reason| UiError {
-            message: text!("rehearsal.notPaid"),
-            ..UiError::value_refused(reason.to_string())
-        })
     }
 }
 
@@ -338,7 +372,14 @@ impl World {
             };
             let computer = self.computer(id, settings).await?;
             computer.add_key(&key).map_err(failed)?;
-            operators.push(Operator { id, name, computer, role: Role::Professional, invitation: None });
+            operators.push(Operator {
+                id,
+                name,
+                computer,
+                role: Role::Professional,
+                invitation: None,
+                wallet: None,
+            });
         }
         Ok((operators, directory))
     }
@@ -389,17 +430,15 @@ impl Operator {
     }
 }
 
-/// Reads a transaction for the practice chain.
-fn call_of(transaction: &Transaction) -> Result<ContractCall, UiError> {
-    if transaction.chain_id != Network::practice().chain_id {
-        return Err(UiError::value_refused(text!("rehearsal.otherChain")));
+/// Wallets of a plan without that of the owner. Refuses a plan with any other than a practice wallet.
+fn wallets_of_friends(stake: &PlannedStake) -> Result<Vec<String>, UiError> {
+    let is_planned = |wallet: &String| stake.members.iter().any(|member| member.wallet == *wallet);
+    let mut planned: Vec<_> = wallets::addresses().filter(is_planned).collect();
+    if planned.len() < stake.members.len() {
+        return Err(wallets::other_wallet());
     }
-    Ok(ContractCall {
-        from: transaction.from.as_deref().map(str::parse).transpose().map_err(malformed)?,
-        to: transaction.to.parse().map_err(malformed)?,
-        value_wei: transaction.value_wei.parse().map_err(malformed)?,
-        data: hex::decode(transaction.data().trim_start_matches("0x")).map_err(malformed)?,
-    })
+    planned.retain(|wallet| stake.own_wallet.as_ref() != Some(wallet));
+    Ok(planned)
 }
 
 /// Addresses of those that are operators of SSV Network.
@@ -424,8 +463,4 @@ fn failed(error: impl ToString) -> UiError {
         details: Some(error.to_string()),
         ..UiError::value_refused(text!("rehearsal.failedRemedy"))
     }
-}
-
-fn malformed(error: impl ToString) -> UiError {
-    UiError::because(ErrorCode::BadRequest, error)
 }

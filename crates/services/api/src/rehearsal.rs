@@ -6,7 +6,7 @@ use hearth_types::Root;
 use serde::{Deserialize, Serialize};
 
 use crate::error::UiError;
-use crate::wallet::Transaction;
+use crate::wallet::{SafeMessage, Transaction};
 
 /// Most operators of a cluster in a rehearsal, with the owner. Each has two processes on this computer.
 pub const MAX_PRACTICE_OPERATORS: u8 = 7;
@@ -48,6 +48,8 @@ pub enum RehearsalCommand {
     LoseComputer,
     /// Sends a transaction with the practice wallet.
     Pay { transaction: Transaction },
+    /// Signs a message of a Safe with the practice wallet that it names.
+    Sign { message: SafeMessage },
 }
 
 /// Line from the rehearsal.
@@ -64,6 +66,10 @@ pub enum RehearsalMessage {
         /// Hash of a transaction.
         #[cfg_attr(test, ts(type = "string | null"))]
         hash: Option<Root>,
+        /// Signature of a message: `0x` and 65 bytes.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        signature: Option<String>,
     },
     /// A command has failed.
     Failed {
@@ -83,10 +89,26 @@ pub struct RehearsalState {
     pub files: String,
     /// Address of the practice wallet, with checksum.
     pub wallet: String,
+    /// All practice wallets: that of the owner, then those of the friends in the order of their invitations.
+    #[serde(default)]
+    #[cfg_attr(test, ts(optional, as = "Option<Vec<PracticeWallet>>"))]
+    pub wallets: Vec<PracticeWallet>,
     /// Invitations that no practice operator has received.
     pub open_invitations: u8,
     /// The practice operators.
     pub operators: Vec<PracticeOperator>,
+}
+
+/// Wallet that the rehearsal plays.
+#[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct PracticeWallet {
+    /// Nickname of the friend who has it. `None`: the owner.
+    pub name: Option<String>,
+    /// Address with checksum.
+    pub address: String,
+    /// Balance in wei, as a decimal number.
+    pub balance_wei: String,
 }
 
 /// Operator that the rehearsal plays.

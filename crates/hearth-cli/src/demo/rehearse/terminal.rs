@@ -8,6 +8,7 @@ use hearth_api::commands::{
 };
 use hearth_api::error::UiError;
 use hearth_api::rehearsal::{PracticeOperator, PracticeOperatorState, RehearsalCommand, RehearsalState};
+use hearth_api::shared_stake::{SharedAction, SharedIntent, SharedStakeRequest, SharedStep};
 use hearth_api::stake::StakeKind;
 use hearth_api::wallet::WalletResult;
 use hearth_demo::rehearsal::{PASSPHRASE, Rehearsal, back_up, back_up_committee, unfinished_committee};
@@ -21,6 +22,7 @@ const COMMANDS: &str = "Type here:
   send                 send the transaction that is due, in place of hearth committee send
   deposit              pay the next deposit with the practice wallet
   add, withdraw        add 1 ETH to the first validator, or withdraw 1 ETH
+  next                 take the next step of a shared stake with the practice wallet
   stop N, start N      cut the power of practice operator N, or start it again
   lose N               lose that operator permanently
   lose computer        lose your own computer, and get an empty one
@@ -58,6 +60,7 @@ impl Terminal {
             ["restore"] => return self.restore(rehearsal).await,
             ["send"] => return send(rehearsal).await,
             ["deposit"] => return deposit(rehearsal).await,
+            ["next"] => return take_shared_step(rehearsal).await,
             ["add"] => return change_stake(rehearsal, StakeKind::Add).await,
             ["withdraw"] => return change_stake(rehearsal, StakeKind::Withdraw).await,
             _ => return Err(UiError::value_refused(COMMANDS)),
@@ -104,6 +107,22 @@ async fn deposit(rehearsal: &mut Rehearsal) -> Result<(), UiError> {
     }
 }
 
+async fn take_shared_step(rehearsal: &mut Rehearsal) -> Result<(), UiError> {
+    let stake = rehearsal.own_node().await?.shared_stake(SharedStakeRequest::default()).await?;
+    output::line(&stake.summary);
+    let action = match (stake.proposals.iter().find(|proposal| proposal.refusal.is_none()), stake.step) {
+        (Some(proposal), _) => SharedAction::Execute { hash: proposal.hash },
+        (None, SharedStep::Trial) => SharedAction::Trial { wallet: None },
+        (None, SharedStep::Create) => SharedAction::Create { reserve: None },
+        (None, SharedStep::Pay) => SharedAction::Pay,
+        (None, SharedStep::Deposit) => SharedAction::Propose { proposal: SharedIntent::Deposit },
+        (None, SharedStep::Staking | SharedStep::Exited) => {
+            SharedAction::Propose { proposal: SharedIntent::Payout { reserved: Vec::new() } }
+        }
+    };
+    rehearsal.perform(action).await
+}
+
 async fn change_stake(rehearsal: &mut Rehearsal, kind: StakeKind) -> Result<(), UiError> {
     let validators = rehearsal.own_node().await?.cluster(ClusterRequest::default()).await?.validators;
     let first = validators.first().map(|validator| validator.pubkey.to_string()).unwrap_or_default();
@@ -121,7 +140,7 @@ async fn pay(rehearsal: &mut Rehearsal, request: PrepareStakeRequest) -> Result<
     let transaction = prepared.transaction.ok_or_else(|| UiError::value_refused("Try again."))?;
     let paid = rehearsal.execute(RehearsalCommand::Pay { transaction }).await;
     if let Some(request) = prepared.request {
-        let result = paid.as_ref().map_or(WalletResult::NotSent, |hash| WalletResult::Sent { hash: *hash });
+        let result = paid.as_ref().map_or(WalletResult::NotSent, |paid| WalletResult::Sent { hash: paid.hash });
         node.report_stake(ReportStakeRequest { request, result }).await?;
     }
     paid.map(drop)
@@ -131,6 +150,8 @@ async fn pay(rehearsal: &mut Rehearsal, request: PrepareStakeRequest) -> Result<
 pub(super) fn show(before: Option<&RehearsalState>, state: &RehearsalState) {
     if before.is_none() {
         let wallet = &state.wallet;
+        let members: String =
+            state.wallets.iter().take(4).map(|it| format!(" --member {}=8", it.address)).collect();
         let node = format!("--data-dir {}", output::argument(Path::new(&state.folder)));
         output::line(format!(
             "This is a rehearsal on a simulated chain. No real ETH is involved.
@@ -140,6 +161,8 @@ Type in another terminal:
   hearth status {node}
 Or, with professionals. For the operator key and for the proofs, type backup here:
   hearth plan me friend professional professional --network practice --name Sam --withdrawal-address {wallet} {node}
+Or, with a shared stake:
+  hearth invite family --network practice --name Sam{members} --wallet {wallet} {node}
 Other commands, such as keys replace and exit, need the same --data-dir. Without it, they reach your real node.
 
 {COMMANDS}\n"

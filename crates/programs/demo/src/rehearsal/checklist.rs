@@ -11,7 +11,8 @@ use hearth_sim::http::SharedChain;
 use hearth_types::ExecutionAddress;
 use hearth_types::typed::checksum_address;
 
-use super::{PASSPHRASE, call_of};
+use super::PASSPHRASE;
+use super::wallets::call_of;
 use crate::committee::WITH_RULES;
 
 /// Plan of a node that has not reached its first duty.

@@ -16,11 +16,13 @@ use hearth_api::forming::{Forming, FormingStage};
 use hearth_api::keys::{DUTIES_BEFORE_DESTROYING, KeyGeneration, OldKeyShare};
 use hearth_api::message::Role;
 use hearth_api::view::ClusterView;
+use hearth_sim::http::SharedChain;
 use hearth_types::ClusterId;
 use tokio::sync::watch;
 
 use super::POLL_INTERVAL;
 use super::checklist::{FriendSeat, unfinished_committee};
+use super::member::Member;
 
 /// Passphrase of the backups that a rehearsal makes. They protect nothing of value.
 pub const PASSPHRASE: &str = "only a rehearsal";
@@ -38,6 +40,8 @@ pub(super) struct Friend {
     data_folder: PathBuf,
     /// Folder for its backups.
     files: PathBuf,
+    /// Only its wallet uses it.
+    chain: SharedChain,
     seat: FriendSeat,
     report: watch::Sender<Report>,
     /// Link of the last change that it has accepted.
@@ -48,10 +52,11 @@ impl Friend {
     pub(super) const fn new(
         data_folder: PathBuf,
         files: PathBuf,
+        chain: SharedChain,
         seat: FriendSeat,
         report: watch::Sender<Report>,
     ) -> Self {
-        Self { data_folder, files, seat, report, accepted: None }
+        Self { data_folder, files, chain, seat, report, accepted: None }
     }
 
     /// Takes each step that the node offers, until the future is dropped.
@@ -99,6 +104,9 @@ impl Friend {
             self.join_change(node, cluster).await?;
             agree(node, cluster).await?;
             self.look_after_keys(node, cluster.id).await?;
+            if let Some(stake) = &cluster.shared {
+                Member { node, chain: &self.chain, cluster: Some(cluster.id) }.follow(stake).await?;
+            }
         }
         Ok(())
     }
@@ -108,7 +116,7 @@ impl Friend {
         let request = ReadChangeRequest { cluster: Some(cluster.id), operator: organizer.number };
         let link = node.read_change(request).await?.link;
         if self.accepted.as_ref() != Some(&link) {
-            accept(node, &link).await?;
+            accept(node, &link, None).await?;
             self.accepted = Some(link);
         }
         Ok(())
@@ -131,11 +139,13 @@ impl Friend {
 }
 
 /// Accepts an invitation. Leaves an earlier lobby, because the owner has only one at a time.
-pub(super) async fn accept(node: &mut Client, link: &str) -> Result<(), UiError> {
+pub(super) async fn accept(node: &mut Client, link: &str, wallet: Option<String>) -> Result<(), UiError> {
     if node.forming(FormingRequest::default()).await?.forming.is_some() {
         node.leave_forming(LeaveFormingRequest { confirmed: true }).await?;
     }
-    node.take_seat(TakeSeatRequest { link: link.to_owned(), ..TakeSeatRequest::default() }).await.map(drop)
+    node.take_seat(TakeSeatRequest { link: link.to_owned(), wallet, ..TakeSeatRequest::default() })
+        .await
+        .map(drop)
 }
 
 /// Makes a backup with [`PASSPHRASE`] in a folder, and tests it. Returns its path.

@@ -1,0 +1,102 @@
+//! Steps of a member of a shared stake, with a practice wallet and the local socket of its node.
+
+use hearth_api::client::Client;
+use hearth_api::error::UiError;
+use hearth_api::shared_stake::{
+    ChangeSharedRequest, PrepareSharedRequest, SharedAction, SharedChange, SharedConfirmations, SharedKind,
+    SharedMember, SharedQuestion, SharedStakeView,
+};
+use hearth_api::wallet::WalletResult;
+use hearth_sim::http::SharedChain;
+use hearth_types::ClusterId;
+
+use super::wallets;
+
+pub(super) struct Member<'a> {
+    pub(super) node: &'a mut Client,
+    pub(super) chain: &'a SharedChain,
+    pub(super) cluster: Option<ClusterId>,
+}
+
+impl Member<'_> {
+    /// Takes the step of a friend that is due. Only the owner creates, proposes and executes.
+    pub(super) async fn follow(&mut self, stake: &SharedStakeView) -> Result<(), UiError> {
+        let Some(own) = stake.own() else { return Ok(()) };
+        if stake.members.iter().any(|member| member.wallet_to_confirm.is_some()) {
+            return self.confirm_wallet().await;
+        }
+        if !own.has_trial && stake.allows(SharedKind::Trial) {
+            return self.perform(SharedAction::Trial { wallet: None }).await;
+        }
+        // The owner pays first. Otherwise the friends would undo each refund.
+        if stake.allows(SharedKind::Pay) && stake.members.iter().any(has_paid) {
+            return self.perform(SharedAction::Pay).await;
+        }
+        for proposal in stake.proposals.iter().filter(|proposal| proposal.can_sign) {
+            self.perform(SharedAction::Sign { hash: proposal.hash }).await?;
+        }
+        Ok(())
+    }
+
+    /// Prepares an action, gives it to the wallet, and reports the result to the node.
+    pub(super) async fn perform(&mut self, action: SharedAction) -> Result<(), UiError> {
+        let mut request = PrepareSharedRequest::new(self.cluster, action);
+        let explained = self.node.prepare_shared(request.clone()).await?;
+        request.seen = Some(explained.hash);
+        let mut prepared = Err(wallets::other_wallet());
+        for confirmations in answers(explained.asks.as_ref()) {
+            prepared =
+                self.node.prepare_shared(PrepareSharedRequest { confirmations, ..request.clone() }).await;
+            if prepared.is_ok() {
+                break;
+            }
+        }
+        let prepared = prepared?;
+
+        if let Some(message) = &prepared.message {
+            self.tell(SharedChange::Signed { hash: prepared.hash, signature: wallets::sign(message)? }).await?;
+        }
+        if let Some(transaction) = &prepared.transaction {
+            let paid = wallets::pay(self.chain, transaction);
+            if request.action == SharedAction::Pay {
+                let result = paid
+                    .as_ref()
+                    .map_or(WalletResult::NotSent, |hash| WalletResult::Sent { hash: Some(*hash) });
+                self.tell(SharedChange::Sent { result }).await?;
+            }
+            paid?;
+        }
+        Ok(())
+    }
+
+    /// A real friend hears the new wallet on the phone. This one accepts any practice wallet.
+    async fn confirm_wallet(&mut self) -> Result<(), UiError> {
+        let mut result = Ok(());
+        for address in wallets::addresses() {
+            result = self.tell(SharedChange::ConfirmWallet { address }).await;
+            if result.is_ok() {
+                break;
+            }
+        }
+        result
+    }
+
+    async fn tell(&mut self, change: SharedChange) -> Result<(), UiError> {
+        self.node.change_shared(ChangeSharedRequest { cluster: self.cluster, change }).await.map(drop)
+    }
+}
+
+/// Answers that a friend accepts, of which the node takes the true one.
+fn answers(question: Option<&SharedQuestion>) -> Vec<SharedConfirmations> {
+    match question {
+        Some(SharedQuestion::Wallet { .. }) => {
+            wallets::addresses().map(|it| SharedConfirmations { assignment: false, wallet: Some(it) }).collect()
+        }
+        other => vec![SharedConfirmations { assignment: other.is_some(), wallet: None }],
+    }
+}
+
+fn has_paid(member: &SharedMember) -> bool {
+    let paid = member.paid_wei.as_ref().and_then(|wei| wei.parse::<u128>().ok());
+    paid.is_some_and(|wei| wei >= u128::from(member.part.get()) * 1_000_000_000)
+}
