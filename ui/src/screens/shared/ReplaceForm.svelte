@@ -7,21 +7,17 @@
   import TextField from "../../components/TextField.svelte";
   import { short } from "../../lib/format";
   import { t } from "../../lib/messages";
-  import { useApp } from "../../model/app.svelte";
   import { addressIn } from "../forming/plan";
+  import SpareWallet from "./SpareWallet.svelte";
   import { namesAt } from "./words";
 
   /** Replacement of a wallet. Its two steps can happen on different nodes, because a lost wallet proposes nothing. */
   let { shared, busy, onready }: { shared: SharedStakeView; busy: boolean; onready: (action: SharedAction) => void } =
     $props();
-  const { rehearsal } = useApp();
   // svelte-ignore state_referenced_locally
   let position = $state(shared.members.find(({ own }) => own)?.position ?? 0);
   let pasted = $state("");
   const wallet = $derived(addressIn(pasted));
-  const spare = $derived(
-    rehearsal.state?.wallets?.findLast(({ address }) => shared.members.every((one) => one.wallet !== address)),
-  );
   const isBlocked = $derived(busy || wallet === null);
   const trial = $derived(shared.new_wallet_trial);
 </script>
@@ -37,9 +33,7 @@
     </select>
   </label>
   <TextField mono hint={t("shared.form.needsAddress")} label={t("shared.form.newWallet")} bind:value={pasted} />
-  {#if spare !== undefined}<div>
-      <Button small onclick={() => (pasted = spare.address)}>{t("shared.practice.spare")}</Button>
-    </div>{/if}
+  <SpareWallet {shared} onuse={(address: string) => (pasted = address)} />
   <p>{t("shared.form.first")}</p>
   <div class="row">
     <Button
