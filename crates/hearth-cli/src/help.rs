@@ -5,7 +5,7 @@ use clap::Command;
 /// Titles with their commands. The first group is in the order of a first day.
 const GROUPS: [(&str, &[&str]); 9] = [
     ("First day", &["demo", "run", "plan", "invite", "join", "committee", "status"]),
-    ("Stake", &["validators", "deposit", "stake", "fee-recipient", "exit", "exit-by-file"]),
+    ("Stake", &["validators", "deposit", "stake", "safe", "fee-recipient", "exit", "exit-by-file"]),
     ("Keys and backups", &["backup", "keys", "edit", "slashing", "combine", "cluster", "enr"]),
     ("Every day", &["duties", "performance", "clients", "away", "update", "restart", "stop"]),
     ("Problems", &["alerts", "checks", "beacons", "reach", "logs", "diagnostics", "resume"]),

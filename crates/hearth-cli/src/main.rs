@@ -173,6 +173,17 @@ enum Command {
     /// Hearth checks and explains each transaction, your wallet signs it, and the node follows it until the beacon chain
     /// shows its effect. Hearth never has the key of a wallet.
     Stake(node_commands::StakeArguments),
+    /// Show your money in a stake that friends share through a Safe, and take its next step.
+    ///
+    /// A threshold of the members' wallets can take all the money, including yours. Share a stake only with
+    /// people to whom you would lend it. Its plan is a part of the invitation: hearth invite --member
+    ///
+    /// After the key ceremony, each member signs a trial, one creates the Safe, and each pays. From then on, one member
+    /// proposes, enough others sign, and one executes: two deposits, and payouts whenever you like. To end it, run
+    /// hearth exit, and pay out again.
+    ///
+    /// Add --browser to use the wallet of your browser. Hearth never has the key of a wallet.
+    Safe(node_commands::SafeArguments),
     /// Exit validators permanently, or show the state of their exits.
     ///
     /// The balance goes to the withdrawal address. Every operator decides alone. Once enough operators have
@@ -378,6 +389,7 @@ fn main() -> ExitCode {
         Command::Slashing(command) => node_commands::slashing(&command),
         Command::Deposit(arguments) => node_commands::deposit(&arguments),
         Command::Stake(arguments) => node_commands::stake(&arguments),
+        Command::Safe(arguments) => node_commands::safe(&arguments),
         Command::Exit(arguments) => node_commands::exit(&arguments),
         Command::FeeRecipient(arguments) => node_commands::fee_recipient(&arguments),
         Command::Keys(arguments) => node_commands::keys(&arguments),

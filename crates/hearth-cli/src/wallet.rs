@@ -2,11 +2,12 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 
 use anyhow::{Context, ensure};
 use clap::Args;
 use hearth_api::wallet::{Transaction, WalletResult};
-use hearth_wallet::{Call, FileForm, WalletPage, write_new};
+use hearth_wallet::{Call, FileForm, PageRequest, WalletPage, write_new};
 use serde_json::json;
 
 use crate::given::path;
@@ -47,6 +48,10 @@ impl WalletArguments {
         json: bool,
     ) -> anyhow::Result<WalletResult> {
         if self.browser {
+            ensure!(
+                !transaction.from_safe,
+                "a Safe must send this transaction. Use --safe FILE instead of --browser"
+            );
             let result = in_browser(transaction).await?;
             output::line(if json { format!("{:#}", json!(result)) } else { describe(result) });
             return Ok(result);
@@ -83,13 +88,17 @@ impl WalletArguments {
     }
 }
 
-async fn in_browser(transaction: &Transaction) -> anyhow::Result<WalletResult> {
-    ensure!(!transaction.from_safe, "a Safe must send this transaction. Use --safe FILE instead of --browser");
+pub(crate) fn exit_code(result: WalletResult) -> ExitCode {
+    if result == WalletResult::NotSent { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+}
+
+/// Serves the page for a transaction or a message, until the wallet has answered.
+pub(crate) async fn in_browser<R: PageRequest>(request: &R) -> anyhow::Result<R::Answer> {
     if may_open_browser(std::env::consts::OS, |name| std::env::var_os(name)) {
-        let (page, file) = WalletPage::for_own_browser(transaction).await?;
+        let (page, file) = WalletPage::for_own_browser(request).await?;
         return Ok(serve(page, || start_browser(&file)).await);
     }
-    let (page, url) = WalletPage::for_any_browser(transaction).await?;
+    let (page, url) = WalletPage::for_any_browser(request).await?;
     let port = page.port();
     let print_address = || {
         output::stderr_line(format!(
@@ -102,7 +111,7 @@ async fn in_browser(transaction: &Transaction) -> anyhow::Result<WalletResult> {
     Ok(serve(page, print_address).await)
 }
 
-async fn serve(page: WalletPage, announce: impl FnOnce()) -> WalletResult {
+async fn serve<R: PageRequest>(page: WalletPage<R>, announce: impl FnOnce()) -> R::Answer {
     let announced = async {
         announce();
         output::stderr_line("It works once, for ten minutes. Ctrl-C ends it earlier.");
@@ -147,22 +156,27 @@ fn describe(result: WalletResult) -> String {
 
 /// Values to copy into a wallet.
 fn values(transaction: &Transaction, call: &Call) -> String {
-    let parts = transaction.parts.iter().map(|part| format!("  {}\n    {}", plain(&part.meaning), part.digits));
+    let parts =
+        transaction.parts.iter().map(|part| format!("\n  {}\n    {}", plain(&part.meaning), part.digits));
+    let heading = if transaction.parts.is_empty() { "" } else { "\n\nThe data has these parts:" };
+    let gas = match call.gas() {
+        Some(gas) => format!("Set the gas limit to {gas}, because that of a plain transfer is too low."),
+        None => "It estimates the gas.".to_owned(),
+    };
     format!(
-        "Enter these values in your wallet. It estimates the gas.\n\n\
+        "Enter these values in your wallet. {gas}\n\n\
          network  {}\n\
          from     {}\n\
          to       {}\n\
          value    {} ({} wei)\n\
-         data     {}\n\n\
-         The data has these parts:\n{}",
+         data     {}{heading}{}",
         call.network(),
         plain(transaction.from.as_deref().unwrap_or("the account that you choose in your wallet")),
         plain(&transaction.to),
         call.value(),
         transaction.value_wei,
         transaction.data(),
-        parts.collect::<Vec<_>>().join("\n"),
+        String::from_iter(parts),
     )
 }
 

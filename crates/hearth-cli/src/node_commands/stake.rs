@@ -22,7 +22,7 @@ use super::which::ClusterArguments;
 use super::words::now_ms;
 use super::{NodeArguments, agreed, asking, print_json};
 use crate::output;
-use crate::wallet::WalletArguments;
+use crate::wallet::{WalletArguments, exit_code};
 
 /// Options of `hearth stake`.
 #[derive(Args)]
@@ -267,10 +267,6 @@ async fn exit_alone(validator: &str, chain_id: Option<u64>, signing: &Signing) -
     let result = signing.wallet.hand_over(&prepared.transaction.unwrap_or_default(), false).await?;
     output::stderr_line("No node follows this transaction. Look for the exit in a block explorer.");
     Ok(exit_code(result))
-}
-
-fn exit_code(result: WalletResult) -> ExitCode {
-    if result == WalletResult::NotSent { ExitCode::FAILURE } else { ExitCode::SUCCESS }
 }
 
 async fn cancel(client: &mut Client, request: u32, yes: bool) -> anyhow::Result<ExitCode> {

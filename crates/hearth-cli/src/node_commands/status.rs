@@ -212,7 +212,10 @@ fn cluster_lines(cluster: &ClusterView, has_several: bool, now_ms: u64) -> Vec<S
     if cluster.ignores_builder_urls {
         lines.push(format!("  {}", hearth_text::text!("feature.ignoresBuilderUrls")));
     }
-    lines.extend(deposit_line(&cluster.deposit.step));
+    match &cluster.shared {
+        Some(shared) => lines.push(super::safe::status_line(shared)),
+        None => lines.extend(deposit_line(&cluster.deposit.step)),
+    }
     lines.extend(cluster.needed_until_ms.filter(|until_ms| *until_ms > now_ms).map(|until_ms| {
         let until = moment(until_ms, now_ms);
         format!("  All validators exit or have exited. A sync committee may need this node until {until}")

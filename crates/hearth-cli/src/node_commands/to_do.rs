@@ -75,6 +75,7 @@ const fn is_only_a_task(subject: &TaskSubject) -> bool {
             | TaskSubject::Selections
             | TaskSubject::Setting
             | TaskSubject::Exit
+            | TaskSubject::SharedStake
             | TaskSubject::FeeRecipient
             | TaskSubject::Backup
             | TaskSubject::BackupTest
@@ -89,6 +90,7 @@ fn command(task: &OwnerTask, view: &NodeView, setup: &SetupView) -> Option<Strin
         Some(cluster) if view.clusters.len() > 1 => format!("{command} --cluster {:.10}", cluster.to_string()),
         _ => command.to_owned(),
     };
+    let is_shared = view.clusters.iter().any(|it| task.cluster == Some(it.id) && it.shared.is_some());
     Some(match &task.subject {
         TaskSubject::Step { step } => setup.step(*step)?.command.clone()?,
         TaskSubject::Consolidation { validator } => format!("hearth stake move {validator} TARGET"),
@@ -96,6 +98,8 @@ fn command(task: &OwnerTask, view: &NodeView, setup: &SetupView) -> Option<Strin
         TaskSubject::Change { seat } => format!("hearth join --from {seat}"),
         TaskSubject::Backup => for_cluster("hearth backup create FILE"),
         TaskSubject::OldShares => for_cluster("hearth keys"),
+        TaskSubject::SharedStake => for_cluster("hearth safe"),
+        TaskSubject::Activation if is_shared => for_cluster("hearth safe"),
         TaskSubject::Deposit | TaskSubject::Activation => for_cluster("hearth deposit"),
         TaskSubject::FeeRecipient => for_cluster("hearth fee-recipient"),
         TaskSubject::Exit => for_cluster("hearth exit"),
@@ -125,6 +129,7 @@ pub(super) const fn in_place_of_screen(alert: &AlertKind) -> Option<&'static str
         AlertKind::BudgetUsed { .. } | AlertKind::DutiesMissed { .. } | AlertKind::SsvCommitteesFail => {
             "hearth duties --misses"
         }
+        AlertKind::SafeUnreadable { .. } => "hearth safe",
         AlertKind::TaskRestarted { .. } => "hearth diagnostics",
         AlertKind::UpdateUndone { .. } => "hearth update",
         AlertKind::NoBeaconNode { .. } => SET_BEACON_NODE,
@@ -173,7 +178,7 @@ mod tests {
         let view = NodeView { clusters: vec![hearth_testkit::cluster_view(); 2], ..NodeView::default() };
         let setup = from_value(json!({"steps": [], "next": null, "guided": true})).unwrap();
         let subjects = "consolidation alert change backup old_shares deposit fee_recipient exit backup_test committee \
-                        clients beacon_node stopped own_part lobby disclosure";
+                        clients beacon_node stopped own_part lobby disclosure shared_stake";
         let mut commands = Vec::from_iter(subjects.split(' ').map(|kind| {
             let subject = json!({"kind": kind, "validator": "7", "code": "disk_low", "seat": 2});
             let task =

@@ -9,7 +9,7 @@ use hearth_api::payment::{CheckDepositRequest, DepositVerdict, FileReceiver, Pre
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
 
 use super::payer::PayerArguments;
-use super::state::{obstacles, others};
+use super::state::{SHARED, obstacles, others};
 use super::{ask, warn_of_upgrade};
 use crate::given::path;
 use crate::node_commands::stake::text::explanation;
@@ -80,6 +80,7 @@ impl NextArguments {
         which: &ClusterArguments,
     ) -> anyhow::Result<hearth_types::ClusterId> {
         let known = ask(node, which).await?;
+        ensure!(known.cluster.shared.is_none(), SHARED);
         let open = obstacles(&known);
         ensure!(open.is_empty(), "not ready for a deposit:\n  {}", open.join("\n  "));
 

@@ -19,6 +19,9 @@ const SENT: &str = "You sent a deposit. Wait until the chain has it. If you did 
 /// Advice to an operator who announced this deposit, and has not reported it as sent.
 const BEGUN: &str = "You announced this deposit. To see it: hearth stake. If you sent its file, run: hearth deposit \
                      done. Otherwise, run: hearth deposit undo";
+/// Advice to a member of a shared stake.
+pub(super) const SHARED: &str =
+    "This stake is shared, so only its Safe deposits. For the next step, run: hearth safe";
 
 /// Missing steps before the next deposit, one sentence each.
 pub(super) fn obstacles(known: &Known) -> Vec<String> {
@@ -236,7 +239,9 @@ pub(super) fn text(known: &Known, verdict: Option<&DepositVerdict>, now_ms: u64)
         lines
             .extend(announcements(cluster, now_ms).iter().map(|announced| format!("  Announced  {announced}")));
     }
-    if obstacles(known).is_empty() && cluster.deposit.said.is_empty() {
+    if cluster.shared.is_some() {
+        lines.push(SHARED.into());
+    } else if obstacles(known).is_empty() && cluster.deposit.said.is_empty() {
         lines.extend(verdict.and_then(advice).map(str::to_owned));
     }
     lines.join("\n")

@@ -1,0 +1,71 @@
+//! Facts that no node can check, so that the member confirms each separately. `--yes` confirms none.
+
+use anyhow::{Context as _, ensure};
+use hearth_api::shared_stake::{SharedConfirmations, SharedQuestion, SharedStakeView};
+
+use super::arguments::WalletCommand;
+use super::input::position;
+
+/// Answers the node's question from its own option, or else with `ask`.
+pub(super) fn confirmations(
+    command: &WalletCommand,
+    shared: &SharedStakeView,
+    question: Option<&SharedQuestion>,
+    mut ask: impl FnMut(&str) -> Option<String>,
+) -> anyhow::Result<SharedConfirmations> {
+    let mut ask = |question, option| {
+        let typed = ask(question).map(|typed| typed.trim().to_owned());
+        typed.with_context(|| format!("this needs its own confirmation. Without a terminal, add {option}"))
+    };
+    let mut given = from_options(command, shared)?;
+    match question {
+        Some(SharedQuestion::Assignment { .. }) if !given.assignment => {
+            let typed = ask("Type correct if this money is theirs:", "--confirm-assignment")?;
+            given.assignment = typed.eq_ignore_ascii_case("correct");
+            ensure!(given.assignment, "nothing was prepared");
+        }
+        Some(SharedQuestion::Doubt { .. }) if !given.doubt => {
+            let typed = ask("Type checked if you have checked this:", "--confirm-checked")?;
+            given.doubt = typed.eq_ignore_ascii_case("checked");
+            ensure!(given.doubt, "nothing was prepared");
+        }
+        Some(SharedQuestion::Wallet { .. }) => {
+            const OPTIONS: &str = "--asked-by MEMBER and --new-wallet ADDRESS";
+            if given.replaced.is_none() {
+                let member = ask("Enter the name of the member who has asked you for this:", OPTIONS)?;
+                given.replaced = Some(position(shared, &member)?);
+            }
+            if given.wallet.is_none() {
+                given.wallet = Some(ask("Enter the new wallet, as you have it from that member:", OPTIONS)?);
+            }
+        }
+        _ => {}
+    }
+    Ok(given)
+}
+
+fn from_options(command: &WalletCommand, shared: &SharedStakeView) -> anyhow::Result<SharedConfirmations> {
+    let none = SharedConfirmations::default();
+    Ok(match command {
+        WalletCommand::Sign { confirm_assignment, new_wallet, asked_by, checked, .. } => SharedConfirmations {
+            assignment: *confirm_assignment,
+            wallet: new_wallet.clone(),
+            replaced: asked_by.as_ref().map(|member| position(shared, member)).transpose()?,
+            doubt: checked.confirm_checked,
+        },
+        WalletCommand::Pay { checked, .. }
+        | WalletCommand::Deposit { checked, .. }
+        | WalletCommand::Payout { checked, .. } => {
+            SharedConfirmations { doubt: checked.confirm_checked, ..none }
+        }
+        WalletCommand::Refund { confirm_assignment, .. } => {
+            SharedConfirmations { assignment: *confirm_assignment, ..none }
+        }
+        WalletCommand::ReplaceWallet { member, new_wallet, .. } => SharedConfirmations {
+            wallet: Some(new_wallet.clone()),
+            replaced: Some(position(shared, member)?),
+            ..none
+        },
+        _ => none,
+    })
+}

@@ -1,0 +1,112 @@
+//! Members, proposals, amounts and texts as the owner enters them.
+
+use std::io::{IsTerminal as _, Read as _};
+
+use anyhow::{Context as _, bail, ensure};
+use hearth_api::shared_stake::{SharedMember, SharedProposal, SharedStakeView};
+use hearth_home::resolve_path;
+use hearth_shared_stake::parse_eth;
+use hearth_types::Root;
+use hearth_types::typed::bare;
+
+use super::text::{name, short_hash};
+use crate::output;
+
+/// Enough for a proposal within a chat's history.
+const MAX_TEXT_BYTES: u64 = 64 * 1024;
+const SIGNATURE_DIGITS: usize = 130;
+
+/// Value of `--assign`.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(super) struct Assignment {
+    pub(super) member: String,
+    pub(super) wei: u128,
+}
+
+pub(super) fn assignment(text: &str) -> anyhow::Result<Assignment> {
+    let (member, amount) = text.rsplit_once('=').context("name a member and an amount, such as Maya=8")?;
+    let wei = parse_eth(amount).context("enter an amount in ETH, such as 8 or 1.5")?;
+    Ok(Assignment { member: member.to_owned(), wei })
+}
+
+/// Pasted hex digits in lower case, without `0x` and line breaks.
+fn digits(text: &str) -> String {
+    String::from_iter(bare(text).split_whitespace()).to_lowercase().trim_start_matches("0x").to_owned()
+}
+
+pub(super) fn hash(text: &str) -> anyhow::Result<Root> {
+    format!("0x{}", digits(text)).parse().ok().context("enter the whole hash: 0x and 64 digits")
+}
+
+pub(super) fn signature(text: &str) -> anyhow::Result<String> {
+    let digits = digits(text);
+    ensure!(
+        digits.len() == SIGNATURE_DIGITS && digits.bytes().all(|digit| digit.is_ascii_hexdigit()),
+        "enter all of the signature: 0x and {SIGNATURE_DIGITS} digits"
+    );
+    Ok(format!("0x{digits}"))
+}
+
+/// Position of a member. Members choose their own names, so a name never stands for an address.
+pub(super) fn position(shared: &SharedStakeView, typed: &str) -> anyhow::Result<u8> {
+    let wanted = bare(typed).to_lowercase();
+    let fits = |member: &&SharedMember| {
+        let known = if wanted.starts_with("0x") { Some(&member.wallet) } else { member.name.as_ref() };
+        known.is_some_and(|known| known.to_lowercase() == wanted)
+    };
+    let fitting = Vec::from_iter(shared.members.iter().filter(fits));
+    let all = String::from_iter(shared.members.iter().map(|it| format!("\n  {}  {}", it.wallet, name(it))));
+    match fitting.as_slice() {
+        [only] => Ok(only.position),
+        [] => bail!("{typed} is no member. Enter a name or a whole wallet:{all}"),
+        _ => bail!("several members have the name {typed}. Enter the whole wallet:{all}"),
+    }
+}
+
+/// The one proposal whose hash begins like this. Without a hash: the only one.
+pub(super) fn proposal<'a>(
+    shared: &'a SharedStakeView,
+    hash: Option<&str>,
+) -> anyhow::Result<&'a SharedProposal> {
+    ensure!(
+        !shared.proposals.is_empty(),
+        "this node has no open proposal. If a member has sent you one as text, use: hearth safe import"
+    );
+    let wanted = hash.map(digits);
+    let fits = |proposal: &&SharedProposal| {
+        wanted.as_ref().is_none_or(|it| !it.is_empty() && digits(&proposal.hash.to_string()).starts_with(it))
+    };
+    if let [only] = Vec::from_iter(shared.proposals.iter().filter(fits)).as_slice() {
+        return Ok(only);
+    }
+    let all = shared.proposals.iter().map(|it| format!("\n  {}  {}", short_hash(it), it.title));
+    bail!("enter the hash of one open proposal:{}", String::from_iter(all))
+}
+
+/// Text from a file, from the arguments themselves, or from the standard input. The node finds the entry in it.
+pub(super) fn text(source: &[String]) -> anyhow::Result<String> {
+    let typed = source.join(" ");
+    if matches!(typed.as_str(), "" | "-") {
+        return standard_input();
+    }
+    let file = resolve_path(&typed);
+    let has_mark = typed.to_lowercase().split_once("hearth-").is_some_and(|(_, rest)| rest.contains(':'));
+    if has_mark && !file.exists() {
+        return Ok(typed);
+    }
+    Ok(hearth_files::read_text(&file, MAX_TEXT_BYTES)
+        .with_context(|| format!("cannot read the file {typed}"))?
+        .to_string())
+}
+
+fn standard_input() -> anyhow::Result<String> {
+    if std::io::stdin().is_terminal() {
+        let end = if cfg!(windows) { "Ctrl-Z and Enter" } else { "Ctrl-D" };
+        output::stderr_line(format!("Paste the text. Then press Enter, and {end}."));
+    }
+    let mut bytes = Vec::new();
+    let mut input = std::io::stdin().take(MAX_TEXT_BYTES);
+    input.read_to_end(&mut bytes)?;
+    ensure!(input.limit() > 0, "the text is too long. Enter only the message of the other member");
+    Ok(hearth_files::decode(&bytes)?.into_owned())
+}
