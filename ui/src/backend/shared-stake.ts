@@ -6,6 +6,7 @@ export type AppPlan = {
   /** Whether the server has another plan than the confirmed one. */
   differs: boolean;
   safe: string;
+  validator: string;
   chain_id: number;
   network: string;
   threshold: number;
@@ -15,8 +16,8 @@ export type AppPlan = {
   wallets_to_confirm: string[];
 };
 
-/** The Safe's address comes from a friend, and the wallet's from the wallet. */
-export type PlanConfirmation = { cluster: string; chain_id: number; safe: string; wallet: string };
+/** Safe and validator come from a friend, and the wallet's address from the wallet. */
+export type PlanConfirmation = { cluster: string; chain_id: number; safe: string; validator: string; wallet: string };
 
 /** The app's part in a shared stake. */
 export interface SharedStakeShell {

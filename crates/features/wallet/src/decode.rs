@@ -11,6 +11,7 @@ pub(crate) mod tests;
 use alloy_sol_types::SolCall;
 use alloy_sol_types::abi::AbiDecoderConfig;
 use hearth_api::wallet::DataPart;
+use hearth_shared_stake::FOREIGN_CHAINS;
 use hearth_text::{capitalized, text};
 use hearth_types::{ExecutionAddress, ValidatorPubkey};
 
@@ -20,11 +21,6 @@ use crate::error::WalletError;
 
 pub(crate) const WEI_PER_GWEI: u128 = 1_000_000_000;
 const SELECTOR_BYTES: usize = 4;
-
-/// Chains with real money and without validators of Ethereum, which must not pass as private ones: OP, BNB, Unichain,
-/// Polygon, zkSync, Base, Arbitrum, Avalanche, Linea, Blast and Scroll. Source: ethereum-lists/chains.
-pub(crate) const FOREIGN_CHAINS: [u64; 11] =
-    [10, 56, 130, 137, 324, 8_453, 42_161, 43_114, 59_144, 81_457, 534_352];
 
 /// Effect of a call.
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -1,4 +1,4 @@
-//! What the owner has asked for, and the calls that answer it.
+//! Requests of the owner, and the calls that answer them.
 
 use std::collections::BTreeSet;
 

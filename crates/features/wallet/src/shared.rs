@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! copy      the plan, its chain, its validator and the member's position
+//! payments  the payments that the member has got on this computer
 //! store     the copies that the member has confirmed on this computer
 //! purpose   the meaning of a reply, if it fits the copy and the request
 //! payload   the transaction or message of a reply, if it has that purpose
@@ -10,6 +11,7 @@
 
 mod copy;
 mod payload;
+mod payments;
 mod purpose;
 mod sheet;
 mod store;
@@ -22,9 +24,11 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::shared_stake::{
-    ChangeSharedRequest, PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedChange, SharedStakeView,
+    ChangeSharedRequest, PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedChange, SharedQuestion,
+    SharedStakeView,
 };
 use hearth_api::wallet::{SafeMessage, Transaction};
+use hearth_shared_stake::{Action, Proposal, Refusal};
 use hearth_text::text;
 use hearth_types::{ClusterId, Root};
 use serde::Deserialize;
@@ -63,6 +67,7 @@ struct Confirmation {
     cluster: ClusterId,
     chain_id: u64,
     safe: String,
+    validator: String,
     wallet: String,
 }
 
@@ -141,12 +146,8 @@ impl SharedReview {
             PlanSource::Node => Ok(PlanCopy::trusting(&view)?.summary(true, Some(&view))),
             PlanSource::Confirmed(file) => {
                 let named = PlanCopy::of_plan(&view)?;
-                // A new id of the cluster changes neither the chain nor the validator nor a wallet.
-                let known = store::read(file).into_values().find(|it| it.roster.plan() == named.roster.plan());
-                Ok(lock(&self.offered)
-                    .entry(cluster)
-                    .or_insert(known.unwrap_or(named))
-                    .summary(false, Some(&view)))
+                let offered = lock(&self.offered).entry(cluster).or_insert(named).clone();
+                Ok(store::known_or(file, offered).summary(false, Some(&view)))
             }
         }
     }
@@ -154,11 +155,14 @@ impl SharedReview {
     fn confirm(
         &self,
         file: &Path,
-        Confirmation { cluster, chain_id, safe, wallet }: &Confirmation,
+        Confirmation { cluster, chain_id, safe, validator, wallet }: &Confirmation,
     ) -> Result<(), UiError> {
-        let shown = store::read(file).remove(cluster).or_else(|| lock(&self.offered).get(cluster).cloned());
-        let shown = shown.filter(|copy| copy.chain_id() == *chain_id).ok_or_else(unconfirmed)?;
-        store::write(file, *cluster, shown.confirmed(safe, wallet)?)
+        store::update(file, *cluster, |stored| {
+            let shown =
+                stored.or_else(|| lock(&self.offered).get(cluster).map(|it| store::known_or(file, it.clone())));
+            let shown = shown.filter(|copy| copy.chain_id() == *chain_id).ok_or_else(unconfirmed)?;
+            shown.confirmed(safe, validator, wallet)
+        })
     }
 
     async fn prepare(&self, node: &impl Ask, source: &PlanSource, request: Value) -> Result<Value, UiError> {
@@ -174,6 +178,12 @@ impl SharedReview {
         let purpose = Purpose::of(&copy, &order, &reply)?;
         sheet::rewrite(&mut reply, &copy, &order.action, &purpose)?;
         payload::rewrite(&mut reply, &copy, &order, &purpose)?;
+        if let (Purpose::Pay { .. }, Some(text)) = (&purpose, copy.payments.question()) {
+            reply.asks = Some(SharedQuestion::Doubt { text });
+        }
+        if let (PlanSource::Confirmed(file), Some(_)) = (source, order.seen) {
+            remember(file, cluster, &order, &purpose)?;
+        }
         self.keep(cluster, order, purpose, &reply)?;
         Ok(json!(reply))
     }
@@ -204,23 +214,62 @@ impl SharedReview {
     }
 }
 
-/// Forwards a change. A pasted wallet also enters the copy.
-async fn change(node: &impl Ask, file: &Path, request: &Value) -> Result<Value, UiError> {
-    let ChangeSharedRequest { cluster: Some(cluster), change: SharedChange::ConfirmWallet { address } } =
-        parse(request)?
-    else {
-        return node.ask("change_shared", request.clone()).await;
-    };
-    let mut copy = store::read(file).remove(&cluster).ok_or_else(unconfirmed)?;
-    let wallet = copy.read_pasted(&address)?;
-    // The node refuses a wallet that it has already, for example from its command line.
-    let mut view = view(node, cluster).await?;
-    if copy::position_in(&view, wallet).is_none() {
-        view = parse(&node.ask("change_shared", request.clone()).await?)?;
+/// Stores a payment or a deposit before the wallet gets it.
+fn remember(
+    file: &Path,
+    cluster: ClusterId,
+    order: &PrepareSharedRequest,
+    purpose: &Purpose,
+) -> Result<(), UiError> {
+    match *purpose {
+        Purpose::Pay { wei, .. } => edit(file, cluster, |copy| {
+            require(order.confirmations.doubt || copy.payments.question().is_none(), WalletError::NotOrdered)?;
+            copy.payments.begin(wei);
+            Ok(())
+        }),
+        Purpose::Sign(Proposal { action: Action::Deposit { .. }, .. }) => edit(file, cluster, |copy| {
+            copy.payments.has_deposit = true;
+            Ok(())
+        }),
+        _ => Ok(()),
     }
-    copy.adopt(wallet, &view)?;
-    store::write(file, cluster, copy)?;
-    Ok(json!(view))
+}
+
+/// Forwards a change. A pasted wallet and the result of a payment also enter the copy.
+async fn change(node: &impl Ask, file: &Path, request: &Value) -> Result<Value, UiError> {
+    let OfCluster { cluster } = parse(request)?;
+    let ChangeSharedRequest { change, .. } = parse(request)?;
+    match (change, store::read(file).remove(&cluster)) {
+        (SharedChange::Sent { result }, Some(_)) => edit(file, cluster, |copy| {
+            copy.payments.report(result);
+            Ok(())
+        })?,
+        (SharedChange::ConfirmWallet { address, replaced }, copy) => {
+            let wallet = copy.ok_or_else(unconfirmed)?.read_pasted(&address)?;
+            // The node refuses a wallet that it has already, for example from its command line.
+            let mut view = view(node, cluster).await?;
+            if copy::position_in(&view, wallet).is_none() {
+                view = parse(&node.ask("change_shared", request.clone()).await?)?;
+            }
+            let position = replaced.map(usize::from).filter(|at| copy::position_in(&view, wallet) == Some(*at));
+            edit(file, cluster, |copy| copy.adopt(position.ok_or(Refusal::NoNewOwner)?, wallet))?;
+            return Ok(json!(view));
+        }
+        _ => {}
+    }
+    node.ask("change_shared", request.clone()).await
+}
+
+fn edit(
+    file: &Path,
+    cluster: ClusterId,
+    change: impl FnOnce(&mut PlanCopy) -> Result<(), WalletError>,
+) -> Result<(), UiError> {
+    store::update(file, cluster, |stored| {
+        let mut copy = stored.ok_or_else(unconfirmed)?;
+        change(&mut copy)?;
+        Ok(copy)
+    })
 }
 
 async fn view(node: &impl Ask, cluster: ClusterId) -> Result<SharedStakeView, UiError> {

@@ -310,6 +310,7 @@ export class FakeSharedStake implements SharedStakeShell {
     return Promise.resolve({
       confirmed: this.#confirmed,
       differs: false,
+      validator: this.validator,
       safe: SAFE,
       chain_id: CHAIN,
       network: "hoodi",

@@ -17,21 +17,22 @@
   import Risk from "./Risk.svelte";
   import { ether } from "./words";
 
-  /** Confirms a server's plan on this computer, with two addresses that the server cannot supply. */
+  /** Confirms a server's plan on this computer, with values that the server cannot supply. */
   let { cluster, plan, onconfirmed }: { cluster: string; plan: AppPlan; onconfirmed: (plan: AppPlan) => void } =
     $props();
   const { backend } = useApp();
-  const pasted = $state({ safe: "", wallet: "" });
+  const pasted = $state({ safe: "", validator: "", wallet: "" });
   const safe = $derived(addressIn(pasted.safe));
+  const validator = $derived(/0x[0-9a-f]{96}\b/i.exec(pasted.validator)?.[0] ?? null);
   const wallet = $derived(addressIn(pasted.wallet));
   let busy = $state(false);
   let error = $state.raw<UiError | null>(null);
 
   async function confirm(): Promise<void> {
-    if (backend.app === null || safe === null || wallet === null) return;
+    if (backend.app === null || safe === null || validator === null || wallet === null) return;
     busy = true;
     try {
-      onconfirmed(await backend.app.shared.confirm({ cluster, chain_id: plan.chain_id, safe, wallet }));
+      onconfirmed(await backend.app.shared.confirm({ cluster, chain_id: plan.chain_id, safe, validator, wallet }));
     } catch (thrown) {
       error = asUiError(thrown);
     }
@@ -54,19 +55,32 @@
     <TextField
       mono
       required
+      label={t("shared.validatorKey")}
+      hint={t("shared.laptop.validatorHint")}
+      bind:value={pasted.validator}
+    />
+    <TextField
+      mono
+      required
       label={t("shared.ownWallet")}
       hint={t("shared.ownWalletHint")}
       bind:value={pasted.wallet}
     />
     <ErrorCard {error} />
     <div>
-      <Button submits kind="first" disabled={busy || safe === null || wallet === null} onclick={() => void confirm()}>
+      <Button
+        submits
+        kind="first"
+        disabled={busy || safe === null || validator === null || wallet === null}
+        onclick={() => void confirm()}
+      >
         {t("shared.laptop.confirm")}
       </Button>
     </div>
     <Disclosure title={t("shared.laptop.asked")}>
       <p>{t("shared.laptop.askedText")}</p>
       <p class="number">{plan.safe}<Copy text={plan.safe} what={t("shared.safeAddress")} /></p>
+      <p class="number">{plan.validator}<Copy text={plan.validator} what={t("shared.validatorKey")} /></p>
     </Disclosure>
   </Form>
 </div>

@@ -7,13 +7,15 @@
   import { useApp } from "../../model/app.svelte";
   import EmergencySheet from "../stake/EmergencySheet.svelte";
   import { isFunding } from "./offers";
+  import Reread from "./Reread.svelte";
   import { ether, namesAt } from "./words";
 
   /** The Safe and its owners, with all that they need without Hearth. */
-  let { shared }: { shared: SharedStakeView } = $props();
+  let { cluster, shared }: { cluster: string; shared: SharedStakeView } = $props();
   const app = useApp();
   const facts = $derived([
     { term: t("shared.safeAddress"), value: shared.safe, mono: true, copy: shared.safe },
+    { term: t("shared.validatorKey"), value: shared.validator, mono: true, copy: shared.validator },
     { term: t("validator.balance"), value: ether(shared.balance_wei) },
     ...shared.members.map(({ position, wallet }) => ({ term: namesAt(shared, [position]), value: wallet, mono: true })),
   ]);
@@ -32,4 +34,5 @@
       {t("shared.copyPlan")}
     </Button>
   </div>
+  {#if shared.obstacle?.kind === "unreadable" || shared.unknown_origin_wei !== null}<Reread {cluster} />{/if}
 </div>

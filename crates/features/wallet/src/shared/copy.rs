@@ -5,25 +5,28 @@ use hearth_api::payment::AddressProof;
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
 use hearth_api::wallet::Transaction;
-use hearth_shared_stake::{PlanError, Refusal, Roster, to_wei};
+use hearth_shared_stake::{Refusal, Roster, to_wei};
 use hearth_text::text;
-use hearth_types::typed::{PayeeAddress, checksum_address};
+use hearth_types::typed::{PayeeAddress, bare, checksum_address};
 use hearth_types::{ExecutionAddress, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::payments::Payments;
 use crate::call::{Call, network_name};
-use crate::decode::{Effect, FOREIGN_CHAINS, decode, require};
+use crate::decode::{Effect, decode};
 use crate::error::WalletError;
 use crate::order::pasted;
 
-/// The Safe's address proves the plan. Chain and validator are those that the node has named at first.
+/// The Safe's address proves the plan. It covers neither the chain nor the validator.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub(super) struct PlanCopy {
     pub(super) roster: Roster,
     pub(super) validator: ValidatorPubkey,
     /// Position of this member.
     pub(super) own: Option<usize>,
+    #[serde(default)]
+    pub(super) payments: Payments,
     /// Names by position, only from a node of this computer.
     #[serde(skip)]
     names: Vec<Option<String>>,
@@ -32,26 +35,28 @@ pub(super) struct PlanCopy {
 impl PlanCopy {
     /// Takes no wallet and no position from the node.
     pub(super) fn of_plan(view: &SharedStakeView) -> Result<Self, WalletError> {
-        require(!FOREIGN_CHAINS.contains(&view.chain_id), Refusal::Plan(PlanError::Network).into())?;
         let roster =
             view.plan.parse().and_then(|plan| Roster::new(plan, view.chain_id)).map_err(Refusal::Plan)?;
         let validator = view.validator.parse().map_err(|_| WalletError::Field("validator"))?;
-        Ok(Self { roster, validator, own: None, names: Vec::new() })
+        Ok(Self { roster, validator, own: None, payments: Payments::default(), names: Vec::new() })
     }
 
     pub(super) fn trusting(view: &SharedStakeView) -> Result<Self, WalletError> {
         let mut copy = Self::of_plan(view)?;
-        for member in &view.members {
-            copy.adopt(pasted(&member.wallet, view.chain_id).ok_or(WalletError::Field("wallet"))?, view)?;
+        for (position, member) in view.members.iter().enumerate() {
+            copy.adopt(position, pasted(&member.wallet, view.chain_id).ok_or(WalletError::Field("wallet"))?)?;
             copy.names.push(member.name.clone());
         }
         Ok(Self { own: view.members.iter().position(|member| member.own), ..copy })
     }
 
     /// The wallet must be one of the copy. A server that has put its own into the plan could call that one replaced.
-    pub(super) fn confirmed(self, safe: &str, wallet: &str) -> Result<Self, UiError> {
+    pub(super) fn confirmed(self, safe: &str, validator: &str, wallet: &str) -> Result<Self, UiError> {
         if self.read_pasted(safe)? != self.safe() {
             return Err(UiError::value_refused(text!("shared.app.otherSafe")));
+        }
+        if !bare(validator).eq_ignore_ascii_case(&self.validator.to_string()) {
+            return Err(UiError::value_refused(text!("shared.app.otherValidator")));
         }
         match self.roster.position_ever(self.read_pasted(wallet)?) {
             None => Err(UiError::value_refused(text!("shared.app.otherWallet"))),
@@ -59,13 +64,7 @@ impl PlanCopy {
         }
     }
 
-    /// Gives a wallet the position that it has in the view.
-    pub(super) fn adopt(
-        &mut self,
-        wallet: ExecutionAddress,
-        view: &SharedStakeView,
-    ) -> Result<(), WalletError> {
-        let position = position_in(view, wallet).ok_or(Refusal::NoNewOwner)?;
+    pub(super) fn adopt(&mut self, position: usize, wallet: ExecutionAddress) -> Result<(), WalletError> {
         if self.roster.wallet(position) != Some(wallet) {
             self.roster.replace(position, wallet)?;
         }
@@ -89,12 +88,13 @@ impl PlanCopy {
         Ok(self.own.and_then(|own| self.roster.wallet(own)).ok_or(Refusal::OwnWalletUnknown)?)
     }
 
-    /// A member, for people. A server names the position of a new wallet, so the first wallet stays visible.
+    /// A member, for people. The first wallet shows whose part a new one has.
     pub(super) fn name(&self, position: usize) -> String {
+        let wallet = self.roster.wallet(position).map(abbreviated).unwrap_or_default();
         let name = match self.names.get(position) {
             Some(Some(name)) => name.clone(),
-            _ if self.own == Some(position) => text!("shared.app.you", number = position + 1),
-            _ => text!("shared.app.member", number = position + 1),
+            _ if self.own == Some(position) => text!("shared.app.you", wallet),
+            _ => wallet,
         };
         match self.roster.plan().members().get(position) {
             Some(first) if self.roster.wallet(position) != Some(first.wallet) => {
@@ -132,6 +132,7 @@ impl PlanCopy {
             "confirmed": is_confirmed,
             "differs": view.is_some_and(|view| !self.is_shown_by(view)),
             "safe": checksum_address(&self.safe()),
+            "validator": self.validator,
             "chain_id": self.chain_id(),
             "network": network_name(self.chain_id()),
             "threshold": plan.threshold(),
@@ -144,7 +145,13 @@ impl PlanCopy {
     fn is_shown_by(&self, view: &SharedStakeView) -> bool {
         let plan = self.roster.plan();
         let own = view.members.iter().position(|member| member.own);
-        view.plan.parse().as_ref() == Ok(plan)
+        // The member picks a position from the view.
+        let is_in_order = view.members.iter().enumerate().all(|(at, member)| {
+            let known = pasted(&member.wallet, view.chain_id).and_then(|it| self.roster.position_ever(it));
+            usize::from(member.position) == at && known.is_none_or(|known| known == at)
+        });
+        is_in_order
+            && view.plan.parse().as_ref() == Ok(plan)
             && (view.chain_id, view.threshold) == (self.chain_id(), plan.threshold())
             && pasted(&view.safe, view.chain_id) == Some(self.safe())
             && view.validator.parse().ok() == Some(self.validator)

@@ -49,9 +49,10 @@ impl Purpose {
             SharedAction::Sign { hash } => {
                 let (proposal, _) = proposal(copy, reply)?;
                 require(reply.hash == *hash, WalletError::NotOrdered)?;
-                if let (&Action::ReplaceWallet { new, .. }, Some(_)) = (&proposal.action, order.seen) {
+                if let (&Action::ReplaceWallet { old, new, .. }, Some(_)) = (&proposal.action, order.seen) {
                     let told = order.confirmations.wallet.as_ref().and_then(|it| pasted(it, copy.chain_id()));
-                    require(told == Some(new), Refusal::NewWalletUnconfirmed.into())?;
+                    let caller = order.confirmations.replaced.and_then(|at| copy.roster.wallet(at.into()));
+                    require((caller, told) == (Some(old), Some(new)), Refusal::NewWalletUnconfirmed.into())?;
                 }
                 Self::Sign(proposal)
             }

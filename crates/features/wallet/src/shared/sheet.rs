@@ -114,7 +114,7 @@ fn of_action(
             let amount = rounded_ether(wei);
             let own =
                 format_eth(recipients.iter().find(|it| Some(it.position) == copy.own).map_or(0, |it| it.wei));
-            // Only the chain tells a payout from a refund with the same amounts.
+            // Only the chain distinguishes a payout from a refund with the same amounts.
             let (title, effect) = match order {
                 SharedAction::Propose { proposal: SharedIntent::Payout { .. } } => {
                     (text!("shared.title.payout", amount), text!("shared.app.effect.byParts", own))
@@ -124,12 +124,9 @@ fn of_action(
                 }
                 _ => (text!("shared.title.refund", amount), text!("shared.app.effect.refund", own)),
             };
-            sheet(
-                title,
-                effect,
-                SheetParty { name: text!("shared.party.members"), address: None },
-                Some(format_eth(wei)),
-            )
+            let members = SheetParty { name: text!("shared.party.members"), address: None };
+            let warnings = if follows_parts(copy, action) { Vec::new() } else { above_parts(copy, recipients) };
+            TransactionSheet { warnings, ..sheet(title, effect, members, Some(format_eth(wei))) }
         }
         Action::ForceExit { fee_wei } => {
             let effect = text!("shared.effect.exit", fee = format_eth(fee_wei));
@@ -143,7 +140,12 @@ fn of_action(
             let name = copy.roster.position(old).map(|position| copy.name(position)).unwrap_or_default();
             let from = party(text!("shared.party.old"), old);
             let to = SheetParty { name: text!("shared.party.new"), address: Some(abbreviated(new)) };
-            TransactionSheet::new(text!("shared.title.replace"), text!("shared.effect.replace", name), from, to)
+            let is_own = copy.own_wallet().is_ok_and(|own| own == old);
+            TransactionSheet {
+                from,
+                warnings: Vec::from_iter(is_own.then(|| Warning::OwnWalletReplaced.to_string())),
+                ..sheet(text!("shared.title.replace"), text!("shared.effect.replace", name), to, None)
+            }
         }
         Action::Release { reserve, transfer } => {
             let amount = format_eth(transfer.wei);
@@ -165,6 +167,16 @@ fn of_action(
             safe(copy),
         ),
     }
+}
+
+/// Warnings for a refund that only an excess payment can justify.
+fn above_parts(copy: &PlanCopy, recipients: &[Recipient]) -> Vec<String> {
+    let warning = |&Recipient { position, wei, .. }: &Recipient| {
+        let part = to_wei(copy.roster.plan().members().get(position)?.part);
+        (wei > part)
+            .then(|| text!("shared.app.abovePart", name = copy.name(position), amount = format_eth(wei)))
+    };
+    recipients.iter().filter_map(warning).collect()
 }
 
 fn party(name: String, address: ExecutionAddress) -> SheetParty {

@@ -17,11 +17,21 @@ pub(super) fn read(file: &Path) -> BTreeMap<ClusterId, PlanCopy> {
     fs::read(file).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default()
 }
 
-/// Also replaces the copies of this plan under earlier ids of its cluster, which would keep a replaced wallet.
-pub(super) fn write(file: &Path, cluster: ClusterId, copy: PlanCopy) -> Result<(), UiError> {
+/// The stored copy of the same plan, or else this one. So a new id of the cluster resets nothing.
+pub(super) fn known_or(file: &Path, copy: PlanCopy) -> PlanCopy {
+    read(file).into_values().find(|it| it.roster.plan() == copy.roster.plan()).unwrap_or(copy)
+}
+
+/// Replaces the copy of a cluster, and those of its plan under earlier ids, which would keep a replaced wallet.
+pub(super) fn update(
+    file: &Path,
+    cluster: ClusterId,
+    change: impl FnOnce(Option<PlanCopy>) -> Result<PlanCopy, UiError>,
+) -> Result<(), UiError> {
     static ONE_WRITER: Mutex<()> = Mutex::new(());
     let _turn = ONE_WRITER.lock();
     let mut copies = read(file);
+    let copy = change(copies.remove(&cluster))?;
     for earlier in copies.values_mut().filter(|it| it.roster.plan() == copy.roster.plan()) {
         earlier.clone_from(&copy);
     }

@@ -1,6 +1,6 @@
 //! The app with a server that may lie about everything.
 
-use hearth_api::shared_stake::{SharedIntent, SharedMember, SharedTransfer};
+use hearth_api::shared_stake::{SharedConfirmations, SharedIntent, SharedMember, SharedTransfer};
 use hearth_api::sheet::TransactionSheet;
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
 use hearth_api::wallet::{DEPOSIT_CONTRACT, DataPart};
@@ -47,6 +47,7 @@ fn safe() -> SafeId {
 
 fn view_of(plan: &Plan) -> SharedStakeView {
     let member = |&Member { wallet, part }| SharedMember {
+        position: plan.position(wallet).unwrap().try_into().unwrap(),
         wallet: wallet.to_string(),
         part,
         own: wallet == address(OWN),
@@ -147,6 +148,7 @@ struct App {
     source: PlanSource,
     view: SharedStakeView,
     reply: Value,
+    answers: SharedConfirmations,
     folder: tempfile::TempDir,
 }
 
@@ -160,7 +162,9 @@ impl App {
     fn new(view: SharedStakeView) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let source = PlanSource::Confirmed(folder.path().join("plans.json"));
-        Self { review: SharedReview::default(), source, view, reply: Value::Null, folder }
+        let answers =
+            SharedConfirmations { assignment: false, wallet: Some(NEW.into()), replaced: Some(3), doubt: true };
+        Self { review: SharedReview::default(), answers, source, view, reply: Value::Null, folder }
     }
 
     /// After the confirmation and a restart.
@@ -180,11 +184,12 @@ impl App {
 
     async fn confirm(&self, safe: &str, wallet: &str) -> Result<Value, UiError> {
         let chain_id = self.plan().await?["chain_id"].take();
-        let request = json!({ "cluster": CLUSTER, "chain_id": chain_id, "safe": safe, "wallet": wallet });
+        let key = validator().pubkey;
+        let request = json!({ "cluster": CLUSTER, "chain_id": chain_id, "safe": safe, "validator": key, "wallet": wallet });
         self.call("app_confirm_plan", request).await
     }
 
-    /// Both calls. The member has been told the wallet [`NEW`].
+    /// Both calls.
     async fn prepare_in_turn(
         &mut self,
         action: &SharedAction,
@@ -194,7 +199,7 @@ impl App {
         let mut order = PrepareSharedRequest::new(Some(CLUSTER), action.clone());
         self.reply = json!(PrepareSharedReply { transaction: None, message: None, ..first.clone() });
         let read: PrepareSharedReply = parse(&self.call("prepare_shared", json!(order)).await?)?;
-        (order.seen, order.confirmations.wallet) = (Some(read.hash), Some(NEW.into()));
+        (order.seen, order.confirmations) = (Some(read.hash), self.answers.clone());
         self.reply = json!(second);
         let got: PrepareSharedReply = parse(&self.call("prepare_shared", json!(order)).await?)?;
         assert_eq!(PrepareSharedReply { transaction: None, message: None, ..got.clone() }, read);
@@ -284,7 +289,7 @@ async fn sheet_has_the_transfers_of_the_message_and_warns_of_a_reserve() {
     let intent = SharedIntent::Refund { only_excess: false, assignment: Vec::new(), reserved: Vec::new() };
     let got = App::confirmed().await.prepare(&propose(intent), &proposing(&refund)).await.unwrap();
     let own = &got.transfers[1];
-    assert_eq!([&own.name, &own.to, &own.amount_wei], ["Member 2 (you)", OWN, "7000000000000000000"]);
+    assert_eq!([&own.name, &own.to, &own.amount_wei], ["0x2B5A…D6cF (you)", OWN, "7000000000000000000"]);
     assert!(got.sheet.effect.starts_with("You get 7 ETH."));
     assert!(got.transfers[0].reserved && got.sheet.warnings[0].contains("reserve"));
     assert_eq!(got.domain_hash, Some(refund.transaction(safe(), &validator()).domain_hash()));
@@ -367,6 +372,9 @@ async fn plan_counts_only_with_the_safe_of_a_friend_and_the_own_wallet() {
     app.view = view_of(&plan(WALLETS));
     assert!(app.confirm(SAFE, OWN).await.is_err(), "the member has read another plan");
     assert_eq!(app.prepare(&SharedAction::Pay, &paying(OWN, SAFE, ETH)).await, Err(unconfirmed()));
+    let of_other_key =
+        App::new(SharedStakeView { validator: format!("0x{}", "cd".repeat(48)), ..app.view.clone() });
+    assert!(of_other_key.confirm(SAFE, OWN).await.unwrap_err().remedy.contains("another validator"));
     for chain_id in [1, 100, 8_453] {
         assert!(App::new(SharedStakeView { chain_id, ..app.view.clone() }).confirm(SAFE, OWN).await.is_err());
     }
@@ -382,7 +390,10 @@ async fn confirmed_plan_outlasts_each_view_and_a_damaged_one_is_confirmed_again(
         [true, false, true]
     );
     expected["differs"] = json!(true);
+    let mut swapped = honest.clone();
+    (swapped.members[2].position, swapped.members[3].position) = (3, 2);
     for view in [
+        swapped,
         SharedStakeView::default(),
         SharedStakeView { safe: THIEF.into(), ..honest.clone() },
         SharedStakeView { chain_id: 1, ..honest.clone() },
@@ -402,27 +413,77 @@ async fn confirmed_plan_outlasts_each_view_and_a_damaged_one_is_confirmed_again(
 async fn new_wallet_of_a_server_needs_a_paste_and_that_of_a_local_node_does_not() {
     let [to_old, to_new] =
         [WALLETS[3], NEW].map(|last| proposing(&distribution([WALLETS[0], OWN, WALLETS[2], last], [1; 4])));
-    let paste =
-        |address| json!({ "cluster": CLUSTER, "change": { "kind": "confirm_wallet", "address": address } });
+    let paste = |address, replaced| {
+        let change = json!({ "kind": "confirm_wallet", "address": address, "replaced": replaced });
+        json!({ "cluster": CLUSTER, "change": change })
+    };
     let mut app = App::confirmed().await;
     let swap = proposing(&replacement());
     app.prepare(&SharedAction::Sign { hash: swap.hash }, &swap).await.unwrap();
     app.view.members[3].wallet = NEW.into();
     app.reply = json!(app.view);
-    assert!(app.call("change_shared", paste(THIEF)).await.is_err());
+    for request in [paste(THIEF, Some(3)), paste(NEW, Some(2)), paste(NEW, None)] {
+        assert!(app.call("change_shared", request).await.is_err());
+    }
     assert_eq!(app.plan().await.unwrap()["wallets_to_confirm"], json!(["0x5aAe…eAed"]));
     assert!(app.prepare(&PAYOUT, &to_new).await.is_err());
 
-    app.call("change_shared", paste(NEW)).await.unwrap();
+    app.call("change_shared", paste(NEW, Some(3))).await.unwrap();
     assert_eq!(
         app.prepare(&PAYOUT, &to_new).await.unwrap().transfers[3].name,
-        "Member 4, formerly 0x7E5F…5Bdf"
+        "0x5aAe…eAed, formerly 0x7E5F…5Bdf"
     );
     assert!(app.prepare(&PAYOUT, &to_old).await.is_err());
 
     let mut local = App { source: PlanSource::Node, ..App::new(app.view) };
     assert_eq!(local.plan().await.unwrap()["confirmed"], true);
     assert!(local.prepare(&PAYOUT, &to_new).await.is_ok());
+}
+
+#[tokio::test]
+async fn replacement_needs_the_member_who_has_called_and_warns_the_one_who_loses_their_part() {
+    let swap = Action::ReplaceWallet { previous: address(WALLETS[0]), old: address(OWN), new: address(NEW) };
+    let swap = proposing(&next(swap));
+    let mut app = App::confirmed().await;
+    assert!(app.prepare(&SharedAction::Sign { hash: swap.hash }, &swap).await.is_err());
+    app.answers.replaced = Some(1);
+    let sheet = app.prepare(&SharedAction::Sign { hash: swap.hash }, &swap).await.unwrap().sheet;
+    assert!(sheet.permanent);
+    assert_eq!(sheet.warnings, [hearth_shared_stake::Warning::OwnWalletReplaced.to_string()]);
+}
+
+#[tokio::test]
+async fn refund_above_a_part_has_a_warning_and_a_payout_has_none() {
+    let mut app = App::confirmed().await;
+    for (ether, expected) in [([8, 8, 8, 1], 0), ([9; 4], 0), ([1, 1, 1, 29], 1)] {
+        let reply = proposing(&distribution(WALLETS, ether));
+        let sheet = app.prepare(&SharedAction::Sign { hash: reply.hash }, &reply).await.unwrap().sheet;
+        assert_eq!(sheet.warnings.len(), expected, "{ether:?}");
+        assert!(sheet.warnings.iter().all(|it| it.starts_with("0x7E5F…5Bdf gets 29 ETH")));
+    }
+}
+
+#[tokio::test]
+async fn payment_after_a_payment_or_a_deposit_needs_its_own_confirmation() {
+    let payment = paying(OWN, SAFE, 8 * ETH);
+    for (reports, asks) in [(&["not_sent"][..], false), (&[], true), (&["sent", "not_sent"], true)] {
+        let mut app = App::confirmed().await;
+        app.answers.doubt = false;
+        assert_eq!(app.prepare(&SharedAction::Pay, &payment).await.unwrap().asks, None);
+        for kind in reports {
+            let change = json!({ "kind": "sent", "result": { "kind": kind } });
+            app.call("change_shared", json!({ "cluster": CLUSTER, "change": change })).await.unwrap();
+        }
+        assert_eq!(app.prepare(&SharedAction::Pay, &payment).await.is_err(), asks, "{reports:?}");
+        app.answers.doubt = true;
+        let question = app.prepare(&SharedAction::Pay, &payment).await.unwrap().asks;
+        assert!(matches!(question, Some(SharedQuestion::Doubt { text }) if text.contains("8 ETH")));
+    }
+
+    let mut app = App::confirmed().await;
+    let deposit = proposing(&next(Action::Deposit { amount: FIRST_DEPOSIT }));
+    app.prepare(&propose(SharedIntent::Deposit), &deposit).await.unwrap();
+    assert!(app.prepare(&SharedAction::Pay, &payment).await.unwrap().asks.is_some());
 }
 
 #[tokio::test]

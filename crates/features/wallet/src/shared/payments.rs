@@ -1,0 +1,45 @@
+//! Payments that the app has given to the member, because a server can deny that they have arrived.
+
+use hearth_api::wallet::WalletResult;
+use hearth_shared_stake::format_eth;
+use hearth_text::text;
+use serde::{Deserialize, Serialize};
+
+use crate::decode::WEI_PER_GWEI;
+
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default)]
+pub(super) struct Payments {
+    total_gwei: u64,
+    /// Part of the total that the member can still report as not sent.
+    open_gwei: u64,
+    /// Whether the member has approved a deposit. The stake was collected by then.
+    pub(super) has_deposit: bool,
+}
+
+impl Payments {
+    pub(super) fn begin(&mut self, wei: u128) {
+        self.open_gwei = u64::try_from(wei.div_ceil(WEI_PER_GWEI)).unwrap_or(u64::MAX);
+        self.total_gwei = self.total_gwei.saturating_add(self.open_gwei);
+    }
+
+    pub(super) const fn report(&mut self, result: WalletResult) {
+        match result {
+            WalletResult::Unknown => return,
+            WalletResult::NotSent => self.total_gwei = self.total_gwei.saturating_sub(self.open_gwei),
+            WalletResult::Sent { .. } => {}
+        }
+        self.open_gwei = 0;
+    }
+
+    /// Question before a further payment. A refund can make one due, which only the chain shows.
+    pub(super) fn question(&self) -> Option<String> {
+        if self.total_gwei > 0 {
+            return Some(text!(
+                "shared.app.paidBefore",
+                amount = format_eth(u128::from(self.total_gwei) * WEI_PER_GWEI)
+            ));
+        }
+        self.has_deposit.then(|| text!("shared.app.depositedBefore"))
+    }
+}
