@@ -102,11 +102,15 @@ describe("a member of a shared stake", () => {
       await page.getByLabel("Your wallet").fill(OWN);
       const safe = page.getByRole("textbox", { name: "Address of the Safe" });
       await safe.fill(ADDRESS);
+      expect(await page.getByRole("button", { name: "Confirm the plan" }).isDisabled()).toBe(true);
+      await page.getByRole("textbox", { name: "Key of the validator" }).fill(`0x${"ab".repeat(48)}`);
       await press(page, "Confirm the plan");
       await page.getByText("Your friend has another Safe.").waitFor();
       await safe.fill(SAFE);
       await press(page, "Confirm the plan");
       await page.getByLabel("The member's new wallet").fill(ADDRESS);
+      expect(await page.getByRole("button", { name: "Confirm the wallet" }).isDisabled()).toBe(true);
+      await page.getByLabel("Member who gave you this address").selectOption({ index: 4 });
       await press(page, "Confirm the wallet");
       await window.unfold("Paste a proposal");
       await page.getByLabel("Proposal as text").fill("hearth-proposal:1:AAEC");

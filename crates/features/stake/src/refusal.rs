@@ -158,6 +158,12 @@ pub(crate) enum Refusal {
     SafeUnread {
         reason: String,
     },
+    EventsUnread {
+        reason: String,
+    },
+    InvalidWallet {
+        error: AddressError,
+    },
     Reorganized,
     TrialPassed,
     UnknownMessage,

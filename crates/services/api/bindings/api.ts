@@ -1000,7 +1000,7 @@ export type ClusterPlan = {
   address_warning: string | null,
   /** Existing validators whose keys the organizer has and splits. Empty: the keys are new. */
   split: string[],
-  /** Who funds the validator, if the operators share its stake. */
+  /** Members and Safe, if the operators share the stake. */
   shared?: PlannedStake, };
 
 export type ClusterReply = {
@@ -3440,7 +3440,9 @@ export type SharedChange = { "kind": "signed",
   /** [`PrepareSharedReply::hash`]. */
   hash: string,
   /** 65 bytes in hex. */
-  signature: string, } | { "kind": "import", text: string, } | { "kind": "sent", result: WalletResult, } | { "kind": "confirm_wallet", address: string, } | { "kind": "set_plan", text: string,
+  signature: string, } | { "kind": "import", text: string, } | { "kind": "sent", result: WalletResult, } | { "kind": "confirm_wallet", address: string,
+  /** Position of that owner. An app requires it for the node of a server. */
+  replaced: number | null, } | { "kind": "reread" } | { "kind": "set_plan", text: string,
   /** This member's wallet. */
   wallet: string | null, };
 
@@ -3448,7 +3450,11 @@ export type SharedConfirmations = {
   /** Whether the money of unknown origin is assigned to its owners. */
   assignment: boolean,
   /** The new wallet, as its owner has told it. */
-  wallet: string | null, };
+  wallet: string | null,
+  /** Position of the member who has asked for it. The new wallet gets that part. */
+  replaced: number | null,
+  /** Whether the member has checked a payment or a stake that the node cannot explain. */
+  doubt: boolean, };
 
 export type SharedIntent = { "kind": "deposit" } | { "kind": "refund",
   /** Returns only what members have paid above their parts. */
@@ -3524,7 +3530,7 @@ export type SharedProposal = {
   /** The proposal with its signatures, for [`SharedChange::Import`] on another node. */
   text: string, };
 
-export type SharedQuestion = { "kind": "assignment", text: string, } | { "kind": "wallet", text: string, };
+export type SharedQuestion = { "kind": "assignment", text: string, } | { "kind": "doubt", text: string, } | { "kind": "wallet", text: string, };
 
 export type SharedRisk = { on: Dependency,
   /** The part's name. */

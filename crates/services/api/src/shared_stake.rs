@@ -343,7 +343,9 @@ pub struct SharedAssignment {
 pub enum SharedQuestion {
     /// Needs [`SharedConfirmations::assignment`].
     Assignment { text: String },
-    /// Needs [`SharedConfirmations::wallet`].
+    /// Needs [`SharedConfirmations::doubt`].
+    Doubt { text: String },
+    /// Needs [`SharedConfirmations::wallet`] and [`SharedConfirmations::replaced`].
     Wallet { text: String },
 }
 
@@ -356,6 +358,10 @@ pub struct SharedConfirmations {
     pub assignment: bool,
     /// The new wallet, as its owner has told it.
     pub wallet: Option<String>,
+    /// Position of the member who has asked for it. The new wallet gets that part.
+    pub replaced: Option<u8>,
+    /// Whether the member has checked a payment or a stake that the node cannot explain.
+    pub doubt: bool,
 }
 
 /// Explanation of an action. The second reply has either `transaction` or `message`.
@@ -424,7 +430,14 @@ pub enum SharedChange {
     /// Whether the payment was sent. Other transactions need no report.
     Sent { result: WalletResult },
     /// A wallet that has replaced one, as its owner has told it.
-    ConfirmWallet { address: String },
+    ConfirmWallet {
+        address: String,
+        /// Position of that owner. An app requires it for the node of a server.
+        #[serde(default)]
+        replaced: Option<u8>,
+    },
+    /// Discards what execution clients have reported, and reads it again. Pruned payments lose their origin.
+    Reread,
     /// The plan as text, if this node has lost it. The Safe's address authenticates it.
     SetPlan {
         text: String,

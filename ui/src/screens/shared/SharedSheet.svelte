@@ -9,6 +9,7 @@
   import { allowsChain, explanationOf, type Confirmed } from "../stake/sheet";
   import Sheet from "../stake/Sheet.svelte";
   import SheetButtons from "../stake/SheetButtons.svelte";
+  import Caller from "./Caller.svelte";
   import Hashes from "./Hashes.svelte";
   import { ether } from "./words";
 
@@ -44,16 +45,22 @@
     return action.kind === "sign" ? shared.proposals.find(({ hash }) => hash === action.hash) : undefined;
   });
 
-  let assignment = $state(false);
+  let checked = $state(false);
   let pasted = $state("");
-  /** The proposer has pasted the new wallet in the form. */
-  const proposed = $derived(proposal !== undefined && "wallet" in proposal ? proposal.wallet : null);
-  const wallet = $derived(proposed ?? addressIn(pasted));
-  const isAnswered = $derived(asks === null || (asks.kind === "assignment" ? assignment : wallet !== null));
+  let caller = $state<number | null>(null);
+  /** The proposer has named the member and the new wallet in the form. */
+  const proposed = $derived(proposal !== undefined && "wallet" in proposal ? proposal : null);
+  const wallet = $derived(proposed?.wallet ?? addressIn(pasted));
+  const replaced = $derived(proposed?.position ?? caller);
+  const isAnswered = $derived(
+    asks === null || (asks.kind === "wallet" ? wallet !== null && replaced !== null : checked),
+  );
 
   function confirm(): void {
     const read: Confirmed = { network, test, sheet, byServer: server.isUsed };
-    onconfirm({ assignment, wallet }, (chain) => allowsChain(read, chain));
+    const answered = checked ? asks?.kind : undefined;
+    const answers = { assignment: answered === "assignment", doubt: answered === "doubt", wallet, replaced };
+    onconfirm(answers, (chain) => allowsChain(read, chain));
   }
 </script>
 
@@ -67,10 +74,11 @@
   risks={pays && !sheet.warnings.includes(shared.risk) ? [shared.risk] : []}
 />
 <Hashes {reply} />
-{#if asks?.kind === "assignment"}
-  <Confirmation text={asks.text} bind:checked={assignment} />
+{#if asks !== null && asks.kind !== "wallet"}
+  <Confirmation text={asks.text} bind:checked />
 {:else if asks?.kind === "wallet" && proposed === null}
   <TextField mono label={t("shared.form.newWallet")} hint={asks.text} bind:value={pasted} />
+  <Caller {shared} bind:position={caller} />
 {/if}
 <SheetButtons
   ways="browser"

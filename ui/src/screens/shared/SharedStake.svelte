@@ -99,7 +99,9 @@
     <Card><Paste leads cluster={id} kind="set_plan" /></Card>
   {:else if shared.members.length > 0}
     {#if isReplaced || lacksWallet}
-      <Card><Paste leads={isReplaced} cluster={id} kind="confirm_wallet" ondone={() => onconfirmed?.()} /></Card>
+      <Card>
+        <Paste leads={isReplaced} cluster={id} kind="confirm_wallet" among={shared} ondone={() => onconfirmed?.()} />
+      </Card>
     {/if}
     {#if sent !== null && isAwaited(sent, shared)}
       <Card>
@@ -131,7 +133,7 @@
         title={t("shared.fold.safe")}
         value={t("shared.fold.signers", { threshold: shared.threshold, n: shared.members.length })}
       >
-        <SafeFacts {shared} />
+        <SafeFacts cluster={id} {shared} />
       </Card>
     </Folds>
   {/if}

@@ -37,7 +37,12 @@ export class SharedOrder {
   explain(action: SharedAction): Promise<void> {
     this.restart();
     return this.#run(async () => {
-      const reply = await this.#prepare(action, null, { assignment: false, wallet: null });
+      const reply = await this.#prepare(action, null, {
+        assignment: false,
+        doubt: false,
+        wallet: null,
+        replaced: null,
+      });
       this.step = { kind: "explained", action, reply };
     });
   }

@@ -119,6 +119,8 @@ impl fmt::Display for Refusal {
             Self::ExecutionClientBehind => text!("shared.node.executionClientBehind"),
             Self::SafeNotRead => text!("shared.node.safeNotRead"),
             Self::SafeUnread { reason } => text!("shared.node.safeUnread", reason),
+            Self::EventsUnread { reason } => text!("shared.node.eventsUnread", reason),
+            Self::InvalidWallet { error } => text!("shared.planError.wallet", reason = error),
             Self::Reorganized => text!("shared.node.reorganized"),
             Self::TrialPassed => text!("shared.node.trialPassed"),
             Self::UnknownMessage => text!("shared.node.unknownMessage"),

@@ -110,7 +110,7 @@ impl<H: Host> StakeService<H> {
                 found.extend(self.shared.get(id).filter(is_meant));
             }
         }
-        require(found.len() < 2, Refusal::SeveralShared)?;
-        Ok(found.pop().ok_or(Refusal::NotShared)?)
+        require(found.len() < 2, Refusal::SeveralShared).map_err(change::refused)?;
+        found.pop().ok_or_else(|| change::refused(Refusal::NotShared))
     }
 }

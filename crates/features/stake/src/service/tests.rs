@@ -1,4 +1,5 @@
 mod announcements;
+mod faulty_client;
 mod members;
 mod shared;
 

@@ -1,51 +1,76 @@
 //! Searches for the events of a Safe, from the newest block backward.
 //!
-//! In that direction the search ends at the Safe's creation, whose block no node knows after a restore.
+//! In that direction the search ends at the Safe's creation, whose block no node knows after a restore. Anyone can
+//! flood a Safe with empty payments, so each member's wallet has its own search, and a flood hides only its payments.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use hearth_beacon::{BeaconError, ExecutionClient, LogFilter, Problem};
 use hearth_shared_stake::event_topics;
-use hearth_types::{ContractLog, ExecutionAddress};
+use hearth_types::{ContractLog, ExecutionAddress, LogTopic};
 
 use crate::abi;
 use crate::contracts::BLOCKS;
 
 /// Blocks in the first request. Each refusal halves the number.
 const MAX_BLOCKS: u64 = 128 * BLOCKS;
+/// Most events of one search.
+const MAX_EVENTS: usize = 5_000;
 /// Error code for pruned history. Source: execution-apis, after EIP-4444.
 const PRUNED: i64 = 4_444;
+const CREATION: LogTopic = abi::event_topic::<abi::SafeSetup>();
 
-/// All events in these blocks, except those that the client has pruned. It prunes none after the block `finalized`.
-pub(super) async fn search(
+/// Executions, and payments from these wallets, except those that the client has pruned. It prunes none after the
+/// block `finalized`.
+pub(super) async fn of_safe(
     client: &ExecutionClient,
     safe: ExecutionAddress,
+    wallets: &BTreeSet<ExecutionAddress>,
     blocks: RangeInclusive<u64>,
     finalized: Option<u64>,
 ) -> Result<Vec<ContractLog>, BeaconError> {
-    let creation = abi::event_topic::<abi::SafeSetup>();
-    let topics = [event_topics().as_slice(), &[creation]].concat();
-    let (first, mut to) = blocks.into_inner();
+    let [received, success, failure] = event_topics();
+    let (from, to) = blocks.into_inner();
+    let filter = |topics, first_values, from| LogFilter { contract: safe, topics, first_values, from, to };
+    let executions = filter(vec![success, failure, CREATION], Vec::new(), from);
+    let (mut found, from) = search(client, executions, finalized).await?;
+    for wallet in wallets {
+        found
+            .extend(search(client, filter(vec![received], vec![abi::topic(wallet)], from), finalized).await?.0);
+    }
+    Ok(found)
+}
+
+/// Returns also the oldest block that it has searched.
+async fn search(
+    client: &ExecutionClient,
+    filter: LogFilter,
+    finalized: Option<u64>,
+) -> Result<(Vec<ContractLog>, u64), BeaconError> {
+    let is_of_wallet = !filter.first_values.is_empty();
+    let mut oldest = filter.to.saturating_add(1);
     let mut span = MAX_BLOCKS;
     let mut found = Vec::new();
-    while first <= to {
-        let from = first.max(to.saturating_sub(span - 1));
-        let filter = LogFilter { contract: safe, topics: topics.clone(), first_values: Vec::new(), from, to };
-        match client.logs(&filter).await {
+    while filter.from < oldest && found.len() < MAX_EVENTS {
+        let (from, to) = (filter.from.max(oldest.saturating_sub(span)), oldest - 1);
+        match client.logs(&LogFilter { from, to, ..filter.clone() }).await {
             Ok(logs) => {
-                let has_creation = logs.iter().any(|log| log.topics.first() == Some(&creation));
+                let has_creation = logs.iter().any(|log| log.topics.first() == Some(&CREATION));
                 found.extend(logs);
-                if has_creation || from == first {
+                oldest = from;
+                if has_creation {
                     break;
                 }
-                to = from - 1;
             }
-            Err(error) if fewer_may_pass(&error.problem, to - from + 1) => span = (to - from).div_ceil(2),
+            Err(error) if fewer_may_pass(&error.problem, oldest - from) => span = (oldest - from) / 2,
             Err(error) if is_pruned(&error.problem) && Some(to) <= finalized => break,
+            Err(error) if is_flood(&error.problem) && is_of_wallet => break,
             Err(error) => return Err(error),
         }
     }
-    Ok(found)
+    found.truncate(MAX_EVENTS);
+    Ok((found, oldest))
 }
 
 fn fewer_may_pass(problem: &Problem, blocks: u64) -> bool {
@@ -56,9 +81,16 @@ fn fewer_may_pass(problem: &Problem, blocks: u64) -> bool {
     }
 }
 
-/// Some clients say it only in the message.
 fn is_pruned(problem: &Problem) -> bool {
-    let Problem::Call { code, message } = problem else { return false };
-    let message = message.to_ascii_lowercase();
-    *code == PRUNED || ["prun", "receipt", "history"].iter().any(|word| message.contains(word))
+    matches!(problem, Problem::Call { code: PRUNED, .. }) || mentions(problem, &["prun", "receipt"])
+}
+
+/// The error code does not tell too many events from too many requests.
+fn is_flood(problem: &Problem) -> bool {
+    matches!(problem, Problem::TooLong { .. }) || mentions(problem, &["results", "response size", "many logs"])
+}
+
+fn mentions(problem: &Problem, words: &[&str]) -> bool {
+    let Problem::Call { message, .. } = problem else { return false };
+    words.iter().any(|word| message.to_ascii_lowercase().contains(word))
 }

@@ -8,7 +8,7 @@ use hearth_api::stake::WITHDRAWAL_CONTRACT;
 use hearth_beacon::{BeaconError, CallOutcome, ExecutionClient, Problem};
 use hearth_home::clock;
 use hearth_shared_stake::{
-    AccountState, CodeHashes, FACTORY, FALLBACK_HANDLER_SLOT, Finalized, GUARD_SLOT, MULTI_SEND, Plan, Reading,
+    AccountState, CodeHashes, FACTORY, FALLBACK_HANDLER_SLOT, Finalized, GUARD_SLOT, MULTI_SEND, Reading,
     Recipient, SENTINEL, SINGLETON, SINGLETON_SLOT, SafeState, SharedStake, Stake, abi, keccak,
 };
 use hearth_types::{BlockRef, ContractCall, ExecutionAddress, Root};
@@ -34,6 +34,13 @@ pub(crate) struct Blocks {
     finalized: Option<u64>,
 }
 
+#[derive(Clone)]
+pub(crate) struct SafeRead {
+    pub(crate) reading: Reading,
+    /// Reason why it lacks the events. It then has no final block, so nothing is stored, and serves only for an exit.
+    pub(crate) without_events: Option<Refusal>,
+}
+
 fn unread(error: BeaconError) -> Refusal {
     let BeaconError { problem, .. } = error;
     Refusal::SafeUnread { reason: problem.to_string() }
@@ -41,7 +48,8 @@ fn unread(error: BeaconError) -> Refusal {
 
 /// The next reading for this state, from the execution client at this address.
 pub async fn read_safe(url: &str, state: &SharedStake, stake: Stake) -> Result<Reading, UiError> {
-    Ok(SafeReader::connect(Some(url.to_owned())).await?.read(state, stake).await?)
+    let read = SafeReader::connect(Some(url.to_owned())).await?.read(state, stake).await?;
+    read.without_events.map_or(Ok(read.reading), |refusal| Err(refusal.into()))
 }
 
 impl SafeReader {
@@ -60,22 +68,17 @@ impl SafeReader {
         self.blocks.head.number
     }
 
-    pub(crate) async fn read(&self, state: &SharedStake, stake: Stake) -> Result<Reading, Refusal> {
-        let reading =
-            Box::pin(self.read_by_number(state.plan(), state.next_block(), stake)).await.map_err(unread)?;
+    pub(crate) async fn read(&self, state: &SharedStake, stake: Stake) -> Result<SafeRead, Refusal> {
+        let reading = Box::pin(self.read_by_number(state, stake)).await.map_err(unread)?;
         let head = self.client.block(Some(self.head())).await.map_err(unread)?;
         require(head.is_some_and(|head| head.block == self.blocks.head), Refusal::Reorganized)?;
         Ok(reading)
     }
 
-    async fn read_by_number(
-        &self,
-        plan: &Plan,
-        next_block: Option<u64>,
-        stake: Stake,
-    ) -> Result<Reading, BeaconError> {
+    async fn read_by_number(&self, state: &SharedStake, stake: Stake) -> Result<SafeRead, BeaconError> {
+        let plan = state.plan();
         // A client keeps the states of about 128 blocks, so the oldest one comes first, and the events last.
-        let at_final = match self.blocks.finalized.filter(|block| Some(*block) >= next_block) {
+        let at_final = match self.blocks.finalized {
             Some(block) => match self.at_final(plan.safe(), block).await {
                 Err(BeaconError { problem: Problem::Call { .. }, .. }) => None,
                 read => read?,
@@ -92,23 +95,38 @@ impl SafeReader {
 
         let first = match at_final {
             Some((Finalized { block, .. }, false)) => block,
-            _ => next_block.unwrap_or(0),
+            _ => state.next_block().unwrap_or(0),
         };
-        let mut logs = Vec::new();
-        if safe.contract.is_some() {
-            logs =
-                events::search(&self.client, plan.safe(), first..=self.head(), self.blocks.finalized).await?;
+        let mut logs = Ok(Vec::new());
+        if let Some(contract) = &safe.contract {
+            let planned = plan.members().iter().map(|member| member.wallet);
+            let owners = contract.owners.iter().copied().take(plan.members().len());
+            let wallets = planned.chain(state.roster().wallets()).chain(owners).collect();
+            logs = events::of_safe(
+                &self.client,
+                plan.safe(),
+                &wallets,
+                first..=self.head(),
+                self.blocks.finalized,
+            )
+            .await;
         }
-        Ok(Reading {
+        let (finalized, logs, without_events) = match logs {
+            Ok(logs) => (at_final.map(|(finalized, _)| finalized), logs, None),
+            Err(error) => (None, Vec::new(), Some(Refusal::EventsUnread { reason: error.problem.to_string() })),
+        };
+        let code = CodeHashes { singleton, factory, multi_send };
+        let reading = Reading {
             chain_id: self.chain_id,
             head: self.head(),
-            code: CodeHashes { singleton, factory, multi_send },
+            code,
             safe,
             reserves,
-            finalized: at_final.map(|(finalized, _)| finalized),
+            finalized,
             logs,
             stake,
-        })
+        };
+        Ok(SafeRead { reading, without_events })
     }
 
     /// The Safe at a final block, and whether it exists there. `None`: it has other code, which tells no nonce.

@@ -4,11 +4,13 @@ use hearth_api::shared_stake::{SharedAction, SharedPayment, SharedStep};
 use hearth_api::wallet::WalletResult;
 use hearth_cluster::StakePlan;
 use hearth_shared_stake::{
-    Cluster, Note, Proposal, Reading, Review, Rules, SafeTransaction, SharedStake, Signature, Stake, Step,
+    Cluster, Kind, Note, Proposal, Reading, Refusal as Rule, Review, Rules, SafeTransaction, SharedStake,
+    Signature, Stake, Step,
 };
 use hearth_types::{ExecutionAddress, Root};
 use serde::{Deserialize, Serialize};
 
+use super::safe::SafeRead;
 use crate::refusal::{Refusal, require};
 
 /// Most messages that wait for a confirmation, or for a signature. The oldest gives way.
@@ -72,21 +74,41 @@ impl Session {
         Some(self.state().rules(&self.cluster, self.reading.as_ref()?))
     }
 
-    /// Errors: the last read has failed.
+    /// Errors: the last read has failed. Without events, the rules give no payment, and [`Self::allowed`] only the exit.
     pub(crate) fn rules(&self) -> Result<Rules<'_>, Refusal> {
-        self.failure.clone().map_or_else(|| self.last_rules().ok_or(Refusal::SafeNotRead), Err)
+        match &self.failure {
+            None | Some(Refusal::EventsUnread { .. }) => self.last_rules().ok_or(Refusal::SafeNotRead),
+            Some(failure) => Err(failure.clone()),
+        }
     }
 
-    /// Takes the result of a read, and returns its failure.
-    pub(crate) fn observe(&mut self, read: Result<Reading, Refusal>) -> Result<(), Refusal> {
-        let observed = read.and_then(|reading| {
+    /// Adds the node's own reasons to the verdict of the rules.
+    pub(crate) fn allowed(&self, review: Result<Review, Rule>) -> Result<Review, Refusal> {
+        match (&self.failure, review) {
+            (None | Some(Refusal::EventsUnread { .. }), Ok(exit @ Review { kind: Kind::ForceExit, .. })) => {
+                self.against_exit.clone().map_or(Ok(exit), Err)
+            }
+            (Some(failure), _) => Err(failure.clone()),
+            (None, review) => Ok(review?),
+        }
+    }
+
+    /// Errors: the read has given no reading.
+    pub(crate) fn observe(&mut self, read: Result<SafeRead, Refusal>) -> Result<(), Refusal> {
+        let observed = read.and_then(|SafeRead { reading, without_events }| {
             self.stored.state.observe(&self.cluster, &reading)?;
             self.stored.first_block.get_or_insert(reading.head);
             self.reading = Some(reading);
-            Ok(())
+            Ok(without_events)
         });
-        self.failure = observed.clone().err();
-        observed
+        self.failure = observed.clone().unwrap_or_else(Some);
+        observed.map(drop)
+    }
+
+    /// Discards all that execution clients have reported.
+    pub(crate) fn reread(&mut self) {
+        self.stored.state.reread_chain();
+        (self.stored.first_block, self.reading, self.failure) = (None, None, None);
     }
 
     /// Takes the notes of the operators, with their numbers. Its own one gives a restored node its trial back.
@@ -148,7 +170,14 @@ impl Session {
         Ok(self.stored.state.add_signature(&self.cluster, &message, signer, signature)?)
     }
 
-    pub(crate) fn confirm_wallet(&mut self, wallet: ExecutionAddress) -> Result<(), Refusal> {
+    pub(crate) fn confirm_wallet(
+        &mut self,
+        wallet: ExecutionAddress,
+        replaced: Option<usize>,
+    ) -> Result<(), Refusal> {
+        let owner = self.rules()?.new_owners().into_iter().find(|owner| owner.new == wallet);
+        let fits = owner.zip(replaced).is_none_or(|(owner, replaced)| owner.position == replaced);
+        require(fits, Rule::OtherMemberReplaced.into())?;
         let reading = self.reading.as_ref().ok_or(Refusal::SafeNotRead)?;
         self.stored.state.confirm_wallet(&self.cluster, reading, wallet)?;
         Ok(())

@@ -4,7 +4,7 @@ use hearth_api::shared_stake::{PrepareSharedReply, SharedMember, SharedQuestion,
 use hearth_api::sheet::{SheetParty, TransactionSheet, rounded_ether};
 use hearth_api::wallet::{DataPart, SafeMessage, Transaction};
 use hearth_shared_stake::{
-    Action, FIRST_DEPOSIT, Kind, Payment, Recipient, Review, Scope, Signable, format_eth, to_wei,
+    Action, Doubt, FIRST_DEPOSIT, Kind, Payment, Recipient, Review, Scope, Signable, format_eth, to_wei,
 };
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
@@ -55,6 +55,10 @@ fn reply(sheet: TransactionSheet, hash: Root) -> PrepareSharedReply {
         transaction: None,
         message: None,
     }
+}
+
+fn question(doubt: Doubt) -> SharedQuestion {
+    SharedQuestion::Doubt { text: doubt.to_string() }
 }
 
 fn hash_of(value: &impl std::fmt::Debug) -> Root {
@@ -132,7 +136,11 @@ impl Sheets<'_> {
         let row =
             |position| self.transfer(Recipient { position, to: state.plan().safe(), wei, is_reserve: false });
         let transfers = Vec::from_iter(state.roster().position(payment.wallet()).map(row));
-        PrepareSharedReply { transfers, ..reply(sheet, hash_of(&(payment, state.roster().safe()))) }
+        PrepareSharedReply {
+            transfers,
+            asks: payment.doubt().map(question),
+            ..reply(sheet, hash_of(&(payment, state.roster().safe())))
+        }
     }
 
     pub(crate) fn signature(&self, review: &Review) -> PrepareSharedReply {
@@ -143,6 +151,7 @@ impl Sheets<'_> {
             vec![text!("shared.background.signature"), text!("shared.background.hardware")];
         reply.domain_hash = Some(review.domain_hash);
         reply.message_hash = Some(review.message_hash);
+        reply.asks = review.doubt.map(question);
         if review.kind == Kind::ReplaceWallet {
             reply.asks = Some(SharedQuestion::Wallet { text: text!("shared.question.wallet") });
         } else if !review.assignment.is_empty() {
@@ -154,6 +163,7 @@ impl Sheets<'_> {
     pub(crate) fn execution(&self, review: &Review) -> PrepareSharedReply {
         let mut reply = self.proposal(review);
         reply.sheet.background.push(text!("shared.background.anyAccount"));
+        reply.sheet.warnings.extend(review.doubt.map(|doubt| doubt.to_string()));
         if review.kind == Kind::ForceExit {
             reply.sheet.duration = text!("sheet.unknownQueue");
         }
@@ -168,7 +178,7 @@ impl Sheets<'_> {
                 Action::ForceExit { .. } => Some(text!("sheet.wholeBalance")),
                 _ => amount_of(action).map(format_eth),
             },
-            permanent: !matches!(review.kind, Kind::Cancel | Kind::ReplaceWallet),
+            permanent: review.kind != Kind::Cancel,
             warnings: review.warnings.iter().map(ToString::to_string).collect(),
             ..TransactionSheet::new(title(review.kind, action), self.effect(review), from, to)
         };

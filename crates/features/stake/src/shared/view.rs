@@ -7,7 +7,7 @@ use hearth_api::shared_stake::{
     UnknownTransaction,
 };
 use hearth_api::wallet::MIN_REQUEST_WEI;
-use hearth_shared_stake::{Action, Kind, OpenProposal, Refusal as Rule, Request, Review, Rules, Scope};
+use hearth_shared_stake::{Action, Kind, OpenProposal, Refusal as Rule, Request, Rules, Scope};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
 
@@ -145,6 +145,9 @@ impl Session {
             (.., Some(rule @ (Rule::Contract(_) | Rule::Plan(_)))) => {
                 (SharedObstacleKind::Unsupported, rule.to_string())
             }
+            _ if self.reading.as_ref()?.finalized.is_none() => {
+                (SharedObstacleKind::Unreadable, Rule::NoFinalState.to_string())
+            }
             _ => return None,
         };
         Some(SharedObstacle { kind, reason })
@@ -155,19 +158,10 @@ impl Session {
         let since = self.stored.first_block?.max(self.reading.as_ref()?.head.saturating_sub(REPORTED_BLOCKS));
         let reason = match latest.hash {
             Some(_) => text!("shared.unknown.inBlock", block = latest.block),
+            None if self.failure.is_some() => return None,
             None => text!("shared.unknown.pruned"),
         };
         (latest.block > since).then_some(UnknownTransaction { nonce: self.stored.unknown.1, reason })
-    }
-
-    /// Adds the node's own reasons to the verdict of the rules.
-    pub(crate) fn allowed(&self, review: Result<Review, Rule>) -> Result<Review, Refusal> {
-        match (&self.failure, review?, &self.against_exit) {
-            (Some(refusal), ..) | (_, Review { kind: Kind::ForceExit, .. }, Some(refusal)) => {
-                Err(refusal.clone())
-            }
-            (_, review, _) => Ok(review),
-        }
     }
 
     fn proposal(&self, open: OpenProposal, rules: &Rules<'_>, members: usize) -> SharedProposal {
@@ -226,7 +220,7 @@ impl Session {
         let rules = self.rules()?;
         match rules.propose(request) {
             // The member supplies these on the way.
-            Err(Rule::AssignmentNeeded { .. } | Rule::ReserveNotCreated) => Ok(()),
+            Err(Rule::AssignmentNeeded { .. } | Rule::ReserveNotCreated) if self.failure.is_none() => Ok(()),
             review => Ok(rules.signer(&self.allowed(review)?).map(drop)?),
         }
     }

@@ -16,11 +16,11 @@ use crate::shared::validator::Freshness;
 pub(super) fn pasted(address: &str, session: &Session) -> Result<ExecutionAddress, Refusal> {
     let chain_id = session.state().roster().safe().chain_id;
     let wallet = PayeeAddress::on_chain(address, chain_id).and_then(|it| it.owned_on(chain_id));
-    wallet.map_err(|error| Refusal::InvalidAddressPasted { error })
+    wallet.map_err(|error| Refusal::InvalidWallet { error })
 }
 
 /// These commands prepare no transaction, so their errors do not speak of one.
-fn refused(refusal: impl Into<Refusal>) -> UiError {
+pub(super) fn refused(refusal: impl Into<Refusal>) -> UiError {
     UiError::value_refused(refusal.into().to_string())
 }
 
@@ -39,6 +39,7 @@ impl<H: Host> StakeService<H> {
                 self.refresh(&shared, Freshness::Watch).await.map_err(refused)?;
             }
             SharedChange::SetPlan { wallet: Some(wallet), .. } => self.set_wallet(&shared, wallet).await?,
+            SharedChange::Reread => self.reread(&shared).await.map_err(refused)?,
             SharedChange::SetPlan { wallet: None, .. } | SharedChange::Signed { .. } => {}
         }
 
@@ -48,12 +49,27 @@ impl<H: Host> StakeService<H> {
             }
             SharedChange::Import { text } => Ok(session.stored.state.import(&session.cluster, &text)?),
             SharedChange::Sent { result } => session.report_payment(result),
-            SharedChange::ConfirmWallet { address } => session.confirm_wallet(pasted(&address, session)?),
-            SharedChange::SetPlan { .. } => Ok(()),
+            SharedChange::ConfirmWallet { address, replaced } => {
+                session.confirm_wallet(pasted(&address, session)?, replaced.map(usize::from))
+            }
+            SharedChange::SetPlan { .. } | SharedChange::Reread => Ok(()),
         };
         let view = self.update(&shared, apply).await.map_err(refused)?.view;
         shared.wake.notify_one();
         Ok(view)
+    }
+
+    async fn reread(&self, shared: &Shared) -> Result<(), Refusal> {
+        // A read that has begun lacks the earlier events.
+        let reads = shared.reads.lock().await;
+        let discard = |session: &mut Session| {
+            session.reread();
+            Ok(())
+        };
+        self.update(shared, discard).await?;
+        drop(reads);
+        self.try_refresh(shared).await;
+        Ok(())
     }
 
     async fn adopt(&self, cluster: Option<ClusterId>, text: &str) -> Result<(), UiError> {

@@ -105,9 +105,9 @@ impl<H: Host> Order<'_, H> {
                 return Ok(first);
             }
             let amount_wei = payment.wei().to_string();
+            let call = session.stored.state.begin_payment(payment, self.request.confirmations.doubt)?;
             session.stored.payment =
                 Some(SharedPayment { amount_wei, at_ms: clock::now().get(), result: WalletResult::Unknown });
-            let call = session.stored.state.begin_payment(payment);
             Ok(self.sheets(session).with_call(first, &call))
         };
         let updated = self.service.update(self.shared, begin).await?;
@@ -153,7 +153,9 @@ impl<H: Host> Order<'_, H> {
         let rejection = self.rejection(session, reader, &review).await?;
         first.sheet.warnings.extend(rejection.map(|refusal| refusal.to_string()));
         let mut new_wallet = confirmations.wallet.as_ref();
-        if let SharedAction::Propose { proposal: SharedIntent::ReplaceWallet { wallet, .. } } = action {
+        let mut replaced = confirmations.replaced.map(usize::from);
+        if let SharedAction::Propose { proposal: SharedIntent::ReplaceWallet { wallet, position } } = action {
+            replaced = Some(usize::from(*position));
             (new_wallet, first.asks) = (Some(wallet), None);
         }
         if !self.confirms(&first)? {
@@ -162,12 +164,16 @@ impl<H: Host> Order<'_, H> {
         }
 
         let assignment = match self.shown(session) {
-            Some(shown) if shown.kind != review.kind => return Err(Refusal::ChangedSinceShown),
+            Some(shown) if (shown.kind, shown.doubt) != (review.kind, review.doubt) => {
+                return Err(Refusal::ChangedSinceShown);
+            }
             Some(shown) if confirmations.assignment => shown.assignment.clone(),
             _ => Vec::new(),
         };
         let new_wallet = new_wallet.map(|address| pasted(address, session)).transpose()?;
-        let message = session.rules()?.sign(&review.proposal, &Confirmations { assignment, new_wallet })?;
+        let confirmed =
+            Confirmations { assignment, new_wallet, replaced, is_doubt_resolved: confirmations.doubt };
+        let message = session.rules()?.sign(&review.proposal, &confirmed)?;
         self.change(|session| session.expect_signature(message.signer(), Some(review.proposal))).await?;
         Ok(with_message(first, &message))
     }

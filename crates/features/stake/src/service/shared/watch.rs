@@ -11,7 +11,7 @@ use tokio::time::{sleep, timeout};
 use super::{Host, Shared, StakeService};
 use crate::refusal::Refusal;
 use crate::service::task::SOON_SLOTS;
-use crate::shared::safe::{Blocks, SafeReader};
+use crate::shared::safe::{Blocks, SafeRead, SafeReader};
 use crate::shared::session::Session;
 use crate::shared::validator::{Freshness, ValidatorReader, ValidatorReading};
 
@@ -94,7 +94,7 @@ impl<H: Host> StakeService<H> {
                 session.observe(reading)
             };
             self.update(shared, observe).await?;
-            let (reading, reader) = read?;
+            let (SafeRead { reading, .. }, reader) = read?;
             reads.blocks = Some(reader.blocks);
             if before.reading.is_some_and(|last| !last.stake.is_complete() && last.stake != reading.stake) {
                 self.deposits.refresh(shared.id);
@@ -122,10 +122,12 @@ impl<H: Host> StakeService<H> {
         session: &Session,
         stake: Stake,
         known: Option<Blocks>,
-    ) -> Result<(Reading, SafeReader), Refusal> {
+    ) -> Result<(SafeRead, SafeReader), Refusal> {
         let reader = Box::pin(SafeReader::connect(self.host.execution_client())).await?;
         let reading = match &session.reading {
-            Some(last) if known == Some(reader.blocks) => Reading { stake, ..last.clone() },
+            Some(last) if known == Some(reader.blocks) && last.finalized.is_some() => {
+                SafeRead { reading: Reading { stake, ..last.clone() }, without_events: None }
+            }
             _ => reader.read(session.state(), stake).await?,
         };
         Ok((reading, reader))

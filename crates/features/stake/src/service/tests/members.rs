@@ -191,10 +191,15 @@ impl Node {
         self.service.prepare_shared(request).await.map_err(|error| error.remedy)
     }
 
-    /// Confirms an assignment, and the fifth practice wallet as a new one.
+    /// Confirms each question, with the fifth practice wallet as the last member's new one.
     pub(super) async fn act(&self, action: SharedAction) -> PrepareSharedReply {
         let mut request = self.explain(action).await.unwrap();
-        request.confirmations = SharedConfirmations { assignment: true, wallet: Some(spare_wallet()) };
+        request.confirmations = SharedConfirmations {
+            assignment: true,
+            doubt: true,
+            wallet: Some(spare_wallet()),
+            replaced: Some(3),
+        };
         let reply = self.prepare(request).await.unwrap();
         self.use_wallet(&reply).await;
         reply

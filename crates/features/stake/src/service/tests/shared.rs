@@ -8,9 +8,11 @@ use hearth_api::shared_stake::SharedAction::{Create, Execute, Pay, Propose, Sign
 use hearth_api::shared_stake::*;
 use hearth_api::stake::StakeRequest;
 use hearth_files::state::{SHARED_PLAN, SHARED_STATE};
-use hearth_shared_stake::{Change, ETH, Refusal as Rule};
+use hearth_shared_stake::{Change, ETH, Refusal as Rule, event_topics};
 use hearth_types::typed::checksum_address;
+use serde_json::Value;
 
+use super::faulty_client::refusing;
 use super::members::{Members, spare_wallet};
 use super::*;
 use crate::refusal::Refusal;
@@ -77,7 +79,10 @@ async fn restored_nodes_without_peers_exit_and_pay_out_by_text() {
     let safe = all.cluster.plan.safe();
     all.chain.fund(safe, ETH);
     all.advance(2);
-    let payout = all.nodes[0].explain(Propose { proposal: PAYOUT }).await.unwrap();
+    let mut payout = all.nodes[0].explain(Propose { proposal: PAYOUT }).await.unwrap();
+    // The Safe has not sent this stake.
+    assert_eq!(all.nodes[0].prepare(payout.clone()).await, Err(Rule::DoubtUnresolved.to_string()));
+    payout.confirmations.doubt = true;
     all.chain.fund(safe, ETH);
     all.advance(2);
     let shown = payout.seen;
@@ -119,10 +124,17 @@ async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_on
 
     all.nodes[3].act(Trial { wallet: Some(spare_wallet()) }).await;
     all.nodes[3].act(Create { reserve: Some(3) }).await;
+    let theft = SharedIntent::ReplaceWallet { position: 2, wallet: spare_wallet() };
+    let hash = all.nodes[3].act(Propose { proposal: theft }).await.hash;
+    let mut sign = all.nodes[0].explain(Sign { hash }).await.unwrap();
+    (sign.confirmations.wallet, sign.confirmations.replaced) = (Some(spare_wallet()), Some(3));
+    assert_eq!(all.nodes[0].prepare(sign).await, Err(Rule::OtherMemberReplaced.to_string()));
     all.execute(SharedIntent::ReplaceWallet { position: 3, wallet: spare_wallet() }).await;
+    let confirm = |position| SharedChange::ConfirmWallet { address: spare_wallet(), replaced: Some(position) };
+    assert_eq!(all.nodes[0].change(confirm(2)).await, Err(Rule::OtherMemberReplaced.to_string()));
     for node in &all.nodes {
         assert_eq!(obstacle(&node.view().await), Some(SharedObstacleKind::NewWallet));
-        node.change(SharedChange::ConfirmWallet { address: spare_wallet() }).await.unwrap();
+        node.change(confirm(3)).await.unwrap();
     }
     all.nodes[3].wallet = spare_wallet().parse().unwrap();
     let before = all.balances();
@@ -228,4 +240,69 @@ async fn shared_validator_takes_no_request_but_the_exit() {
     }
     let offers = service.stake(StakeRequest { validator: key }).await.unwrap().actions;
     assert_eq!(Vec::from_iter(offers.iter().filter(|it| it.refusal.is_none()).map(|it| it.kind)), [ForceExit]);
+}
+
+#[tokio::test]
+async fn flood_hides_only_its_senders_payment_until_a_better_client_is_read() {
+    let mut all = Members::new(false).await;
+    all.open_payments().await;
+    all.nodes[0].act(Pay).await;
+    all.nodes[1].act(Pay).await;
+    all.finalize();
+    let node = &mut all.nodes[0];
+    let honest = node.service.host.execution_client.clone().unwrap();
+    let [received, own] = [event_topics()[0], crate::abi::topic(&node.wallet)].map(|topic| topic.to_string());
+    let meets_flood = move |request: &Value| {
+        let topics = &request["params"][0]["topics"];
+        topics[0].to_string().contains(&received)
+            && (topics[1].is_null() || topics[1].to_string().contains(&own))
+    };
+    node.service.host.execution_client = Some(refusing(&honest, "more than 10000 results", meets_flood).await);
+
+    let part = Some((8 * ETH).to_string());
+    let view = node.change(SharedChange::Sent { result: WalletResult::NotSent }).await.unwrap();
+    assert_eq!((obstacle(&view), &view.members[0].paid_wei, &view.members[1].paid_wei), (None, &None, &part));
+    let again = node.explain(Pay).await.unwrap();
+    let first = node.prepare(PrepareSharedRequest { seen: None, ..again.clone() }).await.unwrap();
+    assert!(matches!(first.asks, Some(SharedQuestion::Doubt { .. })));
+    assert_eq!(node.prepare(again).await, Err(Rule::DoubtUnresolved.to_string()));
+
+    node.service.host.execution_client = Some(honest);
+    assert_eq!(node.change(SharedChange::Reread).await.unwrap().members[0].paid_wei, part);
+}
+
+#[tokio::test]
+async fn client_without_the_final_state_is_named_and_opens_no_payment() {
+    let mut all = Members::new(false).await;
+    all.open_payments().await;
+    let host = &mut all.nodes[0].service.host;
+    let honest = host.execution_client.clone().unwrap();
+    let client = hearth_beacon::ExecutionClient::new(honest.parse().unwrap()).unwrap();
+    let block = format!("{:#x}", client.finalized_block().await.unwrap().unwrap());
+    host.execution_client =
+        Some(refusing(&honest, "missing trie node", move |it| it["params"][1] == block).await);
+
+    assert_eq!(all.nodes[0].explain(Pay).await, Err(Rule::NoFinalState.to_string()));
+    assert_eq!(all.nodes[0].view().await.obstacle.unwrap().reason, Rule::NoFinalState.to_string());
+}
+
+#[tokio::test]
+async fn clients_without_events_allow_only_the_exit() {
+    let mut all = Members::new(true).await;
+    all.execute(SharedIntent::Cancel).await;
+    let honest = all.nodes[0].service.host.execution_client.clone().unwrap();
+    let faulty = refusing(&honest, "no such method", |request| request["method"] == "eth_getLogs").await;
+    for node in &mut all.nodes {
+        node.service.host.execution_client = Some(faulty.clone());
+        node.restore();
+    }
+    let view = all.nodes[0].view().await;
+    let offered = Vec::from_iter(view.offers.iter().filter(|it| it.refusal.is_none()).map(|it| it.kind));
+    assert_eq!(offered, [SharedKind::Trial, SharedKind::ForceExit]);
+    assert_eq!(obstacle(&view), Some(SharedObstacleKind::Unreadable));
+
+    all.execute(SharedIntent::ForceExit).await;
+    all.advance(20);
+    assert!(all.chain.balance_of(all.cluster.plan.safe()) > 31 * ETH);
+    assert_eq!(all.nodes[0].view().await.unknown_transaction, None);
 }

@@ -1,0 +1,21 @@
+<script lang="ts">
+  import Button from "../../components/Button.svelte";
+  import ErrorCard from "../../components/ErrorCard.svelte";
+  import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { Query } from "../../model/query.svelte";
+
+  /** Has the node discard what a faulty execution client has reported. */
+  let { cluster }: { cluster: string } = $props();
+  const { backend, toasts } = useApp();
+  const query = new Query(backend, "change_shared");
+
+  async function reread(): Promise<void> {
+    await query.ask({ cluster, change: { kind: "reread" } });
+    if (query.error === null) toasts.show(t("shared.paste.done"));
+  }
+</script>
+
+<p class="small muted">{t("shared.rereadWhen")}</p>
+<ErrorCard error={query.error} />
+<div><Button small disabled={query.busy} onclick={() => void reread()}>{t("shared.reread")}</Button></div>
