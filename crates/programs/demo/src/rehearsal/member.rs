@@ -3,8 +3,8 @@
 use hearth_api::client::Client;
 use hearth_api::error::UiError;
 use hearth_api::shared_stake::{
-    ChangeSharedRequest, PrepareSharedRequest, SharedAction, SharedChange, SharedConfirmations, SharedKind,
-    SharedMember, SharedQuestion, SharedStakeView,
+    ChangeSharedRequest, PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedChange,
+    SharedConfirmations, SharedKind, SharedMember, SharedQuestion, SharedStakeRequest, SharedStakeView,
 };
 use hearth_api::wallet::WalletResult;
 use hearth_sim::http::SharedChain;
@@ -44,7 +44,7 @@ impl Member<'_> {
         let explained = self.node.prepare_shared(request.clone()).await?;
         request.seen = Some(explained.hash);
         let mut prepared = Err(wallets::other_wallet());
-        for confirmations in answers(explained.asks.as_ref()) {
+        for confirmations in self.answers(&explained).await? {
             prepared =
                 self.node.prepare_shared(PrepareSharedRequest { confirmations, ..request.clone() }).await;
             if prepared.is_ok() {
@@ -73,7 +73,7 @@ impl Member<'_> {
     async fn confirm_wallet(&mut self) -> Result<(), UiError> {
         let mut result = Ok(());
         for address in wallets::addresses() {
-            result = self.tell(SharedChange::ConfirmWallet { address }).await;
+            result = self.tell(SharedChange::ConfirmWallet { address, replaced: None }).await;
             if result.is_ok() {
                 break;
             }
@@ -84,15 +84,15 @@ impl Member<'_> {
     async fn tell(&mut self, change: SharedChange) -> Result<(), UiError> {
         self.node.change_shared(ChangeSharedRequest { cluster: self.cluster, change }).await.map(drop)
     }
-}
 
-/// Answers that a friend accepts, of which the node takes the true one.
-fn answers(question: Option<&SharedQuestion>) -> Vec<SharedConfirmations> {
-    match question {
-        Some(SharedQuestion::Wallet { .. }) => {
-            wallets::addresses().map(|it| SharedConfirmations { assignment: false, wallet: Some(it) }).collect()
-        }
-        other => vec![SharedConfirmations { assignment: other.is_some(), wallet: None }],
+    /// Answers that a friend accepts, of which the node takes the true one.
+    async fn answers(&mut self, explained: &PrepareSharedReply) -> Result<Vec<SharedConfirmations>, UiError> {
+        let yes = SharedConfirmations { assignment: true, doubt: true, wallet: None, replaced: None };
+        let Some(SharedQuestion::Wallet { .. }) = explained.asks else { return Ok(vec![yes]) };
+        let members = self.node.shared_stake(SharedStakeRequest { cluster: self.cluster }).await?.members;
+        let old = members.iter().find(|member| Some(&member.wallet) == explained.sheet.from.address.as_ref());
+        let replaced = old.map(|member| member.position);
+        Ok(wallets::addresses().map(|it| SharedConfirmations { wallet: Some(it), replaced, ..yes }).collect())
     }
 }
 
