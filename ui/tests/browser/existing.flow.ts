@@ -90,7 +90,7 @@ describe("the owner of a validator", () => {
       expect(await page.getByRole("button", { name: "Create invitations" }).getAttribute("aria-disabled")).toBe("true");
       await address.fill("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed");
       await createInvitations(window);
-      await page.getByText(/1 validator of Compounding/).waitFor();
+      await page.getByText(/1 validator of 32 ETH to 2048 ETH, compounding/).waitFor();
     }));
 });
 

@@ -39,7 +39,7 @@
       term: t("forming.stake"),
       value: t(plan.shared === undefined ? stake : "shared.planning.stake", {
         validators: count("validators", plan.validators),
-        each: plan.compounding ? t("plan.compounds", stakes) : stakes.least,
+        each: plan.compounding ? t("forming.compounds", stakes) : stakes.least,
         total,
       }),
     },
