@@ -55,14 +55,18 @@ impl Order {
 
 /// Only a node can look up the account of a validator, and the validators of an account.
 fn has_subject(subject: &str, call: &Call, function: &SsvCall) -> bool {
-    let digits = bare(subject).to_lowercase();
-    match (format!("0x{}", digits.trim_start_matches("0x")).parse::<ValidatorPubkey>(), function) {
-        (Ok(key), SsvCall::Exit { keys, .. } | SsvCall::Remove { keys, .. }) => *keys == [key],
-        (Ok(_), _) => true,
-        (Err(_), _) => subject
+    match (typed_key(subject), function) {
+        (Some(key), SsvCall::Exit { keys, .. } | SsvCall::Remove { keys, .. }) => *keys == [key],
+        (Some(_), _) => true,
+        (None, _) => subject
             .parse::<Prefixed<PayeeAddress>>()
             .is_ok_and(|owner| call.from == Some(owner.for_lookup().account())),
     }
+}
+
+/// Reads a key in each form that a node takes. A form that is missing here would pass as an index, unchecked.
+fn typed_key(typed: &str) -> Option<ValidatorPubkey> {
+    format!("0x{}", bare(typed).to_lowercase().trim_start_matches("0x")).parse().ok()
 }
 
 fn is_group(wanted: &[u64], ids: &[u64]) -> bool {
@@ -109,7 +113,7 @@ fn is_fee(yearly: Gwei, fee: u128) -> bool {
 
 fn changes_stake(order: &PrepareStakeRequest, effect: &Effect, value_wei: u128) -> bool {
     // Only a node can look up an index.
-    let names = |name: &str, key| name.parse::<ValidatorPubkey>().ok().is_none_or(|named| named == key);
+    let names = |name: &str, key| typed_key(name).is_none_or(|named| named == key);
     let amount = order.amount.map(|amount| amount.get());
     let (validator, has_terms) = match (order.kind, effect) {
         (StakeKind::Deposit, &Effect::Deposit { validator, .. }) => (validator, true),
@@ -151,6 +155,19 @@ mod tests {
     fn last_address(name: &str) -> String {
         let data = of_ssv(name).data();
         format!("0x{}", data.split_at(data.len() - 40).1)
+    }
+
+    #[test]
+    fn key_is_compared_in_each_form_that_people_paste() {
+        for typed in [format!("0x{}", "ab".repeat(48)), "ab".repeat(48), format!(" 0X{}\n", "AB".repeat(48))] {
+            let order = PrepareStakeRequest::new(StakeKind::ForceExit, &typed, None);
+            let exit = |byte| Effect::Withdrawal { validator: ValidatorPubkey::new([byte; 48]), gwei: 0 };
+            assert_eq!(
+                [0xab, 0x66].map(|byte| changes_stake(&order, &exit(byte), 1)),
+                [true, false],
+                "{typed}"
+            );
+        }
     }
 
     // Shows: decoded-transactions
