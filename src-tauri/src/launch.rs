@@ -69,10 +69,21 @@ impl Launcher {
     /// Why only the owner may start the node: `owner` if they stopped it, `export` if another program has its
     /// key shares. `None`: the app may start it, too.
     pub(crate) async fn stop_reason(&self) -> Option<&'static str> {
+        let answer = self.ask("stop-reason").await?;
+        ["owner", "export"].into_iter().find(|reason| answer == *reason)
+    }
+
+    /// Whether the node has nothing to sign with. It need not run.
+    pub(crate) async fn lacks_keys(&self) -> bool {
+        self.ask("has-keys").await.is_some_and(|answer| answer == "no")
+    }
+
+    /// Output of a command about the data folder.
+    async fn ask(&self, command: &str) -> Option<String> {
         let mut program = tokio::process::Command::from(helper(&self.program));
-        program.args(["stop-reason", "--data-dir"]).arg(&self.folder);
+        program.args([command, "--data-dir"]).arg(&self.folder);
         let output = program.stdin(Stdio::null()).stderr(Stdio::null()).output().await.ok()?;
-        ["owner", "export"].into_iter().find(|reason| output.stdout.trim_ascii() == reason.as_bytes())
+        Some(String::from_utf8_lossy(output.stdout.trim_ascii()).into_owned())
     }
 
     /// Starts the node in its own process group, so that it outlives the app. If a node runs already, the

@@ -15,6 +15,7 @@ mod dkg;
 mod edit;
 mod exit_by_file;
 mod given;
+mod has_keys;
 mod help;
 mod installation;
 mod keychain;
@@ -263,6 +264,9 @@ enum Command {
     /// Show why only the owner may start the node. For the app.
     #[command(hide = true)]
     StopReason(stop_reason::Arguments),
+    /// Show whether a data folder has a cluster or an operator key. For the app.
+    #[command(hide = true)]
+    HasKeys(has_keys::Arguments),
     /// Connect the app of another computer to the node of the service. For the app, through ssh.
     #[cfg(unix)]
     #[command(hide = true)]
@@ -403,6 +407,7 @@ fn main() -> ExitCode {
         Command::Stop(arguments) => node_commands::stop(&arguments),
         Command::ReportExit(arguments) => report_exit::run(&arguments),
         Command::StopReason(arguments) => Ok(stop_reason::run(&arguments)),
+        Command::HasKeys(arguments) => has_keys::run(&arguments),
         #[cfg(unix)]
         Command::Remote => remote::run(),
         Command::ServiceState => service::print_state(),

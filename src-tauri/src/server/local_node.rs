@@ -9,7 +9,7 @@ use hearth_text::text;
 
 use crate::launch::Launcher;
 
-/// Returns the node if it runs without work, and `None` if its owner has stopped it.
+/// Returns the node if it runs without work, and `None` if its owner has stopped it, or if it is down and has no keys.
 pub(super) async fn check(launcher: &Launcher) -> Result<Option<Client>, UiError> {
     match Client::connect(launcher.folder(), Role::Window).await {
         Ok(mut node) => {
@@ -19,7 +19,9 @@ pub(super) async fn check(launcher: &Launcher) -> Result<Option<Client>, UiError
             }
         }
         Err(error) => {
-            if error.code == ErrorCode::NotRunning && launcher.stop_reason().await.is_some() {
+            if error.code == ErrorCode::NotRunning
+                && (launcher.stop_reason().await.is_some() || launcher.lacks_keys().await)
+            {
                 return Ok(None);
             }
         }

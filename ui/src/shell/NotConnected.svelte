@@ -72,7 +72,7 @@
         {t("report.open")}
       </Button>
     </div>
-    {#if app.server.isUsed || (app.server.shell !== null && stopped !== null)}
+    {#if app.server.shell !== null}
       <p><a href={href({ name: "server" })}>{app.server.isUsed ? t("server.title") : t("server.connect")}</a></p>
     {/if}
     <div id="not-connected-done" role="status">
