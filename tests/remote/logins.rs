@@ -92,5 +92,7 @@ pub(crate) async fn wake_up(sshd: &Sshd, Asleep { frozen, process_on_server, ref
     until("the laptop signs in again", async || sshd.logged("Accepted publickey for sleeper") == 2).await;
     frozen.session().await;
     until("the frozen process has ended", async || has_ended(&frozen.logins()[0])).await;
+    let minutes_ahead = || (frozen.link.state().borrow().clock_offset_ms + 30_000) / 60_000;
+    until("the laptop has the time of the server", async || minutes_ahead() == 10).await;
     assert_eq!((refused.problem().await, refused.logins().len()), (ProblemKind::Refused, 1));
 }

@@ -78,6 +78,8 @@ mkdir -m 755 /run/sshd
 /// It prints text without a line break, and notes the process that becomes `hearth remote`.
 const BASHRC: &str = r#"printf 'Welcome back'; echo $$ >pid; printf %s "$SSH_AUTH_SOCK" >agent"#;
 
+const TEN_MINUTES_AHEAD: &str = "/usr/bin/faketime -m --exclude-monotonic -f +10m";
+
 pub(crate) struct Sshd {
     process: Running,
     top: TempDir,
@@ -100,6 +102,10 @@ impl Sshd {
             match user {
                 "bare" => {}
                 "old" => write_program(&program, &format!("#!/bin/sh\nexec '{}' later\n", hearth().display())),
+                "sleeper" => write_program(
+                    &program,
+                    &format!("#!/bin/sh\nexec {TEN_MINUTES_AHEAD} '{}' \"$@\"\n", hearth().display()),
+                ),
                 _ => std::os::unix::fs::symlink(hearth(), program).unwrap(),
             }
         }

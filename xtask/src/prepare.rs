@@ -76,6 +76,7 @@ const TOOLS_OF_LINUX: &[Tool] = &[
     program(Need::System, "ip", "iproute2"),
     program(Need::System, "sshd", "openssh-server"),
     program(Need::System, "fish", "fish"),
+    program(Need::System, "faketime", "faketime"),
 ];
 
 /// Oldest version of Node.js that builds the screens, as in `ui/package.json`.
