@@ -8,6 +8,7 @@ use std::process::{ExitCode, Stdio};
 use anyhow::{Context, ensure};
 use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::logs::MAX_LINES;
+use hearth_home::clock;
 use hearth_monitor::lifetime;
 use hearth_remote::{Host, ServerFacts, Service, StopReason, Task, serve};
 use hearth_types::system::System;
@@ -48,6 +49,7 @@ impl Host for Server {
             Task::Start => self.start().await.map(|()| Value::Null),
             Task::Log => self.output_of(&["logs", "--lines", &MAX_LINES.to_string()]).await,
             Task::Report => self.output_of(&["diagnostics", "--preview"]).await,
+            Task::Zone => Ok(json!(clock::utc_offset_minutes(clock::now()))),
         };
         let code = if task == Task::Start { ErrorCode::NotRunning } else { ErrorCode::Unreadable };
         done.map_err(|error| UiError::because(code, format!("{error:#}")))

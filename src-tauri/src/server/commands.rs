@@ -56,6 +56,7 @@ impl Server {
             "app_start_node" => self.task_or::<()>(Task::Start, text!("remote.startByHand")).await?,
             "app_stop_reason" => return Ok(json!(self.facts().await?.stop_reason)),
             "app_always_on" => return Ok(json!(self.facts().await?.service)),
+            "app_server_zone" => return Ok(json!(self.link.session()?.task::<i16>(Task::Zone).await?)),
             "app_stopped_log" => {
                 let request: LogsRequest = parse(request)?;
                 let all: LogsReply = self.task_or(Task::Log, text!("remote.logByHand")).await?;

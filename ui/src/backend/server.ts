@@ -33,6 +33,8 @@ export interface ServerShell {
   /** Reports the phase and its changes until the returned function is called. `null`: there is no server. */
   follow(onPhase: (phase: Phase | null) => void): () => void;
   order(order: ServerOrder): Promise<unknown>;
+  /** Minutes by which the server's local time is ahead of UTC. */
+  zone(): Promise<number>;
   /** Saves a file that the node has named. A folder arrives as a zip file. */
   saveCopy(path: string, folder: boolean): Promise<string | null>;
   unfinished(): Promise<Download[]>;

@@ -51,6 +51,7 @@ type AppCommands = {
   app_save_transaction: { request: { transaction: Transaction; form: "safe" | "plain" }; reply: string | null };
   app_server: { request: ServerOrder | { action: "show" }; reply: unknown };
   app_save_copy: { request: { path: string; folder: boolean }; reply: string | null };
+  app_server_zone: { request: Record<symbol, never>; reply: number };
   app_unfinished_downloads: { request: Record<symbol, never>; reply: Download[] };
   app_finish_download: { request: Download; reply: string | null };
   app_discard_download: { request: Download; reply: unknown };
@@ -102,6 +103,7 @@ const server: ServerShell = {
     };
   },
   order: (order) => app("app_server", order),
+  zone: () => app("app_server_zone"),
   saveCopy: (path, folder) => app("app_save_copy", { path, folder }),
   unfinished: () => app("app_unfinished_downloads"),
   finish: (download) => app("app_finish_download", download),

@@ -30,6 +30,9 @@ describe("an owner with a server", () => {
       await dialogs.waitFor();
       await press(page, "Save it");
       await page.getByText("has not reached this computer").waitFor({ state: "detached" });
+
+      await window.open({ scenario: "server:empty", at: "/settings/alerts" });
+      await page.getByText("your server: UTC−03:30").waitFor({ state: "attached" });
     }));
 
   test("reads on the sheet of a deposit what a hostile server can take", () =>

@@ -57,6 +57,8 @@ pub enum Task {
     Log,
     /// Returns the output of `hearth diagnostics`.
     Report,
+    /// Returns the minutes by which the local time is ahead of UTC.
+    Zone,
 }
 
 /// File of the server.

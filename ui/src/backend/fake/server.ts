@@ -22,6 +22,7 @@ export function fakeServer(world: World): ServerShell {
         report?.({ kind: "failed", problem: { kind: action === "answer" ? "no_hearth" : "signed_out", details: "" } });
       return Promise.resolve();
     },
+    zone: () => Promise.resolve(-210),
     saveCopy: () => Promise.resolve("/home/sam/copy.json"),
     unfinished: () => Promise.resolve(waiting),
     finish: take,

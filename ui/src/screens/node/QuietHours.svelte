@@ -3,6 +3,7 @@
   import Card from "../../components/Card.svelte";
   import Form from "../../components/Form.svelte";
   import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
   import type { ChannelsModel } from "../../model/channels.svelte";
 
   /** Hours in which only critical alerts are sent. */
@@ -18,6 +19,16 @@
   const to = $derived(minute(shown.to));
   const differ = $derived(from !== null && to !== null && from !== to);
   const ready = $derived(differ && model.doing === null);
+
+  // A server often has another zone than its owner.
+  const { server } = useApp();
+  let zone = $state(t("quiet.zone"));
+  if (server.isUsed) {
+    void server.shell?.zone().then(
+      (minutes) => (zone = t("quiet.serverZone", { offset: (minutes < 0 ? "−" : "+") + clock(Math.abs(minutes)) })),
+      () => null,
+    );
+  }
 
   function clock(minutes: number): string {
     const two = (number: number): string => String(number).padStart(2, "0");
@@ -80,7 +91,7 @@
         {/if}
       </div>
     </Form>
-    <p id="{id}-why" class="small muted">{differ ? t("quiet.zone") : t("quiet.twoTimes")}</p>
+    <p id="{id}-why" class="small muted">{differ ? zone : t("quiet.twoTimes")}</p>
   </div>
 </Card>
 

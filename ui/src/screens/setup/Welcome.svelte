@@ -9,6 +9,7 @@
   import { setupOf } from "../../model/setup";
   import Banner from "../cluster/Banner.svelte";
   import OwnValidatorsLink from "../committee/OwnValidatorsLink.svelte";
+  import NodePlace from "../server/NodePlace.svelte";
   import Frame from "./Frame.svelte";
   import Homes from "./Homes.svelte";
   import StepList from "./StepList.svelte";
@@ -33,6 +34,7 @@
     <div class="welcome">
       <div class="stack gap-4">
         <Head title={t("welcome.title")} sentence={t("welcome.sentence")} />
+        {#if server.shell !== null}<NodePlace />{/if}
         <ul class="stack gap-4">
           {#if isPractice}
             {@render way("start", { name: "plan" })}
@@ -47,12 +49,6 @@
           <a href={href({ name: "bring-back" })}>{t("restoreBackup.title")}</a>
           {#if !isPractice}<a href={href({ name: "move-in" })}>{t("importCharon.title")}</a>{/if}
         </p>
-        {#if server.shell !== null}
-          <p class="muted">
-            {t("server.where", { name: server.name ?? t("computer.local") })}
-            <a href={href({ name: "server" })}>{server.isUsed ? t("server.title") : t("server.connect")}</a>
-          </p>
-        {/if}
       </div>
       <Homes />
     </div>
