@@ -272,7 +272,8 @@ async fn child_process_friend_who_uses_the_app() {
     let invited = !link.is_empty();
     let app = if invited { joins(setup, name, link).await } else { invites(setup, name).await };
     if name == NOOR {
-        app.wait_for_text("Sam's node does not respond. Check the internet connection of this computer").await;
+        app.wait_for_text("Sam's node does not respond. Check the internet connection of the node's computer")
+            .await;
         app.wait_for_text("Friends cannot reach you yet: the relay does not answer.").await;
         println!("knows why");
         return std::future::pending().await;

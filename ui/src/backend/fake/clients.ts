@@ -98,7 +98,7 @@ export function suggest({ clientsOffer }: World, options: ClientsOptions): Clien
     reason:
       options.clients.length === 2
         ? "You have chosen them."
-        : "They fit this computer, and few nodes run them. If you have an invitation, take your seat first: each seat gets another pair.",
+        : "They fit the node's computer, and few nodes run them. If you have an invitation, take your seat first: each seat gets another pair.",
     folder: options.folder ?? FOLDER,
     needed_gib: needed,
     free_gib: free,
@@ -111,7 +111,7 @@ export function suggest({ clientsOffer }: World, options: ClientsOptions): Clien
         : []),
       "The other operators learn the versions of the clients that Hearth updates, so that you update in turn.",
     ],
-    doubts: clientsOffer === "doubt" ? ["The clients need 17 GiB of memory, and this computer has 16 GiB."] : [],
+    doubts: clientsOffer === "doubt" ? ["The clients need 17 GiB of memory, and the node's computer has 16 GiB."] : [],
     obstacles: [
       ...missing.map(
         ({ name }) => `The server with the releases of ${name} does not answer. Check your internet connection.`,

@@ -107,7 +107,7 @@ const OFFLINE: Reachability = {
   ...UNREACHABLE,
   found: "Friends cannot reach you yet: the relay does not answer.",
   remedy:
-    "Check the internet connection of this computer. If it works, a firewall may block the relay. Allow Hearth there, or use another relay.",
+    "Check the internet connection of the node's computer. If it works, a firewall may block the relay. Allow Hearth there, or use another relay.",
   needs_relay: false,
 };
 

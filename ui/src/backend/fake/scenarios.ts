@@ -262,7 +262,7 @@ export const SCENARIOS = {
   },
   offline: (world: World) => {
     const problem =
-      "Sam's node does not respond. Check the internet connection of this computer, and ask Sam to open Hearth. This node keeps trying";
+      "Sam's node does not respond. Check the internet connection of the node's computer, and ask Sam to open Hearth. This node keeps trying";
     forms(world, { organizer: false, stage: "inviting", held: true, problem, offline: true });
   },
   ceremony: (world: World) => {
@@ -589,7 +589,7 @@ export const SCENARIOS = {
   },
   "clients-failed-start": (world: World) => {
     lacksClients(world, null);
-    const reason = "Reth does not start on this computer: libc.so.6: version `GLIBC_2.38' not found.";
+    const reason = "Reth does not start on the node's computer: libc.so.6: version `GLIBC_2.38' not found.";
     world.clients = {
       ...patchClient(runClients(world, "stopped", ["Reth"]), "execution", {
         remedy: { kind: "switch", client: "Nethermind" },

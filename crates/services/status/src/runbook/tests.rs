@@ -184,7 +184,7 @@ fn missed_duties_have_the_steps_of_the_stage_at_which_they_stopped() {
         (DutyStage::Fetch, "a second beacon node"),
         (DutyStage::Agree, "the clock"),
         (DutyStage::Sign, "why this node did not sign"),
-        (DutyStage::Collect, "this computer is online"),
+        (DutyStage::Collect, "the node's computer is online"),
         (DutyStage::Submit, "a beacon node answers"),
     ] {
         assert!(says(Some(stage)).contains(expected), "{stage:?}: {}", says(Some(stage)));

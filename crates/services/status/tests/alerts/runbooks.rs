@@ -45,7 +45,7 @@ fn alert_ends_after_a_step_of_its_runbook_has_repaired_the_fault() {
         ("no_beacon_node", "the program of the beacon node runs", |view, out| {
             view.beacons[0].state = if out { BeaconState::Silent } else { BeaconState::Ready };
         }),
-        ("duties_missed", "the clock of this computer is right", set_clock),
+        ("duties_missed", "the clock of the node's computer is right", set_clock),
         ("operator_dark", "Write to operator 2", |view, out| set_offline(view, &[1], out)),
         ("clock_off", "Turn on the time service", set_clock),
         ("disk_low", "Remove old data", fill_disk),

@@ -51,12 +51,12 @@ fn causes_on_this_computer_are_told_from_those_of_the_server() {
     // As the TLS library and the connector wrap them.
     let of_tls = |error| io::Error::other(io::Error::other(rustls::Error::InvalidCertificate(error)));
     for (error, expected) in [
-        (of_tls(CertificateError::NotValidYet), "clock of this computer"),
-        (of_tls(CertificateError::Expired), "clock of this computer"),
+        (of_tls(CertificateError::NotValidYet), "clock of the node's computer"),
+        (of_tls(CertificateError::Expired), "clock of the node's computer"),
         (of_tls(CertificateError::UnknownIssuer), "virus scanner"),
         (of_tls(CertificateError::NotValidForName), "sign-in page"),
         (ErrorKind::PermissionDenied.into(), "firewall"),
-        (ErrorKind::NetworkUnreachable.into(), "this computer has no network"),
+        (ErrorKind::NetworkUnreachable.into(), "the node's computer has no network"),
         (ErrorKind::ConnectionReset.into(), "connection reset"),
     ] {
         let failure = WebFailure::of(&error, Access::Direct).to_string();
