@@ -186,10 +186,13 @@ impl DisclosureHandle {
             if (is_urgent || is_settled(&view))
                 && let Ok(Some((facts, settings))) = self.facts(&view).await
             {
-                may_hurry &= !is_urgent;
+                if is_urgent {
+                    may_hurry = false;
+                    last.fill_with(LastNote::default);
+                }
                 let notes = facts.notes(&settings, UnixMillis::new(view.at_ms));
                 for (note, last) in notes.into_iter().zip(&mut last) {
-                    if (is_urgent || last.is_replaced_by(&note)) && peers.disclose(note).await.is_err() {
+                    if last.is_replaced_by(&note) && peers.disclose(note).await.is_err() {
                         return;
                     }
                 }
