@@ -74,13 +74,14 @@ const TOOLS_OF_LINUX: &[Tool] = &[
     program(Need::System, "gnome-keyring-daemon", "gnome-keyring"),
     program(Need::System, "nft", "nftables"),
     program(Need::System, "ip", "iproute2"),
-    program(Need::System, "sshd", "openssh-server"),
+    program(Need::System, "sshd", SSH_SERVER),
     program(Need::System, "fish", "fish"),
     program(Need::System, "faketime", "faketime"),
 ];
 
 /// Oldest version of Node.js that builds the screens, as in `ui/package.json`.
 const OLDEST_NODE: (u32, u32) = (20, 19);
+const SSH_SERVER: &str = "openssh-server";
 
 impl Tool {
     fn is_installed(&self) -> bool {
@@ -180,6 +181,10 @@ fn install(tools: &[&Tool]) -> Result<Option<String>> {
     print_line(&format!("Installing {} ...", packages.join(" ")));
     apt(&["update"])?;
     apt(&arguments)?;
+    if packages.contains(&SSH_SERVER) {
+        // Debian starts it on port 22. The tests need only its program.
+        let _no_systemd = Command::new("systemctl").args(["disable", "--now", "ssh"]).output();
+    }
     Ok(None)
 }
 
