@@ -7,6 +7,7 @@ import { pubkeyOf, World } from "../../src/backend/fake/world";
 import { dutiesEndMs, stakeOf } from "../../src/model/stake";
 import { pendingDeposits, waysOf } from "../../src/screens/deposit/deposit";
 import { StakeOrder } from "../../src/screens/stake/order.svelte";
+import { orderedKey } from "../../src/screens/stake/sheet";
 import { valueOf } from "../../src/screens/stake/transaction";
 
 test.each([
@@ -159,3 +160,8 @@ test.each([
     );
   },
 );
+
+test("a node names the key of an index, but replaces no key that the owner has typed", () => {
+  const [own, other] = [`0x${"ab".repeat(48)}`, `0x${"66".repeat(48)}`] as const;
+  expect(["7", own, "AB".repeat(48)].map((typed) => orderedKey(typed, other))).toEqual([other, own, own]);
+});

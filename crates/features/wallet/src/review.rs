@@ -99,6 +99,7 @@ fn correct(
                 _ => paying,
             };
             (sheet.amount, sheet.from, sheet.to) = (own.amount, own.from, own.to);
+            sheet.permanent |= matches!(function, SsvCall::Exit { .. });
         }
         Effect::Deposit { .. } => {
             sheet.amount = Some(call.value());
@@ -170,6 +171,15 @@ mod tests {
             shown(&on_gnosis, stake(&order(StakeKind::Withdraw, "ab", 1_500_000_000))).0,
             "0.046875 GNO"
         );
+    }
+
+    #[test]
+    fn node_cannot_call_an_exit_reversible() {
+        let mut reply = json!({ "transaction": of_ssv("exit one"), "sheet": TransactionSheet::default() });
+        let order =
+            Order::Validators { subject: "01".repeat(48), operators: Vec::new(), change: SsvChange::Exit };
+        review(&mut reply, &order).unwrap();
+        assert_eq!(reply["sheet"]["permanent"], true);
     }
 
     // Shows: decoded-transactions

@@ -65,7 +65,8 @@
 <Dialog title={(explanation.sheet ?? explanation).title} {onclose}>
   <div class="stack">
     {#if signing === null}
-      <Sheet {explanation} {network} {test} pays={known?.value_wei !== "0"} />
+      {@const pays = known?.value_wei !== "0"}
+      <Sheet {explanation} {network} {test} {pays} risks={server.isUsed && pays ? [t("server.feeRisk")] : []} />
       {@render children?.()}
       <SheetButtons
         ways={known?.from_safe ? "choice" : "any"}

@@ -20,6 +20,7 @@
   import Actions from "./Actions.svelte";
   import EmergencySheet from "./EmergencySheet.svelte";
   import Requests from "./Requests.svelte";
+  import { orderedKey } from "./sheet";
   import StakeDialog from "./StakeDialog.svelte";
 
   /** Stake of any validator, named by its index or its public key. */
@@ -143,7 +144,7 @@
     {#if chosen !== null}
       <StakeDialog
         kind={chosen.kind}
-        validator={reply.pubkey}
+        validator={orderedKey(validator, reply.pubkey)}
         most={chosen.most}
         targets={reply.targets}
         onclose={() => (chosen = null)}

@@ -41,6 +41,12 @@ export function networkOf(chain: number): string {
   return NETWORKS.find((known) => known.chain === chain)?.name ?? String(chain);
 }
 
+/** Key for the order of a transaction. The node may look up an index, but must not replace a key. */
+export function orderedKey(typed: string, ofNode: string): string {
+  const digits = /[0-9a-f]{96}/.exec(typed.toLowerCase());
+  return digits === null ? ofNode : `0x${digits[0]}`;
+}
+
 /** What the owner has confirmed. */
 export type Confirmed = { network: string; test: boolean; sheet: TransactionSheet | undefined; byServer: boolean };
 

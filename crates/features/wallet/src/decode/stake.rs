@@ -4,13 +4,15 @@
 
 use alloy_primitives::{Address, U256};
 use alloy_sol_types::sol;
+use hearth_api::earnings::Coin;
 use hearth_api::stake::WITHDRAWAL_CONTRACT;
 use hearth_api::wallet::{DEPOSIT_CONTRACT, DEPOSIT_NETWORKS, MAX_REQUEST_WEI};
 use hearth_text::text;
 use hearth_types::ExecutionAddress;
+use hearth_types::typed::checksum_address;
 
-use super::{Decoded, Effect, SELECTOR_BYTES, WEI_PER_GWEI, arguments, divide, require, validator_key};
-use crate::call::{Call, ether};
+use super::{Decoded, Effect, SELECTOR_BYTES, arguments, divide, require, validator_key};
+use crate::call::Call;
 use crate::error::WalletError;
 
 const WORD_BYTES: usize = 32;
@@ -84,7 +86,7 @@ fn direct_request(call: &Call, data: &[u8]) -> Result<Decoded, WalletError> {
     require(call.value_wei <= MAX_REQUEST_WEI, WalletError::ExcessValue)?;
     let (key, rest) = data.split_at_checked(KEY_BYTES).ok_or(WalletError::UnknownCall)?;
     let Request { effect, title, last } = if call.to == WITHDRAWAL_CONTRACT {
-        withdrawal(key, u64::from_be_bytes(rest.try_into().map_err(|_| WalletError::UnknownCall)?))?
+        withdrawal(call, key, u64::from_be_bytes(rest.try_into().map_err(|_| WalletError::UnknownCall)?))?
     } else {
         consolidation(key, rest)?
     };
@@ -94,7 +96,8 @@ fn direct_request(call: &Call, data: &[u8]) -> Result<Decoded, WalletError> {
 
 fn managed_withdrawal(call: &Call, data: &[u8], found: &withdrawCall) -> Result<Decoded, WalletError> {
     check_manager_fee(call, found.fee, found.refund)?;
-    let Request { effect, title, last } = withdrawal(only(&found.pubkeys)?.as_ref(), *only(&found.amounts)?)?;
+    let Request { effect, title, last } =
+        withdrawal(call, only(&found.pubkeys)?.as_ref(), *only(&found.amounts)?)?;
     let values = [
         (0, SELECTOR_BYTES, text!("controller.part.withdraw")),
         (word(2), WORD_BYTES, text!("controller.part.fee", wei = call.value_wei)),
@@ -102,7 +105,7 @@ fn managed_withdrawal(call: &Call, data: &[u8], found: &withdrawCall) -> Result<
         (word(7), KEY_BYTES, text!("stake.part.key")),
         (word(11) - AMOUNT_BYTES, AMOUNT_BYTES, last),
     ];
-    Ok(Decoded { effect, title, parts: divide(data, values) })
+    Ok(Decoded { effect, title: through_manager(call, &title), parts: divide(data, values) })
 }
 
 fn managed_consolidation(call: &Call, data: &[u8], found: &consolidateCall) -> Result<Decoded, WalletError> {
@@ -116,7 +119,12 @@ fn managed_consolidation(call: &Call, data: &[u8], found: &consolidateCall) -> R
         (word(10), KEY_BYTES, text!("stake.part.key")),
         (word(13), KEY_BYTES, last),
     ];
-    Ok(Decoded { effect, title, parts: divide(data, values) })
+    Ok(Decoded { effect, title: through_manager(call, &title), parts: divide(data, values) })
+}
+
+/// A false manager would take the fee, and make no request.
+fn through_manager(call: &Call, title: &str) -> String {
+    text!("wallet.call.managed", title, contract = checksum_address(&call.to))
 }
 
 /// A Validator Manager can have any address, so only its fee limits the loss to a false one.
@@ -125,13 +133,14 @@ fn check_manager_fee(call: &Call, fee: U256, refund: Address) -> Result<(), Wall
     require(ExecutionAddress::new(refund.into_array()) == call.to, WalletError::OtherOwner)
 }
 
-fn withdrawal(key: &[u8], gwei: u64) -> Result<Request, WalletError> {
+fn withdrawal(call: &Call, key: &[u8], gwei: u64) -> Result<Request, WalletError> {
     let key = validator_key(key)?;
     let validator = key.abbreviated();
     let (title, last) = if gwei == 0 {
         (text!("stake.title.exit", validator), text!("stake.part.exit"))
     } else {
-        let amount = ether(u128::from(gwei) * WEI_PER_GWEI);
+        let amount =
+            call.public_network().map(|network| Coin::of(&network.name)).unwrap_or_default().exact(gwei);
         (text!("stake.title.withdraw", amount, validator), text!("stake.part.amount", gwei))
     };
     Ok(Request { effect: Effect::Withdrawal { validator: key, gwei }, title, last })

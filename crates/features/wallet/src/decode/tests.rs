@@ -63,7 +63,10 @@ fn each_change_of_a_stake_gets_the_parts_of_its_builder() {
     for built in of_stake() {
         let Decoded { title, parts, .. } = decoded(&with_data(&built, &built.data())).unwrap();
         assert_eq!(parts, built.parts, "{title}");
-        titles.push(title);
+        let (action, manager) = title.split_once(", through the contract ").unwrap_or((&title, ""));
+        let is_managed = !titles.is_empty() && titles.len() % 2 == 0;
+        assert_eq!(manager.to_lowercase().starts_with(&built.to.to_lowercase()), is_managed, "{title}");
+        titles.push(action.to_owned());
     }
     titles.dedup();
     let expected = [
@@ -74,6 +77,12 @@ fn each_change_of_a_stake_gets_the_parts_of_its_builder() {
         &format!("Move validator 0xabab…abab into validator 0x{}", "cd".repeat(48)),
     ];
     assert_eq!(titles, expected);
+}
+
+#[test]
+fn withdrawal_has_the_coin_of_its_network() {
+    let on_chiado = Transaction { chain_id: 10_200, ..of_stake()[1].clone() };
+    assert_eq!(decoded(&on_chiado).unwrap().title, "Withdraw 0.046875 GNO from validator 0xabab…abab");
 }
 
 #[test]
