@@ -20,11 +20,14 @@ pub fn day(at: UnixMillis) -> String {
     zoned(at).strftime("%-d %B %Y").to_string()
 }
 
-/// Local time, such as `14:22`, with the date if `now` is on another day.
+/// Local time, such as `14:22 CET`, with the date if `now` is on another day. The reader's laptop or phone may have
+/// another zone.
 pub fn time_of_day(at: UnixMillis, now: UnixMillis) -> String {
-    let at = zoned(at);
-    let now = zoned(now);
-    let format = if at.date() == now.date() { "%H:%M" } else { "%-d %B, %H:%M" };
+    with_zone(&zoned(at), &zoned(now))
+}
+
+fn with_zone(at: &Zoned, now: &Zoned) -> String {
+    let format = if at.date() == now.date() { "%H:%M %Z" } else { "%-d %B, %H:%M %Z" };
     at.strftime(format).to_string()
 }
 
@@ -37,4 +40,16 @@ pub fn zoned(at: UnixMillis) -> Zoned {
 /// Local time minus UTC, in minutes.
 pub fn utc_offset_minutes(at: UnixMillis) -> i32 {
     zoned(at).offset().seconds() / 60
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn time_for_people_names_its_zone() {
+        let in_tokyo = |second| Timestamp::constant(second, 0).to_zoned(TimeZone::posix("JST-9").unwrap());
+        let shown = [60, 86_400].map(|second| with_zone(&in_tokyo(second), &in_tokyo(0)));
+        assert_eq!(shown, ["09:01 JST", "2 January, 09:00 JST"]);
+    }
 }
