@@ -12,7 +12,7 @@ use crate::catalogue::{Catalogue, Network};
 use crate::choice::{Logs, Pair, Situation, space_gib};
 use crate::keeper::can_confine;
 use crate::makers::{Lack, NoRelease};
-use crate::package::{Package, Program, own_programs};
+use crate::package::{Package, Program, own_programs, typed_path};
 use crate::recipe::{Layer, Recipe};
 use crate::supply::{Request, Supply, explain};
 use crate::volume::{Volume, folder_for, is_unused, measure};
@@ -205,7 +205,7 @@ fn draft(
     let selection = Selection::read(catalogue, &network.name, &options.clients, &options.programs)?;
     let wanted = &selection.recipes;
     let usual = || own_folder::usual_place(&node.data_folder);
-    let folder = folder_for(options.folder.as_ref().map_or_else(usual, PathBuf::from));
+    let folder = folder_for(options.folder.as_deref().map_or_else(usual, typed_path));
     if !folder.is_absolute() {
         return Err(text!("path.absolute"));
     }

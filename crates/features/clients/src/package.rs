@@ -4,6 +4,7 @@ use std::env::consts::EXE_SUFFIX;
 use std::path::{Path, PathBuf};
 
 use hearth_text::text;
+use hearth_types::typed::parse_path;
 use hearth_update::{Download, Version};
 use serde::{Deserialize, Serialize};
 
@@ -87,10 +88,15 @@ impl From<Program> for StoredProgram {
     }
 }
 
+/// Path from a field of the window, where no shell expands `~`.
+pub(crate) fn typed_path(text: &str) -> PathBuf {
+    parse_path(text, std::env::home_dir().as_deref(), cfg!(windows))
+}
+
 /// Downloads of the owner with their recipes. Blocks. Errors: a sentence about the first path that has none.
 pub(crate) fn own_programs(paths: &[String], catalogue: &Catalogue) -> Result<Vec<Program>, String> {
     let find = |path: &String| {
-        let given = Path::new(path);
+        let given = typed_path(path);
         let name = given.file_name().unwrap_or_default().to_string_lossy();
         // Windows would run a script through its shell.
         let real = match given.canonicalize() {
@@ -101,7 +107,7 @@ pub(crate) fn own_programs(paths: &[String], catalogue: &Catalogue) -> Result<Ve
         let recipe = catalogue.clients.iter().find(|recipe| !is_archive && recipe.is_called(&name));
         let recipe = recipe.ok_or_else(|| text!("clients.unknownProgram", path))?;
         // A package manager moves the link to each new version, and deletes the old one.
-        let program = Program { recipe: recipe.clone().into(), origin: Origin::Owner(given.to_owned()) };
+        let program = Program { recipe: recipe.clone().into(), origin: Origin::Owner(given.clone()) };
         if is_executable(&real) { Ok(program) } else { Err(text!("clients.notExecutable", path)) }
     };
     paths.iter().map(find).collect()
