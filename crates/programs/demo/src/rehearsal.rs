@@ -64,7 +64,7 @@ pub struct Rehearsal {
     seated: BTreeSet<u64>,
 }
 
-/// What a practice wallet has returned for a command.
+/// Reply of a practice wallet to a command.
 #[derive(Debug, Default, Eq, PartialEq)]
 pub struct Outcome {
     /// Hash of a transaction.
