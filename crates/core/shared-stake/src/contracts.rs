@@ -95,7 +95,7 @@ impl SafeSetup {
         .abi_encode()
     }
 
-    /// Its address on each chain, whoever creates it. Source: EIP-1014.
+    /// Its address on each chain, from any creator. Source: EIP-1014.
     pub fn address(&self) -> ExecutionAddress {
         let salt = keccak(&[keccak(&self.initializer()), self.salt_nonce].concat());
         address_in(&keccak(&[[0xff].as_slice(), FACTORY.as_bytes(), &salt, &INIT_CODE_HASH].concat()))

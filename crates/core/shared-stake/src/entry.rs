@@ -1,4 +1,4 @@
-//! What travels between members, in a note or as text. Nothing in it is verified.
+//! Messages between members, in a note or as text. Nothing in them is verified.
 
 use std::fmt;
 
@@ -51,7 +51,7 @@ impl fmt::Display for Entry {
     }
 }
 
-/// All that one node tells the others.
+/// All that one node sends to the others.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Note {
     /// Trials at the author's node: of its member's wallet, and of a new one.

@@ -68,7 +68,7 @@ pub(crate) struct Totals {
 }
 
 impl Ledger {
-    pub(crate) fn events_until(&self, block: u64, roster: &Roster, reading: &Reading) -> Vec<Event> {
+    fn events_until(&self, block: u64, roster: &Roster, reading: &Reading) -> Vec<Event> {
         reading.events(roster.plan().safe(), self.block.map_or(0, |last| last.saturating_add(1))..=block)
     }
 

@@ -29,7 +29,7 @@
 //! Invariants:
 //!
 //! - Only a verified Safe gives a [`Payment`], and only the rules give a [`Signable`] or an [`Execution`].
-//! - A transaction has exactly one [`Proposal`], so its signatures cover all that a peer says about it.
+//! - A transaction has exactly one [`Proposal`], so its signatures cover all that a peer sends about it.
 //! - Money counts for a member only once it is final, and only while each later execution is known.
 //! - A member's money goes to the confirmed wallet of that position, or to its reserve (ADR 57).
 

@@ -1,4 +1,4 @@
-//! What members can propose, and its transaction in both directions.
+//! A proposal, and its transaction in both directions.
 
 use alloy_sol_types::SolCall;
 use hearth_model::money::WITHDRAWAL_CONTRACT;
@@ -30,7 +30,7 @@ pub enum Action {
     Deposit {
         amount: Gwei,
     },
-    /// A refund or a payout. Both can have the same transaction, so each node tells them apart by the chain.
+    /// A refund or a payout. Both can have the same transaction, so each node distinguishes them by the chain.
     Distribute {
         transfers: Vec<Transfer>,
     },

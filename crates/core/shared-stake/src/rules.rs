@@ -1,4 +1,4 @@
-//! What may be created, paid, signed and executed.
+//! Rules for each creation, payment, signature and execution.
 //!
 //! ```text
 //! safe       verifies the contracts, the Safe and its reserves

@@ -30,6 +30,9 @@ pub struct SharedStake {
     pub(crate) pool: Pool,
     /// Wallet that got a payment to send, which no final block has.
     pub(crate) paying: Option<ExecutionAddress>,
+    /// First block that can have that payment.
+    #[serde(default)]
+    paying_since: u64,
     /// Whether the stake was complete when the beacon nodes last agreed. It opens no payout.
     pub(crate) was_complete: bool,
     /// The Safe's nonce at the head of the last reading.
@@ -69,6 +72,7 @@ impl SharedStake {
             ledger: Ledger::default(),
             pool: Pool::default(),
             paying: None,
+            paying_since: 0,
             was_complete: false,
             head_nonce: 0,
             executed_earlier: Vec::new(),
@@ -108,6 +112,12 @@ impl SharedStake {
             .collect()
     }
 
+    /// Whether a node has sent the trial of this position, also one that has left the cluster since.
+    pub fn has_trial(&self, position: usize) -> bool {
+        let mut authors = self.pool.trials().iter().filter_map(|it| it.author);
+        authors.any(|node| self.pool.position_of(node, &self.roster) == Some(position))
+    }
+
     /// Wallets of no member that have passed a trial, and so can replace one.
     pub fn candidates(&self) -> Vec<(ExecutionAddress, Trial)> {
         let new = self.pool.trials().iter().filter(|it| self.roster.position_ever(it.wallet).is_none());
@@ -134,7 +144,7 @@ impl SharedStake {
 
         let is_awaited =
             |event: &Event| matches!(event, Event::Received { from, wei: 1.. } if Some(*from) == self.paying);
-        if self.ledger.events_until(finalized.block, &self.roster, reading).iter().any(is_awaited) {
+        if reading.events(self.plan().safe(), self.paying_since..=finalized.block).iter().any(is_awaited) {
             self.paying = None;
         }
         self.ledger = self.ledger_until(finalized, cluster, reading);
@@ -284,6 +294,7 @@ impl SharedStake {
         let Payment { from, wei, doubt } = payment;
         require(doubt.is_none() || is_doubt_resolved, Refusal::DoubtUnresolved)?;
         self.paying = Some(from);
+        self.paying_since = self.next_block().unwrap_or(0);
         Ok(ContractCall { from: Some(from), to: self.plan().safe(), value_wei: wei, data: Vec::new() })
     }
 

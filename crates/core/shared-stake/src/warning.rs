@@ -1,4 +1,4 @@
-//! What a member must see or check before a payment or a signature.
+//! Facts that a member must see or check before a payment or a signature.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! Carries the notes of a shared stake, and supplies its plan to operators that lack it.
+//! Carries the notes of a shared stake, and supplies its plan to operators whose copy is damaged.
 
 #[cfg(test)]
 mod tests;
@@ -56,12 +56,14 @@ impl SharedNotes {
         }
     }
 
-    /// Offers the plan to the other operators. Without one, it first waits for the plan of this withdrawal address.
+    /// Offers the plan to the other operators. With a damaged one, it first waits for that of this withdrawal address.
     pub(crate) async fn exchange_plan(mut self, withdrawal: ExecutionAddress) {
         let Self { folder, options, .. } = self.clone();
         let plan = match run_blocking(move || SharedCluster::open(&folder, &options)).await {
             Ok(Some(cluster)) => Ok(cluster.plan),
-            Ok(None) | Err(_) => self.receive_plan(withdrawal).await,
+            // The address of any Safe can hide a plan with parts that this operator has never seen.
+            Ok(None) => return,
+            Err(_) => self.receive_plan(withdrawal).await,
         };
         match plan {
             Ok(plan) => {

@@ -33,7 +33,7 @@ pub struct Account {
     pub wallet: ExecutionAddress,
     pub part: Gwei,
     pub is_own: bool,
-    /// Index of the node that has sent its trial. `None`: the trial is missing.
+    /// Index of the node that has sent its trial. `None`: no present node has.
     pub operator: Option<usize>,
     /// Payments less refunds. `None`: the member may have paid more than is `proven`.
     pub paid: Option<u128>,

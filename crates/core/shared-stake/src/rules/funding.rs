@@ -75,7 +75,7 @@ impl Rules<'_> {
     }
 
     pub(super) fn missing_trials(&self) -> usize {
-        self.state.operators(self.cluster).iter().filter(|operator| operator.is_none()).count()
+        (0..self.state.plan().members().len()).filter(|position| !self.state.has_trial(*position)).count()
     }
 }
 

@@ -7,7 +7,7 @@ use crate::proposal::{Action, Proposal, Transfer};
 use crate::refusal::{Refusal, require};
 use crate::stake::Stake;
 
-/// What a member wants to propose. `reserved`: positions whose amounts go to their reserves.
+/// Request of a member for a proposal. `reserved`: positions whose amounts go to their reserves.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Request {
     Deposit,

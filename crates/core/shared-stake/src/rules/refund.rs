@@ -4,7 +4,7 @@
 //! amount is money of unknown origin. Its limits only rise with later payments, so those invalidate no refund.
 
 use super::Rules;
-use crate::amount::{DUST, sum};
+use crate::amount::{DUST, FIRST_DEPOSIT, sum, to_wei};
 use crate::refusal::{Refusal, require};
 use crate::stake::Stake;
 use crate::warning::Warning;
@@ -82,7 +82,11 @@ impl Rules<'_> {
             let left = left.filter(|(_, wei)| *wei >= DUST);
             warnings.extend(left.map(|(wallet, wei)| Warning::LeftInSafe { wallet, wei }));
         }
-        let wei = self.settled.deposited;
+        // An unknown execution may have been the first deposit.
+        let is_empty =
+            matches!(self.reading.stake, Stake::Incomplete { deposited, .. } if deposited.get() == 0);
+        let unseen = if is_empty || self.has_not_deposited() { 0 } else { to_wei(FIRST_DEPOSIT) };
+        let wei = self.settled.deposited.max(unseen);
         warnings.extend((wei > 0).then_some(Warning::DepositStays { wei }));
         warnings
     }

@@ -12,7 +12,7 @@ use crate::refusal::{Refusal, require};
 use crate::state::SharedStake;
 use crate::transaction::SafeTransaction;
 
-/// What no node can check, and its member has confirmed.
+/// Facts that no node can check, and its member has confirmed.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Confirmations {
     /// [`Review::assignment`], as the member has seen it.

@@ -40,7 +40,7 @@ pub(crate) struct Money {
     pub(crate) received: u128,
     /// The amount of it that was no payout.
     pub(crate) refunded: u128,
-    /// What the member has in the Safe while the stake is incomplete.
+    /// Money of the member in the Safe while the stake is incomplete.
     pub(crate) claim: u128,
 }
 

@@ -90,3 +90,24 @@ fn node_recovers_from_a_false_final_block_without_peers() {
     node.state.reread_chain();
     assert_eq!(world.paid(0), [Some(8 * ETH); 4]);
 }
+
+#[test]
+fn earlier_payment_that_is_read_again_does_not_end_the_wait_for_a_new_one() {
+    let mut world = World::of_four().opened().paid_by(1);
+    world.run(&refund(Scope::All));
+    world.pay(0).unwrap();
+    world.chain.reorganize(1);
+    world.node(0).state.reread_chain();
+    assert_eq!(world.pay(0), Err(Refusal::PaymentOnItsWay));
+}
+
+#[test]
+fn refund_shows_a_first_deposit_whose_event_is_pruned() {
+    let mut world = World::of_four().opened().paid_by(4);
+    world.run(&Request::Deposit);
+    world.nodes[0].restore();
+    world.nodes[0].pruned = world.chain.blocks.len();
+    let proposal = world.distribution(&[0, 8 * ETH]);
+    let warnings = world.node(0).rules().review(&proposal).unwrap().warnings;
+    assert!(warnings.contains(&Warning::DepositStays { wei: ETH }), "{warnings:?}");
+}

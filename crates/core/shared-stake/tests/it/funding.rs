@@ -31,6 +31,13 @@ fn payment_needs_a_trial_from_each_node_with_its_own_wallet() {
 }
 
 #[test]
+fn trial_outlasts_the_removal_of_its_operator() {
+    let mut world = paid_by(0);
+    world.nodes[0].cluster.nodes.pop();
+    assert_eq!(world.pay(0), Ok(()));
+}
+
+#[test]
 fn payment_needs_the_published_contracts_and_an_unchanged_safe() {
     let mut world = paid_by(0);
     let empty = Root::new(keccak(&[]));

@@ -14,7 +14,7 @@ fn plan(random: u8) -> Plan {
 }
 
 #[tokio::test]
-async fn node_adopts_only_the_plan_of_its_address_and_passes_it_on() {
+async fn node_replaces_only_a_damaged_plan_by_that_of_its_address_and_passes_it_on() {
     let home = tempfile::tempdir().unwrap();
     let safe = plan(1).safe();
     let creation = Creation::for_tests(home.path(), 4, ForkVersion::new([0, 0xde, 0x30, 1])).paying(safe);
@@ -32,6 +32,10 @@ async fn node_adopts_only_the_plan_of_its_address_and_passes_it_on() {
         _ => None,
     };
     peers.send_modify(|notes| notes.plans.extend([plan(1).to_bytes()]));
+    shared.clone().exchange_plan(safe).await;
+    assert_eq!((next_note(), StoredPlan::is_in(shared.folder())), (None, false));
+
+    std::fs::write(shared.folder().join(hearth_files::state::SHARED_PLAN), "{").unwrap();
     for source in ["a peer", "the folder"] {
         shared.clone().exchange_plan(safe).await;
         assert_eq!(next_note(), Some((PLAN_NOTE.into(), plan(1).to_bytes())), "{source}");

@@ -77,7 +77,7 @@ impl Node {
 async fn organizer_cannot_plan_what_a_shared_stake_leaves_out() {
     let place = tempfile::tempdir().unwrap();
     let mut node = Node::new(place.path().to_owned(), Settings::default());
-    let stranger = request().shared.map(|stake| StakeToShare { own_wallet: address(9), ..stake });
+    let unlisted = request().shared.map(|stake| StakeToShare { own_wallet: address(9), ..stake });
     for (request, reason) in [
         (PlanClusterRequest { network: "sepolia".into(), ..request() }, "only on Hoodi"),
         (PlanClusterRequest { validators: 2, ..request() }, "one new validator"),
@@ -87,7 +87,7 @@ async fn organizer_cannot_plan_what_a_shared_stake_leaves_out() {
         (PlanClusterRequest { withdrawal_address: address(1), ..request() }, "Leave both empty"),
         (PlanClusterRequest { operators: 5, ..request() }, "each of the 5 operators"),
         (PlanClusterRequest { threshold: Some(2), ..request() }, "threshold"),
-        (PlanClusterRequest { shared: stranger, ..request() }, "does not have this wallet"),
+        (PlanClusterRequest { shared: unlisted, ..request() }, "does not have this wallet"),
         (with_wallet(address(1)), "twice"),
         (with_wallet(PRACTICE_WALLETS[3].to_string()), "cannot be used"),
     ] {
