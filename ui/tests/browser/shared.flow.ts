@@ -104,6 +104,8 @@ describe("a member of a shared stake", () => {
       await safe.fill(ADDRESS);
       expect(await page.getByRole("button", { name: "Confirm the plan" }).isDisabled()).toBe(true);
       await page.getByRole("textbox", { name: "Key of the validator" }).fill(`0x${"ab".repeat(48)}`);
+      expect(await page.getByRole("button", { name: "Confirm the plan" }).isDisabled()).toBe(true);
+      await page.getByLabel("Every member has this address").check();
       await press(page, "Confirm the plan");
       await page.getByText("Your friend has another Safe.").waitFor();
       await safe.fill(SAFE);

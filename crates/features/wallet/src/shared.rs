@@ -28,8 +28,9 @@ use hearth_api::shared_stake::{
     SharedStakeView,
 };
 use hearth_api::wallet::{SafeMessage, Transaction};
-use hearth_shared_stake::{Action, Proposal, Refusal};
+use hearth_shared_stake::{Action, FIRST_DEPOSIT, Proposal, Refusal};
 use hearth_text::text;
+use hearth_types::typed::checksum_address;
 use hearth_types::{ClusterId, Root};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -180,6 +181,22 @@ impl SharedReview {
         payload::rewrite(&mut reply, &copy, &order, &purpose)?;
         if let (Purpose::Pay { .. }, Some(text)) = (&purpose, copy.payments.question()) {
             reply.asks = Some(SharedQuestion::Doubt { text });
+        }
+        // A larger deposit has no signature, so it is lost unless the chain has the first one.
+        if let (PlanSource::Confirmed(_), Purpose::Sign(proposal)) = (source, &purpose)
+            && matches!(proposal.action, Action::Deposit { amount } if amount > FIRST_DEPOSIT)
+        {
+            require(order.seen.is_none() || order.confirmations.doubt, Refusal::DoubtUnresolved.into())?;
+            let text = text!(
+                "shared.app.firstDeposit",
+                validator = copy.validator,
+                safe = checksum_address(&copy.safe())
+            );
+            if let Some(SharedQuestion::Doubt { text: of_node }) =
+                reply.asks.replace(SharedQuestion::Doubt { text })
+            {
+                reply.sheet.warnings.push(of_node);
+            }
         }
         if let (PlanSource::Confirmed(file), Some(_)) = (source, order.seen) {
             remember(file, cluster, &order, &purpose)?;

@@ -3553,7 +3553,7 @@ export type SharedStakeView = {
   validator: string,
   /** Wallets that must sign. */
   threshold: number,
-  /** What those wallets can do, in whole sentences. */
+  /** The risk of that threshold, in whole sentences. */
   risk: string, step: SharedStep,
   /** The state and the next step, in whole sentences. */
   summary: string, obstacle: SharedObstacle | null,

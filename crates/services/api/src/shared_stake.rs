@@ -32,7 +32,7 @@ pub struct SharedStakeView {
     pub validator: String,
     /// Wallets that must sign.
     pub threshold: u8,
-    /// What those wallets can do, in whole sentences.
+    /// The risk of that threshold, in whole sentences.
     pub risk: String,
     pub step: SharedStep,
     /// The state and the next step, in whole sentences.

@@ -4,6 +4,7 @@
   import { asUiError } from "../../backend/errors";
   import type { AppPlan } from "../../backend/shared-stake";
   import Button from "../../components/Button.svelte";
+  import Confirmation from "../../components/Confirmation.svelte";
   import Copy from "../../components/Copy.svelte";
   import Disclosure from "../../components/Disclosure.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
@@ -25,6 +26,7 @@
   const safe = $derived(addressIn(pasted.safe));
   const validator = $derived(/0x[0-9a-f]{96}\b/i.exec(pasted.validator)?.[0] ?? null);
   const wallet = $derived(addressIn(pasted.wallet));
+  let checked = $state(false);
   let busy = $state(false);
   let error = $state.raw<UiError | null>(null);
 
@@ -45,33 +47,36 @@
   <Form>
     <Risk risk={plan.risk} />
     <Parts members={plan.members.map((one) => ({ wallet: one.wallet, part: ether(one.part_wei) }))} own={wallet} />
-    <TextField
-      mono
-      required
-      label={t("shared.safeAddress")}
-      hint={t("shared.laptop.safeHint")}
-      bind:value={pasted.safe}
-    />
-    <TextField
-      mono
-      required
-      label={t("shared.validatorKey")}
-      hint={t("shared.laptop.validatorHint")}
-      bind:value={pasted.validator}
-    />
-    <TextField
-      mono
-      required
-      label={t("shared.ownWallet")}
-      hint={t("shared.ownWalletHint")}
-      bind:value={pasted.wallet}
-    />
+    <div class="fields">
+      <TextField
+        mono
+        required
+        label={t("shared.safeAddress")}
+        hint={t("shared.laptop.safeHint")}
+        bind:value={pasted.safe}
+      />
+      <TextField
+        mono
+        required
+        label={t("shared.validatorKey")}
+        hint={t("shared.laptop.validatorHint")}
+        bind:value={pasted.validator}
+      />
+      <TextField
+        mono
+        required
+        label={t("shared.ownWallet")}
+        hint={t("shared.ownWalletHint")}
+        bind:value={pasted.wallet}
+      />
+      <div class="compared"><Confirmation text={t("shared.laptop.allCompared")} bind:checked /></div>
+    </div>
     <ErrorCard {error} />
     <div>
       <Button
         submits
         kind="first"
-        disabled={busy || safe === null || validator === null || wallet === null}
+        disabled={busy || !checked || safe === null || validator === null || wallet === null}
         onclick={() => void confirm()}
       >
         {t("shared.laptop.confirm")}
@@ -87,7 +92,15 @@
 
 <style>
   .question {
-    max-width: 40rem;
     overflow-wrap: anywhere;
+  }
+  .fields {
+    display: grid;
+    grid-template-columns: repeat(auto-fit, minmax(min(22rem, 100%), 1fr));
+    gap: var(--space-3);
+    align-items: start;
+  }
+  .compared {
+    align-self: center;
   }
 </style>

@@ -62,7 +62,7 @@
           {#if next.kind === "pay"}<Risk risk={shared.risk} />{/if}
           <div class="row">
             <Button
-              kind={leads && leading === undefined ? "first" : "plain"}
+              kind={leads && proposals.every((one) => one.refusal !== null) ? "first" : "plain"}
               onclick={() => {
                 onchoose(next.choice);
               }}

@@ -5,17 +5,15 @@
   import Copy from "../../components/Copy.svelte";
   import Form from "../../components/Form.svelte";
   import TextField from "../../components/TextField.svelte";
-  import { short } from "../../lib/format";
   import { t } from "../../lib/messages";
   import { addressIn } from "../forming/plan";
+  import Caller from "./Caller.svelte";
   import SpareWallet from "./SpareWallet.svelte";
-  import { namesAt } from "./words";
 
   /** Replacement of a wallet. Its two steps can happen on different nodes, because a lost wallet proposes nothing. */
   let { shared, busy, onready }: { shared: SharedStakeView; busy: boolean; onready: (action: SharedAction) => void } =
     $props();
-  // svelte-ignore state_referenced_locally
-  let position = $state(shared.members.find(({ own }) => own)?.position ?? 0);
+  let position = $state<number | null>(null);
   let pasted = $state("");
   const wallet = $derived(addressIn(pasted));
   const isBlocked = $derived(busy || wallet === null);
@@ -24,14 +22,6 @@
 
 <Form>
   <p>{t("shared.purpose.replace_wallet")}</p>
-  <label class="stack gap-2">
-    <strong>{t("shared.form.whose")}</strong>
-    <select bind:value={position}>
-      {#each shared.members as member (member.position)}
-        <option value={member.position}>{namesAt(shared, [member.position])} · {short(member.wallet)}</option>
-      {/each}
-    </select>
-  </label>
   <TextField mono hint={t("shared.form.needsAddress")} label={t("shared.form.newWallet")} bind:value={pasted} />
   <SpareWallet {shared} onuse={(address: string) => (pasted = address)} />
   <p>{t("shared.form.first")}</p>
@@ -49,10 +39,12 @@
       </p>{/if}
   </div>
   <p>{t("shared.form.second")}</p>
+  <Caller {shared} bind:position />
   <div>
     <Button
-      disabled={isBlocked}
+      disabled={isBlocked || position === null}
       onclick={() => {
+        if (position === null) return;
         onready({ kind: "propose", proposal: { kind: "replace_wallet", position, wallet: wallet ?? "" } });
       }}
     >

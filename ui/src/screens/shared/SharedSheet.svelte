@@ -52,6 +52,8 @@
   const proposed = $derived(proposal !== undefined && "wallet" in proposal ? proposal : null);
   const wallet = $derived(proposed?.wallet ?? addressIn(pasted));
   const replaced = $derived(proposed?.position ?? caller);
+  const replaces = $derived(proposed !== null || asks?.kind === "wallet");
+  let isOldChecked = $state(false);
   const isAnswered = $derived(
     asks === null || (asks.kind === "wallet" ? wallet !== null && replaced !== null : checked),
   );
@@ -75,17 +77,24 @@
 />
 <Hashes {reply} />
 {#if asks !== null && asks.kind !== "wallet"}
-  <Confirmation text={asks.text} bind:checked />
+  <div class="question"><Confirmation text={asks.text} bind:checked /></div>
 {:else if asks?.kind === "wallet" && proposed === null}
   <TextField mono label={t("shared.form.newWallet")} hint={asks.text} bind:value={pasted} />
   <Caller {shared} bind:position={caller} />
 {/if}
+{#if replaces}<Confirmation text={t("shared.form.oldChecked")} bind:checked={isOldChecked} />{/if}
 <SheetButtons
   ways="browser"
   hint={t("shared.dialog.connect")}
   phrase={proposal?.kind === "force_exit" ? t("stake.phrase.force_exit") : null}
   {busy}
-  isReady={isAnswered}
+  isReady={isAnswered && (isOldChecked || !replaces)}
   onconfirm={confirm}
   {onback}
 />
+
+<style>
+  .question {
+    overflow-wrap: anywhere;
+  }
+</style>

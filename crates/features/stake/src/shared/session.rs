@@ -106,9 +106,10 @@ impl Session {
     }
 
     /// Discards all that execution clients have reported.
-    pub(crate) fn reread(&mut self) {
+    pub(crate) fn without_chain(mut self) -> Self {
         self.stored.state.reread_chain();
         (self.stored.first_block, self.reading, self.failure) = (None, None, None);
+        self
     }
 
     /// Takes the notes of the operators, with their numbers. Its own one gives a restored node its trial back.

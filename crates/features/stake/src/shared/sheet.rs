@@ -152,7 +152,8 @@ impl Sheets<'_> {
         reply.domain_hash = Some(review.domain_hash);
         reply.message_hash = Some(review.message_hash);
         reply.asks = review.doubt.map(question);
-        if review.kind == Kind::ReplaceWallet {
+        if let Action::ReplaceWallet { old, .. } = &review.proposal.action {
+            reply.sheet.warnings.push(text!("shared.caution.oldWallet", old = checksum_address(old)));
             reply.asks = Some(SharedQuestion::Wallet { text: text!("shared.question.wallet") });
         } else if !review.assignment.is_empty() {
             reply.asks = Some(SharedQuestion::Assignment { text: text!("shared.question.assignment") });

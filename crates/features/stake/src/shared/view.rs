@@ -97,7 +97,7 @@ impl Session {
                     name: operator.and_then(|number| names.get(&number).cloned()),
                     own,
                     part: member.part,
-                    has_trial: index.is_some(),
+                    has_trial: state.has_trial(position),
                     reserve: checksum_address(reserve),
                     ..SharedMember::default()
                 }

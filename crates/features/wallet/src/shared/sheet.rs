@@ -41,6 +41,11 @@ pub(super) fn rewrite(
         own.warnings
             .extend(copy.roster.wallet(position).map(|wallet| Warning::Reserved { wallet, wei }.to_string()));
     }
+    if let Purpose::Sign(proposal) = purpose
+        && let Action::ReplaceWallet { old, .. } = &proposal.action
+    {
+        own.warnings.push(text!("shared.caution.oldWallet", old = checksum_address(old)));
+    }
 
     let TransactionSheet { duration, block_ms, permanent, mut warnings, background, .. } = reply.sheet.clone();
     warnings.retain(|warning| !own.warnings.contains(warning));

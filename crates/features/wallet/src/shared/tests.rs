@@ -449,7 +449,8 @@ async fn replacement_needs_the_member_who_has_called_and_warns_the_one_who_loses
     app.answers.replaced = Some(1);
     let sheet = app.prepare(&SharedAction::Sign { hash: swap.hash }, &swap).await.unwrap().sheet;
     assert!(sheet.permanent);
-    assert_eq!(sheet.warnings, [hearth_shared_stake::Warning::OwnWalletReplaced.to_string()]);
+    let own = hearth_shared_stake::Warning::OwnWalletReplaced.to_string();
+    assert_eq!(sheet.warnings, [own, text!("shared.caution.oldWallet", old = OWN)]);
 }
 
 #[tokio::test]
@@ -500,4 +501,19 @@ async fn server_that_hides_the_shared_stake_gets_no_ordinary_deposit_into_it() {
         app.reply = json!({ "transaction": transaction });
         assert_eq!(app.call("prepare_stake", json!(order)).await.is_ok(), is_passed, "{order:?}");
     }
+}
+
+#[tokio::test]
+async fn server_hides_neither_the_check_of_the_first_deposit_nor_that_of_an_old_wallet() {
+    let mut app = App::confirmed().await;
+    let deposit = propose(SharedIntent::Deposit);
+    let rest = proposing(&next(Action::Deposit { amount: hearth_types::Gwei::new(31_000_000_000) }));
+    let question = app.prepare(&deposit, &rest).await.unwrap().asks;
+    assert!(matches!(question, Some(SharedQuestion::Doubt { text }) if text.contains(SAFE)));
+    app.answers.doubt = false;
+    assert!(app.prepare(&deposit, &rest).await.is_err());
+
+    let reply = proposing(&replacement());
+    let sheet = app.prepare(&SharedAction::Sign { hash: reply.hash }, &reply).await.unwrap().sheet;
+    assert!(sheet.warnings.contains(&text!("shared.caution.oldWallet", old = WALLETS[3])));
 }

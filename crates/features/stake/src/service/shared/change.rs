@@ -39,7 +39,7 @@ impl<H: Host> StakeService<H> {
                 self.refresh(&shared, Freshness::Watch).await.map_err(refused)?;
             }
             SharedChange::SetPlan { wallet: Some(wallet), .. } => self.set_wallet(&shared, wallet).await?,
-            SharedChange::Reread => self.reread(&shared).await.map_err(refused)?,
+            SharedChange::Reread => Box::pin(self.reread(&shared)).await.map_err(refused)?,
             SharedChange::SetPlan { wallet: None, .. } | SharedChange::Signed { .. } => {}
         }
 
@@ -57,19 +57,6 @@ impl<H: Host> StakeService<H> {
         let view = self.update(&shared, apply).await.map_err(refused)?.view;
         shared.wake.notify_one();
         Ok(view)
-    }
-
-    async fn reread(&self, shared: &Shared) -> Result<(), Refusal> {
-        // A read that has begun lacks the earlier events.
-        let reads = shared.reads.lock().await;
-        let discard = |session: &mut Session| {
-            session.reread();
-            Ok(())
-        };
-        self.update(shared, discard).await?;
-        drop(reads);
-        self.try_refresh(shared).await;
-        Ok(())
     }
 
     async fn adopt(&self, cluster: Option<ClusterId>, text: &str) -> Result<(), UiError> {

@@ -95,7 +95,7 @@ impl<H: Host> StakeService<H> {
         blocking(move || folder.open(cluster, contract)).await?
     }
 
-    /// On a private network, one beacon node tells it. The verdict about each deposit compares it with all.
+    /// On a private network, one beacon node reports it. The verdict about each deposit compares it with all.
     async fn deposit_contract(&self, genesis: ForkVersion) -> Option<ExecutionAddress> {
         if Network::public()
             .any(|it| it.fork_version == genesis && DEPOSIT_NETWORKS.contains(&it.name.as_str()))

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use hearth_api::error::UiError;
 use hearth_api::shared_stake::{SharedStakeRequest, SharedStakeView, SharedStep};
-use hearth_shared_stake::{Reading, Stake};
+use hearth_shared_stake::{Reading, Refusal as Rule, Stake};
 use hearth_types::{ChainSpec, ClusterId};
 use tokio::time::{sleep, timeout};
 
@@ -102,6 +102,25 @@ impl<H: Host> StakeService<H> {
             Ok((self.session(shared).await?, reader))
         })
         .await
+    }
+
+    /// Replaces all that execution clients have reported, but only with a reading that has a final block.
+    pub(super) async fn reread(&self, shared: &Shared) -> Result<(), Refusal> {
+        let mut reads = shared.reads.lock().await;
+        reads.blocks = None;
+        let blank = self.session(shared).await?.without_chain();
+        let stake = self.read_validator(&blank, &mut reads, Freshness::Watch).await.stake;
+        let (read, _) = Box::pin(self.read_safe(&blank, stake, None)).await?;
+        if read.reading.finalized.is_none() {
+            return Err(read.without_events.unwrap_or(Rule::NoFinalState.into()));
+        }
+        let replace = |session: &mut Session| {
+            let mut new = session.clone().without_chain();
+            new.observe(Ok(read))?;
+            *session = new;
+            Ok(())
+        };
+        self.update(shared, replace).await.map(drop)
     }
 
     async fn read_validator(

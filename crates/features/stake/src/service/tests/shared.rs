@@ -125,7 +125,12 @@ async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_on
     all.nodes[3].act(Trial { wallet: Some(spare_wallet()) }).await;
     all.nodes[3].act(Create { reserve: Some(3) }).await;
     let theft = SharedIntent::ReplaceWallet { position: 2, wallet: spare_wallet() };
-    let hash = all.nodes[3].act(Propose { proposal: theft }).await.hash;
+    let PrepareSharedReply { hash, sheet, .. } = all.nodes[3].act(Propose { proposal: theft }).await;
+    assert!(
+        sheet
+            .warnings
+            .contains(&text!("shared.caution.oldWallet", old = checksum_address(&all.nodes[2].wallet)))
+    );
     let mut sign = all.nodes[0].explain(Sign { hash }).await.unwrap();
     (sign.confirmations.wallet, sign.confirmations.replaced) = (Some(spare_wallet()), Some(3));
     assert_eq!(all.nodes[0].prepare(sign).await, Err(Rule::OtherMemberReplaced.to_string()));
@@ -246,6 +251,7 @@ async fn shared_validator_takes_no_request_but_the_exit() {
 async fn flood_hides_only_its_senders_payment_until_a_better_client_is_read() {
     let mut all = Members::new(false).await;
     all.open_payments().await;
+    let paid_in = all.chain.lock().head().next();
     all.nodes[0].act(Pay).await;
     all.nodes[1].act(Pay).await;
     all.finalize();
@@ -267,8 +273,16 @@ async fn flood_hides_only_its_senders_payment_until_a_better_client_is_read() {
     assert!(matches!(first.asks, Some(SharedQuestion::Doubt { .. })));
     assert_eq!(node.prepare(again).await, Err(Rule::DoubtUnresolved.to_string()));
 
-    node.service.host.execution_client = Some(honest);
+    node.service.host.execution_client = Some(honest.clone());
     assert_eq!(node.change(SharedChange::Reread).await.unwrap().members[0].paid_wei, part);
+
+    // A failed attempt keeps the payments, which no client has any more.
+    let unfinal = refusing(&honest, "no such block", |request| request["params"][0] == "finalized").await;
+    node.service.host.execution_client = Some(unfinal);
+    assert_eq!(node.change(SharedChange::Reread).await, Err(Rule::NoFinalState.to_string()));
+    node.service.host.execution_client = Some(honest);
+    all.chain.prune_logs(paid_in.get() + 1);
+    assert_eq!(node.view().await.members[0].paid_wei, part);
 }
 
 #[tokio::test]
