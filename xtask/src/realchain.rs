@@ -48,9 +48,15 @@ enum Part {
     Moving,
     /// Four friends share a stake, from the plan to the last payout.
     Shared,
+    /// The same, but their nodes are restored from backups, and exit and pay out without peers.
+    Restored,
 }
 
 impl Part {
+    fn name(self) -> String {
+        self.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
+    }
+
     const fn test(self) -> &'static str {
         match self {
             Self::Deposit => "deposit::",
@@ -64,7 +70,8 @@ impl Part {
             Self::Reth => "reth::",
             Self::Stake => "stake::",
             Self::Moving => "moving::",
-            Self::Shared => "shared::",
+            Self::Shared => "shared::four_friends",
+            Self::Restored => "shared::restored",
         }
     }
 }
@@ -94,7 +101,7 @@ pub(crate) fn run(Arguments { programs, part }: &Arguments) -> Result<()> {
     let mut parts = if part.is_empty() { Part::value_variants().to_vec() } else { part.clone() };
     for (optional, program) in [(Part::Reth, "reth"), (Part::Restart, "charon")] {
         if part.is_empty() && !programs.join(program).is_file() {
-            let name = optional.test().trim_end_matches(':');
+            let name = optional.name();
             print_line(&format!("Skipped: the part {name}, because the folder has no program {program}."));
             parts.retain(|part| *part != optional);
         }
@@ -120,7 +127,7 @@ pub(crate) fn run(Arguments { programs, part }: &Arguments) -> Result<()> {
         let mut command = steps::around(unshare, &test);
         command.arg(format!("realchain::{}", part.test()));
         command.env("HEARTH_CHAIN_PROGRAMS", &programs).env("HEARTH_PROGRAM", steps::released("hearth")?);
-        runner.step(&format!("The part {}", part.test().trim_end_matches(':')), command)?;
+        runner.step(&format!("The part {}", part.name()), command)?;
     }
     runner.finish("The nodes show what the chain has.");
     Ok(())

@@ -92,7 +92,7 @@ fn direct_first_deposit_opens_only_a_refund(members: &mut Members) {
     members.stake = deposited(1);
     members.read();
     assert_eq!(members.refusal(&PAYOUT), Refusal::StakeIncomplete);
-    assert_eq!(members.refusal(&Request::Deposit), Refusal::NotFunded { wei: 7 * ETH });
+    assert_eq!(members.refusal(&Request::Deposit), Refusal::NotFunded { wei: 8 * ETH });
     members.decide(&refund(Scope::All));
     assert_eq!(members.balances(), [SAVINGS; 4]);
 }

@@ -160,7 +160,9 @@ impl<'a> Members<'a> {
 
     pub(super) fn pay(&mut self, member: usize) -> Result<(), Refusal> {
         let payment = self.rules(member).verify()?.payment()?;
-        self.chain.send(&self.nodes[member].state.begin_payment(payment)).expect("the Safe takes it");
+        self.chain
+            .send(&self.nodes[member].state.begin_payment(payment, true).expect("it is confirmed"))
+            .expect("the Safe takes it");
         Ok(())
     }
 
@@ -198,7 +200,14 @@ impl<'a> Members<'a> {
     #[track_caller]
     pub(super) fn agree(&mut self, request: &Request) -> ContractCall {
         let review = self.rules(3).propose(request).expect("the rules allow it");
-        let confirmed = Confirmations { assignment: review.assignment, new_wallet: Some(wallet(NEW_WALLET)) };
+        let replaced =
+            if let Request::ReplaceWallet { position, .. } = request { Some(*position) } else { None };
+        let confirmed = Confirmations {
+            assignment: review.assignment,
+            new_wallet: Some(wallet(NEW_WALLET)),
+            replaced,
+            is_doubt_resolved: true,
+        };
         for member in [3, 0, 2] {
             let message = self.rules(member).sign(&review.proposal, &confirmed).expect("each node allows it");
             self.sign(member, &message);

@@ -6,7 +6,7 @@ use hearth_types::{ExecutionAddress, ValidatorPubkey};
 use serde_json::{Value, json};
 
 use crate::evm::packages::Packages;
-use crate::realchain::chain::{CHAIN_ID, FILLERS};
+use crate::realchain::chain::FILLERS;
 use crate::realchain::wallet::ACCOUNT;
 
 // Positions in a state of Electra or Fulu in SSZ, with the mainnet preset.
@@ -36,7 +36,7 @@ pub(crate) enum Fillers {
 }
 
 /// Adds Geth's system contracts from `development`, and the ether of the test account.
-pub(crate) fn complete_execution(path: &Path, development: &[u8]) {
+pub(crate) fn complete_execution(path: &Path, chain_id: u64, development: &[u8]) {
     let read = |json: &[u8]| serde_json::from_slice::<Value>(json).expect("a genesis is JSON");
     let mut genesis = read(&std::fs::read(path).expect("it was made"));
     let development = read(development);
@@ -44,7 +44,7 @@ pub(crate) fn complete_execution(path: &Path, development: &[u8]) {
     let contracts = accounts.filter(|(_, account)| account.get("code").is_some());
     genesis["alloc"] = contracts.map(|(address, account)| (address.clone(), account.clone())).collect();
     genesis["alloc"][&ACCOUNT[2..]] = json!({ "balance": format!("{:#x}", 10_u128.pow(24)) });
-    genesis["config"]["chainId"] = CHAIN_ID.into();
+    genesis["config"]["chainId"] = chain_id.into();
     genesis["baseFeePerGas"] = "0x3b9aca00".into();
     for name in ["difficulty", "excessBlobGas", "blobGasUsed"] {
         genesis[name] = "0x0".into();

@@ -10,7 +10,7 @@ use hearth_shared_stake::{ETH, format_eth};
 use hearth_tests::LogsOfFailure;
 use serde_json::json;
 
-use crate::realchain::chain::{EXECUTION, validator};
+use crate::realchain::chain::{CHAIN_ID, EXECUTION, QUICK_CHAIN_ID, validator};
 use crate::realchain::deposit::test_backups;
 use crate::realchain::http::{call, items, quantity};
 use crate::realchain::life::{OPERATORS, network_options};
@@ -22,40 +22,69 @@ const PART: u128 = 8 * ETH;
 /// A stranger's gift, which four members cannot divide.
 const ODD_WEI: u128 = 3;
 
+#[derive(Clone, Copy)]
+enum Ending {
+    /// The operators sign the exit, and their nodes exchange the signatures of the last payout.
+    Together,
+    /// Restored nodes run one at a time. They force the exit, and pay out by text.
+    Restored,
+}
+
 #[test]
 #[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
 fn four_friends_go_from_the_plan_to_the_last_payout() {
+    live("shared", Ending::Together);
+}
+
+#[test]
+#[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
+fn restored_nodes_exit_and_pay_out_without_peers() {
+    live("restored", Ending::Restored);
+}
+
+fn live(name: &str, ending: Ending) {
     let mut friends = Friends::start();
-    let _logs = LogsOfFailure { folder: friends.life.folder.path().into(), name: "realchain/shared".into() };
+    let _logs = LogsOfFailure { folder: friends.life.folder.path().into(), name: format!("realchain/{name}") };
     for member in 0..OPERATORS {
         transact(Some(&wallet(member)), SAVINGS, &[]);
     }
     form(&mut friends);
-    let plan =
-        friends.sees(0, "the plan", |view| view.members.len() == OPERATORS && view.balance_wei.is_some());
     test_backups(&mut friends.life);
+    // A node verifies no Safe before the chain has a final block.
+    let plan = friends.sees(0, "the plan", |view| view.obstacle.is_none() && view.balance_wei.is_some());
     pay(&mut friends);
     deposit(&mut friends);
     let rewards = pay_out_rewards(&mut friends, &plan.safe, &plan.validator);
 
-    restore(&mut friends);
-    let fee = decide_by_text(&mut friends, "force-exit", [0, 1, 2]);
+    let exit_fees = exit(&mut friends, ending);
     reaches(&mut friends, &plan.validator, "withdrawal_done");
     transact(Some(&plan.safe), ODD_WEI, &[]);
     let total = balance(&plan.safe);
-    friends.run_only(&[3]);
-    friends.sees(3, "the stake in the Safe", |view| {
+    friends.sees(2, "the stake in the Safe", |view| {
         view.step == SharedStep::Exited && view.balance_wei == Some(total.to_string())
     });
-    decide_by_text(&mut friends, "payout", [3, 1, 0]);
+    match ending {
+        Ending::Together => decide(&mut friends, "payout", [3, 1, 0], 0),
+        Ending::Restored => assert_eq!(decide_by_text(&mut friends, "payout", [3, 1, 0]), 0),
+    }
     let left = balance(&plan.safe);
     friends.life.row("at most 3 wei remain", left <= 3, &left);
-    friends.sees(0, "the final payout", |view| view.balance_wei == Some(left.to_string()) && !view.settling);
+    let end = friends
+        .sees(0, "the final payout", |view| view.balance_wei == Some(left.to_string()) && !view.settling);
+    if let Ending::Together = ending {
+        let earned = end.own().and_then(|own| own.earned_wei.clone());
+        let due = (rewards + total / 4).cast_signed() - PART.cast_signed();
+        friends.life.row(
+            "Sam's earnings are the payouts less the payment",
+            earned == Some(due.to_string()),
+            &earned,
+        );
+    }
 
     let (paid_out, received) = (4 * rewards + total - left, withdrawals_to(&plan.safe));
     friends.life.row("the members got all withdrawals", paid_out >= received, &(paid_out, received));
-    compare_balances(&mut friends, [rewards, total / 4], [0, 0, fee, 0]);
-    friends.life.end("shared");
+    compare_balances(&mut friends, [rewards, total / 4], exit_fees);
+    friends.life.end(name);
 }
 
 /// Sam invites, the others join, and all confirm the words.
@@ -132,6 +161,18 @@ fn pay_out_rewards(friends: &mut Friends, safe: &str, key: &str) -> u128 {
     amount
 }
 
+/// Returns the fee that each member has paid for it.
+fn exit(friends: &mut Friends, ending: Ending) -> [u128; OPERATORS] {
+    if let Ending::Restored = ending {
+        restore(friends);
+        return [0, 0, decide_by_text(friends, "force-exit", [0, 1, 2]), 0];
+    }
+    for member in 0..3 {
+        friends.until("hearth exit", |friends| friends.ask(member, "exit all --yes"));
+    }
+    [0; OPERATORS]
+}
+
 /// All computers are lost. The backups are from before the trials.
 fn restore(friends: &mut Friends) {
     friends.run_only(&[]);
@@ -143,7 +184,7 @@ fn restore(friends: &mut Friends) {
         let words = folder.join("words").display().to_string();
         let line = format!(
             "backup restore {words}{member}.backup --passphrase-file {words} --yes {}",
-            network_options()
+            network_options().replace(&CHAIN_ID.to_string(), &QUICK_CHAIN_ID.to_string())
         );
         let told = friends.until("hearth backup restore", |friends| match friends.life.ask(member, &line) {
             told if told.starts_with("exit status: 0") => Ok(told),

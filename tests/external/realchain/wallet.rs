@@ -7,8 +7,8 @@ use hearth_tests::{PAUSE, TIMEOUT};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use crate::realchain::chain::{CHAIN_ID, EXECUTION};
-use crate::realchain::http::{bytes, call};
+use crate::realchain::chain::EXECUTION;
+use crate::realchain::http::{bytes, call, quantity};
 
 pub(crate) const ACCOUNT: &str = "0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf";
 pub(crate) const DEPOSIT_CONTRACT: &str = "0x4242424242424242424242424242424242424242";
@@ -63,7 +63,8 @@ fn next_nonce(key: &NodeKey) -> u128 {
 }
 
 fn send_as(key: &NodeKey, nonce: u128, to: &str, wei: u128, data: &[u8], blobs: usize) -> Value {
-    let mut fields = [CHAIN_ID.into(), nonce, GWEI, 100 * GWEI, 8_000_000].map(amount).to_vec();
+    let chain_id = quantity(&call(EXECUTION, "eth_chainId", &json!([]))["result"]);
+    let mut fields = [chain_id, nonce, GWEI, 100 * GWEI, 8_000_000].map(amount).to_vec();
     fields.extend([text(&bytes(&to.into())), amount(wei), text(data), list(&[])]);
     // The commitment to a blob of zeros, and all its proofs, are the point at infinity.
     let infinity = [&[0xc0][..], &[0; 47]].concat();
