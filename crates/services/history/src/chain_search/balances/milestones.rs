@@ -4,6 +4,7 @@
 //! first block is read again after finality.
 
 use std::collections::BTreeMap;
+use std::iter::successors;
 
 use hearth_api::earnings::{FirstBlock, PaidBack};
 use hearth_beacon::Block;
@@ -76,7 +77,7 @@ impl ChainFacts {
     fn add_payouts(&self, payouts: &mut Payouts, last: &Balances, new: &Reading, parts: &Parts) {
         let between = Between { from: self.slot_of(last), to: new.slot };
         for (validator, it) in new.found.iter().filter(|(_, it)| it.balance.get() == 0) {
-            let least = payouts.get(validator).map_or(LEAST_STAKE, |known| known.gwei);
+            let least = payouts.get(validator).map_or(LEAST_STAKE, |known| known.gwei.max(LEAST_STAKE));
             let Some(part) =
                 parts.get(validator).filter(|part| part.moved.get() == 0 && part.withdrawn >= least)
             else {
@@ -91,14 +92,16 @@ impl ChainFacts {
     }
 }
 
-/// Stored payouts. The sum of an earlier version counts for the first empty validator.
+/// Stored payouts. The sum of an earlier version counts for the first empty validator, and covers the others.
 fn stored_payouts(last: &Balances) -> Payouts {
     let Milestones { payouts, paid_back, .. } = &last.milestones;
     if !payouts.is_empty() {
         return payouts.clone();
     }
-    let empty = last.validators.iter().filter(|(_, balance)| balance.get() == 0);
-    empty.map(|(validator, _)| *validator).zip(paid_back.clone()).collect()
+    let empty = last.validators.iter().filter(|(_, balance)| **balance < LEAST_STAKE);
+    let sum_then_zeros =
+        successors(paid_back.clone(), |sum| Some(PaidBack { gwei: Gwei::new(0), ..sum.clone() }));
+    empty.map(|(validator, _)| *validator).zip(sum_then_zeros).collect()
 }
 
 /// Sum for the validators whose stake has left.

@@ -583,6 +583,17 @@ fn sum_of_an_earlier_version_is_continued() {
 }
 
 #[test]
+fn sum_of_an_earlier_version_covers_all_emptied_validators_despite_late_deposits() {
+    let stored = r#"{"at_ms":48000,"validators":{"7":"LEFT","8":"LEFT"},"miss":null,"milestones":
+        {"proposals":"unknown","paid_back":{"gwei":"64000000000","address":null,"at_ms":1,"sentence":""}}}"#;
+    for left in [0, 1_000_000_000] {
+        let mut search =
+            search_of_two(serde_json::from_str(&stored.replace("LEFT", &left.to_string())).unwrap());
+        assert_eq!(read_two(&mut search, 8, [left; 2], None), Some((2 * STAKE, false)), "{left}");
+    }
+}
+
+#[test]
 fn first_block_stays_only_if_the_final_chain_has_it() {
     let own = Block { proposer_index: OURS, ..block(6, Some(&[])) };
     for (finally, stays) in [(Some(&own), true), (Some(&block(6, Some(&[]))), false), (None, false)] {
