@@ -7,7 +7,7 @@ use hearth_shared_stake::{
 use hearth_sim::requests::WITHDRAWAL_CONTRACT;
 use hearth_types::{ContractCall, Gwei};
 
-use super::members::{Members, NEW_WALLET, PAYOUT, SAVINGS, STRANGER, deposited, signature, wallet};
+use super::members::{Members, NEW_WALLET, OUTSIDER, PAYOUT, SAVINGS, deposited, signature, wallet};
 
 pub(super) const ALL: [fn(&mut Members); 12] = [
     whole_life_leaves_three_wei,
@@ -44,7 +44,7 @@ fn whole_life_leaves_three_wei(members: &mut Members) {
 
     // The Safe is empty, so the executor brings the fee.
     members.decide(&EXIT);
-    assert_eq!([wallet(STRANGER), WITHDRAWAL_CONTRACT].map(|it| members.chain.balance(it)), [SAVINGS - 1, 1]);
+    assert_eq!([wallet(OUTSIDER), WITHDRAWAL_CONTRACT].map(|it| members.chain.balance(it)), [SAVINGS - 1, 1]);
     members.stake = Stake::Complete { balance: Gwei::new(0), life: Life::Exited };
     members.receive(32 * ETH + 7);
     members.decide(&PAYOUT);
@@ -172,7 +172,7 @@ fn new_wallet_gets_the_part_and_the_reserve_of_the_old_one(members: &mut Members
 
 fn module_blocks_all_but_the_exit(members: &mut Members) {
     members.earn(ETH);
-    members.chain.enable_module(members.plan.safe(), wallet(STRANGER));
+    members.chain.enable_module(members.plan.safe(), wallet(OUTSIDER));
     members.read();
     assert_eq!(members.refusal(&PAYOUT), Refusal::Changed(Change::Module));
     members.decide(&EXIT);
@@ -205,7 +205,7 @@ fn safe_needs_sorted_signatures_of_three_owners_for_its_chain(members: &mut Memb
         ContractCall { data: transaction.execution_data(&signatures), ..call.clone() }
     };
     members.assert_reverts(&signed(&own, &[0, 1]), TOO_FEW_SIGNATURES);
-    for holders in [[1, 0, 2], [0, 1, 1], [0, 1, STRANGER]] {
+    for holders in [[1, 0, 2], [0, 1, 1], [0, 1, OUTSIDER]] {
         members.assert_reverts(&signed(&own, &holders), INVALID_OWNER);
     }
     for other in [of_mainnet, trial] {

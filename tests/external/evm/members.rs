@@ -13,11 +13,11 @@ use tokio::runtime::{Builder, Runtime};
 
 use super::chain::Chain;
 
-/// Private keys: of the four positions, of [`NEW_WALLET`], and of [`STRANGER`].
+/// Private keys: of the four positions, of [`NEW_WALLET`], and of [`OUTSIDER`].
 const KEYS: [u128; 6] = [4, 2, 3, 1, 5, 6];
 pub(super) const NEW_WALLET: usize = 4;
 /// It sends each call that any account may send.
-pub(super) const STRANGER: usize = 5;
+pub(super) const OUTSIDER: usize = 5;
 /// Balance of each wallet at the start.
 pub(super) const SAVINGS: u128 = 20 * ETH;
 pub(super) const PAYOUT: Request = Request::Payout { reserved: Vec::new() };
@@ -118,7 +118,7 @@ impl<'a> Members<'a> {
         std::array::from_fn(|holder| self.chain.balance(wallet(holder)))
     }
 
-    /// The wallet signs, and the member's node tells its peers.
+    /// The wallet signs, and the member's node sends its note.
     fn sign(&mut self, member: usize, message: &Signable) {
         let holder = (0..KEYS.len()).find(|it| wallet(*it) == message.signer()).expect("a known wallet");
         let signature = signature(holder, message.transaction().hash());
@@ -143,7 +143,7 @@ impl<'a> Members<'a> {
     }
 
     pub(super) fn send(&self, call: &ContractCall) -> Result<(), String> {
-        self.chain.send(&ContractCall { from: call.from.or(Some(wallet(STRANGER))), ..call.clone() })
+        self.chain.send(&ContractCall { from: call.from.or(Some(wallet(OUTSIDER))), ..call.clone() })
     }
 
     /// Sends ETH to the Safe without asking a node.

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::anvil::{Anvil, encode};
 use super::chain::Chain;
-use super::members::{Members, PAYOUT, STRANGER, signer_of, wallet};
+use super::members::{Members, OUTSIDER, PAYOUT, signer_of, wallet};
 use crate::realchain::http::bytes;
 
 /// Code that returns 1 for each call, so a Safe accepts it as its guard.
@@ -50,7 +50,7 @@ pub(super) fn wallet_signs_the_same_hash_from_typed_data(anvil: &Anvil) {
 }
 
 pub(super) fn each_change_of_the_safe_is_found(anvil: &Anvil) {
-    let [first, second, other] = [0, 1, STRANGER].map(|holder| address_word(&wallet(holder)));
+    let [first, second, other] = [0, 1, OUTSIDER].map(|holder| address_word(&wallet(holder)));
     let three = number_word(3);
     for (data, change) in [
         (encode("setGuard(address)", &[other]), Change::Guard),
@@ -62,7 +62,7 @@ pub(super) fn each_change_of_the_safe_is_found(anvil: &Anvil) {
         anvil.undoing(|| {
             let mut members = Members::on(anvil);
             members.collect(0);
-            anvil.ask("anvil_setCode", json!([wallet(STRANGER), ALWAYS_TRUE]));
+            anvil.ask("anvil_setCode", json!([wallet(OUTSIDER), ALWAYS_TRUE]));
             anvil.administer(members.plan.safe(), data);
             members.read();
             assert_eq!(members.rules(0).change(), Some(change));

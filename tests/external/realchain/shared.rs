@@ -19,7 +19,7 @@ use crate::realchain::wallet::transact;
 /// Balance of each wallet at the start.
 const SAVINGS: u128 = 10 * ETH;
 const PART: u128 = 8 * ETH;
-/// A stranger's gift, which four members cannot divide.
+/// An outsider's gift, which four members cannot divide.
 const ODD_WEI: u128 = 3;
 
 #[derive(Clone, Copy)]

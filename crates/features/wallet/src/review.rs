@@ -90,6 +90,10 @@ fn correct(
     Reviewed { transaction, effect, .. }: &Reviewed,
 ) -> Result<(), WalletError> {
     let call = Call::for_review(transaction)?;
+    sheet.permanent |= match effect {
+        Effect::Ssv(function) => matches!(function, SsvCall::Exit { .. }),
+        Effect::Deposit { .. } | Effect::Withdrawal { .. } | Effect::Consolidation { .. } => true,
+    };
     match effect {
         Effect::Ssv(function) => {
             let paying = TransactionSheet::of_ssv_call(transaction, String::new());
@@ -99,7 +103,6 @@ fn correct(
                 _ => paying,
             };
             (sheet.amount, sheet.from, sheet.to) = (own.amount, own.from, own.to);
-            sheet.permanent |= matches!(function, SsvCall::Exit { .. });
         }
         Effect::Deposit { .. } => {
             sheet.amount = Some(call.value());
@@ -175,11 +178,14 @@ mod tests {
 
     #[test]
     fn node_cannot_call_an_exit_reversible() {
-        let mut reply = json!({ "transaction": of_ssv("exit one"), "sheet": TransactionSheet::default() });
-        let order =
+        let in_ssv =
             Order::Validators { subject: "01".repeat(48), operators: Vec::new(), change: SsvChange::Exit };
-        review(&mut reply, &order).unwrap();
-        assert_eq!(reply["sheet"]["permanent"], true);
+        let forced = stake(&order(StakeKind::ForceExit, "ab", 0));
+        for (exit, order) in [(of_ssv("exit one"), in_ssv), (of_stake().remove(3), forced)] {
+            let mut reply = json!({ "transaction": exit, "sheet": TransactionSheet::default() });
+            review(&mut reply, &order).unwrap();
+            assert_eq!(reply["sheet"]["permanent"], true, "{order:?}");
+        }
     }
 
     // Shows: decoded-transactions

@@ -95,8 +95,14 @@ async fn perform(command: &NodeCommand, target: &Target<'_>) -> anyhow::Result<(
             SharedChange::Signed { hash: *hash, signature: signature.clone() }
         }
         NodeCommand::Import { source, plan: false, .. } => SharedChange::Import { text: input::text(source)? },
-        NodeCommand::Import { source, plan: true, wallet } => {
-            SharedChange::SetPlan { text: input::text(source)?, wallet: wallet.clone() }
+        NodeCommand::Import { source, plan: true, wallet, yes } => {
+            let pasted = input::text(source)?;
+            // The creator of any Safe can hide a plan in its address, so a match proves no agreement.
+            output::stderr_line(text::parts(&pasted.parse().map_err(anyhow::Error::msg)?));
+            if !yes && !agreed("Type yes if you have agreed on these parts:", "yes") {
+                bail!("nothing was changed");
+            }
+            SharedChange::SetPlan { text: pasted, wallet: wallet.clone() }
         }
         NodeCommand::ConfirmWallet { member, address } => {
             let replaced = Some(input::position(&target.read().await?, member)?);

@@ -52,7 +52,7 @@
     <Button kind="first" disabled={busy || !isReady} onclick={confirm}>{act}</Button>
     {#if ways === "any" && practice === null}
       <Button
-        disabled={busy}
+        disabled={busy || !isReady}
         onclick={() => {
           onconfirm(false);
         }}
@@ -63,7 +63,9 @@
     {@render back()}
   </div>
 {:else}
-  <div class="stack gap-2 phrase"><TypedPhrase {phrase} {act} {busy} onact={confirm} other={back} /></div>
+  <div class="stack gap-2 phrase">
+    <TypedPhrase {phrase} {act} busy={busy || !isReady} onact={confirm} other={back} />
+  </div>
 {/if}
 
 <style>

@@ -25,7 +25,7 @@ use super::{Clusters, Host, StakeService};
 use crate::refusal::{Refusal, require};
 use crate::shared::folder::StakeFolder;
 
-/// Cluster that may have a shared stake. A peer or the owner can supply a lost plan at any time.
+/// Cluster that may have a shared stake. The owner can supply a lost plan at any time, and a peer a damaged one.
 struct Shared {
     id: ClusterId,
     folder: StakeFolder,

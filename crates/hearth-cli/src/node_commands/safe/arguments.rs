@@ -54,7 +54,7 @@ impl Signing {
 
 #[derive(Args)]
 pub(super) struct Checked {
-    /// Confirm that you have checked a payment or a stake that the node cannot explain. Read its question first.
+    /// Confirm that you have checked what the node cannot: a payment, a stake or an old wallet. Read its question first.
     #[arg(long)]
     pub(super) confirm_checked: bool,
 }
@@ -176,6 +176,8 @@ pub(super) enum WalletCommand {
         /// Address of the new wallet.
         new_wallet: String,
         #[command(flatten)]
+        checked: Checked,
+        #[command(flatten)]
         signing: Signing,
     },
     /// Propose to pay a member's reserve to their wallet, once it accepts ETH or is replaced.
@@ -244,5 +246,8 @@ pub(super) enum NodeCommand {
         /// Your own wallet in that plan.
         #[arg(long, value_name = "ADDRESS", requires = "plan")]
         wallet: Option<String>,
+        /// Take the plan without asking whether its parts are the agreed ones.
+        #[arg(long, requires = "plan")]
+        yes: bool,
     },
 }

@@ -24,11 +24,6 @@ pub(super) fn confirmations(
             given.assignment = typed.eq_ignore_ascii_case("correct");
             ensure!(given.assignment, "nothing was prepared");
         }
-        Some(SharedQuestion::Doubt { .. }) if !given.doubt => {
-            let typed = ask("Type checked if you have checked this:", "--confirm-checked")?;
-            given.doubt = typed.eq_ignore_ascii_case("checked");
-            ensure!(given.doubt, "nothing was prepared");
-        }
         Some(SharedQuestion::Wallet { .. }) => {
             const OPTIONS: &str = "--asked-by MEMBER and --new-wallet ADDRESS";
             if given.replaced.is_none() {
@@ -41,6 +36,14 @@ pub(super) fn confirmations(
         }
         _ => {}
     }
+    let check = match question {
+        // A name can be forged, so it must not decide whose part moves.
+        _ if given.replaced.is_some() => "Type checked if you have compared the old address with all members:",
+        Some(SharedQuestion::Doubt { .. }) => "Type checked if you have checked this:",
+        _ => return Ok(given),
+    };
+    given.doubt = given.doubt || ask(check, "--confirm-checked")?.eq_ignore_ascii_case("checked");
+    ensure!(given.doubt, "nothing was prepared");
     Ok(given)
 }
 
@@ -61,7 +64,8 @@ fn from_options(command: &WalletCommand, shared: &SharedStakeView) -> anyhow::Re
         WalletCommand::Refund { confirm_assignment, .. } => {
             SharedConfirmations { assignment: *confirm_assignment, ..none }
         }
-        WalletCommand::ReplaceWallet { member, new_wallet, .. } => SharedConfirmations {
+        WalletCommand::ReplaceWallet { member, new_wallet, checked, .. } => SharedConfirmations {
+            doubt: checked.confirm_checked,
             wallet: Some(new_wallet.clone()),
             replaced: Some(position(shared, member)?),
             ..none

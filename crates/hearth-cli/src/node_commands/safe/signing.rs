@@ -150,7 +150,7 @@ pub(super) fn action<'a>(
             (propose(SharedIntent::Refund { only_excess: *excess, assignment, reserved }), signing)
         }
         WalletCommand::ForceExit(signing) => (propose(SharedIntent::ForceExit), signing),
-        WalletCommand::ReplaceWallet { member, new_wallet, signing } => {
+        WalletCommand::ReplaceWallet { member, new_wallet, signing, .. } => {
             let position = position(shared, member)?;
             (propose(SharedIntent::ReplaceWallet { position, wallet: new_wallet.clone() }), signing)
         }

@@ -73,7 +73,7 @@ fn yes_gives_no_separate_confirmation() {
     let assignment = SharedQuestion::Assignment { text: String::new() };
     let wallet = SharedQuestion::Wallet { text: String::new() };
     let doubt = SharedQuestion::Doubt { text: String::new() };
-    let replaced = json!({"wallet": "0xB", "replaced": 0});
+    let replaced = json!({"wallet": "0xB", "replaced": 0, "doubt": true});
     for (line, question, typed, expected) in [
         ("sign ab --yes", &assignment, "", json!(null)),
         ("refund --yes", &assignment, "", json!(null)),
@@ -86,8 +86,11 @@ fn yes_gives_no_separate_confirmation() {
         ("pay --confirm-checked", &doubt, "", json!({"doubt": true})),
         ("sign ab --yes --new-wallet 0xB", &wallet, "", json!(null)),
         ("sign ab --yes --asked-by Maya", &wallet, "", json!(null)),
-        ("sign ab --yes", &wallet, "Maya\n0xB\n", replaced.clone()),
-        ("sign ab --new-wallet 0xB --asked-by Maya", &wallet, "", replaced),
+        ("sign ab --yes", &wallet, "Maya\n0xB\nchecked", replaced.clone()),
+        ("sign ab --yes --new-wallet 0xB --asked-by Maya", &wallet, "", json!(null)),
+        ("replace-wallet Maya 0xB --yes", &wallet, "", json!(null)),
+        ("replace-wallet Maya 0xB --confirm-checked", &wallet, "", replaced.clone()),
+        ("sign ab --new-wallet 0xB --asked-by Maya --confirm-checked", &wallet, "", replaced),
     ] {
         let mut typed = typed.split_inclusive('\n').map(str::to_owned);
         let given = confirmations::confirmations(&parsed(line), &shared(), Some(question), |_| typed.next());

@@ -5,8 +5,9 @@ use hearth_api::shared_stake::{
     PrepareSharedReply, SharedChange, SharedKind, SharedMember, SharedObstacleKind, SharedProposal,
     SharedQuestion, SharedStakeView, SharedStep,
 };
-use hearth_shared_stake::format_eth;
+use hearth_shared_stake::{Member, Plan, format_eth, to_wei};
 use hearth_status::MemberTurn;
+use hearth_types::typed::checksum_address;
 
 use crate::output::{counted, plain};
 
@@ -224,7 +225,13 @@ pub(super) const fn result(change: &SharedChange) -> &'static str {
         SharedChange::Import { .. } => "The text is imported.",
         SharedChange::Sent { .. } => "The node has dropped that payment.",
         SharedChange::ConfirmWallet { .. } => "The wallet is confirmed.",
-        SharedChange::Reread => "The node reads the Safe again.",
+        SharedChange::Reread => "The node has read the Safe again.",
         SharedChange::SetPlan { .. } => "The node has the plan.",
     }
+}
+
+/// Wallets and parts of a plan, one in each line.
+pub(super) fn parts(plan: &Plan) -> String {
+    let line = |it: &Member| format!("{}  {}", checksum_address(&it.wallet), format_eth(to_wei(it.part)));
+    Vec::from_iter(plan.members().iter().map(line)).join("\n")
 }

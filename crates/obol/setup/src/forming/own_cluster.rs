@@ -38,7 +38,7 @@ pub(super) struct OwnCluster {
     /// Settings of the running cluster.
     pub(super) settings: Settings,
     pub(super) me: OperatorIndex,
-    shared: Option<SharedTerms>,
+    pub(super) shared: Option<SharedTerms>,
 }
 
 fn unreadable(error: impl ToString) -> UiError {

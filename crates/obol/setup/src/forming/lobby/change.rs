@@ -197,6 +197,10 @@ impl Lobby {
         (own, node): (Box<OwnCluster>, NodeKey),
         seat: &OwnSeat,
     ) -> Result<Self, UiError> {
+        // A new operator takes the plan of a shared stake from the invitation, and would not notice its absence.
+        if invite.terms.shared != own.shared {
+            return Err(Refusal::ChangeNotAsInvited.into());
+        }
         let met_at = invite.rendezvous.clone();
         let local =
             local_member(&resources.home, resources.settings.in_effect(), &own.settings, seat, &met_at)?;

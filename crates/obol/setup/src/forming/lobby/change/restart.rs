@@ -101,7 +101,8 @@ pub(super) mod tests {
     use hearth_obol::cluster::OVERRIDES_FILE;
     use hearth_obol::enr::Enr;
     use hearth_settings::{Settings, SettingsHandle};
-    use hearth_types::{ForkVersion, LockHash, UnixMillis};
+    use hearth_shared_stake::{Member, Plan};
+    use hearth_types::{ExecutionAddress, ForkVersion, Gwei, LockHash, UnixMillis};
 
     use super::*;
     use crate::cluster_import::ClusterImporter;
@@ -162,6 +163,24 @@ pub(super) mod tests {
         let invite = Invite::new(terms, organizer, addresses, seat, UnixMillis::new(u64::MAX));
         let record = Enr::create(node).text().to_owned();
         Side::Participant(Box::new(Participant::new(invite.for_change_of(cluster), record, "Ana".into())))
+    }
+
+    #[tokio::test]
+    async fn change_can_neither_drop_nor_add_a_shared_stake() {
+        let (folders, resources, _place) = node();
+        std::fs::rename(&folders[0], resources.home.join(CLUSTERS).join("own")).unwrap();
+        let member =
+            |byte| Member { wallet: ExecutionAddress::new([byte; 20]), part: Gwei::new(8_000_000_000) };
+        let plan = Some(Plan::new((1..=4).map(member).collect(), 3, [0; 16]).unwrap().into());
+        for (stored, shared) in [(plan.clone(), None), (None, plan)] {
+            let (mut own, node) = OwnCluster::find(&resources, None).await.unwrap().unwrap();
+            let terms = ClusterTerms { shared, ..own.terms(&PlanChangeRequest::default()).unwrap() };
+            own.shared = stored;
+            let Side::Participant(me) = invited(&node, own.lock.lock_hash(), terms) else { unreachable!() };
+            let joined =
+                Lobby::join_change(&resources, me.invite().clone(), (own, node), &Default::default()).await;
+            assert_eq!(joined.err(), Some(crate::refusal::Refusal::ChangeNotAsInvited.into()));
+        }
     }
 
     #[tokio::test]
