@@ -9,11 +9,12 @@ use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::lido::LidoValidator;
 use hearth_api::payment::Objection;
+use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{ReportStakeRequest, RequestStage, StakeAnnouncement, StakeKind, StakeView};
 use hearth_api::wallet::WalletResult;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::StakePlan;
-use hearth_stake::{Host, NodeFacts, StakeService};
+use hearth_stake::{Host, NodeFacts, StakeFolder, StakeService};
 use hearth_types::{ExecutionAddress, Gwei, LockHash, Network, Root, ValidatorPubkey};
 use serde_json::Value;
 
@@ -30,6 +31,18 @@ impl Host for Alone {
     fn show_deposit(&self, _cluster: hearth_types::ClusterId, _deposit: DepositView) {}
 
     fn show(&self, _stake: StakeView) {}
+
+    fn show_shared(&self, _cluster: hearth_types::ClusterId, _shared: SharedStakeView) {}
+
+    fn shared_notes(&self, _cluster: hearth_types::ClusterId) -> Vec<(u8, Vec<u8>)> {
+        Vec::new()
+    }
+
+    async fn send_shared_note(&self, _cluster: hearth_types::ClusterId, _note: Vec<u8>) {}
+
+    fn left_folders(&self) -> Vec<StakeFolder> {
+        Vec::new()
+    }
 
     fn beacons(&self) -> Option<Arc<BeaconNodes>> {
         None
