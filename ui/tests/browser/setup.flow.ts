@@ -102,9 +102,9 @@ describe("a person in the guided setup", () => {
       await isAt(page, "Welcome to Hearth");
       expect(await page.locator("main button:not(.quiet)").allInnerTexts()).toEqual(["Join", "Start", "Try it"]);
       expect(await page.locator("main a").allInnerTexts()).toEqual([
+        "Connect to my server",
         "Restore a backup",
         "Move from Charon",
-        "Connect to my server",
       ]);
       expect(await page.getByRole("navigation").count(), "there is no menu without a cluster").toBe(0);
     }));

@@ -37,7 +37,7 @@ test.each([
   await order.explain({ kind: "pay" });
   const read = order.step;
   assert(read.kind === "explained");
-  await order.confirm(read, { assignment: false, wallet: null }, () => isAllowed);
+  await order.confirm(read, { assignment: false, wallet: null, replaced: null, doubt: false }, () => isAllowed);
   expect(order.step.kind).toBe(isAllowed ? "sending" : "explained");
   order.leave(leaves);
   order.close();
