@@ -11,8 +11,8 @@ use xtask::steps::{Runner, sibling, succeeds, target_folder};
 use crate::cross::Target;
 
 const TARGET: &str = "aarch64-unknown-linux-gnu";
-const LINKER: &str = "aarch64-linux-gnu-gcc";
-const QEMU: &str = "qemu-aarch64";
+pub(crate) const LINKER: &str = "aarch64-linux-gnu-gcc";
+pub(crate) const QEMU: &str = "qemu-aarch64";
 /// Folder with the libraries of the target.
 const LIBRARIES: &str = "/usr/aarch64-linux-gnu";
 /// The C library is also a program, which prints its version.
@@ -76,6 +76,12 @@ pub(crate) fn run(Arguments { release, no_demo, native }: Arguments) -> Result<(
     }
     runner.finish(&verdict);
     Ok(())
+}
+
+/// Fails if this machine cannot build the program or run its demo.
+pub(crate) fn check_tools() -> Result<()> {
+    check_compiler(&Target::new(TARGET))?;
+    check_qemu()
 }
 
 fn check_compiler(target: &Target) -> Result<()> {

@@ -8,7 +8,7 @@ use xtask::compile;
 use xtask::steps::{self, Runner, root};
 
 /// Commit whose formats and interfaces every later version keeps.
-const OLDEST: &str = "da9f37d";
+pub(crate) const OLDEST: &str = "da9f37d";
 /// Operators that run it. The others run this version.
 const OLD: [&str; 2] = ["3", "4"];
 const SLOTS: &str = "18";
@@ -29,6 +29,7 @@ const STOPS: [Stop; 2] = [Stop { operator: 2, from: 3, until: 5 }, Stop { operat
 /// Runs the cluster. `program` is a built program of the old version.
 pub(crate) fn run(program: Option<PathBuf>) -> Result<()> {
     let mut runner = Runner::new(if program.is_some() { 2 } else { 4 });
+    let version = program.as_ref().map_or_else(|| OLDEST.to_owned(), |path| path.display().to_string());
     let old = match program {
         Some(program) => {
             std::fs::canonicalize(&program).with_context(|| format!("--program {}", program.display()))?
@@ -49,7 +50,7 @@ pub(crate) fn run(program: Option<PathBuf>) -> Result<()> {
     }
     demo.arg("--keep").arg(&folder).env("HEARTH_STATE_DIR", folder.join("state"));
     steps::print_line(&format!(
-        "\nOperators {} run {OLDEST}. One operator of each version stops for two slots.",
+        "\nOperators {} run {version}. One operator of each version stops for two slots.",
         OLD.join(" and ")
     ));
     let ran = runner.watched("A cluster of both versions", demo);
@@ -60,7 +61,7 @@ pub(crate) fn run(program: Option<PathBuf>) -> Result<()> {
         bail!("{}\nThe logs are in {}", complaints.join("\n"), folder.display());
     }
     std::fs::remove_dir_all(&folder).with_context(|| format!("cannot remove {}", folder.display()))?;
-    runner.finish(&format!("Nodes of {OLDEST} and of this version did every duty together."));
+    runner.finish(&format!("Nodes of {version} and of this version did every duty together."));
     Ok(())
 }
 

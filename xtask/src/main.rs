@@ -9,6 +9,7 @@ mod cross;
 mod demo;
 mod devnet;
 mod homes;
+mod real;
 mod realchain;
 mod system;
 mod test;
@@ -67,6 +68,11 @@ enum Task {
     /// They need only Rust and a C compiler. --long runs all other tests and checks. Tests that lack something on
     /// this machine are skipped, and listed at the end. With HEARTH_COMPLETE=1, they fail.
     Test(test::Arguments),
+    /// Run the tests with real programs, as before a release, and print the commit of each result. Needs Linux.
+    ///
+    /// It skips the parts whose programs are missing, and those that have passed with this commit and these programs.
+    /// It succeeds if all chosen parts have passed. See tests/README.md.
+    Real(real::Arguments),
     /// Check what a change touches: format, words, and the lints and tests of its crates.
     Check(check::Arguments),
     /// Find words that the glossary replaces.
@@ -175,6 +181,7 @@ fn perform(task: Task) -> Result<()> {
         Task::Run { demo } => demo::run(&demo),
         Task::App { data_dir, built } => window::app(data_dir, built),
         Task::Test(arguments) => test::run(&arguments),
+        Task::Real(arguments) => real::run(&arguments),
         Task::Check(arguments) => check::run(&arguments),
         Task::Bench { homes, .. } if homes.homes => homes::run(&homes),
         Task::Bench { unknown_peers: true, .. } => bench::unknown_peers(),

@@ -130,7 +130,8 @@ fn missing(needs: &[Need]) -> Vec<&'static Tool> {
     needed.filter(|tool| !tool.is_installed()).collect()
 }
 
-fn find_program(name: &str) -> Option<PathBuf> {
+/// Program on the `PATH`.
+pub fn find_program(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     // Debian gives these folders to root only.
     let folders = std::env::split_paths(&path).chain(["/usr/sbin", "/sbin"].map(PathBuf::from));

@@ -9,7 +9,10 @@ use xtask::compile;
 use xtask::prepare::{self, Need};
 use xtask::steps::{self, Runner, cargo, print_line};
 
-const PROGRAMS: [&str; 4] = ["geth", "beacon-chain", "validator", "prysmctl"];
+pub(crate) const PROGRAMS: [&str; 4] = ["geth", "beacon-chain", "validator", "prysmctl"];
+/// Parts that need another program.
+pub(crate) const FURTHER_PROGRAMS: [(Part, &str); 2] = [(Part::Reth, "reth"), (Part::Restart, "charon")];
+pub(crate) const NEEDS: &[Need] = &[Need::NodeJs, Need::Browser, Need::System];
 
 /// Options of the task.
 #[derive(Args)]
@@ -23,7 +26,7 @@ pub(crate) struct Arguments {
 }
 
 #[derive(Clone, Copy, PartialEq, ValueEnum)]
-enum Part {
+pub(crate) enum Part {
     /// From the key ceremony to the activation.
     Deposit,
     /// Duties, an outage, new key shares, consolidations and exits.
@@ -44,7 +47,9 @@ enum Part {
     Reth,
     /// The owner's wallet changes the stake, also through a Safe.
     Stake,
-    /// Validators of Prysm's client move into a cluster, in the window. Then the owner forces the exit.
+    /// A validator of Prysm's client is split among a cluster, in the window.
+    Splitting,
+    /// Such a validator is consolidated into a cluster, in the window. Then the owner forces the exit.
     Moving,
     /// Four friends share a stake, from the plan to the last payout.
     Shared,
@@ -69,7 +74,8 @@ impl Part {
             Self::Guards => "guards::",
             Self::Reth => "reth::",
             Self::Stake => "stake::",
-            Self::Moving => "moving::",
+            Self::Splitting => "moving::solo_validator_is_split",
+            Self::Moving => "moving::solo_validator_is_consolidated",
             Self::Shared => "shared::four_friends",
             Self::Restored => "shared::restored",
         }
@@ -97,9 +103,9 @@ pub(crate) fn run(Arguments { programs, part }: &Arguments) -> Result<()> {
         return Ok(());
     };
     let programs = programs_in(programs)?;
-    prepare::check(&[Need::NodeJs, Need::Browser, Need::System])?;
+    prepare::check(NEEDS)?;
     let mut parts = if part.is_empty() { Part::value_variants().to_vec() } else { part.clone() };
-    for (optional, program) in [(Part::Reth, "reth"), (Part::Restart, "charon")] {
+    for (optional, program) in FURTHER_PROGRAMS {
         if part.is_empty() && !programs.join(program).is_file() {
             let name = optional.name();
             print_line(&format!("Skipped: the part {name}, because the folder has no program {program}."));

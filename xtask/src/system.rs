@@ -15,7 +15,7 @@ use crate::compatibility;
 use debian::Debian;
 
 /// Commit whose installations an upgrade must keep.
-const OLD: &str = "c73fb448";
+pub(crate) const OLD: &str = "c73fb448";
 /// Its files in `installers/linux` that take part in an upgrade, with their places in a package.
 const OLD_FILES: [(&str, &str); 7] = [
     ("hearth@.service", "usr/lib/systemd/system/hearth@.service"),
@@ -101,7 +101,7 @@ fn copy(from: &Path, to: &Path) -> Result<()> {
 }
 
 /// Standard output of a command that must succeed.
-fn output_of(command: &mut Command) -> Result<String> {
+pub(crate) fn output_of(command: &mut Command) -> Result<String> {
     let output = command.output().with_context(|| format!("cannot start {}", shown(command)))?;
     let [text, errors] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     ensure!(output.status.success(), "{} failed:\n{text}{errors}", shown(command));

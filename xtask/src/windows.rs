@@ -20,7 +20,7 @@ use crate::cross::Target;
 const TARGET: &str = "x86_64-pc-windows-gnu";
 /// Variable with the linker. Without it, cargo uses [`LINKER`].
 const LINKER_VARIABLE: &str = "CARGO_TARGET_X86_64_PC_WINDOWS_GNU_LINKER";
-const LINKER: &str = "x86_64-w64-mingw32-gcc";
+pub(crate) const LINKER: &str = "x86_64-w64-mingw32-gcc";
 /// Packages of every build. With others, libraries get other features, and cargo compiles them again.
 const PACKAGES: [&str; 6] = ["--package", "hearth-api", "--package", "hearth-app", "--package", "hearth-cli"];
 /// The programs. With the test, libraries also have the features that only tests need.
@@ -217,6 +217,12 @@ fn run_scripts(folder: &Path) -> Result<Vec<(OsString, OsString)>> {
     let is_own = |name: &str| ["_", "SHLVL", "PWD", "OLDPWD"].contains(&name);
     let changed = variables.filter(is_new).filter(|(name, _)| !is_own(name));
     Ok(changed.map(|(name, value)| (name.into(), value.into())).collect())
+}
+
+/// Fails if this machine cannot build or run the programs without the scripts of `--tools`.
+pub(crate) fn check_tools(with_installer: bool) -> Result<()> {
+    Toolchain::prepare(&Tools { tools: None })?;
+    with_installer.then(installer::compiler).transpose().map(drop)
 }
 
 /// Builds the programs, runs the tests that depend on Windows, and uses the node. `only`: the only part to run.
