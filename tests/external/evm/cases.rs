@@ -27,7 +27,7 @@ pub(super) const ALL: [fn(&mut Members); 12] = [
 /// Balance of a member after the payment.
 const REST: u128 = SAVINGS - 8 * ETH;
 const EXIT: Request = Request::ForceExit { fee_wei: 1 };
-// Source: safe-smart-account 1.4.1, docs/error_codes.md.
+// Source: safe-smart-account 1.4.1, its list of error codes.
 const CALL_FAILED: &str = "GS013";
 const TOO_FEW_SIGNATURES: &str = "GS020";
 const INVALID_OWNER: &str = "GS026";
