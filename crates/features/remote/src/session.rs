@@ -5,21 +5,23 @@ use std::sync::Arc;
 use std::task::Poll;
 
 use hearth_api::client::Client;
-use hearth_api::error::UiError;
+use hearth_api::error::{ErrorCode, UiError};
 use hearth_api::message::Role;
 use hearth_api::paths::FileKind;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, copy_bidirectional, duplex};
 use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::time::timeout;
 use tokio_util::compat::FuturesAsyncReadCompatExt;
 use yamux::Mode;
 
 use crate::content::{receive_file, send_file};
-use crate::wire::{Ask, Source, Stream, Task, lost, multiplex, receive, send};
+use crate::wire::{Ask, SILENCE, Source, Stream, Task, lost, multiplex, receive, send};
 
 /// Commands at a time. Further ones wait, so that the node's socket has room for other programs.
 const MAX_COMMANDS: usize = hearth_api::server::MAX_CONNECTIONS / 2;
+const BUFFER_BYTES: usize = 64 << 10;
 
 /// Handle of a login. All its methods fail once that has ended.
 #[derive(Clone, Debug)]
@@ -60,9 +62,7 @@ impl Session {
 
     /// Connects to the node.
     pub async fn node(&self) -> Result<Client, UiError> {
-        let mut stream = self.open(Ask::Node).await?;
-        result::<()>(&mut stream).await?;
-        Client::over(stream, Role::Window).await
+        Client::over(self.socket().await?, Role::Window).await
     }
 
     pub async fn task<T: DeserializeOwned>(&self, task: Task) -> Result<T, UiError> {
@@ -71,8 +71,16 @@ impl Session {
 
     /// Sends a command whose paths are all on the server.
     pub(crate) async fn call(&self, command: &str, request: Value) -> Result<Value, UiError> {
-        let _turn = self.commands.acquire().await.map_err(lost)?;
-        self.node().await?.pass_on(command, request).await
+        let turn = timeout(SILENCE, Arc::clone(&self.commands).acquire_owned()).await;
+        let turn = turn.map_err(|late| UiError::because(ErrorCode::Busy, late))?.map_err(lost)?;
+        let mut socket = self.socket().await?;
+        let (near, mut far) = duplex(BUFFER_BYTES);
+        // The node counts a connection until it has closed it, which can be long after its reply.
+        tokio::spawn(async move {
+            let _ended = copy_bidirectional(&mut far, &mut socket).await;
+            drop(turn);
+        });
+        Client::over(near, Role::Window).await?.pass_on(command, request).await
     }
 
     pub(crate) async fn upload(&self, kind: FileKind, content: Vec<u8>) -> Result<Upload, UiError> {
@@ -89,6 +97,12 @@ impl Session {
 
     pub(crate) async fn ask<T: DeserializeOwned>(&self, ask: Ask) -> Result<T, UiError> {
         result(&mut self.open(ask).await?).await
+    }
+
+    async fn socket(&self) -> Result<Stream, UiError> {
+        let mut stream = self.open(Ask::Node).await?;
+        result::<()>(&mut stream).await?;
+        Ok(stream)
     }
 
     async fn open(&self, ask: Ask) -> Result<Stream, UiError> {

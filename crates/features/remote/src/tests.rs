@@ -128,3 +128,23 @@ async fn silent_server_ends_the_login() {
     keep_pinging(&session, &published).await;
     assert_eq!(state.borrow().phase, Phase::Silent);
 }
+
+#[tokio::test(start_paused = true)]
+async fn command_keeps_its_turn_until_the_node_closes_the_connection() {
+    for (closes, expected) in [(true, 40), (false, 16)] {
+        let session = server(move |_, mut stream| async move {
+            reply(&mut stream, ()).await.unwrap();
+            send(&mut stream, &ServerMessage::Hello(Hello::of(Role::Node))).await.unwrap();
+            send(&mut stream, &ServerMessage::Reply { id: 1, reply: json!({}) }).await.unwrap();
+            let _ended = copy(&mut stream, &mut tokio::io::sink()).await;
+            if !closes {
+                pending::<()>().await;
+            }
+        });
+        let mut answered = 0;
+        for _command in 0..40 {
+            answered += usize::from(session.call("alerts", json!({})).await.is_ok());
+        }
+        assert_eq!(answered, expected);
+    }
+}
