@@ -56,6 +56,15 @@ fn commands() -> Vec<(&'static str, Option<Feature>, Value)> {
     ]
 }
 
+/// Commands that need no runner, because a member keeps their part after leaving the operators.
+fn about_a_shared_stake() -> [(&'static str, Value); 3] {
+    [
+        ("shared_stake", json!({ "cluster": ID })),
+        ("prepare_shared", json!({ "cluster": ID, "action": { "kind": "pay" } })),
+        ("change_shared", json!({ "cluster": ID, "change": { "kind": "import", "text": "" } })),
+    ]
+}
+
 #[test]
 fn table_has_every_command_that_names_a_cluster() {
     let names_cluster = |command: &&str| {
@@ -69,6 +78,7 @@ fn table_has_every_command_that_names_a_cluster() {
         .into_iter()
         .map(|(command, ..)| command)
         .chain(about_alerts)
+        .chain(about_a_shared_stake().map(|(command, _)| command))
         .chain(["practise_restore"])
         .collect();
     assert_eq!(listed, expected);
@@ -115,6 +125,10 @@ async fn command_works_without_features_or_names_the_missing_one() {
         }
         request["cluster"] = json!(ID);
         assert_eq!(window.pass_on(command, request).await.err(), expected, "{command}");
+    }
+    for (command, request) in about_a_shared_stake() {
+        let refusal = window.pass_on(command, request).await.unwrap_err();
+        assert!(refusal.remedy.starts_with("This cluster has no shared stake."), "{command}: {refusal:?}");
     }
     // The test of a backup needs no cluster, so it gets as far as the file.
     let backup = json!({ "path": folder.path().join("missing"), "passphrase": "words" });
