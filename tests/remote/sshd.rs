@@ -73,6 +73,8 @@ mount --bind passwd /etc/passwd
 mount --bind shadow /etc/shadow
 mount -t tmpfs -o mode=755 run /run
 mkdir -m 755 /run/sshd
+# faketime names its semaphore by a process id, which other namespaces have too.
+mount -t tmpfs shm /dev/shm
 "#;
 
 /// It prints text without a line break, and notes the process that becomes `hearth remote`.
