@@ -80,6 +80,7 @@ pub(crate) enum Refusal {
     ClusterTooLarge,
     OtherCluster,
     ChangeNotAsInvited,
+    SharedPlanDiffers,
     OtherOperatorLeaves,
     NotInChange,
 

@@ -86,6 +86,7 @@ impl fmt::Display for Refusal {
             Self::ClusterTooLarge => text!("change.tooLarge"),
             Self::OtherCluster => text!("change.otherCluster"),
             Self::ChangeNotAsInvited => text!("change.notInvitation"),
+            Self::SharedPlanDiffers => text!("change.sharedPlanDiffers"),
             Self::OtherOperatorLeaves => text!("change.otherLeaver"),
             Self::NotInChange => text!("change.notIncluded"),
 

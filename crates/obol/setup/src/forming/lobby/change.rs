@@ -199,7 +199,7 @@ impl Lobby {
     ) -> Result<Self, UiError> {
         // A new operator takes the plan of a shared stake from the invitation, and would not notice its absence.
         if invite.terms.shared != own.shared {
-            return Err(Refusal::ChangeNotAsInvited.into());
+            return Err(Refusal::SharedPlanDiffers.into());
         }
         let met_at = invite.rendezvous.clone();
         let local =

@@ -179,7 +179,7 @@ pub(super) mod tests {
             let Side::Participant(me) = invited(&node, own.lock.lock_hash(), terms) else { unreachable!() };
             let joined =
                 Lobby::join_change(&resources, me.invite().clone(), (own, node), &Default::default()).await;
-            assert_eq!(joined.err(), Some(crate::refusal::Refusal::ChangeNotAsInvited.into()));
+            assert_eq!(joined.err(), Some(crate::refusal::Refusal::SharedPlanDiffers.into()));
         }
     }
 
