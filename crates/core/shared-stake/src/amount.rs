@@ -19,7 +19,8 @@ pub const fn to_wei(amount: Gwei) -> u128 {
 
 /// ⌊total × part / 32 ETH⌋, in the unit of `total`.
 pub const fn portion(total: u128, part: Gwei) -> u128 {
-    let (part, stake) = (part.get() as u128, STAKE.get() as u128);
+    let part = part.get() as u128;
+    let stake = STAKE.get() as u128;
     (total / stake).saturating_mul(part).saturating_add(total % stake * part / stake)
 }
 

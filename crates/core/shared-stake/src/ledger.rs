@@ -100,7 +100,9 @@ impl Ledger {
         if self.nonce != until.nonce {
             self.records.push(Record::Gap { block: until.block });
         }
-        (self.block, self.balance, self.nonce) = (Some(until.block), StoredWei(until.balance), until.nonce);
+        self.block = Some(until.block);
+        self.balance = StoredWei(until.balance);
+        self.nonce = until.nonce;
     }
 
     fn add_payment(&mut self, position: usize, wei: u128, members: usize) {

@@ -121,7 +121,9 @@ impl Decoded {
             return (SafeTransaction::trial(safe, node) == *transaction).then_some(Self::Trial(node));
         }
 
-        let (mut validator, mut deposit_contract, mut first_signature) = (None, None, NO_SIGNATURE);
+        let mut validator = None;
+        let mut deposit_contract = None;
+        let mut first_signature = NO_SIGNATURE;
         let action = if operation == Operation::DelegateCall {
             Action::Distribute { transfers: decode_batch(data)? }
         } else if data.is_empty() {

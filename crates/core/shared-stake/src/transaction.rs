@@ -95,7 +95,8 @@ impl SafeTransaction {
 
     /// The digest that wallets sign, and that the event of its execution has.
     pub fn hash(&self) -> Root {
-        let (domain, message) = (self.domain_hash(), self.message_hash());
+        let domain = self.domain_hash();
+        let message = self.message_hash();
         Root::new(keccak(&[b"\x19\x01".as_slice(), domain.as_bytes(), message.as_bytes()].concat()))
     }
 

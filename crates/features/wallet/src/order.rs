@@ -174,7 +174,8 @@ mod tests {
     #[test]
     fn validators_get_only_the_change_that_was_asked_for() {
         let owner = of_ssv("deposit").from.unwrap();
-        let (key, other_key) = ("01".repeat(48), "cd".repeat(48));
+        let key = "01".repeat(48);
+        let other_key = "cd".repeat(48);
         for (subject, operators, change, expected) in [
             (owner.as_str(), vec![223, 12, 220, 221], SsvChange::AddBalance { days: 30 }, "deposit"),
             (&owner, vec![6, 66], SsvChange::AddBalance { days: 30 }, ""),

@@ -102,7 +102,9 @@ fn correct(
                 SsvCall::Earnings => paying.paying_out(text!("sheet.allEarnings")),
                 _ => paying,
             };
-            (sheet.amount, sheet.from, sheet.to) = (own.amount, own.from, own.to);
+            sheet.amount = own.amount;
+            sheet.from = own.from;
+            sheet.to = own.to;
         }
         Effect::Deposit { .. } => {
             sheet.amount = Some(call.value());

@@ -86,7 +86,8 @@ impl Rules<'_> {
     fn account(&self, position: usize, operator: Option<usize>) -> Option<Account> {
         let plan = self.state.plan();
         let part = plan.members().get(position)?.part;
-        let (head, settled) = (self.head.members.get(position)?, self.settled.members.get(position)?);
+        let head = self.head.members.get(position)?;
+        let settled = self.settled.members.get(position)?;
         let knows_executions = self.head.unknown_executions.is_empty();
         let spent = sum(self.head.members.iter().map(|member| member.paid.saturating_sub(member.held)));
         let unexplained = self.head.unknown_origin.saturating_add(self.head.deposited.saturating_sub(spent));

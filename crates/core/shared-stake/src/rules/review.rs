@@ -40,7 +40,8 @@ pub struct Review {
 
 impl Rules<'_> {
     pub fn review(&self, proposal: &Proposal) -> Result<Review, Refusal> {
-        let (roster, action) = (&self.state.roster, &proposal.action);
+        let roster = &self.state.roster;
+        let action = &proposal.action;
         if matches!(action, Action::ForceExit { .. }) {
             // An exit is harmless after any other transaction, and most needed on a chain without finality.
             self.created()?;
@@ -51,7 +52,9 @@ impl Rules<'_> {
         require(proposal.nonce == self.reading.nonce(), Refusal::OtherNonce)?;
         let recipients = roster.check_action(action)?;
 
-        let (mut assignment, mut warnings, mut doubt) = (Vec::new(), Vec::new(), None);
+        let mut assignment = Vec::new();
+        let mut warnings = Vec::new();
+        let mut doubt = None;
         match action {
             Action::Deposit { amount } => {
                 require(*amount == self.due_deposit()?, Refusal::OtherDeposit)?;

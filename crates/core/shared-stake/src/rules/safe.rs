@@ -73,7 +73,8 @@ impl Rules<'_> {
 
     /// Change that no confirmation of a wallet resolves.
     fn blocking_change(&self) -> Option<Change> {
-        let (safe, roster) = (self.created().ok()?, &self.state.roster);
+        let safe = self.created().ok()?;
+        let roster = &self.state.roster;
         let is_moved = |(position, owner): (usize, &ExecutionAddress)| {
             roster.position_ever(*owner).is_some_and(|known| known != position)
         };

@@ -53,7 +53,8 @@ async fn search(
     let mut span = MAX_BLOCKS;
     let mut found = Vec::new();
     while filter.from < oldest && found.len() < MAX_EVENTS {
-        let (from, to) = (filter.from.max(oldest.saturating_sub(span)), oldest - 1);
+        let from = filter.from.max(oldest.saturating_sub(span));
+        let to = oldest - 1;
         match client.logs(&LogFilter { from, to, ..filter.clone() }).await {
             Ok(logs) => {
                 let has_creation = logs.iter().any(|log| log.topics.first() == Some(&CREATION));

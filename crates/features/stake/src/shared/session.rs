@@ -108,7 +108,9 @@ impl Session {
     /// Discards all that execution clients have reported.
     pub(crate) fn without_chain(mut self) -> Self {
         self.stored.state.reread_chain();
-        (self.stored.first_block, self.reading, self.failure) = (None, None, None);
+        self.stored.first_block = None;
+        self.reading = None;
+        self.failure = None;
         self
     }
 

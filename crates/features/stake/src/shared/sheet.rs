@@ -123,7 +123,8 @@ impl Sheets<'_> {
     }
 
     pub(crate) fn payment(&self, payment: &Payment) -> PrepareSharedReply {
-        let (state, wei) = (self.session.state(), payment.wei());
+        let state = self.session.state();
+        let wei = payment.wei();
         let wallet = SheetParty::wallet(Some(checksum_address(&payment.wallet())));
         let title = text!("shared.title.pay", amount = format_eth(wei));
         let sheet = TransactionSheet {

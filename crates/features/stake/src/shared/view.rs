@@ -46,7 +46,8 @@ pub(super) fn called(member: &SharedMember) -> String {
 impl Session {
     /// `names`: of the operators, by their numbers.
     pub(crate) fn view(&self, names: &BTreeMap<u8, String>) -> SharedStakeView {
-        let (state, plan) = (self.state(), self.state().plan());
+        let state = self.state();
+        let plan = self.state().plan();
         let offer = |kind| SharedOffer { kind, refusal: self.offer(kind).err().map(|it| it.to_string()) };
         let own_trial = state.candidates().into_iter().find(|(_, it)| it.node == self.cluster.own_node);
         let executed = state.note(&self.cluster).executed;
@@ -82,7 +83,8 @@ impl Session {
 
     /// The members without their money.
     pub(crate) fn members(&self, names: &BTreeMap<u8, String>) -> Vec<SharedMember> {
-        let (state, plan) = (self.state(), self.state().plan());
+        let state = self.state();
+        let plan = self.state().plan();
         let planned = plan.members().iter().zip(plan.reserves());
         let present = state.roster().wallets().into_iter().zip(state.operators(&self.cluster));
         let own_index = self.cluster.nodes.iter().position(|node| *node == self.cluster.own_node);

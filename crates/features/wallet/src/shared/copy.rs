@@ -120,7 +120,8 @@ impl PlanCopy {
 
     /// The copy for the window, with its differences from the node's view.
     pub(super) fn summary(&self, is_confirmed: bool, view: Option<&SharedStakeView>) -> Value {
-        let (plan, wallets) = (self.roster.plan(), self.roster.wallets());
+        let plan = self.roster.plan();
+        let wallets = self.roster.wallets();
         let members = plan.members().iter().zip(&wallets).enumerate().map(|(position, (member, wallet))| {
             let part_wei = to_wei(member.part).to_string();
             json!({ "wallet": checksum_address(wallet), "part_wei": part_wei, "own": self.own == Some(position) })

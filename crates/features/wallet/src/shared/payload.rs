@@ -28,7 +28,8 @@ pub(super) fn rewrite(
     if is_message {
         check_hashes(reply, copy)?;
     } else {
-        (reply.domain_hash, reply.message_hash) = (None, None);
+        reply.domain_hash = None;
+        reply.message_hash = None;
     }
 
     let title = title_on_chain(reply.sheet.title.clone(), copy.chain_id());

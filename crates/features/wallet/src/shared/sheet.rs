@@ -28,7 +28,8 @@ pub(super) fn rewrite(
     };
     let mut own = match purpose {
         Purpose::Trial => {
-            let (title, effect) = (text!("shared.title.trial"), text!("shared.effect.trial"));
+            let title = text!("shared.title.trial");
+            let effect = text!("shared.effect.trial");
             TransactionSheet::new(title, effect, wallet(signer(copy, order)?), safe(copy))
         }
         Purpose::Create { reserve } => creation(copy, *reserve)?,
@@ -82,7 +83,8 @@ fn creation(copy: &PlanCopy, reserve: Option<usize>) -> Result<TransactionSheet,
 
 fn payment(copy: &PlanCopy, wei: u128) -> Result<TransactionSheet, WalletError> {
     let amount = format_eth(wei);
-    let (title, effect) = (text!("shared.title.pay", amount), text!("shared.effect.pay"));
+    let title = text!("shared.title.pay", amount);
+    let effect = text!("shared.effect.pay");
     Ok(TransactionSheet {
         amount: Some(amount),
         permanent: true,

@@ -156,7 +156,8 @@ impl<H: Host> Order<'_, H> {
         let mut replaced = confirmations.replaced.map(usize::from);
         if let SharedAction::Propose { proposal: SharedIntent::ReplaceWallet { wallet, position } } = action {
             replaced = Some(usize::from(*position));
-            (new_wallet, first.asks) = (Some(wallet), None);
+            new_wallet = Some(wallet);
+            first.asks = None;
         }
         if !self.confirms(&first)? {
             self.change(|session| session.show(action, review)).await?;

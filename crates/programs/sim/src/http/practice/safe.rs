@@ -211,7 +211,9 @@ fn execute(run: &mut Run<'_>, call: Call<'_>, arguments: Arguments<'_>) -> Resul
     require_zero(arguments, 4..9)?;
     let chain_id = run.chain_id;
     let safe = safe_at(run, call.to)?;
-    let (to, wei, data) = (arguments.address(0)?, arguments.number(1)?, arguments.bytes(2)?);
+    let to = arguments.address(0)?;
+    let wei = arguments.number(1)?;
+    let data = arguments.bytes(2)?;
     let operation = arguments.number(3)?;
     let hash = SafeTransaction { safe: call.to, to, value_wei: wei, data, operation, nonce: safe.nonce }
         .hash(chain_id);
@@ -245,7 +247,9 @@ fn send_batch(run: &mut Run<'_>, from: ExecutionAddress, data: &[u8]) -> Result<
 
 fn swap_owner(run: &mut Run<'_>, call: Call<'_>, arguments: Arguments<'_>) -> Result<(), Revert> {
     require(call.from == call.to, "GS031")?;
-    let (previous, old, new) = (arguments.address(0)?, arguments.address(1)?, arguments.address(2)?);
+    let previous = arguments.address(0)?;
+    let old = arguments.address(1)?;
+    let new = arguments.address(2)?;
     let safe = safe_at(run, call.to)?;
     safe.check_new_owner(call.to, new)?;
     let position = [SENTINEL].iter().chain(&safe.owners).position(|owner| *owner == previous);
