@@ -49,6 +49,18 @@ pub(crate) struct Arguments {
     /// Number of the validators that are in the sync committee. Each signs in every slot.
     #[arg(long, value_name = "NUMBER", default_value_t = 4, requires = "homes", value_parser = value_parser!(u16).range(..=512))]
     sync_committee: u16,
+    /// Give the validators no blocks. A typical home is --validators 1 --sync-committee 0 --no-proposals
+    ///
+    /// The slots are rounded up to whole epochs, so that each line-up attests equally often. After the first measured
+    /// epoch, the chain draws the proposers: a validator gets one block in 2,800. The output warns of such a block.
+    #[arg(long, requires = "homes")]
+    no_proposals: bool,
+    /// Leave out the slots with one operator stopped.
+    #[arg(long, requires = "homes")]
+    no_offline: bool,
+    /// Measure all line-ups in turn this many times, and end with the median and the range of each figure.
+    #[arg(long, value_name = "NUMBER", default_value_t = 1, requires = "homes", value_parser = value_parser!(u8).range(1..))]
+    runs: u8,
     /// Slots to measure with all operators, and again with one stopped.
     ///
     /// Each validator attests once in 32 slots. The cluster proposes about half of the blocks. A p99 needs 100
@@ -162,6 +174,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         "loss_percent": arguments.loss,
         "validators": arguments.validators,
         "sync_committee": arguments.sync_committee,
+        "proposals": !arguments.no_proposals,
+        "offline": !arguments.no_offline,
+        "runs": arguments.runs,
         "slots": arguments.slots,
         "slot_seconds": arguments.slot_seconds,
         "line_ups": line_ups,

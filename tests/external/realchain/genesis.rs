@@ -12,7 +12,9 @@ use crate::realchain::wallet::ACCOUNT;
 // Positions in a state of Electra or Fulu in SSZ, with the mainnet preset.
 const FIRST_OFFSET: usize = 8 + 32 + 8 + 16 + 112 + 2 * 8_192 * 32;
 const VALIDATORS_OFFSET: usize = FIRST_OFFSET + 4 + 72 + 4 + 8;
-const SYNC_COMMITTEES: usize = VALIDATORS_OFFSET + 8 + 65_536 * 32 + 8_192 * 8 + 8 + 1 + 3 * 40 + 4;
+const RANDAO_MIXES: usize = VALIDATORS_OFFSET + 8;
+const RANDAO_BYTES: usize = 65_536 * 32;
+const SYNC_COMMITTEES: usize = RANDAO_MIXES + RANDAO_BYTES + 8_192 * 8 + 8 + 1 + 3 * 40 + 4;
 const COMMITTEE_BYTES: usize = 513 * 48;
 const FIRST_DEPOSIT_REQUEST: usize = SYNC_COMMITTEES + 2 * COMMITTEE_BYTES + 4 + 8 + 8 + 4;
 const VALIDATOR_BYTES: usize = 121;
@@ -29,6 +31,10 @@ pub(crate) enum Fillers {
     /// For a measurement: they have half of the stake, and the sync committee has only this many of our validators.
     #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only Linux runs the measurement"))]
     Half(usize),
+    /// The same with nearly all of the stake, and with all blocks of the first two epochs. In those epochs, a
+    /// validator attests in the same slots on every chain.
+    #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only Linux runs the measurement"))]
+    Most(usize),
     /// No active validator is in the sync committee, which saves processor time.
     NoSyncCommittee,
     /// The last one has this withdrawal address.
@@ -78,7 +84,7 @@ pub(crate) fn complete_beacon(path: &Path, ours: &[ValidatorPubkey], fillers: Fi
     (0..active).for_each(|index| put(record(index) + 48, &credentials));
     (FILLERS..).zip(ours).for_each(|(index, key)| put(record(index), key.as_bytes()));
     let stake_eth = |is_filler: bool| match (fillers, is_filler) {
-        (Fillers::Large, true) => LARGE_ETH,
+        (Fillers::Large | Fillers::Most(_), true) => LARGE_ETH,
         (Fillers::Half(_), true) => USUAL_ETH * ours.len() / FILLERS,
         (Fillers::Half(_), false) => USUAL_ETH * FILLERS / ours.len(),
         _ => USUAL_ETH,
@@ -93,19 +99,23 @@ pub(crate) fn complete_beacon(path: &Path, ours: &[ValidatorPubkey], fillers: Fi
     if let Fillers::LastPaysTo(address) = fillers {
         put(record(FILLERS - 1) + 60, address.as_bytes());
     }
+    if let Fillers::Most(_) = fillers {
+        put(RANDAO_MIXES, &vec![0; RANDAO_BYTES]);
+    }
     put(record(active) + 80, &[&[0; 9][..], &[0xff; 16]].concat());
     put(balances + 8 * active, &[0; 8]);
     // Prysm takes no deposit while this index is unset, and Fulu never sets it.
     put(FIRST_DEPOSIT_REQUEST, &[0; 8]);
     // The tool leaves the first two epochs to validator 0. We get every other block, four slots in a row, so that
     // each operator leads some.
-    for slot in (first_proposal as usize..PLANNED_PROPOSERS).filter(|slot| slot % 8 < 4 && !ours.is_empty()) {
+    let we_propose = !ours.is_empty() && !matches!(fillers, Fillers::Most(_));
+    for slot in (first_proposal as usize..PLANNED_PROPOSERS).filter(|slot| slot % 8 < 4 && we_propose) {
         let proposer = (FILLERS + slot % ours.len()) as u64;
         put(fixed_end - 8 * (PLANNED_PROPOSERS - slot), &proposer.to_le_bytes());
     }
     // One seat for each active validator, because 512 would keep a core busy. The inactive one gets the others.
     let (first, seated) = match fillers {
-        Fillers::Half(ours) => (FILLERS, ours),
+        Fillers::Half(ours) | Fillers::Most(ours) => (FILLERS, ours),
         Fillers::NoSyncCommittee => (0, 0),
         _ => (0, active),
     };

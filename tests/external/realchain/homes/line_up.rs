@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use hearth_tests::hearth;
 use serde::Deserialize;
 
-use super::Condition;
 use super::requests::Kind;
+use super::{Condition, SETTLING};
 use crate::realchain::chain::{Beginning, SLOTS};
 use crate::realchain::life::OPERATORS;
 
@@ -114,21 +114,25 @@ impl LineUp {
     }
 
     /// First slot that can be measured. Only a cluster of Hearth attests in the epoch of its start.
-    pub(super) const fn first_slot(self) -> u64 {
-        if matches!(self, Self::Cluster | Self::EarlierCluster) { 0 } else { SLOTS }
+    pub(super) const fn first_slot(self, condition: &Condition) -> u64 {
+        if condition.proposals && matches!(self, Self::Cluster | Self::EarlierCluster) { 0 } else { SLOTS }
     }
 
     /// Slot in which the nodes start. In the first epoch, no node waits for another program with its keys.
     pub(super) fn start_slot(self, condition: &Condition) -> u64 {
         let validators = condition.validators as u64;
         let seconds_until_ready = match self {
-            Self::Cluster | Self::EarlierCluster => 0,
             // Its nodes meet at the relay, and connect directly later.
             Self::Charon => 124,
-            Self::Committee | Self::EarlierCommittee => 14 + validators / 50,
+            Self::Cluster | Self::EarlierCluster | Self::Committee | Self::EarlierCommittee => {
+                14 + validators / 50
+            }
             Self::SsvNode | Self::Mixed => 14 + validators / 10,
         };
-        self.first_slot().saturating_sub(seconds_until_ready.div_ceil(condition.slot_seconds)).max(1)
+        // Without proposals, no first duty shows that the nodes are ready.
+        let margin = if condition.proposals { 0 } else { SETTLING };
+        let slots_until_ready = seconds_until_ready.div_ceil(condition.slot_seconds) + margin;
+        self.first_slot(condition).saturating_sub(slots_until_ready).max(1)
     }
 
     /// The chain skips the slots in which all would only wait.
@@ -138,7 +142,7 @@ impl LineUp {
         let slot = self.start_slot(condition).saturating_sub(blocks_before_start);
         match self.protocol() {
             Protocol::Obol => Beginning { slot, ..Beginning::GENESIS },
-            Protocol::Ssv => Beginning { slot, first_proposal: self.first_slot() },
+            Protocol::Ssv => Beginning { slot, first_proposal: self.first_slot(condition) },
         }
     }
 }

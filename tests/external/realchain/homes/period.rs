@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use serde_json::Value;
 
+use super::Condition;
 use super::line_up::{LineUp, Program, Protocol};
 use super::network::{Homes, RELAY, Traffic};
 use super::nodes::Nodes;
@@ -71,16 +72,25 @@ impl Period {
         }
     }
 
+    /// Slot of the last attestation or block.
+    pub(super) fn last_duty(&self) -> u64 {
+        self.attesters.union(&self.proposers).last().map_or(self.slots.start, |(slot, _)| *slot)
+    }
+
+    pub(super) fn has_attested(&self, exchanges: &[Exchange]) -> bool {
+        arrivals_ms(exchanges, Kind::Attestation).keys().any(|duty| self.attesters.contains(duty))
+    }
+
     pub(super) fn column(
         &self,
         chain: &Chain,
         exchanges: &[Exchange],
         events: &Events,
-        delay_ms: u64,
+        condition: &Condition,
     ) -> Column {
         let mut column = Column::new(self.line_up.name());
         for kind in [Kind::Attestation, Kind::Block] {
-            self.add_duties(&mut column, kind, chain, exchanges, events, 4.0 * delay_ms as f64);
+            self.add_duties(&mut column, kind, chain, exchanges, events, 4.0 * condition.delay_ms as f64);
         }
         for program in BTreeSet::from(self.line_up.programs()) {
             self.add_usage(&mut column, program);
@@ -98,6 +108,11 @@ impl Period {
             column
                 .warnings
                 .push(format!("the cores were full in {full} of {slots} slots, so times may be too high."));
+        }
+        if !condition.proposals && !self.proposers.is_empty() {
+            column
+                .warnings
+                .push("NOT WITHOUT PROPOSALS. The chain gave our validators a block. Measure again.".into());
         }
         if bytes[RELAY] > sent / 10 {
             column.warnings.push("nodes sent messages through the relay, which doubles the delay.".into());

@@ -68,49 +68,59 @@ impl Column {
     fn value(&self, name: &str) -> Option<f64> {
         self.figure(name)?.value.filter(|value| value.is_finite())
     }
-
-    fn cell(&self, name: &str) -> String {
-        match self.figure(name) {
-            Some(Figure { value: Some(MISSED), .. }) => "missed".into(),
-            Some(Figure { value: Some(value), limit: Some(limit), .. }) => {
-                format!("{value:.0} ({:.2})", value / limit)
-            }
-            _ => shown(self.value(name)),
-        }
-    }
 }
 
-/// Table in Markdown. The last columns compare the first line-up with each other one.
-pub(super) fn table(columns: &[&Column]) -> String {
-    type Cell<'a> = &'a dyn Fn(&Column) -> String;
+/// Table in Markdown of runs with the same line-ups. The last columns compare the first line-up with each other
+/// one within a run. With several runs, a cell has the median and the range.
+pub(super) fn table(runs: &[Vec<&Column>]) -> String {
+    type Cell<'a> = &'a dyn Fn(usize) -> String;
+    let first = &runs[0];
     let line = |name: &str, cell: Cell<'_>, ratio: Cell<'_>| {
-        let cells: Vec<String> =
-            columns.iter().copied().map(cell).chain(columns.iter().copied().skip(1).map(ratio)).collect();
+        let cells: Vec<String> = (0..first.len()).map(cell).chain((1..first.len()).map(ratio)).collect();
         format!("| {name} | {} |\n", cells.join(" | "))
     };
     let mut text =
-        line("figure", &|column| column.name.clone(), &|other| format!("{} / {}", columns[0].name, other.name));
+        line("figure", &|at| first[at].name.clone(), &|at| format!("{} / {}", first[0].name, first[at].name));
     text += &line("---", &|_| "---:".into(), &|_| "---:".into());
     let mut listed = Vec::new();
-    for Figure { name, is_comparable, .. } in columns.iter().flat_map(|column| &column.figures) {
+    for Figure { name, is_comparable, limit, .. } in first.iter().flat_map(|column| &column.figures) {
         if !listed.contains(&name) {
             listed.push(name);
-            let ratio = |other: &Column| {
-                let both = if *is_comparable { columns[0].value(name).zip(other.value(name)) } else { None };
-                shown(both.map(|(own, other)| own / other))
+            let value = |at: usize| cell(runs.iter().map(|run| run[at].figure(name)?.value), *limit);
+            let ratio = |at: usize| {
+                let ratios = runs.iter().map(|run| Some(run[0].value(name)? / run[at].value(name)?));
+                cell(ratios.map(|ratio| ratio.filter(|ratio| *is_comparable && ratio.is_finite())), None)
             };
-            text += &line(name, &|column| column.cell(name), &ratio);
+            text += &line(name, &value, &ratio);
         }
     }
     text
 }
 
-fn shown(value: Option<f64>) -> String {
-    match value.filter(|value| value.is_finite()) {
-        None => "–".into(),
-        Some(value) if value.fract() == 0.0 || value >= 100.0 => format!("{value:.0}"),
-        Some(value) if value >= 10.0 => format!("{value:.1}"),
-        Some(value) => format!("{value:.2}"),
+/// Text of a figure, from its value in each run.
+fn cell(values: impl ExactSizeIterator<Item = Option<f64>>, limit: Option<f64>) -> String {
+    let runs = values.len();
+    let mut values: Vec<f64> = values.flatten().filter(|value| !value.is_nan()).collect();
+    values.sort_by(f64::total_cmp);
+    let Some(last) = values.len().checked_sub(1) else { return "–".into() };
+    let median = values[last / 2].midpoint(values[values.len() / 2]);
+    let median = match limit {
+        Some(limit) if median.is_finite() => format!("{median:.0} ({:.2})", median / limit),
+        _ => shown(median),
+    };
+    if runs == 1 {
+        return median;
+    }
+    let gaps = if values.len() < runs { format!(" in {} of {runs} runs", values.len()) } else { String::new() };
+    format!("{median} [{} to {}]{gaps}", shown(values[0]), shown(values[last]))
+}
+
+fn shown(value: f64) -> String {
+    match value {
+        MISSED => "missed".into(),
+        _ if value.fract() == 0.0 || value >= 100.0 => format!("{value:.0}"),
+        _ if value >= 10.0 => format!("{value:.1}"),
+        _ => format!("{value:.2}"),
     }
 }
 
@@ -149,7 +159,23 @@ fn table_has_ratios_to_the_limit_to_all_operators_and_to_the_other_line_up() {
         | block, p90, ms (× limit) | 195 (1.95) | missed | – |\n\
         | block, p99, ms (× limit) | 195 (1.95) | missed | – |\n\
         | block, p90 / p90 with all operators | 1.50 | – | – |\n";
-    assert_eq!(table(&[&hearth[0], &charon[0]]), all);
-    assert_eq!(table(&[&hearth[1], &charon[1]]), three);
-    assert!(table(&[&hearth[0]]).starts_with("| figure | Hearth |\n"));
+    assert_eq!(table(&[vec![&hearth[0], &charon[0]]]), all);
+    assert_eq!(table(&[vec![&hearth[1], &charon[1]]]), three);
+    assert!(table(&[vec![&hearth[0]]]).starts_with("| figure | Hearth |\n"));
+}
+
+#[test]
+fn runs_have_a_median_and_a_range_and_their_own_ratios() {
+    let column = |value| {
+        let mut column = Column::new("any");
+        column.add("time", Some(value));
+        column
+    };
+    for (last, expected) in [
+        (4.0, "| time | 2 [1 to 3] | 5 [4 to 20] | 0.20 [0.10 to 0.75] |"),
+        (MISSED, "| time | 2 [1 to 3] | 20 [5 to missed] | 0.15 [0.10 to 0.20] in 2 of 3 runs |"),
+    ] {
+        let runs = [[2.0, 20.0], [1.0, 5.0], [3.0, last]].map(|run| run.map(column));
+        assert_eq!(table(&runs.each_ref().map(Vec::from_iter)).lines().last(), Some(expected));
+    }
 }

@@ -118,7 +118,7 @@ fn rejected_messages_and_ignored_ones_of_hearth_are_warnings() {
     ];
     assert_eq!(logged.warnings, warnings);
 
-    let table = super::table::table(&[&logged, &column(&[r#"{"L":"INFO"}"#])]);
+    let table = super::table::table(&[vec![&logged, &column(&[r#"{"L":"INFO"}"#])]]);
     for row in ["rejected | 1 | – |", "ignored | 3 | – |", "logged | -40 | – |"] {
         assert!(table.contains(row), "{row}: {table}");
     }
