@@ -13,7 +13,7 @@ use hearth_api::forming::{
 use hearth_api::performance::PerformanceRequest;
 use hearth_api::stake::StakeRequest;
 use hearth_crypto::SecretKey;
-use hearth_tests::{GENESIS_FORK_VERSION, hearth, node_commands, pubkeys, write_keystores};
+use hearth_tests::{GENESIS_FORK_VERSION, LogsOfFailure, hearth, node_commands, pubkeys, write_keystores};
 use hearth_types::{DutyKind, ValidatorPubkey};
 
 use crate::realchain::chain::{BEACON, CHAIN_ID, Chain, EXECUTION, FILLERS, PRYSM, SLOTS, validator};
@@ -257,6 +257,7 @@ fn ether_of_the_owner() -> u128 {
 #[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
 async fn solo_validator_is_split_into_a_cluster() {
     let mut life = begin();
+    let _logs = LogsOfFailure { folder: life.folder.path().into(), name: "realchain/splitting".into() };
     // In the first epoch, no earlier one can show the old client.
     life.until_slot(2 * SLOTS).await;
     let mut owner = Owner::of(&life);
@@ -270,6 +271,7 @@ async fn solo_validator_is_split_into_a_cluster() {
 #[ignore = "needs Geth and Prysm: `cargo xtask realchain` runs it"]
 async fn solo_validator_is_consolidated_into_a_cluster_and_the_stake_returns() {
     let mut life = begin_with_cluster();
+    let _logs = LogsOfFailure { folder: life.folder.path().into(), name: "realchain/moving".into() };
     life.until_slot(SLOTS + 1).await;
     let mut owner = Owner::of(&life);
     owner.does(&[&["open", &format!("/stake/{SPLIT}")], &["press", "Switch to compounding"]]);

@@ -2,7 +2,7 @@
 
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::stake::{FollowedRequest, RequestStage};
-use hearth_tests::{node_commands, pubkeys};
+use hearth_tests::{LogsOfFailure, node_commands, pubkeys};
 
 use crate::realchain::chain::{BEACON, Chain, EXECUTION, FILLERS, SLOTS, validator};
 use crate::realchain::genesis::Fillers;
@@ -58,9 +58,9 @@ fn refuses(life: &mut Life, line: &str, words: &str) {
     );
 }
 
-/// Severity of the alert about unannounced requests at the second operator.
-async fn unannounced(life: &mut Life) -> Option<(Severity, String)> {
-    let mut alerts = life.view(1).await.alerts.into_iter();
+/// Severity and text of an operator's alert about requests that its node has not prepared.
+async fn request_alert(life: &mut Life, operator: usize) -> Option<(Severity, String)> {
+    let mut alerts = life.view(operator).await.alerts.into_iter();
     alerts
         .find(|alert| matches!(alert.kind, AlertKind::UnannouncedRequest { .. }))
         .map(|it| (it.severity, it.text))
@@ -167,11 +167,23 @@ async fn withdrawal(life: &mut Life) {
 }
 
 async fn theft(life: &mut Life) {
-    let alert = unannounced(life).await;
-    life.row("announced requests raise no alert at another operator", alert.is_none(), &alert);
+    let last = life.chain.slot() + 2 * SLOTS;
+    life.expect("announced requests warn another operator, and name their author", last, async |life| {
+        let requests = life.view(1).await.node.stake.unannounced;
+        let have_author = requests.iter().all(|request| request.reason.ends_with("has announced it."));
+        let alert = request_alert(life, 1).await;
+        let warns = alert.as_ref().is_some_and(|(severity, text)| {
+            *severity == Severity::Warning && text.contains(&format!("1.5 ETH leaves validator {TARGET}"))
+        });
+        (warns && have_author, alert)
+    })
+    .await;
+    let alert = request_alert(life, 0).await;
+    life.row("they raise no alert at their author", alert.is_none(), &alert);
+
     Request::of(&format!("move {STOLEN} {FOREIGN}")).send();
-    life.expect("an unannounced one does", life.chain.slot() + 2 * SLOTS, async |life| {
-        let alert = unannounced(life).await;
+    life.expect("a move to another owner is critical", life.chain.slot() + 2 * SLOTS, async |life| {
+        let alert = request_alert(life, 1).await;
         (alert.as_ref().is_some_and(|(severity, _)| *severity == Severity::Critical), alert)
     })
     .await;
@@ -214,6 +226,7 @@ async fn stake_by_the_wallet() {
     let mut commands = node_commands(folder.path(), OPERATORS, |_| &url);
     commands[0].args(["--execution-client-rpc-endpoint", &format!("http://127.0.0.1:{EXECUTION}")]);
     let mut life = Life::with(folder, chain, commands);
+    let _logs = LogsOfFailure { folder: life.folder.path().into(), name: "realchain/stake".into() };
     assert_eq!(safe::deploy(), address);
     life.until_slot(4).await;
 
