@@ -1,4 +1,4 @@
-//! A cluster in which two operators run the oldest compatible version and two run this one.
+//! A cluster and a committee in which two operators run an earlier version and two run this one.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -6,6 +6,8 @@ use std::process::Command;
 use anyhow::{Context, Result, bail, ensure};
 use xtask::compile;
 use xtask::steps::{self, Runner, root};
+
+use crate::system::output_of;
 
 /// Commit whose formats and interfaces every later version keeps.
 pub(crate) const OLDEST: &str = "da9f37d";
@@ -22,13 +24,41 @@ struct Stop {
     until: u64,
 }
 
-/// One operator of each version stops. An operator that has started takes no part in aggregation until the end of
-/// the next epoch, so the second one stops later.
-const STOPS: [Stop; 2] = [Stop { operator: 2, from: 3, until: 5 }, Stop { operator: 3, from: 12, until: 14 }];
+/// Demo of one protocol.
+struct Group {
+    name: &'static str,
+    /// Options of `hearth demo`, with an attestation in each slot.
+    options: &'static [&'static str],
+    /// Slot in which the operators begin to sign. Each later one needs both versions.
+    first_slot: u64,
+    /// One operator of each version.
+    stops: [Stop; 2],
+}
 
-/// Runs the cluster. `program` is a built program of the old version.
+/// An operator that has started takes no part in aggregation until the end of the next epoch, so the second one
+/// stops later.
+const CLUSTER: Group = Group {
+    name: "cluster",
+    options: &["--validators", "4", "--slots-per-epoch", "4"],
+    first_slot: 0,
+    stops: [Stop { operator: 2, from: 3, until: 5 }, Stop { operator: 3, from: 12, until: 14 }],
+};
+
+/// Its operators wait two epochs after their first start.
+const COMMITTEE: Group = Group {
+    name: "committee",
+    options: &["--ssv", "--validators", "2", "--slots-per-epoch", "2"],
+    first_slot: 4,
+    stops: [Stop { operator: 2, from: 7, until: 9 }, Stop { operator: 3, from: 13, until: 15 }],
+};
+
+/// Runs each protocol that the old version has. `program` is a built program of that version.
 pub(crate) fn run(program: Option<PathBuf>) -> Result<()> {
-    let mut runner = Runner::new(if program.is_some() { 2 } else { 4 });
+    let groups: &[Group] = match &program {
+        Some(program) if has_committees(program)? => &[CLUSTER, COMMITTEE],
+        _ => &[CLUSTER],
+    };
+    let mut runner = Runner::new(groups.len() + if program.is_some() { 1 } else { 3 });
     let version = program.as_ref().map_or_else(|| OLDEST.to_owned(), |path| path.display().to_string());
     let old = match program {
         Some(program) => {
@@ -38,31 +68,40 @@ pub(crate) fn run(program: Option<PathBuf>) -> Result<()> {
     };
     runner.step("Building hearth", compile::hearth())?;
 
-    let folder = tempfile::Builder::new().prefix("hearth-compatibility-").tempdir()?.keep();
-    let mut demo = Command::new(steps::sibling("hearth")?);
-    demo.args(["demo", "--all-duties", "--validators", "4", "--slots-per-epoch", "4", "--slots", SLOTS]);
-    demo.args(["--slot-ms", SLOT_MS]);
-    for operator in OLD {
-        demo.arg("--program").arg(format!("{operator}={}", old.display()));
-    }
-    for Stop { operator, from, until } in STOPS {
-        demo.arg("--kill").arg(format!("{operator}@{from}-{until}"));
-    }
-    demo.arg("--keep").arg(&folder).env("HEARTH_STATE_DIR", folder.join("state"));
     steps::print_line(&format!(
         "\nOperators {} run {version}. One operator of each version stops for two slots.",
         OLD.join(" and ")
     ));
-    let ran = runner.watched("A cluster of both versions", demo);
+    groups.iter().try_for_each(|group| run_group(&mut runner, group, &old))?;
+    let names = Vec::from_iter(groups.iter().map(|group| group.name)).join(" and a ");
+    runner.finish(&format!("Nodes of {version} and of this version did every duty together, in a {names}."));
+    Ok(())
+}
+
+fn has_committees(program: &Path) -> Result<bool> {
+    let help = output_of(Command::new(std::path::absolute(program)?).args(["demo", "--help"]))?;
+    Ok(help.contains("--ssv"))
+}
+
+fn run_group(runner: &mut Runner, group: &Group, old: &Path) -> Result<()> {
+    let folder = tempfile::Builder::new().prefix("hearth-compatibility-").tempdir()?.keep();
+    let mut demo = Command::new(steps::sibling("hearth")?);
+    demo.args(["demo", "--all-duties", "--slots", SLOTS, "--slot-ms", SLOT_MS]).args(group.options);
+    for operator in OLD {
+        demo.arg("--program").arg(format!("{operator}={}", old.display()));
+    }
+    for Stop { operator, from, until } in &group.stops {
+        demo.arg("--kill").arg(format!("{operator}@{from}-{until}"));
+    }
+    demo.arg("--keep").arg(&folder).env("HEARTH_STATE_DIR", folder.join("state"));
+    let ran = runner.watched(&format!("A {} of both versions", group.name), demo);
     let output = ran.with_context(|| format!("The logs are in {}", folder.display()))?;
 
-    let complaints = [signed_by_one_version(&output), complaints(&folder)?].concat();
+    let complaints = [signed_by_one_version(group, &output), complaints(group, &folder)?].concat();
     if !complaints.is_empty() {
         bail!("{}\nThe logs are in {}", complaints.join("\n"), folder.display());
     }
-    std::fs::remove_dir_all(&folder).with_context(|| format!("cannot remove {}", folder.display()))?;
-    runner.finish(&format!("Nodes of {version} and of this version did every duty together."));
-    Ok(())
+    std::fs::remove_dir_all(&folder).with_context(|| format!("cannot remove {}", folder.display()))
 }
 
 /// The program of a commit, built from its own sources in `target/compatibility`.
@@ -85,20 +124,20 @@ pub(crate) fn built(runner: &mut Runner, commit: &str) -> Result<PathBuf> {
 }
 
 /// Slots whose duties have signatures of one version only.
-fn signed_by_one_version(output: &str) -> Vec<String> {
+fn signed_by_one_version(group: &Group, output: &str) -> Vec<String> {
     let signers = |line: &str| Some(line.split_once("signed by ")?.1.split_once(',')?.0.to_owned());
     let of_both = |signers: &str| {
         let old = signers.split(' ').filter(|operator| OLD.contains(operator)).count();
         old > 0 && old < signers.split(' ').count()
     };
     let slots = output.lines().filter(|line| line.starts_with("slot "));
-    // The operators are still connecting in the first one.
-    let slots = slots.skip(1).filter(|line| signers(line).is_some_and(|signers| !of_both(&signers)));
+    let slots = (0..).zip(slots).filter(|(slot, _)| *slot > group.first_slot).map(|(_, line)| line);
+    let slots = slots.filter(|line| signers(line).is_some_and(|signers| !of_both(&signers)));
     slots.map(|line| format!("not signed by both versions: {line}")).collect()
 }
 
-/// Warnings and errors in the operators' logs, except those that the stops cause.
-fn complaints(folder: &Path) -> Result<Vec<String>> {
+/// Warnings and errors in the operators' logs, except those that the starts and stops cause.
+fn complaints(group: &Group, folder: &Path) -> Result<Vec<String>> {
     let mut all = Vec::new();
     for operator in 1..=4 {
         let log = folder.join(format!("node{}/hearth.log", operator - 1));
@@ -106,21 +145,24 @@ fn complaints(folder: &Path) -> Result<Vec<String>> {
         let complaints = log.lines().filter(|line| line.contains(" WARN ") || line.contains(" ERROR "));
         all.extend(
             complaints
-                .filter(|line| !is_expected(operator, line))
+                .filter(|line| !is_expected(group, operator, line))
                 .map(|line| format!("operator {operator}: {line}")),
         );
     }
     Ok(all)
 }
 
-/// Whether a stop causes this line: peers lose the connection, and an operator that has just started does not
-/// sign until it knows its signing history.
-fn is_expected(operator: usize, line: &str) -> bool {
+/// Whether a start or a stop causes this line: peers lose the connection, and an operator that has just started
+/// does not sign until it knows its signing history.
+fn is_expected(group: &Group, operator: usize, line: &str) -> bool {
     let just_started = |stop: &Stop| {
         let slots = stop.until..=stop.until + 1;
         stop.operator == operator && slots.into_iter().any(|slot| line.contains(&format!(" duty={slot}/")))
     };
-    line.contains("connection lost") || STOPS.iter().any(just_started)
+    // A waiting operator reads a block as its slot begins. The simulated chain then serves a block of its own, with
+    // the same root as the proposed one.
+    let read_early = format!("duty not on the chain duty={}/proposer", group.first_slot);
+    line.contains("connection lost") || line.contains(&read_early) || group.stops.iter().any(just_started)
 }
 
 #[cfg(test)]
@@ -135,8 +177,10 @@ mod tests {
         for (signers, good) in
             [("1 2 3", true), ("1 3 4", true), ("1 2", false), ("3 4", false), ("no operator", false)]
         {
-            let output = [line("no operator"), line(signers)].concat();
-            assert_eq!(signed_by_one_version(&output).is_empty(), good, "{signers}");
+            for (group, unsigned) in [(CLUSTER, 1), (COMMITTEE, 5)] {
+                let output = line("no operator").repeat(unsigned) + &line(signers);
+                assert_eq!(signed_by_one_version(&group, &output).is_empty(), good, "{signers}");
+            }
         }
     }
 
@@ -149,7 +193,14 @@ mod tests {
             (2, "WARN duty missed duty=10/proposer", false),
             (3, "WARN refused a message peer=operator 1", false),
         ] {
-            assert_eq!(is_expected(operator, line), expected, "{line}");
+            assert_eq!(is_expected(&CLUSTER, operator, line), expected, "{line}");
+        }
+        for (line, expected) in [
+            ("WARN duty not on the chain duty=4/proposer", true),
+            ("WARN duty not on the chain duty=5/proposer", false),
+            ("WARN duty missed duty=4/proposer", false),
+        ] {
+            assert_eq!(is_expected(&COMMITTEE, 1, line), expected, "{line}");
         }
     }
 }

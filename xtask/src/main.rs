@@ -143,7 +143,8 @@ enum Task {
     Screens,
     /// Run a cluster with two nodes of the oldest compatible version and two of this one.
     ///
-    /// One node of each version stops and restarts. Every duty must be done, without a complaint in a log.
+    /// One node of each version stops and restarts. Every duty must be done, without a complaint in a log. If the
+    /// version of --program has committees of SSV Network, one of those runs too.
     Compatibility {
         /// Built program of the old version. Default: build it in target/compatibility
         #[arg(long, value_name = "FILE")]
