@@ -38,7 +38,7 @@ pub(crate) fn run(Arguments { all_duties, forks, beacon_node, keys }: Arguments)
     command.env("HEARTH_PROGRAM", steps::sibling("hearth")?);
     if all_duties {
         // With four nodes on one machine, a development build is too slow at the end of an epoch.
-        let build = ["build", "--release", "--package", "hearth-cli"];
+        let build = ["build", "--release", "--workspace", "--bin", "hearth"];
         runner.step("Building hearth as it is released", cargo(build))?;
         command.env("HEARTH_PROGRAM", steps::released("hearth")?);
         command.env("HEARTH_DEVNET_EPOCHS", "6");
