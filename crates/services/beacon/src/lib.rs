@@ -34,6 +34,7 @@ mod download;
 mod empty_slots;
 mod error;
 mod execution;
+mod execution_errors;
 mod failed_reads;
 mod failing;
 mod fallback;

@@ -1,14 +1,11 @@
 //! Sends the requests of a follower to an execution client.
 
-use hearth_beacon::{BeaconError, ExecutionClient, LogFilter, Problem};
+use hearth_beacon::{BeaconError, ExecutionClient, LogFilter};
 use hearth_home::clock;
 use hearth_ssv::contract::{EventFilter, Follower, Request, Response};
 use hearth_types::ContractLog;
 
 use crate::error::RegistryError;
-
-/// Error code of JSON-RPC for history that a client has deleted (EIP-4444).
-const PRUNED: i64 = 4444;
 
 /// Sends a request of a follower. Returns the logs that it has received. They count once the follower's state has
 /// reached their blocks.
@@ -25,9 +22,9 @@ pub(super) async fn advance(
                 .map(|()| logs)
                 .map_err(|source| RegistryError::Events { client: client.name().clone(), source })
         }
-        Err(BeaconError { problem: Problem::Call { code: PRUNED, .. }, .. }) => Err(RegistryError::NoHistory),
+        Err(error) if error.problem.has_pruned_code() => Err(RegistryError::NoHistory),
         Err(error) => {
-            let can_continue = may_be_limit(&error.problem) && follower.halve_range();
+            let can_continue = error.problem.may_be_range_limit() && follower.halve_range();
             if can_continue { Ok(Vec::new()) } else { Err(error.into()) }
         }
     }
@@ -55,13 +52,4 @@ async fn respond(
             Response::Logs(logs)
         }
     })
-}
-
-/// Whether a smaller range may help. Each client has its own limits and words for them.
-fn may_be_limit(problem: &Problem) -> bool {
-    match problem {
-        Problem::Timeout { .. } | Problem::TooLong { .. } | Problem::Call { .. } => true,
-        Problem::Status { status, .. } => !matches!(status, 401 | 403 | 404 | 429),
-        _ => false,
-    }
 }
