@@ -17,8 +17,6 @@ use crate::contracts::BLOCKS;
 const MAX_BLOCKS: u64 = 128 * BLOCKS;
 /// Most events of one search.
 const MAX_EVENTS: usize = 5_000;
-/// Error code for pruned history. Source: execution-apis, after EIP-4444.
-const PRUNED: i64 = 4_444;
 const CREATION: LogTopic = abi::event_topic::<abi::SafeSetup>();
 
 /// Executions, and payments from these wallets, except those that the client has pruned. It prunes none after the
@@ -65,8 +63,8 @@ async fn search(
                 }
             }
             Err(error) if fewer_may_pass(&error.problem, oldest - from) => span = (oldest - from) / 2,
-            Err(error) if is_pruned(&error.problem) && Some(to) <= finalized => break,
-            Err(error) if is_flood(&error.problem) && is_of_wallet => break,
+            Err(error) if error.problem.lacks_logs() && Some(to) <= finalized => break,
+            Err(error) if error.problem.has_too_many_logs() && is_of_wallet => break,
             Err(error) => return Err(error),
         }
     }
@@ -77,21 +75,8 @@ async fn search(
 fn fewer_may_pass(problem: &Problem, blocks: u64) -> bool {
     match problem {
         Problem::Call { .. } | Problem::TooLong { .. } => blocks > 1,
-        // Some clients answer a wide range with an HTTP error, or too late.
-        _ => blocks > BLOCKS,
+        // The first range is so wide that a client may also break off its answer.
+        Problem::Connection(_) | Problem::Malformed(_) => blocks > BLOCKS,
+        _ => problem.may_be_range_limit() && blocks > BLOCKS,
     }
-}
-
-fn is_pruned(problem: &Problem) -> bool {
-    matches!(problem, Problem::Call { code: PRUNED, .. }) || mentions(problem, &["prun", "receipt"])
-}
-
-/// The error code does not tell too many events from too many requests.
-fn is_flood(problem: &Problem) -> bool {
-    matches!(problem, Problem::TooLong { .. }) || mentions(problem, &["results", "response size", "many logs"])
-}
-
-fn mentions(problem: &Problem, words: &[&str]) -> bool {
-    let Problem::Call { message, .. } = problem else { return false };
-    words.iter().any(|word| message.to_ascii_lowercase().contains(word))
 }

@@ -5,12 +5,13 @@ use alloy_sol_types::SolCall;
 use futures::future::try_join_all;
 use hearth_api::error::UiError;
 use hearth_api::stake::WITHDRAWAL_CONTRACT;
-use hearth_beacon::{BeaconError, CallOutcome, ExecutionClient, Problem};
+use hearth_beacon::{BeaconError, CallOutcome, ExecutionClient};
 use hearth_home::clock;
 use hearth_shared_stake::{
     AccountState, CodeHashes, FACTORY, FALLBACK_HANDLER_SLOT, Finalized, GUARD_SLOT, MULTI_SEND, Reading,
     Recipient, SENTINEL, SINGLETON, SINGLETON_SLOT, SafeState, SharedStake, Stake, abi, keccak,
 };
+use hearth_types::typed::checksum_address;
 use hearth_types::{BlockRef, ContractCall, ExecutionAddress, Root};
 
 use super::events;
@@ -79,10 +80,8 @@ impl SafeReader {
         let plan = state.plan();
         // A client keeps the states of about 128 blocks, so the oldest one comes first, and the events last.
         let at_final = match self.blocks.finalized {
-            Some(block) => match self.at_final(plan.safe(), block).await {
-                Err(BeaconError { problem: Problem::Call { .. }, .. }) => None,
-                read => read?,
-            },
+            // Clients report a pruned state in many ways, Besu as a null result. None of them may prevent the exit.
+            Some(block) => self.at_final(plan.safe(), block).await.ok().flatten(),
             None => None,
         };
         let (singleton, factory, multi_send) =
@@ -182,10 +181,18 @@ impl SafeReader {
         block: u64,
     ) -> Result<Option<C::Return>, BeaconError> {
         let call = ContractCall { from: None, to, value_wei: 0, data: call.abi_encode() };
-        Ok(match self.client.try_call(&call, Some(block)).await? {
-            CallOutcome::Returned(data) => C::abi_decode_returns_with_config(&data, decoder_config(&data)).ok(),
-            CallOutcome::Reverted(_) => None,
-        })
+        let result = self.simulate(&call, block).await?;
+        Ok(result.and_then(|data| C::abi_decode_returns_with_config(&data, decoder_config(&data)).ok()))
+    }
+
+    /// `None`: the called code has failed. An error says nothing about that code.
+    async fn simulate(&self, call: &ContractCall, block: u64) -> Result<Option<Vec<u8>>, BeaconError> {
+        match self.client.try_call(call, Some(block)).await {
+            Ok(CallOutcome::Returned(data)) => Ok(Some(data)),
+            Ok(CallOutcome::Reverted(_)) => Ok(None),
+            Err(error) if error.problem.is_halt() => Ok(None),
+            Err(error) => Err(error),
+        }
     }
 
     /// Fee of a forced exit, in wei. Source: EIP-7002.
@@ -207,8 +214,8 @@ impl SafeReader {
                 break;
             }
         }
-        let outcome = self.client.try_call(&call, Some(self.head())).await.map_err(unread)?;
-        Ok(outcome == CallOutcome::Returned(abi::number_word(1).to_vec()))
+        let result = self.simulate(&call, self.head()).await.map_err(unread)?;
+        Ok(result == Some(abi::number_word(1).to_vec()))
     }
 
     /// Positions whose wallets reject their transfers from this account.
@@ -223,13 +230,12 @@ impl SafeReader {
                 continue;
             }
             let transfer = ContractCall { from: Some(from), to, value_wei: wei, data: Vec::new() };
-            match self.client.try_call(&transfer, Some(self.head())).await {
-                Ok(CallOutcome::Returned(_)) => {}
-                // Code that uses up all gas gives an error, and no revert.
-                Ok(CallOutcome::Reverted(_)) | Err(BeaconError { problem: Problem::Call { .. }, .. }) => {
-                    positions.push(position);
-                }
-                Err(error) => return Err(unread(error)),
+            // The reason names the wallet, so that a member can choose its reserve if the error stays.
+            let result = self.simulate(&transfer, self.head()).await.map_err(|error| Refusal::SafeUnread {
+                reason: format!("transfer to {}: {}", checksum_address(&to), error.problem),
+            })?;
+            if result.is_none() {
+                positions.push(position);
             }
         }
         Ok(positions)

@@ -10,12 +10,21 @@ pub(super) async fn refusing(
     message: &'static str,
     refuses: impl Fn(&Value) -> bool + Clone + Send + 'static,
 ) -> String {
+    replying(url, json!({ "error": { "code": -32_000, "message": message } }), refuses).await
+}
+
+/// The same with any reply.
+pub(super) async fn replying(
+    url: &str,
+    reply: Value,
+    refuses: impl Fn(&Value) -> bool + Clone + Send + 'static,
+) -> String {
     let real = url.split('/').nth(2).unwrap().to_owned();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let own = url.replace(&real, &listener.local_addr().unwrap().to_string());
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
-            tokio::spawn(answer(stream, real.clone(), message, refuses.clone()));
+            tokio::spawn(answer(stream, real.clone(), reply.clone(), refuses.clone()));
         }
     });
     own
@@ -24,7 +33,7 @@ pub(super) async fn refusing(
 async fn answer(
     mut stream: TcpStream,
     real: String,
-    message: &str,
+    reply: Value,
     refuses: impl Fn(&Value) -> bool,
 ) -> std::io::Result<()> {
     let mut bytes = Vec::new();
@@ -33,9 +42,8 @@ async fn answer(
         let Some((head, body)) = text.split_once("\r\n\r\n") else { continue };
         let Ok(request) = serde_json::from_str(body) else { continue };
         if refuses(&request) {
-            let error = json!({ "error": { "code": -32_000, "message": message } });
             return stream
-                .write_all(format!("HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n{error}").as_bytes())
+                .write_all(format!("HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n{reply}").as_bytes())
                 .await;
         }
         let mut real = TcpStream::connect(real).await?;

@@ -10,9 +10,9 @@ use hearth_api::stake::StakeRequest;
 use hearth_files::state::{SHARED_PLAN, SHARED_STATE};
 use hearth_shared_stake::{Change, ETH, Refusal as Rule, event_topics};
 use hearth_types::typed::checksum_address;
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::faulty_client::refusing;
+use super::faulty_client::{refusing, replying};
 use super::members::{Members, spare_wallet};
 use super::*;
 use crate::refusal::Refusal;
@@ -21,6 +21,10 @@ const PAYOUT: SharedIntent = SharedIntent::Payout { reserved: Vec::new() };
 
 fn obstacle(view: &SharedStakeView) -> Option<SharedObstacleKind> {
     view.obstacle.as_ref().map(|it| it.kind)
+}
+
+fn block_number(tag: &Value) -> Option<u64> {
+    u64::from_str_radix(tag.as_str()?.strip_prefix("0x")?, 16).ok()
 }
 
 #[tokio::test]
@@ -167,6 +171,18 @@ async fn pruned_payment_is_of_unknown_origin_and_its_refund_needs_a_confirmation
     let kept = all.chain.lock().head().next();
     all.nodes[1].act(Pay).await;
     all.finalize();
+
+    // A passing fault must not store the payment as one of unknown origin.
+    let node = &mut all.nodes[0];
+    let honest = node.service.host.execution_client.clone().unwrap();
+    let is_old =
+        move |it: &Value| block_number(&it["params"][0]["fromBlock"]).is_some_and(|it| it < kept.get());
+    node.service.host.execution_client =
+        Some(refusing(&honest, "timeout while reading receipts", is_old).await);
+    assert_eq!(obstacle(&node.view().await), Some(SharedObstacleKind::Unreadable));
+    node.service.host.execution_client = Some(honest);
+    assert_eq!(node.view().await.members[0].paid_wei, Some((8 * ETH).to_string()));
+
     all.chain.prune_logs(kept.get());
     all.nodes[0].restore();
 
@@ -298,6 +314,56 @@ async fn client_without_the_final_state_is_named_and_opens_no_payment() {
 
     assert_eq!(all.nodes[0].explain(Pay).await, Err(Rule::NoFinalState.to_string()));
     assert_eq!(all.nodes[0].view().await.obstacle.unwrap().reason, Rule::NoFinalState.to_string());
+}
+
+#[tokio::test]
+async fn null_for_the_final_state_allows_the_exit_and_ends_with_the_next_final_block() {
+    let mut all = Members::new(true).await;
+    let honest = all.nodes[0].service.host.execution_client.clone().unwrap();
+    let client = hearth_beacon::ExecutionClient::new(honest.parse().unwrap()).unwrap();
+    let block = client.finalized_block().await.unwrap();
+    let is_pruned = move |it: &Value| block_number(&it["params"][1]) == block;
+    let pruned = replying(&honest, json!({ "result": null }), is_pruned).await;
+    for node in &mut all.nodes {
+        node.service.host.execution_client = Some(pruned.clone());
+    }
+    assert_eq!(all.nodes[0].view().await.obstacle.unwrap().reason, Rule::NoFinalState.to_string());
+
+    all.execute(SharedIntent::ForceExit).await;
+    let view = all.nodes[0].view().await;
+    assert_eq!((obstacle(&view), view.exit_agreed), (None, true));
+}
+
+#[tokio::test]
+async fn only_a_failure_of_the_called_code_proposes_a_reserve_or_shows_a_changed_safe() {
+    let mut all = Members::new(true).await;
+    let wallet = all.nodes[3].wallet;
+    all.chain.fund(all.cluster.plan.safe(), 4 * ETH);
+    all.chain.reject_ether(wallet, true);
+    all.advance(2);
+    let node = &mut all.nodes[0];
+    let honest = node.service.host.execution_client.clone().unwrap();
+    let reason = format!("transfer to {}: error -32000: rate limit", checksum_address(&wallet));
+    for (message, reserved, expected) in [
+        ("rate limit", vec![], Err(Refusal::SafeUnread { reason }.to_string())),
+        ("rate limit", vec![3], Ok(vec![false, false, false, true])),
+        ("out of gas", vec![], Ok(vec![false, false, false, true])),
+    ] {
+        let is_transfer = move |it: &Value| it["params"][0]["to"] == json!(wallet);
+        node.service.host.execution_client = Some(refusing(&honest, message, is_transfer).await);
+        let action = Propose { proposal: SharedIntent::Payout { reserved } };
+        let reply = node.prepare(PrepareSharedRequest::new(Some(node.id), action)).await;
+        assert_eq!(reply.map(|it| Vec::from_iter(it.transfers.iter().map(|it| it.reserved))), expected);
+    }
+
+    for (message, expected) in
+        [("rate limit", SharedObstacleKind::Unreadable), ("out of gas", SharedObstacleKind::Changed)]
+    {
+        node.service.host.execution_client =
+            Some(refusing(&honest, message, |it| it["method"] == "eth_call").await);
+        node.restart();
+        assert_eq!(obstacle(&node.view().await), Some(expected));
+    }
 }
 
 #[tokio::test]
