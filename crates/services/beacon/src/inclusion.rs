@@ -60,6 +60,29 @@ impl Places {
         Self { committees: committees.collect() }
     }
 
+    /// Adds the other committees of a slot, which have no wanted validator. `lengths`: of all, from index 0 on.
+    pub(crate) fn with_lengths(mut self, slot: Slot, lengths: Vec<usize>) -> Self {
+        for (index, members) in (0..).map(CommitteeIndex::new).zip(lengths) {
+            self.committees.entry((slot, index)).or_insert(Positions { members, wanted: Vec::new() });
+        }
+        self
+    }
+
+    /// The positions of these validators alone.
+    #[must_use]
+    pub fn only(&self, validators: &[ValidatorIndex]) -> Self {
+        let reduced = |Positions { members, wanted }: &Positions| Positions {
+            members: *members,
+            wanted: wanted.iter().filter(|(_, validator)| validators.contains(validator)).copied().collect(),
+        };
+        Self { committees: self.committees.iter().map(|(key, positions)| (*key, reduced(positions))).collect() }
+    }
+
+    /// Whether it has the position of a validator.
+    pub(crate) fn contains(&self, validator: ValidatorIndex) -> bool {
+        self.validators().any(|member| member == validator)
+    }
+
     /// The wanted validators that are members.
     pub(crate) fn validators(&self) -> impl Iterator<Item = ValidatorIndex> {
         self.committees.values().flat_map(|positions| &positions.wanted).map(|(_, validator)| *validator)
@@ -119,7 +142,7 @@ impl BlockAttestation {
             chosen.push(Chosen { committee, first: members, positions });
             members += positions.members;
         }
-        let end = set_bits(&self.aggregation_bits).last().ok_or(NotCounted::NoEnd)?;
+        let end = set_bits(&self.aggregation_bits).next_back().ok_or(NotCounted::NoEnd)?;
         if end != members {
             return Err(NotCounted::Length { bits: end, members });
         }
@@ -139,7 +162,7 @@ pub fn last_block_for(spec: &ChainSpec, slot: Slot) -> Slot {
 }
 
 /// Positions of the set bits, least significant bit of the first byte first.
-fn set_bits(bytes: &[u8]) -> impl Iterator<Item = usize> {
+fn set_bits(bytes: &[u8]) -> impl DoubleEndedIterator<Item = usize> {
     bytes.iter().enumerate().flat_map(|(position, byte)| {
         (0..8).filter(move |bit| byte >> bit & 1 == 1).map(move |bit| position * 8 + bit)
     })

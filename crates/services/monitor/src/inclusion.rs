@@ -232,10 +232,12 @@ async fn search_chain(
             return;
         }
         let answered = match request {
-            ChainRequest::Committees(slot) => beacon.committees(slot).await.map(|committees| {
-                balances.committees(&committees);
-                search.committees(slot, &committees);
-            }),
+            ChainRequest::Committees(slot) => {
+                beacon.places(slot, &search.attesters(slot)).await.map(|places| {
+                    balances.attesters(places.members());
+                    search.committees(slot, &places);
+                })
+            }
             ChainRequest::SyncCommittee(epoch) => match search.known_members(epoch) {
                 Some(members) => Ok(members),
                 None => {

@@ -4,9 +4,11 @@
 
 #![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a measurement prints its result")]
 
+mod committees;
 mod formats;
 mod link;
 
+use committees::Committees;
 use hearth_api::deposit::{DepositRequest, DepositStep};
 use hearth_api::stake::StakeRequest;
 use hearth_demo::process::memory_kib;
@@ -17,7 +19,8 @@ use super::*;
 /// Members of the committees of a slot, with two million validators.
 const MEMBERS: u64 = 62_500;
 const EPOCHS_OF_A_DAY: u64 = 225;
-const FAST: Conditions = Conditions { scale: 1, bits_per_second: u64::MAX, has_ssz: true, beacon_nodes: 1 };
+const FAST: Conditions =
+    Conditions { scale: 1, bits_per_second: u64::MAX, has_ssz: true, beacon_nodes: 1, committees: None };
 const SLOW: Conditions = Conditions { bits_per_second: 20_000_000, ..FAST };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -101,14 +104,15 @@ async fn reported_deposit_stays_announced_although_the_status_lacked_the_one_bef
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn day_of_attestations_takes_less_than_500_megabytes() {
+async fn day_of_attestations_takes_less_than_280_megabytes() {
     let Some(staker) = staker(1, 1_000, 4) else { return };
     let beacon = staker.beacon_node().await;
-    let link = Link::start(&beacon.url(), FAST).await;
+    let committees = Some(Committees { slots_per_epoch: 4 });
+    let link = Link::start(&beacon.url(), Conditions { committees, ..FAST }).await;
     let _nodes = attesting_pair(&staker, &link, &beacon).await;
     pass_epochs(&staker, 4).await;
 
-    assert!(measure_day("one validator attests", &staker, &link, 25).await < 500_000_000);
+    assert!(measure_day("one validator attests", &staker, &link, 25).await < 280_000_000);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

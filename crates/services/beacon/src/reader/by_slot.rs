@@ -1,12 +1,14 @@
 //! Blocks and committees of past slots, for the statistics.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hearth_duties::BeaconFailure;
-use hearth_types::Slot;
+use hearth_types::{Slot, ValidatorIndex};
 
 use crate::block_id::BlockId;
 use crate::error::{BeaconError, Problem};
+use crate::inclusion::Places;
 use crate::node::{BLOCK, BeaconNode, COMMITTEES};
 use crate::nodes::BeaconNodes;
 use crate::wire::{Block, BlockHeader, Committee};
@@ -29,19 +31,36 @@ impl BeaconNodes {
         self.query(None, ask).await
     }
 
+    /// Returns the places of at least these validators in the committees of a slot.
+    pub async fn places(
+        &self,
+        slot: Slot,
+        validators: &BTreeSet<ValidatorIndex>,
+    ) -> Result<Places, BeaconFailure> {
+        let ask = |node: Arc<BeaconNode>| async move {
+            if let Some(places) = node.shared_reads.places_of(slot, validators).await {
+                return Ok(places);
+            }
+            Ok(Places::of(&node.shared_committees(slot).await?, |index| validators.contains(&index)))
+        };
+        self.query_state(COMMITTEES.name, self.spec.epoch_of(slot), ask).await
+    }
+
     /// Returns the committees of a slot from the first healthy node that answers.
     pub async fn committees(&self, slot: Slot) -> Result<Arc<[Committee]>, BeaconFailure> {
-        let ask = |node: Arc<BeaconNode>| async move {
-            match node.shared_reads.take_committees(slot).await {
-                Some(committees) => Ok(committees),
-                None => node.committees(slot).await.map(Arc::from),
-            }
-        };
+        let ask = |node: Arc<BeaconNode>| async move { node.shared_committees(slot).await };
         self.query_state(COMMITTEES.name, self.spec.epoch_of(slot), ask).await
     }
 }
 
 impl BeaconNode {
+    async fn shared_committees(&self, slot: Slot) -> Result<Arc<[Committee]>, BeaconError> {
+        match self.shared_reads.take_committees(slot).await {
+            Some(committees) => Ok(committees),
+            None => self.committees(slot).await.map(Arc::from),
+        }
+    }
+
     /// Header of a slot on the node's chain. `None`: the slot is empty.
     ///
     /// A node also has no header after a checkpoint sync, behind the head, or while it finalizes that block.

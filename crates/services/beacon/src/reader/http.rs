@@ -4,8 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hearth_duties::BeaconFailure;
-use hearth_types::{AttesterDuty, ChainSpec, Epoch, ForkName, Root, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{
+    AttesterDuty, ChainSpec, CommitteeIndex, Epoch, ForkName, Root, Slot, ValidatorIndex, ValidatorPubkey,
+};
 
+use super::lengths::{LAST_COMMITTEE, LengthSearch};
 use super::query::ReadFailure;
 use super::request::{VoteRequest, VoteResponse};
 use super::source::ChainSource;
@@ -13,6 +16,7 @@ use crate::absent_routes::OptionalRoute;
 use crate::block_id::BlockId;
 use crate::error::{BeaconError, Problem};
 use crate::fallback::RequestErrors;
+use crate::inclusion::Places;
 use crate::large::{LargeRequest, TimeLimit};
 use crate::node::{BLOCK, BeaconNode, KEYS_PER_POST};
 use crate::nodes::BeaconNodes;
@@ -76,6 +80,38 @@ struct NodeSource<'a> {
     node: &'a BeaconNode,
 }
 
+impl NodeSource<'_> {
+    /// Requests single committees, each at most once, until they determine the places.
+    async fn derive_places(
+        &self,
+        slot: Slot,
+        duties: &BTreeMap<ValidatorIndex, CommitteeIndex>,
+    ) -> Option<Places> {
+        let mut known = self.committees_with(slot, LAST_COMMITTEE).await?;
+        let last = known.iter().find(|committee| committee.index == LAST_COMMITTEE)?;
+        let mut search = LengthSearch::new(self.spec, slot, last.validators.len())?;
+        loop {
+            for committee in &known {
+                search.add(committee.index, committee.validators.len());
+            }
+            let own = duties.values().copied().find(|index| known.iter().all(|it| it.index != *index));
+            let Some(index) = own.or_else(|| search.next_request()) else { break };
+            known.extend(self.committees_with(slot, index).await?.into_iter().find(|it| it.index == index));
+        }
+
+        let places =
+            Places::of(&known, |index| duties.contains_key(&index)).with_lengths(slot, search.lengths()?);
+        duties.keys().all(|validator| places.contains(*validator)).then_some(places)
+    }
+
+    /// One committee of the head's state, or all of its slot from a node that ignores the index.
+    async fn committees_with(&self, slot: Slot, index: CommitteeIndex) -> Option<Vec<Committee>> {
+        let query = format!("epoch={}&slot={slot}&index={index}", self.spec.epoch_of(slot));
+        let committees = self.node.committees_in("head", slot, &query).await.ok()?;
+        committees.iter().any(|committee| committee.index == index).then_some(committees)
+    }
+}
+
 impl ChainSource for NodeSource<'_> {
     async fn synced_head(&self) -> Result<Slot, BeaconFailure> {
         Ok(self.node.following().await.map_err(failure)?.head_slot)
@@ -113,6 +149,7 @@ impl ChainSource for NodeSource<'_> {
     }
 
     async fn committees(&self, slot: Slot, head: Root) -> Result<Arc<[Committee]>, BeaconFailure> {
+        self.node.shared_reads.places.lock().await.retain(|(known, _)| *known != slot);
         let mut recent = self.node.shared_reads.committees.lock().await;
         if let Some(known) = recent.iter().find(|known| (known.slot, known.head) == (slot, head)) {
             return Ok(Arc::clone(&known.committees));
@@ -128,6 +165,23 @@ impl ChainSource for NodeSource<'_> {
             recent.pop_front();
         }
         Ok(committees)
+    }
+
+    async fn derived_places(
+        &self,
+        slot: Slot,
+        duties: &BTreeMap<ValidatorIndex, CommitteeIndex>,
+    ) -> Option<Places> {
+        let derive = async {
+            let mut recent = self.node.shared_reads.places.lock().await;
+            let places = self.derive_places(slot, duties).await?;
+            recent.push_back((slot, places.clone()));
+            if recent.len() > KEPT_COMMITTEES {
+                recent.pop_front();
+            }
+            Some(places)
+        };
+        tokio::time::timeout(self.node.timeouts().query, Box::pin(derive)).await.ok()?
     }
 
     async fn rewards(

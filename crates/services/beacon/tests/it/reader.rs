@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hearth_beacon::{BeaconNodes, Reach, Timeouts, VoteQuery, VoteReport, VoteRequest};
-use hearth_types::{Activity, Epoch, Root, Slot, ValidatorPubkey};
+use hearth_types::{Activity, Epoch, Root, Slot, ValidatorIndex, ValidatorPubkey};
 use serde_json::{Value, json};
 
 use crate::support::{Act, FakeNode, connected, respond};
@@ -162,6 +162,98 @@ async fn committees_that_the_head_refuses_come_from_the_state_of_their_slot() {
     assert_eq!(report.activity(&VALIDATOR, Epoch::new(4)), Some(Activity::Silent));
 }
 
+/// The 64 committees of slot 34 among 70,001 validators. Committee 40 has the validator.
+fn large_committees() -> Vec<Vec<u64>> {
+    let start = |index: u64| 70_001 * (2 * 64 + index) / (8 * 64);
+    let mut committees = Vec::from_iter((0..64).map(|index| Vec::from_iter(start(index)..start(index + 1))));
+    committees[40][100] = 7;
+    committees
+}
+
+fn entries(committees: &[Vec<u64>]) -> Vec<Value> {
+    let entry = |(index, members): (usize, &Vec<u64>)| {
+        let members = Vec::from_iter(members.iter().map(u64::to_string));
+        json!({ "index": index.to_string(), "slot": "34", "validators": members })
+    };
+    committees.iter().enumerate().map(entry).collect()
+}
+
+/// Node with an aggregate of all committees but the first, in which the validator's bit differs from all others.
+async fn large_node(committees: &[Vec<u64>], has_voted: bool) -> FakeNode {
+    let node = node(&[]).await;
+    node.script(COMMITTEES, [Act::Indexed(entries(committees))]);
+    node.change(&format!("{DUTIES}/4"), |body| {
+        body["data"][0]["committees_at_slot"] = json!("64");
+        body["data"][0]["committee_index"] = json!("40");
+    });
+    let bits = committees[1..].iter().flatten().map(|member| (*member == 7) == has_voted);
+    let bits = Vec::from_iter(bits.chain([true]));
+    let bytes = bits.chunks(8).map(|bits| bits.iter().rfold(0, |byte, bit| byte * 2 + u8::from(*bit)));
+    node.change(&block_path(39), |body| {
+        let vote = &mut body["data"]["message"]["body"]["attestations"][0];
+        vote["aggregation_bits"] = json!(format!("0x{}", hex::encode(Vec::from_iter(bytes))));
+        vote["committee_bits"] = json!("0xfeffffffffffffff");
+    });
+    node
+}
+
+fn whole_lists(node: &FakeNode) -> usize {
+    node.seen(COMMITTEES).iter().filter(|seen| !seen.query.contains("index")).count()
+}
+
+#[tokio::test]
+async fn few_committees_show_a_vote_and_each_doubt_takes_the_whole_list() {
+    let usual = large_committees();
+    let [mut moved, mut uneven, mut misfit] = [(); 3].map(|()| usual.clone());
+    (moved[40][100], moved[2][0]) = (8, 7);
+    uneven[40].extend([8, 9, 10]);
+    misfit[2].push(8);
+    let query = VoteQuery {
+        now: Slot::new(41),
+        validators: Arc::new(BTreeSet::from([VALIDATOR])),
+        reach: Reach::FirstVote,
+        awaited: [].into(),
+    };
+
+    for (name, committees, first, lists) in [
+        ("the usual case", &usual, None, 0),
+        ("the index is ignored", &usual, Some(data(json!(entries(&usual)))), 0),
+        ("the index is refused", &usual, Some(error(400)), 1),
+        ("the last committee is missing", &usual, Some(data(json!([]))), 1),
+        ("the duty is of another branch", &moved, None, 1),
+        ("no number of validators gives the lengths", &uneven, None, 1),
+        ("only the aggregate shows another length", &misfit, None, 1),
+    ] {
+        for has_voted in [true, false] {
+            let node = large_node(committees, has_voted).await;
+            first.iter().for_each(|act| node.script_first(COMMITTEES, act.clone()));
+            let nodes = connect(&[&node]).await;
+            let mut response = nodes.read_votes(VoteRequest::new(query.clone())).await;
+            if *committees == misfit {
+                assert!(response.report().failure().is_some() && response.report().votes.is_empty());
+                response = nodes.read_votes(response.followed_by(query.clone())).await;
+            }
+            let report = response.report();
+            assert_eq!((report.votes.len(), report.failure()), (usize::from(has_voted), None), "{name}");
+
+            let places = async |index| nodes.places(Slot::new(34), &[ValidatorIndex::new(index)].into()).await;
+            assert_eq!(places(7).await.unwrap().members(), committees.concat().len(), "{name}");
+            assert_eq!(whole_lists(&node), lists, "{name}");
+            assert!(node.seen(COMMITTEES).len() < 16, "{name}");
+            places(9).await.unwrap();
+            assert_eq!(node.seen("/eth/v1/beacon/states/34/committees").len(), 1, "{name}: another validator");
+        }
+    }
+}
+
+#[tokio::test]
+async fn validator_that_waits_takes_the_whole_list_at_once() {
+    let node = large_node(&large_committees(), false).await;
+    let report = read(&connect(&[&node]).await, 41, 4).await;
+    assert_eq!(report.activity(&VALIDATOR, Epoch::new(4)), Some(Activity::Silent));
+    assert_eq!((node.seen(COMMITTEES).len(), whole_lists(&node)), (1, 1));
+}
+
 #[tokio::test]
 async fn rewards_show_an_epoch_that_no_block_shows_and_each_failure_is_reported() {
     for (head, answer, expected, reason) in [
@@ -272,7 +364,7 @@ async fn node_that_was_slow_with_old_states_is_spared_and_the_next_one_is_asked(
         other.script(&format!("{REWARDS}/{epoch}"), [rewards("1")]);
     }
     let nodes = connect(&[&slow, &other]).await;
-    let validator = hearth_types::ValidatorIndex::new(7);
+    let validator = ValidatorIndex::new(7);
     assert!(nodes.past_duty(Epoch::new(50), validator).await.is_err());
     for (epoch, requests) in [(49, 0), (84, 1)] {
         assert!(nodes.attestation_rewards(Epoch::new(epoch), &[validator]).await.is_ok());

@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_api::earnings::{SyncCommitteeTerm, UpcomingDuties};
-use hearth_beacon::{Block, Committee, ValidatorBalance, Withdrawal};
+use hearth_beacon::{Block, ValidatorBalance, Withdrawal};
 use hearth_status::{RewardRates, Settlement};
 use hearth_types::{ChainSpec, ClusterId, Epoch, Gwei, Root, Slot, SyncDuty, UnixMillis, ValidatorIndex};
 
@@ -223,9 +223,8 @@ impl BalanceSearch {
         self.chain.committees = self.chain.committees.split_off(&period.saturating_sub(2));
     }
 
-    /// Handles the committees of a slot, which show how many validators are active.
-    pub fn committees(&mut self, committees: &[Committee]) {
-        let members: usize = committees.iter().map(|committee| committee.validators.len()).sum();
+    /// Handles the number of attesters in a slot, which shows how many validators are active.
+    pub fn attesters(&mut self, members: usize) {
         let members = u64::try_from(members).unwrap_or(u64::MAX);
         if members > 0 {
             self.chain.active = Some(members.saturating_mul(self.chain.spec.slots_per_epoch()));

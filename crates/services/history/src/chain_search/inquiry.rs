@@ -47,8 +47,8 @@ impl Inquiry {
         })
     }
 
-    pub(super) fn set_committees(&mut self, committees: &[Committee]) {
-        self.places = Some(Places::of(committees, |validator| self.validators.contains(&validator)));
+    pub(super) fn set_places(&mut self, places: &Places) {
+        self.places = Some(places.only(&self.validators));
     }
 
     pub(super) fn set_members(&mut self, members: &[SyncDuty]) {
@@ -120,7 +120,7 @@ pub fn in_first_block(
     block: &Block,
 ) -> OnChain {
     let mut inquiry = Inquiry::new(Duty::attester(voted), vec![validator]);
-    inquiry.set_committees(committees);
+    inquiry.set_places(&Places::of(committees, |member| member == validator));
     inquiry.read_attestations(block);
     OnChain { settled: true, ..inquiry.found }
 }

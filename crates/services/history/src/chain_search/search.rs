@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_api::duty::OnChain;
-use hearth_beacon::{Block, Committee};
+use hearth_beacon::{Block, Places};
 use hearth_types::{ChainSpec, Duty, DutyKind, Epoch, ForkName, Slot, SyncDuty, ValidatorIndex};
 
 use super::inquiry::Inquiry;
@@ -142,9 +142,15 @@ impl Search {
         }
     }
 
-    /// Handles the committees of a slot.
-    pub fn committees(&mut self, slot: Slot, committees: &[Committee]) {
-        self.asking(ChainRequest::Committees(slot)).for_each(|inquiry| inquiry.set_committees(committees));
+    /// Validators whose attestations of a slot are searched for.
+    pub fn attesters(&self, slot: Slot) -> BTreeSet<ValidatorIndex> {
+        let entries = self.duties.iter().filter(|((duty, _), _)| *duty == Duty::attester(slot));
+        entries.flat_map(|(_, entry)| &entry.inquiry.validators).copied().collect()
+    }
+
+    /// Handles the places of [`Self::attesters`] in the committees of a slot.
+    pub fn committees(&mut self, slot: Slot, places: &Places) {
+        self.asking(ChainRequest::Committees(slot)).for_each(|inquiry| inquiry.set_places(places));
     }
 
     /// Places in the sync committee of an epoch, if they were read before.

@@ -19,6 +19,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep_until};
 
 use super::ETH;
+use super::committees::Committees;
 use super::formats::{blinded_block_in_ssz, block_in_ssz, queue_in_json};
 
 const DEPOSITS: usize = 200_000;
@@ -47,6 +48,8 @@ pub(super) struct Conditions {
     /// Otherwise all responses are JSON, without an announced length.
     pub(super) has_ssz: bool,
     pub(super) beacon_nodes: usize,
+    /// `None`: those of the simulated chain.
+    pub(super) committees: Option<Committees>,
 }
 
 pub(super) struct Link {
@@ -141,7 +144,10 @@ impl Link {
 
         let (head, body) = response.split_once("\r\n\r\n")?;
         let status = head.split(' ').nth(1)?.parse().ok()?;
-        Some((status, body.to_owned()))
+        match self.conditions.committees {
+            Some(committees) if status == 200 => Some((status, committees.convert(&request.uri, body))),
+            _ => Some((status, body.to_owned())),
+        }
     }
 }
 

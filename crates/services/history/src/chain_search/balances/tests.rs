@@ -1,7 +1,7 @@
 use hearth_api::earnings::FirstBlock;
 use hearth_beacon::{BlockPayload, PayloadBid, PendingWithdrawal};
 use hearth_testkit::chain_spec;
-use hearth_types::{CommitteeIndex, ExecutionAddress, ForkName, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, ForkName, ValidatorPubkey};
 
 use super::*;
 use crate::history::{Milestones, Proposals};
@@ -23,8 +23,7 @@ fn search_with(slots_per_epoch: u64) -> BalanceSearch {
     let spec = chain_spec(ForkName::Fulu, slots_per_epoch);
     let mut search = BalanceSearch::new(Arc::new(spec));
     search.add(BalancesQuery { cluster: CLUSTER, validators: vec![OURS], last: None });
-    let validators = (0..1_000).map(ValidatorIndex::new).collect();
-    search.committees(&[Committee { index: CommitteeIndex::new(0), slot: Slot::new(0), validators }]);
+    search.attesters(1_000);
     search
 }
 

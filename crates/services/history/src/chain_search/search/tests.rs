@@ -1,6 +1,6 @@
 use hearth_api::duty::NetworkVotes;
 use hearth_api::performance::{PerformanceReply, VoteSums};
-use hearth_beacon::BlockAttestation;
+use hearth_beacon::{BlockAttestation, Committee};
 use hearth_status::compare;
 use hearth_types::{ClusterId, ForkSchedule, ForkVersion, Root, ScheduledFork, UnixMillis};
 use serde_json::json;
@@ -36,6 +36,10 @@ fn query(owner: DutyOwner, slot: u64, validators: &[u64]) -> DutyQuery {
 /// Committee 0 of every slot: validators 0 to 3.
 fn committees(slot: u64) -> Vec<Committee> {
     committee(slot, 4)
+}
+
+fn places(wanted: &BTreeSet<ValidatorIndex>, committees: &[Committee]) -> Places {
+    Places::of(committees, |member| wanted.contains(&member))
 }
 
 fn committee(slot: u64, members: u64) -> Vec<Committee> {
@@ -81,7 +85,9 @@ fn answer(search: &mut Search, newest: u64, blocks: &[Block]) -> (Vec<ChainReque
     while let Some(request) = search.next_request(Slot::new(newest)) {
         asked.push(request);
         match request {
-            ChainRequest::Committees(slot) => search.committees(slot, &committees(slot.get())),
+            ChainRequest::Committees(slot) => {
+                search.committees(slot, &places(&search.attesters(slot), &committees(slot.get())))
+            }
             ChainRequest::SyncCommittee(epoch) => {
                 let member = |index: u64| SyncDuty {
                     pubkey: hearth_types::ValidatorPubkey::new([0; 48]),
@@ -153,7 +159,7 @@ fn network_with_three_late_attestations_of_a_hundred_is_three_points_behind() {
         // The search for our attestation needs the same two requests.
         assert_eq!(search.next_request(next), Some(ChainRequest::Committees(slot)));
         committee[0].slot = slot;
-        search.committees(slot, &committee);
+        search.committees(slot, &places(&search.attesters(slot), &committee));
         assert_eq!(search.next_request(next), Some(ChainRequest::Block(next)));
         let attestations = vec![attestation(voted, &bits.to_le_bytes()[..13])];
         let found = search.block(next, Some(&Block { attestations, ..block(voted + 1, &[]) }));
@@ -377,7 +383,7 @@ fn sync_committee_message_before_an_empty_slot_has_no_result() {
 fn duty_that_this_node_did_not_see_has_one_result_and_is_not_compared_with_its_history() {
     let mut search = search(0);
     search.add_unseen(query(CLUSTER, 5, &[0, 1]));
-    search.committees(Slot::new(5), &committees(5));
+    search.committees(Slot::new(5), &Places::of(&committees(5), |_| true));
     assert_eq!(search.block(Slot::new(6), Some(&block(6, &[(5, &[0])]))), []);
     assert!(search.has_unseen());
     let (_, found) = answer(&mut search, 20, &[]);
