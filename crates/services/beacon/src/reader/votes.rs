@@ -31,7 +31,7 @@ const ACTIVATION_DELAY: u64 = 4;
 const MAX_PASSES: usize = 4;
 /// Failed blocks after which a read ends.
 const MAX_FAILED_BLOCKS: usize = 3;
-/// Most validators of a runner whose places are derived, which takes about 14 requests for each duty.
+/// Most validators of a runner whose places are derived, which takes about 12 requests for each duty.
 const MAX_DERIVED: usize = 4;
 
 /// All that the reads of one runner have found in the recent epochs.
