@@ -27,7 +27,7 @@ permissions:
   contents: read
 env:
   RUSTUP_TOOLCHAIN: 1.95.0
-  # .ci/vectors downloads only the suite of EIP-3076.
+  # Recorded and computed vectors have no download.
   HEARTH_SKIP_MISSING_VECTORS: 1
 jobs:
   run:

@@ -122,10 +122,13 @@ pub fn seeds(usual: u64) -> Range<u64> {
     number(first)..number(end)
 }
 
+/// File by which `.ci/vectors` marks a suite without its recorded and computed cases.
+const PUBLISHED_ONLY: &str = "published-only";
+
 /// Path of shared vectors, in `HEARTH_VECTORS` or in `shared/vectors` next to the checkout.
 ///
-/// Returns `None` and skips the test if its suite, the first folder of `name`, is absent. That is a failure if
-/// `HEARTH_VECTORS` or `HEARTH_COMPLETE` is set, unless `HEARTH_SKIP_MISSING_VECTORS` is set as well.
+/// Returns `None` and skips the test if its suite, the first folder of `name`, is absent or is a download that lacks
+/// `name`. That is a failure if `HEARTH_VECTORS` or `HEARTH_COMPLETE` is set, unless `HEARTH_SKIP_MISSING_VECTORS` is too.
 #[track_caller]
 pub fn vectors(name: &str) -> Option<PathBuf> {
     let named = std::env::var_os("HEARTH_VECTORS").filter(|folder| !folder.is_empty());
@@ -138,14 +141,14 @@ pub fn vectors(name: &str) -> Option<PathBuf> {
     path
 }
 
-/// `None`: the suite is absent and `may_skip`. A suite that is there must be complete.
+/// `None`: `may_skip`, and the suite is absent or is a download that lacks `name`. Any other suite must be complete.
 #[track_caller]
 fn vectors_in(folder: &Path, name: &str, may_skip: bool) -> Option<PathBuf> {
-    let suite = name.split('/').next().unwrap_or(name);
-    if may_skip && !folder.join(suite).exists() {
+    let suite = folder.join(name.split('/').next().unwrap_or(name));
+    let path = folder.join(name);
+    if may_skip && !path.exists() && (!suite.exists() || suite.join(PUBLISHED_ONLY).exists()) {
         return None;
     }
-    let path = folder.join(name);
     assert!(
         path.exists(),
         "{} does not exist. Name the folder of the vectors in HEARTH_VECTORS, or set HEARTH_SKIP_MISSING_VECTORS=1",
@@ -245,12 +248,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_absent_suite_may_be_skipped() {
+    fn absent_suite_may_be_skipped_but_no_file_of_a_complete_one() {
         let folder = workspace();
         assert_eq!(vectors_in(&folder, "absent/case.json", true), None);
         assert_eq!(vectors_in(&folder, "tests/README.md", false), Some(folder.join("tests/README.md")));
         for (name, may_skip) in [("absent/case.json", false), ("tests/absent.json", true)] {
             assert!(std::panic::catch_unwind(|| vectors_in(&folder, name, may_skip)).is_err(), "{name}");
         }
+    }
+
+    #[test]
+    fn file_that_a_download_lacks_may_be_skipped() {
+        let folder = &std::env::temp_dir().join(format!("hearth-vectors-{}", std::process::id()));
+        std::fs::create_dir_all(folder.join("ssv/spec")).unwrap();
+        std::fs::write(folder.join("ssv/published-only"), "").unwrap();
+        assert_eq!(vectors_in(folder, "ssv/spec", true), Some(folder.join("ssv/spec")));
+        assert_eq!(vectors_in(folder, "ssv/live/keys.json", true), None);
+        assert!(std::panic::catch_unwind(|| vectors_in(folder, "ssv/live/keys.json", false)).is_err());
+        std::fs::remove_dir_all(folder).unwrap();
     }
 }

@@ -51,17 +51,15 @@ fn the_scrypt_keystore_of_charon_opens() {
     let Some(folder) = vectors("obol-cluster/keystore") else { return };
     let text = std::fs::read_to_string(folder.join("keystore-scrypt.json")).unwrap();
     let password = std::fs::read_to_string(folder.join("keystore-scrypt.txt")).unwrap();
-    let expected = json(folder.join("expected.json"));
-    assert_eq!(
-        opened(&text, &password).as_deref(),
-        Ok(expected["keystore-scrypt.json"]["secret"].as_str().unwrap())
-    );
+    let secret = opened(&text, &password).unwrap();
+    let Some(expected) = vectors("obol-cluster/keystore/expected.json") else { return };
+    assert_eq!(json(expected)["keystore-scrypt.json"]["secret"], secret);
 }
 
 #[test]
 fn password_beyond_ascii_opens_in_every_form() {
-    let Some(folder) = vectors("obol-cluster/keystore") else { return };
-    let vector = json(folder.join("keystore-unicode-password.json"));
+    let Some(file) = vectors("obol-cluster/keystore/keystore-unicode-password.json") else { return };
+    let vector = json(file);
     let text = vector["keystore"].to_string();
     let secret = vector["secret"].as_str().unwrap();
     assert_eq!(opened(&text, vector["password_unnormalised"].as_str().unwrap()).as_deref(), Ok(secret));

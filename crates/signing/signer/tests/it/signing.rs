@@ -128,8 +128,8 @@ fn signing_roots_match_an_independent_computation() {
 
 #[test]
 fn deposits_match_the_vectors_of_every_network() {
-    let Some(folder) = vectors("obol-cluster/deposit") else { return };
-    for case in json(folder.join("signing.json")).as_array().unwrap() {
+    let Some(file) = vectors("obol-cluster/deposit/signing.json") else { return };
+    for case in json(file).as_array().unwrap() {
         let message = DepositMessage {
             pubkey: ValidatorPubkey::new(bytes(&case["pubkey"])),
             withdrawal_credentials: bytes(&case["withdrawal_credentials"]),
