@@ -10,6 +10,8 @@
 //! ```
 
 mod basis;
+#[cfg(test)]
+mod coverage;
 mod outcome;
 mod parts;
 mod programs;
