@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use crate::events::{HOUR_MS, MINUTE_MS};
+use crate::protocol::Protocol;
 use crate::webhook::Message;
 use crate::world::NAMES;
 
@@ -70,6 +71,7 @@ enum Expected {
 }
 
 /// Alert and its cause.
+#[derive(Clone, Copy)]
 struct Cause {
     name: &'static str,
     /// Whether a title belongs to this alert. `name`: the affected operator.
@@ -112,6 +114,8 @@ fn may_be_too_few(at: &[Facts], now_ms: u64) -> bool {
 /// Longest wait after a start, with two complete epochs.
 const LONGEST_WAIT_MS: u64 = 3 * HOUR_MS;
 
+const OFFLINE: &str = "operator offline";
+const CLOCK: &str = "clock off";
 const TOO_FEW: &str = "not enough operators";
 const SILENT: &str = "operator does not sign";
 const WAITS: &str = "this node does not sign";
@@ -137,7 +141,7 @@ const REDELIVERY_MS: u64 = 5 * MINUTE_MS;
 
 const CAUSES: &[Cause] = &[
     Cause {
-        name: "operator offline",
+        name: OFFLINE,
         is_titled: |title, name| title == format!("{name} is offline"),
         expected: |at, _, about, _| match at.get(about) {
             Some(other) if !other.awake && awake(at) >= NEEDED => Expected::Must,
@@ -262,7 +266,7 @@ const CAUSES: &[Cause] = &[
         explained_by: &[],
     },
     Cause {
-        name: "clock off",
+        name: CLOCK,
         is_titled: |title, _| title.starts_with("Clock is "),
         expected: |at, me, _, _| {
             // Without time servers, a node believes most of the others.
@@ -280,6 +284,39 @@ const CAUSES: &[Cause] = &[
         explained_by: &[],
     },
 ];
+
+/// Longest time between two votes of a committee, with a margin.
+const NEXT_VOTE_MS: u64 = 80 * MINUTE_MS;
+/// Names in the alerts of a committee, whose nodes exchange no nicknames.
+const NUMBERED: [&str; 4] = ["SSV operator 1", "SSV operator 2", "SSV operator 3", "SSV operator 4"];
+
+impl Cause {
+    /// The row for a protocol. An operator of a committee sees the others only in votes, and never their clocks.
+    fn with(self, protocol: Protocol) -> Self {
+        let by_votes =
+            Self { raise_ms: self.raise_ms + NEXT_VOTE_MS, clear_ms: self.clear_ms.max(NEXT_VOTE_MS), ..self };
+        match (protocol, self.name) {
+            (Protocol::Ssv, OFFLINE) => Self {
+                expected: |at, _, about, now_ms| match at.get(about) {
+                    Some(other) if !other.awake && !may_be_too_few(at, now_ms) => Expected::Must,
+                    other => may_if(other.is_some_and(|other| other.is_hindered(now_ms))),
+                },
+                ..by_votes
+            },
+            (Protocol::Ssv, TOO_FEW) => Self {
+                expected: |at, me, _, now_ms| match at.get(me) {
+                    Some(me) if awake(at) < NEEDED && !me.is_hindered(now_ms) => Expected::Must,
+                    _ => may_if(may_be_too_few(at, now_ms)),
+                },
+                ..by_votes
+            },
+            (Protocol::Ssv, CLOCK) => {
+                Self { expected: |at, me, _, _| may_if(at.get(me).is_some_and(|me| !me.clock_right)), ..self }
+            }
+            _ => self,
+        }
+    }
+}
 
 /// Alerts that one operator received about one cause.
 #[derive(Clone, Copy, Debug, Default)]
@@ -320,6 +357,7 @@ pub(crate) struct Count {
 /// Compares the received alerts with the events.
 #[derive(Default)]
 pub(crate) struct Alerts {
+    protocol: Protocol,
     /// By position of the cause, of the receiving operator and of the affected operator.
     tracks: BTreeMap<(usize, usize, usize), Track>,
     pub(crate) counts: BTreeMap<&'static str, Count>,
@@ -327,6 +365,10 @@ pub(crate) struct Alerts {
 }
 
 impl Alerts {
+    pub(crate) fn new(protocol: Protocol) -> Self {
+        Self { protocol, ..Self::default() }
+    }
+
     /// Whether an operator that is awake has an active alert that reports lost duties.
     pub(crate) fn report_losses(&self, at: &[Facts]) -> bool {
         let awake = |me: usize| at.get(me).is_some_and(|me| me.awake);
@@ -337,6 +379,7 @@ impl Alerts {
     /// Compares after each step of the clock. `messages`: those that arrived in this step.
     pub(crate) fn check(&mut self, at: &[Facts], now_ms: u64, messages: &[Message]) {
         for (number, cause) in CAUSES.iter().enumerate() {
+            let cause = &cause.with(self.protocol);
             for me in (0..at.len()).filter(|me| at.get(*me).is_some_and(|facts| facts.awake)) {
                 let about = 0..if cause.about_others { at.len() } else { 1 };
                 for about in about.map(|about| if cause.about_others { about } else { me }) {
@@ -426,9 +469,10 @@ impl Alerts {
             return;
         }
         let is_about = |cause: &Cause, name: &&str| (cause.is_titled)(title, name);
+        let names = if self.protocol == Protocol::Ssv { NUMBERED } else { NAMES };
         let found = CAUSES.iter().enumerate().find_map(|(number, cause)| {
-            let about = NAMES.iter().position(|name| is_about(cause, name))?;
-            Some((cause, (number, me, if cause.about_others { about } else { me })))
+            let about = names.iter().position(|name| is_about(cause, name))?;
+            Some((cause.with(self.protocol), (number, me, if cause.about_others { about } else { me })))
         });
         let Some((cause, key)) = found else {
             self.counts.entry("another alert").or_default().without_cause += 1;

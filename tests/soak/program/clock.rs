@@ -6,8 +6,8 @@
 //! clock continues.
 //!
 //! Timers of tokio belong to a runtime with paused time, and [`run`] moves them. The thread of libp2p's timers
-//! is woken by [`advance`]. Other sleeping threads never wake up. Only the refresh of the key lock file has
-//! such a thread.
+//! is woken by [`advance`], and those of an SSV operator by [`sleepers`]. Other sleeping threads never wake up.
+//! Only the refresh of the key lock file has such a thread.
 
 use std::fs::File;
 use std::future::Future;
@@ -21,6 +21,8 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use hearth_types::UnixMillis;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+
+use crate::sleepers;
 
 static TRUE_TIME: OnceLock<File> = OnceLock::new();
 /// Error of this computer's wall clock, in milliseconds.
@@ -123,7 +125,11 @@ pub(crate) fn run<T>(
     mut hops: UnboundedReceiver<Duration>,
     work: impl Future<Output = T>,
 ) -> Result<Option<T>> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build()?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .start_paused(true)
+        .on_thread_start(sleepers::register)
+        .build()?;
     let (held, end) = std::sync::mpsc::channel::<()>();
     let outcome = runtime.block_on(async {
         // An idle runtime moves paused time, except while a blocking task runs. This one runs until the end.

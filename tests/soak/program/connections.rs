@@ -7,6 +7,7 @@ use std::os::fd::OwnedFd;
 use anyhow::Result;
 use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags};
 
+use crate::protocol::Protocol;
 use crate::world::NAMES;
 
 /// Connections to the beacon node: the events, and the eight idle ones that a node keeps after the requests of a new
@@ -70,8 +71,10 @@ impl Connections {
     /// Whether an idle node has more connections of any kind than it needs. `first`: its earliest count.
     ///
     /// The sum of two days says little: it differs by six between healthy nodes, and so would hide as many lost sockets.
-    pub(crate) const fn exceed_need(self, first: Self) -> bool {
-        self.beacon_node > TO_BEACON_NODE
+    pub(crate) fn exceed_need(self, first: Self, protocol: Protocol) -> bool {
+        // The execution client of an SSV operator has the address of its beacon node.
+        let for_registry = u64::from(protocol == Protocol::Ssv);
+        self.beacon_node > TO_BEACON_NODE + for_registry
             || self.operators > TO_OPERATORS
             || self.webhook > 1
             || self.own > first.own
@@ -102,14 +105,14 @@ mod tests {
     fn one_socket_too_many_of_any_kind_is_found() {
         let first = Connections { beacon_node: 6, operators: 3, webhook: 0, own: 5 };
         let busiest = Connections { beacon_node: 9, operators: 6, webhook: 1, own: 5 };
-        assert!(!busiest.exceed_need(first));
+        assert!(!busiest.exceed_need(first, Protocol::Obol));
         for leaking in [
             Connections { beacon_node: 10, ..first },
             Connections { operators: 7, ..first },
             Connections { webhook: 2, ..first },
             Connections { own: 6, ..first },
         ] {
-            assert!(leaking.exceed_need(first), "{leaking}");
+            assert!(leaking.exceed_need(first, Protocol::Obol), "{leaking}");
         }
     }
 

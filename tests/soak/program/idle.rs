@@ -16,8 +16,8 @@ use anyhow::{Result, bail};
 const TIMEOUT: Duration = Duration::from_secs(300);
 /// Time between two checks of busy processes, which increases while they work.
 const PAUSES_US: std::ops::Range<u64> = 50..1_000;
-/// Buffer for a line, which has about 300 bytes.
-const STAT_BYTES: usize = 1_024;
+/// Buffer for the first three fields of a line.
+const STAT_BYTES: usize = 64;
 
 /// Process and thread.
 type Key = (u32, u32);

@@ -4,7 +4,9 @@
 //! ```text
 //! run          moves the clock, causes events, counts duties
 //! world        the chain, the beacon nodes and the operators
+//! protocol     their keys and folders, as a cluster or as a committee
 //! clock, idle  time that moves in steps while no process is busy
+//! sleepers     wakes threads that have timers of their own
 //! node         the process of one operator
 //! events       random events from a seed
 //! causes       expected alerts
@@ -29,11 +31,15 @@ mod node;
 #[cfg(target_os = "linux")]
 mod operator;
 #[cfg(target_os = "linux")]
+mod protocol;
+#[cfg(target_os = "linux")]
 mod report;
 #[cfg(target_os = "linux")]
 mod run;
 #[cfg(target_os = "linux")]
 mod sample;
+#[cfg(target_os = "linux")]
+mod sleepers;
 #[cfg(target_os = "linux")]
 mod start;
 #[cfg(target_os = "linux")]

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use crate::clock;
+use crate::{clock, sleepers};
 
 /// Threads for blocking tasks that a node needs at most.
 const THREADS: usize = 24;
@@ -46,6 +46,8 @@ pub(crate) struct Start {
 pub(crate) enum NodeOrder {
     /// Move the time.
     Advance { ms: u64 },
+    /// Wake the threads that have timers of their own.
+    WakeSleepers,
     /// Set the error of the wall clock.
     PutAhead { ms: i64 },
     /// Print the number of tasks.
@@ -92,6 +94,12 @@ pub(crate) fn run(start: &str) -> Result<()> {
                 for order in std::io::stdin().lock().lines().map_while(Result::ok) {
                     match serde_json::from_str(&order) {
                         Ok(NodeOrder::Advance { ms }) => clock::advance(ms, &mover),
+                        Ok(NodeOrder::WakeSleepers) => {
+                            if let Err(error) = sleepers::wake() {
+                                tracing::error!(%error, "cannot wake threads");
+                                break;
+                            }
+                        }
                         Ok(NodeOrder::PutAhead { ms }) => clock::put_ahead(ms),
                         Ok(NodeOrder::Tasks) => {
                             let _unread = writeln!(std::io::stdout(), "{}", tasks.num_alive_tasks());

@@ -11,6 +11,7 @@ use hearth_types::{Slot, UnixMillis};
 use crate::causes::{Alerts, Facts, Fault, NEEDED};
 use crate::events::{DAY_MS, Event, HOUR_MS, MINUTE_MS, Turn, plan};
 use crate::node::NodeOrder;
+use crate::protocol::Protocol;
 use crate::sample::Sample;
 use crate::webhook::Message;
 use crate::world::{NAMES, SLOT_MS, World};
@@ -34,6 +35,7 @@ const REPORTED_WITHIN_MS: u64 = 26 * HOUR_MS;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Options {
+    pub(crate) protocol: Protocol,
     pub(crate) hours: u64,
     pub(crate) seed: u64,
     pub(crate) validators: u32,
@@ -92,10 +94,14 @@ pub(crate) struct Soak {
 
 impl Soak {
     pub(crate) fn new(folder: &Path, options: Options) -> Result<Self> {
-        let world = World::new(folder, options.validators)?;
+        let world = World::new(folder, options.protocol, options.validators)?;
         let genesis_ms = world.spec.slot_start(Slot::new(0)).get();
         let operators = world.operators.len();
+        // A committee reads its validators from blocks, and then waits as after a start.
+        let changed_ms = if options.protocol == Protocol::Ssv { genesis_ms } else { 0 };
         let facts = Facts {
+            changed_ms,
+            interrupted_ms: changed_ms,
             awake: true,
             sees_chain: true,
             clock_right: true,
@@ -108,7 +114,7 @@ impl Soak {
             genesis_ms,
             facts: vec![facts; operators],
             frozen: vec![false; operators],
-            alerts: Alerts::default(),
+            alerts: Alerts::new(options.protocol),
             able: BTreeMap::new(),
             counted: Slot::new(0),
             unreported: Vec::new(),
@@ -148,6 +154,9 @@ impl Soak {
                 self.report_faults(out)?;
                 report::day(out, &self.outcome, started.elapsed(), clock::now().get() - self.genesis_ms)?;
             }
+        }
+        if self.outcome.duties.done == 0 {
+            self.outcome.faults.push(Fault { at_ms: end, text: "no duty was done".into() });
         }
         self.outcome.slashable = self.world.chain.lock().slashable_pairs().len();
         self.outcome.counts = std::mem::take(&mut self.alerts.counts);
@@ -257,7 +266,10 @@ impl Soak {
     fn count_duties(&mut self, now_ms: u64, messages: &[Message]) {
         let Some(slot) = self.world.spec.slot_at(clock::now()) else { return };
         let count = self.online().count();
-        let are_sure = count == self.facts.len() && !self.were_away_together(now_ms);
+        // Only the operators of a cluster exchange their signing histories.
+        let are_sure = self.options.protocol == Protocol::Obol
+            && count == self.facts.len()
+            && !self.were_away_together(now_ms);
         let wait = if are_sure { SOON_MS } else { LATE_MS };
         // After a restart of the router or a slow disk, slashing protection needs no wait.
         let is_able = |operator: &&Facts| {
@@ -322,7 +334,7 @@ impl Soak {
                 let connections = operator.connections()?;
                 let process = (process, now_ms.saturating_sub(facts.started_ms));
                 let first = samples.first().map_or(connections, |first| first.connections);
-                if is_settled && connections.exceed_need(first) {
+                if is_settled && connections.exceed_need(first, self.options.protocol) {
                     let text = format!("{} has too many connections: {connections}", operator.start.nickname);
                     self.faults.push(Fault { at_ms: now_ms, text });
                 }

@@ -114,18 +114,19 @@ impl Sample {
     }
 }
 
-/// Counts the rows of all databases in a folder. Reads copies, because a node locks some of its files.
+/// Counts the rows of all databases of a node. Reads copies, because a node locks some of its files.
 fn rows(folder: &Path) -> Result<BTreeMap<String, u64>> {
     let mut rows = BTreeMap::new();
-    let copies = tempfile::tempdir()?;
-    for entry in fs::read_dir(folder)?.flatten() {
+    let of_operator = fs::read_dir(folder.join(hearth_home::folder::OPERATOR)).into_iter().flatten();
+    for entry in fs::read_dir(folder)?.chain(of_operator).flatten() {
         let path = entry.path();
         if !path.extension().is_some_and(|extension| extension == "sqlite" || extension == "db") {
             continue;
         }
         let name = entry.file_name().to_string_lossy().into_owned();
+        let copies = tempfile::tempdir()?;
         for suffix in ["", "-wal"] {
-            let from = folder.join(format!("{name}{suffix}"));
+            let from = path.with_file_name(format!("{name}{suffix}"));
             if from.exists() {
                 fs::copy(from, copies.path().join(format!("{name}{suffix}")))?;
             }

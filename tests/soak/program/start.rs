@@ -7,6 +7,7 @@ use std::time::Instant;
 use anyhow::Result;
 use clap::Parser;
 
+use crate::protocol::Protocol;
 use crate::run::{Options, Soak};
 use crate::world::NAMES;
 use crate::{events, node, report};
@@ -31,6 +32,9 @@ struct Arguments {
     /// Validators of the cluster.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     validators: u32,
+    /// Run a committee of SSV Network instead of a cluster. Its first duty is in the third hour.
+    #[arg(long, conflicts_with = "empty_unsynced")]
+    committee: bool,
     /// After each power cut, empty the files that a node writes without a sync. The node then checks its key
     /// lock file for some real seconds, in which minutes of simulated time pass.
     #[arg(long)]
@@ -65,6 +69,7 @@ pub(crate) fn main() -> Result<ExitCode> {
         None => temporary.path().to_owned(),
     };
     let options = Options {
+        protocol: if arguments.committee { Protocol::Ssv } else { Protocol::Obol },
         hours,
         seed: arguments.seed,
         validators: arguments.validators,

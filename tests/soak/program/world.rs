@@ -5,7 +5,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
-use hearth_cluster::{Creation, Keys, create_cluster};
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_p2p::free_ports;
 use hearth_sim::chain::Chain;
@@ -20,6 +19,7 @@ use crate::clock;
 use crate::idle::Watch;
 use crate::node::{NodeOrder, Start};
 use crate::operator::Operator;
+use crate::protocol::{Protocol, connect_committee};
 use crate::webhook::Phones;
 
 /// Names of the operators in alerts.
@@ -38,6 +38,8 @@ const SLOTS_BETWEEN_DUTIES: u64 = 16;
 const LONGEST_HOP_MS: u64 = 40_000;
 /// Step of the clock while consensus rounds are timed.
 const ROUND_MS: u64 = 500;
+/// The same for a committee, whose rounds end at fixed times of the slot.
+const COMMITTEE_ROUND_MS: u64 = SLOT_MS / 6;
 
 pub(crate) struct World {
     pub(crate) chain: SharedChain,
@@ -47,35 +49,39 @@ pub(crate) struct World {
     pub(crate) beacon_nodes: Vec<BeaconNode>,
     pub(crate) operators: Vec<Operator>,
     pub(crate) phones: Phones,
+    protocol: Protocol,
     watch: Watch,
 }
 
 impl World {
-    /// Creates a cluster in `folder` and starts everything.
-    pub(crate) fn new(folder: &Path, validators: u32) -> Result<Self> {
+    /// Creates a cluster or a committee in `folder` and starts everything.
+    pub(crate) fn new(folder: &Path, protocol: Protocol, validators: u32) -> Result<Self> {
         let spec = chain_spec()?;
-        let version = fork_version(ForkName::Phase0);
-        let creation = Creation::for_tests(&folder.join("cluster"), 4, version);
-        let created = create_cluster(&creation, Keys::Fresh(validators), &mut |_, _| true)?;
+        let formed = protocol.form(folder, validators, fork_version(ForkName::Phase0))?;
         let time = folder.join("clock");
         clock::open(&time)?;
         clock::set(UnixMillis::new(GENESIS_MS - EVE_MS))?;
-        let (all, validators) = spread(created.group_keys)?;
+        let (all, validators) = spread(formed.validators)?;
         let chain = SharedChain::new(Chain::new(spec.clone(), all)).with_clock(clock::now);
         let phones = Phones::default();
         let phone = phones.listen()?;
-        let ports = free_ports(2 * NAMES.len())?;
-        let (nodes, beacon_nodes) = ports.split_at(NAMES.len());
+        let ports = free_ports(3 * NAMES.len())?;
+        let (nodes, ports) = ports.split_at(NAMES.len());
+        let (beacon_nodes, gossip) = ports.split_at(NAMES.len());
+        if protocol == Protocol::Ssv {
+            chain.lock().logs = formed.logs;
+            connect_committee(folder, &chain, beacon_nodes, gossip)?;
+        }
         let beacon_nodes = beacon_nodes
             .iter()
             .map(|port| BeaconNode::start(chain.clone(), *port))
             .collect::<Result<Vec<_>>>()?;
         let address = |port: &u16| format!("127.0.0.1:{port}");
-        let operators = (1..).zip(NAMES).zip(created.folders).zip(nodes.iter().zip(&beacon_nodes));
-        let operators = operators.map(|(((number, name), home), (port, beacon_node))| {
+        let operators = (1..).zip(NAMES).zip(formed.folders).zip(nodes.iter().zip(&beacon_nodes));
+        let operators = operators.map(|(((number, name), (home, state)), (port, beacon_node))| {
             let peers = (1..).zip(nodes).filter(|(peer, _)| *peer != number);
             let start = Start {
-                state: folder.join(format!("computer{number}")),
+                state,
                 folder: home,
                 beacon_node: beacon_node.url(),
                 listen: address(port),
@@ -93,6 +99,7 @@ impl World {
             spec,
             beacon_nodes,
             phones,
+            protocol,
             watch: Watch::new(),
         };
         for operator in &mut world.operators {
@@ -106,16 +113,33 @@ impl World {
     pub(crate) fn advance(&mut self, ms: u64) -> Result<()> {
         let now = clock::now().saturating_add(ms);
         clock::set(now)?;
+        match self.protocol {
+            Protocol::Obol => {
+                self.advance_chain(now, ms);
+                self.order_all(NodeOrder::Advance { ms })?;
+            }
+            // Blocks and woken threads cause requests. These would time out if the step came after them.
+            Protocol::Ssv => {
+                self.order_all(NodeOrder::Advance { ms })?;
+                self.settle()?;
+                self.advance_chain(now, ms);
+                self.order_all(NodeOrder::WakeSleepers)?;
+            }
+        }
+        self.settle()
+    }
+
+    fn advance_chain(&self, now: UnixMillis, ms: u64) {
         if let Some(slot) = self.spec.slot_at(now) {
             self.chain.lock().advance(slot);
         }
         for beacon_node in &self.beacon_nodes {
             beacon_node.advance(Duration::from_millis(ms));
         }
-        for operator in &mut self.operators {
-            operator.order(NodeOrder::Advance { ms })?;
-        }
-        self.settle()
+    }
+
+    fn order_all(&mut self, order: NodeOrder) -> Result<()> {
+        self.operators.iter_mut().try_for_each(|operator| operator.order(order))
     }
 
     /// Stops an operator's node, as a service manager does.
@@ -153,13 +177,20 @@ impl World {
         if due.is_empty() || (has_voted && into >= aggregates) {
             let slots =
                 (1..).map(|later| slot.saturating_add(later)).take(LONGEST_HOP_MS.div_ceil(SLOT_MS) as usize);
-            let next = slots.into_iter().find(|slot| !self.due(*slot).is_empty());
+            let next = slots.into_iter().find(|slot| self.matters(*slot));
             return next
                 .map_or(LONGEST_HOP_MS, |next| self.spec.slot_start(next).millis_since(now))
                 .min(LONGEST_HOP_MS);
         }
         let next = [votes, aggregates].into_iter().find(|moment| *moment > into).unwrap_or(SLOT_MS) - into;
-        next.min(if can_sign && into >= votes && !has_voted { ROUND_MS } else { SLOT_MS })
+        let round_ms = if self.protocol == Protocol::Ssv { COMMITTEE_ROUND_MS } else { ROUND_MS };
+        next.min(if can_sign && into >= votes && !has_voted { round_ms } else { SLOT_MS })
+    }
+
+    /// Whether no step may skip `slot`. A committee notes who was absent two slots after a vote.
+    fn matters(&self, slot: Slot) -> bool {
+        let has_duty = |slot| !self.due(slot).is_empty();
+        has_duty(slot) || (self.protocol == Protocol::Ssv && has_duty(slot.saturating_sub(2)))
     }
 
     /// Validators of the cluster that attest in `slot`.

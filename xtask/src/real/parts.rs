@@ -138,6 +138,7 @@ pub(super) fn all(finder: &Finder, links: &Path) -> Vec<Part> {
     parts.extend(in_wine(finder));
     parts.push(Part::new("arm64", "arm64").uses(&[arm64::QEMU, arm64::LINKER]).only_if(&arm64::check_tools()));
     parts.push(Part::new("soak-cluster", "soak --days 2"));
+    parts.push(Part::new("soak-committee", "soak --days 2 --committee --validators 20"));
     parts
 }
 
