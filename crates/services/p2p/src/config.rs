@@ -96,7 +96,7 @@ pub struct Timing {
     pub silence: Duration,
     /// Interval of pings.
     pub ping_interval: Duration,
-    /// Time after which a ping counts as lost. Two lost pings in a row close the connection.
+    /// Time from a due ping until the connection is closed, unless an answer comes.
     pub ping_timeout: Duration,
     /// First pause before a lost peer is dialed again. Later pauses grow by a factor of 1.6.
     pub redial_first: Duration,
@@ -120,10 +120,10 @@ impl Default for Timing {
             initiator: Duration::from_secs(7),
             retry: Duration::from_millis(100),
             silence: Duration::from_secs(60),
-            // Pings are the largest part of an idle node's work. Charon ends a ping stream after 10 s of silence.
-            ping_interval: Duration::from_secs(3),
-            // As long as a responder has for a message. On a slower connection no message arrives in time.
-            ping_timeout: Duration::from_secs(5),
+            // Pings are a large part of an idle node's work. Charon ends a ping stream after 10 s of silence.
+            ping_interval: Duration::from_secs(5),
+            // Longer than the interval, because a ping on a stream that the peer has ended is repeated only then.
+            ping_timeout: Duration::from_secs(11),
             redial_first: Duration::from_secs(1),
             redial_longest: Duration::from_secs(30),
             direct_retry: Duration::from_secs(10),

@@ -63,7 +63,7 @@ pub enum Event {
         /// Whether the peer opened the connection without a relay. Then it can reach this host directly.
         dialed_in: bool,
     },
-    /// Two pings in a row were lost, and their connection is closed.
+    /// A ping got no answer in time, and their connection is closed.
     PingFailed {
         operator: OperatorIndex,
         /// Error of the second ping.

@@ -48,8 +48,8 @@
 //!   reads the answer. Where this host sends a request, it ends after 7 s. libp2p gives a stream 10 s before
 //!   that to name its protocol. On a request stream these limits apply to each request, and the stream ends
 //!   after a minute without messages.
-//! - **Peers stay connected.** Every connection is pinged every 3 s, and closed after two lost pings in a
-//!   row. A peer without a connection is dialed at growing intervals until it answers.
+//! - **Peers stay connected.** Every connection is pinged every 5 s, and closed 16 s after its last
+//!   answer. A peer without a connection is dialed at growing intervals until it answers.
 //! - **Every task has an owner.** [`Host::shutdown`] returns once the host's task and those of its connections
 //!   have ended.
 //!

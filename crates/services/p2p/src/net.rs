@@ -2,13 +2,14 @@
 
 mod listeners;
 mod peer;
+mod ping_deadlines;
 mod reachability;
 mod routes;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     error::Error,
-    time::Duration,
+    time::{self, Duration},
 };
 
 use futures::StreamExt;
@@ -40,6 +41,7 @@ use crate::{
 pub(crate) use listeners::{Listeners, is_here, refuse_taken};
 use peer::Connection;
 pub(crate) use peer::Peer;
+use ping_deadlines::PingDeadlines;
 pub use reachability::Reachability;
 pub(crate) use routes::{SHARED_ADDRESSES, is_for_others};
 
@@ -120,6 +122,7 @@ pub(crate) struct Net {
     known_relays: KnownRelays,
     listeners: Listeners,
     relay_failures: RelayFailures,
+    ping_deadlines: PingDeadlines,
     /// Public addresses that the home router maps to this host.
     outside: BTreeSet<Multiaddr>,
     /// Limits for reports that concern no known peer.
@@ -151,6 +154,7 @@ impl Net {
             known_relays,
             listeners,
             relay_failures,
+            ping_deadlines: PingDeadlines::new(&timing),
             outside,
             unknown_peers,
             rejections,
@@ -177,7 +181,10 @@ impl Net {
                 .flat_map(|peer| [peer.next_dial, peer.next_direct, peer.next_spare])
                 .flatten();
             let reservations = self.relays.iter().filter_map(|relay| relay.next_try);
-            let due = dials.chain(reservations).chain(self.listeners.next_try()).min();
+            let attempts = dials.chain(reservations).chain(self.listeners.next_try());
+            let until_ping =
+                self.ping_deadlines.next().map(|at| at.saturating_duration_since(time::Instant::now()));
+            let due = attempts.chain(until_ping.map(|wait| Instant::now() + wait)).min();
             tokio::select! {
                 () = stop.cancelled() => break,
                 command = commands.recv() => match command {
@@ -201,6 +208,9 @@ impl Net {
                 },
                 event = self.swarm.select_next_some() => self.note(event),
                 () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
+                    for (peer, connection) in self.ping_deadlines.take_silent(time::Instant::now()) {
+                        self.unanswered(peer, connection, &ping::Failure::Timeout);
+                    }
                     self.dial_due();
                     self.dial_directly_due();
                     self.dial_spares_due();
@@ -252,6 +262,7 @@ impl Net {
     fn note(&mut self, event: SwarmEvent<BehaviourEvent>) {
         match event {
             SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {
+                self.ping_deadlines.opened(peer_id, connection_id, time::Instant::now());
                 if let Some(peer) = self.peers.get_mut(&peer_id) {
                     let opened_by_peer = endpoint.is_listener();
                     let since = Instant::now();
@@ -364,6 +375,7 @@ impl Net {
     }
 
     fn answered(&mut self, id: PeerId, connection: ConnectionId, rtt: Duration) {
+        self.ping_deadlines.answered(connection, time::Instant::now());
         let Some(peer) = self.peers.get_mut(&id) else { return };
         let Some(proof) = peer.connections.get_mut(&connection) else { return };
         proof.proven = true;
@@ -419,6 +431,7 @@ impl Net {
     }
 
     fn closed(&mut self, id: PeerId, connection: ConnectionId) {
+        self.ping_deadlines.closed(connection);
         let Some(peer) = self.peers.get_mut(&id) else { return };
         if let Some(closed) = peer.remove(connection) {
             peer.count_rejection(&closed, self.timing.ping_timeout, &self.event_sender);

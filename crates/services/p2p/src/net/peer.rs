@@ -20,7 +20,7 @@ const CROSSED: Duration = Duration::from_secs(10);
 /// then, the peer may be restarting, or still have the connections of a process that was killed.
 const REJECTIONS: u32 = 6;
 
-/// Time after which a direct route counts as working. A faulty one breaks as soon as two pings are lost.
+/// Time after which a direct route counts as working. A faulty one breaks as soon as its pings get no answer.
 const LASTING: Duration = Duration::from_secs(60);
 
 /// Number of times that the pause between two searches for another route doubles.
@@ -194,7 +194,8 @@ impl Peer {
         event_sender: &EventSender,
     ) {
         let was_dialed = !closed.opened_by_peer && !closed.proven;
-        if !was_dialed || !self.connections.is_empty() || closed.since.elapsed() >= timeout {
+        let has_ended_early = closed.since.elapsed() < timeout / 2;
+        if !was_dialed || !self.connections.is_empty() || !has_ended_early {
             return;
         }
         self.rejections = self.rejections.saturating_add(1);
