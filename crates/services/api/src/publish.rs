@@ -31,7 +31,7 @@ impl ViewSender {
 
     /// Replaces the view and sets its number. Overwrites `seq` of `view`.
     ///
-    /// Must be called whenever something may have changed, and at least every second, because observers treat
+    /// Must be called whenever something may have changed, and at least for each heartbeat, because observers treat
     /// silence as an error. A view that differs only in its time and in constantly changing numbers is sent
     /// only every [`HEARTBEAT_MS`]. Each view costs every observer more than it costs the node.
     pub fn send(&self, mut view: NodeView) {

@@ -16,6 +16,7 @@ mod epochs;
 mod event;
 mod finding;
 mod membership;
+mod pace;
 mod peers;
 mod question;
 mod tally;
@@ -69,10 +70,6 @@ pub use tally::Tally;
 pub use view_part::{KeyShareCheck, ViewPart};
 
 const QUESTIONS_WAITING: usize = 64;
-/// Time between two updates of everything that changes without an event, such as the slot or a silent operator.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Time for which frequent events wait for the next update. A duty is done by then, so the update does not delay it.
-const SHOW_DELAY: Duration = Duration::from_millis(500);
 /// Time between two updates from the history.
 const ADD_UP: Duration = Duration::from_secs(60);
 /// Longest time that a stop waits for the history.
@@ -205,27 +202,36 @@ impl StatusTask {
         let mut show_at = Instant::now();
         self.recall_alerts();
         loop {
-            tokio::select! {
+            let delay = tokio::select! {
                 event = received.recv() => {
                     let Some(event) = event else { return };
-                    let can_wait = event.is_frequent();
+                    let delay = pace::delay(&event, &self.view);
                     self.handle(event, clock::now());
-                    if can_wait {
-                        show_at = show_at.min(Instant::now() + SHOW_DELAY);
-                        continue;
-                    }
+                    delay
                 }
                 Some(question) = questions.recv() => {
+                    let changes_view = matches!(question, Question::Snooze(..));
                     question.answer(&self.states, &mut self.alerts);
-                    continue;
+                    if !changes_view {
+                        continue;
+                    }
+                    pace::SHOW_DELAY
                 }
-                () = tokio::time::sleep_until(show_at) => {}
+                Some(()) = beacons_changed(self.followed.as_mut(), &self.view) => pace::SHOW_DELAY,
+                Ok(()) = self.channel_state.changed() => pace::SHOW_DELAY,
+                () = tokio::time::sleep_until(show_at) => Duration::ZERO,
+            };
+            if !delay.is_zero() {
+                show_at = show_at.min(Instant::now() + delay);
+                continue;
             }
             while let Ok(event) = received.try_recv() {
                 self.handle(event, clock::now());
             }
-            self.show(clock::now());
-            show_at = Instant::now() + POLL_INTERVAL;
+            let now = clock::now();
+            self.show(now);
+            let spec = self.followed.as_ref().map(|followed| &*followed.spec);
+            show_at = Instant::now() + pace::pause(&self.publisher.current(), spec, now);
         }
     }
 
@@ -592,6 +598,19 @@ impl StatusTask {
             judged.guide(&GuideInputs { owner, after_reboot: self.machine.after_reboot, validators });
         }
         self.publisher.publish(judged);
+    }
+}
+
+/// Waits until a beacon node has another state than in the view. `None`: it never will.
+async fn beacons_changed(followed: Option<&mut Followed>, view: &NodeView) -> Option<()> {
+    let Followed { spec, statuses, .. } = followed?;
+    let epoch = spec.epoch_of(view.slot.unwrap_or_default());
+    loop {
+        statuses.changed().await.ok()?;
+        let shown = view.beacons.iter().map(|beacon| beacon.state);
+        if statuses.borrow().iter().map(|status| beacon_state(status, epoch)).ne(shown) {
+            return Some(());
+        }
     }
 }
 

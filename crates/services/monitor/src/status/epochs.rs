@@ -137,7 +137,7 @@ impl EpochCheck {
         dropped
     }
 
-    /// Returns validators without a result in past epochs. Must be called every second while the node performs
+    /// Returns validators without a result in past epochs. Must be called every few seconds while the node performs
     /// duties.
     pub(super) fn poll(&mut self, spec: &ChainSpec, now: UnixMillis, tenures: &Tenures) -> Vec<Unchecked> {
         let current = spec.epoch_of(spec.slot_at(now).unwrap_or_default());

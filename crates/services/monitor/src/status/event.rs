@@ -99,22 +99,6 @@ pub enum StatusEvent {
     Found(ClusterId, Finding),
 }
 
-impl StatusEvent {
-    /// Whether many of its kind come in every slot.
-    pub(super) const fn is_frequent(&self) -> bool {
-        matches!(
-            self,
-            Self::Cluster(
-                _,
-                ClusterEvent::Duty(_)
-                    | ClusterEvent::Next { .. }
-                    | ClusterEvent::Ping(..)
-                    | ClusterEvent::SelfReport(..)
-            )
-        )
-    }
-}
-
 /// Chain that the node follows.
 pub struct Followed {
     pub spec: Arc<ChainSpec>,

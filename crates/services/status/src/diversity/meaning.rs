@@ -140,7 +140,8 @@ fn is_general(word: &str) -> bool {
     static GENERAL: LazyLock<BTreeSet<&str>> = LazyLock::new(|| names::GENERAL.split_whitespace().collect());
     // Short endings also occur in real names, as in "Ethon".
     let is_ending = |rest: &str| rest.is_empty() || (rest.len() > 3 && GENERAL.contains(rest));
-    GENERAL.iter().filter_map(|first| word.strip_prefix(first)).any(is_ending)
+    let mut splits = (1..=word.len()).filter_map(|at| word.split_at_checked(at));
+    splits.any(|(first, rest)| GENERAL.contains(first) && is_ending(rest))
 }
 
 /// Usual names by the joined words of each spelling.
