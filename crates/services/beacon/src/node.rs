@@ -1,5 +1,6 @@
 //! One beacon node: its routes with their size limits and decoders.
 
+mod identity;
 mod payload;
 mod service;
 
@@ -24,12 +25,12 @@ use crate::error::{BeaconError, Problem, WrongAnswer, short};
 use crate::failing::FailingRoutes;
 use crate::heads::HeadEvent;
 use crate::http::{Http, NoTrustRoots, Route, Timeouts};
-use crate::network;
 use crate::old_states::OldStates;
 use crate::queue_reads::QueueReads;
 use crate::shared_reads::SharedReads;
 use crate::url::{NodeUrl, RedactedUrl};
 use crate::wire::{self, Block, BlockHeader, Committee, Config, Genesis, ScheduleEntry, Syncing};
+pub(crate) use identity::Identity;
 pub(crate) use service::{BlockOrder, PROPOSERS};
 
 /// One beacon node. Its methods return data that was decoded and checked against the request.
@@ -47,6 +48,7 @@ pub struct BeaconNode {
     /// Last block that the node built with a builder's bid, and the URL of that builder. The node needs both
     /// back together.
     builder: Arc<Mutex<Option<(Root, String)>>>,
+    identified: Arc<Mutex<Option<identity::Reading>>>,
     pub(crate) absent: Arc<AbsentRoutes>,
     pub(crate) old_states: Arc<OldStates>,
     pub(crate) queue_reads: Arc<QueueReads>,
@@ -62,13 +64,6 @@ pub enum Health {
     Syncing,
     /// Not started, or broken.
     NotReady,
-}
-
-/// Chain and version that a node reports.
-#[derive(Clone, Debug)]
-pub(crate) struct Identity {
-    pub(crate) spec: ChainSpec,
-    pub(crate) version: Option<String>,
 }
 
 pub(crate) const KIB: usize = 1 << 10;
@@ -116,6 +111,7 @@ impl BeaconNode {
             until: None,
             failing: Arc::default(),
             builder: Arc::default(),
+            identified: Arc::default(),
             absent: Arc::default(),
             old_states: Arc::default(),
             queue_reads: Arc::default(),
@@ -395,17 +391,6 @@ impl BeaconNode {
             }
         }
         ended
-    }
-
-    /// Reads the chain of the node, with four requests at once.
-    pub(crate) async fn identity(&self) -> Result<Identity, BeaconError> {
-        // A node that hides its version is still usable.
-        let version = async { Ok(self.version().await.ok()) };
-        let (genesis, config, schedule, version) =
-            tokio::try_join!(self.genesis(), self.config(), self.fork_schedule(), version)?;
-        let spec = network::chain_spec(&genesis, &config, schedule.as_deref())
-            .map_err(|problem| self.http.error(CONFIG, problem))?;
-        Ok(Identity { spec, version })
     }
 
     /// `GET node/syncing`. Returns an error if the node does not follow the head.

@@ -105,7 +105,12 @@ impl BeaconNodes {
 
     /// Checks once whether every node is reachable, on our chain and at the head. Cancel-safe.
     pub async fn check(&self) {
-        join_all((0..self.nodes.len()).map(|index| self.check_one(index))).await;
+        self.check_all(Duration::ZERO).await;
+    }
+
+    /// `config_age`: age up to which the configuration of an unchanged node is not read again.
+    async fn check_all(&self, config_age: Duration) {
+        join_all((0..self.nodes.len()).map(|index| self.check_one(index, config_age))).await;
     }
 
     /// Checks the nodes for a request that can use none of them, unless another request has just done so.
@@ -140,7 +145,7 @@ impl BeaconNodes {
         loop {
             sleep(every).await;
             if Instant::now() < clients_at {
-                self.check().await;
+                self.check_all(epoch).await;
             } else {
                 let known = join_all((0..self.nodes.len()).map(|index| self.read_client(index))).await;
                 // Between two of these requests there is at least one check.
@@ -202,6 +207,7 @@ impl BeaconNodes {
                     sleep(LISTEN_AGAIN).await;
                     if may_lack_events {
                         // The node may have sent such an event meanwhile. Its stream ends when it restarts.
+                        node.forget_identity();
                         report(ChainEvent::ProposersChanged);
                     }
                 }
@@ -225,14 +231,14 @@ impl BeaconNodes {
         self.stragglers.wait().await;
     }
 
-    async fn check_one(&self, index: usize) {
+    async fn check_one(&self, index: usize, config_age: Duration) {
         let Some(node) = self.nodes.get(index) else { return };
         let started = Instant::now();
         let syncing = async {
             let answer = node.syncing().await;
             (answer, u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX))
         };
-        let (identity, (syncing, latency_ms)) = tokio::join!(node.identity(), syncing);
+        let (identity, (syncing, latency_ms)) = tokio::join!(node.recent_identity(config_age), syncing);
         // Some clients report no distance unless they are syncing.
         let without_head =
             |syncing: &Syncing| syncing.sync_distance.max(self.slots_at(index, syncing.head_slot));
@@ -244,6 +250,7 @@ impl BeaconNodes {
         let fork = seen.head_slot.and_then(|head| self.spec.forks.at(self.spec.epoch_of(head)).ok());
         node.absent.checked(seen.version.as_deref(), fork.map(|fork| fork.name));
         if is_down {
+            node.forget_identity();
             node.absent.clear();
             node.old_states.clear_refusals();
         }

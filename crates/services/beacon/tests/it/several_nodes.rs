@@ -565,6 +565,33 @@ async fn checking_continues_until_it_is_dropped() {
 }
 
 #[tokio::test]
+async fn repeated_checks_read_the_configuration_only_of_a_changed_node() {
+    let node = FakeNode::healthy().await;
+    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+    let mut status = nodes.status();
+    let reads = || node.seen("/eth/v1/config/spec").len();
+    let before = reads();
+    let changes = async {
+        node.change(SYNCING, |body| body["data"]["is_syncing"] = json!(true));
+        status.wait_for(|all| !all[0].synced).await.unwrap();
+        assert_eq!(reads(), before);
+
+        node.change("/eth/v1/node/version", |body| body["data"]["version"] = json!("New/v2"));
+        status.wait_for(|all| all[0].version.as_deref() == Some("New/v2")).await.unwrap();
+        assert_eq!(reads(), before + 1);
+
+        let root = json!(format!("0x{}", "77".repeat(32)));
+        node.change("/eth/v1/beacon/genesis", |body| body["data"]["genesis_validators_root"] = root);
+        status.wait_for(|all| !all[0].network_ok).await.unwrap();
+        assert_eq!(reads(), before + 2);
+    };
+    tokio::select! {
+        () = nodes.keep_checking(Duration::from_millis(1)) => unreachable!("it never ends"),
+        () = changes => {}
+    }
+}
+
+#[tokio::test]
 async fn execution_client_is_read_without_an_effect_on_the_rank() {
     const CLIENTS: &str = "/eth/v2/node/version";
     let consensus = json!({ "code": "LH", "name": "Lighthouse", "version": "v8.0.1", "commit": "0xced49dd2" });
