@@ -1,5 +1,7 @@
 //! Collects the facts for the steps of the setup and the tasks of the owner.
 
+mod backup_watch;
+
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -24,20 +26,21 @@ use hearth_status::{DoubtfulSettings, OwnerFacts, Publisher};
 use hearth_types::{ClusterId, ValidatorIndex, ValidatorPubkey};
 use serde_json::Value;
 use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 
 use crate::api_handler::ApiHandler;
 use crate::cluster_handles::ClusterHandles;
 use crate::parts::Parts;
 use crate::setup_choices::SetupChoices;
 use crate::stake::StakeHost;
+use backup_watch::BackupWatch;
 
 /// Time between two reads while a lobby or a checklist is open.
 const TICK: Duration = Duration::from_secs(1);
-/// The same while a backup is missing. The command line makes one without the node.
-const BACKUP_INTERVAL: Duration = Duration::from_secs(3);
 /// The same at all other times.
 const IDLE_INTERVAL: Duration = Duration::from_secs(60);
+/// Time between two looks for a missing backup. The command line makes one without the node.
+const BACKUP_INTERVAL: Duration = Duration::from_secs(3);
 /// Time between two checks of a planned consolidation on the chain.
 const CHAIN_INTERVAL: Duration = Duration::from_secs(600);
 
@@ -105,32 +108,36 @@ impl FactCollector {
     async fn follow_files(&self, events: &StatusSender) {
         let mut sent = None;
         loop {
+            let backups = BackupWatch::start(&self.folder).await;
             let facts = self.collect().await;
             if sent.as_ref() != Some(&facts) {
                 events.send(StatusEvent::Owner(Box::new(facts.clone())));
             }
             tokio::select! {
                 () = self.changed.notified() => {}
-                () = self.outdated(&facts) => {}
+                () = self.outdated(&facts, backups) => {}
             }
             sent = Some(facts);
         }
     }
 
     /// Returns when the facts may have changed without a request.
-    async fn outdated(&self, facts: &OwnerFacts) {
-        let read_at = Instant::now();
+    async fn outdated(&self, facts: &OwnerFacts, backups: BackupWatch) {
         let has_lobby = facts.forming.as_ref().is_some_and(|forming| forming.formed.is_none());
         let has_checklist = facts.committee.as_ref().is_some_and(|committee| !committee.finished);
         let lacks_backup = facts.keys.values().any(|keys| !keys.shares.is_empty() && keys.tested_ms.is_none());
         let operator_lacks_backup = facts.operator_key.as_ref().is_some_and(|key| key.tested_ms.is_none());
-        let interval = if lacks_backup || operator_lacks_backup { BACKUP_INTERVAL } else { IDLE_INTERVAL };
-        loop {
+        let new_cluster = async {
+            // The keys of a cluster may be unreadable.
             sleep(TICK).await;
-            let has_new_cluster = self.with_key_shares().iter().any(|id| !facts.keys.contains_key(id));
-            if has_lobby || has_checklist || has_new_cluster || read_at.elapsed() >= interval {
-                return;
-            }
+            let mut views = self.publisher.watch();
+            let knows_all = || self.with_key_shares().iter().all(|id| facts.keys.contains_key(id));
+            while knows_all() && views.changed().await {}
+        };
+        tokio::select! {
+            () = sleep(if has_lobby || has_checklist { TICK } else { IDLE_INTERVAL }) => {}
+            () = backups.changed(BACKUP_INTERVAL), if lacks_backup || operator_lacks_backup => {}
+            () = new_cluster => {}
         }
     }
 
