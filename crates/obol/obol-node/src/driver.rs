@@ -216,7 +216,7 @@ impl Driver {
                     self.metrics.key_generations(self.peer_protocols.switch.alive());
                 }
                 () = self.peer_protocols.switch.reported(), if is_reporting => {}
-                () = self.gate.next_poll() => {}
+                () = self.gate.next_poll(), if self.gate.is_waiting() => {}
                 () = tokio::time::sleep(alarms.time_to_next(now).min(self.infosync.time_to_next(now))) => {}
             }
         }

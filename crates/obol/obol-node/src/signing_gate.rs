@@ -17,7 +17,7 @@ use hearth_types::{ChainSpec, Epoch, OperatorIndex, Slot, UnixMillis, ValidatorP
 
 use crate::peer_history::question_since;
 
-/// Time between two checks, also while the node signs.
+/// Time after which the next check is due, also while the node signs.
 pub const POLL_MS: u64 = 500;
 /// Shortest time between two replies to one operator, and between two queries to it.
 const REST_MS: u64 = 2_000;

@@ -63,6 +63,11 @@ impl GateDriver {
         sleep_until(self.due)
     }
 
+    /// Whether a check is worth a turn of the event loop. Otherwise it runs in the next turn, within a second.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.task.check.readiness(self.task.epoch()) != SigningReadiness::Ready
+    }
+
     /// Runs the next check at once, because something has changed.
     pub(super) fn wake(&mut self) {
         self.due = Instant::now();
