@@ -90,11 +90,11 @@ impl PartialSigContainer {
         }
     }
 
-    /// Combines all signatures for which there is a quorum, in the order of their messages.
-    pub(crate) fn combine(&mut self, committee: &Committee) -> Combined {
+    /// Combines the chosen signatures for which there is a quorum, in the order of their messages.
+    pub(crate) fn combine(&mut self, committee: &Committee, is_chosen: impl Fn(&Item) -> bool) -> Combined {
         let quorum = committee.seats.quorum();
         let mut by_root: BTreeMap<SigningRoot, Vec<&Item>> = BTreeMap::new();
-        for item in &self.wanted {
+        for item in self.wanted.iter().filter(|item| is_chosen(item)) {
             if self.received.get(&place(item)).is_some_and(|parts| parts.len() >= quorum) {
                 by_root.entry(item.root).or_default().push(item);
             }

@@ -133,7 +133,8 @@ impl CommitteeWork {
 
     /// Time at which [`Self::tick`] has work.
     pub(crate) fn next_tick(&self, spec: &ChainSpec) -> Option<UnixMillis> {
-        self.runs.values().filter_map(DutyRunner::next_tick).chain(self.outcomes.next_result(spec)).min()
+        let of_runs = self.runs.values().filter_map(DutyRunner::next_tick);
+        of_runs.chain(self.quorums.check_at).chain(self.outcomes.next_result(spec)).min()
     }
 
     /// Begins a slot.
@@ -165,6 +166,7 @@ impl CommitteeWork {
             let builders = preferences.map(|run| run.builders_to_ask(&moment.config.terms)).unwrap_or_default();
             self.with_run(id, moment, out, |run, context| run.tick(SlotResults { vote, builders }, context));
         }
+        self.report_quorums(moment, out);
         let results = self.outcomes.finish(moment.spec, moment.now);
         self.report_results(results, moment, out);
     }
@@ -233,7 +235,7 @@ impl CommitteeWork {
         if message.is_decision() {
             self.report_decision(id, &message.envelope.value, moment, out);
         }
-        self.watch_partials(id, &message, moment, out);
+        self.watch_partials(id, &message, moment);
         if self.runs.contains_key(&id) {
             self.with_run(id, moment, out, |run, context| run.receive(&message, context));
         } else if id.may_begin(moment.slot, moment.spec.slots_per_epoch()) {
@@ -309,7 +311,9 @@ impl CommitteeWork {
     /// Begins the duties of the current slot that have not begun.
     fn begin_duties(&mut self, moment: Moment<'_>, out: &mut Vec<Output>) {
         let Moment { spec, config, now, may_send, .. } = moment;
-        for (slot, task) in if may_send { self.tasks(moment) } else { Vec::new() } {
+        let tasks = if may_send { self.tasks(moment) } else { Vec::new() };
+        let has_block = tasks.iter().any(|(_, task)| matches!(task, Task::Block(_)));
+        for (slot, task) in tasks {
             let executor = task
                 .who()
                 .map_or(Executor::Committee(self.committee.seats.id()), |(key, _)| Executor::Validator(key));
@@ -333,7 +337,7 @@ impl CommitteeWork {
                 outcomes: &mut self.outcomes,
                 out,
             };
-            self.runs.insert(id, DutyRunner::begin(id, task, &mut context));
+            self.runs.insert(id, DutyRunner::begin(id, task, has_block, &mut context));
             for message in self.inbox.take(id) {
                 self.with_run(id, moment, out, |run, context| run.receive(&message, context));
             }

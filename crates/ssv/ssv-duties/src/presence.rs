@@ -1,7 +1,7 @@
 //! Operators that took part in the recent duties of a committee.
 //!
 //! Gossip has no connection to each operator, so only signed messages show who is online. Each slot with a vote begins
-//! with selection proofs. So an operator that has returned is heard before it has to lead.
+//! with selection proofs or a RANDAO reveal. So an operator that has returned is heard before it has to lead.
 //!
 //! Source: ADR 43.
 

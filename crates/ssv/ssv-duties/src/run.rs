@@ -27,7 +27,7 @@ use crate::output::{Job, Output, RunId};
 use crate::presence::Presence;
 use crate::seats::Committee;
 use crate::task::{Item, Task, Who};
-use crate::timing::{early_end, round_end};
+use crate::timing::{early_end, round_end, selection_time};
 use crate::value::{Agreed, TargetCheck};
 use crate::wire::{PartialSignatureMessage, PartialSignatureMessages};
 
@@ -88,6 +88,9 @@ pub(crate) struct DutyRunner {
     leader_check_at: Option<UnixMillis>,
     /// Check of the proposal of this round.
     target_check: TargetCheck,
+    postponed: Option<PostponedSelection>,
+    /// When to combine the messages of the sync committee.
+    sync_messages_at: Option<UnixMillis>,
     /// When to ask the beacon nodes.
     fetch_at: Option<UnixMillis>,
     /// Group signatures that the value needs: the RANDAO reveal, or selection proofs by subcommittee.
@@ -107,6 +110,14 @@ pub(crate) struct DutyRunner {
     is_expected: bool,
 }
 
+/// Selection proofs whose combination waits, so that it does not delay the block and the vote.
+#[derive(Debug)]
+struct PostponedSelection {
+    until: UnixMillis,
+    /// Whether this operator has signed its part.
+    is_signed: bool,
+}
+
 /// Progress of a block and its payload. Beacon nodes accept a payload only once they have its block.
 #[derive(Debug)]
 enum Publication {
@@ -118,8 +129,8 @@ enum Publication {
 }
 
 impl DutyRunner {
-    /// Begins a duty.
-    pub(crate) fn begin(id: RunId, task: Task, context: &mut Context<'_>) -> Self {
+    /// Begins a duty. `has_block`: whether the committee proposes in the current slot.
+    pub(crate) fn begin(id: RunId, task: Task, has_block: bool, context: &mut Context<'_>) -> Self {
         let Context { spec, committee, .. } = *context;
         let consensus = id
             .role
@@ -133,6 +144,9 @@ impl DutyRunner {
             RunnerRole::Preferences => Some(context.now),
             _ => None,
         };
+        // Peers learn from the first message of a slot that this operator is online. With a block, that is the reveal.
+        let postponed = selection_time(spec, id.role, id.slot)
+            .map(|until| PostponedSelection { until, is_signed: !has_block });
         let mut run = Self {
             id,
             task,
@@ -142,6 +156,8 @@ impl DutyRunner {
             round_ends: None,
             leader_check_at: None,
             target_check: TargetCheck::EpochAndRoot,
+            postponed,
+            sync_messages_at: None,
             fetch_at,
             proofs: BTreeMap::new(),
             own: None,
@@ -157,7 +173,9 @@ impl DutyRunner {
             run.expect(context);
             run.note(context, |outcome| outcome.lacks_reveal = id.role == RunnerRole::Proposer);
         }
-        run.sign_pre_consensus(run.task.pre_consensus_messages(spec, id.slot), context);
+        if run.postponed.as_ref().is_none_or(|selection| selection.is_signed) {
+            run.sign_pre_consensus(run.task.pre_consensus_messages(spec, id.slot), context);
+        }
         run.sign_builder_requests(context);
         run
     }
@@ -172,7 +190,11 @@ impl DutyRunner {
 
     /// Time at which [`Self::tick`] has work.
     pub(crate) fn next_tick(&self) -> Option<UnixMillis> {
-        [self.fetch_at, self.leader_check_at, self.round_ends].into_iter().flatten().min()
+        let select_at = self.postponed.as_ref().map(|selection| selection.until);
+        [select_at, self.sync_messages_at, self.fetch_at, self.leader_check_at, self.round_ends]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// Asks the beacon nodes at once for the vote, because they have the block of its slot.
@@ -192,6 +214,12 @@ impl DutyRunner {
 
     /// Does what is due.
     pub(crate) fn tick(&mut self, results: SlotResults, context: &mut Context<'_>) {
+        if self.postponed.as_ref().is_some_and(|selection| selection.until <= context.now) {
+            self.select(context);
+        }
+        if self.sync_messages_at.take().is_some() {
+            self.combine_sync_messages(context);
+        }
         if self.fetch_at.take_if(|at| *at <= context.now).is_some() {
             self.fetch(results, context);
         }
@@ -207,7 +235,11 @@ impl DutyRunner {
     pub(crate) fn receive(&mut self, message: &VerifiedMessage, context: &mut Context<'_>) {
         let seats = &context.committee.seats;
         match (&message.body, message.author()) {
-            (Body::Consensus(..), _) => self.agree(|consensus| consensus.receive(seats, message), context),
+            (Body::Consensus(..), _) => {
+                // An early leader must not get a decision for a validator that is not selected.
+                self.select(context);
+                self.agree(|consensus| consensus.receive(seats, message), context);
+            }
             (Body::Partials(PartialSignatureMessages { kind, items, .. }), Some(from)) => {
                 let max_count = match (self.id.role, *kind) {
                     (_, BUILDER_REQUEST) => MAX_BUILDER_REQUESTS,
@@ -283,6 +315,18 @@ impl DutyRunner {
             AFTER_DECISION => &mut self.decided,
             BUILDER_REQUEST => &mut self.builder_partials,
             _ => &mut self.first,
+        }
+    }
+
+    /// Continues with the selection proofs, if they wait.
+    fn select(&mut self, context: &mut Context<'_>) {
+        let (Some(selection), Some(kind)) = (self.postponed.take(), self.id.role.pre_consensus_type()) else {
+            return;
+        };
+        if selection.is_signed {
+            self.combine(kind, context);
+        } else {
+            self.sign(kind, self.task.pre_consensus_messages(context.spec, self.id.slot), context);
         }
     }
 

@@ -12,6 +12,17 @@ pub(crate) const EVENT_LIFE: u64 = 32;
 /// Rounds that take a sixth of a slot. Later ones take ten slots.
 const SHORT_ROUNDS: u64 = 8;
 
+/// Time for the work on selection proofs: after the block and the vote, and early enough for the aggregate. `None`:
+/// the role has no such proofs.
+pub(crate) fn selection_time(spec: &ChainSpec, role: RunnerRole, slot: Slot) -> Option<UnixMillis> {
+    let kind = match role {
+        RunnerRole::Aggregator => DutyKind::Aggregator,
+        RunnerRole::Contribution => DutyKind::SyncContribution,
+        _ => return None,
+    };
+    Some(spec.due(Duty { slot, kind }).saturating_sub(spec.slot_ms() / 8))
+}
+
 /// End of a round that began at `now`.
 pub(crate) fn round_end(
     spec: &ChainSpec,
@@ -37,7 +48,7 @@ pub(crate) fn early_end(spec: &ChainSpec, role: RunnerRole, slot: Slot, round: R
     // Peers ignore a round that is two ahead of their clock. They time the last round of a block from its start,
     // so they would abandon the block sooner.
     let may_end = round == Round::FIRST && role != RunnerRole::Proposer;
-    // The selection proofs of a leader that has returned need time to arrive.
+    // The first messages of a leader that has returned need time to arrive.
     may_end.then(|| spec.slot_start(slot).saturating_add(spec.slot_ms() / 24))
 }
 

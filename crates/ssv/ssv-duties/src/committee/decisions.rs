@@ -43,7 +43,7 @@ impl CommitteeWork {
         let slashable: Vec<_> = items.filter(|item| !matches!(item.signable, Signable::Free(_))).collect();
         out.push(Output::Decided(slashable.iter().map(|item| (item.who.0, item.signable)).collect()));
         self.decided.insert(id);
-        self.watch_decision(id, &slashable, moment, out);
+        self.watch_decision(id, &slashable, moment);
     }
 
     /// Attestations or the block that the own beacon node expects of a duty.

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_duties::Signable;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{UnixMillis, ValidatorPubkey};
 
 use super::{CommitteeWork, Moment};
 use crate::address::{AFTER_DECISION, RunnerRole};
@@ -22,6 +22,8 @@ pub(super) struct QuorumWatch {
     awaited: BTreeSet<ValidatorPubkey>,
     /// Only votes in which one of them attests.
     votes: BTreeMap<RunId, PartialSigContainer>,
+    /// Time of the latest news. They are checked in the next step, so that they delay no submission.
+    pub(super) check_at: Option<UnixMillis>,
 }
 
 impl QuorumWatch {
@@ -38,13 +40,7 @@ impl CommitteeWork {
     }
 
     /// Stores the partial signatures of a message that are for waiting attesters.
-    pub(super) fn watch_partials(
-        &mut self,
-        id: RunId,
-        message: &VerifiedMessage,
-        moment: Moment<'_>,
-        out: &mut Vec<Output>,
-    ) {
+    pub(super) fn watch_partials(&mut self, id: RunId, message: &VerifiedMessage, moment: Moment<'_>) {
         let (Body::Partials(partials), Some(from)) = (&message.body, message.author()) else { return };
         if id.role != RunnerRole::Committee
             || partials.kind != AFTER_DECISION
@@ -58,34 +54,33 @@ impl CommitteeWork {
             partials.items.iter().filter(|item| waiting.contains(&item.validator)).cloned().collect();
         if !items.is_empty() {
             self.quorums.votes.entry(id).or_default().add(from, &items, 1);
-            self.report_quorums(id, moment, out);
+            self.quorums.check_at = Some(moment.now);
         }
     }
 
     /// Takes the messages that follow from a decision.
-    pub(super) fn watch_decision(
-        &mut self,
-        id: RunId,
-        items: &[Item],
-        moment: Moment<'_>,
-        out: &mut Vec<Output>,
-    ) {
+    pub(super) fn watch_decision(&mut self, id: RunId, items: &[Item], moment: Moment<'_>) {
         let is_wanted = |item: &&Item| {
             matches!(item.signable, Signable::Vote(..)) && self.quorums.awaited.contains(&item.who.0)
         };
         let wanted: Vec<_> = items.iter().filter(is_wanted).cloned().collect();
         if !wanted.is_empty() {
             self.quorums.votes.entry(id).or_default().want(&wanted);
-            self.report_quorums(id, moment, out);
+            self.quorums.check_at = Some(moment.now);
         }
     }
 
-    fn report_quorums(&mut self, id: RunId, moment: Moment<'_>, out: &mut Vec<Output>) {
-        let Some(partials) = self.quorums.votes.get_mut(&id) else { return };
-        let complete = partials.combine(&self.committee).complete;
-        if !complete.is_empty() {
-            let validators = complete.iter().map(|(item, _)| item.who.0).collect();
-            out.push(Output::SignedByQuorum(moment.spec.epoch_of(id.slot), validators));
+    /// Reports the validators whose attestations are complete since the last call.
+    pub(super) fn report_quorums(&mut self, moment: Moment<'_>, out: &mut Vec<Output>) {
+        if self.quorums.check_at.take().is_none() {
+            return;
+        }
+        for (id, partials) in &mut self.quorums.votes {
+            let complete = partials.combine(&self.committee, |_| true).complete;
+            if !complete.is_empty() {
+                let validators = complete.iter().map(|(item, _)| item.who.0).collect();
+                out.push(Output::SignedByQuorum(moment.spec.epoch_of(id.slot), validators));
+            }
         }
     }
 }

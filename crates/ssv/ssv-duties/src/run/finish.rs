@@ -24,8 +24,23 @@ const SUBMISSION_SLOTS: u64 = 2;
 impl DutyRunner {
     /// Combines partial signatures of this type, and continues with the group signatures.
     pub(super) fn combine(&mut self, kind: u64, context: &mut Context<'_>) {
+        if self.postponed.is_some() {
+            return;
+        }
+        // Attestations do not wait for the messages of the sync committee. Those follow in the next step.
+        self.combine_chosen(kind, |item| item.duty.kind != DutyKind::SyncMessage, context);
+        if matches!(&self.task, Task::Votes(_, members) if !members.is_empty()) {
+            self.sync_messages_at = Some(context.now);
+        }
+    }
+
+    pub(super) fn combine_sync_messages(&mut self, context: &mut Context<'_>) {
+        self.combine_chosen(AFTER_DECISION, |item| item.duty.kind == DutyKind::SyncMessage, context);
+    }
+
+    fn combine_chosen(&mut self, kind: u64, is_chosen: fn(&Item) -> bool, context: &mut Context<'_>) {
         let seats = &context.committee.seats;
-        let Combined { complete, invalid } = self.collection(kind).combine(context.committee);
+        let Combined { complete, invalid } = self.collection(kind).combine(context.committee, is_chosen);
         for operator in invalid.into_iter().filter_map(|id| seats.position(id)) {
             let reason = format!("sent an invalid partial signature for slot {}", self.id.slot);
             context.out.push(Output::Report(DutyEvent::Misbehaved { operator, reason }));

@@ -13,6 +13,7 @@ mod operator;
 mod published;
 mod record;
 mod recorded;
+mod selection;
 mod signing_gate;
 mod silent_leader;
 mod status;

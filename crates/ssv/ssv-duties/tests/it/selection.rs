@@ -1,0 +1,43 @@
+//! Time of the selection proofs, which must not delay a block or a vote.
+
+use hearth_duties::DutyEvent;
+use hearth_sim::chain::Chain;
+use hearth_ssv_duties::{MessageId, RunnerRole};
+use hearth_testkit::chain_spec;
+use hearth_types::{Duty, DutyKind, ForkName, Slot};
+
+use crate::world::{FIRST, World};
+
+const SLOT: Slot = Slot::new(FIRST + 1);
+
+/// Runs from the start of [`SLOT`] until an operator sends a selection proof. Returns that time, in steps of 100 ms.
+fn first_proof_ms(world: &mut World) -> Option<u64> {
+    world.run_to(SLOT.get());
+    let before = world.log.len();
+    (0..8_000).step_by(100).find(|after_ms| {
+        world.run_until(world.spec.slot_start(SLOT).saturating_add(*after_ms));
+        let mut addresses =
+            world.log[before..].iter().map(|sent| MessageId::read(&sent.content.address).unwrap());
+        addresses.any(|address| matches!(address.role, RunnerRole::Aggregator | RunnerRole::Contribution))
+    })
+}
+
+#[test]
+fn slot_without_a_block_begins_with_the_proofs() {
+    let mut world = World::new(1, chain_spec(ForkName::Fulu, 4), 4, 4, |chain| chain);
+    assert_eq!(first_proof_ms(&mut world), Some(0));
+}
+
+#[test]
+fn proofs_follow_the_block_and_the_vote_and_delay_no_aggregate() {
+    let mut world = World::new(1, chain_spec(ForkName::Fulu, 4), 4, 4, Chain::with_all_duties);
+    assert_eq!(first_proof_ms(&mut world), Some(6_500));
+
+    // The four hops of a duty take at most 400 ms.
+    world.run_until(world.spec.slot_start(SLOT).saturating_add(8_400));
+    for kind in [DutyKind::Aggregator, DutyKind::SyncContribution] {
+        let wanted = Duty { slot: SLOT, kind };
+        let is_submitted = |report| matches!(report, &DutyEvent::Submitted { duty, .. } if duty == wanted);
+        assert!(world.reports.iter().any(is_submitted), "{kind:?}");
+    }
+}
