@@ -10,9 +10,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::system::output_of;
 
-/// State of a checkout.
+/// Git's patterns for all files but the documents. Those report the results, so they must not outdate them.
+const CODE: &str = ". :!*.md :!docs/*.png";
+
+/// State of the code in a checkout.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Source {
+    /// Latest commit that has changed it.
     pub(super) commit: String,
     /// Git's hash of all files, if they differ from the commit.
     pub(super) changes: Option<String>,
@@ -28,10 +32,10 @@ impl Source {
             output_of(&mut git).map(|output| output.trim().to_owned())
         };
         git("read-tree HEAD")?;
-        git("add --all")?;
+        git(&format!("add --all -- {CODE}"))?;
         let files = git("write-tree")?;
         let changes = (files != git("rev-parse HEAD^{tree}")?).then_some(files);
-        Ok(Self { commit: git("rev-parse HEAD")?, changes })
+        Ok(Self { commit: git(&format!("rev-list -1 HEAD -- {CODE}"))?, changes })
     }
 }
 
@@ -94,6 +98,8 @@ pub(super) mod tests {
             ("echo 2 >new", true, true),
             ("git diff --cached --quiet && rm old", true, true),
             (COMMIT, true, false),
+            ("mkdir docs && echo 1 >docs/page.md", false, false),
+            (COMMIT, false, false),
         ] {
             shell(&folder, script);
             let after = Source::read(folder.path()).unwrap();
