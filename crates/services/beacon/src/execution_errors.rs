@@ -37,6 +37,8 @@ const HALTS: &[&str] = &[
     // Nethermind
     "invalid instruction",
     "bad instruction",
+    "stack overflow",
+    "access violation",
     "max call depth exceeded",
     // Besu, for each halt
     "transaction processing could not be completed due to an exception",
@@ -102,6 +104,8 @@ mod tests {
             (-32_005, "query returned more than 10000 results", flood),
             (-32_000, "invalid opcode: INVALID", halt),
             (-32_000, "OutOfGas", halt),
+            (-32_000, "StackOverflow", halt),
+            (-32_000, "AccessViolation", halt),
             (-32_003, "out of gas: gas required exceeds: 50000000", halt),
             (-32_003, "EVM error: InvalidFEOpcode", halt),
             (-32_000, "Transaction processing could not be completed due to an exception (Out of stack)", halt),

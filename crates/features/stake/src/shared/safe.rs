@@ -81,7 +81,10 @@ impl SafeReader {
         // A client keeps the states of about 128 blocks, so the oldest one comes first, and the events last.
         let at_final = match self.blocks.finalized {
             // Clients report a pruned state in many ways, Besu as a null result. None of them may prevent the exit.
-            Some(block) => self.at_final(plan.safe(), block).await.ok().flatten(),
+            Some(block) => self.at_final(plan.safe(), block).await.unwrap_or_else(|error| {
+                tracing::debug!(%error, "cannot read the Safe at the final block");
+                None
+            }),
             None => None,
         };
         let (singleton, factory, multi_send) =

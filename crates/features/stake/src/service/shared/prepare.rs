@@ -150,7 +150,7 @@ impl<H: Host> Order<'_, H> {
         let mut first = self.sheets(session).signature(&review);
         first.sheet.warnings.extend(self.deposit_verdict(session, &review).await?);
         // A wallet can change its code at any time, so it must not be able to prevent a signature.
-        let rejection = self.rejection(session, reader, &review).await?;
+        let rejection = self.rejection(session, reader, &review).await.unwrap_or_else(Some);
         first.sheet.warnings.extend(rejection.map(|refusal| refusal.to_string()));
         let mut new_wallet = confirmations.wallet.as_ref();
         let mut replaced = confirmations.replaced.map(usize::from);

@@ -367,6 +367,26 @@ async fn only_a_failure_of_the_called_code_proposes_a_reserve_or_shows_a_changed
 }
 
 #[tokio::test]
+async fn unknown_error_of_a_transfer_is_a_warning_and_allows_the_signature() {
+    let mut all = Members::new(true).await;
+    let wallet = all.nodes[3].wallet;
+    all.chain.fund(all.cluster.plan.safe(), 4 * ETH);
+    all.advance(2);
+    let hash = all.nodes[0].act(Propose { proposal: SharedIntent::Payout { reserved: vec![] } }).await.hash;
+    let text = all.nodes[0].view().await.proposals.remove(0).text;
+    all.chain.reject_ether(wallet, true);
+    all.advance(2);
+
+    let node = &mut all.nodes[1];
+    node.change(SharedChange::Import { text }).await.unwrap();
+    let honest = node.service.host.execution_client.clone().unwrap();
+    let is_transfer = move |it: &Value| it["params"][0]["to"] == json!(wallet);
+    node.service.host.execution_client = Some(refusing(&honest, "execution aborted", is_transfer).await);
+    let reason = format!("transfer to {}: error -32000: execution aborted", checksum_address(&wallet));
+    assert_eq!(node.act(Sign { hash }).await.sheet.warnings, [Refusal::SafeUnread { reason }.to_string()]);
+}
+
+#[tokio::test]
 async fn clients_without_events_allow_only_the_exit() {
     let mut all = Members::new(true).await;
     all.execute(SharedIntent::Cancel).await;
