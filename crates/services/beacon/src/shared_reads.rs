@@ -20,6 +20,8 @@ pub(crate) struct SharedReads {
     pub(crate) requests: tokio::sync::Mutex<VecDeque<(Root, BlockRequests)>>,
     empty_slots: Mutex<EmptySlots>,
     failed: Mutex<FailedReads>,
+    /// First slot for which the node is asked for single committees.
+    derives_from: Mutex<Slot>,
 }
 
 #[derive(Debug)]
@@ -60,6 +62,10 @@ impl SharedReads {
 
     pub(crate) fn empty_slots(&self) -> MutexGuard<'_, EmptySlots> {
         self.empty_slots.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn derives_from(&self) -> MutexGuard<'_, Slot> {
+        self.derives_from.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn failed(&self) -> MutexGuard<'_, FailedReads> {

@@ -30,6 +30,10 @@ use crate::{check, ssz};
 const KEPT_BLOCKS: usize = 16;
 /// Slots whose committees are kept until the statistics take them.
 const KEPT_COMMITTEES: usize = 3;
+/// Most single committees that are requested for a slot.
+const MAX_SINGLE_COMMITTEES: usize = 24;
+/// Epochs for which a node is asked only for whole lists, after it has failed or was slow with single committees.
+const SPARED_EPOCHS: u64 = 64;
 
 impl BeaconNodes {
     /// Performs a read with the usable nodes. Their failures do not move duties to other nodes.
@@ -37,7 +41,7 @@ impl BeaconNodes {
         let spec = &self.spec;
         let usable = ranked(&self.statuses.borrow(), Some(request.epoch(spec)));
         let nodes = usable.into_iter().filter_map(|index| self.nodes.get(index));
-        let sources: Vec<_> = nodes.map(|node| NodeSource { spec, node }).collect();
+        let sources: Vec<_> = nodes.map(|node| NodeSource { spec, node, all: self }).collect();
         Box::pin(request.read(spec, &sources)).await
     }
 }
@@ -78,6 +82,7 @@ impl BeaconNode {
 struct NodeSource<'a> {
     spec: &'a ChainSpec,
     node: &'a BeaconNode,
+    all: &'a BeaconNodes,
 }
 
 impl NodeSource<'_> {
@@ -96,6 +101,9 @@ impl NodeSource<'_> {
             }
             let own = duties.values().copied().find(|index| known.iter().all(|it| it.index != *index));
             let Some(index) = own.or_else(|| search.next_request()) else { break };
+            if known.len() >= MAX_SINGLE_COMMITTEES {
+                return None;
+            }
             known.extend(self.committees_with(slot, index).await?.into_iter().find(|it| it.index == index));
         }
 
@@ -107,8 +115,15 @@ impl NodeSource<'_> {
     /// One committee of the head's state, or all of its slot from a node that ignores the index.
     async fn committees_with(&self, slot: Slot, index: CommitteeIndex) -> Option<Vec<Committee>> {
         let query = format!("epoch={}&slot={slot}&index={index}", self.spec.epoch_of(slot));
-        let committees = self.node.committees_in("head", slot, &query).await.ok()?;
+        let committees =
+            self.node.committees_in("head", slot, &query).await.inspect_err(|_| self.spare(slot)).ok()?;
         committees.iter().any(|committee| committee.index == index).then_some(committees)
+    }
+
+    /// Pauses the requests for single committees, which would only add to those for the whole list.
+    fn spare(&self, failed: Slot) {
+        let epoch = self.spec.epoch_of(failed).saturating_add(SPARED_EPOCHS);
+        *self.node.shared_reads.derives_from() = self.spec.first_slot(epoch);
     }
 }
 
@@ -172,6 +187,9 @@ impl ChainSource for NodeSource<'_> {
         slot: Slot,
         duties: &BTreeMap<ValidatorIndex, CommitteeIndex>,
     ) -> Option<Places> {
+        if slot < *self.node.shared_reads.derives_from() {
+            return None;
+        }
         let derive = async {
             let mut recent = self.node.shared_reads.places.lock().await;
             let places = self.derive_places(slot, duties).await?;
@@ -181,7 +199,14 @@ impl ChainSource for NodeSource<'_> {
             }
             Some(places)
         };
-        tokio::time::timeout(self.node.timeouts().query, Box::pin(derive)).await.ok()?
+        let in_time = tokio::time::timeout(self.node.timeouts().query, Box::pin(derive)).await;
+        in_time.inspect_err(|_| self.spare(slot)).ok()?
+    }
+
+    async fn forget_places(&self, slots: &[Slot]) {
+        for node in &self.all.nodes {
+            node.shared_reads.places.lock().await.retain(|(slot, _)| !slots.contains(slot));
+        }
     }
 
     async fn rewards(

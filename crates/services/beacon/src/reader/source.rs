@@ -48,6 +48,9 @@ pub trait ChainSource {
         None
     }
 
+    /// Learns that the derived places of these slots may be wrong, whichever node they came from.
+    async fn forget_places(&self, _slots: &[Slot]) {}
+
     /// Whether the rewards of a past epoch show an attestation of each validator.
     async fn rewards(
         &self,

@@ -114,6 +114,9 @@ impl<S> Read<'_, S> {
 impl VoteSearch {
     /// Begins a read. In a new epoch, the validators and their silence are requested again.
     pub(super) fn enter(&mut self, spec: &ChainSpec, query: &VoteQuery) {
+        // Silence rests on whole lists only.
+        self.slots.retain(|_, duty| !duty.is_derived || query.awaited.is_empty());
+
         let now = spec.epoch_of(query.now);
         if std::mem::replace(&mut self.epoch, now) == now {
             return;
@@ -363,6 +366,7 @@ impl VoteSearch {
             };
             if matches!(outcome, Err(ReadFailure::Misfit(..))) {
                 self.slots.retain(|slot, duty| !(duty.is_derived && slots.contains(slot)));
+                read.source.forget_places(&slots).await;
             }
             failures.extend(outcome.err());
             if failures.len() == MAX_FAILED_BLOCKS {
@@ -382,9 +386,17 @@ impl VoteSearch {
         slots: &[Slot],
     ) -> Result<(), ReadFailure> {
         for slot in slots {
-            let Some(DutySlot { places, members, read, .. }) = self.slots.get_mut(slot) else { continue };
+            let Some(DutySlot { places, is_derived, members, read }) = self.slots.get_mut(slot) else {
+                continue;
+            };
             let epoch = spec.epoch_of(*slot);
-            for attestation in block.attestations.iter().filter(|attestation| attestation.data.slot == *slot) {
+            let attestations = block.attestations.iter().filter(|attestation| attestation.data.slot == *slot);
+            // One misfit disproves derived places, also for the aggregates that fit.
+            if *is_derived && let Some(misfit) = attestations.clone().find_map(|it| it.attesters(places).err())
+            {
+                return Err(ReadFailure::Misfit(block.slot, misfit));
+            }
+            for attestation in attestations {
                 let data = attestation.data;
                 if data.target.epoch != epoch || data.source.epoch > epoch {
                     return Err(ReadFailure::ImpossibleVote(block.slot));

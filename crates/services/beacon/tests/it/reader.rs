@@ -197,6 +197,15 @@ async fn large_node(committees: &[Vec<u64>], has_voted: bool) -> FakeNode {
     node
 }
 
+fn without_wait() -> VoteQuery {
+    VoteQuery {
+        now: Slot::new(41),
+        validators: Arc::new(BTreeSet::from([VALIDATOR])),
+        reach: Reach::FirstVote,
+        awaited: [].into(),
+    }
+}
+
 fn whole_lists(node: &FakeNode) -> usize {
     node.seen(COMMITTEES).iter().filter(|seen| !seen.query.contains("index")).count()
 }
@@ -208,12 +217,7 @@ async fn few_committees_show_a_vote_and_each_doubt_takes_the_whole_list() {
     (moved[40][100], moved[2][0]) = (8, 7);
     uneven[40].extend([8, 9, 10]);
     misfit[2].push(8);
-    let query = VoteQuery {
-        now: Slot::new(41),
-        validators: Arc::new(BTreeSet::from([VALIDATOR])),
-        reach: Reach::FirstVote,
-        awaited: [].into(),
-    };
+    let query = without_wait();
 
     for (name, committees, first, lists) in [
         ("the usual case", &usual, None, 0),
@@ -244,6 +248,58 @@ async fn few_committees_show_a_vote_and_each_doubt_takes_the_whole_list() {
             assert_eq!(node.seen("/eth/v1/beacon/states/34/committees").len(), 1, "{name}: another validator");
         }
     }
+}
+
+#[tokio::test]
+async fn later_aggregate_that_misfits_voids_the_vote_and_the_shared_places() {
+    let node = large_node(&large_committees(), true).await;
+    node.change(&block_path(39), |body| {
+        let votes = body["data"]["message"]["body"]["attestations"].as_array_mut().unwrap();
+        votes.push(votes[0].clone());
+        votes[1]["aggregation_bits"] = json!("0x05");
+    });
+    let nodes = connect(&[&node]).await;
+    let response = nodes.read_votes(VoteRequest::new(without_wait())).await;
+    assert!(response.report().failure().is_some() && response.report().votes.is_empty());
+
+    nodes.places(Slot::new(34), &[ValidatorIndex::new(7)].into()).await.unwrap();
+    assert_eq!(node.seen("/eth/v1/beacon/states/34/committees").len(), 1);
+}
+
+#[tokio::test]
+async fn node_that_refuses_or_delays_a_single_committee_is_asked_for_no_other() {
+    for act in [error(429), Act::Hang] {
+        let node = large_node(&large_committees(), true).await;
+        node.script_first(COMMITTEES, act);
+        let nodes = connect(&[&node]).await;
+        for _ in 0..2 {
+            assert_eq!(nodes.read_votes(VoteRequest::new(without_wait())).await.report().votes.len(), 1);
+        }
+        assert_eq!((node.seen(COMMITTEES).len(), whole_lists(&node)), (2, 1));
+    }
+}
+
+#[tokio::test]
+async fn committees_of_equal_length_take_a_limited_number_of_requests() {
+    let mut committees = large_committees();
+    committees.iter_mut().for_each(|members| members.truncate(128));
+    let node = large_node(&committees, true).await;
+    let response = connect(&[&node]).await.read_votes(VoteRequest::new(without_wait())).await;
+    assert_eq!((response.report().votes.len(), whole_lists(&node)), (1, 1));
+    assert!(node.seen(COMMITTEES).len() <= 25);
+}
+
+#[tokio::test]
+async fn wait_that_begins_later_replaces_derived_places() {
+    let node = large_node(&large_committees(), false).await;
+    let nodes = connect(&[&node]).await;
+    let response = nodes.read_votes(VoteRequest::new(without_wait())).await;
+    assert_eq!(whole_lists(&node), 0);
+
+    let query = VoteQuery { awaited: [(VALIDATOR, None)].into(), ..without_wait() };
+    let response = nodes.read_votes(response.followed_by(query)).await;
+    assert_eq!(response.report().activity(&VALIDATOR, Epoch::new(4)), Some(Activity::Silent));
+    assert_eq!(whole_lists(&node), 1);
 }
 
 #[tokio::test]
