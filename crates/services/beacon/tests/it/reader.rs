@@ -284,9 +284,15 @@ async fn committees_of_equal_length_take_a_limited_number_of_requests() {
     let mut committees = large_committees();
     committees.iter_mut().for_each(|members| members.truncate(128));
     let node = large_node(&committees, true).await;
-    let response = connect(&[&node]).await.read_votes(VoteRequest::new(without_wait())).await;
-    assert_eq!((response.report().votes.len(), whole_lists(&node)), (1, 1));
-    assert!(node.seen(COMMITTEES).len() <= 25);
+    // Shorter epochs have too few layouts to reach the limit.
+    node.change("/eth/v1/config/spec", |body| body["data"]["SLOTS_PER_EPOCH"] = json!("32"));
+    let duty = json!({
+        "pubkey": VALIDATOR, "validator_index": "7", "committee_index": "40", "committee_length": "128",
+        "committees_at_slot": "64", "validator_committee_index": "100", "slot": "34",
+    });
+    node.script(&format!("{DUTIES}/1"), [data(json!([duty]))]);
+    connect(&[&node]).await.read_votes(VoteRequest::new(without_wait())).await;
+    assert_eq!((node.seen(COMMITTEES).len(), whole_lists(&node)), (25, 1));
 }
 
 #[tokio::test]

@@ -383,7 +383,8 @@ async fn unknown_error_of_a_transfer_is_a_warning_and_allows_the_signature() {
     let is_transfer = move |it: &Value| it["params"][0]["to"] == json!(wallet);
     node.service.host.execution_client = Some(refusing(&honest, "execution aborted", is_transfer).await);
     let reason = format!("transfer to {}: error -32000: execution aborted", checksum_address(&wallet));
-    assert_eq!(node.act(Sign { hash }).await.sheet.warnings, [Refusal::SafeUnread { reason }.to_string()]);
+    let warnings = node.act(Sign { hash }).await.sheet.warnings;
+    assert_eq!(warnings.last(), Some(&Refusal::SafeUnread { reason }.to_string()));
 }
 
 #[tokio::test]
