@@ -8,7 +8,7 @@ use hearth_types::{ChainSpec, UnixMillis};
 
 use super::{ClusterEvent, StatusEvent};
 
-/// Time between two updates while something is wrong, or while the node waits.
+/// Time between two updates while the node does not sign, or an operator is offline.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Time for which frequent changes wait for the next update. A duty is done by then, so the update does not delay it.
 pub(super) const SHOW_DELAY: Duration = Duration::from_millis(500);
@@ -28,14 +28,21 @@ pub(super) fn delay(event: &StatusEvent, view: &NodeView) -> Duration {
     }
 }
 
-/// Time until the next update, if no event comes. A healthy node needs one only for the next slot or heartbeat.
+/// Time until the next update, if no event comes. As a rule, one is needed only for the next slot or heartbeat.
 pub(super) fn pause(published: &NodeView, spec: Option<&ChainSpec>, now: UnixMillis) -> Duration {
-    let (HealthState::Healthy, Some(spec), Some(slot)) = (published.health.state, spec, published.slot) else {
+    let Some((spec, slot)) = spec.zip(published.slot).filter(|_| is_calm(published)) else {
         return POLL_INTERVAL;
     };
     let until = |at: UnixMillis| Duration::from_millis(at.millis_since(now));
     let heartbeat = until(UnixMillis::new(published.at_ms).saturating_add(HEARTBEAT_MS));
     heartbeat.min(until(spec.slot_start(slot.next())) + SHOW_DELAY)
+}
+
+fn is_calm(view: &NodeView) -> bool {
+    let signs =
+        matches!(view.health.state, HealthState::Healthy | HealthState::Degraded | HealthState::NeedsYou);
+    let mut seats = view.clusters.iter().flat_map(|cluster| &cluster.seats);
+    signs && seats.all(|seat| seat.connected != Some(false))
 }
 
 #[cfg(test)]
@@ -48,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_healthy_node_rests_until_the_next_slot_or_heartbeat() {
+    fn only_a_signing_node_with_all_peers_rests_until_the_next_slot_or_heartbeat() {
         let spec = chain_spec(ForkName::Fulu, 32);
         let slot = Slot::new(7);
         let at = |ms| spec.slot_start(slot).saturating_add(ms);
@@ -56,12 +63,17 @@ mod tests {
             (HealthState::Healthy, 500, 500, 5_000),
             (HealthState::Healthy, 500, 3_000, 2_500),
             (HealthState::Healthy, 10_500, 10_500, 2_000),
-            (HealthState::Degraded, 500, 500, 1_000),
+            (HealthState::Degraded, 500, 500, 5_000),
+            (HealthState::NotSigning, 500, 500, 1_000),
             (HealthState::Working, 500, 500, 1_000),
         ] {
             let mut view = NodeView { slot: Some(slot), at_ms: at(published_ms).get(), ..NodeView::default() };
             view.health.state = state;
             assert_eq!(pause(&view, Some(&spec), at(now_ms)).as_millis(), pause_ms, "{state:?} at {now_ms}");
+
+            view.clusters.push(cluster());
+            peers::away(&mut view.clusters[0], operator(1));
+            assert_eq!(pause(&view, Some(&spec), at(now_ms)), POLL_INTERVAL);
         }
     }
 

@@ -18,6 +18,7 @@ use hearth_types::{Duty, ForkName, Gwei, ShareIndex, Slot, ValidatorIndex, Valid
 use hearth_api::duty::{Mark, OnChain};
 
 use super::membership::tests::FEATURES;
+use super::pace::SHOW_DELAY;
 use super::*;
 
 const SLOT_MS: u64 = 12_000;
