@@ -86,6 +86,8 @@ pub struct View {
     pub threshold: usize,
     /// Slot of the first block with an attestation.
     pub first_included: Option<Slot>,
+    /// Operators of SSV Network need no infosync to make all contributions.
+    is_committee: bool,
     genesis: UnixMillis,
     slot_ms: u64,
 }
@@ -107,6 +109,7 @@ impl View {
             slots: BTreeMap::new(),
             threshold: Threshold::default_for(options.operators).count(),
             first_included: None,
+            is_committee: options.ssv,
             genesis,
             slot_ms: options.slot_ms,
         }
@@ -211,7 +214,7 @@ impl View {
         let running = self.running();
         let knows_versions =
             |operator: &OperatorView| operator.state == State::Stopped || operator.knows_versions;
-        let all_know_versions = self.operators.iter().all(knows_versions);
+        let all_know_versions = self.is_committee || self.operators.iter().all(knows_versions);
         let is_new = |operator: &mut OperatorView| {
             std::mem::take(&mut operator.is_new) && operator.state == State::Running
         };
