@@ -13,7 +13,7 @@ use crate::system::output_of;
 pub(crate) const OLDEST: &str = "da9f37d";
 /// Operators that run it. The others run this version.
 const OLD: [&str; 2] = ["3", "4"];
-const SLOTS: &str = "18";
+const SLOTS: &str = "20";
 /// As on mainnet: shorter ones leave no time for a block whose first leader is stopped.
 const SLOT_MS: &str = "12000";
 
@@ -97,7 +97,9 @@ fn run_group(runner: &mut Runner, group: &Group, old: &Path) -> Result<()> {
     let ran = runner.watched(&format!("A {} of both versions", group.name), demo);
     let output = ran.with_context(|| format!("The logs are in {}", folder.display()))?;
 
-    let complaints = [signed_by_one_version(group, &output), complaints(group, &folder)?].concat();
+    let complaints =
+        [signed_by_one_version(group, &output), not_returned(group, &output), complaints(group, &folder)?]
+            .concat();
     if !complaints.is_empty() {
         bail!("{}\nThe logs are in {}", complaints.join("\n"), folder.display());
     }
@@ -123,16 +125,34 @@ pub(crate) fn built(runner: &mut Runner, commit: &str) -> Result<PathBuf> {
     Ok(sources.join("target/debug").join(format!("hearth{}", std::env::consts::EXE_SUFFIX)))
 }
 
+/// Lines of the demo for the slots after this one.
+fn slots_after(slot: u64, output: &str) -> impl Iterator<Item = &str> {
+    let lines = output.lines().filter(|line| line.starts_with("slot "));
+    (0..).zip(lines).filter(move |(number, _)| *number > slot).map(|(_, line)| line)
+}
+
+fn signers(line: &str) -> Option<&str> {
+    Some(line.split_once("signed by ")?.1.split_once(',')?.0)
+}
+
+/// Operators that have signed nothing since their restart.
+fn not_returned(group: &Group, output: &str) -> Vec<String> {
+    let has_signed = |stop: &Stop| {
+        let mut all = slots_after(stop.until, output).filter_map(signers).flat_map(str::split_whitespace);
+        all.any(|signer| signer.parse() == Ok(stop.operator))
+    };
+    let silent = group.stops.iter().filter(|stop| !has_signed(stop));
+    silent.map(|stop| format!("operator {} has signed nothing since its restart", stop.operator)).collect()
+}
+
 /// Slots whose duties have signatures of one version only.
 fn signed_by_one_version(group: &Group, output: &str) -> Vec<String> {
-    let signers = |line: &str| Some(line.split_once("signed by ")?.1.split_once(',')?.0.to_owned());
     let of_both = |signers: &str| {
         let old = signers.split(' ').filter(|operator| OLD.contains(operator)).count();
         old > 0 && old < signers.split(' ').count()
     };
-    let slots = output.lines().filter(|line| line.starts_with("slot "));
-    let slots = (0..).zip(slots).filter(|(slot, _)| *slot > group.first_slot).map(|(_, line)| line);
-    let slots = slots.filter(|line| signers(line).is_some_and(|signers| !of_both(&signers)));
+    let slots = slots_after(group.first_slot, output);
+    let slots = slots.filter(|line| signers(line).is_some_and(|signers| !of_both(signers)));
     slots.map(|line| format!("not signed by both versions: {line}")).collect()
 }
 
@@ -182,6 +202,14 @@ mod tests {
                 assert_eq!(signed_by_one_version(&group, &output).is_empty(), good, "{signers}");
             }
         }
+    }
+
+    #[test]
+    fn each_version_must_sign_after_its_restart() {
+        let output = |with_all| "slot signed by 1 2 3 4,\n".repeat(with_all) + "slot signed by 1 2 4,\n";
+        assert_eq!(not_returned(&CLUSTER, &output(15)), ["operator 3 has signed nothing since its restart"]);
+        assert!(not_returned(&CLUSTER, &output(16)).is_empty());
+        assert_eq!(not_returned(&CLUSTER, "").len(), 2);
     }
 
     #[test]
