@@ -350,6 +350,8 @@ async fn newest_connection_is_used_and_the_other_is_a_fallback() {
 async fn a_peer_that_stops_answering_pings_is_disconnected() {
     let mut config = config(0, vec![peer(1, &[])]);
     config.timing.ping_timeout = Duration::from_millis(100);
+    // No second ping is needed.
+    config.timing.ping_interval = Duration::from_secs(600);
     let (host, mut events) = started(config).await;
     let mut silent = Raw::dial(&keypair(1), &host.listen_addresses()[0]).await;
     until(&mut events, |event| matches!(event, Event::PingFailed { .. }).then_some(())).await;
