@@ -236,7 +236,13 @@ impl Soak {
             Event::ClockStep => facts.clock_right = !begins,
             Event::SlowDisk | Event::RouterRestart => {}
         }
-        if !matches!(event, Event::SlowDisk | Event::RouterRestart) {
+        let may_cause_wait = match event {
+            Event::SlowDisk | Event::RouterRestart => false,
+            // An operator of SSV Network still hears its committee.
+            Event::BeaconNodeRestart => self.options.protocol == Protocol::Obol,
+            Event::PowerCut | Event::Away | Event::Sleep | Event::ClockStep => true,
+        };
+        if may_cause_wait {
             facts.changed_ms = now_ms;
         }
         facts.interrupted_ms = now_ms;
