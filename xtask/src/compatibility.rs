@@ -5,9 +5,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
 use xtask::compile;
-use xtask::steps::{self, Runner, root};
-
-use crate::system::output_of;
+use xtask::steps::{self, Runner, output_of, root};
 
 /// Commit whose formats and interfaces every later version keeps.
 pub(crate) const OLDEST: &str = "da9f37d";

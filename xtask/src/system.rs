@@ -9,7 +9,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
-use xtask::steps::{Runner, root, shown, target_folder};
+use xtask::steps::{Runner, output_of, root, target_folder};
 
 use crate::compatibility;
 use debian::Debian;
@@ -98,12 +98,4 @@ fn pack_old(package: &Path, program: &Path, to: &Path) -> Result<()> {
 
 fn copy(from: &Path, to: &Path) -> Result<()> {
     fs::copy(from, to).map(drop).with_context(|| format!("cannot copy {}", from.display()))
-}
-
-/// Standard output of a command that must succeed.
-pub(crate) fn output_of(command: &mut Command) -> Result<String> {
-    let output = command.output().with_context(|| format!("cannot start {}", shown(command)))?;
-    let [text, errors] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
-    ensure!(output.status.success(), "{} failed:\n{text}{errors}", shown(command));
-    Ok(text.into_owned())
 }

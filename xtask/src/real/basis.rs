@@ -7,8 +7,7 @@ use std::process::Command;
 
 use anyhow::Result;
 use serde::{Deserialize, Serialize};
-
-use crate::system::output_of;
+use xtask::steps::output_of;
 
 /// Git's patterns for all files but the documents. Those report the results, so they must not outdate them.
 const CODE: &str = ". :!*.md :!docs/*.png";

@@ -7,8 +7,7 @@ use std::process::Command;
 
 use anyhow::{Result, ensure};
 use xtask::prepare::find_program;
-
-use crate::system::output_of;
+use xtask::steps::output_of;
 
 /// Programs and folders that a variable can name.
 const VARIABLES: [(&str, &str); 6] = [

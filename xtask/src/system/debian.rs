@@ -6,9 +6,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use xtask::steps::print_line;
-
-use super::output_of;
+use xtask::steps::{output_of, print_line};
 
 /// Longest wait for a state, and the time between two looks at it.
 const TIMEOUT: Duration = Duration::from_secs(180);

@@ -5,10 +5,9 @@
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use xtask::compile;
-use xtask::steps::sibling;
+use xtask::steps::{output_of, sibling};
 
 use super::debian::Debian;
-use super::output_of;
 
 pub(super) const PACKAGE: &str = "hearth.deb";
 pub(super) const OLD_PACKAGE: &str = "hearth-old.deb";
