@@ -33,6 +33,8 @@ pub(crate) struct Facts {
     pub(crate) sees_chain: bool,
     /// Whether its clock is correct.
     pub(crate) clock_right: bool,
+    /// Time at which its clock was last corrected.
+    pub(crate) corrected_ms: Option<u64>,
     /// Start of the node's process.
     pub(crate) started_ms: u64,
     /// Whether that start checks the key lock file, which takes long in simulated time.
@@ -44,6 +46,11 @@ impl Facts {
     fn is_hindered(&self, now_ms: u64) -> bool {
         let waits = now_ms < self.interrupted_ms + LONGEST_WAIT_MS;
         !self.awake || !self.sees_chain || !self.clock_right || waits
+    }
+
+    /// Whether its latest requests to the beacon node may have been for the wrong slots.
+    fn may_be_refused(&self, now_ms: u64) -> bool {
+        !self.clock_right || self.corrected_ms.is_some_and(|corrected_ms| now_ms < corrected_ms + NEXT_VOTE_MS)
     }
 
     /// Whether its last interruption was a long absence.
@@ -116,6 +123,7 @@ const LONGEST_WAIT_MS: u64 = 3 * HOUR_MS;
 
 const OFFLINE: &str = "operator offline";
 const CLOCK: &str = "clock off";
+const NO_BEACON_NODE: &str = "no beacon node";
 const TOO_FEW: &str = "not enough operators";
 const SILENT: &str = "operator does not sign";
 const WAITS: &str = "this node does not sign";
@@ -217,7 +225,7 @@ const CAUSES: &[Cause] = &[
         explained_by: &[],
     },
     Cause {
-        name: "no beacon node",
+        name: NO_BEACON_NODE,
         is_titled: |title, _| title == "No working beacon node",
         expected: |at, me, _, _| must_if(at.get(me).is_some_and(|me| !me.sees_chain)),
         raise_ms: 4 * MINUTE_MS,
@@ -313,6 +321,14 @@ impl Cause {
             (Protocol::Ssv, CLOCK) => {
                 Self { expected: |at, me, _, _| may_if(at.get(me).is_some_and(|me| !me.clock_right)), ..self }
             }
+            // Without time servers, refused requests are all that shows a wrong clock.
+            (Protocol::Ssv, NO_BEACON_NODE) => Self {
+                expected: |at, me, _, now_ms| match at.get(me) {
+                    Some(me) if !me.sees_chain => Expected::Must,
+                    me => may_if(me.is_some_and(|me| me.may_be_refused(now_ms))),
+                },
+                ..self
+            },
             _ => self,
         }
     }

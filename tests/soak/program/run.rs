@@ -233,7 +233,10 @@ impl Soak {
                 }
             }
             Event::BeaconNodeRestart => facts.sees_chain = !begins,
-            Event::ClockStep => facts.clock_right = !begins,
+            Event::ClockStep => {
+                facts.clock_right = !begins;
+                facts.corrected_ms = (!begins).then_some(now_ms);
+            }
             Event::SlowDisk | Event::RouterRestart => {}
         }
         let may_cause_wait = match event {

@@ -5,6 +5,7 @@
 //! Alerts about sync committee duties and proposals are missing, because the node does not have the data.
 
 mod away;
+mod beacons;
 mod blocks;
 mod budget;
 mod clients;

@@ -7,7 +7,6 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use hearth_api::alerts::{Alert, AlertKind, MAX_CAUSE_BYTES, SetCauseRequest, Severity};
-use hearth_api::beacons::{BeaconExcuse, BeaconState, BeaconView};
 use hearth_api::clients::ClientsTopic;
 use hearth_api::duty::{DutyOutcome, DutyRecord, DutyStage, Mark};
 use hearth_api::feature::Feature;
@@ -16,7 +15,6 @@ use hearth_api::view::{ClusterStage, ClusterView, NodeState, NodeView, OperatorS
 use hearth_types::{ClusterId, ShareIndex, ValidatorIndex};
 
 use super::away::{self, Absence};
-use super::blocks::unreadable_blocks;
 use super::duties::{DutyWatch, MissedStages};
 use super::findings::{
     change_findings, channel_finding, fees_finding, key_findings, leaving_finding, left_out_finding,
@@ -31,7 +29,6 @@ use super::ssv::{SsvCause, SsvReports};
 use super::track::{Track, Transition};
 use super::upgrades::{gloas_findings, new_rules_finding};
 use super::{budget, clients, computer, finality, forks, safe};
-use crate::checks::{BEACON_SLOW_MS, no_beacon_node};
 use crate::operator_state::proof_slots;
 
 pub(super) const SECOND: u64 = 1_000;
@@ -45,8 +42,6 @@ pub(super) struct Delays {
 }
 
 pub(super) const AT_ONCE: Delays = Delays { raise_ms: 0, clear_ms: 0 };
-const BEACON_DOWN: Delays = Delays { raise_ms: 2 * MINUTE, clear_ms: 2 * MINUTE };
-const BEACON_SLOW: Delays = Delays { raise_ms: 5 * MINUTE, clear_ms: 2 * MINUTE };
 /// Slots after which a cluster that cannot sign has an alert.
 const NOT_SIGNING_SLOTS: u64 = 2;
 /// Successful duties that prove that a cluster signs again. Without duties: epochs with enough operators.
@@ -171,6 +166,8 @@ pub struct AlertEngine {
     standing_still: BTreeSet<ClusterId>,
     /// Whether the chain did not finalize in the latest view.
     lacks_finality: bool,
+    /// Latest time at which the clock was off by a slot or more.
+    pub(super) wrong_clock_ms: Option<u64>,
     past: VecDeque<Alert>,
     updated_ms: Option<u64>,
 }
@@ -348,8 +345,15 @@ impl AlertEngine {
             Some(network) => (network.slot_ms, network.slot_ms.saturating_mul(network.slots_per_epoch)),
             None => (12 * SECOND, 384 * SECOND),
         };
+        let clock_error_ms = computer::clock_error_ms(&view.checks);
+        // With such a clock, this node looks for the results of duties before or after the others perform them.
+        let misjudges = clock_error_ms >= slot_ms;
+        if misjudges {
+            self.wrong_clock_ms = Some(now_ms);
+        }
+
         let mut findings = Vec::new();
-        let blind = self.beacons(view, &mut findings);
+        let blind = self.beacons(now_ms, view, &mut findings);
         findings.extend(view.checks.iter().filter_map(computer::finding));
         findings.extend(
             node::findings(now_ms, view).chain(clients::findings(view)).chain(super::stake::findings(view)),
@@ -360,15 +364,12 @@ impl AlertEngine {
         findings.extend(forks::findings(now_ms, view));
         findings.extend(view.channels.iter().map(channel_finding));
         findings.extend(view.left_out.iter().map(left_out_finding));
-        let clock_error_ms = computer::clock_error_ms(&view.checks);
         findings.push(away::finding(now_ms, self.absence, clock_error_ms));
         let own_part_is_down = self.own_part(view, blind, epoch_ms, &mut findings);
         findings.extend(self.ssv.findings(now_ms, view.node.ssv_operator.as_ref(), blind));
         findings.extend(
             view.network.as_ref().map(|network| new_rules_finding(now_ms, network, &view.node.updates)),
         );
-        // With such a clock, this node looks for the results of duties before or after the others perform them.
-        let misjudges = clock_error_ms >= slot_ms;
         self.excused.clear();
         for cluster in &view.clusters {
             if cluster.for_customers {
@@ -428,66 +429,12 @@ impl AlertEngine {
     }
 
     /// Whether a problem exists, as an alert or as a finding that may become one.
-    fn may_exist(&self, finding: &Finding) -> bool {
+    pub(super) fn may_exist(&self, finding: &Finding) -> bool {
         finding.verdict == AlertVerdict::Bad || self.has_alert(&finding.cause)
     }
 
     pub(super) fn has_alert(&self, cause: &Cause) -> bool {
         self.tracks.get(cause).is_some_and(Track::explains)
-    }
-
-    /// Whether no beacon node can be used.
-    fn beacons(&self, view: &NodeView, findings: &mut Vec<Finding>) -> bool {
-        let beacons = view.beacons.as_slice();
-        let excuse = clients::beacon_excuse(view);
-        let usable = |beacon: &BeaconView| beacon.state.usable();
-        let is_outdated = |beacon: &BeaconView| beacon.state == BeaconState::Outdated;
-        let count =
-            |beacons: &mut dyn Iterator<Item = &BeaconView>| u32::try_from(beacons.count()).unwrap_or(u32::MAX);
-        let none = Finding {
-            cause: Cause::NoBeaconNode,
-            cluster: None,
-            kind: AlertKind::NoBeaconNode {
-                known: count(&mut beacons.iter()),
-                outdated: count(&mut beacons.iter().filter(|beacon| is_outdated(beacon))),
-                state: beacons.first().map(|beacon| beacon.state).unwrap_or_default(),
-                excuse,
-            },
-            severity: if excuse.is_some() { Severity::Warning } else { Severity::Critical },
-            verdict: AlertVerdict::bad_if(no_beacon_node(beacons)),
-            delays: BEACON_DOWN,
-            explained: excuse == Some(BeaconExcuse::FirstSync) && !clients::has_duties(view),
-        };
-        let blind = self.may_exist(&none);
-        findings.push(none);
-        findings.push(unreadable_blocks(beacons).unless(blind));
-        for beacon in beacons {
-            let url = beacon.url.clone();
-            findings.push(Finding {
-                cause: Cause::BeaconNodeDown(url.clone()),
-                cluster: None,
-                kind: AlertKind::BeaconNodeDown {
-                    url: url.clone(),
-                    outdated: is_outdated(beacon),
-                    state: beacon.state,
-                },
-                severity: Severity::Warning,
-                verdict: AlertVerdict::bad_if(usable(beacon).map(|usable| !usable)),
-                delays: BEACON_DOWN,
-                explained: blind,
-            });
-            let slow = if usable(beacon) == Some(true) { beacon.latency_ms } else { None };
-            findings.push(Finding {
-                cause: Cause::BeaconNodeSlow(url.clone()),
-                cluster: None,
-                kind: AlertKind::BeaconNodeSlow { url, limit_ms: BEACON_SLOW_MS },
-                severity: Severity::Warning,
-                verdict: AlertVerdict::bad_if(slow.map(|latency| latency > BEACON_SLOW_MS)),
-                delays: BEACON_SLOW,
-                explained: false,
-            });
-        }
-        blind
     }
 
     /// Whether the cluster cannot sign, as far as this node knows.

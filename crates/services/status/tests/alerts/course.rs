@@ -72,3 +72,41 @@ fn alert_is_not_delayed_by_a_clock_that_is_set_back() {
     (DAY..DAY + 3).chain(0..20).for_each(|slot| owner.pass(slot));
     assert_eq!(owner.told, [("raised", "no_beacon_node".into(), 2 * MINUTE / SLOT_MS)]);
 }
+
+#[test]
+fn wrong_clock_explains_only_the_refusals_of_beacon_nodes_and_not_for_long() {
+    use BeaconState::{Ready, Refusing, Silent};
+    // The clock is corrected in minute 45.
+    for (offset_ms, states, until_minute, expected) in [
+        (-120_000, &[Refusing][..], 65, &["clock_off"][..]),
+        (120_000, &[Refusing, Ready], 65, &["clock_off"]),
+        (-120_000, &[Refusing], 75, &["clock_off", "no_beacon_node"]),
+        (-120_000, &[Silent], 45, &["clock_off", "no_beacon_node"]),
+        (-120_000, &[Refusing, Silent], 45, &["clock_off", "beacon_node_down"]),
+        (-3_000, &[Refusing], 45, &["clock_off", "no_beacon_node"]),
+    ] {
+        let mut owner = Owner::of(1);
+        owner.view.beacons.resize(states.len(), owner.view.beacons[0].clone());
+        for slot in 0..90 * MINUTE / SLOT_MS {
+            let minute = slot * SLOT_MS / MINUTE;
+            owner.view.checks = vec![clock(if minute < 45 { offset_ms } else { 0 })];
+            for (number, beacon) in owner.view.beacons.iter_mut().enumerate() {
+                beacon.url = format!("http://beacon-{number}");
+                beacon.state = if minute < until_minute { states[number] } else { Ready };
+            }
+            owner.pass(slot);
+        }
+        let raised = owner.told.iter().filter(|(what, ..)| *what == "raised");
+        let raised = Vec::from_iter(raised.map(|(_, code, _)| code.as_str()));
+        assert_eq!(raised, expected, "{offset_ms} ms, {states:?} until minute {until_minute}");
+    }
+}
+
+#[test]
+fn alert_about_refusals_names_the_clock_if_that_is_not_measured() {
+    let mut owner = Owner::of(1);
+    owner.view.beacons[0].state = BeaconState::Refusing;
+    (0..20).for_each(|slot| owner.pass(slot));
+    let alert = owner.engine.current().remove(0);
+    assert!(alert.action.unwrap().contains("clock"));
+}

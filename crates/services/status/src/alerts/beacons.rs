@@ -1,0 +1,87 @@
+//! Problems of the beacon nodes.
+
+use hearth_api::alerts::{AlertKind, Severity};
+use hearth_api::beacons::{BeaconExcuse, BeaconState, BeaconView};
+use hearth_api::view::NodeView;
+
+use super::blocks::unreadable_blocks;
+use super::clients;
+use super::engine::{AlertEngine, AlertVerdict, Cause, Delays, Finding, MINUTE};
+use crate::checks::{BEACON_SLOW_MS, no_beacon_node};
+
+const BEACON_DOWN: Delays = Delays { raise_ms: 2 * MINUTE, clear_ms: 2 * MINUTE };
+const BEACON_SLOW: Delays = Delays { raise_ms: 5 * MINUTE, clear_ms: 2 * MINUTE };
+/// Time for which a corrected clock still explains refusals. By then, a beacon node has served another request, or its
+/// refusals are forgotten.
+const AFTER_WRONG_CLOCK_MS: u64 = 25 * MINUTE;
+
+impl AlertEngine {
+    /// Whether no beacon node can be used.
+    pub(super) fn beacons(&self, now_ms: u64, view: &NodeView, findings: &mut Vec<Finding>) -> bool {
+        let beacons = view.beacons.as_slice();
+        let excuse = clients::beacon_excuse(view);
+        let usable = |beacon: &BeaconView| beacon.state.usable();
+        let is_outdated = |beacon: &BeaconView| beacon.state == BeaconState::Outdated;
+        let count =
+            |beacons: &mut dyn Iterator<Item = &BeaconView>| u32::try_from(beacons.count()).unwrap_or(u32::MAX);
+        let none = Finding {
+            cause: Cause::NoBeaconNode,
+            cluster: None,
+            kind: AlertKind::NoBeaconNode {
+                known: count(&mut beacons.iter()),
+                outdated: count(&mut beacons.iter().filter(|beacon| is_outdated(beacon))),
+                state: beacons.first().map(|beacon| beacon.state).unwrap_or_default(),
+                excuse,
+            },
+            severity: if excuse.is_some() { Severity::Warning } else { Severity::Critical },
+            verdict: match no_beacon_node(beacons) {
+                Some(true) if beacons.iter().any(|beacon| self.clock_explains(now_ms, beacon)) => {
+                    AlertVerdict::Between
+                }
+                none_usable => AlertVerdict::bad_if(none_usable),
+            },
+            delays: BEACON_DOWN,
+            explained: excuse == Some(BeaconExcuse::FirstSync) && !clients::has_duties(view),
+        };
+        let blind = self.may_exist(&none);
+        findings.push(none);
+        findings.push(unreadable_blocks(beacons).unless(blind));
+        for beacon in beacons {
+            let url = beacon.url.clone();
+            findings.push(Finding {
+                cause: Cause::BeaconNodeDown(url.clone()),
+                cluster: None,
+                kind: AlertKind::BeaconNodeDown {
+                    url: url.clone(),
+                    outdated: is_outdated(beacon),
+                    state: beacon.state,
+                },
+                severity: Severity::Warning,
+                verdict: if self.clock_explains(now_ms, beacon) {
+                    AlertVerdict::Between
+                } else {
+                    AlertVerdict::bad_if(usable(beacon).map(|usable| !usable))
+                },
+                delays: BEACON_DOWN,
+                explained: blind,
+            });
+            let slow = if usable(beacon) == Some(true) { beacon.latency_ms } else { None };
+            findings.push(Finding {
+                cause: Cause::BeaconNodeSlow(url.clone()),
+                cluster: None,
+                kind: AlertKind::BeaconNodeSlow { url, limit_ms: BEACON_SLOW_MS },
+                severity: Severity::Warning,
+                verdict: AlertVerdict::bad_if(slow.map(|latency| latency > BEACON_SLOW_MS)),
+                delays: BEACON_SLOW,
+                explained: false,
+            });
+        }
+        blind
+    }
+
+    /// Whether a beacon node may be right to refuse requests, because this node has asked for the wrong slots.
+    fn clock_explains(&self, now_ms: u64, beacon: &BeaconView) -> bool {
+        let is_recent = |wrong_ms: u64| now_ms.abs_diff(wrong_ms) < AFTER_WRONG_CLOCK_MS;
+        beacon.state == BeaconState::Refusing && self.wrong_clock_ms.is_some_and(is_recent)
+    }
+}
