@@ -37,3 +37,23 @@ impl BackupWatch {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::timeout;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_new_or_changed_notes_end_the_watch() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("cluster-lock.json"), "").unwrap();
+        let notes = StateFile::<BackupNotes>::new(folder.path(), BACKUP_NOTES);
+        for (content, differs) in [("made", true), ("made", false), ("tested", true)] {
+            let watch = BackupWatch::start(folder.path()).await;
+            std::fs::write(notes.path(), content).unwrap();
+            let change = timeout(Duration::from_mins(1), watch.changed(Duration::from_secs(3))).await;
+            assert_eq!(change.is_ok(), differs, "{content}");
+        }
+    }
+}
