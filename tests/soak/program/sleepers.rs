@@ -37,7 +37,7 @@ pub(crate) fn wake() -> Result<()> {
     Ok(())
 }
 
-/// Each runtime waits for an eventfd(2) beside its sockets.
+/// Each runtime waits for an eventfd(2) and for its sockets.
 fn wakes_runtime(file: RawFd) -> bool {
     fs::read_link(format!("/proc/self/fd/{file}")).is_ok_and(|kind| kind.as_os_str() == "anon_inode:[eventfd]")
 }

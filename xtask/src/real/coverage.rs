@@ -30,7 +30,8 @@ fn rows_have_one_of_four_states_and_name_exactly_the_parts() {
     let folder = tempfile::tempdir().unwrap();
     let parts = parts::all(&Finder::new(Some(folder.path())).unwrap(), folder.path());
     let existing = BTreeSet::from_iter(parts.iter().map(|part| part.name.as_str()));
-    let (unknown, unnamed) = (&named - &existing, &existing - &named);
+    let unknown = &named - &existing;
+    let unnamed = &existing - &named;
     assert!(unknown.is_empty(), "{PAGE} names parts that do not exist: {unknown:?}");
     assert!(unnamed.is_empty(), "{PAGE} needs a row for these parts: {unnamed:?}");
 }

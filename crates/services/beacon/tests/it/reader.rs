@@ -214,7 +214,8 @@ fn whole_lists(node: &FakeNode) -> usize {
 async fn few_committees_show_a_vote_and_each_doubt_takes_the_whole_list() {
     let usual = large_committees();
     let [mut moved, mut uneven, mut misfit] = [(); 3].map(|()| usual.clone());
-    (moved[40][100], moved[2][0]) = (8, 7);
+    moved[40][100] = 8;
+    moved[2][0] = 7;
     uneven[40].extend([8, 9, 10]);
     misfit[2].push(8);
     let query = without_wait();

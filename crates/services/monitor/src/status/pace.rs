@@ -30,9 +30,10 @@ pub(super) fn delay(event: &StatusEvent, view: &NodeView) -> Duration {
 
 /// Time until the next update, if no event comes. As a rule, one is needed only for the next slot or heartbeat.
 pub(super) fn pause(published: &NodeView, spec: Option<&ChainSpec>, now: UnixMillis) -> Duration {
-    let Some((spec, slot)) = spec.zip(published.slot).filter(|_| is_calm(published)) else {
+    let (Some(spec), Some(slot)) = (spec, published.slot) else { return POLL_INTERVAL };
+    if !is_calm(published) {
         return POLL_INTERVAL;
-    };
+    }
     let until = |at: UnixMillis| Duration::from_millis(at.millis_since(now));
     let heartbeat = until(UnixMillis::new(published.at_ms).saturating_add(HEARTBEAT_MS));
     heartbeat.min(until(spec.slot_start(slot.next())) + SHOW_DELAY)
