@@ -106,17 +106,23 @@ impl MachineMonitor {
                 _ = ticks.tick() => None,
             };
             // The wall clock keeps running during a sleep. Other clocks differ between systems.
-            let since = Duration::from_millis(now().get().saturating_sub(before));
-            if since > TICK + SLEPT {
-                self.machine.slept = self.machine.slept.saturating_add(1);
-                tracing::warn!(seconds = since.as_secs(), "computer slept or clock was set forward");
-            }
+            self.notice_sleep(Duration::from_millis(now().get().saturating_sub(before)));
             self.poll(asked.is_some()).await;
             events.send(StatusEvent::Machine(self.machine.clone()));
             if let Some(reply) = asked {
                 let _unheard = reply.send(self.machine.clone());
             }
             before = now().get();
+        }
+    }
+
+    /// `since`: time since the last check, by the wall clock.
+    fn notice_sleep(&mut self, since: Duration) {
+        if since > TICK + SLEPT {
+            self.machine.slept = self.machine.slept.saturating_add(1);
+            // Only the time servers tell a sleep from a wrong clock.
+            self.time_asked_at = None;
+            tracing::warn!(seconds = since.as_secs(), "computer slept or clock was set forward");
         }
     }
 
@@ -203,6 +209,16 @@ mod tests {
         assert!(matches!(received.recv().await, Some(StatusEvent::Machine(_))));
         drop(mailbox);
         measuring.await.unwrap();
+    }
+
+    #[test]
+    fn clock_that_jumps_ahead_is_queried_at_once() {
+        for (seconds, is_due) in [(10, false), (70, false), (130, true)] {
+            let (mut monitor, _mailbox) = MachineMonitor::new(PathBuf::new(), Vec::new(), in_terminal());
+            monitor.time_asked_at = Some(Instant::now());
+            monitor.notice_sleep(Duration::from_secs(seconds));
+            assert_eq!(monitor.time_asked_at.is_none(), is_due, "{seconds} s");
+        }
     }
 
     #[test]

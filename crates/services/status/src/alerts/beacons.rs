@@ -16,7 +16,7 @@ const BEACON_SLOW: Delays = Delays { raise_ms: 5 * MINUTE, clear_ms: 2 * MINUTE 
 const AFTER_WRONG_CLOCK_MS: u64 = 25 * MINUTE;
 
 impl AlertEngine {
-    /// Whether no beacon node can be used.
+    /// Whether no beacon node can be used, and an alert about them or about the clock says so or soon will.
     pub(super) fn beacons(&self, now_ms: u64, view: &NodeView, findings: &mut Vec<Finding>) -> bool {
         let beacons = view.beacons.as_slice();
         let excuse = clients::beacon_excuse(view);
@@ -76,7 +76,8 @@ impl AlertEngine {
                 explained: false,
             });
         }
-        blind
+        let has_wrong_clock = self.wrong_clock_ms == Some(now_ms);
+        blind || (has_wrong_clock && no_beacon_node(beacons) == Some(true))
     }
 
     /// Whether a beacon node may be right to refuse requests, because this node has asked for the wrong slots.

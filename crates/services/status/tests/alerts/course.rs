@@ -110,3 +110,13 @@ fn alert_about_refusals_names_the_clock_if_that_is_not_measured() {
     let alert = owner.engine.current().remove(0);
     assert!(alert.action.unwrap().contains("clock"));
 }
+
+#[test]
+fn refusals_from_a_wrong_clock_explain_what_the_node_cannot_see() {
+    let mut owner = Owner::of(1);
+    owner.view.checks = vec![clock(-120_000)];
+    owner.view.beacons[0].state = BeaconState::Refusing;
+    owner.view.node.lacks_finality = true;
+    (0..60 * MINUTE / SLOT_MS).for_each(|slot| owner.pass(slot));
+    assert_eq!(Vec::from_iter(owner.told.iter().map(|(_, code, _)| code.as_str())), ["clock_off"]);
+}
