@@ -105,6 +105,9 @@ pub struct Timing {
     /// First pause before a direct route is tried to a peer that is connected only through a relay. Later
     /// pauses double.
     pub direct_retry: Duration,
+    /// Whether each of those attempts includes hole punching. That replaces the circuit, and loses the messages that
+    /// are on their way.
+    pub repeats_hole_punching: bool,
     /// Interval in which connected peers exchange their addresses.
     pub identify: Duration,
     /// Time limit to reach an address, including name lookup and handshake.
@@ -127,6 +130,7 @@ impl Default for Timing {
             redial_first: Duration::from_secs(1),
             redial_longest: Duration::from_secs(30),
             direct_retry: Duration::from_secs(10),
+            repeats_hole_punching: true,
             identify: Duration::from_secs(60),
             handshake: Duration::from_secs(10),
             farewell: Duration::from_secs(1),

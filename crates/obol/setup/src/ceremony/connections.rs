@@ -82,7 +82,8 @@ pub(super) fn host_config(
         relays,
         protocols: protocols(ceremony),
         agent: concat!("hearth/", env!("CARGO_PKG_VERSION")).into(),
-        timing: hearth_p2p::Timing::default(),
+        // A ceremony needs every message, and Charon sends each only once.
+        timing: hearth_p2p::Timing { repeats_hole_punching: false, ..hearth_p2p::Timing::default() },
         limits: hearth_p2p::Limits::default(),
     })
 }

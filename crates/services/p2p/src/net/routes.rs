@@ -65,9 +65,10 @@ impl Net {
             let addresses = self.relay_failures.best(peer.all_addresses(), now);
             let (circuits, direct): (Vec<_>, Vec<_>) =
                 addresses.into_iter().partition(|address| relay_of(address).is_some());
-            let circuits = if dials(own, *id) { circuits } else { Vec::new() };
             dial_addresses(&mut self.swarm, *id, direct);
-            dial_addresses(&mut self.swarm, *id, circuits);
+            if self.timing.repeats_hole_punching && dials(own, *id) {
+                dial_addresses(&mut self.swarm, *id, circuits);
+            }
         }
     }
 

@@ -242,6 +242,32 @@ async fn hosts_with_a_common_relay_find_a_direct_route() {
 }
 
 #[tokio::test]
+async fn only_hosts_that_repeat_hole_punching_replace_their_circuit() {
+    let mut relay = Relay::start(9, "127.0.0.1:0").await;
+    let steady = |position, other| {
+        let mut config = hidden(position, other, &[&relay]);
+        config.timing.repeats_hole_punching = false;
+        config
+    };
+    let mut zero = started(steady(0, 1)).await;
+    let _one = started(steady(1, 0)).await;
+    connected_by_relay(&mut zero, 1).await;
+
+    // This pair starts later, so its attempts are due after those of the first.
+    let _two = started(hidden(2, 3, &[&relay])).await;
+    let _three = started(hidden(3, 2, &[&relay])).await;
+    let repeating = keypair(2).public().to_peer_id().to_string();
+    let is_replaced = |event: &RelayEvent| {
+        let RelayEvent::Parted(one, other) = event else { return false };
+        assert!([one, other].contains(&&repeating), "the first pair has lost its circuit");
+        true
+    };
+    for _ in 0..2 {
+        relay.sees(is_replaced).await;
+    }
+}
+
+#[tokio::test]
 async fn peer_that_knows_a_circuit_needs_no_reservation() {
     let mut relay = Relay::start(9, "127.0.0.1:0").await;
     let mut zero = started(hidden(0, 1, &[&relay])).await;
