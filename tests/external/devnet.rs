@@ -173,8 +173,9 @@ async fn committee_of_ssv_network_has_all_duties_on_a_real_chain_before_and_afte
     };
     let mut nodes: Vec<Running> = (0..4).map(start).collect();
 
-    // The operators wait for two epochs. One of them is missing in the second half of the first epoch of Gloas.
-    let [first, fault, last] = [16, 28, 35].map(Slot::new);
+    // The operators wait until the blocks show two silent epochs, which they read during slot 16. One of them is
+    // missing in the second half of the first epoch of Gloas.
+    let [first, fault, last] = [17, 28, 35].map(Slot::new);
     let mut watch = Watch::new(&chain.url, &beacon, &spec, &pubkeys).await;
     for slot in (first.get()..=last.get() + INCLUSION_BLOCKS).map(Slot::new) {
         sleep_until(moment(&spec, slot, spec.slot_ms() * 7 / 8)).await;
