@@ -82,7 +82,7 @@ pub(super) fn host_config(
         relays,
         protocols: protocols(ceremony),
         agent: concat!("hearth/", env!("CARGO_PKG_VERSION")).into(),
-        // A ceremony needs every message, and Charon sends each only once.
+        // A ceremony needs every message, and Charon does not notice that one of its own is lost.
         timing: hearth_p2p::Timing { repeats_hole_punching: false, ..hearth_p2p::Timing::default() },
         limits: hearth_p2p::Limits::default(),
     })
