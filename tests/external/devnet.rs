@@ -190,7 +190,10 @@ async fn committee_of_ssv_network_has_all_duties_on_a_real_chain_before_and_afte
     let owner = committee::OWNER.to_string();
     let paid = [(owner.as_str(), "pays the owner"), (BUILDER, "of a builder")];
     let InclusionResult { missing, wrong, .. } = watch.inclusion.check(first..=last, Some(fault), &paid);
-    let votes = watch.votes.iter().filter(|vote| vote.0 <= last && !watch.included.contains_key(vote));
+    let votes = watch
+        .votes
+        .iter()
+        .filter(|vote| (first..=last).contains(&vote.0) && !watch.included.contains_key(vote));
     let votes: Vec<_> = votes.collect();
     assert!(wrong.is_empty(), "{wrong:?}");
     assert!(missing.is_empty() && votes.is_empty(), "{LATE} {missing:?} {votes:?}\n{}", nodes[0].log());
