@@ -64,8 +64,10 @@ pub struct MachineMonitor {
     trend: FillTrend,
     measured_at: Option<Instant>,
     time_asked_at: Option<Instant>,
-    /// Successive queries that found the clock off.
+    /// Successive queries that found the clock off, or got no answer after a jump.
     times_off: u32,
+    /// Whether the clock has jumped since the last answer of the time servers.
+    has_jumped: bool,
 }
 
 impl MachineMonitor {
@@ -83,6 +85,7 @@ impl MachineMonitor {
             measured_at: None,
             time_asked_at: None,
             times_off: 0,
+            has_jumped: false,
         };
         (monitor, ask)
     }
@@ -106,7 +109,7 @@ impl MachineMonitor {
                 _ = ticks.tick() => None,
             };
             // The wall clock keeps running during a sleep. Other clocks differ between systems.
-            self.notice_sleep(Duration::from_millis(now().get().saturating_sub(before)));
+            self.notice_jump(before, now().get());
             self.poll(asked.is_some()).await;
             events.send(StatusEvent::Machine(self.machine.clone()));
             if let Some(reply) = asked {
@@ -116,13 +119,19 @@ impl MachineMonitor {
         }
     }
 
-    /// `since`: time since the last check, by the wall clock.
-    fn notice_sleep(&mut self, since: Duration) {
-        if since > TICK + SLEPT {
+    /// Compares the wall clock with its time at the last check.
+    fn notice_jump(&mut self, before_ms: u64, now_ms: u64) {
+        let since = Duration::from_millis(now_ms.saturating_sub(before_ms));
+        let has_slept = since > TICK + SLEPT;
+        if has_slept {
             self.machine.slept = self.machine.slept.saturating_add(1);
-            // Only the time servers tell a sleep from a wrong clock.
-            self.time_asked_at = None;
             tracing::warn!(seconds = since.as_secs(), "computer slept or clock was set forward");
+        }
+        // Only the time servers tell a sleep or a correction from a wrong clock.
+        if has_slept || now_ms < before_ms {
+            self.has_jumped = true;
+            self.times_off = 0;
+            self.time_asked_at = None;
         }
     }
 
@@ -172,8 +181,10 @@ impl MachineMonitor {
 
     fn take_offset(&mut self, offset_ms: Option<i64>) {
         let accuracy = offset_ms.map(|offset| ClockAccuracy::of(offset.unsigned_abs()));
-        let is_off = accuracy == Some(ClockAccuracy::Wrong);
-        self.times_off = if is_off { self.times_off.saturating_add(1) } else { 0 };
+        // After a sleep, the network may need longer than the first query.
+        self.has_jumped &= offset_ms.is_none();
+        let may_be_off = self.has_jumped || accuracy == Some(ClockAccuracy::Wrong);
+        self.times_off = if may_be_off { self.times_off.saturating_add(1) } else { 0 };
         self.machine.clock_offset_ms = offset_ms;
     }
 
@@ -212,12 +223,24 @@ mod tests {
     }
 
     #[test]
-    fn clock_that_jumps_ahead_is_queried_at_once() {
-        for (seconds, is_due) in [(10, false), (70, false), (130, true)] {
+    fn clock_that_jumps_is_queried_at_once() {
+        for (now_ms, is_due, sleeps) in
+            [(210_000, false, 0), (270_000, false, 0), (330_000, true, 1), (90_000, true, 0)]
+        {
             let (mut monitor, _mailbox) = MachineMonitor::new(PathBuf::new(), Vec::new(), in_terminal());
             monitor.time_asked_at = Some(Instant::now());
-            monitor.notice_sleep(Duration::from_secs(seconds));
-            assert_eq!(monitor.time_asked_at.is_none(), is_due, "{seconds} s");
+            monitor.notice_jump(200_000, now_ms);
+            assert_eq!((monitor.time_asked_at.is_none(), monitor.machine.slept), (is_due, sleeps), "{now_ms}");
+        }
+    }
+
+    #[test]
+    fn query_after_a_jump_is_repeated_soon_until_it_has_an_answer() {
+        let (mut monitor, _mailbox) = MachineMonitor::new(PathBuf::new(), Vec::new(), in_terminal());
+        monitor.notice_jump(0, 130_000);
+        for (offset, seconds) in [(None, 64), (None, 128), (Some(0), 600), (None, 600)] {
+            monitor.take_offset(offset);
+            assert_eq!(monitor.ask_time_every().as_secs(), seconds, "{offset:?}");
         }
     }
 
