@@ -50,7 +50,7 @@ impl Facts {
 
     /// Whether its latest requests to the beacon node may have been for the wrong slots.
     fn may_be_refused(&self, now_ms: u64) -> bool {
-        !self.clock_right || self.corrected_ms.is_some_and(|corrected_ms| now_ms < corrected_ms + NEXT_VOTE_MS)
+        !self.clock_right || self.corrected_ms.is_some_and(|corrected_ms| now_ms < corrected_ms + REFUSALS_MS)
     }
 
     /// Whether its last interruption was a long absence.
@@ -295,6 +295,8 @@ const CAUSES: &[Cause] = &[
 
 /// Longest time between two votes of a committee, with a margin.
 const NEXT_VOTE_MS: u64 = 80 * MINUTE_MS;
+/// Time for which a node remembers the refusals of its beacon node, with a margin.
+const REFUSALS_MS: u64 = 25 * MINUTE_MS;
 /// Names in the alerts of a committee, whose nodes exchange no nicknames.
 const NUMBERED: [&str; 4] = ["SSV operator 1", "SSV operator 2", "SSV operator 3", "SSV operator 4"];
 
