@@ -8,7 +8,7 @@ use gtk::prelude::*;
 const ICON_SIZE: i32 = 96;
 
 /// Turns off hardware acceleration if there is no graphics card, as in many virtual machines. Otherwise, the web engine
-/// would redraw the whole window for each number that changes, at twice the cost (docs/internals/performance.md).
+/// would redraw the whole window for each number that changes.
 ///
 /// The engine must know it before it makes a view. If the setting of an existing view changes, the mouse wheel scrolls
 /// nothing.

@@ -29,7 +29,7 @@ pub(crate) struct Arguments {
     /// hops for consensus and one for the partial signatures.
     ///
     /// One call measures one condition. Hearth runs as a cluster and as a committee of SSV Network. Each such line-up
-    /// takes 5 to 8 minutes. Use an idle computer.
+    /// takes several minutes. Use an idle computer.
     ///
     /// Example: cargo xtask bench --homes --chain FOLDER --delay-ms 75 --loss 1 --charon PROGRAM
     #[arg(long, conflicts_with_all = ["filter", "unknown_peers"])]

@@ -92,7 +92,7 @@ enum Task {
     /// Fuzz the parsers of untrusted data. Inputs that reach new code go into the corpus.
     #[command(disable_help_flag = true)]
     Fuzz(Passed),
-    /// Run four nodes for a month of simulated time, in less than an hour. For its options, add --help.
+    /// Run four nodes for a month of simulated time. For its options, add --help.
     #[command(disable_help_flag = true)]
     Soak(Passed),
     /// Build packages in target/packages: .deb and .rpm for Linux, an installer for Windows.
