@@ -163,7 +163,8 @@ mod linux {
     // Shows: always-on-files
     #[test]
     fn linux_helper_turns_only_the_service_of_its_user_on_and_off() {
-        let script = text("linux/always-on");
+        let rules = tempfile::tempdir().unwrap();
+        let script = text("linux/always-on").replace("/etc/polkit-1/rules.d", rules.path().to_str().unwrap());
         for (user, arguments, call) in [
             ("maya", &["install"][..], "systemctl enable --now hearth@maya.service\n"),
             ("maya", &["remove"], "systemctl disable --now hearth@maya.service\n"),
@@ -179,6 +180,8 @@ mod linux {
             assert!(calls.starts_with("id -nu 1000\n"), "{calls}");
             assert_eq!(calls.trim_start_matches("id -nu 1000\n"), call, "{user} {arguments:?}");
             assert_eq!(output.status.success(), !call.is_empty(), "{user} {arguments:?}");
+            let has_rule = fs::read_dir(&rules).unwrap().next().is_some();
+            assert_eq!(has_rule, call.starts_with("systemctl enable"), "{user} {arguments:?}");
         }
     }
 
