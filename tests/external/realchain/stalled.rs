@@ -47,8 +47,11 @@ const TROUBLES: [Trouble; 4] = [
 ];
 
 /// A running Prysm needs epochs to notice that it is behind. After a start, it catches up at once.
+///
+/// It gets a new peer id. The first Prysm can still count the old one as connected, and then the two do not sync.
 fn restart_beacon(chain: &mut Chain) {
     chain.stop("beacon1");
+    std::fs::remove_file(chain.folder.join("beacon1/network-keys")).expect("Prysm stores its key there");
     chain.start_beacon(1);
 }
 
