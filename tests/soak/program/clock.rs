@@ -9,6 +9,7 @@
 //! is woken by [`advance`], and those of an SSV operator by [`sleepers`]. Other sleeping threads never wake up.
 //! Only the refresh of the key lock file has such a thread.
 
+use std::ffi::c_void;
 use std::fs::File;
 use std::future::Future;
 use std::mem::MaybeUninit;
@@ -109,6 +110,25 @@ fn system_time(clock: i32, time: &mut MaybeUninit<TimeSpec>) -> i32 {
     // SAFETY: the two arguments are those of clock_gettime(2), and `time` lives until it returns.
     let failed = unsafe { syscall(CLOCK_GETTIME, clock, std::ptr::from_mut(time)) };
     i32::try_from(failed).unwrap_or(-1)
+}
+
+/// Replaces the C library's function in this program, so that an idle runtime sleeps.
+///
+/// A runtime waits in real time for its next timer, which comes no nearer while the clock stands. With a timer that
+/// is 1 ms away, it would wake more often than a slow machine can check that all threads are idle.
+///
+/// Source: epoll_wait(2).
+#[allow(unsafe_code)] // The C library has this name, and no other part of this program defines it.
+#[unsafe(no_mangle)]
+unsafe extern "C" fn epoll_wait(epoll: i32, events: *mut c_void, capacity: i32, timeout_ms: i32) -> i32 {
+    const SHORTEST_MS: i32 = 250;
+    unsafe extern "C" {
+        fn epoll_pwait(epoll: i32, events: *mut c_void, capacity: i32, ms: i32, signals: *const c_void) -> i32;
+    }
+    // 0 does not wait, and -1 has no limit.
+    let timeout_ms = if timeout_ms > 0 { timeout_ms.max(SHORTEST_MS) } else { timeout_ms };
+    // SAFETY: without a mask of signals, both functions ask the same of their caller.
+    unsafe { epoll_pwait(epoll, events, capacity, timeout_ms, std::ptr::null()) }
 }
 
 /// Sender that moves the timers of one runtime.

@@ -92,6 +92,7 @@ impl Watch {
         loop {
             match self.states(others) {
                 Ok(seen) if before.as_ref() == Some(&seen) => return Ok(()),
+                Ok(_) if started.elapsed() > TIMEOUT => bail!("threads still wake up after {TIMEOUT:?}"),
                 Ok(seen) => before = Some(seen),
                 Err((process, thread)) => {
                     before = None;
