@@ -149,6 +149,7 @@ pub async fn run_searches(
     let mut past = PastSearch::default();
     let mut searched = None;
     let mut reviewed = None;
+    let mut proposals_read = None;
     loop {
         let now = clock::now();
         let (slot, pause) = next_search(&spec, now, searched);
@@ -159,7 +160,10 @@ pub async fn run_searches(
                     search.add(query);
                 }
                 SearchRequest::Epochs(query) => epochs.add(query),
-                SearchRequest::Balances(query) => balances.add(query),
+                SearchRequest::Balances(query) => {
+                    epochs.know_validators(query.cluster);
+                    balances.add(query);
+                }
             },
             () = tokio::time::sleep(pause) => {
                 // The clock may have been set back during the sleep.
@@ -170,8 +174,13 @@ pub async fn run_searches(
                     if !beacon.status().borrow().iter().any(|status| status.usable() && !status.stalled) {
                         continue;
                     }
+                    if !balances.ours().is_empty() && proposals_read.replace(epoch) != Some(epoch) {
+                        // Adds proposals that this node did not know. The search for the others still waits for
+                        // finality.
+                        add_proposals(&mut search, &balances, beacon, epoch.saturating_sub(2)).await;
+                    }
                     if reviewed.replace(epoch) != Some(epoch) {
-                        review(&mut search, &mut balances, beacon, epoch, finds).await;
+                        follow_finality(&mut search, &mut balances, beacon, finds).await;
                     }
                     balances.set_watched(&watched.borrow());
                     let others = watches.next_request(epoch, &watched.borrow(), &balances.ours());
@@ -241,7 +250,9 @@ async fn search_chain(
             ChainRequest::SyncCommittee(epoch) => match search.known_members(epoch) {
                 Some(members) => Ok(members),
                 None => {
-                    let members = beacon.sync_committee(epoch, &Vec::from_iter(balances.ours())).await;
+                    // After a start, stored duties can arrive before the validators of their cluster.
+                    let validators = Vec::from_iter(&balances.ours() | &search.needed_members(epoch));
+                    let members = beacon.sync_committee(epoch, &validators).await;
                     members.inspect(|members| balances.sync_committee(epoch, members))
                 }
             }
@@ -279,18 +290,13 @@ async fn duties_of(
     WatchSearch::queries(&duties).collect()
 }
 
-/// Runs once in an epoch: follows finality, and looks for proposals that this node did not know.
-async fn review(
+/// Runs once in an epoch.
+async fn follow_finality(
     search: &mut Search,
     balances: &mut BalanceSearch,
     beacon: &BeaconNodes,
-    now: Epoch,
     finds: &ResultReceivers,
 ) {
-    if !balances.ours().is_empty() {
-        // The search for each known proposal of that epoch still waits for finality.
-        add_proposals(search, balances, beacon, now.saturating_sub(2)).await;
-    }
     if !search.awaits_finality() && finds.clusters.ids().is_empty() {
         return;
     }

@@ -1,6 +1,6 @@
 //! Search for the attesters of past epochs, newest first, because beacon nodes keep only recent states. Pure.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_beacon::{RECENT_EPOCHS, REWARDS_FINAL_AFTER};
 use hearth_types::{ClusterId, Epoch, ValidatorIndex};
@@ -20,6 +20,10 @@ pub struct EpochSearch {
     errors: usize,
     /// Epoch in which the last request began.
     now: Epoch,
+    /// Clusters whose validators are known. Only their blocks and sync committee messages can be found.
+    known: BTreeSet<ClusterId>,
+    /// Recent epochs that were searched for other clusters.
+    premature: BTreeSet<(ClusterId, Epoch)>,
 }
 
 impl EpochSearch {
@@ -27,6 +31,17 @@ impl EpochSearch {
     pub fn add(&mut self, query: EpochsQuery) {
         self.queries.push(query);
         self.errors = 0;
+    }
+
+    /// Notes that the validators of a cluster are known. Epochs that were searched before that are searched again,
+    /// for blocks and sync committee messages.
+    pub fn know_validators(&mut self, cluster: ClusterId) {
+        self.known.insert(cluster);
+        let (own, others) = self.premature.iter().partition(|(of, _)| *of == cluster);
+        self.premature = others;
+        for (_, epoch) in own {
+            self.add(EpochsQuery { cluster, epochs: epoch..=epoch, validators: Vec::new() });
+        }
     }
 
     /// Next request. `None`: there is none yet.
@@ -88,6 +103,11 @@ impl EpochSearch {
         if first < last {
             self.queries.push(EpochsQuery { epochs: first..=last.saturating_sub(1), ..query.clone() });
         }
+        if !self.known.contains(&query.cluster) {
+            let detailed = self.now.saturating_sub(DETAILED_EPOCHS);
+            self.premature.insert((query.cluster, last));
+            self.premature.retain(|(_, epoch)| *epoch >= detailed);
+        }
         Some(EpochsQuery { epochs: last..=last, ..query })
     }
 }
@@ -132,6 +152,26 @@ mod tests {
         assert_eq!(asked(&mut search, 7), Some(4));
         let _answers = search.answer(Some(results(true, true)));
         assert_eq!(asked(&mut search, 100), None);
+    }
+
+    #[test]
+    fn epoch_is_searched_again_for_blocks_if_its_validators_were_unknown() {
+        let take = |search: &mut EpochSearch| {
+            search.next_request(Epoch::new(8))?;
+            search.take_epoch()
+        };
+        let mut search = EpochSearch::default();
+        search.add(query(4, 6));
+        assert_eq!(take(&mut search), Some(query(6, 6)), "attestations do not wait");
+        search.know_validators(ClusterId::new([2; 32]));
+        assert_eq!(take(&mut search), Some(query(5, 5)));
+
+        search.know_validators(CLUSTER);
+        let blocks = |epoch| EpochsQuery { validators: Vec::new(), ..query(epoch, epoch) };
+        let rest = Vec::from_iter(std::iter::from_fn(|| take(&mut search)));
+        assert_eq!(rest, [blocks(6), blocks(5), query(4, 4)]);
+        search.know_validators(CLUSTER);
+        assert_eq!(take(&mut search), None);
     }
 
     #[test]

@@ -153,9 +153,18 @@ impl Search {
         self.asking(ChainRequest::Committees(slot)).for_each(|inquiry| inquiry.set_places(places));
     }
 
-    /// Places in the sync committee of an epoch, if they were read before.
+    /// Validators whose places in the sync committee of an epoch are needed.
+    pub fn needed_members(&self, epoch: Epoch) -> BTreeSet<ValidatorIndex> {
+        let request = Some(ChainRequest::SyncCommittee(epoch));
+        let entries = self.duties.values().filter(|entry| entry.inquiry.next_request(&self.spec) == request);
+        entries.flat_map(|entry| &entry.inquiry.validators).copied().collect()
+    }
+
+    /// Places in the sync committee of an epoch, if those of all [`Self::needed_members`] were read before.
     pub fn known_members(&self, epoch: Epoch) -> Option<Vec<SyncDuty>> {
-        self.members.get(&epoch).cloned()
+        let members = self.members.get(&epoch)?;
+        let known = members.iter().map(|member| member.validator_index).collect();
+        self.needed_members(epoch).is_subset(&known).then(|| members.clone())
     }
 
     /// Handles the places of our validators in the sync committee of an epoch.

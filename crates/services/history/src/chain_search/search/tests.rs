@@ -380,6 +380,21 @@ fn sync_committee_message_before_an_empty_slot_has_no_result() {
 }
 
 #[test]
+fn sync_committee_is_read_again_for_a_validator_that_it_lacks() {
+    let mut search = search(0);
+    let epoch = Epoch::new(1);
+    search.add(of_kind(DutyKind::SyncMessage, 4, &[0]));
+    answer(&mut search, 5, &[]);
+    search.add(of_kind(DutyKind::SyncMessage, 5, &[3]));
+    assert_eq!(search.known_members(epoch).map(|members| members.len()), Some(4));
+
+    search.add(of_kind(DutyKind::SyncMessage, 6, &[4]));
+    search.add(of_kind(DutyKind::SyncMessage, 7, &[5]));
+    assert_eq!(search.needed_members(epoch), [3, 4].map(ValidatorIndex::new).into());
+    assert_eq!(search.known_members(epoch), None);
+}
+
+#[test]
 fn duty_that_this_node_did_not_see_has_one_result_and_is_not_compared_with_its_history() {
     let mut search = search(0);
     search.add_unseen(query(CLUSTER, 5, &[0, 1]));
