@@ -147,7 +147,8 @@ pub async fn run_searches(
     let mut rewards = RewardSearch::new(Arc::clone(&spec), spec.slot_at(clock::now()).unwrap_or_default());
     let mut watches = WatchSearch::default();
     let mut past = PastSearch::default();
-    let mut searched = None;
+    // The first search is in the next slot, so that the clusters have time to find their validators.
+    let mut searched = spec.slot_at(clock::now());
     let mut reviewed = None;
     let mut proposals_read = None;
     loop {
