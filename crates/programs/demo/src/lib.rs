@@ -133,8 +133,9 @@ pub enum Change {
 pub struct Demo {
     options: Options,
     chain: SharedChain,
-    _servers: Vec<Server>,
     operators: Vec<Operator>,
+    /// Dropped after the operators, which would otherwise log a lost beacon node.
+    _servers: Vec<Server>,
     events: mpsc::Receiver<OperatorEvent>,
     view: View,
     chaos: Option<Chaos>,
@@ -206,8 +207,8 @@ impl Demo {
         Ok(Self {
             options,
             chain,
-            _servers: servers,
             operators,
+            _servers: servers,
             events,
             view,
             chaos,
