@@ -139,6 +139,11 @@ impl Agreement {
         self.step(Input::TimedOut(timer))
     }
 
+    /// Stored value with this digest.
+    pub(crate) fn value(&self, digest: Digest) -> Option<&Value> {
+        self.values.get(&digest)
+    }
+
     /// Leader of a round.
     pub fn leader(&self, round: Round) -> OperatorIndex {
         self.instance.leader(round)

@@ -439,7 +439,8 @@ impl Driver {
             Event::Message { from, .. } | Event::Request { from, .. } if self.network.is_ignored(from) => {}
             Event::Message { from, protocol: CONSENSUS_PROTOCOL, bytes } => {
                 let gate = DutyGater::new(&self.spec, clock::now());
-                match self.consensus.codec.decode(&bytes, &gate) {
+                let known = |duty, digest| self.workflow.known_value(duty, digest);
+                match self.consensus.codec.decode_with_known(&bytes, &gate, known) {
                     Ok(message) => return self.route(from, message, tasks),
                     Err(rejection) if rejection.is_innocent() => {
                         tracing::debug!(peer = %from, reason = %rejection, "ignored consensus message");

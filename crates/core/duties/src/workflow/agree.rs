@@ -12,10 +12,16 @@ use super::{Alarm, Output, SignRequest, Workflow};
 use crate::agree::Step;
 use crate::message::DutyMember;
 use crate::{
-    AgreedValue, Arming, ConsensusMessage, DecisionProof, DutyEvent, DutyMessage, DutyProtocol, Timer, sign,
+    AgreedValue, Arming, ConsensusMessage, DecisionProof, Digest, DutyEvent, DutyMessage, DutyProtocol, Timer,
+    Value, sign,
 };
 
 impl<D: DutyProtocol> Workflow<D> {
+    /// Value with this digest, if the consensus of the duty has stored it.
+    pub fn known_value(&self, duty: Duty, digest: Digest) -> Option<&Value> {
+        self.active_duties.get(&duty)?.agreement.as_ref()?.value(digest)
+    }
+
     pub(super) fn receive_consensus(
         &mut self,
         now: UnixMillis,

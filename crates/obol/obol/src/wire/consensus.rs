@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_crypto::k1::{self, InvalidNodeSignature, NodeKey, NodePublicKey};
 use hearth_crypto::{Unverified, Verified, Verify};
-use hearth_duties::{CheckedDraft, ConsensusDraft, ConsensusMessage, Digest, Proof, Round};
+use hearth_duties::{CheckedDraft, ConsensusDraft, ConsensusMessage, Digest, Proof, Round, Value};
 use hearth_qbft::{Message, MessageKind, Vote, VoteWithProof};
 use hearth_types::{Duty, DutyKind, OperatorIndex, Slot};
 use prost::Message as _;
@@ -207,6 +207,18 @@ impl ConsensusCodec {
         frame: &[u8],
         gate: &DutyGater<'_>,
     ) -> Result<Verified<ConsensusMessage>, ConsensusRejection> {
+        self.decode_with_known(frame, gate, |_, _| None)
+    }
+
+    /// Same result as [`Self::decode`], but does not hash a value again that `known` finds by duty and digest.
+    ///
+    /// Each vote carries its whole value. For a block with blobs, the hash is most of the work.
+    pub fn decode_with_known<'a>(
+        &self,
+        frame: &[u8],
+        gate: &DutyGater<'_>,
+        known: impl FnOnce(Duty, Digest) -> Option<&'a Value>,
+    ) -> Result<Verified<ConsensusMessage>, ConsensusRejection> {
         if frame.len() > CONSENSUS_FRAME_BYTES {
             return Err(ConsensusRejection::TooLong { bytes: frame.len() });
         }
@@ -229,9 +241,11 @@ impl ConsensusCodec {
             checked.push(self.verify(vote).map_err(refused)?);
         }
 
+        let Vote { value, prepared_value, .. } = message.signed.vote;
+        let known = value.or(prepared_value).and_then(|digest| known(message.duty, digest));
         let mut by_digest = BTreeMap::new();
         for (position, any) in values.into_iter().enumerate() {
-            let value = value::unwrap(message.duty.kind, any)
+            let value = value::unwrap(message.duty.kind, any, known)
                 .map_err(|reason| ConsensusRejection::Value { position, reason })?;
             by_digest.insert(value.digest, value);
         }

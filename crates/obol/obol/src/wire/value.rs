@@ -216,14 +216,17 @@ pub(crate) fn wrap(kind: DutyKind, value: &Value) -> Any {
     Any { type_url: format!("{PREFIX}{}", type_of(kind)), value: value.bytes.to_vec() }
 }
 
-/// Decodes a received value, sorts its entries and calculates its hash.
+/// Decodes a received value, sorts its entries and calculates its hash, unless it has the bytes of `known`.
 ///
 /// Preferences have no entries to sort, because encoders always write the deterministic form.
-pub(crate) fn unwrap(kind: DutyKind, any: &[u8]) -> Result<Value, ValueRejection> {
+pub(crate) fn unwrap(kind: DutyKind, any: &[u8], known: Option<&Value>) -> Result<Value, ValueRejection> {
     let any = Any::decode(any).map_err(|_| ValueRejection::Undecodable)?;
     // Only the part after the last slash names the type.
     if any.type_url.rsplit('/').next() != Some(type_of(kind)) {
         return Err(ValueRejection::UnknownType);
+    }
+    if let Some(known) = known.filter(|known| *known.bytes == *any.value) {
+        return Ok(known.clone());
     }
     let bytes = if kind == DutyKind::InfoSync { any.value } else { in_order(&any.value)? };
     Ok(Value { digest: digest(&bytes), bytes: bytes.into() })

@@ -1,6 +1,7 @@
 //! Tests of consensus messages.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use hearth_crypto::Verified;
 use hearth_crypto::k1::{NodeKey, NodePublicKey};
@@ -453,6 +454,23 @@ mod received {
         ] {
             let read = decode(&codec(), &frame).map(|message| message.into_inner().values);
             assert_eq!(read, expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn known_value_is_reused_and_changes_no_result() {
+        let (spec, codec, value) = (spec(), codec(), value_of(&[1]));
+        let gate = DutyGater::new(&spec, at(123 * 12_000 + 4_000));
+        let known = |duty, digest| (duty == DUTY && digest == value.digest).then_some(&value);
+        let read = |frame: &[u8]| codec.decode_with_known(frame, &gate, known).map(Verified::into_inner);
+        let vote = pb::bytes(1, &RawVote::of(2, 3).signed(&key(3)));
+        let frame = [vote.clone(), wrapped(&value.bytes)].concat();
+        assert!(Arc::ptr_eq(&read(&frame).unwrap().values[0].bytes, &value.bytes));
+        assert_eq!(read(&vote), Err(ConsensusRejection::ValueMissing(value.digest)));
+        for position in vote.len()..frame.len() {
+            let mut changed = frame.clone();
+            changed[position] ^= 1;
+            assert_eq!(read(&changed), decode(&codec, &changed).map(Verified::into_inner), "byte {position}");
         }
     }
 
