@@ -132,3 +132,26 @@ async fn search_for_earlier_votes_ends_at_the_first_slow_answer_and_says_so() {
     let watched = history.watch(WatchRequest { add: vec![VALIDATOR], remove: Vec::new() }, 0).await;
     assert_eq!(watched.unwrap().unwrap()[0].result, hearth_text::text!("watch.noOldStates"));
 }
+
+#[tokio::test]
+async fn nothing_is_searched_in_the_slot_of_the_start() {
+    const SLOT_MS: u64 = 86_400_000;
+    let (beacon, spec, _) = slow_beacon_node().await;
+    // After a slow answer, a search reports old epochs without a request, so the clock can be simulated.
+    assert!(beacon.past_duty(Epoch::new(900), VALIDATOR).await.is_err());
+    tokio::time::pause();
+
+    // The time for a search in slot 800 has passed, and the slot lasts two more hours.
+    let genesis = clock::now().saturating_sub(800 * SLOT_MS + SLOT_MS * 11 / 12);
+    let spec = ChainSpec::new(genesis, Root::new([7; 32]), SLOT_MS, 8, spec.forks.clone()).unwrap();
+    let (events, mut received) = StatusSender::new();
+    let finds = ResultReceivers { events, clusters: ClusterReceivers::default(), history: None };
+    let epochs = Epoch::new(4)..=Epoch::new(5);
+    let query = EpochsQuery { cluster: ClusterId::new([1; 32]), epochs, validators: vec![VALIDATOR] };
+    let (searches, wanted) = mpsc::channel(1);
+    assert!(searches.try_send(SearchRequest::Epochs(query)).is_ok());
+
+    let search = Box::pin(run_searches(&beacon, Arc::new(spec), wanted, watch::channel(Vec::new()).1, &finds));
+    assert!(tokio::time::timeout(Duration::from_secs(1), search).await.is_err());
+    assert!(received.try_recv().is_err(), "it has searched");
+}
