@@ -3,6 +3,10 @@
 //! The hash of a set's deterministic form identifies the value. The entries keep the bytes of the leader; only
 //! their order may change.
 //!
+//! The hash is a Merkle root, so each inner level of a value's tree has the same hash as the value. An operator
+//! could send such a level to one peer, which would then decide on bytes that it cannot sign. So a received
+//! value must contain a long text, which nobody can make from hashes: a validator's key, or the type of a topic.
+//!
 //! Source: obol-duties.md 1.1, 3.4, 5.1; obol-p2p.md 3.6.
 
 use std::collections::BTreeMap;
@@ -22,7 +26,7 @@ use super::envelope::{ProposalEnvelope, fork_of, of_gloas, sample, split_version
 use super::field::fields;
 use super::hash::proto_hash;
 use super::payload::{Malformed, ssz_or_json};
-use super::proto::{Any, UnsignedDataEntry, UnsignedDataSet};
+use super::proto::{Any, PriorityResult, UnsignedDataEntry, UnsignedDataSet};
 
 /// Maximum number of validators in a value. A frame cannot contain so many real entries.
 const MAX_ENTRIES: usize = 65_536;
@@ -43,6 +47,9 @@ pub enum ValueRejection {
     /// There are more entries than a cluster can have validators.
     #[error("more than {MAX_ENTRIES} entries")]
     TooManyEntries,
+    /// The value names no validator or no topic, so it may only imitate the hash of another one.
+    #[error("without a validator or a topic")]
+    NoSubject,
 }
 
 /// Encodes a value for consensus and calculates its hash. `several`: all operators support more than one
@@ -228,12 +235,20 @@ pub(crate) fn unwrap(kind: DutyKind, any: &[u8], known: Option<&Value>) -> Resul
     if let Some(known) = known.filter(|known| *known.bytes == *any.value) {
         return Ok(known.clone());
     }
-    let bytes = if kind == DutyKind::InfoSync { any.value } else { in_order(&any.value)? };
+    let bytes = if kind == DutyKind::InfoSync { with_topic(any.value)? } else { in_order(&any.value)? };
     Ok(Value { digest: digest(&bytes), bytes: bytes.into() })
 }
 
 pub(crate) fn digest(deterministic: &[u8]) -> Digest {
     Digest(proto_hash(deterministic))
+}
+
+/// Returns encoded preferences if they have a topic, of whatever type.
+fn with_topic(preferences: Vec<u8>) -> Result<Vec<u8>, ValueRejection> {
+    let topics = PriorityResult::decode(&*preferences).unwrap_or_default().topics;
+    let has_topic =
+        topics.into_iter().filter_map(|result| result.topic).any(|any| any.type_url.starts_with(PREFIX));
+    has_topic.then_some(preferences).ok_or(ValueRejection::NoSubject)
 }
 
 /// Deterministic form of a set: entries by key, the last one of equal keys, then unknown fields.
@@ -253,6 +268,10 @@ fn in_order(set: &[u8]) -> Result<Vec<u8>, ValueRejection> {
             return Err(ValueRejection::TooManyEntries);
         }
     }
+    // No vote can refer to an empty set, because its hash means "no value".
+    if !set.is_empty() && !entries.keys().any(|key| read_key(key).is_some()) {
+        return Err(ValueRejection::NoSubject);
+    }
     Ok(write(entries, &unknown))
 }
 
@@ -261,4 +280,45 @@ fn write(entries: BTreeMap<String, Vec<u8>>, unknown: &[u8]) -> Vec<u8> {
     let mut bytes = UnsignedDataSet { set: entries.into_iter().map(entry).collect() }.encode_to_vec();
     bytes.extend_from_slice(unknown);
     bytes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::wire::priority::{TopicResult, encode_result};
+
+    /// Other bytes with the same hash: one more zero, and each inner level of the tree.
+    fn imitations(value: &[u8]) -> Vec<Vec<u8>> {
+        let mut level = value.to_vec();
+        level.resize(value.len().next_power_of_two(), 0);
+        let mut all = vec![[value, &[0]].concat()];
+        while level.len() > 32 {
+            level = level.chunks(64).flat_map(proto_hash).collect();
+            all.push(level.clone());
+        }
+        all
+    }
+
+    #[test]
+    fn no_other_bytes_pass_with_the_hash_of_a_value() {
+        let mut well_formed = 0;
+        for nonce in 0..5_000_u16 {
+            let entry = (write_key(&ValidatorPubkey::new([7; 48])), nonce.to_le_bytes().to_vec());
+            let set = write([entry].into(), &[]);
+            let topic = TopicResult { name: format!("{nonce:04}"), priorities: Vec::new() };
+            for (kind, bytes) in [(DutyKind::Attester, set), (DutyKind::InfoSync, encode_result(&[], &[topic]))]
+            {
+                let value = Value { digest: digest(&bytes), bytes: bytes.into() };
+                let receive = |value: &Value| unwrap(kind, &wrap(kind, value).encode_to_vec(), None);
+                assert_eq!(receive(&value).as_ref(), Ok(&value));
+                for bytes in imitations(&value.bytes) {
+                    assert_eq!(digest(&bytes), value.digest);
+                    let rejection = receive(&Value { digest: value.digest, bytes: bytes.into() }).unwrap_err();
+                    well_formed +=
+                        usize::from(kind == DutyKind::Attester && rejection == ValueRejection::NoSubject);
+                }
+            }
+        }
+        assert!(well_formed > 0, "no imitation of a set was valid protobuf");
+    }
 }
