@@ -93,11 +93,13 @@ pub enum ConsensusRejection {
 }
 
 impl ConsensusRejection {
-    /// Whether an honest peer may have sent the message: at another time, or about a duty that only other
-    /// versions perform.
+    /// Whether an honest peer may have sent the message: at another time, about a duty that only other
+    /// versions perform, or with a leader's value that it repeats unread.
     pub fn is_innocent(&self) -> bool {
         match self {
-            Self::Untimely(_) | Self::NotPerformed(_) => true,
+            Self::Untimely(_)
+            | Self::NotPerformed(_)
+            | Self::Value { reason: ValueRejection::NoSubject, .. } => true,
             Self::Message(VoteRejection::DutyKind(kind)) => may_be_later(*kind),
             _ => false,
         }

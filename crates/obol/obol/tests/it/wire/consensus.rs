@@ -9,6 +9,7 @@ use hearth_duties::{
     AgreedAttestation, AgreedValue, CheckedDraft, ConsensusDraft, ConsensusGuard, ConsensusMessage, Digest,
     DutyProtocol as _, Proof, Round, Value,
 };
+use hearth_obol::wire::value::ValueRejection;
 use hearth_obol::wire::{
     ConsensusCodec, ConsensusRejection, DraftRejection, DutyGater, ObolProtocol, OutsideDutyWindow,
     VoteRejection, proto_hash,
@@ -462,15 +463,16 @@ mod received {
         let (spec, codec, value) = (spec(), codec(), value_of(&[1]));
         let gate = DutyGater::new(&spec, at(123 * 12_000 + 4_000));
         let known = |duty, digest| (duty == DUTY && digest == value.digest).then_some(&value);
-        let read = |frame: &[u8]| codec.decode_with_known(frame, &gate, known).map(Verified::into_inner);
+        let values = |message: Verified<ConsensusMessage>| message.into_inner().values;
+        let read = |frame: &[u8]| codec.decode_with_known(frame, &gate, known).map(values);
         let vote = pb::bytes(1, &RawVote::of(2, 3).signed(&key(3)));
         let frame = [vote.clone(), wrapped(&value.bytes)].concat();
-        assert!(Arc::ptr_eq(&read(&frame).unwrap().values[0].bytes, &value.bytes));
+        assert!(Arc::ptr_eq(&read(&frame).unwrap()[0].bytes, &value.bytes));
         assert_eq!(read(&vote), Err(ConsensusRejection::ValueMissing(value.digest)));
         for position in vote.len()..frame.len() {
             let mut changed = frame.clone();
             changed[position] ^= 1;
-            assert_eq!(read(&changed), decode(&codec, &changed).map(Verified::into_inner), "byte {position}");
+            assert_eq!(read(&changed), decode(&codec, &changed).map(values), "byte {position}");
         }
     }
 
@@ -496,7 +498,17 @@ mod received {
         }
         let flood: Vec<u8> =
             (0..=65_536_u32).flat_map(|i| pb::bytes(1, &pb::bytes(1, i.to_string().as_bytes()))).collect();
-        assert!(decode(&codec(), &[vote, typed(known, &flood)].concat()).is_err());
+        let refused = decode(&codec(), &[vote, typed(known, &flood)].concat()).unwrap_err();
+        assert_eq!(refused, ConsensusRejection::Value { position: 0, reason: ValueRejection::TooManyEntries });
+    }
+
+    #[test]
+    fn peer_that_repeats_a_value_without_a_validator_is_not_blamed() {
+        let set = pb::number(7, 9);
+        let vote = RawVote { value: Some(Digest(proto_hash(&set))), ..RawVote::of(2, 3) }.signed(&key(3));
+        let refused = decode(&codec(), &[pb::bytes(1, &vote), wrapped(&set)].concat()).unwrap_err();
+        assert_eq!(refused, ConsensusRejection::Value { position: 0, reason: ValueRejection::NoSubject });
+        assert!(refused.is_innocent());
     }
 
     #[test]
