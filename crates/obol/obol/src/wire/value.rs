@@ -5,7 +5,7 @@
 //!
 //! The hash is a Merkle root, so each inner level of a value's tree has the same hash as the value. An operator
 //! could send such a level to one peer, which would then decide on bytes that it cannot sign. So a received
-//! value must contain a long text, which nobody can make from hashes: a validator's key, or the type of a topic.
+//! value must contain a text that is too long to make from hashes: a validator's key, or the type of a topic.
 //!
 //! Source: obol-duties.md 1.1, 3.4, 5.1; obol-p2p.md 3.6.
 

@@ -460,7 +460,9 @@ mod received {
 
     #[test]
     fn known_value_is_reused_and_changes_no_result() {
-        let (spec, codec, value) = (spec(), codec(), value_of(&[1]));
+        let spec = spec();
+        let codec = codec();
+        let value = value_of(&[1]);
         let gate = DutyGater::new(&spec, at(123 * 12_000 + 4_000));
         let known = |duty, digest| (duty == DUTY && digest == value.digest).then_some(&value);
         let values = |message: Verified<ConsensusMessage>| message.into_inner().values;
