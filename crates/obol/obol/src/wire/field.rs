@@ -34,6 +34,11 @@ pub(crate) fn fields(message: &[u8]) -> impl Iterator<Item = Result<Field<'_>, N
     })
 }
 
+/// Contents of the length-delimited fields with this number, up to the first error.
+pub(crate) fn payloads(message: &[u8], number: u64) -> impl Iterator<Item = &[u8]> {
+    fields(message).flatten().filter(move |field| field.number == number).filter_map(|field| field.payload)
+}
+
 const LARGEST_NUMBER: u64 = (1 << 29) - 1;
 
 fn read(bytes: &[u8]) -> Result<Field<'_>, NotProtobuf> {

@@ -185,12 +185,15 @@ pub fn decode(frame: &[u8], cluster: &Cluster, gate: &DutyGater<'_>) -> Result<P
         _ => (cluster.validators.len(), MAX_VOTE_BYTES),
     };
     check_length(set, most.saturating_mul(max_bytes))?;
+    // The length of a block has room for millions of entries, so they are counted before they use memory.
+    let entries = fields(set).try_fold(0, |count, field| field.map(|it| count + usize::from(it.number == 1)));
+    let entries = entries.map_err(|_| PartialRejection::Undecodable)?;
+    if entries > most {
+        return Err(PartialRejection::TooMany { entries, most });
+    }
     let ParSignedDataSet { set } = ParSignedDataSet::decode(set).map_err(|_| PartialRejection::Undecodable)?;
     if set.is_empty() {
         return Err(PartialRejection::Empty);
-    }
-    if set.len() > most {
-        return Err(PartialRejection::TooMany { entries: set.len(), most });
     }
     let partial = |(key, entry): (String, ParSignedData)| {
         let validator = read_key(&key).filter(|key| cluster.validators.contains_key(key));

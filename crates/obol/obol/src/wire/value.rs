@@ -23,10 +23,10 @@ use thiserror::Error;
 
 use super::attester;
 use super::envelope::{ProposalEnvelope, fork_of, of_gloas, sample, split_versioned, versioned};
-use super::field::fields;
+use super::field::{fields, payloads};
 use super::hash::proto_hash;
 use super::payload::{Malformed, ssz_or_json};
-use super::proto::{Any, PriorityResult, UnsignedDataEntry, UnsignedDataSet};
+use super::proto::{Any, UnsignedDataEntry, UnsignedDataSet};
 
 /// Maximum number of validators in a value. A frame cannot contain so many real entries.
 const MAX_ENTRIES: usize = 65_536;
@@ -244,10 +244,20 @@ pub(crate) fn digest(deterministic: &[u8]) -> Digest {
 }
 
 /// Returns encoded preferences if they have a topic, of whatever type.
+///
+/// Does not decode them: a frame full of empty topics would take over a gigabyte.
 fn with_topic(preferences: Vec<u8>) -> Result<Vec<u8>, ValueRejection> {
-    let topics = PriorityResult::decode(&*preferences).unwrap_or_default().topics;
-    let has_topic =
-        topics.into_iter().filter_map(|result| result.topic).any(|any| any.type_url.starts_with(PREFIX));
+    const RESULTS: u64 = 2;
+    const TOPIC: u64 = 1;
+    const TYPE_URL: u64 = 1;
+    // Zeros at the end do not change the hash, but they are no field.
+    if fields(&preferences).any(|field| field.is_err()) {
+        return Err(ValueRejection::Undecodable);
+    }
+    let has_topic = payloads(&preferences, RESULTS)
+        .flat_map(|result| payloads(result, TOPIC))
+        .flat_map(|topic| payloads(topic, TYPE_URL))
+        .any(|url| url.starts_with(PREFIX.as_bytes()));
     has_topic.then_some(preferences).ok_or(ValueRejection::NoSubject)
 }
 
@@ -297,6 +307,15 @@ mod tests {
             all.push(level.clone());
         }
         all
+    }
+
+    #[test]
+    fn results_in_received_preferences_are_not_decoded() {
+        let topic = TopicResult { name: "version".into(), priorities: Vec::new() };
+        let undecodable_result = vec![0x12, 1, 0xff];
+        let bytes = [undecodable_result.clone(), encode_result(&[], &[topic])].concat();
+        assert_eq!(with_topic(bytes.clone()), Ok(bytes));
+        assert_eq!(with_topic(undecodable_result), Err(ValueRejection::NoSubject));
     }
 
     #[test]

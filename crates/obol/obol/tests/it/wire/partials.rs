@@ -113,6 +113,11 @@ fn every_message_must_follow_the_rules() {
             entries(&[good.clone(), entry(8, &[], 2), entry(9, &[], 2)]),
             PartialRejection::TooMany { entries: 3, most: 2 },
         ),
+        (
+            "entries are counted before they are decoded",
+            entries(&[pb::bytes(1, &[0xff]).repeat(3)]),
+            PartialRejection::TooMany { entries: 3, most: 2 },
+        ),
         ("share 0", entries(&[entry(1, &data_of(1), 0)]), refused(1, EntryRejection::Share(0))),
         ("share 5 of 4", entries(&[entry(1, &data_of(1), 5)]), refused(1, EntryRejection::Share(5))),
         ("share -1", entries(&[entry(1, &data_of(1), u64::MAX)]), refused(1, EntryRejection::Share(-1))),
