@@ -94,12 +94,11 @@ pub enum ConsensusRejection {
 
 impl ConsensusRejection {
     /// Whether an honest peer may have sent the message: at another time, about a duty that only other
-    /// versions perform, or with a leader's value that it repeats unread.
+    /// versions perform, or with a leader's value that it repeats unread. Such a value seems to be missing if
+    /// the peer hashes another form of it.
     pub fn is_innocent(&self) -> bool {
         match self {
-            Self::Untimely(_)
-            | Self::NotPerformed(_)
-            | Self::Value { reason: ValueRejection::NoSubject, .. } => true,
+            Self::Untimely(_) | Self::NotPerformed(_) | Self::Value { .. } | Self::ValueMissing(_) => true,
             Self::Message(VoteRejection::DutyKind(kind)) => may_be_later(*kind),
             _ => false,
         }

@@ -471,6 +471,7 @@ mod received {
         let frame = [vote.clone(), wrapped(&value.bytes)].concat();
         assert!(Arc::ptr_eq(&read(&frame).unwrap()[0].bytes, &value.bytes));
         assert_eq!(read(&vote), Err(ConsensusRejection::ValueMissing(value.digest)));
+        assert!(read(&vote).unwrap_err().is_innocent());
         for position in vote.len()..frame.len() {
             let mut changed = frame.clone();
             changed[position] ^= 1;
@@ -479,7 +480,7 @@ mod received {
     }
 
     #[test]
-    fn values_of_unknown_type_or_form_are_rejected() {
+    fn values_of_unknown_type_or_form_are_rejected_without_blame() {
         let vote = pb::bytes(1, &RawVote { value: None, ..RawVote::of(2, 3) }.signed(&key(3)));
         let typed = |url: &str, value: &[u8]| {
             pb::bytes(3, &[pb::bytes(1, url.as_bytes()), pb::bytes(2, value)].concat())
@@ -496,12 +497,15 @@ mod received {
             ("an entry that is a number", typed(known, &pb::number(1, 1)), false),
             ("an entry that is noise", typed(known, &pb::bytes(1, &[0xff])), false),
         ] {
-            assert_eq!(decode(&codec(), &[vote.clone(), value].concat()).is_ok(), fine, "{name}");
+            let refused = decode(&codec(), &[vote.clone(), value].concat()).err();
+            assert_eq!(refused.is_none(), fine, "{name}");
+            assert!(refused.is_none_or(|refused| refused.is_innocent()), "{name}");
         }
         let flood: Vec<u8> =
             (0..=65_536_u32).flat_map(|i| pb::bytes(1, &pb::bytes(1, i.to_string().as_bytes()))).collect();
         let refused = decode(&codec(), &[vote, typed(known, &flood)].concat()).unwrap_err();
         assert_eq!(refused, ConsensusRejection::Value { position: 0, reason: ValueRejection::TooManyEntries });
+        assert!(refused.is_innocent());
     }
 
     #[test]
