@@ -176,8 +176,8 @@ impl Shape {
             }
             Self::List(inner, most) => {
                 let most = most.get(preset);
-                let parts = items(inner, preset, bytes).ok_or(refused)?;
-                let count = within(parts.len(), most)?;
+                let parts = items(inner, most, preset, bytes).ok_or(refused)?;
+                let count = parts.len();
                 let leaves = leaves(inner, preset, bytes, parts.into_iter(), what)?;
                 mix_in_length(&tree(&leaves, room(inner, most)), count)
             }
@@ -215,14 +215,7 @@ impl<'a> Part<'a> {
         let (Shape::List(inner, most) | Shape::Progressive(Shape::List(inner, most))) = self.shape else {
             return Err(refused);
         };
-        let count = match inner.fixed_length(preset) {
-            Some(length) => self.bytes.len() / length.max(1),
-            None => offset(self.bytes, 0).unwrap_or(0) / OFFSET_BYTES,
-        };
-        if count as u64 > most.get(preset) {
-            return Err(refused);
-        }
-        items(inner, preset, self.bytes).ok_or(refused)
+        items(inner, most.get(preset), preset, self.bytes).ok_or(refused)
     }
 
     /// Its hash-tree-root.
@@ -301,8 +294,15 @@ fn split<'a>(
     fields.iter().zip(places).map(part).collect()
 }
 
-/// Splits a list into its values.
-fn items<'a>(shape: &'static Shape, preset: &Preset, bytes: &'a [u8]) -> Option<Vec<Part<'a>>> {
+/// Splits a list into at most `most` values. They are counted before they use memory.
+fn items<'a>(shape: &'static Shape, most: u64, preset: &Preset, bytes: &'a [u8]) -> Option<Vec<Part<'a>>> {
+    let count = match shape.fixed_length(preset) {
+        Some(length) => bytes.len() / length.max(1),
+        None => offset(bytes, 0).unwrap_or(0) / OFFSET_BYTES,
+    };
+    if count as u64 > most {
+        return None;
+    }
     let part = |bytes| Part { shape, bytes };
     if let Some(length) = shape.fixed_length(preset) {
         let parts = bytes.chunks_exact(length.max(1));
