@@ -406,3 +406,23 @@ fn without_end_mark(bytes: &[u8]) -> Option<(usize, Vec<u8>)> {
     }
     Some((before.len() * 8 + mark as usize, bits))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn list_is_split_and_hashed_only_up_to_its_limit() {
+        static FIXED: Shape = Shape::List(&Shape::Bytes(OFFSET_BYTES), Size::Is(3));
+        static VARIABLE: Shape = Shape::List(&Shape::ByteList(1), Size::Is(3));
+        for shape in [&FIXED, &VARIABLE] {
+            for count in 0..6 {
+                let bytes = u32::try_from(count * OFFSET_BYTES).unwrap().to_le_bytes().repeat(count);
+                let list = Part { shape, bytes: &bytes };
+                let split = list.items(&Preset::MAINNET).ok().map(|items| items.len());
+                assert_eq!(split, (count <= 3).then_some(count), "{shape:?}");
+                assert_eq!(list.root(&Preset::MAINNET).is_ok(), count <= 3, "{count} in {shape:?}");
+            }
+        }
+    }
+}
