@@ -25,6 +25,8 @@ use super::proto::{
 pub const PRIORITY_PROTOCOL: &str = "/charon/priority/2.0.0";
 /// Length limit of a message. A normal one has about 1,200 bytes.
 pub const PRIORITY_FRAME_BYTES: usize = 64 << 10;
+/// Length limit of an agreed value, which has one message of each operator. Decoding can take 40 times its length.
+const RESULT_BYTES: usize = 1 << 20;
 
 const VALUE_URL: &str = "type.googleapis.com/google.protobuf.Value";
 /// Tag of the text in a `google.protobuf.Value`.
@@ -256,6 +258,9 @@ pub fn encode_result(lists: &[&SignedPreferences], topics: &[TopicResult]) -> Ve
 
 /// Decodes an agreed value. The lists in it are ignored, as in all implementations.
 pub fn decode_result(value: &[u8]) -> Result<Vec<TopicResult>, PriorityRejection> {
+    if value.len() > RESULT_BYTES {
+        return Err(PriorityRejection::TooLong(value.len()));
+    }
     let result = PriorityResult::decode(value).map_err(|_| PriorityRejection::Undecodable)?;
     let topic = |topic: PriorityTopicResult| {
         let priorities = topic.priorities.into_iter().map(|scored| Ok((text(scored.priority)?, scored.score)));

@@ -211,6 +211,13 @@ fn agreed_value_survives_a_round_trip() {
     assert_eq!(decode_result(&[0xff]), Err(PriorityRejection::Undecodable));
 }
 
+#[test]
+fn agreed_value_of_more_than_a_mebibyte_is_not_decoded() {
+    let empty_lists = |count: usize| [0x0a, 0].repeat(count);
+    assert_eq!(decode_result(&empty_lists(524_288)), Ok(Vec::new()));
+    assert_eq!(decode_result(&empty_lists(524_289)), Err(PriorityRejection::TooLong(1_048_578)));
+}
+
 proptest! {
     #[test]
     fn decoding_never_panics_on_random_bytes(frame in proptest::collection::vec(any::<u8>(), 0..300)) {
