@@ -98,7 +98,10 @@ impl Operator {
     /// Applies an input, and all that follow from it at once.
     pub fn step(&mut self, input: Input, env: &mut impl Environment) -> Result<(), DriverError> {
         self.review(env)?;
-        self.run(input, env)?;
+        match input {
+            Input::BlockCame(slot) if self.expects_report_for(slot) => self.blocks.postpone_vote(slot),
+            input => self.run(input, env)?,
+        }
         self.read_blocks(env);
         Ok(())
     }

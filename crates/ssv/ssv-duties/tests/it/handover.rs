@@ -4,11 +4,13 @@ use std::ops::Range;
 
 use hearth_sim::chain::Chain;
 use hearth_slashing::SigningReadiness;
+use hearth_ssv_duties::Input;
 use hearth_ssv_node::operator::ResumeError;
 use hearth_testkit::chain_spec;
 use hearth_types::{AttestationData, Epoch, ForkName, Root, Slot, ValidatorIndex};
 use hearth_world::clients::{Clients, Route, RouteFault};
 
+use crate::operator::News;
 use crate::world::World;
 
 const RUNNING: ValidatorIndex = ValidatorIndex::new(0);
@@ -118,6 +120,36 @@ fn validator_that_has_been_silent_loses_no_duty() {
     let mut world = committee(0, |chain| chain);
     run(&mut world, 0..7, 0..3);
     assert_eq!(signed(&world, NEW), [5, 6]);
+}
+
+/// Validators that have signed `after_ms` into the first slot of epoch 8, whose block comes at once.
+fn signed_after_early_block(old_client: Range<u64>, reads: RouteFault, after_ms: u64) -> Vec<ValidatorIndex> {
+    let mut world = committee(0, |chain| chain);
+    run(&mut world, 0..8, old_client);
+    let clients = Clients::default().with(Route::Blocks, reads);
+    world.programs.iter_mut().for_each(|program| program.clients = clients.clone());
+
+    let slot = Slot::new(32);
+    world.run_until(world.spec.slot_start(slot));
+    (0..4).for_each(|program| world.tell(program, News::Input(Input::BlockCame(slot))));
+    world.run_until(world.spec.slot_start(slot).saturating_add(after_ms));
+    [RUNNING, NEW].into_iter().filter(|validator| signed(&world, *validator).contains(&8)).collect()
+}
+
+#[test]
+fn first_attestation_is_signed_right_after_the_silence_is_read_if_its_block_came_earlier() {
+    assert_eq!(signed_after_early_block(0..6, RouteFault::Slow(1_000), 2_000), [RUNNING, NEW]);
+}
+
+#[test]
+fn vote_waits_for_a_read_only_until_it_is_due() {
+    assert_eq!(signed_after_early_block(0..6, RouteFault::Slow(60_000), 5_000), [RUNNING]);
+}
+
+#[test]
+fn vote_does_not_wait_after_a_failed_read_or_while_the_old_client_attests() {
+    assert_eq!(signed_after_early_block(0..6, RouteFault::Fails, 1_000), [RUNNING]);
+    assert_eq!(signed_after_early_block(0..8, RouteFault::Slow(60_000), 1_000), [RUNNING]);
 }
 
 #[test]

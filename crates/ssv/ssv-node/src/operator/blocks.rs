@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use hearth_beacon::{Reach, VoteQuery, VoteReport, VoteResponse, VoteWatch};
 use hearth_runtime::DriverError;
-use hearth_types::{ChainSpec, Epoch, UnixMillis, ValidatorPubkey};
+use hearth_slashing::SigningReadiness;
+use hearth_ssv_duties::Input;
+use hearth_types::{ChainSpec, Epoch, Slot, UnixMillis, ValidatorPubkey};
 
 use super::{Environment, Operator};
 
@@ -16,6 +18,8 @@ pub(super) struct BlockReads {
     validators: Arc<BTreeSet<ValidatorPubkey>>,
     /// Whether a key share waits for a report.
     is_urgent: bool,
+    /// Slot whose block has come before a report that one of its attesters needs.
+    postponed_vote: Option<Slot>,
     /// Report that the history could not store. No read follows until it has.
     unrecorded: Option<VoteReport>,
     /// Reason why the latest read was incomplete.
@@ -31,6 +35,12 @@ impl BlockReads {
 
     pub(super) const fn set_urgent(&mut self, is_urgent: bool) {
         self.is_urgent = is_urgent;
+    }
+
+    /// Lets the vote of a slot begin after the report, or when it is due. An operator sends the partial signatures
+    /// of a vote only once, so a key share that cannot sign at the decision loses its attestation.
+    pub(super) const fn postpone_vote(&mut self, slot: Slot) {
+        self.postponed_vote = Some(slot);
     }
 
     /// Time of the next read. `None`: none can begin.
@@ -62,7 +72,21 @@ impl Operator {
         }
         self.blocks.unrecorded = Some(report);
         self.record_report()?;
-        self.review(env)
+        match self.blocks.postponed_vote.take() {
+            Some(slot) => self.step(Input::BlockCame(slot), env),
+            None => self.review(env),
+        }
+    }
+
+    /// Whether a report may soon let a key share attest in this slot. After a failed read, the next one is too late.
+    pub(super) fn expects_report_for(&self, slot: Slot) -> bool {
+        let epoch = self.spec.epoch_of(slot);
+        let lacks_report = |validator| {
+            self.gate.readiness_of(&validator, epoch) == SigningReadiness::Watching { attested: false }
+        };
+        self.blocks.is_urgent
+            && self.blocks.failure.is_none()
+            && self.workflow.attesters(slot).any(lacks_report)
     }
 
     /// Reason why the latest read of blocks or rewards was incomplete.
