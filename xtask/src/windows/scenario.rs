@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
+use tempfile::NamedTempFile;
 use xtask::steps::print_line;
 
 use super::{Part, Toolchain, for_windows};
@@ -76,8 +77,15 @@ impl<'a> Scenario<'a> {
         command
     }
 
+    /// Runs a command, with its output in files. If it starts Wine's server, that would keep a pipe open for as long
+    /// as the node runs.
     fn output(&self, arguments: &[&str]) -> Result<Output> {
-        self.command(arguments).output().context("cannot start the program")
+        let stdout = NamedTempFile::new_in(&self.folder)?;
+        let stderr = NamedTempFile::new_in(&self.folder)?;
+        let mut command = self.command(arguments);
+        command.stdout(stdout.reopen()?).stderr(stderr.reopen()?);
+        let status = command.status().context("cannot start the program")?;
+        Ok(Output { status, stdout: fs::read(&stdout)?, stderr: fs::read(&stderr)? })
     }
 
     /// Runs a command that must succeed. Returns its output.
