@@ -152,6 +152,14 @@ impl Toolchain {
         command
     }
 
+    /// Command that runs `hearth.exe`.
+    fn run_hearth(&self, program: &Path) -> Command {
+        let mut command = self.run(program);
+        // Wine's schtasks would start a desktop that inherits its output. Hearth would then get no answer.
+        command.env("WINEDLLOVERRIDES", "explorer.exe=");
+        command
+    }
+
     /// Starts Wine with a new folder, so that no file of an earlier run is in the way. Shows whether programs run
     /// there, before they are built.
     fn start_wine(&mut self, folder: PathBuf) -> Result<()> {

@@ -158,11 +158,11 @@ pub(super) fn try_out(toolchain: &Toolchain, package: &Path, place: &Place) -> R
     let node = programs.join("hearth.exe");
     fs::create_dir(data)?;
     fs::write(data.join("settings.toml"), "time-servers = []\r\n")?;
-    let mut running = toolchain.run(&node);
+    let mut running = toolchain.run_hearth(&node);
     running.args(["run", "--wait-for-cluster", "--data-dir", data_dir]).stdin(Stdio::null());
     let mut running = Running(running.spawn()?);
     let responds = || {
-        let mut status = toolchain.run(&node);
+        let mut status = toolchain.run_hearth(&node);
         status.args(["status", "--data-dir", data_dir]).stdout(Stdio::null()).stderr(Stdio::null());
         anyhow::Ok((status.status()?.code() != Some(1)).then_some(()))
     };

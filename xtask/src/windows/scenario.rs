@@ -70,10 +70,8 @@ impl<'a> Scenario<'a> {
     }
 
     fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = self.toolchain.run(&self.program);
+        let mut command = self.toolchain.run_hearth(&self.program);
         command.args(arguments).stdin(Stdio::null()).env("HEARTH_STATE_DIR", self.path("state"));
-        // Wine's schtasks would start a desktop that inherits its output. The node would then get no answer.
-        command.env("WINEDLLOVERRIDES", "explorer.exe=");
         command
     }
 
