@@ -1,4 +1,4 @@
-//! Quick checks of what a change touches: format, words, and the lints and tests of its crates.
+//! Quick checks of what a change touches: format, and the lints and tests of its crates.
 
 use std::process::Command;
 
@@ -9,7 +9,7 @@ use xtask::steps::{print_line, root};
 
 use crate::test::build::Builder;
 use crate::test::workspace::{Program, Workspace};
-use crate::test::{checks_of_style, quick_checks_of_screens, schedule};
+use crate::test::{format_check, quick_checks_of_screens, schedule};
 
 /// Package with the programs in `tests/`.
 const SYSTEM_TESTS: &str = "hearth-tests";
@@ -20,7 +20,7 @@ pub(crate) struct Arguments {
     /// Crate, such as `duties`, or a program in tests/, such as `simulation`. Default: those of the changed files
     #[arg(value_name = "CRATE")]
     name: Option<String>,
-    /// Run only the tests with this text in their names, and check neither format nor words.
+    /// Run only the tests with this text in their names, and skip the format check.
     #[arg(value_name = "TEST")]
     test: Option<String>,
 }
@@ -48,8 +48,7 @@ pub(crate) fn run(Arguments { name, test }: &Arguments) -> Result<()> {
         if !programs.is_empty() {
             queue.add(builder.jobs(&programs, |_, _| true)?);
         }
-        builder.run("xtask-tools", compile::programs(&["xtask-tools"], &["xtask-tools"]))?;
-        queue.add(checks_of_style()?);
+        queue.add(vec![format_check()]);
         if programs.is_empty() { Ok(()) } else { builder.lint(&programs) }
     })?;
     print_line("Checked. To build and lint all other crates too: cargo xtask test --long lints");

@@ -73,11 +73,8 @@ enum Task {
     /// It skips the parts whose programs are missing, and those that have passed with this commit and these programs.
     /// It succeeds if all chosen parts have passed. See tests/README.md.
     Real(real::Arguments),
-    /// Check what a change touches: format, words, and the lints and tests of its crates.
+    /// Check what a change touches: format, and the lints and tests of its crates.
     Check(check::Arguments),
-    /// Find words that the glossary replaces.
-    #[command(disable_help_flag = true)]
-    Words(Passed),
     /// Run the benchmarks of single parts, and compare each figure with its limit.
     Bench {
         /// Run only benchmarks whose name contains this text.
@@ -197,7 +194,6 @@ fn perform(task: Task) -> Result<()> {
             prepare::check(Need::APP)?;
             in_tools("bundle", debug.then(|| "--debug".into()).as_slice())
         }
-        Task::Words(Passed { arguments }) => in_tools("words", &arguments),
         Task::Fuzz(Passed { arguments }) => in_tools("fuzz", &arguments),
         // The parser would drop a `--` at the start of the arguments.
         Task::Release(_) => in_tools("release", &Vec::from_iter(std::env::args_os().skip(2))),

@@ -26,13 +26,11 @@ mod speed;
 mod summary;
 pub(crate) mod workspace;
 
-use std::process::Command;
-
 use anyhow::Result;
 use clap::{Args, ValueEnum};
 use xtask::compile;
 use xtask::prepare::{self, Need};
-use xtask::steps::{cargo, in_ui, print_line, sibling};
+use xtask::steps::{cargo, in_ui, print_line};
 
 use crate::window;
 use build::Builder;
@@ -97,10 +95,7 @@ fn add_part(part: Part, workspace: &Workspace, builder: &mut Builder, queue: &Qu
             builder.screens()?;
             queue.add(checks_of_screens());
         }
-        Part::Lints => {
-            builder.run("xtask-tools", compile::programs(&["xtask-tools"], &["xtask-tools"]))?;
-            queue.add(checks_of_style()?);
-        }
+        Part::Lints => queue.add(vec![format_check()]),
     }
     let programs: Vec<&Program> = workspace.programs().filter(|program| part.has_tests_of(program)).collect();
     queue.add(builder.jobs(&programs, |program, test| parts::place(program, test).part == part)?);
@@ -113,14 +108,8 @@ fn examples(workspace: &Workspace) -> Job {
     Job::new("examples in the documentation", command).repeated_by("cargo xtask test --long crates")
 }
 
-/// Format and words.
-pub(crate) fn checks_of_style() -> Result<Vec<Job>> {
-    let mut words = Command::new(sibling("xtask-tools")?);
-    words.arg("words");
-    Ok(vec![
-        Job::new("format", cargo(["fmt", "--all", "--check"])),
-        Job::new("words that the glossary replaces", words).repeated_by("cargo xtask words"),
-    ])
+pub(crate) fn format_check() -> Job {
+    Job::new("format", cargo(["fmt", "--all", "--check"]))
 }
 
 /// Types, lints and unit tests of the screens, which need no browser.

@@ -24,7 +24,7 @@ pub(crate) enum Part {
     Window,
     /// The tests of the other crates, and the examples in the documentation.
     Crates,
-    /// Format, words, lints, and the rules for sources and documents. Warnings fail it if CI is set.
+    /// Format, lints, and the rules for sources and documents. Warnings fail it if CI is set.
     Lints,
 }
 

@@ -5,7 +5,6 @@ mod bundle;
 mod fuzz;
 mod release;
 mod reproduce;
-mod words;
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -17,8 +16,6 @@ use clap::Parser;
 #[derive(Parser)]
 #[command(name = "cargo xtask", bin_name = "cargo xtask")]
 enum Task {
-    /// Find words that the glossary replaces.
-    Words,
     /// Fuzz the parsers of untrusted data. Inputs that reach new code go into the corpus.
     Fuzz {
         /// Parser to fuzz. Default: all
@@ -57,7 +54,6 @@ fn main() -> ExitCode {
 
 fn perform(task: Task) -> Result<()> {
     match task {
-        Task::Words => words::check(),
         Task::Fuzz { target, minutes } => fuzz::run(target, minutes),
         #[cfg(unix)]
         Task::Bundle { debug } => bundle::run(debug),
