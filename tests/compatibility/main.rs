@@ -7,6 +7,7 @@
 mod api_types;
 mod charon;
 mod charon_ceremony;
+mod fifth_record;
 mod folder;
 mod fourth_record;
 mod later_messages;
@@ -18,7 +19,7 @@ mod refusals;
 mod sealed;
 mod third_record;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -51,6 +52,7 @@ use hearth_api::performance::{PerformanceReply, WatchReply};
 use hearth_api::seats::SeatPlan;
 use hearth_api::settings::SettingsReply;
 use hearth_api::setup::SetupChoiceReply;
+use hearth_api::shared_stake::{PrepareSharedReply, SharedStakeView};
 use hearth_api::slashing::{SlashingExportReply, SlashingImportReply, SlashingReply};
 use hearth_api::ssv::SsvReply;
 use hearth_api::ssv_operator::SsvOperatorReply;
@@ -69,7 +71,7 @@ const OLD_FOLDER: &str = ".charon";
 /// Commit that the records are from.
 const RECORDED_AT: &str = "da9f37d";
 /// Commit of the newest record.
-const NEWEST_RECORD: &str = "e66b7b3d3";
+const NEWEST_RECORD: &str = "6d13e7186";
 
 fn recorded(name: &str) -> PathBuf {
     workspace().join("tests/recorded").join(name)
@@ -145,6 +147,7 @@ impl<'a> Argument<'a> {
         let names = std::iter::once(self.name).chain(aliases.flat_map(|names| names.split(',')));
         let values: Vec<&str> = match self.facts.get("values") {
             Some(values) => values.split(',').collect(),
+            None if self.name == "--signature" => vec![SIGNATURE],
             None => vec![sample(self.value)],
         };
         let form = |name: &str, value: &str| match self.value {
@@ -157,6 +160,10 @@ impl<'a> Argument<'a> {
         names.flat_map(|name| values.iter().map(move |value| form(name, value))).collect()
     }
 }
+
+/// A value in the form of a wallet's signature.
+const SIGNATURE: &str = "0x1111111111111111111111111111111111111111111111111111111111111111\
+    22222222222222222222222222222222222222222222222222222222222222221b";
 
 /// A value that fits a placeholder.
 fn sample(placeholder: &str) -> &'static str {
@@ -174,13 +181,16 @@ fn sample(placeholder: &str) -> &'static str {
             "0x97f1d3a73197d7942695638c4fa9ac0fc3688c4f9774b905a14e3a3f171bac586c55e83ff97a1aeffb3af00adb22c6bb"
         }
         "ETH" => "32",
+        "MEMBER=ETH" => "2=8",
+        "WALLET=ETH" => "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed=8",
+        "HASH" => "0x1111111111111111111111111111111111111111111111111111111111111111",
         "NAME" => "hoodi",
         "FACT" => "country",
         "PART=NAME" => "country=PT",
         "NUMBER:PART=NAME" => "12:country=PT",
         "ORDER" => "fee",
         "DATE" => "2026-11-01",
-        "ADDRESS" | "VALIDATOR|OWNER" => "0x000000000000000000000000000000000000dEaD",
+        "ADDRESS" | "NEW_WALLET" | "VALIDATOR|OWNER" => "0x000000000000000000000000000000000000dEaD",
         "CHAT" | "DIR" | "ENR" | "FILE" | "FOLDER" | "HOST" | "KIND" | "LOG_LEVEL" | "NETWORK" | "NICKNAME"
         | "SERVER" | "TEXT" | "USER" | "VALIDATOR" | "VERSION" => "info",
         _ => "4",
@@ -203,11 +213,22 @@ fn each_recorded_command_and_option_is_accepted() {
 }
 
 fn accepts_commands(text: &str) {
+    accepts_changed_commands(text, "");
+}
+
+/// Skips the commands that an earlier record has unchanged, because the test of that record runs them.
+fn accepts_changed_commands(text: &str, earlier: &str) {
     let mut commands = BTreeMap::<&str, Vec<Argument<'_>>>::new();
     for argument in text.lines().map(Argument::read) {
         commands.entry(argument.command).or_default().push(argument);
     }
     assert!(commands.len() > 40, "{} commands", commands.len());
+
+    let known = BTreeSet::from_iter(earlier.lines());
+    let new_lines = text.lines().filter(|line| !known.contains(line));
+    let changed = BTreeSet::from_iter(new_lines.map(|line| Argument::read(line).command));
+    commands.retain(|command, _| changed.contains(command));
+
     for (command, arguments) in commands {
         let words: Vec<&str> = command.split_whitespace().collect();
         let accepts = |more: &[String]| {
@@ -313,6 +334,8 @@ fn rewritten_reply(command: &str, reply: &Value) -> Value {
         "prepare_stake" => rewritten::<PrepareStakeReply>,
         "report_stake" => rewritten::<StakeView>,
         "stake_address" => rewritten::<StakeAddressReply>,
+        "shared_stake" | "change_shared" => rewritten::<SharedStakeView>,
+        "prepare_shared" => rewritten::<PrepareSharedReply>,
         "ssv" => rewritten::<SsvReply>,
         "ssv_operator" => rewritten::<SsvOperatorReply>,
         "check_deposit" => rewritten::<DepositVerdict>,

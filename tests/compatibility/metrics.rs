@@ -101,7 +101,13 @@ fn each_recorded_metric_has_its_type_and_labels() {
     // Without a third operator, duties are missed.
     demo.toggle(1);
 
-    let records = ["metrics.txt", "e52ab44f/metrics.txt", "c73fb448/metrics.txt", "e66b7b3d3/metrics.txt"];
+    let records = [
+        "metrics.txt",
+        "e52ab44f/metrics.txt",
+        "c73fb448/metrics.txt",
+        "e66b7b3d3/metrics.txt",
+        "6d13e7186/metrics.txt",
+    ];
     let recorded = records.map(super::text_of).concat();
     let missing = |text: &str| {
         let series = series(text);

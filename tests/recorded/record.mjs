@@ -11,7 +11,8 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statS
 import { createServer } from "node:http";
 import { connect } from "node:net";
 import { machine } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
+import { createInterface } from "node:readline";
 
 const [program, folder, record] = process.argv.slice(2).map((path) => resolve(path));
 if (record === undefined || existsSync(folder) || existsSync(record)) {
@@ -325,6 +326,96 @@ async function ssv() {
   }
 }
 
+/** Starts a practice run, whose simulated friends and wallet take commands on standard input. */
+async function practiceRun(home) {
+  mkdirSync(home);
+  const env = { ...environment, HOME: home, HEARTH_STATE_DIR: home, TMPDIR: home };
+  const child = spawn(program, ["demo", "--rehearse", "--held"], { env, stdio: ["pipe", "pipe", "ignore"] });
+  const output = createInterface({ input: child.stdout });
+  const send = async (command) => {
+    child.stdin.write(`${JSON.stringify({ id: 1, command })}\n`);
+    const [result] = await once(output, "result");
+    if (result.kind === "failed") throw new Error(JSON.stringify(result));
+    return result;
+  };
+
+  const run = { child, send, state: null };
+  output.on("line", (line) => {
+    const message = JSON.parse(line);
+    if (message.kind === "state") run.state = message.state;
+    else output.emit("result", message);
+  });
+  await until("a practice run", () => run.state);
+  return run;
+}
+
+/** A shared stake whose four members have paid. Its first deposit is executed, and the second is signed. */
+async function sharedStake() {
+  const run = await practiceRun(join(folder, "shared"));
+  try {
+    const node = run.state.folder;
+    const { connection, lines, call } = await session(node);
+    // Repeats a call until its reply is the wanted one, and records only that attempt.
+    const poll = (command, request = {}, isWanted = () => true) =>
+      until(`${command} ${JSON.stringify(request)}`, async () => {
+        const reply = await call(command, request);
+        if (reply && isWanted(reply)) return reply;
+        lines.length -= 2;
+      });
+
+    const contributions = ["11000000000", "9000000000", "7000000000", "5000000000"];
+    const members = contributions.map((part, at) => ({ wallet: run.state.wallets[at].address, part }));
+    await poll("change_settings", { nickname: "Sam" });
+    await poll("plan_cluster", { name: "Family", network: "practice", operators: 4, validators: 1, shared: { members, own_wallet: run.state.wallet } });
+    await until("invitations", () => run.state.open_invitations > 0);
+    await run.send({ kind: "invite" });
+    const { forming } = await poll("forming", {}, ({ forming }) => forming.stage === "agreeing");
+    await poll("agree", { definition_hash: forming.definition_hash });
+    await poll("set_ready", { ready: true });
+    await poll("begin_ceremony");
+    const { cluster } = (await poll("forming", {}, ({ forming }) => forming.formed)).forming.formed;
+
+    const backUp = async (name) => {
+      const backup = { cluster, path: join(run.state.files, name), passphrase: words };
+      await poll("back_up", backup);
+      await poll("practise_restore", backup);
+      return backup.path;
+    };
+    const act = async (action) => {
+      const { hash } = await poll("prepare_shared", { cluster, action });
+      const { message, transaction } = await poll("prepare_shared", { cluster, action, seen: hash });
+      if (transaction) return (await run.send({ kind: "pay", transaction })).hash;
+
+      const { signature } = await run.send({ kind: "sign", message });
+      await poll("change_shared", { cluster, change: { kind: "signed", hash, signature } });
+      return hash;
+    };
+    await backUp("first.hearthbackup");
+    await act({ kind: "trial", wallet: null });
+    await act({ kind: "create", reserve: null });
+    const payment = await act({ kind: "pay" });
+    await call("change_shared", { cluster, change: { kind: "sent", result: { kind: "sent", hash: payment } } });
+    const deposit = { kind: "propose", proposal: { kind: "deposit" } };
+    await act({ kind: "execute", hash: await act(deposit) });
+    await poll("shared_stake", { cluster }, ({ proposals }) => proposals.length === 0);
+    await act(deposit);
+    await poll("shared_stake", { cluster }, ({ proposals }) => proposals[0]?.can_execute);
+
+    keep(await backUp("second.hearthbackup"), "shared/backup.hearthbackup");
+    const view = await call("status");
+    connection.close();
+    await run.send({ kind: "stop", operator: 1 });
+    await ended(node);
+    neutralizeKeyLocks(node);
+    keep(node, "shared/folder", isStored);
+    keep(join(dirname(node), "state"), "shared/state");
+    return lines.map((line) => neutral(line, view.at_ms - Number(view.slot) * view.network.slot_ms));
+  } finally {
+    run.child.stdin.end();
+    await once(run.child, "exit");
+  }
+}
+
 /** A catalogue as a publisher signs it with two new keys, and those keys. Source: The Update Framework, 4.3 and 4.5. */
 function signed(catalogue) {
   const sorted = (_, value) => (value?.constructor === Object ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value);
@@ -469,7 +560,7 @@ function held(operators, ...more) {
 async function until(what, look) {
   for (let tries = 0; tries < 600; tries += 1) {
     try {
-      const found = look();
+      const found = await look();
       if (found) return found;
     } catch {
       // It is not there yet.
@@ -489,6 +580,15 @@ async function ended(node) {
 /** Copies a file or folder into the record. */
 function keep(from, name, wanted = () => true) {
   cpSync(from, join(record, name), { recursive: true, filter: wanted });
+}
+
+/** Replaces the time and the computer in the lock files of the node keys. */
+function neutralizeKeyLocks(node) {
+  for (const name of readdirSync(node, { recursive: true }).filter((name) => name.endsWith("charon-enr-private-key.lock"))) {
+    const lock = join(node, name);
+    const text = readFileSync(lock, "utf8").replace(/("timestamp": ")[^"]*/, "$12023-11-14T22:13:20.000000000Z");
+    writeFileSync(lock, text.replace(/("machine": ")[^"]*/, "$10000000000000000"));
+  }
 }
 
 /** Gives the folder another name in all text files of the record. */
@@ -521,7 +621,7 @@ const mock = createServer((request, response) => {
 });
 await new Promise((done) => mock.listen(0, "127.0.0.1", done));
 const mockUrl = `http://127.0.0.1:${mock.address().port}`;
-const later = [...(await clients(mockUrl, served)), ...(await ssv())];
+const later = [...(await clients(mockUrl, served)), ...(await ssv()), ...(await sharedStake())];
 
 const operators = join(folder, "operators");
 const demo = held(operators, "--validators", "2", "--slot-ms", `${slotMs}`, "--slots-per-epoch", `${slotsPerEpoch}`);
@@ -544,11 +644,7 @@ try {
   hearth("stop", "--yes", "--data-dir", node);
   await pause(3000);
   write("slashing.json", [hearth("slashing", "show", "--data-dir", node, "--json").trim()]);
-  for (const name of readdirSync(node, { recursive: true }).filter((name) => name.endsWith("charon-enr-private-key.lock"))) {
-    const lock = join(node, name);
-    const text = readFileSync(lock, "utf8").replace(/("timestamp": ")[^"]*/, "$12023-11-14T22:13:20.000000000Z");
-    writeFileSync(lock, text.replace(/("machine": ")[^"]*/, "$10000000000000000"));
-  }
+  neutralizeKeyLocks(node);
   keep(node, "folder", isStored);
   keep(environment.HEARTH_STATE_DIR, "state", (path) => !/-[2-4]\.json$/.test(path));
   hearth("export", "charon", join(record, "charon"), "--data-dir", node, "--yes");

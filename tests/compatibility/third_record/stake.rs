@@ -20,8 +20,10 @@ use serde_json::Value;
 
 use super::{lost, text_of};
 
-/// Node without a cluster and without a chain.
-struct Alone;
+/// Node without a cluster and without an execution client.
+pub(super) struct Alone {
+    pub(super) beacons: Option<Arc<BeaconNodes>>,
+}
 
 impl Host for Alone {
     fn facts(&self) -> NodeFacts {
@@ -45,7 +47,7 @@ impl Host for Alone {
     }
 
     fn beacons(&self) -> Option<Arc<BeaconNodes>> {
-        None
+        self.beacons.clone()
     }
 
     fn execution_client(&self) -> Option<String> {
@@ -116,7 +118,7 @@ async fn recorded_transactions_are_shown_and_written_with_all_fields() {
     let path = folder.path().join("stake.json");
     let text = text_of("folder/stake.json");
     fs::write(&path, &text).unwrap();
-    let service = StakeService::new(folder.path(), Alone);
+    let service = StakeService::new(folder.path(), Alone { beacons: None });
 
     let view = service.report(ReportStakeRequest { request: 2, result: WalletResult::Unknown }).await.unwrap();
     let shown = Vec::from_iter(view.requests.iter().map(|it| (it.id, it.kind, it.stage, it.hash)));

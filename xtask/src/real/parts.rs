@@ -14,7 +14,7 @@ use super::programs::Finder;
 use crate::{arm64, compatibility, realchain, system, windows};
 
 /// Commits whose nodes run next to those of this one.
-const EARLIER: [&str; 3] = [compatibility::OLDEST, system::OLD, "e66b7b3d3"];
+const EARLIER: [&str; 4] = [compatibility::OLDEST, system::OLD, "e66b7b3d3", "6d13e7186"];
 
 /// Parts in `tests/external/interop`: name, start of the tests' names, variable, and its program.
 const INTEROP: [(&str, &str, &str, &str); 8] = [
