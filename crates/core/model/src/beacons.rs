@@ -1,7 +1,11 @@
 //! Beacon nodes of a node, and the search for others.
 
+mod unexpected;
+
 use hearth_types::Slot;
 use serde::{Deserialize, Serialize};
+
+pub use unexpected::{ClientApi, UnexpectedResponse};
 
 /// A beacon node.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -16,6 +20,10 @@ pub struct BeaconView {
     pub execution_client: Option<String>,
     /// Whether it can be used.
     pub state: BeaconState,
+    /// What answered, if the state is `unexpected_response`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "typescript", ts(optional))]
+    pub unexpected: Option<UnexpectedResponse>,
     /// Slot of its head.
     #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub head_slot: Option<Slot>,
@@ -58,6 +66,8 @@ pub enum BeaconState {
     Outdated,
     /// The beacon node does not respond.
     Silent,
+    /// Something answers at the address, but not as a beacon node should.
+    UnexpectedResponse,
 }
 
 impl BeaconState {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::Args;
 use hearth_api::absence::AbsencesView;
 use hearth_api::alerts::{Alert, Suppression};
-use hearth_api::beacons::{BeaconState, BeaconView};
+use hearth_api::beacons::{BeaconState, BeaconView, ClientApi};
 use hearth_api::client::{Client, Subscription};
 use hearth_api::commands::{KeysReply, KeysRequest, StatusRequest};
 use hearth_api::deposit::DepositStep;
@@ -332,12 +332,16 @@ pub(super) const fn beacon_state(state: BeaconState) -> &'static str {
         BeaconState::OtherNetwork => "on another network",
         BeaconState::Outdated => "must be updated: it does not know the current network upgrade",
         BeaconState::Silent => "does not answer",
+        BeaconState::UnexpectedResponse => "unexpected response",
     }
 }
 
 /// Line about a beacon node, with its latest error below.
 pub(super) fn beacon_line(beacon: &BeaconView) -> String {
-    let state = beacon_state(beacon.state);
+    let state = match beacon.unexpected {
+        Some(response) => response.describe(ClientApi::Beacon),
+        None => beacon_state(beacon.state).to_owned(),
+    };
     let latency = beacon.latency_ms.map(|ms| format!(", {ms} ms")).unwrap_or_default();
     let version = beacon.version.as_deref().map(|version| format!(" · {version}")).unwrap_or_default();
     let usable = beacon.state.usable() == Some(true);

@@ -58,7 +58,7 @@ pub enum ClusterFileError {
     #[error(transparent)]
     NoTrustRoots(#[from] NoTrustRoots),
     /// The execution client did not check the wallets.
-    #[error("{}", text!("verifyError.execution", reason = .0))]
+    #[error("{}", text!("verifyError.execution", reason = .0.describe()))]
     Execution(#[from] BeaconError),
     /// The execution client follows another chain.
     #[error("{}", text!("verifyError.otherChain", found, expected))]

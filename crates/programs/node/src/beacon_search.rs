@@ -33,6 +33,7 @@ pub(crate) fn found(node: FoundNode) -> FoundBeacon {
     let known = Networks::known();
     let network = node.network.and_then(|version| known.by_fork_version(version));
     let state = match (node.network, node.syncing) {
+        _ if node.unexpected.is_some() => BeaconState::UnexpectedResponse,
         (None, _) | (_, None) => BeaconState::Silent,
         (_, Some(syncing)) if syncing.el_offline => BeaconState::NoExecution,
         (_, Some(syncing)) if syncing.is_syncing || syncing.is_optimistic => BeaconState::Syncing,
@@ -45,7 +46,7 @@ pub(crate) fn found(node: FoundNode) -> FoundBeacon {
         version: node.version.map(|version| hearth_api::text::plain(&version, 200)),
         network: network.map(|network| network.name.clone()),
         latency_ms: node.latency_ms,
-        error: node.error.map(|error| hearth_api::text::plain(&error, 300)),
+        error: node.error.map(|error| hearth_api::text::plain(&error, 600)),
     }
 }
 

@@ -1,6 +1,7 @@
 //! Collects the facts for the steps of the setup and the tasks of the owner.
 
 mod backup_watch;
+mod execution_probe;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -34,6 +35,7 @@ use crate::parts::Parts;
 use crate::setup_choices::SetupChoices;
 use crate::stake::StakeHost;
 use backup_watch::BackupWatch;
+use execution_probe::ExecutionProbe;
 
 /// Time between two reads while a lobby or a checklist is open.
 const TICK: Duration = Duration::from_secs(1);
@@ -76,6 +78,7 @@ pub(crate) struct FactCollector {
     folder: PathBuf,
     changed: Arc<Notify>,
     consolidation: watch::Sender<DueConsolidation>,
+    execution_probe: ExecutionProbe,
 }
 
 impl FactCollector {
@@ -92,6 +95,7 @@ impl FactCollector {
             folder: node.base.path().to_owned(),
             changed: Arc::clone(changed),
             consolidation: watch::Sender::new(None),
+            execution_probe: ExecutionProbe::default(),
         }
     }
 
@@ -102,7 +106,11 @@ impl FactCollector {
         let is_open = |view: &NodeView| view.node.state == NodeState::Running || !view.clusters.is_empty();
         while !is_open(&views.current()) && views.changed().await {}
 
-        tokio::join!(self.follow_files(&events), self.follow_consolidation());
+        tokio::join!(
+            self.follow_files(&events),
+            self.follow_consolidation(),
+            self.execution_probe.run(&self.changed)
+        );
     }
 
     async fn follow_files(&self, events: &StatusSender) {
@@ -189,10 +197,14 @@ impl FactCollector {
         let of_clusters = view.own_clusters().filter_map(|it| self.clusters.settings(Some(it.id)).ok()?);
         let handles = Vec::from_iter(std::iter::once(self.settings.clone()).chain(of_clusters));
         let of_node = self.settings.clone();
+        self.execution_probe.set_url(of_node.execution_client());
+        let execution_diagnosis = self.execution_probe.diagnosis();
+
         let find = move || {
             let mut found = DoubtfulSettings {
                 foreign_addresses: Vec::new(),
                 closed_execution_port: of_node.execution_client().as_deref().and_then(closed_local_port),
+                execution_diagnosis,
                 public_ip: of_node.in_effect().ssv.public_ip,
             };
             // A cluster inherits some addresses from the node's file.

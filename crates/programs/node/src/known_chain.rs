@@ -138,6 +138,7 @@ mod tests {
             latency_ms: None,
             head_delay_ms: None,
             last_error: None,
+            unexpected: None,
         };
         let silent = node(None, false);
         let other = node(Some("v1"), false);

@@ -9,7 +9,7 @@ mod level;
 use hearth_types::ClusterId;
 use serde::{Deserialize, Serialize};
 
-use crate::beacons::{BeaconExcuse, BeaconState};
+use crate::beacons::{BeaconExcuse, BeaconState, UnexpectedResponse};
 use crate::channels::ChannelKind;
 use crate::runbook::RunbookStep;
 
@@ -181,6 +181,10 @@ pub enum AlertKind {
         /// State of the first beacon node.
         #[serde(default)]
         state: BeaconState,
+        /// What answered, if the state is `unexpected_response`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        unexpected: Option<UnexpectedResponse>,
         /// Why that is less urgent than usual.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[cfg_attr(test, ts(optional))]
@@ -196,6 +200,10 @@ pub enum AlertKind {
         /// State of the beacon node.
         #[serde(default)]
         state: BeaconState,
+        /// What answered, if the state is `unexpected_response`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        unexpected: Option<UnexpectedResponse>,
     },
     /// A beacon node responds slowly.
     BeaconNodeSlow {

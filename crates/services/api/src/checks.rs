@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::beacons::BeaconState;
+use crate::beacons::{BeaconState, UnexpectedResponse};
 
 /// Row of the list.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
@@ -56,6 +56,10 @@ pub enum Measured {
         url: Option<String>,
         /// Whether it can be used.
         state: BeaconState,
+        /// What answered, if the state is `unexpected_response`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        unexpected: Option<UnexpectedResponse>,
         /// Latest response time.
         latency_ms: Option<u64>,
         /// Delay from the start of a slot until the node has that slot's block, in 19 of 20 cases.

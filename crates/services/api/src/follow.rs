@@ -194,6 +194,7 @@ mod tests {
             latency_ms: None,
             head_delay_ms: None,
             last_error: None,
+            unexpected: None,
             blocks_error: None,
             forks_ms: Vec::new(),
         };

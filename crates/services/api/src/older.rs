@@ -10,7 +10,7 @@ use crate::alerts::AlertKind;
 
 /// API level of this version. It increases with new variants that the node sends. A program sends its level in its
 /// hello.
-pub(crate) const LEVEL: u32 = 22;
+pub(crate) const LEVEL: u32 = 23;
 
 /// Variant that came after level 0.
 struct Variant {
@@ -38,6 +38,7 @@ const VARIANTS: &[Variant] = &[
     Variant { level: 20, field: "kind", name: "setting", closest: "unknown" },
     Variant { level: 21, field: "field", name: "old_history", closest: "validators" },
     Variant { level: 22, field: "kind", name: "shared_stake", closest: "unknown" },
+    Variant { level: 23, field: "state", name: "unexpected_response", closest: "silent" },
 ];
 
 /// Checks that came after level 0, with their levels. Programs below that level do not receive the check.

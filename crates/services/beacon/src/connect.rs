@@ -8,6 +8,7 @@ use hearth_types::{ChainSpec, Epoch};
 use thiserror::Error;
 use tokio::time::{sleep, timeout};
 
+use crate::error::BeaconError;
 use crate::http::{NoTrustRoots, Timeouts};
 use crate::network::{Difference, merge};
 use crate::node::BeaconNode;
@@ -15,7 +16,7 @@ use crate::nodes::BeaconNodes;
 use crate::retry::retry_delays;
 use crate::url::{NodeUrl, RedactedUrl};
 
-/// Connection error that waiting cannot fix.
+/// Connection error that needs the owner.
 #[derive(Clone, Debug, Error, Eq, PartialEq)]
 pub enum ConnectError {
     /// No address was given.
@@ -24,6 +25,9 @@ pub enum ConnectError {
     /// A node cannot be reached safely.
     #[error(transparent)]
     NoTrustRoots(#[from] NoTrustRoots),
+    /// No node was usable within the time limit, and this one answered with something else.
+    #[error("{}", .0.describe())]
+    Unexpected(Box<BeaconError>),
     /// Two nodes are on different chains. The owner must choose one.
     #[error("beacon nodes {first} and {second} are on different networks: {difference}")]
     DifferentNetworks {
@@ -42,8 +46,8 @@ pub enum Progress {
     /// A request to a node failed. It will be repeated.
     Waiting {
         node: RedactedUrl,
-        /// Error message.
-        reason: String,
+        /// The failed request.
+        error: BeaconError,
     },
     /// A node answered.
     Found {
@@ -97,8 +101,21 @@ pub async fn connect_within(
     urls: &[NodeUrl],
     limit: Duration,
 ) -> Result<Option<(BeaconNodes, ChainSpec)>, ConnectError> {
-    let connected = timeout(limit, connect(urls, Timeouts::default(), |_| {})).await;
-    connected.ok().transpose()
+    let mut unexpected = None;
+    let remember = |progress| {
+        if let Progress::Waiting { error, .. } = progress
+            && error.unexpected().is_some()
+        {
+            unexpected = Some(Box::new(error));
+        }
+    };
+    let connected = timeout(limit, connect(urls, Timeouts::default(), remember)).await;
+
+    match (connected, unexpected) {
+        (Ok(connected), _) => connected.map(Some),
+        (Err(_), Some(error)) => Err(ConnectError::Unexpected(error)),
+        (Err(_), None) => Ok(None),
+    }
 }
 
 /// Returns the chain that all answering nodes are on, or `None` if none answers.
@@ -113,7 +130,7 @@ async fn common_chain(
         let identity = match identity {
             Ok(identity) => identity,
             Err(error) => {
-                progress(Progress::Waiting { node: second, reason: error.to_string() });
+                progress(Progress::Waiting { node: second, error });
                 continue;
             }
         };

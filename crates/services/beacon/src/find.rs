@@ -6,10 +6,12 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use futures::{StreamExt as _, stream};
+use hearth_model::beacons::UnexpectedResponse;
 use hearth_types::ForkVersion;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
 
+use crate::error::BeaconError;
 use crate::http::Timeouts;
 use crate::node::BeaconNode;
 use crate::url::{NodeUrl, RedactedUrl};
@@ -38,6 +40,20 @@ pub struct FoundNode {
     pub latency_ms: Option<u64>,
     /// Error message.
     pub error: Option<String>,
+    /// What answered in place of the beacon API.
+    pub unexpected: Option<UnexpectedResponse>,
+}
+
+impl FoundNode {
+    /// Whether a search should list it. By default, Teku rejects the host name that other computers use for it.
+    fn is_beacon_node(&self) -> bool {
+        self.network.is_some() || self.unexpected == Some(UnexpectedResponse::HostRejected)
+    }
+
+    fn record_failure(&mut self, error: &BeaconError) {
+        self.error = Some(error.describe());
+        self.unexpected = error.unexpected();
+    }
 }
 
 /// Checks all addresses at once.
@@ -53,7 +69,7 @@ pub async fn search(addresses: Vec<SocketAddr>) -> Vec<FoundNode> {
         drop(timeout(CONNECT, TcpStream::connect(address)).await.ok()?.ok()?);
         let url = format!("http://{address}").parse().ok()?;
         // On the heap, because few addresses get this far.
-        Some(Box::pin(check_node(url, Timeouts::default())).await).filter(|found| found.network.is_some())
+        Some(Box::pin(check_node(url, Timeouts::default())).await).filter(FoundNode::is_beacon_node)
     };
     let checks = stream::iter(addresses).map(check).buffer_unordered(AT_ONCE);
     let mut found: Vec<FoundNode> = checks.filter_map(ready).collect().await;
@@ -69,6 +85,7 @@ async fn check_node(url: NodeUrl, timeouts: Timeouts) -> FoundNode {
         syncing: None,
         latency_ms: None,
         error: None,
+        unexpected: None,
     };
     let node = match BeaconNode::new(url, timeouts) {
         Ok(node) => node,
@@ -86,11 +103,11 @@ async fn check_node(url: NodeUrl, timeouts: Timeouts) -> FoundNode {
     found.version = version.ok();
     match syncing {
         Ok(syncing) => (found.syncing, found.latency_ms) = (Some(syncing), latency_ms),
-        Err(error) => found.error = Some(error.to_string()),
+        Err(error) => found.record_failure(&error),
     }
     match genesis {
         Ok(genesis) => found.network = Some(genesis.genesis_fork_version),
-        Err(error) => found.error = Some(error.to_string()),
+        Err(error) => found.record_failure(&error),
     }
     found
 }

@@ -12,6 +12,7 @@ use rustls::ClientConfig;
 use thiserror::Error;
 
 use crate::error::{BeaconError, EntryFailure, Problem, kept, short};
+use crate::unexpected::summarize_web_page;
 use crate::url::{NodeUrl, RedactedUrl};
 use crate::wire;
 
@@ -155,7 +156,14 @@ impl Http {
     }
 
     pub(crate) fn error(&self, route: Route, problem: impl Into<Problem>) -> BeaconError {
-        BeaconError { node: self.name.clone(), route: route.name, problem: problem.into() }
+        let mut problem = problem.into();
+        // A server that doesn't know a path often repeats it, and the path may hold an API key.
+        if self.web.is_none()
+            && let Problem::Status { message, .. } = &mut problem
+        {
+            *message = self.base.redact_path_in(message);
+        }
+        BeaconError { node: self.name.clone(), route: route.name, problem }
     }
 
     /// Sends `GET path?query` and returns the body of a successful response. Dropping the future cancels the
@@ -342,7 +350,10 @@ impl Http {
         timeout: Duration,
     ) -> Result<Vec<u8>, BeaconError> {
         match self.exchange(route, request, timeout).await? {
-            Reply { status: 200..=299, body, .. } => Ok(body),
+            Reply { status: 200..=299, body, .. } => match summarize_web_page(&body) {
+                Some(page) if self.web.is_none() => Err(self.error(route, Problem::Malformed(page))),
+                _ => Ok(body),
+            },
             refusal => Err(self.error(route, refused(&refusal))),
         }
     }
@@ -446,7 +457,10 @@ fn refused(reply: &Reply) -> Problem {
     let (message, failures) = match wire::refusal(&reply.body) {
         _ if (300..400).contains(&status) => ("redirects are not followed".to_owned(), Vec::new()),
         Some(wire::Refusal { message, failures }) => (kept(&message), failures),
-        None => (kept(&String::from_utf8_lossy(&reply.body)), Vec::new()),
+        None => {
+            let page = summarize_web_page(&reply.body);
+            (page.unwrap_or_else(|| kept(&String::from_utf8_lossy(&reply.body))), Vec::new())
+        }
     };
     let failures = failures
         .into_iter()

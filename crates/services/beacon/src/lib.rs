@@ -67,6 +67,7 @@ mod stake;
 mod stake_queues;
 mod status;
 mod submit;
+mod unexpected;
 mod url;
 mod web_service;
 mod wire;

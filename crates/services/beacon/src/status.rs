@@ -1,6 +1,7 @@
 //! Status of each node, to choose among them and to show it.
 
 use hearth_duties::STALLED_SLOTS;
+use hearth_model::beacons::UnexpectedResponse;
 use hearth_types::{ChainSpec, Epoch, ForkSchedule, Slot};
 
 use crate::error::BeaconError;
@@ -53,6 +54,8 @@ pub struct NodeStatus {
     pub head_delay_ms: Option<u64>,
     /// Last error; `None` after a successful check.
     pub last_error: Option<String>,
+    /// What answered the last check in place of the beacon API.
+    pub unexpected: Option<UnexpectedResponse>,
 }
 
 impl NodeStatus {
@@ -78,6 +81,7 @@ impl NodeStatus {
             latency_ms: None,
             head_delay_ms: None,
             last_error: None,
+            unexpected: None,
         }
     }
 
@@ -92,6 +96,13 @@ impl NodeStatus {
         let silent = |error: &BeaconError| error.problem.is_silence();
         let mut seen = Self::unknown(url.clone());
         seen.reachable = !identity.as_ref().is_err_and(silent) && !syncing.as_ref().is_err_and(silent);
+        seen.unexpected = match (&syncing, &identity) {
+            // Some clients serve little else while they sync.
+            (Ok(syncing), _) if syncing.is_syncing => None,
+            (Err(error), _) | (_, Err(error)) => error.unexpected(),
+            _ => None,
+        };
+
         match syncing {
             Ok(syncing) => {
                 seen.synced = !syncing.is_syncing && !syncing.is_optimistic;

@@ -90,6 +90,13 @@ impl NodeUrl {
         RedactedUrl(format!("{scheme}://{login}{host}{port}{path}"))
     }
 
+    /// Hides this URL's own path wherever a server's message repeats it.
+    pub(crate) fn redact_path_in(&self, message: &str) -> String {
+        let given = self.0.path();
+        let path = before_routes(given).unwrap_or(given).trim_end_matches('/');
+        if path.is_empty() { message.to_owned() } else { message.replace(path, "/…") }
+    }
+
     /// Usual address of the execution client on the computer of this beacon node. `None`: that is not at home.
     pub fn usual_execution_client(&self) -> Option<String> {
         let host = self.0.host_str()?;

@@ -286,8 +286,9 @@ impl StatusTask {
                 self.view.network = None;
                 self.view.slot = None;
                 self.followed = None;
-                let responding =
-                    self.view.beacons.iter_mut().filter(|beacon| beacon.state != BeaconState::Silent);
+                let responding = self.view.beacons.iter_mut().filter(|beacon| {
+                    !matches!(beacon.state, BeaconState::Silent | BeaconState::UnexpectedResponse)
+                });
                 responding.for_each(|beacon| beacon.state = BeaconState::OtherNetwork);
                 self.view.node.state = NodeState::Starting { waiting_for };
                 self.alerts.set_start_step(StartStep::NoBeaconNode);
@@ -646,10 +647,15 @@ pub fn network_view(spec: &ChainSpec) -> NetworkView {
 
 fn connecting(progress: Progress) -> BeaconView {
     match progress {
-        Progress::Waiting { node, reason } => BeaconView {
+        Progress::Waiting { node, error } => BeaconView {
             url: node.to_string(),
-            state: BeaconState::Silent,
-            last_error: Some(reason),
+            state: if error.unexpected().is_some() {
+                BeaconState::UnexpectedResponse
+            } else {
+                BeaconState::Silent
+            },
+            unexpected: error.unexpected(),
+            last_error: Some(error.to_string()),
             ..BeaconView::default()
         },
         Progress::Found { node, version } => {
@@ -663,6 +669,7 @@ fn beacon_state(status: &NodeStatus, epoch: Epoch) -> BeaconState {
     let was_checked = status.reachable || status.last_error.is_some();
     match status {
         _ if !was_checked => BeaconState::Unknown,
+        status if status.unexpected.is_some() => BeaconState::UnexpectedResponse,
         status if !status.reachable => BeaconState::Silent,
         status if !status.network_ok && status.version.is_some() => BeaconState::OtherNetwork,
         // Without its execution client, it never finishes syncing.
@@ -695,6 +702,7 @@ fn beacon_view(status: &NodeStatus, spec: &ChainSpec, epoch: Epoch) -> BeaconVie
         version: status.version.clone(),
         execution_client: status.execution_client.clone(),
         state: beacon_state(status, epoch),
+        unexpected: status.unexpected,
         head_slot: status.head_slot,
         latency_ms: status.latency_ms,
         head_delay_ms: status.head_delay_ms,

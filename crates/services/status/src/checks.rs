@@ -132,6 +132,7 @@ pub fn checks(view: &NodeView, machine: &Machine) -> Vec<Check> {
             latency_ms: None,
             head_delay_ms: None,
             replaced: false,
+            unexpected: None,
             blocks_error: None,
         });
     }
@@ -217,6 +218,7 @@ fn beacon_node(beacon: &BeaconView, none_usable: bool) -> Measured {
     Measured::BeaconNode {
         url: Some(beacon.url.clone()),
         state: beacon.state,
+        unexpected: beacon.unexpected,
         latency_ms: beacon.latency_ms,
         head_delay_ms: beacon.head_delay_ms,
         replaced: beacon.state.usable() == Some(false) && !none_usable,

@@ -11,7 +11,7 @@ mod offline;
 mod safe;
 
 use hearth_api::alerts::AlertKind;
-use hearth_api::beacons::BeaconState;
+use hearth_api::beacons::{BeaconState, UnexpectedResponse};
 use hearth_api::checks::{Grade, Measured};
 use hearth_api::duty::DutyStage;
 use hearth_api::runbook::{RunbookStep, StepAction, StepPlace};
@@ -52,6 +52,7 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         Steps::DutiesMissed => now.duties_missed(),
         Steps::OperatorOffline { seat, name } => now.operator_offline(seat, name),
         Steps::NoBeaconNode { is_outdated, state } => now.no_beacon_node(is_outdated, state),
+        Steps::UnexpectedResponse(response) => now.unexpected_response(response),
         Steps::ClockOff => now.clock_off(),
         Steps::DiskLow => now.disk_low(),
         Steps::Clients(topic) => clients::steps(topic),
@@ -184,7 +185,7 @@ impl Situation<'_> {
             steps.push(step(text!("runbook.updateBeaconNode"), None, None));
         }
         if matches!(state, BeaconState::NoExecution | BeaconState::Stalled | BeaconState::Refusing) {
-            steps.push(step(beacon_remedy(state), None, open(StepPlace::Beacons)));
+            steps.push(step(beacon_remedy(state, None), None, open(StepPlace::Beacons)));
         }
         steps.extend([
             beacon_node,
@@ -194,6 +195,16 @@ impl Situation<'_> {
             step(text!("runbook.followsHead"), None, Some(StepAction::Measure)),
         ]);
         steps
+    }
+
+    fn unexpected_response(&self, response: UnexpectedResponse) -> Vec<RunbookStep> {
+        let remedy = beacon_remedy(BeaconState::UnexpectedResponse, Some(response));
+        vec![
+            step(remedy, None, open(StepPlace::Beacons)),
+            self.beacon_node(),
+            self.second_beacon_node(),
+            step(text!("runbook.followsHead"), None, Some(StepAction::Measure)),
+        ]
     }
 
     fn clock_off(&self) -> Vec<RunbookStep> {
@@ -260,7 +271,9 @@ impl Situation<'_> {
     /// Whether a beacon node answers at its address.
     fn beacon_node(&self) -> RunbookStep {
         let beacons = &self.view.beacons;
-        let answers = |state| !matches!(state, BeaconState::Silent | BeaconState::Unknown);
+        let answers = |state| {
+            !matches!(state, BeaconState::Silent | BeaconState::UnexpectedResponse | BeaconState::Unknown)
+        };
         let is_there = beacons.iter().any(|beacon| answers(beacon.state));
         // An address with a hidden password cannot be tested.
         let url = beacons.iter().map(|beacon| beacon.url.as_str()).find(|url| !url.contains('…'));

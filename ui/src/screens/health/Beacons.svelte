@@ -24,6 +24,7 @@
       case "outdated":
       case "refusing":
       case "silent":
+      case "unexpected_response":
         return "hollow";
       case "unknown":
         return "question";
@@ -54,7 +55,9 @@
           {#if state === "ready" && beacon.blocks_error !== undefined}<br /><span class="small">
               {t("beacons.noBlocks")}
             </span>{/if}
-          {#if technical && beacon.last_error !== null}<br /><span class="small muted">{beacon.last_error}</span>{/if}
+          {#if (technical || state === "unexpected_response") && beacon.last_error !== null}
+            <br /><span class="small muted">{beacon.last_error}</span>
+          {/if}
         </td>
         <td>{beacon.version ?? "–"}</td>
         <td class="number">{beacon.head_slot === null ? "–" : grouped(beacon.head_slot)}</td>

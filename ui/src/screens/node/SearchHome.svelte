@@ -55,6 +55,7 @@
           <div>
             <p><strong class="number">{one.url}</strong> {beaconWord(one.state)}</p>
             <p class="small muted">{[one.network, one.version].filter((fact) => fact !== null).join(" · ")}</p>
+            {#if one.error !== null}<p class="small">{one.error}</p>{/if}
           </div>
           {#if !used.includes(one.url)}
             <Button

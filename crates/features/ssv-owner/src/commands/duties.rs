@@ -51,6 +51,10 @@ impl Explain for DutiesError {
             Self::Url(reason) => {
                 Explanation::new(text!("ssv.duties.url.cause", reason), text!("ssv.duties.url.remedy"))
             }
+            Self::Connect(ConnectError::Unexpected(error)) => {
+                let diagnosis = error.diagnosis().unwrap_or_else(|| Explanation::without_remedy(error));
+                diagnosis.context(text!("ssv.duties.unexpected"))
+            }
             Self::Connect(reason) => {
                 Explanation::new(text!("ssv.duties.connect.cause", reason), text!("ssv.duties.connect.remedy"))
             }

@@ -38,7 +38,9 @@ pub(super) async fn connect(
         Proposals::with_graffiti(&settings.graffiti, settings.builders).ok_or(RunError::Graffiti)?;
     let progress = |progress: Progress| {
         match &progress {
-            Progress::Waiting { node, reason } => tracing::warn!(%node, reason, "waiting for beacon node"),
+            Progress::Waiting { node, error } => {
+                tracing::warn!(%node, reason = error.describe(), "waiting for beacon node");
+            }
             Progress::Found { node, version } => {
                 tracing::info!(%node, version = version.as_deref().unwrap_or("unknown"), "connected to beacon node");
             }

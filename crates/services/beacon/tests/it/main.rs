@@ -17,4 +17,5 @@ mod several_nodes;
 mod signatures;
 mod stake;
 mod support;
+mod unexpected;
 mod web_service;

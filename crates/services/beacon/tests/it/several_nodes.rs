@@ -464,7 +464,7 @@ async fn connect_reports_waiting_and_silent_nodes_join_later() {
     let waiting: Vec<_> = news
         .iter()
         .filter_map(|n| match n {
-            Progress::Waiting { node, reason } => Some((node.clone(), reason.clone())),
+            Progress::Waiting { node, error } => Some((node.clone(), error.to_string())),
             Progress::Found { .. } => None,
         })
         .collect();

@@ -51,6 +51,7 @@ fn beacon(url: &str) -> NodeStatus {
         latency_ms: Some(5),
         head_delay_ms: None,
         last_error: None,
+        unexpected: None,
     }
 }
 
@@ -367,7 +368,15 @@ async fn alert_about_a_network_upgrade_outlives_an_outage_of_the_beacon_node() {
 #[tokio::test]
 async fn each_state_of_the_only_beacon_node_has_its_own_advice() {
     type Change = fn(&mut NodeStatus);
-    let cases: [(Change, BeaconState, &str); 5] = [
+    let cases: [(Change, BeaconState, &str); 6] = [
+        (
+            |status| {
+                status.synced = false;
+                status.unexpected = Some(hearth_api::beacons::UnexpectedResponse::HostRejected);
+            },
+            BeaconState::UnexpectedResponse,
+            "allowlist",
+        ),
         (|status| status.stalled = true, BeaconState::Stalled, "that it has peers"),
         (|status| status.refusing = true, BeaconState::Refusing, "validator routes"),
         (|status| status.synced = false, BeaconState::Syncing, "until it has synced"),

@@ -31,6 +31,7 @@ impl AlertEngine {
                 known: count(&mut beacons.iter()),
                 outdated: count(&mut beacons.iter().filter(|beacon| is_outdated(beacon))),
                 state: beacons.first().map(|beacon| beacon.state).unwrap_or_default(),
+                unexpected: beacons.first().and_then(|beacon| beacon.unexpected),
                 excuse,
             },
             severity: if excuse.is_some() { Severity::Warning } else { Severity::Critical },
@@ -55,6 +56,7 @@ impl AlertEngine {
                     url: url.clone(),
                     outdated: is_outdated(beacon),
                     state: beacon.state,
+                    unexpected: beacon.unexpected,
                 },
                 severity: Severity::Warning,
                 verdict: if self.clock_explains(now_ms, beacon) {

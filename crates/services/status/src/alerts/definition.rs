@@ -1,6 +1,6 @@
 //! Columns of the table of alerts.
 
-use hearth_api::beacons::BeaconState;
+use hearth_api::beacons::{BeaconState, UnexpectedResponse};
 use hearth_api::clients::ClientsTopic;
 
 /// Everything that follows from the kind of an alert. Severity and delays depend on the state, so a finding has them.
@@ -68,6 +68,7 @@ pub(crate) enum Steps<'a> {
         is_outdated: bool,
         state: BeaconState,
     },
+    UnexpectedResponse(UnexpectedResponse),
     ClockOff,
     DiskLow,
     Clients(ClientsTopic),

@@ -125,21 +125,32 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             waiting: Waiting::Misses,
             recall: Recall::Measured,
         },
-        AlertKind::NoBeaconNode { outdated, state, excuse, .. } => Definition {
+        AlertKind::NoBeaconNode { outdated, state, unexpected, excuse, .. } => Definition {
             title: text!("alert.noBeaconNode.title"),
             text: match state {
+                BeaconState::UnexpectedResponse if *outdated == 0 => {
+                    let effect = if excuse.is_some() {
+                        text!("alert.noBeaconNode.noCluster")
+                    } else {
+                        text!("alert.noBeaconNode.text")
+                    };
+                    text!("alert.noBeaconNode.unexpected", state = beacon_state(*state, *unexpected), effect)
+                }
                 _ if excuse.is_some() => text!("alert.noBeaconNode.noCluster"),
                 _ if *outdated > 0 => text!("alert.noBeaconNode.outdated"),
                 BeaconState::Unknown | BeaconState::Silent => text!("alert.noBeaconNode.text"),
-                _ => text!("alert.noBeaconNode.state", state = beacon_state(*state)),
+                _ => text!("alert.noBeaconNode.state", state = beacon_state(*state, *unexpected)),
             },
             action: Some(match state {
                 _ if *outdated > 0 => text!("alert.noBeaconNode.outdatedAction"),
                 BeaconState::Unknown | BeaconState::Silent => text!("alert.noBeaconNode.action"),
-                _ => beacon_remedy(*state),
+                _ => beacon_remedy(*state, *unexpected),
             }),
             rule: Rule::when(text!("condition.noBeaconNode")),
-            steps: Steps::NoBeaconNode { is_outdated: *outdated > 0, state: *state },
+            steps: match unexpected {
+                Some(response) if *outdated == 0 => Steps::UnexpectedResponse(*response),
+                _ => Steps::NoBeaconNode { is_outdated: *outdated > 0, state: *state },
+            },
             waiting: Waiting::Misses,
             recall: Recall::Measured,
         },
@@ -152,12 +163,12 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             waiting: Waiting::Spare,
             recall: Recall::Measured,
         },
-        AlertKind::BeaconNodeDown { url, state, .. } => {
+        AlertKind::BeaconNodeDown { url, state, unexpected, .. } => {
             let state = if *state == BeaconState::Unknown { BeaconState::Silent } else { *state };
             Definition {
                 title: text!("alert.beaconNodeDown.title"),
-                text: text!("alert.beaconNodeDown.text", url, state = beacon_state(state)),
-                action: Some(beacon_remedy(state)),
+                text: text!("alert.beaconNodeDown.text", url, state = beacon_state(state, *unexpected)),
+                action: Some(beacon_remedy(state, *unexpected)),
                 rule: Rule::when(text!("condition.beaconNodeDown")),
                 steps: Steps::Action,
                 waiting: Waiting::Spare,

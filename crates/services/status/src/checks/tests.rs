@@ -7,7 +7,15 @@ fn beacon(state: BeaconState, latency_ms: u64, head_delay_ms: u64) -> Measured {
     let url = Some("http://127.0.0.1:5052".into());
     let latency_ms = Some(latency_ms);
     let head_delay_ms = Some(head_delay_ms);
-    Measured::BeaconNode { url, state, latency_ms, head_delay_ms, replaced: false, blocks_error: None }
+    Measured::BeaconNode {
+        url,
+        state,
+        latency_ms,
+        head_delay_ms,
+        replaced: false,
+        unexpected: None,
+        blocks_error: None,
+    }
 }
 
 fn reach(dialed_in: &[&str], direct: u8, relayed: u8, others: u8) -> Measured {
@@ -100,6 +108,7 @@ fn each_measurement_has_its_grade_and_its_sentence() {
                 latency_ms: None,
                 head_delay_ms: None,
                 replaced: false,
+                unexpected: None,
                 blocks_error: None,
             },
             Grade::Red,
@@ -112,6 +121,7 @@ fn each_measurement_has_its_grade_and_its_sentence() {
                 latency_ms: Some(5),
                 head_delay_ms: None,
                 replaced: false,
+                unexpected: None,
                 blocks_error: Some("status 500".into()),
             },
             Grade::Amber,

@@ -1,6 +1,6 @@
 //! Texts of the checks.
 
-use hearth_api::beacons::BeaconState;
+use hearth_api::beacons::{BeaconState, ClientApi, UnexpectedResponse};
 use hearth_api::checks::{
     AfterReboot, ClockSource, Grade, KeepAwake, Measured, PowerSource, RouterState, SleepSetting,
 };
@@ -32,11 +32,15 @@ pub(super) fn of(measured: &Measured) -> Words {
             why: text!("check.beaconNode.whyBlocks"),
             remedy: Some(text!("check.beaconNode.serveBlocks")),
         },
-        Measured::BeaconNode { url, state, latency_ms, head_delay_ms, .. } => Words {
+        Measured::BeaconNode { url, state, unexpected, latency_ms, head_delay_ms, .. } => Words {
             title: text!("check.beaconNode.title"),
-            found: beacon(url.as_deref(), *state, *latency_ms, *head_delay_ms),
+            found: beacon(url.as_deref(), &beacon_state(*state, *unexpected), *latency_ms, *head_delay_ms),
             why: text!("check.beaconNode.why"),
-            remedy: Some(if url.is_some() { beacon_remedy(*state) } else { text!("check.beaconNode.choose") }),
+            remedy: Some(if url.is_some() {
+                beacon_remedy(*state, *unexpected)
+            } else {
+                text!("check.beaconNode.choose")
+            }),
         },
         Measured::Reachability { dialed_in, direct, relayed, others, router } => Words {
             title: text!("check.reachability.title"),
@@ -135,16 +139,15 @@ fn clock(offset_ms: Option<i64>, source: ClockSource) -> String {
     }
 }
 
-fn beacon(url: Option<&str>, state: BeaconState, latency: Option<u64>, head_delay: Option<u64>) -> String {
+fn beacon(url: Option<&str>, state: &str, latency: Option<u64>, head_delay: Option<u64>) -> String {
     let Some(url) = url else { return text!("check.beaconNode.none") };
-    let state = beacon_state(state);
     let latency = latency.map(|ms| text!("check.beaconNode.latency", ms)).unwrap_or_default();
     let head = head_delay.map(|ms| text!("check.beaconNode.headDelay", time = seconds(ms))).unwrap_or_default();
     text!("check.beaconNode.found", url, state, latency, head)
 }
 
 /// Completes a sentence that begins with the address of a beacon node.
-pub(crate) fn beacon_state(state: BeaconState) -> String {
+pub(crate) fn beacon_state(state: BeaconState, unexpected: Option<UnexpectedResponse>) -> String {
     match state {
         BeaconState::Unknown => text!("check.beaconNode.unknown"),
         BeaconState::Ready => text!("check.beaconNode.ready"),
@@ -155,11 +158,14 @@ pub(crate) fn beacon_state(state: BeaconState) -> String {
         BeaconState::OtherNetwork => text!("check.beaconNode.otherNetwork"),
         BeaconState::Outdated => text!("check.beaconNode.outdated"),
         BeaconState::Silent => text!("check.beaconNode.silent"),
+        BeaconState::UnexpectedResponse => {
+            unexpected.unwrap_or(UnexpectedResponse::ServerError).describe(ClientApi::Beacon)
+        }
     }
 }
 
 /// Advice for a beacon node in this state.
-pub(crate) fn beacon_remedy(state: BeaconState) -> String {
+pub(crate) fn beacon_remedy(state: BeaconState, unexpected: Option<UnexpectedResponse>) -> String {
     match state {
         BeaconState::Stalled => text!("check.beaconNode.findBlocks"),
         BeaconState::Refusing => text!("check.beaconNode.seeError"),
@@ -169,6 +175,9 @@ pub(crate) fn beacon_remedy(state: BeaconState) -> String {
         BeaconState::NoExecution => text!("check.beaconNode.startExecution"),
         BeaconState::Ready => text!("check.beaconNode.slow"),
         BeaconState::Unknown | BeaconState::Silent => text!("check.beaconNode.start"),
+        BeaconState::UnexpectedResponse => {
+            unexpected.unwrap_or(UnexpectedResponse::ServerError).remedy(ClientApi::Beacon) + "."
+        }
     }
 }
 

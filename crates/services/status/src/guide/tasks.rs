@@ -227,10 +227,12 @@ fn settings(view: &NodeView, settings: &DoubtfulSettings) -> Vec<OwnerTask> {
     let task = |rank, text| of_node(rank, Subject::Setting, text);
     let mut tasks = Vec::from_iter(settings.foreign_addresses.iter().map(|text| task(Warning, text.clone())));
     // Clients that Hearth runs have their own alerts.
-    if let Some(port) = settings.closed_execution_port
-        && view.node.clients.as_ref().is_none_or(|clients| clients.stage == ClientsStage::Ready)
-    {
-        tasks.push(task(Question, text!("task.closedExecutionPort", port)));
+    if view.node.clients.as_ref().is_none_or(|clients| clients.stage == ClientsStage::Ready) {
+        if let Some(port) = settings.closed_execution_port {
+            tasks.push(task(Question, text!("task.closedExecutionPort", port)));
+        } else if let Some(diagnosis) = &settings.execution_diagnosis {
+            tasks.push(task(Question, text!("task.unusableExecutionClient", diagnosis)));
+        }
     }
     if let Some(address) = settings.public_ip
         && view.node.ssv_operator.as_ref().is_some_and(|it| it.validators > 0 && it.inbound_peers == 0)

@@ -42,6 +42,7 @@ fn guided(facts: &Value) -> NodeView {
         settings: DoubtfulSettings {
             foreign_addresses: from_value(facts["foreign_addresses"].clone()).unwrap_or_default(),
             closed_execution_port: from_value(facts["closed_execution_port"].clone()).unwrap(),
+            execution_diagnosis: from_value(facts["execution_diagnosis"].clone()).unwrap(),
             public_ip: None,
         },
     };
@@ -174,4 +175,12 @@ fn settings_of_another_computer_are_tasks() {
     let mut tasks = guided(&facts).node.tasks.unwrap();
     tasks.retain(|task| task.subject == TaskSubject::Setting);
     assert!(tasks[0].text.contains("192.0.2.20") && tasks[1].text.contains("port 8545"), "{tasks:?}");
+}
+
+#[test]
+fn unexpected_response_of_the_execution_client_is_a_task() {
+    let mut facts = facts_with(&table(), &json!([]));
+    facts["execution_diagnosis"] = json!("http://nas:8545 denies access");
+    let tasks = guided(&facts).node.tasks.unwrap();
+    assert!(tasks.iter().any(|task| task.text.contains("nas:8545 denies access")), "{tasks:?}");
 }

@@ -106,6 +106,7 @@ impl Owner {
             latency_ms: Some(5),
             head_delay_ms: None,
             last_error: None,
+            unexpected: None,
             blocks_error: None,
             forks_ms: Vec::new(),
         };

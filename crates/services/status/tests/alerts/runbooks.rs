@@ -1,5 +1,6 @@
 //! Runbooks as the owner uses them: a fault has an alert, a step repairs it, and the alert ends.
 
+use hearth_api::beacons::UnexpectedResponse;
 use hearth_api::runbook::RunbookStep;
 use hearth_status::{Situation, runbook};
 use hearth_types::system::System;
@@ -37,13 +38,17 @@ fn current_steps(owner: &Owner, code: &str) -> Option<Vec<RunbookStep>> {
 
 #[test]
 fn alert_ends_after_a_step_of_its_runbook_has_repaired_the_fault() {
-    let cases: [(&str, &str, Disturbance); 11] = [
+    let cases: [(&str, &str, Disturbance); 12] = [
         ("not_signing", "Write to operator 2, operator 3", |view, out| set_offline(view, &[1, 2], out)),
         ("not_signing", "wait until then: the history has a gap", |view, out| {
             view.clusters[0].refuses = out.then(|| "the history has a gap".into());
         }),
         ("no_beacon_node", "the program of the beacon node runs", |view, out| {
             view.beacons[0].state = if out { BeaconState::Silent } else { BeaconState::Ready };
+        }),
+        ("no_beacon_node", "--rest-api-host-allowlist", |view, out| {
+            view.beacons[0].state = if out { BeaconState::UnexpectedResponse } else { BeaconState::Ready };
+            view.beacons[0].unexpected = out.then_some(UnexpectedResponse::HostRejected);
         }),
         ("duties_missed", "the clock of the node's computer is right", set_clock),
         ("operator_dark", "Write to operator 2", |view, out| set_offline(view, &[1], out)),

@@ -1,0 +1,56 @@
+//! Checks what answers at the execution client's address. Many nodes rarely use that client, so a wrong address
+//! would otherwise go unnoticed until the owner needs it.
+
+use std::time::Duration;
+
+use hearth_api::text::plain;
+use hearth_beacon::ExecutionClient;
+use tokio::sync::{Notify, watch};
+use tokio::time::timeout;
+
+/// Time until the next request, after a success and after a failure.
+const HEALTHY_INTERVAL: Duration = Duration::from_secs(1_800);
+const RETRY_INTERVAL: Duration = Duration::from_secs(60);
+const MAX_DIAGNOSIS_LENGTH: usize = 600;
+
+#[derive(Default)]
+pub(super) struct ExecutionProbe {
+    url: watch::Sender<Option<String>>,
+    diagnosis: watch::Sender<Option<String>>,
+}
+
+impl ExecutionProbe {
+    /// Checks this address from now on.
+    pub(super) fn set_url(&self, url: Option<String>) {
+        if *self.url.borrow() != url {
+            self.diagnosis.send_replace(None);
+            self.url.send_replace(url);
+        }
+    }
+
+    /// Cause and remedy, if the latest response was unexpected.
+    pub(super) fn diagnosis(&self) -> Option<String> {
+        self.diagnosis.borrow().clone()
+    }
+
+    /// Notifies `changed` of each new diagnosis. Runs until it is dropped, which is safe.
+    pub(super) async fn run(&self, changed: &Notify) {
+        let mut urls = self.url.subscribe();
+        loop {
+            let url = urls.borrow_and_update().clone();
+            let error = match url.and_then(|url| ExecutionClient::new(url.parse().ok()?).ok()) {
+                Some(client) => Box::pin(client.chain_id()).await.err(),
+                None => None,
+            };
+            let interval = if error.is_some() { RETRY_INTERVAL } else { HEALTHY_INTERVAL };
+
+            let diagnosis = error.and_then(|error| error.diagnosis());
+            let diagnosis = diagnosis.map(|diagnosis| plain(&diagnosis.to_string(), MAX_DIAGNOSIS_LENGTH));
+            if self.diagnosis.send_replace(diagnosis.clone()) != diagnosis {
+                changed.notify_one();
+            }
+
+            let _unchanged = timeout(interval, urls.changed()).await;
+        }
+    }
+}
