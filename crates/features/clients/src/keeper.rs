@@ -5,6 +5,7 @@
 
 #[cfg(target_os = "linux")]
 mod confine;
+mod oom;
 
 use std::io::{self, BufRead};
 use std::path::Path;
@@ -18,7 +19,9 @@ use hearth_text::text;
 use crate::interrupt::{begin_process, interrupt};
 use crate::orders::Launch;
 use crate::rights::{foreign_part, link_in};
+use crate::start_failure::{AFTER_OOM_KILL, HAS_ENDED};
 use crate::volume::{DATA, remove, runs_programs};
+use oom::OomWatch;
 
 /// Folders of a client: for its database, and for temporary files in its home.
 pub(crate) const CHAIN: &str = "chain";
@@ -82,12 +85,12 @@ pub fn keep() -> io::Result<()> {
         stop.store(true, Ordering::Relaxed);
         main.unpark();
     });
-    let failed = |status| Err(io::Error::other(format!("{} has ended: {status}", launch.program.display())));
+    let failed = |exit: Exit| Err(exit.to_error(&launch.program));
     let prepared = launch.home.join(PREPARED);
     if !launch.prepare.is_empty() && !prepared.exists() {
         match run(&launch, &launch.prepare, stop)? {
-            Some(status) if status.success() => create(&prepared, b"", 0o600)?,
-            Some(status) => return failed(status),
+            Some(exit) if exit.status.success() => create(&prepared, b"", 0o600)?,
+            Some(exit) => return failed(exit),
             None => return Ok(()),
         }
     }
@@ -131,8 +134,22 @@ fn not_started(program: &Path, error: &io::Error) -> io::Error {
     io::Error::other(format!("{} does not start: {reason}", program.display()))
 }
 
+/// End of a client that wasn't asked to stop.
+struct Exit {
+    status: ExitStatus,
+    follows_oom_kill: bool,
+}
+
+impl Exit {
+    /// The last line of the run in the client's log.
+    fn to_error(&self, program: &Path) -> io::Error {
+        let note = if self.follows_oom_kill { AFTER_OOM_KILL } else { "" };
+        io::Error::other(format!("{}{HAS_ENDED}{}{note}", program.display(), self.status))
+    }
+}
+
 /// Runs the program until it ends. `None`: it was stopped.
-fn run(launch: &Launch, arguments: &[String], stop: &AtomicBool) -> io::Result<Option<ExitStatus>> {
+fn run(launch: &Launch, arguments: &[String], stop: &AtomicBool) -> io::Result<Option<Exit>> {
     let mut command = Command::new(&launch.program);
     if cfg!(unix) {
         command.env_clear().envs(INHERITED.iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
@@ -144,12 +161,17 @@ fn run(launch: &Launch, arguments: &[String], stop: &AtomicBool) -> io::Result<O
     }
     let home = launch.user_home();
     command.env("HOME", home).env("TMPDIR", home.join(TMP)).envs(&launch.environment);
+
+    let mut oom_watch = OomWatch::default();
+    oom_watch.poll();
     let client = command.args(arguments).current_dir(home).stdin(Stdio::null()).spawn();
     let mut client = client.map_err(|error| not_started(&launch.program, &error))?;
     let mut stopping_since = None::<Instant>;
     loop {
-        if let Some(status) = client.try_wait()? {
-            return Ok((!stop.load(Ordering::Relaxed)).then_some(status));
+        let status = client.try_wait()?;
+        let follows_oom_kill = oom_watch.poll();
+        if let Some(status) = status {
+            return Ok((!stop.load(Ordering::Relaxed)).then_some(Exit { status, follows_oom_kill }));
         }
         match stopping_since {
             None if stop.load(Ordering::Relaxed) => {

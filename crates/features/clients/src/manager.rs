@@ -213,7 +213,9 @@ impl<H: Host> Manager<H> {
             let report = Report::read(&folder);
             let processes = report.iter().flat_map(|report| &report.clients);
             let exiting = processes.filter(|(_, process)| process.keeps_exiting(now_ms()) && process.exits > 0);
-            let lines = exiting.map(|(layer, _)| (*layer, of_clients.log(*layer).of_failure())).collect();
+            let lines = exiting
+                .map(|(layer, process)| (*layer, process.lines_of_exit(&of_clients.log(*layer))))
+                .collect();
             (report, lines)
         })
         .await?;

@@ -116,6 +116,9 @@ pub(crate) struct Report {
     pub(crate) test: Option<(u64, Option<StartVerdict>)>,
     /// Whether it knows [`Orders::own_folder`]. An earlier supervisor looks for everything next to the databases.
     pub(crate) knows_own_folder: bool,
+    /// Identifies the boot in which the supervisor runs. `None`: unknown, or it was asked to stop.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) boot: Option<String>,
 }
 
 /// Process of a client.
@@ -129,6 +132,19 @@ pub(crate) struct Process {
     pub(crate) exits: u32,
     /// Times of the latest unexpected exits with any id.
     pub(crate) exits_ms: Vec<u64>,
+    /// Times of the latest unexpected exits with that id, other than failed starts.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) crashes_ms: Vec<u64>,
+    /// Log lines that explain the latest unexpected exit. Earlier supervisors report none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) last_lines: Vec<String>,
+}
+
+impl Process {
+    /// Lines that explain the latest exit, from the log if the supervisor reports none. Blocks.
+    pub(crate) fn lines_of_exit(&self, log: &Log) -> Vec<String> {
+        if self.last_lines.is_empty() { log.of_failure() } else { self.last_lines.clone() }
+    }
 }
 
 impl Report {

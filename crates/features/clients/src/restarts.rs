@@ -1,7 +1,9 @@
-//! Pauses between the starts of a client that keeps exiting. Pure.
+//! Pauses between the starts of a client that keeps exiting, and when its exits raise an alert. Pure.
 
-use crate::MINUTE_MS;
+use std::time::Duration;
+
 use crate::orders::Process;
+use crate::{DAY_MS, HOUR_MS, MINUTE_MS};
 
 /// Time for which an exit counts.
 const COUNTED_MS: u64 = 10 * MINUTE_MS;
@@ -12,7 +14,26 @@ const TOO_MANY: usize = 5;
 const FIRST_PAUSE_MS: u64 = 1_000;
 const MAX_DOUBLINGS: usize = 6;
 
+/// Uptime from which an exit is a crash rather than a failed start. The alert about failed starts clears much sooner.
+pub(crate) const STARTUP_TIME: Duration = Duration::from_secs(60);
+/// Crashes within a day that raise an alert, and the time without one that clears it.
+const TOO_MANY_CRASHES: usize = 3;
+const STABLE_MS: u64 = 12 * HOUR_MS;
+
 impl Process {
+    pub(crate) fn crashed(&mut self, now_ms: u64) {
+        self.crashes_ms.retain(|at_ms| now_ms.abs_diff(*at_ms) <= DAY_MS);
+        self.crashes_ms.push(now_ms);
+        if self.crashes_ms.len() > TOO_MANY_CRASHES {
+            self.crashes_ms.remove(0);
+        }
+    }
+
+    pub(crate) fn keeps_crashing(&self, now_ms: u64) -> bool {
+        self.crashes_ms.len() >= TOO_MANY_CRASHES
+            && self.crashes_ms.last().is_some_and(|last_ms| now_ms.abs_diff(*last_ms) < STABLE_MS)
+    }
+
     pub(crate) fn exited(&mut self, now_ms: u64) {
         self.exits_ms = self.recent(now_ms).chain([now_ms]).collect();
         self.exits = self.exits.saturating_add(1);
@@ -36,6 +57,20 @@ impl Process {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn crash_every_few_hours_raises_one_alert_until_the_client_is_stable() {
+        for (period, expected) in [(1, 2..72), (4, 8..72), (10, 20..72), (20, 0..0)] {
+            let mut process = Process::default();
+            for hour in 0..100 {
+                if hour <= 60 && hour % period == 0 {
+                    process.crashed(hour * HOUR_MS);
+                }
+                let has_alert = process.keeps_crashing(hour * HOUR_MS);
+                assert_eq!(has_alert, expected.contains(&hour), "every {period} hours, hour {hour}");
+            }
+        }
+    }
 
     #[test]
     fn pauses_grow_and_the_alert_lasts_as_long_as_the_exits() {

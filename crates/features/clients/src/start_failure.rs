@@ -1,5 +1,6 @@
-//! Causes on this computer for which a client does not start, found in its last lines. Pure.
+//! Causes on this computer for which a client does not start or keep running, found in its last lines. Pure.
 
+use hearth_api::clients::ClientExit;
 use hearth_text::text;
 
 /// Cause that is not the client's fault.
@@ -18,6 +19,13 @@ pub(crate) enum LocalCause {
     Proxy,
     Clock,
     Offline,
+    /// SIGKILL, right after Linux counted an out-of-memory kill.
+    OomKilled,
+    /// SIGKILL from an unknown sender.
+    Killed,
+    /// A signal that asks a process to stop.
+    Terminated,
+    ResourceLimit,
 }
 
 /// On other systems, this number is an error of the disk, whose words come earlier in the table.
@@ -26,7 +34,20 @@ const ACCESS_DENIED: &str = "(os error 5)";
 const SHOWN_LINES: usize = 3;
 pub(crate) const SEARCHED_LINES: usize = 100;
 /// Parts of the keeper's line at the end of a run.
-const RUN_ENDS: [&str; 2] = [" has ended: ", " does not start: "];
+const RUN_ENDS: [&str; 2] = [HAS_ENDED, " does not start: "];
+/// Precedes the exit status in that line.
+pub(crate) const HAS_ENDED: &str = " has ended: ";
+/// Follows the exit status if Linux has just killed a process for lack of memory.
+pub(crate) const AFTER_OOM_KILL: &str = ", right after an out-of-memory kill";
+
+/// Exit statuses of a client that the system or another process ended, in lower case. Shells and Java report a signal
+/// as 128 plus its number. Windows has `STATUS_NO_MEMORY`, `STATUS_COMMITMENT_LIMIT` and `STATUS_CONTROL_C_EXIT`.
+const KILL_STATUSES: [(LocalCause, &[&str]); 4] = [
+    (LocalCause::Killed, &["sigkill", "exit status: 137", "killed"]),
+    (LocalCause::Memory, &["0xc0000017", "0xc000012d"]),
+    (LocalCause::Terminated, &["sigterm", "sigint", "exit status: 143", "0xc000013a"]),
+    (LocalCause::ResourceLimit, &["sigxcpu", "sigxfsz"]),
+];
 
 /// Parts of the messages of the systems and of Go, Rust, Java, .NET and Node.js, in lower case. The first match counts.
 /// Windows translates its messages, so it also has numbers.
@@ -62,7 +83,19 @@ const SIGNS: [(LocalCause, &[&str]); 13] = [
         &["already in use", "addrinuse", "only one usage of each socket address", "(os error 10048)"],
     ),
     (LocalCause::OpenFiles, &["too many open files"]),
-    (LocalCause::Memory, &["out of memory", "outofmemory", "cannot allocate memory"]),
+    (
+        LocalCause::Memory,
+        &[
+            "out of memory",
+            "outofmemory",
+            "cannot allocate memory",
+            "memory allocation of",
+            "bad_alloc",
+            "insufficient memory",
+            "paging file is too small",
+            "(os error 1455)",
+        ],
+    ),
     (LocalCause::Proxy, &["proxyconnect", "tunnel error"]),
     (LocalCause::Clock, &["not yet valid", "notvalidyet", "notyetvalid", "certificate has expired"]),
     (
@@ -81,13 +114,17 @@ impl LocalCause {
     /// Finds it in a text with the last lines of a client and its keeper.
     pub(crate) fn find(lines: &str) -> Option<Self> {
         let lines = lines.to_lowercase();
-        SIGNS
-            .into_iter()
-            .find(|(_, signs)| signs.iter().any(|sign| lines.contains(sign)))
-            .map(|(cause, _)| cause)
+        let status = lines.rsplit_once(HAS_ENDED).map_or("", |(_, status)| status);
+
+        // Whatever a killed client happened to log last isn't the cause.
+        match first_match(&KILL_STATUSES, status) {
+            Some(Self::Killed) if status.contains(AFTER_OOM_KILL) => Some(Self::OomKilled),
+            Some(cause) => Some(cause),
+            None => first_match(&SIGNS, &lines),
+        }
     }
 
-    fn advice(self) -> String {
+    pub(crate) fn advice(self) -> String {
         match self {
             Self::NoExec => text!("clients.cause.noExec"),
             Self::Blocked => text!("clients.cause.blocked"),
@@ -103,7 +140,26 @@ impl LocalCause {
             Self::Proxy => text!("clients.cause.proxy"),
             Self::Clock => text!("clients.cause.clock"),
             Self::Offline => text!("clients.cause.offline"),
+            Self::OomKilled => text!("clients.cause.oomKilled"),
+            Self::Killed if cfg!(target_os = "macos") => text!("clients.cause.killedOnMac"),
+            Self::Killed => text!("clients.cause.killed"),
+            Self::Terminated => text!("clients.cause.terminated"),
+            Self::ResourceLimit => text!("clients.cause.resourceLimit"),
         }
+    }
+}
+
+fn first_match(table: &[(LocalCause, &[&str])], text: &str) -> Option<LocalCause> {
+    let (cause, _) = table.iter().find(|(_, signs)| signs.iter().any(|sign| text.contains(sign)))?;
+    Some(*cause)
+}
+
+/// How a client with these last lines ended, which decides the steps of its alert.
+pub(crate) fn classify_exit(lines: &str) -> ClientExit {
+    match LocalCause::find(lines) {
+        Some(LocalCause::Memory | LocalCause::OomKilled) => ClientExit::OutOfMemory,
+        Some(LocalCause::Killed | LocalCause::Terminated | LocalCause::ResourceLimit) => ClientExit::Killed,
+        _ => ClientExit::Other,
     }
 }
 
@@ -162,6 +218,31 @@ mod tests {
             assert_eq!(LocalCause::find(lines), cause, "{lines}");
             assert_eq!(another_may_start(lines), another_helps, "{lines}");
             assert_eq!(with_cause(lines.to_owned()) == lines, cause.is_none(), "{lines}");
+        }
+    }
+
+    #[test]
+    fn latest_exit_status_names_a_kill_whatever_the_client_logged() {
+        let oom_kill = format!("signal: 9 (SIGKILL){AFTER_OOM_KILL}");
+        let bystander = format!("exit status: 1{AFTER_OOM_KILL}");
+        for (before, status, cause, exit) in [
+            ("WARN no such host", "signal: 9 (SIGKILL)", Some(Killed), ClientExit::Killed),
+            ("", "exit status: 137", Some(Killed), ClientExit::Killed),
+            ("", &oom_kill, Some(OomKilled), ClientExit::OutOfMemory),
+            ("", &bystander, None, ClientExit::Other),
+            ("", "signal: 15 (SIGTERM)", Some(Terminated), ClientExit::Killed),
+            ("", "signal: 25 (SIGXFSZ)", Some(ResourceLimit), ClientExit::Killed),
+            ("", "exit code: 0xc000012d", Some(Memory), ClientExit::OutOfMemory),
+            (
+                "memory allocation of 8 bytes failed",
+                "exit code: 0xc0000409",
+                Some(Memory),
+                ClientExit::OutOfMemory,
+            ),
+            ("geth has ended: signal: 9 (SIGKILL) | bad block", "exit status: 1", None, ClientExit::Other),
+        ] {
+            let lines = format!("{before} | geth{HAS_ENDED}{status}");
+            assert_eq!((LocalCause::find(&lines), classify_exit(&lines)), (cause, exit), "{lines}");
         }
     }
 

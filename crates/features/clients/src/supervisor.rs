@@ -1,5 +1,6 @@
 //! The process that keeps the clients running, whether or not the node does. It has no network.
 
+mod predecessor;
 mod tester;
 
 use std::collections::BTreeMap;
@@ -16,7 +17,9 @@ use hearth_files::state::{CLIENTS, CLIENTS_STATE, StateFile};
 use crate::interrupt::begin_process;
 use crate::keeper::{STOP_TIME, apart};
 use crate::log::Log;
-use crate::orders::{Launch, Orders, Report, lock_file};
+use crate::orders::{Launch, Orders, Process, Report, lock_file};
+use crate::restarts::STARTUP_TIME;
+use crate::start_failure::HAS_ENDED;
 use crate::volume::free_gib;
 use crate::{RESERVE_GIB, now_ms};
 use tester::Tester;
@@ -52,7 +55,11 @@ pub fn supervise(data_folder: &Path, hearth: &Path, lifetime: Lifetime) -> io::R
             Err(_) => std::thread::sleep(POLL_INTERVAL),
         }
     }
-    let report = Report { knows_own_folder: true, ..Report::default() };
+
+    let boot = predecessor::current_boot();
+    let previous = StateFile::new(data_folder, CLIENTS_STATE).read_or_default().unwrap_or_default();
+    let clients = predecessor::killed_clients(previous, boot.as_deref(), now_ms());
+    let report = Report { clients, boot, knows_own_folder: true, ..Report::default() };
     let mut supervisor = Supervisor { hearth, orders: Orders::default(), keepers: BTreeMap::new(), report };
     let mut tester = Tester::default();
     let mut read = None;
@@ -106,6 +113,7 @@ struct Supervisor<'a> {
 struct Keeper {
     process: Child,
     log: Log,
+    started: Instant,
     stopping_since: Option<Instant>,
 }
 
@@ -113,6 +121,10 @@ impl Supervisor<'_> {
     fn step(&mut self, is_ending: bool) {
         let Self { hearth, orders, keepers, report } = self;
         report.revision = orders.revision;
+        if is_ending {
+            report.boot = None;
+        }
+
         let least = if report.disk_is_full { RESERVE_GIB + RESUME_GIB } else { RESERVE_GIB };
         report.disk_is_full = free_gib(&orders.folder).is_some_and(|free| free < least);
         let runs = !is_ending && !report.disk_is_full;
@@ -128,7 +140,7 @@ impl Supervisor<'_> {
                 }
                 if keeper.has_ended() {
                     if keeper.stopping_since.is_none() {
-                        process.exited(now_ms());
+                        keeper.record_exit(process);
                     }
                     keepers.remove(&layer);
                 } else {
@@ -140,10 +152,14 @@ impl Supervisor<'_> {
                 if process.id != launch.id {
                     process.id = launch.id.clone();
                     process.exits = 0;
+                    process.crashes_ms.clear();
                 }
                 match Keeper::start(hearth, launch, orders.log(layer)) {
                     Ok(keeper) => drop(keepers.insert(layer, keeper)),
-                    Err(_) => process.exited(now_ms()),
+                    Err(error) => {
+                        process.exited(now_ms());
+                        process.last_lines = vec![format!("hearth: {error}")];
+                    }
                 }
             }
             process.is_running = keepers.contains_key(&layer);
@@ -160,7 +176,24 @@ impl Keeper {
         let mut process = process.inspect_err(|error| drop(writeln!(file, "hearth: {error}")))?;
         // A keeper without its line ends.
         let _ended = process.stdin.as_mut().map(|input| input.write_all(line.as_bytes()));
-        Ok(Self { process, log, stopping_since: None })
+        Ok(Self { process, log, started: Instant::now(), stopping_since: None })
+    }
+
+    /// Records an unexpected exit with its last lines, before the next run buries them in the log.
+    fn record_exit(&mut self, client: &mut Process) {
+        // A keeper that was killed couldn't write its own last line.
+        if let Ok(Some(status)) = self.process.try_wait()
+            && status.code().is_none()
+            && let Ok(mut file) = self.log.open()
+        {
+            let _disk_is_full = writeln!(file, "hearth: the client's parent process{HAS_ENDED}{status}");
+        }
+
+        client.last_lines = self.log.of_failure();
+        client.exited(now_ms());
+        if self.started.elapsed() >= STARTUP_TIME {
+            client.crashed(now_ms());
+        }
     }
 
     fn stop(&mut self) {

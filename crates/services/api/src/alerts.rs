@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::beacons::{BeaconExcuse, BeaconState, UnexpectedResponse};
 use crate::channels::ChannelKind;
+use crate::clients::ClientExit;
 use crate::runbook::RunbookStep;
 
 pub use crate::severity::Severity;
@@ -568,6 +569,10 @@ pub enum AlertKind {
     ClientFails {
         /// The problem in whole sentences.
         reason: String,
+        /// How a client ended, if the problem is that it keeps exiting.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        exit: Option<ClientExit>,
     },
     /// The disk of these clients fills.
     ClientsDisk {

@@ -164,6 +164,23 @@ pub struct ClientsProblem {
     pub severity: Severity,
     /// The problem in whole sentences.
     pub reason: String,
+    /// How a client ended, if the problem is that it keeps exiting.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub exit: Option<ClientExit>,
+}
+
+/// How a client ended when Hearth hadn't asked it to stop.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum ClientExit {
+    /// The system or the client reported a lack of memory.
+    OutOfMemory,
+    /// The system or another process killed it.
+    Killed,
+    /// Any other exit. The client's log may have the reason.
+    Other,
 }
 
 /// Kind of a problem. Each has its own alert.

@@ -56,6 +56,8 @@ pub fn runbook(kind: &AlertKind, now: &Situation<'_>) -> Vec<RunbookStep> {
         Steps::ClockOff => now.clock_off(),
         Steps::DiskLow => now.disk_low(),
         Steps::Clients(topic) => clients::steps(topic),
+        Steps::ClientOutOfMemory => clients::out_of_memory(now.system),
+        Steps::ClientKilled => clients::killed(now.system),
         Steps::OtherChain => now.other_chain(),
         Steps::NoFinality => vec![
             step(text!("runbook.stayOnline"), None, None),

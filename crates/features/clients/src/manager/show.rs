@@ -3,19 +3,21 @@
 use std::cmp::Reverse;
 
 use hearth_api::alerts::Severity;
-use hearth_api::clients::{ClientLayer, ClientView, ClientsProblem, ClientsStage, ClientsTopic, ClientsView};
+use hearth_api::clients::{
+    ClientExit, ClientLayer, ClientView, ClientsProblem, ClientsStage, ClientsTopic, ClientsView,
+};
 use hearth_text::{listed, text};
 
 use super::record::Record;
 use super::updates::{FORK_DUE_MS, is_withdrawn, missing_operators, unknown_fork};
-use super::{Host, Manager, show_versions};
+use super::{Host, Manager, Run, show_versions};
 use crate::checkpoint::CheckpointStage;
 use crate::keeper::can_confine;
 use crate::offer::alternatives;
 use crate::orders::Orders;
 use crate::probe::Seen;
 use crate::setup::{Installed, Setup, TestStart, Wanted};
-use crate::start_failure::with_cause;
+use crate::start_failure::{LocalCause, classify_exit};
 use crate::turn::Turn;
 use crate::{DAY_MS, HOUR_MS, MINUTE_MS, RESERVE_GIB};
 
@@ -34,6 +36,7 @@ pub(super) fn unknown(reason: &str) -> ClientsView {
         topic: ClientsTopic::Program,
         severity: Severity::Critical,
         reason: reason.to_owned(),
+        exit: None,
     };
     ClientsView { sentence: text!("clients.stage.unknown"), problems: vec![problem], ..ClientsView::default() }
 }
@@ -188,7 +191,7 @@ impl<H: Host> Manager<H> {
         let mut problems = Vec::new();
         let mut add = |topic, is_critical, reason: Option<String>| {
             let severity = if is_critical { Severity::Critical } else { Severity::Warning };
-            problems.extend(reason.map(|reason| ClientsProblem { topic, severity, reason }));
+            problems.extend(reason.map(|reason| ClientsProblem { topic, severity, reason, exit: None }));
         };
         add(ClientsTopic::Program, false, run.error.clone());
         if setup.wanted != Wanted::Running {
@@ -214,10 +217,6 @@ impl<H: Host> Manager<H> {
         add(ClientsTopic::Program, false, is_unsupervised.then(|| text!("clients.problem.unsupervised")));
         let is_old = run.report.as_ref().is_some_and(|report| report.is_outdated(orders));
         add(ClientsTopic::Program, false, is_old.then(|| text!("clients.problem.oldSupervisor")));
-        let name = setup.client(ClientLayer::Consensus).package.name();
-        let no_state =
-            run.lines_without_state(setup).map(|lines| text!("clients.problem.noState", name, lines));
-        add(ClientsTopic::Program, false, no_state.map(with_cause));
         // One interruption is no problem.
         let failure = run.files.failure.as_ref().filter(|failure| failure.times > 1);
         add(ClientsTopic::Program, false, failure.map(|failure| failure.sentence.clone()));
@@ -244,11 +243,6 @@ impl<H: Host> Manager<H> {
         for layer in ClientLayer::ALL {
             let Installed { package, failed, .. } = setup.client(layer);
             let name = package.name();
-            let exiting = run
-                .exiting
-                .get(&layer)
-                .map(|lines| text!("clients.problem.exiting", name, lines = lines.join(" | ")));
-            add(ClientsTopic::Program, false, exiting.map(with_cause));
             let fork = unknown_fork(setup, package, now_ms)
                 .map(|fork| (&fork.name, fork.from_ms.saturating_sub(now_ms)));
             if let Some((fork, left_ms)) = fork.filter(|(_, left_ms)| *left_ms <= FORK_NOTICE_MS) {
@@ -265,10 +259,57 @@ impl<H: Host> Manager<H> {
                 given_up.map(|version| text!("clients.problem.givenUp", name, version)),
             );
         }
+        problems.extend(failed_starts(run, setup));
         for layer in ClientLayer::ALL {
             problems.extend(show_versions::problems(setup.client(layer), now_ms));
         }
+        // The alert shows the first problem, and these can be hours old.
+        problems.extend(
+            ClientLayer::ALL.into_iter().filter_map(|layer| repeated_crashes(run, setup, layer, now_ms)),
+        );
         problems
+    }
+}
+
+/// Problems of clients that don't stay up.
+fn failed_starts(run: &Run, setup: &Setup) -> Vec<ClientsProblem> {
+    let mut problems = Vec::new();
+    if let Some(lines) = run.lines_without_state(setup) {
+        let name = setup.client(ClientLayer::Consensus).package.name();
+        let mut problem = exit_problem(text!("clients.problem.noState", name), &lines);
+        // It may have timed out rather than exited.
+        problem.exit.take_if(|exit| *exit == ClientExit::Other);
+        problems.push(problem);
+    }
+
+    for (layer, lines) in &run.exiting {
+        let name = setup.client(*layer).package.name();
+        problems.push(exit_problem(text!("clients.problem.exiting", name), &lines.join(" | ")));
+    }
+    problems
+}
+
+/// Problem of a client that starts, but is killed or crashes every few hours.
+fn repeated_crashes(run: &Run, setup: &Setup, layer: ClientLayer, now_ms: u64) -> Option<ClientsProblem> {
+    let process = run.report.as_ref()?.clients.get(&layer)?;
+    if !process.keeps_crashing(now_ms) || run.exiting.contains_key(&layer) {
+        return None;
+    }
+
+    let name = setup.client(layer).package.name();
+    Some(exit_problem(text!("clients.problem.crashing", name), &process.last_lines.join(" | ")))
+}
+
+fn exit_problem(summary: String, lines: &str) -> ClientsProblem {
+    let mut sentences = vec![summary];
+    sentences.extend(LocalCause::find(lines).map(LocalCause::advice));
+    sentences.push(text!("clients.problem.lastLines", lines));
+
+    ClientsProblem {
+        topic: ClientsTopic::Program,
+        severity: Severity::Warning,
+        exit: Some(classify_exit(lines)),
+        reason: sentences.join(" "),
     }
 }
 
@@ -287,6 +328,28 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::setup::tests::{package, setup};
+
+    #[test]
+    fn running_client_that_was_killed_three_times_is_a_problem_that_names_memory() {
+        let setup = setup(package("Geth", 1), package("Prysm", 1));
+        let problem_of = |process| {
+            let report = serde_json::from_value(json!({ "clients": { "execution": process } })).unwrap();
+            repeated_crashes(&Run { report, ..Run::default() }, &setup, ClientLayer::Execution, 9 * HOUR_MS)
+        };
+
+        let killed = json!({
+            "is_running": true,
+            "crashes_ms": [0, 4 * HOUR_MS, 8 * HOUR_MS],
+            "last_lines": ["geth has ended: signal: 9 (SIGKILL)"],
+        });
+        let problem = problem_of(killed).unwrap();
+        assert_eq!(problem.exit, Some(ClientExit::Killed));
+        assert!(problem.reason.contains("memory") && problem.reason.contains("Geth"), "{problem:?}");
+
+        let of_earlier_supervisor = json!({ "id": "geth", "is_running": true, "exits": 3, "exits_ms": [0] });
+        assert_eq!(problem_of(of_earlier_supervisor), None);
+    }
 
     #[test]
     fn standstill_names_an_execution_client_that_is_down() {

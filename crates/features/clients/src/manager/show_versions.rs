@@ -33,12 +33,18 @@ pub(super) fn silence(client: &Installed, now_ms: u64) -> Option<String> {
 
 pub(super) fn problems(client: &Installed, now_ms: u64) -> impl Iterator<Item = ClientsProblem> {
     let topic = if client.test == TestStart::Passed { ClientsTopic::Version } else { ClientsTopic::Program };
-    let of_start = of_start(client).map(|reason| ClientsProblem { topic, severity: Severity::Warning, reason });
+    let of_start = of_start(client).map(|reason| ClientsProblem {
+        topic,
+        severity: Severity::Warning,
+        reason,
+        exit: None,
+    });
     let of_age = of_age(client, now_ms);
     of_start.into_iter().chain(of_age.map(|(severity, reason)| ClientsProblem {
         topic: ClientsTopic::Version,
         severity,
         reason,
+        exit: None,
     }))
 }
 

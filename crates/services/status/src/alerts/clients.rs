@@ -13,11 +13,11 @@ use super::engine::{AT_ONCE, AlertVerdict, Cause, Finding};
 pub(super) fn findings(view: &NodeView) -> impl Iterator<Item = Finding> {
     let problems = view.node.clients.iter().flat_map(|clients| clients.problems.iter().rev());
     let worst = BTreeMap::from_iter(problems.map(|problem| (problem.topic, problem.clone())));
-    worst.into_values().map(|ClientsProblem { topic, severity, reason }| Finding {
+    worst.into_values().map(|ClientsProblem { topic, severity, reason, exit }| Finding {
         cause: Cause::Clients(topic),
         cluster: None,
         kind: match topic {
-            ClientsTopic::Program => AlertKind::ClientFails { reason },
+            ClientsTopic::Program => AlertKind::ClientFails { reason, exit },
             ClientsTopic::Disk => AlertKind::ClientsDisk { reason },
             ClientsTopic::Folder => AlertKind::ClientsExposed { reason },
             ClientsTopic::Checkpoint => AlertKind::CheckpointUnconfirmed { reason },

@@ -72,6 +72,8 @@ pub(crate) enum Steps<'a> {
     ClockOff,
     DiskLow,
     Clients(ClientsTopic),
+    ClientOutOfMemory,
+    ClientKilled,
     OtherChain,
     NoFinality,
     SignedTwice,

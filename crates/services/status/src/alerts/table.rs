@@ -2,7 +2,7 @@
 
 use hearth_api::alerts::AlertKind;
 use hearth_api::beacons::{BeaconExcuse, BeaconState};
-use hearth_api::clients::ClientsTopic;
+use hearth_api::clients::{ClientExit, ClientsTopic};
 use hearth_api::ssv_directory::numbered_name;
 use hearth_text::{capitalized, text};
 use hearth_types::{ClockAccuracy, SSV_LOW_DAYS, SSV_URGENT_DAYS};
@@ -513,12 +513,25 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             waiting: Waiting::Nothing,
             recall: Recall::Settled,
         },
-        AlertKind::ClientFails { reason } => Definition {
-            title: text!("alert.clientFails.title"),
+        AlertKind::ClientFails { reason, exit } => Definition {
+            title: match exit {
+                Some(ClientExit::OutOfMemory) => text!("alert.clientFails.outOfMemory"),
+                Some(ClientExit::Killed) => text!("alert.clientFails.killed"),
+                Some(ClientExit::Other) => text!("alert.clientFails.exiting"),
+                None => text!("alert.clientFails.title"),
+            },
             text: reason.clone(),
-            action: Some(text!("alert.clientFails.action")),
+            action: Some(match exit {
+                Some(ClientExit::OutOfMemory) => text!("runbook.clients.freeMemory"),
+                Some(ClientExit::Killed) => text!("runbook.clients.findKiller"),
+                Some(ClientExit::Other) | None => text!("alert.clientFails.action"),
+            }),
             rule: Rule::when(text!("condition.clientFails")),
-            steps: Steps::Clients(ClientsTopic::Program),
+            steps: match exit {
+                Some(ClientExit::OutOfMemory) => Steps::ClientOutOfMemory,
+                Some(ClientExit::Killed) => Steps::ClientKilled,
+                Some(ClientExit::Other) | None => Steps::Clients(ClientsTopic::Program),
+            },
             waiting: Waiting::Spare,
             recall: Recall::Settled,
         },

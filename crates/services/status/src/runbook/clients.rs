@@ -3,8 +3,9 @@
 use hearth_api::clients::ClientsTopic;
 use hearth_api::runbook::RunbookStep;
 use hearth_text::text;
+use hearth_types::system::System;
 
-use super::{run, step};
+use super::{commands, run, step};
 
 pub(super) fn steps(topic: ClientsTopic) -> Vec<RunbookStep> {
     let with = |say, command: &str| step(say, None, run(format!("hearth clients {command}")));
@@ -38,4 +39,23 @@ pub(super) fn steps(topic: ClientsTopic) -> Vec<RunbookStep> {
     };
     steps.push(step(text!("runbook.clients.over"), None, run("hearth clients")));
     steps
+}
+
+pub(super) fn out_of_memory(system: System) -> Vec<RunbookStep> {
+    vec![
+        step(text!("runbook.clients.freeMemory"), None, run(commands::list_memory_use(system))),
+        step(text!("runbook.clients.memoryLimit"), None, None),
+        step(text!("runbook.clients.smallerCache"), None, run("hearth clients options --help")),
+        step(text!("runbook.clients.addMemory"), None, None),
+        step(text!("runbook.clients.staysUp"), None, run("hearth clients")),
+    ]
+}
+
+pub(super) fn killed(system: System) -> Vec<RunbookStep> {
+    vec![
+        step(text!("runbook.clients.findKiller"), None, run(commands::find_kills(system))),
+        step(text!("runbook.clients.ifMemory"), None, run(commands::list_memory_use(system))),
+        step(text!("runbook.clients.exempt"), None, None),
+        step(text!("runbook.clients.staysUp"), None, run("hearth clients")),
+    ]
 }

@@ -54,6 +54,26 @@ pub(super) const fn set_clock(system: System) -> &'static str {
     }
 }
 
+/// Lists the processes that use the most memory.
+pub(super) const fn list_memory_use(system: System) -> &'static str {
+    match system {
+        System::Linux => "ps -eo pid,%mem,comm --sort=-%mem | head",
+        System::MacOs => "ps -Amco pid,%mem,comm | head",
+        System::Windows => "Get-Process | Sort-Object PagedMemorySize64 -Descending | Select-Object -First 10",
+    }
+}
+
+/// Searches the system log for killed processes and a lack of memory.
+pub(super) const fn find_kills(system: System) -> &'static str {
+    match system {
+        System::Linux => "sudo journalctl --since yesterday | grep -iE 'oom|killed'",
+        System::MacOs => r#"sudo log show --last 1d --predicate 'process == "kernel"' | grep -i kill"#,
+        System::Windows => {
+            "Get-WinEvent -ProviderName Microsoft-Windows-Resource-Exhaustion-Detector -MaxEvents 10"
+        }
+    }
+}
+
 /// Lists the largest folders.
 pub(super) const fn find_large_folders(system: System) -> &'static str {
     match system {

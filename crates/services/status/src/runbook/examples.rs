@@ -64,7 +64,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::BeaconNodeSlow { url: url(), limit_ms: 1_000 },
         AlertKind::BlocksUnreadable { error: "status 500".into() },
         AlertKind::DiskLow { free_mib: 900, full_in_days: None },
-        AlertKind::ClientFails { reason: reason.clone() },
+        AlertKind::ClientFails { reason: reason.clone(), exit: None },
         AlertKind::LidoExit { reason: reason.clone() },
         AlertKind::LidoFees { reason: reason.clone() },
         AlertKind::SafeChanged { reason: reason.clone() },

@@ -1,6 +1,7 @@
 //! Runbooks as the owner uses them: a fault has an alert, a step repairs it, and the alert ends.
 
 use hearth_api::beacons::UnexpectedResponse;
+use hearth_api::clients::{ClientExit, ClientsProblem, ClientsTopic, ClientsView};
 use hearth_api::runbook::RunbookStep;
 use hearth_status::{Situation, runbook};
 use hearth_types::system::System;
@@ -90,5 +91,28 @@ fn alert_ends_after_a_step_of_its_runbook_has_repaired_the_fault() {
             owner.engine.current().is_empty()
         });
         assert!(is_over, "{code}: {:?}", owner.told);
+    }
+}
+
+#[test]
+fn steps_for_a_killed_client_lead_to_memory_instead_of_a_new_sync() {
+    for (exit, is_killed) in
+        [(ClientExit::OutOfMemory, true), (ClientExit::Killed, true), (ClientExit::Other, false)]
+    {
+        let problem = ClientsProblem {
+            topic: ClientsTopic::Program,
+            severity: Severity::Warning,
+            reason: "Geth keeps exiting.".into(),
+            exit: Some(exit),
+        };
+        let mut owner = Owner::of(1);
+        owner.view.node.clients = Some(ClientsView { problems: vec![problem], ..ClientsView::default() });
+        (0..20).for_each(|slot| owner.pass_slot(slot, false));
+
+        let steps = format!("{:?}", current_steps(&owner, "client_fails").unwrap());
+        assert_eq!(steps.contains("add RAM"), is_killed, "{steps}");
+        for command in ["clients update", "clients resync", "clients switch"] {
+            assert_eq!(steps.contains(command), !is_killed, "{steps}");
+        }
     }
 }
