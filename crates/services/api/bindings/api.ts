@@ -1,7 +1,7 @@
 // Made from crates/services/api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 22;
+export const LEVEL = 23;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
@@ -253,6 +253,8 @@ export type AlertKind = { "code": "not_signing",
   outdated: number,
   /** State of the first beacon node. */
   state: BeaconState,
+  /** What answered, if the state is `unexpected_response`. */
+  unexpected?: UnexpectedResponse,
   /** Why that is less urgent than usual. */
   excuse?: BeaconExcuse, } | { "code": "beacon_node_down",
   /** Address of the beacon node. */
@@ -260,7 +262,9 @@ export type AlertKind = { "code": "not_signing",
   /** Whether it does not support the current network upgrade. */
   outdated: boolean,
   /** State of the beacon node. */
-  state: BeaconState, } | { "code": "beacon_node_slow",
+  state: BeaconState,
+  /** What answered, if the state is `unexpected_response`. */
+  unexpected?: UnexpectedResponse, } | { "code": "beacon_node_slow",
   /** Address of the beacon node. */
   url: string,
   /** Response time from which on it counts as slow. */
@@ -456,7 +460,9 @@ export type AlertKind = { "code": "not_signing",
   /** The cause as a sentence without its full stop. */
   reason: string, } | { "code": "ssv_unread" } | { "code": "client_fails",
   /** The problem in whole sentences. */
-  reason: string, } | { "code": "clients_disk",
+  reason: string,
+  /** How a client ended, if the problem is that it keeps exiting. */
+  exit?: ClientExit, } | { "code": "clients_disk",
   /** The problem in whole sentences. */
   reason: string, } | { "code": "clients_exposed",
   /** The folder and the remedy, in whole sentences. */
@@ -544,7 +550,7 @@ export type BackupReply = {
 
 export type BeaconExcuse = "first_sync" | "no_cluster";
 
-export type BeaconState = "unknown" | "ready" | "no_execution" | "stalled" | "refusing" | "syncing" | "other_network" | "outdated" | "silent";
+export type BeaconState = "unknown" | "ready" | "no_execution" | "stalled" | "refusing" | "syncing" | "other_network" | "outdated" | "silent" | "unexpected_response";
 
 export type BeaconView = {
   /** The beacon node's address without secrets. */
@@ -555,6 +561,8 @@ export type BeaconView = {
   execution_client: string | null,
   /** Whether it can be used. */
   state: BeaconState,
+  /** What answered, if the state is `unexpected_response`. */
+  unexpected?: UnexpectedResponse,
   /** Slot of its head. */
   head_slot: string | null,
   /** Response time of its sync status. */
@@ -792,6 +800,8 @@ export type ChecksReply = {
 
 export type ChecksRequest = Record<symbol, never>;
 
+export type ClientExit = "out_of_memory" | "killed" | "other";
+
 export type ClientLayer = "execution" | "consensus";
 
 export type ClientLogReply = {
@@ -916,7 +926,9 @@ export type ClientsOrder = { "kind": "install", options: ClientsOptions,
 
 export type ClientsProblem = { topic: ClientsTopic, severity: Severity,
   /** The problem in whole sentences. */
-  reason: string, };
+  reason: string,
+  /** How a client ended, if the problem is that it keeps exiting. */
+  exit?: ClientExit, };
 
 export type ClientsStage = "download" | "checkpoint" | "catching_up" | "ready" | "stopped" | "removing";
 
@@ -2210,6 +2222,8 @@ export type Measured = { "check": "clock",
   url: string | null,
   /** Whether it can be used. */
   state: BeaconState,
+  /** What answered, if the state is `unexpected_response`. */
+  unexpected?: UnexpectedResponse,
   /** Latest response time. */
   latency_ms: number | null,
   /** Delay from the start of a slot until the node has that slot's block, in 19 of 20 cases. */
@@ -4331,6 +4345,8 @@ export type UnexpectedExit = {
   reason: string | null,
   /** Whether a notification channel has delivered a message about it. */
   told: boolean, };
+
+export type UnexpectedResponse = "host_rejected" | "login_required" | "forbidden" | "engine_api" | "web_page" | "other_api" | "not_http" | "disconnects" | "redirect" | "tls_required" | "tls_unsupported" | "tls_rejected" | "bad_certificate" | "rate_limited" | "bad_gateway" | "server_error";
 
 export type UnknownTransaction = { nonce: number,
   /** In whole sentences. */
