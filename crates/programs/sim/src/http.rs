@@ -7,6 +7,7 @@ mod constants;
 mod contracts;
 pub mod deposits;
 pub mod execution;
+pub mod execution_limits;
 pub mod other_contract;
 mod payloads;
 pub mod practice;
@@ -61,6 +62,7 @@ pub struct SharedChain {
     stalled_at: Arc<Mutex<Option<Slot>>>,
     /// Conduct of one beacon node. The others do not share it.
     conduct: Arc<Conduct>,
+    execution_limits: Arc<Mutex<execution_limits::ExecutionLimits>>,
 }
 
 impl SharedChain {
@@ -75,6 +77,7 @@ impl SharedChain {
             contract: None,
             stalled_at: Arc::default(),
             conduct: Arc::default(),
+            execution_limits: Arc::default(),
         }
     }
 

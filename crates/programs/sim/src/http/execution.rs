@@ -111,6 +111,10 @@ pub(super) fn router() -> Router<SharedChain> {
 }
 
 async fn call(State(shared): State<SharedChain>, Json(request): Json<Value>) -> Json<Value> {
+    if let Err(error) = shared.apply_execution_limits(&request) {
+        return Json(json!({ "jsonrpc": "2.0", "id": request.get("id"), "error": error }));
+    }
+
     let of_wallet = shared
         .answer_wallet(&request)
         .map(|answer| answer.map_err(|refusal| json!({ "code": -32_003, "message": refusal.to_string() })));
