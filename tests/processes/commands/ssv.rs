@@ -264,6 +264,30 @@ fn commands_find_a_copy(work: &WorkingFolder, shares: &hearth_ssv::KeyShares) {
     );
 }
 
+// Shows: copied-key-shares
+#[test]
+fn copied_key_is_not_split_when_the_scan_outlasts_the_kept_states() {
+    let work = WorkingFolder::new();
+    let keys = [hearth_crypto::SecretKey::from_bytes(&[9; 32]).unwrap()];
+    hearth_tests::write_keystores(&work.path("keys"), &keys, "the password");
+    fs::write(work.path("keys/keystore-0.txt"), "the password").unwrap();
+    let file = ssv_world::split_these(work.folder.path(), "keyshares.json", &keys, 0);
+
+    let mut contract = ssv_world::Contract::new();
+    contract.add(&file.validators()[0]);
+    contract.add_copy(&file.validators()[0]);
+    contract.expire_states_during_a_scan();
+    let client = ssv_world::serve(&Arc::new(Mutex::new(contract)));
+
+    let split = format!(
+        "create cluster --cluster-dir new --network hoodi --insecure-keys --withdrawal-addresses {ADDRESS} \
+         --fee-recipient-addresses {ADDRESS} --split-existing-keys --split-keys-dir keys \
+         --execution-client-rpc-endpoint {client}"
+    );
+    work.refuses(&split, "was also registered for");
+    assert!(!work.path("new/node0").exists());
+}
+
 #[test]
 fn registration_in_ssv_network_is_unknown_with_a_pruned_history() {
     let work = WorkingFolder::new();

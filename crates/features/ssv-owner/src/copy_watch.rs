@@ -8,6 +8,7 @@ mod verdict;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use hearth_cluster::GeneratedKeys;
@@ -16,7 +17,7 @@ use hearth_home::{Installation, clock};
 use hearth_monitor::status::{StatusEvent, StatusSender};
 use hearth_settings::{Settings, SettingsHandle};
 use hearth_ssv::contract::{CopyRisk, FoundCopy};
-use hearth_ssv_registry::{Pace, RegisteredValidators, Registry, RegistryError, read_chain};
+use hearth_ssv_registry::{Pace, RegisteredValidators, Registry, RegistryError, pause_after_gap, read_chain};
 use hearth_status::SsvCopy;
 use hearth_text::text;
 use hearth_types::{OwnerAddress, SsvNetwork, ValidatorPubkey};
@@ -30,8 +31,8 @@ use crate::host::ChainHost;
 
 /// Age up to which a read answers a check. A slow computer needs longer for a read than a check waits.
 const MAX_AGE: Duration = Duration::from_secs(10 * 60);
-/// Age limit of a read if the execution client lacks events. Each attempt then reads the whole chain.
-const MAX_AGE_WITHOUT_HISTORY: Duration = Duration::from_secs(24 * 60 * 60);
+/// Pause before a read is resumed after a temporary failure.
+const RESUME_PAUSE: Duration = Duration::from_secs(5 * 60);
 /// Time for which a check waits for a read. A client of the node waits 30 seconds for the whole reply.
 const MAX_WAIT: Duration = Duration::from_secs(10);
 
@@ -44,6 +45,8 @@ pub struct CopyWatch {
     state: watch::Sender<State>,
     /// A check waits for a read.
     wanted: Notify,
+    /// Progress of the current read.
+    percent: Arc<AtomicU64>,
 }
 
 #[derive(Default)]
@@ -57,6 +60,7 @@ struct State {
 struct Attempt {
     execution_client: String,
     ended: Instant,
+    duration: Duration,
     error: Option<RegistryError>,
 }
 
@@ -106,7 +110,15 @@ impl CopyWatch {
         host: Arc<dyn ChainHost>,
     ) -> Self {
         let state = watch::Sender::default();
-        Self { folder: folder.to_owned(), settings, installation, host, state, wanted: Notify::new() }
+        Self {
+            folder: folder.to_owned(),
+            settings,
+            installation,
+            host,
+            state,
+            wanted: Notify::new(),
+            percent: Arc::default(),
+        }
     }
 
     /// Runs until it is dropped.
@@ -117,7 +129,11 @@ impl CopyWatch {
                 Ok(copies) => StatusEvent::SsvCopies(copies),
                 Err(reason) => StatusEvent::SsvCopiesUnknown(reason),
             });
-            is_wanted = timeout(PAUSE, self.wanted.notified()).await.is_ok();
+
+            let must_resume = self.state.borrow().error().is_some_and(|error| !error.is_permanent());
+            let pause = if must_resume { RESUME_PAUSE } else { PAUSE };
+            let is_asked = timeout(pause, self.wanted.notified()).await.is_ok();
+            is_wanted = is_asked || (is_wanted && must_resume);
         }
     }
 
@@ -133,10 +149,10 @@ impl CopyWatch {
         self.known(validators).map_or(without_copy, CopyVerdict::Copied)
     }
 
-    /// Checks validators of the node's clusters. They need no read unless one may have been registered. A new
-    /// cluster does not wait hours for its events, but without them only keys of its own ceremony are clear.
+    /// Checks validators of the node's clusters. They need no read unless one may have been registered. While
+    /// the logs of a cluster are unread, that is ruled out only for keys from its own ceremony.
     pub async fn check_own(&self, validators: &[ValidatorPubkey]) -> CopyVerdict {
-        let Interests { validators: named, generated, events, execution_client, .. } = self.interests().await;
+        let Interests { validators: named, generated, events, .. } = self.interests().await;
         let is_named = validators.iter().any(|validator| named.contains(validator));
         if is_named || events == ClusterEvents::Lost || self.known(validators).is_some() {
             return self.check(validators).await;
@@ -145,13 +161,10 @@ impl CopyWatch {
         // Stored events stay complete up to their block when the client prunes later ones.
         let is_behind = self.host.lacks_new_registrations();
         let are_new = validators.iter().all(|validator| generated.contains(validator));
-        if are_new || self.cannot_be_copied(validators) || (events == ClusterEvents::Complete && !is_behind) {
-            CopyVerdict::Clear
-        } else if execution_client.is_some() {
-            CopyVerdict::Unavailable(text!("ssv.copies.unread"))
-        } else {
-            CopyVerdict::Unavailable(text!("ssv.noExecutionClient"))
+        if are_new || (events == ClusterEvents::Complete && !is_behind) {
+            return CopyVerdict::Clear;
         }
+        self.check(validators).await
     }
 
     /// Whether there are no validators, or their chain has no SSV Network.
@@ -169,15 +182,17 @@ impl CopyWatch {
         let mut updates = self.state.subscribe();
         if !updates.borrow_and_update().is_recent(client) {
             self.wanted.notify_one();
-            if timeout(MAX_WAIT, updates.changed()).await.is_err() {
-                return CopyVerdict::Pending(text!("ssv.copies.reading"));
+            let has_ended = timeout(MAX_WAIT, updates.changed()).await.is_ok();
+            if !has_ended || updates.borrow().attempt_with(client).is_none() {
+                let percent = self.percent.load(Ordering::Relaxed);
+                return CopyVerdict::Pending(text!("ssv.copies.reading", percent));
             }
         }
 
         let state = updates.borrow();
         let found = state.copies.chain_id;
         let expected = self.network().map_or(found, |network| network.chain_id);
-        match state.latest.as_ref().and_then(|attempt| attempt.error.as_ref()) {
+        match state.error() {
             Some(error) if error.is_permanent() => CopyVerdict::Unavailable(error.to_string()),
             Some(error) => CopyVerdict::Pending(error.to_string()),
             None if found == expected => CopyVerdict::Clear,
@@ -211,20 +226,28 @@ impl CopyWatch {
         let installation = Arc::clone(&self.installation);
         let private = self.private_network();
         let url = execution_client.clone();
-        let read = read_chain(move |progress: Progress<'_>| {
+        let percent = Arc::clone(&self.percent);
+        let began = Instant::now();
+        let read = read_chain(move |continues: Progress<'_>| {
             let source = ChainSource { execution_client: &url, installation: &installation, private };
-            Copies::read_for(&owners, source, Pace::Node, progress)
+            Copies::read_for(&owners, source, Pace::Node, &mut |done, total| {
+                if let Some(share) = done.saturating_mul(100).checked_div(total) {
+                    percent.store(share, Ordering::Relaxed);
+                }
+                continues(done, total)
+            })
         })
         .await;
 
         self.state.send_modify(|state| {
             let error = read.map(|copies| state.copies = copies).err();
-            if !state.has_failed()
+            if state.error().is_none()
                 && let Some(error) = error.as_ref()
             {
                 tracing::warn!(%error, "cannot look for copied key shares");
             }
-            state.latest = Some(Attempt { execution_client, ended: Instant::now(), error });
+            state.latest =
+                Some(Attempt { execution_client, ended: Instant::now(), duration: began.elapsed(), error });
         });
     }
 
@@ -270,16 +293,20 @@ fn never_seen(cluster: &Path, seen: &BTreeSet<ValidatorPubkey>) -> BTreeSet<Vali
 }
 
 impl State {
-    fn has_failed(&self) -> bool {
-        self.latest.as_ref().is_some_and(|attempt| attempt.error.is_some())
+    fn error(&self) -> Option<&RegistryError> {
+        self.latest.as_ref()?.error.as_ref()
+    }
+
+    fn attempt_with(&self, client: &str) -> Option<&Attempt> {
+        self.latest.as_ref().filter(|attempt| attempt.execution_client == client)
     }
 
     /// Whether another read from this execution client is needless.
     fn is_recent(&self, client: &str) -> bool {
-        let latest = self.latest.as_ref().filter(|attempt| attempt.execution_client == client);
-        latest.is_some_and(|Attempt { ended, error, .. }| match error {
+        self.attempt_with(client).is_some_and(|Attempt { ended, duration, error, .. }| match error {
             None => ended.elapsed() < MAX_AGE,
-            Some(error) if error.is_of_history() => ended.elapsed() < MAX_AGE_WITHOUT_HISTORY,
+            // A client that reports its pruning costs one request. One that hides it costs a whole scan.
+            Some(error) if error.is_of_history() => ended.elapsed() < pause_after_gap(MAX_AGE, *duration),
             Some(error) => error.is_permanent() && ended.elapsed() < MAX_AGE,
         })
     }

@@ -3,10 +3,11 @@
 //! Source: EIP-7002 and EIP-7251. A call without data returns the fee. The event of a request has no topic, and its data
 //! are the sender and the request. Storage slot 3 is the end of the queue, and 0 while that is empty.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use alloy_primitives::U256;
-use hearth_beacon::{ExecutionClient, LogFilter};
+use hearth_beacon::{ExecutionClient, LogQuery, LogScanner, ScanOrder};
 use hearth_types::{ChainSpec, ExecutionAddress};
 
 use crate::follow::Logged;
@@ -23,7 +24,7 @@ pub(crate) const UNSETTLED: u64 = 128;
 
 /// Execution client on the right chain.
 pub(crate) struct Contracts {
-    pub(crate) client: ExecutionClient,
+    pub(crate) client: Arc<ExecutionClient>,
     /// Newest block of the client at the connection.
     pub(crate) head: u64,
 }
@@ -37,7 +38,7 @@ impl Contracts {
         if id != chain_id {
             return None;
         }
-        Some(Self { client, head: head?.block.number })
+        Some(Self { client: Arc::new(client), head: head?.block.number })
     }
 
     /// The same if it is synced. Otherwise it would show an earlier owner, and no new event.
@@ -60,22 +61,23 @@ impl Contracts {
         &self,
         call: &Call,
         owner: Option<ExecutionAddress>,
-        mut from: u64,
+        first: u64,
         spec: &ChainSpec,
     ) -> Option<(Option<Logged>, u64)> {
         let data = call.data();
-        let first = from;
+        let queries = [LogQuery { contract: call.to, topics: Vec::new(), first_values: Vec::new() }];
+        let mut scanner = LogScanner::new(ScanOrder::OldestFirst, BLOCKS);
+        scanner.set_blocks(first..self.head.saturating_add(1), Some(self.head));
+
         let mut found = Vec::new();
-        while from <= self.head {
-            let to = self.head.min(from.saturating_add(BLOCKS - 1));
-            let filter =
-                LogFilter { contract: call.to, topics: Vec::new(), first_values: Vec::new(), from, to };
-            for log in self.client.logs(&filter).await.ok()? {
+        while !scanner.is_done() {
+            let Some(batch) = scanner.step(&*self.client, &queries).await.ok()? else { continue };
+            for log in batch.logs {
                 let sender = log.data.split_first_chunk().filter(|(_, request)| *request == data);
                 found.extend(sender.map(|(sender, _)| (ExecutionAddress::new(*sender), log.block.number)));
             }
-            from = to.checked_add(1)?;
         }
+
         let Some((sender, block)) =
             found.iter().find(|(sender, _)| Some(*sender) == owner).or(found.first()).copied()
         else {

@@ -6,6 +6,7 @@ mod form;
 mod known;
 mod manager;
 mod reader;
+pub(crate) mod role_holders;
 mod words;
 
 use alloy_primitives::{Address, U256};
@@ -87,14 +88,6 @@ impl Controller {
             Some(Code::Hash(_)) => None,
         };
         contract.unwrap_or(Self::Contract)
-    }
-
-    /// Adds the owner, the roles and the recipients of a Validator Manager.
-    pub(crate) async fn detailed(self, address: ExecutionAddress, chain_id: u64, reader: &impl Reader) -> Self {
-        match (self, known::manager_factory(chain_id)) {
-            (Self::Manager(_), Some(factory)) => Self::Manager(Manager::read(factory, address, reader).await),
-            (other, _) => other,
-        }
     }
 }
 

@@ -17,6 +17,7 @@
 //!         split           existing validators whose keys a new cluster can split
 //! IO      read            beacon nodes
 //!         contracts       execution client
+//!         log_history     a contract's event logs, scanned in the background
 //!         controller      who controls a withdrawal address, and the form of its requests
 //!         lido            Lido's requests to exit validators, and its rule on their fees
 //!         shared          a stake that the operators share through a Safe
@@ -43,6 +44,7 @@ mod follow;
 mod host;
 mod lido;
 mod limits;
+mod log_history;
 mod read;
 mod refusal;
 mod rules;

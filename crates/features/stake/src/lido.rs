@@ -12,7 +12,7 @@ use hearth_api::alerts::Severity;
 use hearth_api::controller::{ControllerKind, StakeAddressReply};
 use hearth_api::lido::{Lido, LidoValidator};
 use hearth_api::stake::UnannouncedRequest;
-use hearth_beacon::{ChainValidator, LogFilter};
+use hearth_beacon::{ChainValidator, LogBatch, LogQuery, LogScanner, ScanOrder};
 use hearth_text::text;
 use hearth_types::ValidatorPubkey;
 use hearth_types::typed::checksum_address;
@@ -27,7 +27,7 @@ use crate::state::ChainState;
 const PAST: u64 = 14 * 7_200;
 /// Blocks in which a request can be met: four days.
 const DEADLINE: u64 = 4 * 7_200;
-/// Fewest blocks in one request. The shortest history of a client has 64.
+/// Precision of the search for a client's oldest logs. The shortest history of a client has 64.
 const MIN_BLOCKS: u64 = 32;
 /// Failed searches in a row that raise the alert. There is one in each epoch.
 const FAILURES: u32 = 3;
@@ -136,19 +136,25 @@ impl ExitWatch {
         let oldest = head.saturating_sub(PAST);
         let known = self.found.searched.clone();
         let skips_known = std::mem::replace(&mut self.has_searched, true);
+        let topics = vec![abi::event_topic::<ValidatorExitRequest>()];
+        let queries = [LogQuery { contract, topics, first_values: Vec::new() }];
+        let mut scanner = LogScanner::new(ScanOrder::NewestFirst, BLOCKS);
+
         let mut end = head.saturating_add(1);
-        let mut blocks = BLOCKS;
-        while end > oldest && blocks >= MIN_BLOCKS {
-            let from = end.saturating_sub(blocks).max(oldest);
-            let topics = vec![abi::event_topic::<ValidatorExitRequest>()];
-            let to = end - 1;
-            let filter = LogFilter { contract, topics, first_values: Vec::new(), from, to };
-            let logs = reader.logs(filter).await;
-            let keys = logs.iter().flatten().filter_map(|log| requested_key(&log.data));
+        while end > oldest {
+            scanner.set_blocks(oldest..end, Some(head));
+            let Ok(batch) = scanner.step(reader, &queries).await else { return };
+            let Some(LogBatch { blocks, logs }) = batch else { continue };
+            let keys = logs.iter().filter_map(|log| requested_key(&log.data));
             self.found.asked.extend(keys.filter(|key| self.found.watched.contains(key)));
-            if logs.is_none() || !has_events(reader, from..end).await {
+
+            let from = blocks.start;
+            if !has_events(reader, from..end).await {
+                if end - from < 2 * MIN_BLOCKS {
+                    return;
+                }
                 // The client may have the newer half.
-                blocks /= 2;
+                scanner.narrow(&blocks);
                 continue;
             }
 
@@ -412,7 +418,7 @@ mod tests {
     async fn missing_or_refusing_execution_client_raises_a_warning() {
         let state = chain();
         let mut refusing = requests(&[]);
-        refusing.max_blocks = Some(1);
+        refusing.max_blocks = Some(0);
         let running = [&state.validators[0]];
         for client in [None, Some(&refusing)] {
             let mut watch = ExitWatch::default();

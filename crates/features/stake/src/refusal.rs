@@ -9,6 +9,7 @@ use hearth_api::lido::Lido;
 use hearth_types::typed::AddressError;
 use hearth_types::{ExecutionAddress, Gwei};
 
+use crate::log_history::HistoryUnread;
 use crate::rules::Rule;
 use crate::state::ChainState;
 
@@ -158,9 +159,7 @@ pub(crate) enum Refusal {
     SafeUnread {
         reason: String,
     },
-    EventsUnread {
-        reason: String,
-    },
+    EventsUnread(HistoryUnread),
     InvalidWallet {
         error: AddressError,
     },

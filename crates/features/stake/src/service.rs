@@ -34,6 +34,7 @@ use tokio::sync::{Mutex, Notify};
 
 use crate::book::Book;
 use crate::check::OwnValidator;
+use crate::controller::role_holders::RoleScans;
 use crate::deposit::CheckedStakes;
 use crate::follow::Request;
 use crate::host::Host;
@@ -54,6 +55,7 @@ pub struct StakeService<H> {
     deposits: WatchedDeposits,
     checked: CheckedStakes,
     shared: SharedStakes,
+    role_scans: RoleScans,
     changed: Notify,
 }
 
@@ -132,6 +134,7 @@ impl<H: Host> StakeService<H> {
             deposits: WatchedDeposits::default(),
             checked: CheckedStakes::default(),
             shared: SharedStakes::default(),
+            role_scans: RoleScans::default(),
             changed: Notify::new(),
         }
     }

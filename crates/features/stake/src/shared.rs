@@ -2,7 +2,6 @@
 //!
 //! ```text
 //! IO      safe        reads the Safe from the execution client, and simulates calls
-//!         events      its events, from a client that limits or prunes them
 //!         validator   reads the stake from all beacon nodes
 //!         folder      the plan and the state in a cluster's folder
 //! pure    session     that state with the last reading
@@ -11,7 +10,6 @@
 //!         sheet       the explanation of an action, and its form for a wallet
 //! ```
 
-mod events;
 pub(crate) mod folder;
 pub(crate) mod safe;
 pub(crate) mod session;

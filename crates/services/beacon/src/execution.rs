@@ -32,11 +32,15 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const SEARCH: Duration = Duration::from_secs(60);
 /// Time to wait for a client to answer. Source: obol-cluster.md 4.5.
 const CONNECT: Duration = Duration::from_secs(10);
+/// Time to wait for the end of a rate limit. Providers count requests for up to a minute.
+const RATE_LIMIT_WAIT: Duration = Duration::from_secs(75);
 
 /// Execution client. It is used for its chain, for contract calls, and for the events of a contract.
 #[derive(Debug)]
 pub struct ExecutionClient {
     http: Http,
+    url: NodeUrl,
+    rate_limit_wait: Duration,
 }
 
 /// Events of a contract in a range of blocks.
@@ -65,7 +69,17 @@ pub enum CallOutcome {
 impl ExecutionClient {
     /// Creates a client for this address. Sends nothing yet.
     pub fn new(url: NodeUrl) -> Result<Self, NoTrustRoots> {
-        Ok(Self { http: Http::new(url)? })
+        Ok(Self { http: Http::new(url.clone())?, url, rate_limit_wait: Duration::ZERO })
+    }
+
+    /// Makes requests wait for the end of a rate limit, for callers whose own log scan may have used it up.
+    #[must_use]
+    pub fn waiting_out_rate_limits(self) -> Self {
+        Self { rate_limit_wait: RATE_LIMIT_WAIT, ..self }
+    }
+
+    pub const fn url(&self) -> &NodeUrl {
+        &self.url
     }
 
     /// Address without credentials.
@@ -159,6 +173,8 @@ impl ExecutionClient {
     }
 
     /// Returns the logs of a contract as the client reports them. Their order and range are not checked.
+    ///
+    /// Sends a single request. [`LogScanner`](crate::LogScanner) handles limits and retries.
     pub async fn logs(&self, filter: &LogFilter) -> Result<Vec<ContractLog>, BeaconError> {
         let LogFilter { contract, topics, first_values, from, to } = filter;
         let from = tag(Some(*from));
@@ -166,13 +182,14 @@ impl ExecutionClient {
         // An empty list would match any value as well, but some clients refuse it.
         let topics: Vec<_> = [topics, first_values].into_iter().filter(|values| !values.is_empty()).collect();
         let params = json!([{ "address": contract, "topics": topics, "fromBlock": from, "toBlock": to }]);
-        self.request_logs(&params).await
+        let reply = self.send(LOGS, &params, SEARCH).await?;
+        self.decode_logs(reply.map_err(|refusal| self.refused(LOGS, &refusal))?)
     }
 
     /// Returns the logs of all contracts in a block, as the client reports them.
     pub async fn logs_of_block(&self, block: u64) -> Result<Vec<ContractLog>, BeaconError> {
         let block = tag(Some(block));
-        self.request_logs(&json!([{ "fromBlock": block, "toBlock": block }])).await
+        self.decode_logs(self.request(LOGS, &json!([{ "fromBlock": block, "toBlock": block }]), SEARCH).await?)
     }
 
     /// Returns the Bloom filter of those logs, from the header of the block.
@@ -183,8 +200,7 @@ impl ExecutionClient {
             .ok_or_else(|| self.malformed(BLOCK, "the Bloom filter of the block is missing"))
     }
 
-    async fn request_logs(&self, params: &Value) -> Result<Vec<ContractLog>, BeaconError> {
-        let logs = self.request::<Vec<WireLog>>(LOGS, params, SEARCH).await?;
+    fn decode_logs(&self, logs: Option<Vec<WireLog>>) -> Result<Vec<ContractLog>, BeaconError> {
         let read = |logs: Vec<WireLog>| logs.into_iter().map(WireLog::read).collect::<Option<Vec<_>>>();
         logs.and_then(read).ok_or_else(|| self.malformed(LOGS, "a log is incomplete"))
     }
@@ -211,15 +227,45 @@ impl ExecutionClient {
         }
     }
 
-    /// Sends a request and returns the result, or the error that the client reports.
+    /// As [`Self::send`], but repeats the request during a rate limit if this client waits for those.
     async fn exchange<T: DeserializeOwned>(
         &self,
         route: Route,
         params: &Value,
         timeout: Duration,
     ) -> Result<Result<Option<T>, Refusal>, BeaconError> {
+        let deadline = Instant::now() + self.rate_limit_wait;
+        let mut next_delay = retry_delays();
+        loop {
+            let reply = self.send(route, params, timeout).await;
+            let is_limited = match &reply {
+                Ok(Ok(_)) => false,
+                Ok(Err(refusal)) => {
+                    !refusal.is_revert() && self.refused(route, refusal).problem.may_be_rate_limit()
+                }
+                Err(error) => error.problem.may_be_rate_limit(),
+            };
+
+            let delay = next_delay();
+            if !is_limited || Instant::now() + delay >= deadline {
+                return reply;
+            }
+            sleep(delay).await;
+        }
+    }
+
+    /// Sends a request and returns the result, or the error that the client reports.
+    async fn send<T: DeserializeOwned>(
+        &self,
+        route: Route,
+        params: &Value,
+        timeout: Duration,
+    ) -> Result<Result<Option<T>, Refusal>, BeaconError> {
         let request = json!({ "jsonrpc": "2.0", "id": 1, "method": route.name, "params": params });
-        let body = self.http.post(route, "", request.to_string().into_bytes(), None, timeout).await?;
+        let body = match self.http.post(route, "", request.to_string().into_bytes(), None, timeout).await {
+            Ok(body) => body,
+            Err(error) => return refusal_in(error).map(Err),
+        };
         let reply: Reply<T> =
             serde_json::from_slice(&body).map_err(|_| self.malformed(route, "no JSON-RPC reply"))?;
         Ok(reply.error.map_or(Ok(reply.result), Err))
@@ -232,6 +278,21 @@ impl ExecutionClient {
     fn malformed(&self, route: Route, what: &str) -> BeaconError {
         self.http.error(route, Problem::Malformed(what.to_owned()))
     }
+}
+
+/// Extracts the JSON-RPC error that some providers send with an HTTP error status.
+fn refusal_in(mut error: BeaconError) -> Result<Refusal, BeaconError> {
+    let Problem::Status { status, message, .. } = &mut error.problem else { return Err(error) };
+    let Ok(Reply::<Value> { error: Some(refusal), .. }) = serde_json::from_str(message) else {
+        return Err(error);
+    };
+
+    // These statuses say more about a retry than the error code does.
+    if matches!(status, 401 | 408 | 429 | 500..) {
+        *message = short(&refusal.message);
+        return Err(error);
+    }
+    Ok(refusal)
 }
 
 /// Reads a body as the reply to each request. Returns the refusal if it is one. For [`crate::fuzz`].

@@ -9,6 +9,50 @@ use crate::error::Problem;
 const PRUNED: i64 = 4_444;
 /// Error code for a rejected transaction. Source: EIP-1474.
 const REJECTED: i64 = -32_003;
+/// More error codes of EIP-1474.
+const RESOURCE_UNAVAILABLE: i64 = -32_002;
+const LIMIT_EXCEEDED: i64 = -32_005;
+const METHOD_NOT_FOUND: i64 = -32_601;
+const INTERNAL_ERROR: i64 = -32_603;
+
+/// General wording, as opposed to that of a certain client.
+const RATE_LIMITS: &[&str] =
+    &["rate limit", "rate exceeded", "too many requests", "request count", "compute units"];
+const OTHER_LIMITS: &[&str] = &["request limit", "quota", "credits", "capacity", "throttl"];
+const BUSY: &[&str] = &[
+    "timeout",
+    "timed out",
+    "deadline",
+    "cancel",
+    "busy",
+    "overload",
+    "temporar",
+    "try again",
+    "retry",
+    "internal",
+    "unavailable",
+    "upstream",
+    "backend",
+    "connection",
+    "database",
+    "sync",
+    "index",
+    "header not found",
+    "block not found",
+    "unknown block",
+    "head block",
+];
+const METHOD: &[&str] = &["method", "eth_getLogs"];
+const UNSUPPORTED: &[&str] = &[
+    "no such",
+    "not found",
+    "not exist",
+    "not supported",
+    "unsupported",
+    "not allowed",
+    "not enabled",
+    "disabled",
+];
 
 const MISSING_LOGS: &[&str] = &[
     "pruned history unavailable",   // Geth, Reth, Besu, Nethermind
@@ -44,40 +88,76 @@ const HALTS: &[&str] = &[
     "transaction processing could not be completed due to an exception",
 ];
 
+/// What an error of an execution client says about repeating the request.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum ErrorClass {
+    RateLimited,
+    /// A limit on either the rate or the range. Clients use one code for both.
+    LimitExceeded,
+    TooManyLogs,
+    /// The client lacks the logs of a requested block. Those of a new block may still arrive.
+    MissingLogs,
+    /// The endpoint says that it doesn't offer the method, or not with these credentials.
+    Unsupported,
+    /// The client reports a problem of its own that passes.
+    Busy,
+    /// No usable response has arrived.
+    Unreachable,
+    /// Any other rejection, including most range limits.
+    Unknown,
+}
+
 impl Problem {
-    /// Whether the execution client has answered with the error code for pruned history.
-    pub const fn has_pruned_code(&self) -> bool {
-        matches!(self, Self::Call { code: PRUNED, .. })
-    }
-
-    /// Whether it lacks the logs of a requested block. Those of a new block may still arrive.
-    pub fn lacks_logs(&self) -> bool {
-        self.has_pruned_code() || self.mentions(MISSING_LOGS)
-    }
-
-    /// Whether a request matches too many logs. The error code does not tell that from too many requests.
-    pub fn has_too_many_logs(&self) -> bool {
-        matches!(self, Self::TooLong { .. }) || self.mentions(TOO_MANY_LOGS)
-    }
-
-    /// Whether a smaller range of blocks may help. Each client has its own limits and words for them.
-    pub const fn may_be_range_limit(&self) -> bool {
+    pub(crate) fn class(&self) -> ErrorClass {
         match self {
-            Self::Timeout { .. } | Self::TooLong { .. } | Self::Call { .. } => true,
-            Self::Status { status, .. } => !matches!(status, 401 | 403 | 404 | 429),
-            _ => false,
+            Self::Status { status: 429, .. } | Self::Call { code: 429, .. } => ErrorClass::RateLimited,
+            _ if self.mentions(RATE_LIMITS) => ErrorClass::RateLimited,
+
+            Self::TooLong { .. } => ErrorClass::TooManyLogs,
+            _ if self.mentions(TOO_MANY_LOGS) => ErrorClass::TooManyLogs,
+
+            Self::Call { code: LIMIT_EXCEEDED, .. } => ErrorClass::LimitExceeded,
+            _ if self.mentions(OTHER_LIMITS) => ErrorClass::LimitExceeded,
+
+            Self::Call { code: PRUNED, .. } => ErrorClass::MissingLogs,
+            _ if self.mentions(MISSING_LOGS) => ErrorClass::MissingLogs,
+
+            Self::Call { code: METHOD_NOT_FOUND, .. } | Self::Status { status: 401, .. } => {
+                ErrorClass::Unsupported
+            }
+            Self::Status { status: 408 | 500.., .. } => ErrorClass::Unreachable,
+            _ if self.mentions(BUSY) => ErrorClass::Busy,
+            _ if self.mentions(METHOD) && self.mentions(UNSUPPORTED) => ErrorClass::Unsupported,
+
+            Self::Call { code: INTERNAL_ERROR | RESOURCE_UNAVAILABLE, .. } => ErrorClass::Busy,
+            Self::Call { .. } | Self::Status { status: 400.., .. } => ErrorClass::Unknown,
+            _ => ErrorClass::Unreachable,
         }
+    }
+
+    pub(crate) fn may_be_rate_limit(&self) -> bool {
+        matches!(self.class(), ErrorClass::RateLimited | ErrorClass::LimitExceeded)
+    }
+
+    /// Whether the execution client says that it doesn't offer the method, or not with these credentials.
+    pub fn is_unsupported(&self) -> bool {
+        self.class() == ErrorClass::Unsupported
+    }
+
+    /// Whether the client didn't try a transaction because its account has too little ether.
+    pub fn lacks_funds(&self) -> bool {
+        matches!(self, Self::Call { .. }) && self.mentions(&["funds", "balance"])
     }
 
     /// Whether the called code has failed without a revert, such as by using up all gas.
     pub fn is_halt(&self) -> bool {
         let is_of_reth = matches!(self, Self::Call { code: REJECTED, .. }) && self.mentions(&["EVM error"]);
-        is_of_reth || self.mentions(HALTS)
+        is_of_reth || (matches!(self, Self::Call { .. }) && self.mentions(HALTS))
     }
 
     /// Ignores case and spaces, because some versions write `OutOfGas`.
     fn mentions(&self, phrases: &[&str]) -> bool {
-        let Self::Call { message, .. } = self else { return false };
+        let (Self::Call { message, .. } | Self::Status { message, .. }) = self else { return false };
         let compact = |text: &str| text.to_ascii_lowercase().replace(' ', "");
         let message = compact(message);
         phrases.iter().any(|phrase| message.contains(&compact(phrase)))
@@ -119,15 +199,24 @@ mod tests {
             (-32_603, "EVM error: database error", unknown),
         ] {
             let it = Problem::Call { code, message: message.to_owned() };
-            assert_eq!([it.lacks_logs(), it.has_too_many_logs(), it.is_halt()], expected, "{message}");
+            let class = it.class();
+            assert_eq!(
+                [class == ErrorClass::MissingLogs, class == ErrorClass::TooManyLogs, it.is_halt()],
+                expected,
+                "{message}"
+            );
         }
     }
 
     #[test]
-    fn smaller_range_helps_against_no_status_about_access_or_rate() {
-        for (status, expected) in [(400, true), (413, true), (504, true), (401, false), (429, false)] {
+    fn status_tells_access_and_rate_from_other_errors() {
+        use ErrorClass::*;
+
+        for (status, expected) in
+            [(400, Unknown), (413, Unknown), (504, Unreachable), (401, Unsupported), (429, RateLimited)]
+        {
             let problem = Problem::Status { status, message: String::new(), failures: Vec::new() };
-            assert_eq!(problem.may_be_range_limit(), expected, "{status}");
+            assert_eq!(problem.class(), expected, "{status}");
         }
     }
 }

@@ -7,7 +7,7 @@
 //!
 //! [`BeaconNodes::read_votes`] is the one reader of blocks, which shows who has signed.
 //!
-//! [`ExecutionClient`] calls contracts, for wallets that are contracts, and reads the events of a contract.
+//! [`ExecutionClient`] calls contracts, and [`LogScanner`] is the one scanner of their event logs.
 //! [`download`] fetches one file from a URL that the owner entered, and [`WebService`] calls a JSON API there.
 //!
 //! Beacon nodes are not trusted: every response has a size and time limit, is decoded into the types of
@@ -48,6 +48,7 @@ mod heads;
 mod http;
 mod inclusion;
 mod large;
+mod log_scanner;
 mod network;
 mod node;
 mod nodes;
@@ -88,6 +89,7 @@ pub use followed_queue::FollowedQueue;
 pub use forks::{ForkChange, fork_change};
 pub use http::{NoTrustRoots, ProxyRequest, Timeouts};
 pub use inclusion::{NotCounted, Places, last_block_for};
+pub use log_scanner::{LogBatch, LogQuery, LogScanner, LogSource, ScanError, ScanFailure, ScanOrder};
 pub use network::Difference;
 pub use node::{BeaconNode, Health};
 pub use nodes::{BeaconNodes, ChainEvent, Proposals};

@@ -2,13 +2,10 @@
 
 use std::io;
 
-use hearth_beacon::{BeaconError, InvalidNodeUrl, NoTrustRoots, Problem, RedactedUrl};
+use hearth_beacon::{BeaconError, InvalidNodeUrl, NoTrustRoots, RedactedUrl, ScanError, ScanFailure};
 use hearth_ssv::contract::{FollowError, Gap};
 use hearth_types::explanation::{Explain, Explanation};
 use thiserror::Error;
-
-/// Error codes of JSON-RPC for too many requests: that of EIP-1474, and that of HTTP.
-const RATE_LIMITED: [i64; 2] = [-32_005, 429];
 
 /// Reason why the chain gave no answer about SSV Network.
 #[derive(Debug, Error)]
@@ -21,6 +18,10 @@ pub enum RegistryError {
     NoTrustRoots(#[from] NoTrustRoots),
     /// The execution client did not answer.
     Client(#[from] BeaconError),
+    /// A scan has stopped for a reason that may pass.
+    ScanFailed(BeaconError),
+    /// The endpoint doesn't serve logs at all.
+    LogsRefused(BeaconError),
     /// The client follows a chain without a known contract.
     OtherChain(u64),
     /// The client follows another chain than the cluster.
@@ -50,7 +51,8 @@ pub enum RegistryError {
 
 impl Explain for RegistryError {
     fn explain(&self) -> Explanation {
-        const WITH_RECEIPTS: &str = "Use one with the receipts of all blocks";
+        const WITH_RECEIPTS: &str =
+            "Use one with the receipts of all blocks. A newly synced client may still be downloading them";
 
         match self {
             Self::Url(error) => Explanation::without_remedy(format!("the execution client: {error}")),
@@ -58,6 +60,14 @@ impl Explain for RegistryError {
             Self::Client(error) => Explanation::new(
                 format!("the execution client did not answer: {error}"),
                 "Check that it is running, and its address",
+            ),
+            Self::ScanFailed(error) => Explanation::new(
+                format!("the scan of SSV Network's event logs was interrupted: {error}"),
+                "Try again to resume it",
+            ),
+            Self::LogsRefused(error) => Explanation::new(
+                format!("the execution client refuses requests for event logs: {error}"),
+                "Use one that serves eth_getLogs",
             ),
             Self::OtherChain(chain) => Explanation::new(
                 format!("the execution client follows chain {chain}"),
@@ -93,17 +103,25 @@ impl Explain for RegistryError {
     }
 }
 
+impl From<ScanError> for RegistryError {
+    fn from(ScanError { failure, error }: ScanError) -> Self {
+        match failure {
+            ScanFailure::Pruned => Self::NoHistory,
+            ScanFailure::Refused => Self::LogsRefused(error),
+            ScanFailure::TooManyLogs | ScanFailure::Temporary => Self::ScanFailed(error),
+        }
+    }
+}
+
 impl RegistryError {
-    /// Whether waiting does not help: the client lacks or refuses the events, or this version cannot use them.
+    /// Whether the client lacks or always refuses the logs, or this version cannot use them. No other failure may turn a
+    /// safety check into a warning.
     pub fn is_permanent(&self) -> bool {
         match self {
-            Self::Client(BeaconError { problem, .. }) => match problem {
-                Problem::Call { code, .. } => !RATE_LIMITED.contains(code),
-                Problem::Status { status, .. } => matches!(status, 400..=499) && !matches!(status, 408 | 429),
-                _ => false,
-            },
-            Self::OtherVersion(_)
-            | Self::Events { source: FollowError::WrongLogs | FollowError::TooMany(_), .. } => true,
+            Self::Client(error) => error.problem.is_unsupported(),
+            Self::LogsRefused(_)
+            | Self::OtherVersion(_)
+            | Self::Events { source: FollowError::TooMany(_), .. } => true,
             _ => self.is_of_history(),
         }
     }

@@ -11,10 +11,12 @@ mod second_read;
 #[cfg(test)]
 mod tests;
 
-use std::time::Instant;
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
 
-use hearth_beacon::{ExecutionClient, NodeUrl};
-use hearth_ssv::contract::{Follower, Request, Row};
+use hearth_beacon::{ExecutionClient, LogScanner, ScanOrder};
+use hearth_ssv::OperatorId;
+use hearth_ssv::contract::{Follower, Gap, NetworkState, Request, Row};
 use hearth_types::{ContractLog, UnixMillis};
 use tokio::time::sleep;
 
@@ -28,6 +30,8 @@ use crate::part::Part;
 use crate::registry::Registry;
 use crate::store::Store;
 
+/// Blocks in a request of a command, about a month.
+const MAX_BLOCKS: u64 = 200_000;
 /// Blocks in a request of a node, about a day. Its beacon node uses the same execution client, so no request
 /// may keep it busy for long.
 pub(crate) const WATCHED_BLOCKS: u64 = 10_000;
@@ -35,6 +39,12 @@ pub(crate) const WATCHED_BLOCKS: u64 = 10_000;
 const OPERATOR_DISTANCE: u64 = 8;
 /// Missing blocks up to which a node reads without pauses.
 const FEW_BLOCKS: u64 = 32;
+/// New blocks up to which a state still counts as that of the head.
+const MAX_LAG: u64 = 4;
+/// How often a read follows a head that has moved on. Each pass is far shorter than the one before.
+const MAX_PASSES: u32 = 8;
+/// Time for a client to store the logs of a block that it already shows.
+const LATE_LOGS_PAUSE: Duration = Duration::from_millis(500);
 
 /// Callback with the number of blocks that were read and of all blocks. Returns whether to continue.
 pub type Progress<'a> = &'a mut (dyn FnMut(u64, u64) -> bool + Send);
@@ -68,11 +78,12 @@ pub struct Reader {
     part: Part,
     role: Role,
     pace: Pace,
-    url: NodeUrl,
     chain: Chain,
     store: Store,
     newest_time: Option<UnixMillis>,
     verdict: GapVerdict,
+    /// Operators that an interrupted comparison with the contract has already covered.
+    compared: BTreeSet<OperatorId>,
 }
 
 #[derive(Clone, Copy, Eq, PartialEq)]
@@ -97,16 +108,22 @@ impl Reader {
     /// Reads nothing yet.
     pub fn new(registry: &Registry, part: Part, source: Source, pace: Pace) -> Result<Self, RegistryError> {
         let Source { url, network } = source;
+        let client = match part {
+            Part::Accounts(_) | Part::Network => ExecutionClient::new(url)?.waiting_out_rate_limits(),
+            // These must act on what they have found without delay, and resume within a minute anyway.
+            Part::Cluster { .. } | Part::Operator { .. } => ExecutionClient::new(url)?,
+        };
+
         Ok(Self {
             registry: registry.clone(),
             store: Store::new(registry.path(), registry.name(&part, &network), &network),
-            chain: Chain { network, state: part.empty(), client: ExecutionClient::new(url.clone())? },
+            chain: Chain { network, state: part.empty(), client },
             part,
             role: Role::Current,
             pace,
-            url,
             newest_time: None,
             verdict: GapVerdict::Unchecked,
+            compared: BTreeSet::new(),
         })
     }
 
@@ -136,11 +153,33 @@ impl Reader {
         // The gap of a stored state may come from an earlier client.
         let mut may_retry = self.chain.state.position().is_some();
         loop {
-            self.catch_up(progress, |_| Ok(())).await?;
-            match self.verify().await {
+            let mut gap = self.scan_and_compare(progress).await?;
+            if gap.is_some() && matches!(self.part, Part::Network) {
+                // A gap turns the check for copies into a warning, so rule out that the newest logs were only late.
+                sleep(LATE_LOGS_PAUSE).await;
+                gap = self.scan_and_compare(progress).await?;
+            }
+
+            match self.conclude(gap) {
                 Err(RegistryError::Gap(_)) if may_retry => may_retry = false,
                 verified => return verified,
             }
+        }
+    }
+
+    /// Reads all new events, and compares them with the contract. Under a rate limit, even the comparison can outlast
+    /// the state of its block. It then continues at the new head.
+    async fn scan_and_compare(&mut self, progress: Progress<'_>) -> Result<Option<Gap>, RegistryError> {
+        let mut passes = 1;
+        loop {
+            self.catch_up(progress, |_| Ok(())).await?;
+            let outcome = self.find_gap().await;
+
+            let may_have_expired = matches!(outcome, Err(RegistryError::Client(_))) && passes < MAX_PASSES;
+            if !may_have_expired || !lags(&self.chain.client, &self.part, &self.chain.state).await? {
+                return outcome;
+            }
+            passes += 1;
         }
     }
 
@@ -160,7 +199,7 @@ impl Reader {
 
         self.restore();
         let mut follower = self.follower();
-        let outcome = self.drive(&mut follower, progress, accept).await;
+        let outcome = Box::pin(self.scan(&mut follower, progress, accept)).await;
         if !matches!(outcome, Err(RegistryError::Unstored(_))) {
             self.newest_time = follower.newest_time();
             self.chain.state = follower.into_state();
@@ -198,23 +237,51 @@ impl Reader {
     fn follower(&mut self) -> Follower {
         let state = std::mem::replace(&mut self.chain.state, self.part.empty());
         let follower = Follower::new(self.chain.network, state);
-        let follower = match self.part {
+        match self.part {
             Part::Operator { .. } => follower.after(self.newest_time).at_distance(OPERATOR_DISTANCE),
             // A settled block is older than any head that is accepted.
             Part::Cluster { .. } | Part::Accounts(_) | Part::Network => {
                 follower.after(Some(UnixMillis::new(0)))
             }
-        };
-        match self.pace {
-            Pace::Command => follower,
-            Pace::Node => follower.in_ranges_of(WATCHED_BLOCKS),
         }
+    }
+
+    /// Scans until the follower is at the current head. The first pass can take hours, and a client keeps the state of a
+    /// block for only about 25 minutes.
+    async fn scan(
+        &mut self,
+        follower: &mut Follower,
+        progress: Progress<'_>,
+        mut accept: impl FnMut(Applied<'_>) -> Result<(), RegistryError>,
+    ) -> Result<(), RegistryError> {
+        let max_span = match self.pace {
+            Pace::Command => MAX_BLOCKS,
+            Pace::Node => WATCHED_BLOCKS,
+        };
+        let mut scanner = LogScanner::new(ScanOrder::OldestFirst, max_span);
+        if follower.state().position().is_some() {
+            scanner.note_earlier_progress();
+        }
+
+        for _ in 0..MAX_PASSES {
+            let (before, _) = follower.progress();
+            follower.find_head_again();
+            self.drive(follower, &mut scanner, progress, &mut accept).await?;
+
+            let (after, _) = follower.progress();
+            let was_short = after.saturating_sub(before) <= FEW_BLOCKS;
+            if was_short || !lags(&self.chain.client, &self.part, follower.state()).await? {
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// Sends all requests of the follower, and stores its changes.
     async fn drive(
         &mut self,
         follower: &mut Follower,
+        scanner: &mut LogScanner,
         progress: Progress<'_>,
         mut accept: impl FnMut(Applied<'_>) -> Result<(), RegistryError>,
     ) -> Result<(), RegistryError> {
@@ -225,6 +292,7 @@ impl Reader {
             if let Some(pause) = pauses.before(request, Instant::now()) {
                 sleep(pause).await;
             }
+            scanner.ready().await;
 
             let (done, all) = follower.progress();
             if !progress(done, all) {
@@ -242,7 +310,7 @@ impl Reader {
 
             let began = Instant::now();
             let before = follower.state().position();
-            let logs = advance(&self.chain.client, follower, request).await?;
+            let logs = advance(&self.chain.client, scanner, follower, request).await?;
             if matches!(request, Request::Logs { .. }) {
                 received = logs;
             }
@@ -297,4 +365,11 @@ impl Reader {
         self.verdict = GapVerdict::Unchecked;
         self.store.replace_unless_unread(&self.chain.state, None);
     }
+}
+
+/// Whether the chain has moved on since the last block of this state was chosen.
+async fn lags(client: &ExecutionClient, part: &Part, state: &NetworkState) -> Result<bool, RegistryError> {
+    let (Some(head), Some(position)) = (client.block(None).await?, state.position()) else { return Ok(false) };
+    let distance = if matches!(part, Part::Operator { .. }) { OPERATOR_DISTANCE } else { 0 };
+    Ok(head.block.number.saturating_sub(position.number) > distance + MAX_LAG)
 }

@@ -109,7 +109,7 @@ impl Deref for Chain {
 }
 
 impl Chain {
-    /// Reads all events up to the newest block. The first time takes minutes.
+    /// Reads all events up to the newest block. The first time can take hours.
     pub(super) async fn open(source: ChainSource<'_>, progress: Progress<'_>) -> Result<Self, RegistryError> {
         Ok(Self(read_network(source, Pace::Command, progress).await?.into_chain()))
     }
@@ -126,20 +126,24 @@ impl Chain {
     }
 }
 
-/// Reads the whole network. Its state is in the installation, because a command has no data folder.
 async fn read_network(
     source: ChainSource<'_>,
     pace: Pace,
     progress: Progress<'_>,
 ) -> Result<Reader, RegistryError> {
+    let mut reader = network_reader(source, pace).await?;
+    reader.read(progress).await?;
+    Ok(reader)
+}
+
+/// Reader of the whole network. Its state is in the installation, because a command has no data folder.
+pub(super) async fn network_reader(source: ChainSource<'_>, pace: Pace) -> Result<Reader, RegistryError> {
     let folder = source.installation.folder();
     let source = Source::detect(source.execution_client, source.private).await?;
     // If the folder cannot be made, the state is not saved.
     let _made = Installation::make(Some(folder));
 
-    let mut reader = Reader::new(&Registry::in_folder(folder), Part::Network, source, pace)?;
-    reader.read(progress).await?;
-    Ok(reader)
+    Reader::new(&Registry::in_folder(folder), Part::Network, source, pace)
 }
 
 /// Waits for the answer to a question about the chain. Must not be called from a task of an async runtime.

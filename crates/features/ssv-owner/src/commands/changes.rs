@@ -1,5 +1,6 @@
 //! Transactions for registered validators: reads the facts, lets the rules decide, and tries the result.
 
+mod exit;
 mod refusal;
 mod rules;
 mod sheet;
@@ -14,7 +15,7 @@ use hearth_ssv::OperatorId;
 use hearth_ssv::contract::{ClusterSnapshot, Contracts, Funding, SsvClusterId};
 use hearth_ssv_registry::Progress;
 use hearth_text::text;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{ContractCall, ValidatorPubkey};
 pub use refusal::ChangeRefusal;
 use standing::Agreement;
 
@@ -46,6 +47,10 @@ pub fn prepare_change(
     source: ChainSource<'_>,
     progress: Progress<'_>,
 ) -> Result<SsvPrepared, ChainError> {
+    if *order.change == SsvChange::Exit {
+        return ask(Box::pin(exit::prepare(order, source, progress)));
+    }
+
     ask(async {
         let chain = Chain::open(source, progress).await?;
         Box::pin(chain.prepare(order)).await
@@ -67,12 +72,17 @@ impl Chain {
         };
         warnings.extend(lacks_ether.then(|| text!("ssv.change.lacksEther")));
 
-        let meanings = [text!("ssv.change.function"), text!("ssv.change.arguments")];
-        let transaction = for_wallet(&call, self.network.chain_id, decision.title.clone(), meanings);
         decision.warnings.extend(warnings);
+        Ok(self.present(decision, &call))
+    }
+
+    /// Builds the confirmation and the transaction for the wallet.
+    fn present(&self, decision: rules::Decision, call: &ContractCall) -> SsvPrepared {
+        let meanings = [text!("ssv.change.function"), text!("ssv.change.arguments")];
+        let transaction = for_wallet(call, self.network.chain_id, decision.title.clone(), meanings);
         let sheet = Some(Box::new(sheet::of(&decision, &transaction)));
         let rules::Decision { effects, warnings, phrase, .. } = decision;
-        Ok(SsvPrepared { effects, warnings, phrase, transaction, sheet })
+        SsvPrepared { effects, warnings, phrase, transaction, sheet }
     }
 
     /// Reads the facts that the rule of this change needs. `warnings` receives doubts about the stake.

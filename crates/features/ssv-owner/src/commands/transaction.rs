@@ -1,7 +1,7 @@
 //! Last steps of each transaction of an owner: the trial, and the form for the wallet.
 
 use hearth_api::wallet::{DataPart, Transaction};
-use hearth_beacon::{BeaconError, CallOutcome, Problem};
+use hearth_beacon::CallOutcome;
 use hearth_ssv::contract::ContractRefusal;
 use hearth_types::ContractCall;
 use hearth_types::typed::checksum_address;
@@ -14,18 +14,10 @@ impl Chain {
         match self.call(call).await {
             Ok(CallOutcome::Returned(_)) => Ok(false),
             Ok(CallOutcome::Reverted(reason)) => Err(ContractRefusal::read(&reason).into()),
-            Err(BeaconError { problem: Problem::Call { message, .. }, .. }) if names_balance(&message) => {
-                Ok(true)
-            }
+            Err(error) if error.problem.lacks_funds() => Ok(true),
             Err(error) => Err(error.into()),
         }
     }
-}
-
-/// Whether an execution client did not try a transaction because its account has too little ether.
-fn names_balance(message: &str) -> bool {
-    let message = message.to_lowercase();
-    message.contains("funds") || message.contains("balance")
 }
 
 /// A call for the owner's wallet. `meanings` explain its function and its arguments.

@@ -4,6 +4,7 @@ use std::sync::Mutex;
 
 use hearth_home::folder::LOCK;
 use hearth_ssv_registry::{Part, Reader, Source};
+use serde_json::json;
 
 use super::*;
 use crate::commands::KeyShares;
@@ -71,8 +72,11 @@ async fn cluster_with_a_pruned_or_missing_client_deposits_only_with_a_warning() 
     let home = Home::new();
     home.contract.lock().unwrap().pruned_before = u64::MAX;
     assert!(home.try_watch_cluster().await.is_err());
-    for (client, reason) in [(Some(home.url.as_str()), "all receipts"), (None, "no execution client")] {
-        let warning = home.start(client).check_own(&[home.key()]).await.for_deposit().unwrap().unwrap();
+    for (client, reason) in [(Some(home.url.as_str()), "receipts of all blocks"), (None, "no execution client")]
+    {
+        let node = home.start(client);
+        node.poll(true).await.unwrap_err();
+        let warning = node.check_own(&[home.key()]).await.for_deposit().unwrap().unwrap();
         assert!(warning.contains("has not looked") && warning.contains(reason), "{warning}");
     }
 }
@@ -137,6 +141,54 @@ async fn refusal_of_the_events_only_warns_but_a_rate_limit_delays_a_split() {
     assert!(RegistryError::OtherVersion("v3.0.0".into()).is_permanent());
 }
 
+// Shows: copied-key-shares
+#[tokio::test]
+async fn copy_is_found_when_the_scan_outlasts_the_kept_states() {
+    let home = Home::new();
+    [Contract::add, Contract::add_copy].into_iter().for_each(|event| home.emit(event));
+    home.contract.lock().unwrap().expire_states_during_a_scan();
+
+    let node = home.start(Some(&home.url));
+    node.poll(true).await.unwrap();
+    assert!(matches!(node.check(&[home.key()]).await, CopyVerdict::Copied(_)));
+}
+
+// Shows: copied-key-shares
+#[tokio::test]
+async fn temporary_failure_delays_splits_and_deposits_until_it_has_passed() {
+    let home = Home::new();
+    let node = home.start(Some(&home.url));
+    home.contract.lock().unwrap().age_ms = 3_600_000;
+    home.try_watch_cluster().await.unwrap_err();
+    home.contract.lock().unwrap().age_ms = 0;
+    tokio::spawn(Arc::clone(&node).run(StatusSender::new().0));
+
+    for (method, code, message) in [
+        ("eth_chainId", -32_603, "internal error"),
+        ("eth_getBlockByNumber", -32_000, "something new"),
+        ("eth_call", -32_000, "missing trie node"),
+    ] {
+        home.contract.lock().unwrap().failing = Some((method, json!({ "code": code, "message": message })));
+        assert!(home.verdict_after_read(&node).await.for_split().is_err(), "{method}");
+        assert!(node.check_own(&[home.key()]).await.for_deposit().is_err(), "{method}");
+    }
+
+    home.contract.lock().unwrap().failing = None;
+    node.poll(true).await.unwrap();
+    assert_eq!(node.check_own(&[home.key()]).await, CopyVerdict::Clear);
+}
+
+#[test]
+fn pruned_client_is_asked_again_soon_unless_that_takes_a_whole_scan() {
+    let Some(ended) = Instant::now().checked_sub(MAX_AGE) else { return };
+    for (seconds, is_recent) in [(1, false), (3_600, true)] {
+        let duration = Duration::from_secs(seconds);
+        let attempt =
+            Attempt { execution_client: "url".into(), ended, duration, error: Some(RegistryError::NoHistory) };
+        assert_eq!(State { latest: Some(attempt), ..State::default() }.is_recent("url"), is_recent);
+    }
+}
+
 /// Data folder of an owner with key shares of one validator.
 struct Home {
     folder: tempfile::TempDir,
@@ -192,14 +244,13 @@ impl Home {
     }
 
     async fn verdict_after_read(&self, node: &CopyWatch) -> CopyVerdict {
-        let reading = CopyVerdict::Pending(text!("ssv.copies.reading"));
         for _ in 0..12 {
-            let verdict = node.check(&[self.key()]).await;
-            if verdict != reading {
-                return verdict;
+            match node.check(&[self.key()]).await {
+                CopyVerdict::Pending(reason) if reason.contains("still scanning") => {}
+                verdict => return verdict,
             }
         }
-        reading
+        panic!("the read doesn't end");
     }
 }
 

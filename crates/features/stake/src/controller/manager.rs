@@ -3,15 +3,14 @@
 //! Source: obol-splits at fd5ff50, `ObolValidatorManager.sol` and `ObolValidatorManagerFactory.sol`; Solady,
 //! `OwnableRoles.sol`.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
-use hearth_beacon::LogFilter;
 use hearth_crypto::k1::keccak256;
-use hearth_types::{ContractLog, ExecutionAddress};
+use hearth_types::ExecutionAddress;
 use tokio::time::timeout;
 
 use super::reader::{Code, Reader, owner, view};
+use super::role_holders::{RoleHolders, RolesUnknown};
 use crate::abi;
 
 pub(super) const WITHDRAWAL: u8 = 0x01;
@@ -25,12 +24,8 @@ pub(super) const DEPOSIT: u8 = 0x20;
 pub(super) const TAKING: u8 = CONSOLIDATION | BENEFICIARY | REWARD;
 const ALL_ROLES: u8 = TAKING | WITHDRAWAL | RECOVERY | DEPOSIT;
 
-/// Time for the search of the roles.
-const SEARCH: Duration = Duration::from_secs(10);
-/// Blocks in one request for events. The next size follows once a client has refused one.
-const SPANS: [u64; 3] = [100_000, 5_000, 1_000];
-/// Accounts whose roles are read. With more, the roles are unknown.
-const MAX_HOLDERS: usize = 100;
+/// Time to read the present roles of all accounts that have had one.
+const ROLES_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// State of a manager.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -42,8 +37,7 @@ pub(crate) enum Manager {
         owner: Option<ExecutionAddress>,
         beneficiary: ExecutionAddress,
         rewards: ExecutionAddress,
-        /// `None`: the history of the roles is incomplete.
-        roles: Option<Vec<(ExecutionAddress, u8)>>,
+        roles: Result<Vec<(ExecutionAddress, u8)>, RolesUnknown>,
     },
 }
 
@@ -66,11 +60,7 @@ pub(super) fn created(creator: ExecutionAddress, nonce: u16) -> ExecutionAddress
 }
 
 impl Manager {
-    pub(super) async fn read(
-        factory: ExecutionAddress,
-        address: ExecutionAddress,
-        reader: &impl Reader,
-    ) -> Self {
+    pub(crate) async fn read(address: ExecutionAddress, holders: RoleHolders, reader: &impl Reader) -> Self {
         let read = async {
             if reader.code(address).await? == Code::Empty {
                 return Some(Self::Missing);
@@ -79,7 +69,9 @@ impl Manager {
                 owner: owner(reader, address).await?,
                 beneficiary: abi::from_address(view(reader, address, abi::principalRecipientCall {}).await?),
                 rewards: abi::from_address(view(reader, address, abi::rewardRecipientCall {}).await?),
-                roles: timeout(SEARCH, roles(factory, address, reader)).await.ok().flatten(),
+                roles: timeout(ROLES_TIMEOUT, roles(address, holders, reader))
+                    .await
+                    .unwrap_or(Err(RolesUnknown::Unavailable)),
             })
         };
         read.await.unwrap_or(Self::Unread)
@@ -87,55 +79,17 @@ impl Manager {
 }
 
 async fn roles(
-    factory: ExecutionAddress,
     manager: ExecutionAddress,
+    holders: RoleHolders,
     reader: &impl Reader,
-) -> Option<Vec<(ExecutionAddress, u8)>> {
+) -> Result<Vec<(ExecutionAddress, u8)>, RolesUnknown> {
     let mut all = Vec::new();
-    for holder in holders(factory, manager, reader).await? {
-        let roles = view(reader, manager, abi::rolesOfCall { user: abi::to_address(&holder) })
-            .await?
-            .wrapping_to::<u8>();
-        all.extend((roles & ALL_ROLES != 0).then_some((holder, roles & ALL_ROLES)));
-    }
-    Some(all)
-}
-
-/// Accounts that have ever had a role. A client without old events returns none and no error. So the history is
-/// complete only once the search has reached the factory's event about this manager.
-async fn holders(
-    factory: ExecutionAddress,
-    manager: ExecutionAddress,
-    reader: &impl Reader,
-) -> Option<BTreeSet<ExecutionAddress>> {
-    let created = abi::event_topic::<abi::CreateObolValidatorManager>();
-    let creation = [created, abi::topic(&manager)];
-    let is_creation = |log: &ContractLog| log.contract == factory && log.topics.starts_with(&creation);
-    let mut holders = BTreeSet::new();
-    let mut to = reader.head();
-    for span in SPANS {
-        loop {
-            let from = to.saturating_sub(span - 1);
-            let events = |contract, event, first_values| {
-                reader.logs(LogFilter { contract, topics: vec![event], first_values, from, to })
-            };
-            let (Some(updates), Some(creations)) = tokio::join!(
-                events(manager, abi::event_topic::<abi::RolesUpdated>(), Vec::new()),
-                events(factory, created, vec![abi::topic(&manager)]),
-            ) else {
-                break;
-            };
-            for update in &updates {
-                holders.insert(abi::address_in(update.topics.get(1)?.as_bytes())?);
-            }
-            if holders.len() > MAX_HOLDERS {
-                return None;
-            }
-            if creations.iter().any(is_creation) {
-                return Some(holders);
-            }
-            to = from.checked_sub(1)?;
+    for holder in holders? {
+        let roles = view(reader, manager, abi::rolesOfCall { user: abi::to_address(&holder) }).await;
+        let roles = roles.ok_or(RolesUnknown::Unavailable)?.wrapping_to::<u8>() & ALL_ROLES;
+        if roles != 0 {
+            all.push((holder, roles));
         }
     }
-    None
+    Ok(all)
 }

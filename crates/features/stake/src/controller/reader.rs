@@ -4,7 +4,7 @@
 
 use alloy_primitives::Bloom;
 use alloy_sol_types::SolCall;
-use hearth_beacon::{CallOutcome, LogFilter};
+use hearth_beacon::{BeaconError, CallOutcome, LogFilter, LogSource};
 use hearth_crypto::k1::keccak256;
 use hearth_types::{ContractCall, ContractLog, ExecutionAddress, Root};
 
@@ -30,16 +30,21 @@ impl Code {
 }
 
 /// The chain at one block. `None`: the client has failed, or the contract has refused the call.
-pub(crate) trait Reader: Sync {
+pub(crate) trait Reader: LogSource {
     /// Number of that block.
     fn head(&self) -> u64;
     fn code(&self, of: ExecutionAddress) -> impl Future<Output = Option<Code>> + Send;
     /// Slot 0 of a contract's storage.
     fn first_slot(&self, of: ExecutionAddress) -> impl Future<Output = Option<[u8; 32]>> + Send;
     fn call(&self, to: ExecutionAddress, data: Vec<u8>) -> impl Future<Output = Option<Vec<u8>>> + Send;
-    fn logs(&self, filter: LogFilter) -> impl Future<Output = Option<Vec<ContractLog>>> + Send;
     /// Bloom filter in the header of a block, and the logs of all contracts that the client has for it.
     fn block_logs(&self, block: u64) -> impl Future<Output = Option<(Bloom, Vec<ContractLog>)>> + Send;
+}
+
+impl LogSource for Contracts {
+    async fn logs(&self, filter: &LogFilter) -> Result<Vec<ContractLog>, BeaconError> {
+        self.client.logs(filter).await
+    }
 }
 
 impl Reader for Contracts {
@@ -61,10 +66,6 @@ impl Reader for Contracts {
             CallOutcome::Returned(result) => Some(result),
             CallOutcome::Reverted(_) => None,
         }
-    }
-
-    async fn logs(&self, filter: LogFilter) -> Option<Vec<ContractLog>> {
-        self.client.logs(&filter).await.ok()
     }
 
     async fn block_logs(&self, block: u64) -> Option<(Bloom, Vec<ContractLog>)> {

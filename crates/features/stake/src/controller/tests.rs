@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use alloy_primitives::{Address, B256, Bloom};
 use hearth_api::controller::{ControllerKind as Kind, StakeAddressReply};
-use hearth_beacon::LogFilter;
+use hearth_beacon::{BeaconError, LogFilter, LogSource, NodeUrl, Problem};
 use hearth_cluster::Deposit;
 use hearth_crypto::k1::keccak256;
 use hearth_types::typed::checksum_address;
@@ -10,13 +10,15 @@ use hearth_types::{BlockHash, BlockRef, ContractLog, Gwei, LogTopic, Root};
 use sha2::{Digest, Sha256};
 
 use super::manager::created;
+use super::role_holders::{RolesUnknown, holders_in, role_query};
 use super::*;
 use crate::explain::{Explanation, explain_blind};
+use crate::log_history::Search;
 use crate::refusal::Refusal;
 use crate::testing::{key, withdraw};
 use crate::transaction::{Action, Call, Checked};
 
-const HOODI: u64 = 560_048;
+pub(crate) const HOODI: u64 = 560_048;
 const ADDRESS: ExecutionAddress = account(0xa1);
 const NO_ONE: ExecutionAddress = account(0);
 pub(crate) const HEAD: u64 = 300_000;
@@ -43,11 +45,11 @@ const fn account(number: u8) -> ExecutionAddress {
     ExecutionAddress::new([number; 20])
 }
 
-fn factory() -> ExecutionAddress {
+pub(crate) fn factory() -> ExecutionAddress {
     known::manager_factory(HOODI).unwrap()
 }
 
-fn manager_address() -> ExecutionAddress {
+pub(crate) fn manager_address() -> ExecutionAddress {
     created(factory(), 1)
 }
 
@@ -84,13 +86,41 @@ impl Script {
 
     async fn shown(&self, address: ExecutionAddress) -> StakeAddressReply {
         match Controller::by_address(address, HOODI).await {
-            Some(known) => known.detailed(address, HOODI, self).await.shown(),
+            Some(Controller::Manager(_)) => {
+                let query = role_query(factory(), address);
+                let mut search = Search::new(query.clone(), 0..HEAD + 1, Some(HEAD));
+                let outcome = search.run(self, |_| {}).await.map_err(|_| RolesUnknown::Unavailable);
+                let holders = outcome.and_then(|()| holders_in(&search.found, &query));
+                Controller::Manager(Manager::read(address, holders, self).await).shown()
+            }
+            Some(known) => known.shown(),
             None => Controller::by_code(address, self).await.shown(),
         }
     }
 
     async fn by_code(&self) -> StakeAddressReply {
         Controller::by_code(ADDRESS, self).await.shown()
+    }
+}
+
+impl LogSource for Script {
+    async fn logs(&self, filter: &LogFilter) -> Result<Vec<ContractLog>, BeaconError> {
+        let error = |code| BeaconError {
+            node: "http://127.0.0.1".parse::<NodeUrl>().unwrap().redacted(),
+            route: "eth_getLogs",
+            problem: Problem::Call { code, message: String::new() },
+        };
+        match self.max_blocks {
+            Some(0) => return Err(error(-32_601)),
+            Some(most) if filter.to - filter.from >= most => return Err(error(-32_602)),
+            _ if filter.from < self.first_block && !self.prunes_silently => return Err(error(4_444)),
+            _ => {}
+        }
+
+        let blocks = filter.from.max(self.first_block)..=filter.to;
+        let matches =
+            |log: &&ContractLog| log.contract == filter.contract && blocks.contains(&log.block.number);
+        Ok(self.logs.iter().filter(matches).cloned().collect())
     }
 }
 
@@ -109,16 +139,6 @@ impl Reader for Script {
 
     async fn call(&self, _: ExecutionAddress, data: Vec<u8>) -> Option<Vec<u8>> {
         self.calls.get(&data).cloned()
-    }
-
-    async fn logs(&self, filter: LogFilter) -> Option<Vec<ContractLog>> {
-        let matches = |log: &&ContractLog| {
-            log.contract == filter.contract
-                && (filter.from.max(self.first_block)..=filter.to).contains(&log.block.number)
-        };
-        let is_allowed = self.max_blocks.is_none_or(|most| filter.to - filter.from < most);
-        (is_allowed && (self.prunes_silently || filter.from >= self.first_block))
-            .then(|| self.logs.iter().filter(matches).cloned().collect())
     }
 
     /// Blocks have no event, one or two. The second one is never pruned, like those of the deposit contract.
@@ -242,18 +262,36 @@ async fn manager_names_its_owner_and_each_role_that_can_take_the_stake() {
 
 #[tokio::test]
 async fn manager_without_an_owner_names_its_recipient_only_with_all_its_history() {
-    let mut script = Script { max_blocks: Some(5_000), ..manager(NO_ONE, &[(1, 0x01)]) };
+    let mut script = Script { max_blocks: Some(500), ..manager(NO_ONE, &[(1, 0x01)]) };
     let shown = script.shown(manager_address()).await;
     assert!(shown.warning && shown.summary.contains("can only go") && names(&shown.summary, 0x77), "{shown:?}");
 
-    let refusing = Script { max_blocks: Some(10), ..manager(NO_ONE, &[(1, 0x01)]) };
+    let refusing = Script { max_blocks: Some(0), ..manager(NO_ONE, &[(1, 0x01)]) };
+    let pruned = Script { first_block: CREATION + 1, ..manager(NO_ONE, &[(1, 0x01)]) };
     script.logs.retain(|log| log.block.number > CREATION);
     script.log(CREATION, factory(), CREATED, ADDRESS);
-    for script in [script, refusing] {
+    for script in [script, refusing, pruned] {
         let shown = script.shown(manager_address()).await;
         assert!(shown.warning && shown.summary.contains("It is unknown"), "{shown:?}");
         assert!(!shown.summary.contains("can only go"), "{shown:?}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn search_for_roles_keeps_its_progress_through_an_outage() {
+    let query = role_query(factory(), manager_address());
+    let mut search = Search::new(query.clone(), 0..HEAD + 1, None);
+    let mut script = manager(NO_ONE, &[(1, 0x01)]);
+
+    // Without a finalized block, missing logs count as a temporary failure.
+    script.first_block = 100_000;
+    search.run(&script, |_| {}).await.unwrap_err();
+
+    // A search that began again would stop at this second creation, and miss the role.
+    script.first_block = 0;
+    script.log(HEAD, factory(), CREATED, manager_address());
+    search.run(&script, |_| {}).await.unwrap();
+    assert_eq!(holders_in(&search.found, &query), Ok([account(1)].into()));
 }
 
 #[tokio::test]

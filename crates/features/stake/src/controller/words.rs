@@ -6,6 +6,7 @@ use hearth_types::ExecutionAddress;
 use hearth_types::typed::checksum_address;
 
 use super::manager::{BENEFICIARY, CONSOLIDATION, DEPOSIT, Manager, RECOVERY, REWARD, TAKING, WITHDRAWAL};
+use super::role_holders::RolesUnknown;
 use super::{Controller, Gap};
 
 /// Summary, details, and whether it is a warning.
@@ -90,16 +91,19 @@ fn manager(state: &Manager) -> Words {
     let can_exit = owner.is_some() || holders().any(|(_, roles)| roles & WITHDRAWAL != 0);
     let mut risks = Vec::new();
     match roles {
-        None => risks.push(text!("controller.manager.rolesUnknown")),
-        Some(_) if !can_exit => risks.push(text!("controller.manager.noExit")),
-        Some(_) => {}
+        Err(RolesUnknown::Scanning { scanned_blocks }) => {
+            risks.push(text!("controller.manager.rolesScanning", blocks = scanned_blocks))
+        }
+        Err(RolesUnknown::Unavailable) => risks.push(text!("controller.manager.rolesUnknown")),
+        Ok(_) if !can_exit => risks.push(text!("controller.manager.noExit")),
+        Ok(_) => {}
     }
     risks.extend((beneficiary != rewards).then(|| text!("controller.manager.twoRecipients")));
     let mut summary = if takers.is_empty() {
         let mut recipients = Vec::from([beneficiary, rewards].map(checksum_address));
         recipients.dedup();
         let fixed =
-            roles.is_some().then(|| text!("controller.manager.fixed", recipients = recipients.join(", ")));
+            roles.is_ok().then(|| text!("controller.manager.fixed", recipients = recipients.join(", ")));
         Vec::from_iter([text!("controller.manager.noOwner")].into_iter().chain(fixed))
     } else {
         vec![text!("controller.manager.takers", n = takers.len(), accounts = takers.join(", "))]

@@ -463,7 +463,12 @@ fn copied() -> Finding {
 }
 
 fn manager() -> Controller {
-    Controller::Manager(Manager::Read { owner: Some(OWNER), beneficiary: OWNER, rewards: THIEF, roles: None })
+    Controller::Manager(Manager::Read {
+        owner: Some(OWNER),
+        beneficiary: OWNER,
+        rewards: THIEF,
+        roles: Err(crate::controller::role_holders::RolesUnknown::Unavailable),
+    })
 }
 
 fn safe() -> Controller {

@@ -8,6 +8,7 @@ use hearth_types::ExecutionAddress;
 use hearth_types::typed::checksum_address;
 
 use super::{Refusal, RuleLimits};
+use crate::log_history::HistoryUnread;
 use crate::rules::Rule;
 use crate::state::{about, finality_wait};
 
@@ -119,7 +120,10 @@ impl fmt::Display for Refusal {
             Self::ExecutionClientBehind => text!("shared.node.executionClientBehind"),
             Self::SafeNotRead => text!("shared.node.safeNotRead"),
             Self::SafeUnread { reason } => text!("shared.node.safeUnread", reason),
-            Self::EventsUnread { reason } => text!("shared.node.eventsUnread", reason),
+            Self::EventsUnread(HistoryUnread::Scanning { scanned_blocks }) => {
+                text!("shared.node.eventsScanning", blocks = scanned_blocks)
+            }
+            Self::EventsUnread(HistoryUnread::Failed(reason)) => text!("shared.node.eventsUnread", reason),
             Self::InvalidWallet { error } => text!("shared.planError.wallet", reason = error),
             Self::Reorganized => text!("shared.node.reorganized"),
             Self::TrialPassed => text!("shared.node.trialPassed"),

@@ -14,7 +14,7 @@ use tokio::time::timeout;
 
 use super::{Host, StakeService};
 use crate::contracts::Contracts;
-use crate::controller::{Controller, Gap};
+use crate::controller::{Controller, Gap, Manager};
 use crate::lido::{Builders, warn_without_builders};
 
 /// Time for all questions to the execution client about an address, and about the sender of a transaction.
@@ -81,9 +81,14 @@ impl<H: Host> StakeService<H> {
         let url = self.host.execution_client();
         let gap = if url.is_some() { Gap::Answer } else { Gap::Client };
         let read = async {
-            let contracts = Contracts::synced(url, chain_id).await?;
+            let contracts = Contracts::synced(url.clone(), chain_id).await?;
             Some(match known.clone() {
-                Some(known) => known.detailed(address, chain_id, &contracts).await,
+                Some(Controller::Manager(_)) => {
+                    let holders = self.role_scans.holders(address, chain_id, &contracts).await;
+                    let after_scan = Contracts::connect(url, chain_id).await?;
+                    Controller::Manager(Manager::read(address, holders, &after_scan).await)
+                }
+                Some(known) => known,
                 None => Controller::by_code(address, &contracts).await,
             })
         };

@@ -22,6 +22,7 @@ use hearth_types::{ClusterId, ValidatorPubkey};
 use tokio::sync::{Mutex, Notify};
 
 use super::{Clusters, Host, StakeService};
+use crate::log_history::LogHistory;
 use crate::refusal::{Refusal, require};
 use crate::shared::folder::StakeFolder;
 
@@ -33,12 +34,21 @@ struct Shared {
     memory: Arc<Mutex<Option<memory::Opened>>>,
     /// Held during each read, so that the state gets the readings in order.
     reads: Mutex<watch::Reads>,
+    /// The scan for a member who has asked to read the Safe again. Locked before `reads`.
+    rescan: Mutex<LogHistory>,
     wake: Notify,
 }
 
 impl Shared {
     fn new(id: ClusterId, folder: StakeFolder) -> Arc<Self> {
-        Arc::new(Self { id, folder, memory: Arc::default(), reads: Mutex::default(), wake: Notify::new() })
+        Arc::new(Self {
+            id,
+            folder,
+            memory: Arc::default(),
+            reads: Mutex::default(),
+            rescan: Mutex::default(),
+            wake: Notify::new(),
+        })
     }
 
     /// An open state counts too, in case both files are deleted.

@@ -1,5 +1,6 @@
 mod announcements;
 mod faulty_client;
+mod log_scans;
 mod members;
 mod shared;
 

@@ -1,29 +1,37 @@
 //! Reads a Safe from the execution client, and simulates calls, all at one block.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
 use alloy_primitives::U256;
 use alloy_sol_types::SolCall;
 use futures::future::try_join_all;
 use hearth_api::error::UiError;
 use hearth_api::stake::WITHDRAWAL_CONTRACT;
-use hearth_beacon::{BeaconError, CallOutcome, ExecutionClient};
+use hearth_beacon::{BeaconError, CallOutcome, ExecutionClient, LogQuery};
 use hearth_home::clock;
 use hearth_shared_stake::{
     AccountState, CodeHashes, FACTORY, FALLBACK_HANDLER_SLOT, Finalized, GUARD_SLOT, MULTI_SEND, Reading,
-    Recipient, SENTINEL, SINGLETON, SINGLETON_SLOT, SafeState, SharedStake, Stake, abi, keccak,
+    Recipient, SENTINEL, SINGLETON, SINGLETON_SLOT, SafeState, SharedStake, Stake, abi, event_topics, keccak,
 };
 use hearth_types::typed::checksum_address;
 use hearth_types::{BlockRef, ContractCall, ExecutionAddress, Root};
 
-use super::events;
-use crate::abi::decoder_config;
+use crate::abi::{SafeSetup, decoder_config, event_topic, topic};
+use crate::log_history::{HistoryQuery, HistoryRequest, LogHistory};
 use crate::refusal::{Refusal, require};
 
 /// Age of its newest block above which a client is not synced.
 const BEHIND_MS: u64 = 600_000;
+/// How long a read waits for a scan of the logs. After that it goes on without them, so that the exit stays open.
+pub(crate) const SCAN_WAIT: Duration = Duration::from_secs(15);
+/// New blocks up to which a reading still counts as that of the head.
+const MAX_LAG: u64 = 8;
 
 /// Synced execution client, with its newest block at the connection.
 pub(crate) struct SafeReader {
-    client: ExecutionClient,
+    client: Arc<ExecutionClient>,
     chain_id: u64,
     pub(crate) blocks: Blocks,
 }
@@ -49,14 +57,19 @@ fn unread(error: BeaconError) -> Refusal {
 
 /// The next reading for this state, from the execution client at this address.
 pub async fn read_safe(url: &str, state: &SharedStake, stake: Stake) -> Result<Reading, UiError> {
-    let read = SafeReader::connect(Some(url.to_owned())).await?.read(state, stake).await?;
+    let mut history = LogHistory::default();
+    let read =
+        SafeReader::connect(Some(url.to_owned()), &history).await?.read(state, stake, &mut history).await?;
     read.without_events.map_or(Ok(read.reading), |refusal| Err(refusal.into()))
 }
 
 impl SafeReader {
-    pub(crate) async fn connect(url: Option<String>) -> Result<Self, Refusal> {
+    pub(crate) async fn connect(url: Option<String>, history: &LogHistory) -> Result<Self, Refusal> {
         let client = url.and_then(|url| ExecutionClient::new(url.parse().ok()?).ok());
         let client = client.ok_or(Refusal::NoExecutionClient)?;
+        // The scan may have used up the rate limit, which must not cost the members their exit.
+        let client = Arc::new(if history.is_throttled() { client.waiting_out_rate_limits() } else { client });
+
         let (chain_id, finalized) =
             tokio::try_join!(client.chain_id(), client.finalized_block()).map_err(unread)?;
         let head = client.block(None).await.map_err(unread)?;
@@ -69,14 +82,30 @@ impl SafeReader {
         self.blocks.head.number
     }
 
-    pub(crate) async fn read(&self, state: &SharedStake, stake: Stake) -> Result<SafeRead, Refusal> {
-        let reading = Box::pin(self.read_by_number(state, stake)).await.map_err(unread)?;
+    /// Whether the chain has moved on since the connection.
+    pub(crate) async fn lags(&self) -> bool {
+        let Ok(Some(newest)) = self.client.block(None).await else { return false };
+        newest.block.number.saturating_sub(self.head()) > MAX_LAG
+    }
+
+    pub(crate) async fn read(
+        &self,
+        state: &SharedStake,
+        stake: Stake,
+        history: &mut LogHistory,
+    ) -> Result<SafeRead, Refusal> {
+        let reading = Box::pin(self.read_by_number(state, stake, history)).await.map_err(unread)?;
         let head = self.client.block(Some(self.head())).await.map_err(unread)?;
         require(head.is_some_and(|head| head.block == self.blocks.head), Refusal::Reorganized)?;
         Ok(reading)
     }
 
-    async fn read_by_number(&self, state: &SharedStake, stake: Stake) -> Result<SafeRead, BeaconError> {
+    async fn read_by_number(
+        &self,
+        state: &SharedStake,
+        stake: Stake,
+        history: &mut LogHistory,
+    ) -> Result<SafeRead, BeaconError> {
         let plan = state.plan();
         // A client keeps the states of about 128 blocks, so the oldest one comes first, and the events last.
         let at_final = match self.blocks.finalized {
@@ -104,18 +133,18 @@ impl SafeReader {
             let planned = plan.members().iter().map(|member| member.wallet);
             let owners = contract.owners.iter().copied().take(plan.members().len());
             let wallets = planned.chain(state.roster().wallets()).chain(owners).collect();
-            logs = events::of_safe(
-                &self.client,
-                plan.safe(),
-                &wallets,
-                first..=self.head(),
-                self.blocks.finalized,
-            )
-            .await;
+            let request = HistoryRequest {
+                client: Arc::clone(&self.client),
+                query: safe_query(plan.safe(), &wallets),
+                first,
+                head: self.head(),
+                finalized: self.blocks.finalized,
+            };
+            logs = history.read(request, SCAN_WAIT).await.map(|found| found.logs);
         }
         let (finalized, logs, without_events) = match logs {
             Ok(logs) => (at_final.map(|(finalized, _)| finalized), logs, None),
-            Err(error) => (None, Vec::new(), Some(Refusal::EventsUnread { reason: error.problem.to_string() })),
+            Err(reason) => (None, Vec::new(), Some(Refusal::EventsUnread(reason))),
         };
         let code = CodeHashes { singleton, factory, multi_send };
         let reading = Reading {
@@ -242,5 +271,24 @@ impl SafeReader {
             }
         }
         Ok(positions)
+    }
+}
+
+/// The Safe's executions, and the payments from these wallets. Anyone else could flood it with empty payments.
+fn safe_query(safe: ExecutionAddress, wallets: &BTreeSet<ExecutionAddress>) -> HistoryQuery {
+    let [received, success, failure] = event_topics();
+    let creation = event_topic::<SafeSetup>();
+    HistoryQuery {
+        with_creation: LogQuery {
+            contract: safe,
+            topics: vec![success, failure, creation],
+            first_values: Vec::new(),
+        },
+        creation_topics: vec![creation],
+        since_creation: LogQuery {
+            contract: safe,
+            topics: vec![received],
+            first_values: wallets.iter().map(topic).collect(),
+        },
     }
 }

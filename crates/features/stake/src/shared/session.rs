@@ -77,7 +77,7 @@ impl Session {
     /// Errors: the last read has failed. Without events, the rules give no payment, and [`Self::allowed`] only the exit.
     pub(crate) fn rules(&self) -> Result<Rules<'_>, Refusal> {
         match &self.failure {
-            None | Some(Refusal::EventsUnread { .. }) => self.last_rules().ok_or(Refusal::SafeNotRead),
+            None | Some(Refusal::EventsUnread(_)) => self.last_rules().ok_or(Refusal::SafeNotRead),
             Some(failure) => Err(failure.clone()),
         }
     }
@@ -85,7 +85,7 @@ impl Session {
     /// Adds the node's own reasons to the verdict of the rules.
     pub(crate) fn allowed(&self, review: Result<Review, Rule>) -> Result<Review, Refusal> {
         match (&self.failure, review) {
-            (None | Some(Refusal::EventsUnread { .. }), Ok(exit @ Review { kind: Kind::ForceExit, .. })) => {
+            (None | Some(Refusal::EventsUnread(_)), Ok(exit @ Review { kind: Kind::ForceExit, .. })) => {
                 self.against_exit.clone().map_or(Ok(exit), Err)
             }
             (Some(failure), _) => Err(failure.clone()),

@@ -165,6 +165,28 @@ async fn logs_of_a_contract_are_read_in_a_range() {
 }
 
 #[tokio::test]
+async fn json_rpc_error_is_read_under_any_status() {
+    let filter =
+        LogFilter { contract: ACCOUNT, topics: Vec::new(), first_values: Vec::new(), from: 1, to: 999 };
+    let message = "up to a 500 block range".to_owned();
+    let body = json!({ "jsonrpc": "2.0", "id": 1, "error": { "code": -32_600, "message": message } });
+    for (status, expected) in [
+        (400, Problem::Call { code: -32_600, message: message.clone() }),
+        (429, Problem::Status { status: 429, message: message.clone(), failures: Vec::new() }),
+        (503, Problem::Status { status: 503, message: message.clone(), failures: Vec::new() }),
+    ] {
+        let (_node, client) = client([respond(status, &body)]).await;
+        assert_eq!(client.logs(&filter).await.unwrap_err().problem, expected);
+    }
+}
+
+#[tokio::test]
+async fn call_waits_out_a_rate_limit_if_asked_to() {
+    let (_node, client) = client([error(-32_005, "rate limit"), result(&json!("0x01"))]).await;
+    assert_eq!(client.waiting_out_rate_limits().call(&ACCOUNT, &[]).await, Ok(vec![1]));
+}
+
+#[tokio::test]
 async fn starting_client_is_awaited_and_returns_its_chain_id() {
     let starting = respond(503, &json!({ "message": "starting" }));
     let (_node, client) = client([starting, result(&json!("0x88bb0"))]).await;

@@ -5,9 +5,11 @@
 mod absent_routes;
 mod conduct;
 mod execution;
+mod execution_fixtures;
 mod followed_queue;
 mod gloas;
 mod large;
+mod log_scanner;
 mod misbehavior;
 mod own_vectors;
 mod reader;

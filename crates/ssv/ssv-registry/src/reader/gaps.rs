@@ -1,7 +1,9 @@
 //! Looks for events that an execution client has left out without an error.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use hearth_ssv::OperatorId;
 use hearth_ssv::contract::{Contracts, Gap};
 use rand::seq::SliceRandom;
 
@@ -20,15 +22,23 @@ impl Reader {
     ///
     /// A state with a gap is discarded. That of a cluster stays, because it still shows new registrations.
     pub async fn verify(&mut self) -> Result<(), RegistryError> {
-        let gap = match self.part {
-            Part::Cluster { .. } => self.compare().await?,
+        let gap = self.find_gap().await?;
+        self.conclude(gap)
+    }
+
+    pub(super) async fn find_gap(&mut self) -> Result<Option<Gap>, RegistryError> {
+        match self.part {
+            Part::Cluster { .. } => self.compare().await,
             Part::Accounts(_) | Part::Network => {
                 self.chain.check_version().await?;
-                self.compare().await?
+                self.compare().await
             }
-            Part::Operator { .. } => self.compare_for_operator().await,
-        };
+            Part::Operator { .. } => Ok(self.compare_for_operator().await),
+        }
+    }
 
+    /// Stores the result of [`Self::find_gap`].
+    pub(super) fn conclude(&mut self, gap: Option<Gap>) -> Result<(), RegistryError> {
         let Some(gap) = gap else {
             self.store.complete(&self.chain.state, self.newest_time);
             return Ok(());
@@ -47,7 +57,9 @@ impl Reader {
     async fn compare(&mut self) -> Result<Option<Gap>, RegistryError> {
         let block = self.chain.state.saved_position().map_or(0, |block| block.number);
         let recent = self.chain.state.compared.filter(|compared| compared.abs_diff(block) <= WATCHED_BLOCKS);
-        let gap = self.chain.gap(if recent.is_some() { COMPARED_OPERATORS } else { usize::MAX }).await?;
+        let count = if recent.is_some() { COMPARED_OPERATORS } else { usize::MAX };
+        let gap = self.chain.gap(count, &mut self.compared).await?;
+        self.compared.clear();
 
         self.chain.state.compared = gap.is_none().then(|| recent.unwrap_or(block));
         let rows = self.chain.state.take_rows();
@@ -65,7 +77,7 @@ impl Reader {
             return self.chain.state.gap(&self.chain.network);
         }
 
-        let gap = self.chain.gap(0).await.ok().flatten();
+        let gap = self.chain.gap(0, &mut BTreeSet::new()).await.ok().flatten();
         if gap.is_none() {
             self.verdict = GapVerdict::Complete(Instant::now());
         }
@@ -74,8 +86,12 @@ impl Reader {
 }
 
 impl Chain {
-    /// Looks for missing events. Asks the contract about this many operators, chosen at random.
-    async fn gap(&self, compared: usize) -> Result<Option<Gap>, RegistryError> {
+    /// Looks for missing events. Asks the contract about random operators, until `compared` has `count` of them.
+    async fn gap(
+        &self,
+        count: usize,
+        compared: &mut BTreeSet<OperatorId>,
+    ) -> Result<Option<Gap>, RegistryError> {
         if let Some(gap) = self.state.gap(&self.network) {
             return Ok(Some(gap));
         }
@@ -85,13 +101,15 @@ impl Chain {
             return Ok(Some(gap));
         }
         let mut operators: Vec<_> = self.state.validators_by_operator().into_iter().collect();
+        operators.retain(|(operator, _)| !compared.contains(operator));
         operators.shuffle(&mut rand::rng());
-        for (operator, seen) in operators.into_iter().take(compared) {
+        for (operator, seen) in operators.into_iter().take(count.saturating_sub(compared.len())) {
             let counted =
                 self.try_answer(&Contracts::of(&self.network).validators_of(operator)).await?.flatten();
             if let Some(counted) = counted.filter(|counted| *counted > seen) {
                 return Ok(Some(Gap::Validators { counted, seen }));
             }
+            compared.insert(operator);
         }
         Ok(None)
     }

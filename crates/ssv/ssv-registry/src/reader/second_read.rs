@@ -30,7 +30,7 @@ impl Reader {
     /// Reader for the second read.
     pub(crate) fn second(&self) -> Result<Self, RegistryError> {
         let network = self.chain.network;
-        let source = Source { url: self.url.clone(), network };
+        let source = Source { url: self.chain.client.url().clone(), network };
         let name = format!("second {}", self.registry.name(&self.part, &network));
 
         let mut second = Self::new(&self.registry, self.part.clone(), source, self.pace)?;

@@ -1,12 +1,60 @@
 //! Parts in the database: after an upgrade, a restart, damage, and with several readers.
 
-use hearth_ssv::contract::NetworkState;
+use hearth_sim::http::execution_limits::RateLimit;
 
 use super::*;
 use crate::ssv_world::saved::{earlier_json, restored};
 use crate::ssv_world::{operator_key, owner};
 use crate::store::stored_state;
 use crate::test_home::Home;
+
+#[tokio::test]
+async fn every_part_ends_a_long_scan_at_the_current_head() {
+    let home = Home::new();
+    home.register(0);
+    home.change(|contract| contract.expire_states_during_a_scan());
+    for part in parts(&home).into_iter().chain([operator(&home, 0)]) {
+        let mut reader = home.reader(part);
+        reader.catch_up(&mut |_, _| true, |_| Ok(())).await.unwrap();
+        reader.verify().await.unwrap();
+
+        let lag = home.change(|contract| contract.head) - reader.chain.state.position().unwrap().number;
+        assert!(lag <= OPERATOR_DISTANCE + MAX_LAG, "{lag} blocks");
+    }
+}
+
+#[tokio::test]
+async fn comparison_with_the_contract_resumes_after_a_rate_limit() {
+    let home = Home::new();
+    home.register(0);
+    let mut reader = home.reader(home.cluster());
+    reader.catch_up(&mut |_, _| true, |_| Ok(())).await.unwrap();
+
+    for windows in 1.. {
+        home.change(|contract| contract.limits.rate = Some(RateLimit::new(3, Duration::MAX)));
+        let Err(error) = reader.verify().await else { return assert!(windows > 1) };
+        assert!(!error.is_permanent() && windows < 200, "{error}");
+    }
+}
+
+#[tokio::test]
+async fn late_logs_of_the_newest_block_are_no_gap_in_the_network() {
+    let home = Home::new();
+    home.change(|contract| contract.add_active(&home.file.validators()[0]));
+    home.change(|contract| contract.lost.insert(contract.head));
+
+    let mut reader = home.reader(Part::Network);
+    let mut deliver_after_the_first_request = |_, _| {
+        home.change(|contract| {
+            if contract.requested.iter().any(|(_, to)| *to == contract.head) {
+                contract.lost.clear();
+            }
+        });
+        true
+    };
+    reader.read(&mut deliver_after_the_first_request).await.unwrap();
+    assert_eq!(reader.chain.state.registration_count(), 1);
+}
 
 #[tokio::test]
 async fn file_of_an_earlier_version_is_continued_without_its_events() {

@@ -14,6 +14,7 @@ use axum::Router;
 use axum::routing::post;
 use hearth_crypto::SecretKey;
 use hearth_home::clock;
+use hearth_sim::http::execution_limits::ExecutionLimits;
 use hearth_ssv::contract::{ClusterSnapshot, ContractRefusal, Contracts, SimulatedContract};
 use hearth_ssv::keyshares::{Registration, split_keys};
 use hearth_ssv::{KeyShares, KeysharesFile, Operator, OperatorId, Operators};
@@ -47,6 +48,9 @@ pub(crate) struct Contract {
     pub(crate) age_ms: u64,
     /// Largest range of blocks for logs.
     max_blocks: u64,
+    pub(crate) limits: ExecutionLimits,
+    /// A method that always fails, with its error.
+    pub(crate) failing: Option<(&'static str, Value)>,
     /// Whether the client has lost the events of removed validators.
     pub(crate) omits_removals: bool,
     /// Blocks whose events the client leaves out without an error.
@@ -74,6 +78,8 @@ impl Contract {
             finalized: None,
             age_ms: 0,
             max_blocks: 60_000,
+            limits: ExecutionLimits::default(),
+            failing: None,
             omits_removals: false,
             lost: BTreeSet::new(),
             pruned_before: 0,
@@ -93,6 +99,13 @@ impl Contract {
         let last = place(last.collect(), contract.block(contract.head));
         contract.logs.extend(last);
         contract
+    }
+
+    /// Makes the first scan take about 250 blocks, while the client keeps 128 states as Nethermind does.
+    pub(crate) fn expire_states_during_a_scan(&mut self) {
+        self.limits.max_log_range = Some(10_000);
+        self.limits.searched_per_new_block = Some(1_000);
+        self.limits.kept_states = Some(128);
     }
 
     /// Puts events into a new block.
@@ -200,6 +213,15 @@ impl Contract {
 
     /// Responds to a JSON-RPC request.
     fn respond(&mut self, request: &Value) -> Value {
+        let admitted = match &self.failing {
+            Some((method, error)) if request["method"] == *method => Err(error.clone()),
+            _ => self.limits.admit(request, self.head),
+        };
+        match admitted {
+            Ok(new_blocks) => self.head += new_blocks,
+            Err(error) => return json!({ "jsonrpc": "2.0", "id": request["id"], "error": error }),
+        }
+
         let params = &request["params"];
         let number = |text: &Value| u64::from_str_radix(text.as_str().unwrap().trim_start_matches("0x"), 16);
         let result = match request["method"].as_str().unwrap() {

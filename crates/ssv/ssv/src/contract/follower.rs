@@ -11,10 +11,6 @@ use super::rows::Row;
 use super::scope::EventFilter;
 use super::state::{NetworkState, TooManyEntries};
 
-/// Largest range of blocks, about a month.
-const MAX_BLOCKS: u64 = 200_000;
-/// Successful ranges after which a larger one is tried again.
-const SUCCESSES: u32 = 8;
 /// Maximum age of the newest block. A chain that works has a new block every few seconds.
 const OLDEST_HEAD_MS: u64 = 15 * 60 * 1_000;
 /// Maximum number of replaced heads in a row.
@@ -27,7 +23,8 @@ pub enum Request {
     Head,
     /// The block with this number.
     Block(u64),
-    /// All logs of the contract that one of [`Follower::filters`] selects, from one block up to another.
+    /// All logs of the contract that one of [`Follower::filters`] selects, from one block up to another. The response
+    /// may end at an earlier block.
     Logs {
         /// First block.
         from: u64,
@@ -41,8 +38,8 @@ pub enum Request {
 pub enum Response {
     /// A block. `None`: the client does not have it.
     Block(Option<ExecutionBlock>),
-    /// Logs.
-    Logs(Vec<ContractLog>),
+    /// The logs from the first requested block up to the block `to`.
+    Logs { to: u64, logs: Vec<ContractLog> },
 }
 
 /// Reason why the events of an execution client are not usable.
@@ -108,7 +105,7 @@ enum Step {
     /// Read the next range.
     ReadLogs,
     /// Check that the chain did not change while these logs were read.
-    CheckRange(Vec<ContractLog>),
+    CheckRange { to: u64, logs: Vec<ContractLog> },
     /// All blocks up to the head are read.
     Done,
 }
@@ -126,12 +123,6 @@ pub struct Follower {
     /// Time of the newest block when `head` was found. `None`: it is unknown.
     newest_time: Option<UnixMillis>,
     filters: Vec<EventFilter>,
-    /// Number of blocks in a range.
-    range: u64,
-    /// Maximum number of blocks in a range.
-    max_blocks: u64,
-    /// Successful ranges since the last change of their size.
-    successes: u32,
     /// Replaced heads in a row.
     restarts: u32,
 }
@@ -148,9 +139,6 @@ impl Follower {
             head,
             distance: 0,
             newest_time: None,
-            range: MAX_BLOCKS,
-            max_blocks: MAX_BLOCKS,
-            successes: 0,
             restarts: 0,
         }
     }
@@ -167,14 +155,6 @@ impl Follower {
     #[must_use]
     pub const fn at_distance(mut self, blocks: u64) -> Self {
         self.distance = blocks;
-        self
-    }
-
-    /// Reads at most this number of blocks with each request.
-    #[must_use]
-    pub fn in_ranges_of(mut self, blocks: u64) -> Self {
-        self.range = blocks;
-        self.max_blocks = blocks;
         self
     }
 
@@ -220,22 +200,15 @@ impl Follower {
             Step::FindHead => Request::Head,
             Step::FindEnd(newest) => Request::Block(newest.block.number.saturating_sub(self.distance)),
             Step::CheckPosition => Request::Block(self.state.position()?.number),
-            Step::ReadLogs => Request::Logs { from: self.next_block(), to: self.range_end() },
-            Step::CheckRange(_) => Request::Block(self.range_end()),
+            Step::ReadLogs => Request::Logs { from: self.next_block(), to: self.head.number },
+            Step::CheckRange { to, .. } => Request::Block(*to),
             Step::Done => return None,
         })
     }
 
-    /// Halves the range after a failed request for logs, because many clients limit it. Returns whether there
-    /// is a smaller one.
-    pub fn halve_range(&mut self) -> bool {
-        let read = self.range_end().saturating_sub(self.next_block()).saturating_add(1);
-        let is_possible = matches!(self.step, Step::ReadLogs) && read > 1;
-        if is_possible {
-            self.range = read / 2;
-            self.successes = 0;
-        }
-        is_possible
+    /// Continues up to the block that is the newest by now.
+    pub fn find_head_again(&mut self) {
+        self.step = Step::FindHead;
     }
 
     /// Processes the response to the last request. The state stays valid after an error.
@@ -247,14 +220,16 @@ impl Follower {
                 self.check_position(found.block);
                 Ok(())
             }
-            (Step::ReadLogs, Response::Logs(logs)) => {
-                self.check_logs(&logs)?;
-                self.step = Step::CheckRange(logs);
+            (Step::ReadLogs, Response::Logs { to, logs })
+                if (self.next_block()..=self.head.number).contains(&to) =>
+            {
+                self.check_logs(to, &logs)?;
+                self.step = Step::CheckRange { to, logs };
                 Ok(())
             }
-            (Step::CheckRange(logs), Response::Block(Some(end))) => self.finish_range(end.block, &logs),
+            (Step::CheckRange { logs, .. }, Response::Block(Some(end))) => self.finish_range(end.block, &logs),
             // A shorter branch replaced the newest block, or one of several servers is behind.
-            (Step::FindEnd(_) | Step::CheckPosition | Step::CheckRange(_), Response::Block(None)) => {
+            (Step::FindEnd(_) | Step::CheckPosition | Step::CheckRange { .. }, Response::Block(None)) => {
                 self.restart()
             }
             _ => Err(FollowError::WrongResponse),
@@ -317,8 +292,8 @@ impl Follower {
     }
 
     /// Checks that all logs are requested ones, in order.
-    fn check_logs(&self, logs: &[ContractLog]) -> Result<(), FollowError> {
-        let range = self.next_block()..=self.range_end();
+    fn check_logs(&self, to: u64, logs: &[ContractLog]) -> Result<(), FollowError> {
+        let range = self.next_block()..=to;
         let is_requested = |log: &ContractLog| {
             range.contains(&log.block.number)
                 && log.contract == self.network.contract
@@ -342,12 +317,7 @@ impl Follower {
             return self.restart();
         }
         self.state.apply(end, logs)?;
-        self.successes = self.successes.saturating_add(1);
         self.restarts = 0;
-        if self.successes >= SUCCESSES {
-            self.range = self.range.saturating_mul(2).min(self.max_blocks);
-            self.successes = 0;
-        }
         self.step = if end.number >= self.head.number { Step::Done } else { Step::ReadLogs };
         Ok(())
     }
@@ -361,9 +331,5 @@ impl Follower {
 
     fn next_block(&self) -> u64 {
         self.state.position().map_or(self.network.first_block, |known| known.number.saturating_add(1))
-    }
-
-    fn range_end(&self) -> u64 {
-        self.next_block().saturating_add(self.range.saturating_sub(1)).min(self.head.number)
     }
 }

@@ -22,7 +22,7 @@ struct Client {
     head: u64,
     /// Blocks from this number on belong to the second branch.
     fork: u64,
-    /// Largest range that it accepts.
+    /// Largest range that it returns at once.
     max_blocks: u64,
     /// Age of the newest block. Each earlier one is a slot older.
     age_ms: u64,
@@ -49,18 +49,19 @@ impl Client {
         logs
     }
 
-    /// `None`: the request fails.
-    fn answer(&mut self, request: Request) -> Option<Response> {
+    fn answer(&mut self, request: Request) -> Response {
         self.requests += 1;
         let found = |number| {
             let age_ms = self.age_ms + (self.head - number) * SLOT_MS;
             ExecutionBlock { block: self.block(number), time: NOW.saturating_sub(age_ms) }
         };
         match request {
-            Request::Head => Some(Response::Block(Some(found(self.head)))),
-            Request::Block(number) => Some(Response::Block((number <= self.head).then(|| found(number)))),
-            Request::Logs { from, to } if to - from >= self.max_blocks => None,
-            Request::Logs { from, to } => Some(Response::Logs(self.logs(from, to))),
+            Request::Head => Response::Block(Some(found(self.head))),
+            Request::Block(number) => Response::Block((number <= self.head).then(|| found(number))),
+            Request::Logs { from, to } => {
+                let to = to.min(from.saturating_add(self.max_blocks - 1));
+                Response::Logs { to, logs: self.logs(from, to) }
+            }
         }
     }
 
@@ -72,10 +73,7 @@ impl Client {
     /// Answers until the follower has read all blocks.
     fn serve(&mut self, mut follower: Follower) -> Result<Follower, FollowError> {
         while let Some(request) = follower.request() {
-            match self.answer(request) {
-                Some(response) => follower.receive(response, NOW)?,
-                None => assert!(follower.halve_range(), "a smaller range is possible"),
-            }
+            follower.receive(self.answer(request), NOW)?;
             assert!(self.requests < 10_000, "it ends");
         }
         let (read, all) = follower.progress();
@@ -101,25 +99,13 @@ fn limits_on_ranges_do_not_change_the_result() {
 }
 
 #[test]
-fn ranges_stay_within_the_limit_of_the_caller() {
-    let mut follower = Follower::new(network(), NetworkState::new()).in_ranges_of(1_000);
-    let mut client = Client { max_blocks: 1_000, ..Client::new(50_000) };
-    while let Some(request) = follower.request() {
-        let response = client.answer(request).unwrap();
-        follower.receive(response, NOW).unwrap();
+fn logs_must_end_within_the_requested_blocks() {
+    for to in [1_064, 50_001] {
+        let mut follower = Follower::new(network(), NetworkState::new());
+        follower.receive(Client::new(50_000).answer(Request::Head), NOW).unwrap();
+        assert_eq!(follower.request(), Some(Request::Logs { from: 1_065, to: 50_000 }));
+        assert_eq!(follower.receive(Response::Logs { to, logs: vec![] }, NOW), Err(FollowError::WrongResponse));
     }
-    assert_eq!(follower.into_state().position(), Some(block(50_000, 0)));
-}
-
-#[test]
-fn client_that_accepts_no_range_is_given_up() {
-    let mut follower = Follower::new(network(), NetworkState::new());
-    assert!(!follower.halve_range(), "no logs are requested yet");
-    let mut client = Client::new(50_000);
-    let head = client.answer(follower.request().unwrap()).unwrap();
-    follower.receive(head, NOW).unwrap();
-    let halved = std::iter::repeat_with(|| follower.halve_range()).take_while(|halved| *halved).count();
-    assert_eq!((halved, follower.request()), (15, Some(Request::Logs { from: 1_065, to: 1_065 })));
 }
 
 #[test]
@@ -177,7 +163,7 @@ fn lower_head_with_a_later_time_is_a_reorg_and_with_an_earlier_one_a_slow_server
 fn server_that_lacks_a_known_block_does_not_revert_it() {
     let known = Client::new(50_000).follow(NetworkState::new()).unwrap();
     let mut follower = Follower::new(network(), known.clone());
-    let head = Client::new(50_300).answer(Request::Head).unwrap();
+    let head = Client::new(50_300).answer(Request::Head);
     follower.receive(head, NOW).unwrap();
     assert_eq!(follower.request(), Some(Request::Block(50_000)));
     follower.receive(Response::Block(None), NOW).unwrap();
@@ -228,9 +214,10 @@ fn only_events_that_the_state_needs_are_requested() {
     for (by, expected) in [(owner, Ok(())), (ExecutionAddress::new([6; 20]), Err(FollowError::WrongLogs))] {
         let mut follower = Follower::new(network(), following());
         let mut client = Client::new(2_000);
-        follower.receive(client.answer(Request::Head).unwrap(), NOW).unwrap();
+        follower.receive(client.answer(Request::Head), NOW).unwrap();
         let log = cluster_changed(LIQUIDATED, (&by, &[1, 2, 3, 4]), &[], &ClusterSnapshot::NEW);
-        let received = follower.receive(Response::Logs(place(vec![log], block(1_500, 0))), NOW);
+        let received =
+            follower.receive(Response::Logs { to: 2_000, logs: place(vec![log], block(1_500, 0)) }, NOW);
         assert_eq!(received, expected, "{by}");
     }
 }
@@ -246,7 +233,7 @@ fn logs_of_a_replaced_block_are_read_again() {
 #[test]
 fn response_to_another_request_is_refused() {
     let mut follower = Follower::new(network(), NetworkState::new());
-    for response in [Response::Logs(vec![]), Response::Block(None)] {
+    for response in [Response::Logs { to: 2_000, logs: vec![] }, Response::Block(None)] {
         assert_eq!(follower.receive(response, NOW), Err(FollowError::WrongResponse));
         assert_eq!(follower.request(), Some(Request::Head));
     }

@@ -35,6 +35,7 @@ pub enum ChangeRefusal {
     NotActive { validator: ValidatorPubkey },
     TooYoung { validator: ValidatorPubkey, epoch: Epoch },
     UnknownStanding { validator: ValidatorPubkey, reason: String },
+    UnknownRegistration { reason: String },
     AlreadyExiting,
 
     // The fee recipient.
@@ -112,6 +113,9 @@ impl Explain for ChangeRefusal {
                 text!("ssv.exit.unknown.cause", validator = validator.abbreviated(), reason),
                 text!("ssv.exit.unknown.remedy"),
             ),
+            Self::UnknownRegistration { reason } => {
+                Explanation::new(text!("ssv.exit.unread.cause", reason), text!("ssv.exit.unread.remedy"))
+            }
             Self::AlreadyExiting => {
                 Explanation::new(text!("ssv.exit.already.cause"), text!("ssv.exit.already.remedy"))
             }

@@ -195,6 +195,14 @@ pub(super) fn exit(report: &ClusterReport, validators: &[(ValidatorPubkey, Stand
     if !report.snapshot.is_active || !report.has_quorum {
         return Err(ChangeRefusal::OperatorsStopped);
     }
+    request_exit(&report.cluster, validators)
+}
+
+/// The rules of [`exit`] that need only the beacon chain.
+pub(super) fn request_exit(
+    cluster: &SsvClusterId,
+    validators: &[(ValidatorPubkey, Standing)],
+) -> ChangeVerdict {
     let mut keys = Vec::new();
     for (key, standing) in validators {
         let validator = *key;
@@ -212,8 +220,7 @@ pub(super) fn exit(report: &ClusterReport, validators: &[(ValidatorPubkey, Stand
         return Err(ChangeRefusal::AlreadyExiting);
     }
 
-    let mut effects =
-        vec![text!("ssv.exit.effect", operators = operators_of(&report.cluster)), text!("ssv.exit.next")];
+    let mut effects = vec![text!("ssv.exit.effect", operators = operators_of(cluster)), text!("ssv.exit.next")];
     effects.extend(limit(&mut keys));
     let title = text!("ssv.exit.title", validators = name(&keys));
     Ok(Decision::new(Call::Exit(keys), title, effects)

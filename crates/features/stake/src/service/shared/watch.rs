@@ -9,6 +9,7 @@ use hearth_types::{ChainSpec, ClusterId};
 use tokio::time::{sleep, timeout};
 
 use super::{Host, Shared, StakeService};
+use crate::log_history::LogHistory;
 use crate::refusal::Refusal;
 use crate::service::task::SOON_SLOTS;
 use crate::shared::safe::{Blocks, SafeRead, SafeReader};
@@ -23,6 +24,7 @@ pub(super) struct Reads {
     validator: ValidatorReader,
     /// Those of the last reading. The watch reads the Safe once for each.
     blocks: Option<Blocks>,
+    history: LogHistory,
 }
 
 impl<H: Host> StakeService<H> {
@@ -83,10 +85,7 @@ impl<H: Host> StakeService<H> {
                 self.read_validator(&before, &mut reads, freshness).await;
             let known = reads.blocks.take();
             let known = if freshness == Freshness::Watch { known } else { None };
-            let mut read = self.read_safe(&before, stake, known).await;
-            if matches!(read, Err(Refusal::Reorganized)) {
-                read = self.read_safe(&before, stake, None).await;
-            }
+            let read = self.read_safe(&before, stake, known, &mut reads.history).await;
 
             let reading = read.as_ref().map(|(reading, _)| reading.clone()).map_err(Clone::clone);
             let observe = |session: &mut Session| {
@@ -106,14 +105,28 @@ impl<H: Host> StakeService<H> {
 
     /// Replaces all that execution clients have reported, but only with a reading that has a final block.
     pub(super) async fn reread(&self, shared: &Shared) -> Result<(), Refusal> {
+        let mut history = shared.rescan.lock().await;
+        let outcome = self.try_reread(shared, &mut history).await;
+        if !history.is_scanning() {
+            return outcome;
+        }
+
+        // Other commands, such as an exit, can read the Safe meanwhile.
+        history.finish().await.map_err(Refusal::EventsUnread)?;
+        self.try_reread(shared, &mut history).await
+    }
+
+    async fn try_reread(&self, shared: &Shared, history: &mut LogHistory) -> Result<(), Refusal> {
         let mut reads = shared.reads.lock().await;
         reads.blocks = None;
         let blank = self.session(shared).await?.without_chain();
         let stake = self.read_validator(&blank, &mut reads, Freshness::Watch).await.stake;
-        let (read, _) = Box::pin(self.read_safe(&blank, stake, None)).await?;
+        let (read, _) = Box::pin(self.read_safe(&blank, stake, None, history)).await?;
         if read.reading.finalized.is_none() {
             return Err(read.without_events.unwrap_or(Rule::NoFinalState.into()));
         }
+        reads.history = std::mem::take(history);
+
         let replace = |session: &mut Session| {
             let mut new = session.clone().without_chain();
             new.observe(Ok(read))?;
@@ -135,19 +148,41 @@ impl<H: Host> StakeService<H> {
         Box::pin(reads.validator.read(&beacons, subject, freshness, has_executed)).await
     }
 
-    /// `known`: the blocks for which the last reading serves.
+    /// Reads the Safe, and once more at the new head if a reorg or the scan of its logs has spoiled the first attempt.
     async fn read_safe(
         &self,
         session: &Session,
         stake: Stake,
         known: Option<Blocks>,
+        history: &mut LogHistory,
     ) -> Result<(SafeRead, SafeReader), Refusal> {
-        let reader = Box::pin(SafeReader::connect(self.host.execution_client())).await?;
+        let was_throttled = history.is_throttled();
+        let read = self.read_safe_once(session, stake, known, history).await;
+        let must_repeat = match &read {
+            _ if history.is_throttled() && !was_throttled => true,
+            Ok((_, reader)) => reader.lags().await,
+            Err(refusal) => *refusal == Refusal::Reorganized,
+        };
+        if !must_repeat {
+            return read;
+        }
+        self.read_safe_once(session, stake, None, history).await
+    }
+
+    /// `known`: the blocks for which the last reading serves.
+    async fn read_safe_once(
+        &self,
+        session: &Session,
+        stake: Stake,
+        known: Option<Blocks>,
+        history: &mut LogHistory,
+    ) -> Result<(SafeRead, SafeReader), Refusal> {
+        let reader = Box::pin(SafeReader::connect(self.host.execution_client(), history)).await?;
         let reading = match &session.reading {
             Some(last) if known == Some(reader.blocks) && last.finalized.is_some() => {
                 SafeRead { reading: Reading { stake, ..last.clone() }, without_events: None }
             }
-            _ => reader.read(session.state(), stake).await?,
+            _ => reader.read(session.state(), stake, history).await?,
         };
         Ok((reading, reader))
     }

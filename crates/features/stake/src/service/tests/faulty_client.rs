@@ -13,7 +13,7 @@ pub(super) async fn refusing(
     replying(url, json!({ "error": { "code": -32_000, "message": message } }), refuses).await
 }
 
-/// The same with any reply.
+/// The same with any reply. With `null`, it never replies.
 pub(super) async fn replying(
     url: &str,
     reply: Value,
@@ -42,6 +42,9 @@ async fn answer(
         let Some((head, body)) = text.split_once("\r\n\r\n") else { continue };
         let Ok(request) = serde_json::from_str(body) else { continue };
         if refuses(&request) {
+            if reply.is_null() {
+                return std::future::pending().await;
+            }
             return stream
                 .write_all(format!("HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n{reply}").as_bytes())
                 .await;

@@ -1,0 +1,57 @@
+//! Exits while the log scan fails.
+
+use std::sync::{Arc, Mutex};
+
+use hearth_api::ssv_changes::SsvChange;
+use hearth_home::Installation;
+use hearth_ssv_owner::commands::{ChainSource, ChangeOrder, Subject, prepare_change};
+use serde_json::json;
+
+use crate::ssv_world::beacon::{Rewards, serve_active};
+use crate::ssv_world::{Contract, serve, split};
+
+#[test]
+fn failed_scan_does_not_block_the_exit_of_a_known_validator() {
+    let folder = tempfile::tempdir().unwrap();
+    let shares = split(folder.path(), "keyshares.json", (1, 0)).validators()[0].clone();
+    let mut healthy = Contract::new();
+    healthy.add_funded(&shares);
+    healthy.advance_days(30);
+    healthy.limits.kept_states = Some(128);
+
+    let beacon_nodes = [serve_active(&[shares.validator()], Rewards::Attested)];
+    let prepare = |contract: &Contract, change: SsvChange, state: &str| {
+        let url = serve(&Arc::new(Mutex::new(contract.clone())));
+        let installation = Installation::at(folder.path().join(state));
+        let source = ChainSource { execution_client: &url, installation: &installation, private: None };
+        let subject = Subject::Validator(shares.validator());
+        let order = ChangeOrder {
+            subject,
+            operators: &[],
+            change: &change,
+            beacon_nodes: &beacon_nodes,
+            home: folder.path(),
+        };
+        prepare_change(order, source, &mut |_, _| true).map_err(|error| error.to_string())
+    };
+    let expected = prepare(&healthy, SsvChange::Exit, "state").unwrap().transaction;
+
+    healthy.advance_days(1);
+    let mut pruned = healthy.clone();
+    pruned.pruned_before = u64::MAX;
+    let mut busy = healthy;
+    busy.failing = Some(("eth_getLogs", json!({ "code": -32_603, "message": "internal error" })));
+    for client in [&pruned, &busy] {
+        let exit = prepare(client, SsvChange::Exit, "state").unwrap();
+        assert_eq!(exit.transaction, expected);
+        assert!(exit.warnings.concat().contains("an earlier scan"), "{:?}", exit.warnings);
+    }
+    assert!(prepare(&pruned, SsvChange::Remove, "state").is_err());
+
+    let never_scanned = prepare(&pruned, SsvChange::Exit, "new state").unwrap_err();
+    pruned.take_out(&shares);
+    let removed_since = prepare(&pruned, SsvChange::Exit, "state").unwrap_err();
+    for refusal in [never_scanned, removed_since] {
+        assert!(refusal.contains("force the exit"), "{refusal}");
+    }
+}

@@ -1,0 +1,121 @@
+//! Finds the accounts that have ever had a role in an Obol Validator Manager. Only its logs name them.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+
+use hearth_beacon::LogQuery;
+use hearth_types::{ContractLog, ExecutionAddress};
+use tokio::sync::Mutex;
+use tokio::time::timeout;
+
+use super::known;
+use super::reader::{Code, Reader};
+use crate::abi;
+use crate::contracts::{Contracts, UNSETTLED};
+use crate::log_history::{FoundLogs, HistoryQuery, HistoryRequest, HistoryUnread, LogHistory};
+
+/// How long a command waits for one search, and for all of them.
+const SEARCH_WAIT: Duration = Duration::from_secs(8);
+const TOTAL_WAIT: Duration = Duration::from_secs(10);
+/// Accounts whose roles are read. With more, the roles are unknown.
+const MAX_HOLDERS: usize = 100;
+/// Managers whose scans are kept. The oldest gives way.
+const MAX_MANAGERS: usize = 8;
+
+pub(crate) type RoleHolders = Result<BTreeSet<ExecutionAddress>, RolesUnknown>;
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum RolesUnknown {
+    Scanning {
+        scanned_blocks: u64,
+    },
+    /// The client has failed, or lacks a part of the history.
+    Unavailable,
+}
+
+/// The scans of the managers that the owner has asked about.
+#[derive(Default)]
+pub(crate) struct RoleScans(std::sync::Mutex<VecDeque<(ExecutionAddress, Arc<Mutex<LogHistory>>)>>);
+
+impl RoleScans {
+    /// Starts or continues the scan of a manager. Safe to drop.
+    pub(crate) async fn holders(
+        &self,
+        manager: ExecutionAddress,
+        chain_id: u64,
+        chain: &Contracts,
+    ) -> RoleHolders {
+        let factory = known::manager_factory(chain_id).ok_or(RolesUnknown::Unavailable)?;
+        // Without a creation to end at, the scan would go through the whole chain.
+        if chain.code(manager).await.is_none_or(|code| code == Code::Empty) {
+            return Err(RolesUnknown::Unavailable);
+        }
+
+        let request = HistoryRequest {
+            client: Arc::clone(&chain.client),
+            query: role_query(factory, manager),
+            first: 0,
+            head: chain.head,
+            finalized: chain.head.checked_sub(UNSETTLED),
+        };
+        let history = self.history_of(manager);
+        timeout(TOTAL_WAIT, read(&history, request)).await.unwrap_or(Err(RolesUnknown::Unavailable))
+    }
+
+    fn history_of(&self, manager: ExecutionAddress) -> Arc<Mutex<LogHistory>> {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, history)) = all.iter().find(|(known, _)| *known == manager) {
+            return Arc::clone(history);
+        }
+
+        let history = Arc::default();
+        all.push_front((manager, Arc::clone(&history)));
+        all.truncate(MAX_MANAGERS);
+        history
+    }
+}
+
+async fn read(history: &Mutex<LogHistory>, request: HistoryRequest) -> RoleHolders {
+    let mut history = history.lock().await;
+    let query = request.query.clone();
+    let found = history.read(request, SEARCH_WAIT).await.map_err(|unread| match unread {
+        HistoryUnread::Scanning { scanned_blocks } => RolesUnknown::Scanning { scanned_blocks },
+        HistoryUnread::Failed(_) => RolesUnknown::Unavailable,
+    })?;
+
+    let holders = holders_in(&found, &query);
+    if holders.is_err() {
+        // A new client may have downloaded the missing logs by the next time.
+        *history = LogHistory::default();
+    }
+    holders
+}
+
+pub(super) fn role_query(factory: ExecutionAddress, manager: ExecutionAddress) -> HistoryQuery {
+    let created = abi::event_topic::<abi::CreateObolValidatorManager>();
+    let updated = abi::event_topic::<abi::RolesUpdated>();
+    HistoryQuery {
+        with_creation: LogQuery {
+            contract: factory,
+            topics: vec![created],
+            first_values: vec![abi::topic(&manager)],
+        },
+        creation_topics: vec![created, abi::topic(&manager)],
+        since_creation: LogQuery { contract: manager, topics: vec![updated], first_values: Vec::new() },
+    }
+}
+
+/// Some pruned clients return no logs and no error, so the history is complete only if it has the manager's creation.
+pub(super) fn holders_in(found: &FoundLogs, query: &HistoryQuery) -> RoleHolders {
+    if found.has_gaps || !found.logs.iter().any(|log| query.is_creation(log)) {
+        return Err(RolesUnknown::Unavailable);
+    }
+
+    let holder = |log: &ContractLog| abi::address_in(log.topics.get(1)?.as_bytes());
+    let updates = found.logs.iter().filter(|log| log.contract == query.since_creation.contract);
+    match updates.map(holder).collect::<Option<BTreeSet<_>>>() {
+        Some(holders) if holders.len() <= MAX_HOLDERS => Ok(holders),
+        _ => Err(RolesUnknown::Unavailable),
+    }
+}

@@ -1,0 +1,160 @@
+//! Keeps the logs of a contract up to date without making a command wait for a long scan.
+//!
+//! The scan runs in a task, and keeps its progress through errors. Once it has ended, the next read scans only the
+//! blocks that weren't settled or didn't exist yet. So a result always ends at the head that its caller has just chosen.
+
+mod search;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use hearth_beacon::ExecutionClient;
+use hearth_text::text;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout_at};
+
+use self::search::SearchProgress;
+pub(crate) use self::search::{FoundLogs, HistoryQuery, Search};
+use crate::contracts::UNSETTLED;
+
+/// The longest extra wait for a slow client: the timeouts of two requests.
+const MAX_EXTRA_WAIT: Duration = Duration::from_secs(120);
+
+/// The logs that a caller needs.
+#[derive(Clone)]
+pub(crate) struct HistoryRequest {
+    pub(crate) client: Arc<ExecutionClient>,
+    pub(crate) query: HistoryQuery,
+    pub(crate) first: u64,
+    pub(crate) head: u64,
+    pub(crate) finalized: Option<u64>,
+}
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub(crate) enum HistoryUnread {
+    Scanning {
+        scanned_blocks: u64,
+    },
+    /// With the client's error. The next read resumes the scan.
+    Failed(String),
+}
+
+#[derive(Default)]
+pub(crate) struct LogHistory {
+    /// The request of the latest search.
+    request: Option<HistoryRequest>,
+    /// The results of all searches that have finished.
+    found: FoundLogs,
+    state: State,
+    /// How long the last search took, if it succeeded. A client that is always slow gets that much more time.
+    extra_wait: Duration,
+    progress: watch::Sender<SearchProgress>,
+}
+
+#[derive(Default)]
+enum State {
+    #[default]
+    Finished,
+    Running {
+        began: Instant,
+        task: JoinSet<(Box<Search>, Result<Duration, String>)>,
+    },
+    Failed(Box<Search>),
+}
+
+impl LogHistory {
+    /// Returns the requested logs. Safe to drop.
+    ///
+    /// `max_wait` counts from the start of a search, so a slow one delays only its first callers.
+    pub(crate) async fn read(
+        &mut self,
+        request: HistoryRequest,
+        max_wait: Duration,
+    ) -> Result<FoundLogs, HistoryUnread> {
+        if !self.request.as_ref().is_some_and(|earlier| request.continues(earlier)) {
+            *self = Self::default();
+        }
+
+        match std::mem::take(&mut self.state) {
+            State::Failed(search) => self.spawn(search, &request.client),
+            state => self.state = state,
+        }
+        self.wait(max_wait).await?;
+
+        let from = self.request.as_ref().map_or(0, HistoryRequest::first_unsettled).max(request.first);
+        self.found.logs.retain(|log| (request.first..from).contains(&log.block.number));
+        let blocks = from..request.head.saturating_add(1);
+        self.spawn(Box::new(Search::new(request.query.clone(), blocks, request.finalized)), &request.client);
+        self.request = Some(request);
+
+        self.wait(max_wait).await?;
+        Ok(self.found.clone())
+    }
+
+    pub(crate) const fn is_scanning(&self) -> bool {
+        matches!(self.state, State::Running { .. })
+    }
+
+    /// Whether the scan has run into the client's rate limit.
+    pub(crate) fn is_throttled(&self) -> bool {
+        self.progress.borrow().is_throttled
+    }
+
+    /// Waits for the end of the running search, however long it takes. Safe to drop.
+    pub(crate) async fn finish(&mut self) -> Result<(), HistoryUnread> {
+        let State::Running { task, .. } = &mut self.state else { return Ok(()) };
+        let Some(Ok((search, outcome))) = task.join_next().await else {
+            *self = Self::default();
+            return Err(HistoryUnread::Failed(text!("stake.scan.crashed")));
+        };
+
+        self.extra_wait = outcome.clone().unwrap_or_default().min(MAX_EXTRA_WAIT);
+        if let Err(reason) = outcome {
+            self.state = State::Failed(search);
+            return Err(HistoryUnread::Failed(reason));
+        }
+        self.found.logs.extend(search.found.logs);
+        self.found.has_gaps |= search.found.has_gaps;
+        self.state = State::Finished;
+        Ok(())
+    }
+
+    async fn wait(&mut self, max_wait: Duration) -> Result<(), HistoryUnread> {
+        let State::Running { began, .. } = self.state else { return Ok(()) };
+        match timeout_at(began + max_wait + self.extra_wait, self.finish()).await {
+            Ok(outcome) => outcome,
+            Err(_) => Err(HistoryUnread::Scanning { scanned_blocks: self.progress.borrow().scanned_blocks }),
+        }
+    }
+
+    fn spawn(&mut self, mut search: Box<Search>, client: &Arc<ExecutionClient>) {
+        let client = Arc::clone(client);
+        let progress = self.progress.clone();
+        let began = Instant::now();
+        let mut task = JoinSet::new();
+        task.spawn(async move {
+            let outcome = search.run(&*client, |now| _ = progress.send_replace(now)).await;
+            (search, outcome.map(|()| began.elapsed()).map_err(|failed| failed.error.problem.to_string()))
+        });
+        self.state = State::Running { began, task };
+    }
+}
+
+impl HistoryRequest {
+    /// Whether the logs found for an earlier request are of use. Another client may have logs that the last one lacked.
+    fn continues(&self, earlier: &Self) -> bool {
+        self.client.url() == earlier.client.url()
+            && self.query == earlier.query
+            && self.first >= earlier.first
+            && earlier.first_unsettled() <= self.head.saturating_add(1)
+    }
+
+    /// The first block that a reorg can still replace.
+    fn first_unsettled(&self) -> u64 {
+        match self.finalized {
+            Some(block) => block.min(self.head).saturating_add(1),
+            None => self.head.saturating_sub(UNSETTLED),
+        }
+    }
+}

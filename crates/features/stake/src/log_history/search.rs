@@ -1,0 +1,150 @@
+//! Searches a contract's logs from the newest block back to its creation, whose block a node doesn't know.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+use std::time::Duration;
+
+use hearth_beacon::{LogBatch, LogQuery, LogScanner, LogSource, ScanError, ScanFailure, ScanOrder};
+use hearth_types::{ContractLog, LogTopic};
+use tokio::time::{Instant, sleep};
+
+/// The most blocks in one request.
+const MAX_BLOCKS: u64 = 128_000;
+/// The most logs that are kept for one query.
+const MAX_LOGS: usize = 5_000;
+/// After this time, a search leaves the client idle half of the time, because the beacon node needs it too.
+const FULL_SPEED: Duration = Duration::from_secs(30);
+
+#[derive(Clone, Eq, PartialEq)]
+pub(crate) struct HistoryQuery {
+    /// Logs that include the contract's creation.
+    pub(crate) with_creation: LogQuery,
+    /// The first topics of that event.
+    pub(crate) creation_topics: Vec<LogTopic>,
+    /// Further logs since the creation. If they are too many, each first value gets a query of its own, so that a flood
+    /// from one account hides only that account's logs.
+    pub(crate) since_creation: LogQuery,
+}
+
+impl HistoryQuery {
+    pub(crate) fn is_creation(&self, log: &ContractLog) -> bool {
+        log.contract == self.with_creation.contract && log.topics.starts_with(&self.creation_topics)
+    }
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct FoundLogs {
+    pub(crate) logs: Vec<ContractLog>,
+    /// Some logs were pruned, or were too many.
+    pub(crate) has_gaps: bool,
+}
+
+#[derive(Clone, Copy, Default)]
+pub(crate) struct SearchProgress {
+    /// Summed over all queries. The total is unknown until the creation is found.
+    pub(super) scanned_blocks: u64,
+    pub(super) is_throttled: bool,
+}
+
+pub(crate) struct Search {
+    query: HistoryQuery,
+    blocks: Range<u64>,
+    finalized: Option<u64>,
+    scanner: LogScanner,
+    /// The scanner is at the first of these.
+    pending: VecDeque<LogQuery>,
+    /// The logs of that query so far.
+    current: Vec<ContractLog>,
+    /// The blocks that finished queries have scanned.
+    scanned_blocks: u64,
+    pub(crate) found: FoundLogs,
+}
+
+#[derive(Clone, Copy, Eq, PartialEq)]
+enum QueryEnd {
+    Complete,
+    Pruned,
+    Flooded,
+}
+
+impl Search {
+    pub(crate) fn new(query: HistoryQuery, blocks: Range<u64>, finalized: Option<u64>) -> Self {
+        let mut scanner = LogScanner::new(ScanOrder::NewestFirst, MAX_BLOCKS);
+        scanner.set_blocks(blocks.clone(), finalized);
+        Self {
+            pending: [query.with_creation.clone(), query.since_creation.clone()].into(),
+            query,
+            blocks,
+            finalized,
+            scanner,
+            current: Vec::new(),
+            scanned_blocks: 0,
+            found: FoundLogs::default(),
+        }
+    }
+
+    /// Runs to the end. After an error or a drop, the next call continues at the same block.
+    pub(crate) async fn run(
+        &mut self,
+        source: &impl LogSource,
+        report: impl Fn(SearchProgress),
+    ) -> Result<(), ScanError> {
+        let began = Instant::now();
+        while let Some(query) = self.pending.front().cloned() {
+            self.scanner.ready().await;
+            let sent = Instant::now();
+            if let Some(end) = self.step(source, &query).await? {
+                self.finish_query(&query, end);
+            }
+
+            report(SearchProgress {
+                scanned_blocks: self.scanned_blocks.saturating_add(self.scanner.scanned_blocks()),
+                is_throttled: self.scanner.is_throttled(),
+            });
+            if began.elapsed() > FULL_SPEED {
+                sleep(sent.elapsed()).await;
+            }
+        }
+        Ok(())
+    }
+
+    async fn step(&mut self, source: &impl LogSource, query: &LogQuery) -> Result<Option<QueryEnd>, ScanError> {
+        let batch = match self.scanner.step(source, std::slice::from_ref(query)).await {
+            Ok(batch) => batch,
+            Err(error) if error.failure == ScanFailure::Pruned => return Ok(Some(QueryEnd::Pruned)),
+            Err(error) if error.failure == ScanFailure::TooManyLogs && *query != self.query.with_creation => {
+                return Ok(Some(QueryEnd::Flooded));
+            }
+            Err(error) => return Err(error),
+        };
+        if let Some(LogBatch { blocks, logs }) = batch {
+            self.current.extend(logs.into_iter().filter(|log| blocks.contains(&log.block.number)));
+        }
+
+        if self.current.len() >= MAX_LOGS {
+            return Ok(Some(QueryEnd::Flooded));
+        }
+        if self.scanner.is_done() || self.current.iter().any(|log| self.query.is_creation(log)) {
+            return Ok(Some(QueryEnd::Complete));
+        }
+        Ok(None)
+    }
+
+    fn finish_query(&mut self, query: &LogQuery, end: QueryEnd) {
+        self.pending.pop_front();
+        let logs = std::mem::take(&mut self.current);
+        if end == QueryEnd::Flooded && query.first_values.len() > 1 {
+            let single = |value: &LogTopic| LogQuery { first_values: vec![*value], ..query.clone() };
+            self.pending.extend(query.first_values.iter().map(single));
+        } else {
+            self.found.logs.extend(logs.into_iter().take(MAX_LOGS));
+            self.found.has_gaps |= end != QueryEnd::Complete;
+        }
+
+        if *query == self.query.with_creation {
+            self.blocks.start = self.scanner.remaining().end;
+        }
+        self.scanned_blocks = self.scanned_blocks.saturating_add(self.scanner.scanned_blocks());
+        self.scanner.set_blocks(self.blocks.clone(), self.finalized);
+    }
+}
