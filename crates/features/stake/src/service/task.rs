@@ -230,8 +230,13 @@ async fn step(
     }
     let mut next = request.next_by_all(states, are_all, logged)?;
     next.from_block = from_block;
+
     let is_lost = request.stage == RequestStage::InBlock && next.stage.is_unseen() && !is_searched;
-    (!is_lost).then_some(next)
+    // A request in a block can't be canceled. If the chain ignores an exit, a failing scan would block the next one.
+    if is_lost && request.action != Action::ForceExit {
+        return None;
+    }
+    Some(next)
 }
 
 fn pause_after(book: &Book, spec: &ChainSpec) -> Duration {
@@ -252,6 +257,18 @@ mod tests {
 
     use super::*;
     use crate::testing::{chain, key};
+
+    #[tokio::test]
+    async fn forced_exit_without_effect_can_be_canceled_while_no_scan_succeeds() {
+        let state = chain();
+        let exit = crate::check::blind_exit(77, state.validators[0].pubkey, None).unwrap();
+        let mut request = Request::new(1, String::new(), exit.subject(), Some(&state), 0);
+        request.stage = RequestStage::InBlock;
+        assert!(step(&request, &[&state], true, None).await.unwrap().stage.is_unseen());
+
+        request.action = crate::testing::withdraw(1);
+        assert!(step(&request, &[&state], true, None).await.is_none(), "a withdrawal could be paid twice");
+    }
 
     #[test]
     fn queue_is_left_out_only_while_each_answer_has_the_final_deposit_far_back() {
