@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use hearth_types::ForkName;
 use reqwest::Response;
-use reqwest::header::CONTENT_TYPE;
+use reqwest::header::{CONTENT_TYPE, TRANSFER_ENCODING};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout_at};
 
@@ -67,7 +67,8 @@ pub(crate) struct LargeRequest<'a> {
     pub(crate) route: Route,
     pub(crate) path: &'a str,
     pub(crate) time: TimeLimit,
-    /// A list in SSZ that breaks off can look like a shorter one, so its response must announce its length.
+    /// A list in SSZ that breaks off can look like a shorter one, so HTTP must mark its end: with a length, or
+    /// with a last chunk, as Teku sends it.
     pub(crate) is_list: bool,
 }
 
@@ -86,7 +87,9 @@ impl LargeRequest<'_> {
         if !header(CONTENT_TYPE.as_str()).is_some_and(|format| format.starts_with(SSZ)) {
             return Some(Format::Json);
         }
-        if self.is_list && response.content_length().is_none_or(|length| length == 0) {
+        let is_chunked =
+            header(TRANSFER_ENCODING.as_str()).is_some_and(|it| it.eq_ignore_ascii_case("chunked"));
+        if self.is_list && response.content_length().is_none() && !is_chunked {
             return None;
         }
 
@@ -119,7 +122,9 @@ impl BeaconNode {
                 Some(Format::Json) => first,
                 Some(Format::Ssz(fork)) => {
                     let body = read_counting(first, route.limit_bytes, count).await.map_err(failed)?;
-                    if let Some(data) = decode(move || Ok(from_ssz(fork, &body))).await.map_err(failed)? {
+                    if !body.is_empty()
+                        && let Some(data) = decode(move || Ok(from_ssz(fork, &body))).await.map_err(failed)?
+                    {
                         let is_verified = !self.syncing().await?.is_optimistic;
                         return if is_verified { Ok(data) } else { Err(failed(Problem::Optimistic)) };
                     }

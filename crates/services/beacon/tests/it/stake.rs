@@ -61,7 +61,10 @@ async fn queue_in_ssz_counts_only_if_it_is_whole_and_verified() {
     let expected = PendingDeposits { requested: vec![deposit(2, 5)], amounts: [0, 3].map(Gwei::new).to_vec() };
 
     for (name, act, expected) in [
-        ("two deposits", Act::Ssz("fulu", queue.clone()), Some(expected)),
+        ("two deposits", Act::Ssz("fulu", queue.clone()), Some(expected.clone())),
+        ("in chunks", Act::Chunked { body: queue.clone(), breaks_off: false }, Some(expected)),
+        ("broken off after an entry", Act::Chunked { body: queue[..192].to_vec(), breaks_off: true }, None),
+        ("no chunks", Act::Chunked { body: Vec::new(), breaks_off: false }, None),
         ("empty, and not confirmed in JSON", Act::Ssz("fulu", Vec::new()), None),
         ("a byte is missing", Act::Ssz("fulu", queue[..383].to_vec()), None),
         ("an unknown fork", Act::Ssz("heze", queue.clone()), None),

@@ -10,7 +10,7 @@ use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::extract::DefaultBodyLimit;
 use axum::http::{HeaderMap, Method, Response, Uri};
-use futures::stream;
+use futures::{StreamExt as _, stream};
 use hearth_beacon::{BeaconNodes, ChainEvent, NodeUrl, Timeouts, connect};
 use hearth_duties::{BeaconRequest, BeaconResponse, Deadlined, SignedDuty};
 use hearth_types::{ChainSpec, Duty, SingleAttestation, Slot, UnixMillis};
@@ -30,6 +30,8 @@ pub(crate) enum Act {
     Say(u16, String),
     /// Responds in SSZ, with this fork.
     Ssz(&'static str, Vec<u8>),
+    /// Responds in SSZ of Fulu, in chunks and without a length.
+    Chunked { body: Vec<u8>, breaks_off: bool },
     /// Responds in SSZ after this time, with this fork.
     Late(Duration, &'static str, Vec<u8>),
     /// Responds in SSZ, with a block of Gloas and its payload.
@@ -221,6 +223,19 @@ async fn perform(act: Act) -> Response<Body> {
             .header("Eth-Consensus-Version", fork)
             .body(Body::from(body))
             .unwrap(),
+        Act::Chunked { body, breaks_off } => {
+            let mut chunks = Vec::from_iter(body.chunks(100).map(|chunk| Ok(chunk.to_vec())));
+            if breaks_off {
+                chunks.push(Err(std::io::Error::other("pulled the plug")));
+            }
+            // Yielding lets the server send each chunk before it sees the error.
+            let chunks = stream::iter(chunks).then(async |chunk| {
+                tokio::task::yield_now().await;
+                chunk
+            });
+            let response = response.header("Content-Type", "application/octet-stream");
+            response.header("Eth-Consensus-Version", "fulu").body(Body::from_stream(chunks)).unwrap()
+        }
         Act::Late(time, fork, body) => {
             tokio::time::sleep(time).await;
             response.header("Eth-Consensus-Version", fork).body(Body::from(body)).unwrap()
