@@ -9,7 +9,7 @@ use std::sync::Arc;
 use hearth_api::performance::VoteSums;
 use hearth_beacon::{AttestationRewards, REWARDS_FINAL_AFTER};
 use hearth_status::vote_rewards;
-use hearth_types::{ChainSpec, ClusterId, DutyKind, Epoch, Gwei, Slot, ValidatorIndex};
+use hearth_types::{AttestationReward, ChainSpec, ClusterId, DutyKind, Epoch, Gwei, Slot, ValidatorIndex};
 
 use crate::chain_search::DutyQuery;
 use crate::history::DutyOwner;
@@ -91,7 +91,7 @@ impl DueRewards {
             let of_validator = || {
                 let paid = rewards.validators.get(validator)?;
                 let stake = stake(*validator)?;
-                vote_rewards(paid, rewards.ideal.get(&stake)?, stake, *is_ours)
+                vote_rewards(paid, &ideal_reward(rewards, stake, paid)?, stake, *is_ours)
             };
             if let Some(vote) = of_validator() {
                 let sum = sums.entry(*owner).or_default();
@@ -102,10 +102,35 @@ impl DueRewards {
     }
 }
 
+/// Reward of a perfect attestation. Teku lists it only up to 32 ETH, so a larger stake scales the largest row.
+fn ideal_reward(
+    rewards: &AttestationRewards,
+    stake: Gwei,
+    paid: &AttestationReward,
+) -> Option<AttestationReward> {
+    let (largest, row) = rewards.ideal.last_key_value()?;
+    if stake <= *largest {
+        return rewards.ideal.get(&stake).copied();
+    }
+
+    let scale = |gwei: i64| {
+        let scaled = i128::from(gwei).checked_mul(stake.get().into())?.checked_div(largest.get().into())?;
+        i64::try_from(scaled).ok()
+    };
+    // The row is rounded down, so a perfect attestation can earn slightly more than the scaled value.
+    let ideal = |listed: i64, paid: i64| Some(paid.max(scale(listed)?).min(scale(listed.checked_add(1)?)?));
+    Some(AttestationReward {
+        source: ideal(row.source, paid.source)?,
+        target: ideal(row.target, paid.target)?,
+        head: ideal(row.head, paid.head)?,
+        inactivity: 0,
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use hearth_testkit::chain_spec;
-    use hearth_types::{AttestationReward, Duty, ForkName};
+    use hearth_types::{Duty, ForkName};
 
     use super::*;
 
@@ -181,6 +206,24 @@ mod tests {
         };
         assert_eq!(summary(CLUSTER), (2, 18_198, 18_198, 15_839, 64));
         assert_eq!(summary(OTHER), (1, 9_099, 9_099, 0, 32));
+    }
+
+    #[test]
+    fn stake_above_the_largest_ideal_row_is_compared_with_a_scaled_row() {
+        let validator = ValidatorIndex::new(7);
+        let due = DueRewards::without_us(Epoch::new(1), LOCK, [validator].into_iter());
+        for (name, head, row, lost) in [
+            ("perfect, with the fraction that the row lacks", 64 * 2_359 + 63, STAKE, Some(0)),
+            ("wrong head", 0, STAKE, Some(64 * 2_359)),
+            ("more than is possible", 64 * 2_361, STAKE, None),
+            ("only a row without a stake", 0, Gwei::new(0), None),
+        ] {
+            let paid = AttestationReward { source: 64 * 2_359, target: 64 * 4_381, head, inactivity: 0 };
+            let found =
+                AttestationRewards { validators: [(validator, paid)].into(), ideal: [(row, IDEAL)].into() };
+            let sums = due.settle(&found, |_| Some(Gwei::new(64 * STAKE.get())));
+            assert_eq!(sums.get(&CLUSTER).map(|sums| sums.ideal - sums.earned), lost, "{name}");
+        }
     }
 
     #[test]
