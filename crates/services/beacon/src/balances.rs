@@ -118,6 +118,11 @@ impl BeaconNodes {
         self.query_state(VALIDATORS, self.spec.epoch_of(slot), ask).await
     }
 
+    /// Whether the statistics request balances in the epoch `now`. They skip epochs while that is slow.
+    pub fn are_balances_due(&self, now: Epoch) -> bool {
+        self.is_routine_request_due(VALIDATORS, now)
+    }
+
     /// Returns the attestation duties of these validators in `epoch`, from the first healthy node that answers.
     pub async fn attester_duties(
         &self,

@@ -18,6 +18,11 @@ pub(crate) const SLOW: Duration = Duration::from_secs(2);
 /// Time for which a slow node is spared. It may have been busy, or its owner may let it keep more states.
 const SPARED: Duration = Duration::from_hours(24);
 
+/// Epochs between the statistics' routine requests to a slow endpoint. Nimbus does nothing else while it answers them.
+const SLOW_INTERVAL_EPOCHS: u64 = 4;
+/// Epochs for which a slow response counts. A fallback node may not be asked again for a long time.
+const SLOW_MEMORY_EPOCHS: u64 = 2 * SLOW_INTERVAL_EPOCHS;
+
 /// Refusals after which a node lacks a state. One may come from a proxy, or while the node moves that state.
 const MAX_REFUSALS: u8 = 3;
 /// Most epochs and routes whose refusals are counted.
@@ -38,6 +43,8 @@ pub(crate) struct OldStates(Mutex<Answers>);
 #[derive(Debug, Default)]
 struct Answers {
     last_slow: Option<Instant>,
+    /// Endpoints whose latest response about a recent state was slow, each with the epoch of that response.
+    slow_routes: BTreeMap<&'static str, Epoch>,
     refusals: BTreeMap<StateRequest, u8>,
 }
 
@@ -50,15 +57,22 @@ impl OldStates {
         time: Duration,
         error: Option<&BeaconError>,
     ) {
+        let mut answers = self.answers();
+
         // The statistics of a running node ask for younger ones in each epoch.
         if request.epoch.saturating_add(REWARDS_FINAL_AFTER) >= head {
+            if time >= SLOW {
+                answers.slow_routes.insert(request.route, head);
+            } else if error.is_none() {
+                answers.slow_routes.remove(request.route);
+            }
             return;
         }
-        let mut answers = self.answers();
+
         if time >= SLOW {
             answers.last_slow = Some(Instant::now());
         }
-        if error.is_some_and(|error| matches!(error.problem, Problem::Status { status: 404, .. })) {
+        if error.is_some_and(is_missing_state) {
             let refusals = answers.refusals.entry(request).or_default();
             *refusals = refusals.saturating_add(1);
         } else if error.is_none() {
@@ -78,6 +92,12 @@ impl OldStates {
         self.answers().last_slow.is_some_and(|time| time.elapsed() < SPARED)
     }
 
+    /// Whether the statistics send their routine request to an endpoint in the epoch `now`.
+    pub(crate) fn is_due(&self, route: &'static str, now: Epoch) -> bool {
+        let Some(slow_in) = self.answers().slow_routes.get(route).copied() else { return true };
+        now.get().is_multiple_of(SLOW_INTERVAL_EPOCHS) || now >= slow_in.saturating_add(SLOW_MEMORY_EPOCHS)
+    }
+
     /// Reason why a node with its head in `head` does not get a request.
     pub(crate) fn spares(&self, request: StateRequest, head: Epoch) -> Option<&'static str> {
         if self.answers().refusals.get(&request) >= Some(&MAX_REFUSALS) {
@@ -89,6 +109,15 @@ impl OldStates {
 
     fn answers(&self) -> MutexGuard<'_, Answers> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Clients disagree on the status for a state that they lack: Teku sends 400 or 503. The statuses of logins, rate limits
+/// and gateways say nothing about the state.
+const fn is_missing_state(error: &BeaconError) -> bool {
+    match error.problem {
+        Problem::Status { status, .. } => !matches!(status, 401 | 403 | 407 | 408 | 429 | 502 | 504),
+        _ => false,
     }
 }
 
@@ -109,6 +138,19 @@ mod tests {
             states.answered(of(epoch), HEAD, time, None);
             assert_eq!(states.is_slow(), is_slow, "{epoch} {time:?}");
         }
+    }
+
+    #[test]
+    fn slow_endpoint_gets_fewer_routine_requests_until_it_is_fast_again() {
+        let states = OldStates::default();
+        let due = |route| Vec::from_iter((101..110).filter(|epoch| states.is_due(route, Epoch::new(*epoch))));
+        states.answered(of(98), HEAD, SLOW, None);
+        assert_eq!(due("/committees"), [104, 108, 109]);
+        assert_eq!(due("/other").len(), 9);
+        assert_eq!(states.spares(of(98), HEAD), None, "a doppelganger check can still ask");
+
+        states.answered(of(98), HEAD, SLOW / 2, None);
+        assert_eq!(due("/committees").len(), 9);
     }
 
     #[tokio::test(start_paused = true)]

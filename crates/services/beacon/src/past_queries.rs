@@ -22,6 +22,12 @@ impl BeaconNodes {
         !usable.is_empty() && usable.iter().all(is_slow)
     }
 
+    /// Whether a request that the statistics usually send in every epoch is due. Any usable node may receive it.
+    pub(crate) fn is_routine_request_due(&self, route: &'static str, now: Epoch) -> bool {
+        let usable = ranked(&self.statuses.borrow(), None);
+        usable.iter().filter_map(|index| self.nodes.get(*index)).all(|node| node.old_states.is_due(route, now))
+    }
+
     /// As [`Self::query`], for a small response from the state of an epoch.
     pub(crate) async fn query_state<T, Answer>(
         &self,

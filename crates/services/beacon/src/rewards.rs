@@ -75,7 +75,7 @@ impl Entry {
 
 impl Rewards {
     /// Keeps only the requested validators.
-    fn of(self, validators: &[ValidatorIndex]) -> AttestationRewards {
+    pub(crate) fn of(self, validators: &[ValidatorIndex]) -> AttestationRewards {
         let asked: BTreeSet<_> = validators.iter().collect();
         let each = self.total_rewards.iter().filter_map(|entry| Some((entry.validator_index?, entry.reward())));
         let ideal =
@@ -119,6 +119,11 @@ impl BeaconNodes {
     ) -> Result<AttestationRewards, BeaconFailure> {
         let ask = |node: Arc<BeaconNode>| async move { node.attestation_rewards(epoch, validators).await };
         self.query_state(REWARDS, epoch, ask).await
+    }
+
+    /// Whether the statistics request rewards in the epoch `now`. They skip epochs while that is slow.
+    pub fn are_rewards_due(&self, now: Epoch) -> bool {
+        self.is_routine_request_due(REWARDS, now)
     }
 
     /// Whether the chain has attestations of these validators in a past epoch, read from their rewards.

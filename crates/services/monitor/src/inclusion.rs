@@ -196,7 +196,9 @@ pub async fn run_searches(
                         }
                     }
                     search_epoch(&mut epochs, &mut search, beacon, epoch, finds, &balances).await;
-                    if let Some(due) = rewards.next_request(epoch) {
+                    if let Some(due) = rewards.next_request(epoch)
+                        && beacon.are_rewards_due(epoch)
+                    {
                         read_rewards(&due, beacon, finds, &balances).await;
                     }
                     read_balances(&mut balances, beacon, slot, finds).await;
@@ -493,7 +495,11 @@ async fn past_vote(
 
 /// Requests balances or a sync committee, once an epoch, and reports the earnings.
 async fn read_balances(balances: &mut BalanceSearch, beacon: &BeaconNodes, now: Slot, finds: &ResultReceivers) {
-    if let Some((request, validators)) = balances.next_request(now) {
+    // The next balances include the earnings of skipped epochs.
+    if let Some((request, validators)) = balances.next_request(now)
+        && (matches!(request, BalanceRequest::SyncCommittee(_))
+            || beacon.are_balances_due(balances.spec().epoch_of(now)))
+    {
         let answered = match request {
             BalanceRequest::Balances(slot) => beacon.balances(slot, &validators).await.map(|found| {
                 balances.balances(slot, &found);

@@ -11,6 +11,7 @@ mod gloas;
 mod large;
 mod log_scanner;
 mod misbehavior;
+mod old_states;
 mod own_vectors;
 mod reader;
 mod recorded;
