@@ -68,6 +68,8 @@ mod stake;
 mod stake_queues;
 mod status;
 mod submit;
+#[cfg(test)]
+mod teku_tests;
 mod unexpected;
 mod url;
 mod web_service;

@@ -71,7 +71,7 @@ impl BeaconNode {
     }
 }
 
-fn from_json(body: &[u8]) -> Result<(Root, Vec<Withdrawal>), Problem> {
+pub(crate) fn from_json(body: &[u8]) -> Result<(Root, Vec<Withdrawal>), Problem> {
     let PayloadFields { block_hash, withdrawals } = wire::verified_data::<EnvelopeData>(body)?.message.payload;
     Ok((block_hash, withdrawals))
 }
