@@ -29,7 +29,7 @@ pub use chain::{ChainError, ChainSource, check_client, followed_chain};
 pub(crate) use changes::MAX_DAYS;
 pub use changes::{ChangeOrder, ChangeRefusal, prepare_change};
 pub use choice::{TypedOperators, choice_warnings, parse_numbers, parse_operators};
-pub use clearance::{Clearance, SignerSources, StartRefusal};
+pub use clearance::{Clearance, SignerSources, StartRefusal, WaitProgress};
 pub use committee::{OpenCommittee, suggest_committee};
 pub use copies::Copies;
 pub use deposit::chain_id;

@@ -188,7 +188,7 @@ mod tests {
         let register = || {
             let stake = StakeSources { keyshares: Some(&path), ..StakeSources::default() };
             let source = ChainSource { execution_client: &url, installation: &installation, private: None };
-            let signers = SignerSources { home: home.path(), beacon_nodes: &[] };
+            let signers = SignerSources { home: home.path(), beacon_nodes: &[], on_wait: &|_, _| true };
             plan_registration(&file, Coverage { days: 180, stake }, signers, source, &mut |_, _| true)
         };
 

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::sync::Once;
 
 use anyhow::Context as _;
 use clap::Args;
@@ -10,8 +11,8 @@ use hearth_settings::Settings;
 use hearth_ssv_owner::commands::{
     ChainError, ChainSource, ClusterReport, Currency, DepositDue, Funding, KeysharesFile, Operator, OperatorId,
     Operators, Progress, Registration, SignerSources, StakeSources, StatusReport, Subject, USUAL_DAYS,
-    check_before_registration, check_terms, copy_warnings, ether, followed_chain, look_up, missing_funds,
-    review_operators, short_ether, status,
+    WaitProgress, check_before_registration, check_terms, copy_warnings, ether, followed_chain, look_up,
+    missing_funds, review_operators, short_ether, status,
 };
 use hearth_ssv_owner::directory::{Directory, DirectoryFile};
 use hearth_types::typed::checksum_address;
@@ -21,7 +22,7 @@ use crate::data_folder::data_folder;
 use crate::given::path;
 use crate::installation::installation;
 use crate::output;
-use crate::progress::work;
+use crate::progress::work_in_stages;
 
 const UNKNOWN_DECRYPTION: &str = "Only the operators know whether they can decrypt their key shares.";
 
@@ -81,6 +82,15 @@ impl ChainArguments {
         &self,
         question: impl FnOnce(ChainSource<'_>, Progress<'_>) -> Result<T, ChainError> + Send,
     ) -> anyhow::Result<T> {
+        self.ask_and_wait(|source, progress, _| question(source, progress))
+    }
+
+    /// Like [`Self::ask`], for a command whose doppelganger check may have to wait for blocks.
+    pub(super) fn ask_and_wait<T: Send>(
+        &self,
+        question: impl FnOnce(ChainSource<'_>, Progress<'_>, WaitProgress<'_>) -> Result<T, ChainError> + Send,
+    ) -> anyhow::Result<T> {
+        const READING: &str = "Reading SSV Network";
         let Settings { execution_client: of_node, ssv: settings, .. } =
             Settings::load(&data_folder(None)).unwrap_or_default();
         let execution_client = self.url().or(of_node.as_deref()).context(
@@ -90,7 +100,21 @@ impl ChainArguments {
         let installation = installation();
         let private = settings.network.and_then(|network| settings.network_on(network.chain_id));
         let source = ChainSource { execution_client, installation: &installation, private };
-        Ok(work("Reading SSV Network", |progress| question(source, progress))??)
+
+        let explained = Once::new();
+        Ok(work_in_stages(READING, |bar| {
+            let on_wait = |seconds, total_seconds: u64| {
+                explained.call_once(|| {
+                    bar.note(&format!(
+                        "Your beacon node hasn't served attestation rewards, so Hearth is watching new blocks to \
+                         check that no other validator client is attesting. This takes up to about {} min.",
+                        total_seconds.div_ceil(60)
+                    ));
+                });
+                bar.show("Checking for doppelgangers", seconds, total_seconds)
+            };
+            question(source, &mut |done, total| bar.show(READING, done, total), &on_wait)
+        })??)
     }
 
     pub(super) fn chain_id(&self) -> anyhow::Result<u64> {
@@ -148,9 +172,10 @@ impl ChainArguments {
         path: &std::path::Path,
         beacon: &BeaconArguments,
     ) -> anyhow::Result<String> {
-        let signers = SignerSources { home: &beacon.data_folder(), beacon_nodes: &beacon.urls() };
-        let (checked, clearance) =
-            self.ask(|source, progress| check_before_registration(file, signers, source, progress))?;
+        let (checked, clearance) = self.ask_and_wait(|source, progress, on_wait| {
+            let signers = SignerSources { home: &beacon.data_folder(), beacon_nodes: &beacon.urls(), on_wait };
+            check_before_registration(file, signers, source, progress)
+        })?;
         let stake = StakeSources { keyshares: Some(path), ..StakeSources::default() };
         if let Some(amount) = self.ask(|source, progress| missing_funds(file, stake, source, progress))? {
             anyhow::bail!(

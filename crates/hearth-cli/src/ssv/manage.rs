@@ -75,14 +75,17 @@ pub(super) fn run(command: Command) -> anyhow::Result<ExitCode> {
     wallet.check()?;
     let beacon_nodes = beacon.urls();
     let home = beacon.data_folder();
-    let order = ChangeOrder {
-        subject,
-        operators: &operators,
-        change: &change,
-        beacon_nodes: &beacon_nodes,
-        home: &home,
-    };
-    let prepared = chain.ask(|source, progress| prepare_change(order, source, progress))?;
+    let prepared = chain.ask_and_wait(|source, progress, on_wait| {
+        let order = ChangeOrder {
+            subject,
+            operators: &operators,
+            change: &change,
+            beacon_nodes: &beacon_nodes,
+            home: &home,
+            on_wait,
+        };
+        prepare_change(order, source, progress)
+    })?;
     let transaction = confirmed(prepared, yes)?;
 
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;

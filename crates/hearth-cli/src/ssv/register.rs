@@ -90,8 +90,10 @@ fn plan(arguments: &Arguments) -> anyhow::Result<Option<RegistrationPlan>> {
     let beacon_nodes = beacon.urls();
     let stake = StakeSources { entered: *stake, beacon_nodes: &beacon_nodes, keyshares: Some(file) };
     let coverage = Coverage { days: *days, stake };
-    let signers = SignerSources { home: &beacon.data_folder(), beacon_nodes: &beacon_nodes };
-    let plan = chain.ask(|source, progress| plan_registration(&shares, coverage, signers, source, progress));
+    let plan = chain.ask_and_wait(|source, progress, on_wait| {
+        let signers = SignerSources { home: &beacon.data_folder(), beacon_nodes: &beacon_nodes, on_wait };
+        plan_registration(&shares, coverage, signers, source, progress)
+    });
     plan.map_err(|error| match error.downcast_ref() {
         Some(ChainError::Stake(_)) => anyhow!("{error} with --stake ETH, or add --beacon-node URL"),
         _ => error,

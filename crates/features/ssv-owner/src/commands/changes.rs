@@ -21,13 +21,13 @@ use standing::Agreement;
 
 pub(crate) use self::rules::MAX_DAYS;
 use super::chain::{Chain, ChainError, ChainSource, ask};
-use super::clearance::{SignerSources, Start, request_clearance};
+use super::clearance::{DoppelgangerCheck, SignerSources, Start, WaitProgress};
 use super::report::{ClusterReport, Subject};
 use super::stake::{Members, StakeSources, Stakes};
 use super::transaction::for_wallet;
 
 /// Change for one validator, or for all that an account has with the same operators.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub struct ChangeOrder<'a> {
     /// The validator or the account.
     pub subject: Subject,
@@ -38,6 +38,8 @@ pub struct ChangeOrder<'a> {
     pub beacon_nodes: &'a [String],
     /// Data directory of this node.
     pub home: &'a Path,
+    /// Only a reactivation can wait.
+    pub on_wait: WaitProgress<'a>,
 }
 
 /// Checks a change, and returns its transaction. The contract has accepted it in a trial, unless a warning says that
@@ -47,22 +49,27 @@ pub fn prepare_change(
     source: ChainSource<'_>,
     progress: Progress<'_>,
 ) -> Result<SsvPrepared, ChainError> {
-    if *order.change == SsvChange::Exit {
-        return ask(Box::pin(exit::prepare(order, source, progress)));
-    }
+    let signers = SignerSources { home: order.home, beacon_nodes: order.beacon_nodes, on_wait: order.on_wait };
+    ask(DoppelgangerCheck::run(Start::Reactivation, signers, async |check| {
+        if *order.change == SsvChange::Exit {
+            return Box::pin(exit::prepare(order, check, source, progress)).await;
+        }
 
-    ask(async {
         let chain = Chain::open(source, progress).await?;
-        Box::pin(chain.prepare(order)).await
-    })
+        Box::pin(chain.prepare(order, check)).await
+    }))
 }
 
 impl Chain {
-    async fn prepare(&self, order: ChangeOrder<'_>) -> Result<SsvPrepared, ChainError> {
+    async fn prepare(
+        &self,
+        order: ChangeOrder<'_>,
+        check: &mut DoppelgangerCheck<'_>,
+    ) -> Result<SsvPrepared, ChainError> {
         let cluster = rules::choose(self.clusters_of(order.subject), order.operators, order.change)?;
         let mut report = self.report(cluster).await?;
         let mut warnings = Vec::new();
-        let mut decision = self.decide(order, &mut report, &mut warnings).await?;
+        let mut decision = self.decide(order, check, &mut report, &mut warnings).await?;
 
         let cluster = (&report.cluster, &report.snapshot);
         let call = Contracts::of(&self.network).transaction(decision.action(), cluster, decision.value_wei());
@@ -89,10 +96,11 @@ impl Chain {
     async fn decide(
         &self,
         order: ChangeOrder<'_>,
+        check: &mut DoppelgangerCheck<'_>,
         report: &mut ClusterReport,
         warnings: &mut Vec<String>,
     ) -> Result<rules::Decision, ChainError> {
-        let ChangeOrder { subject, change, beacon_nodes, home, .. } = order;
+        let ChangeOrder { subject, change, beacon_nodes, .. } = order;
         let sources = StakeSources { beacon_nodes, ..StakeSources::default() };
         let members = self.members(&report.cluster);
         let named = match subject {
@@ -108,8 +116,7 @@ impl Chain {
             }
             SsvChange::Reactivate { days } => {
                 rules::check_reactivation(report, *days)?;
-                let signers = SignerSources { home, beacon_nodes };
-                let clearance = request_clearance(&members, Start::Reactivation, signers, self.network).await?;
+                let clearance = check.request_clearance(&members, self.network).await?;
                 let stakes = Stakes::read(sources, &[], &members, self.network).await;
                 warnings.extend(stakes.unconfirmed());
                 let costs = self.costs_after_reactivation(report, &members, &stakes).await?;

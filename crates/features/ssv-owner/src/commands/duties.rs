@@ -24,9 +24,6 @@ const NEEDED: usize = 2;
 /// Time limit for the first answer of a beacon node.
 const CONNECT: Duration = Duration::from_secs(15);
 
-/// First epoch with duties of active validators. One without an entry counts as an old one.
-pub(super) type Activations = BTreeMap<ValidatorPubkey, Epoch>;
-
 /// Reason why there is no report.
 #[derive(Debug, Error)]
 #[error("{}", self.explain())]
@@ -99,6 +96,17 @@ pub enum ChainState {
     Exited,
 }
 
+impl ChainState {
+    pub(super) const fn of(record: Option<&ValidatorRecord>) -> Self {
+        match record {
+            None => Self::Unknown,
+            Some(record) if record.active => Self::Active,
+            Some(record) if record.waiting.is_some() => Self::Waiting,
+            Some(_) => Self::Exited,
+        }
+    }
+}
+
 /// Latest duties of a validator.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ValidatorDuties {
@@ -144,20 +152,9 @@ pub(super) async fn read_duties(
 ) -> Result<DutyReport, DutiesError> {
     let (nodes, spec) = connect(beacon_nodes, network).await?;
     let records = nodes.states(validators).await?;
-    Ok(report_on(&nodes, spec, validators, &records, &Activations::new()).await?)
-}
-
-/// Reports the latest duties of validators. `records`: the states of those that the chain knows.
-pub(super) async fn report_on(
-    nodes: &BeaconNodes,
-    spec: ChainSpec,
-    validators: &[ValidatorPubkey],
-    records: &[ValidatorRecord],
-    activations: &Activations,
-) -> Result<DutyReport, BeaconFailure> {
     let now = spec.epoch_of(spec.slot_at(clock::now()).unwrap_or_default());
-    let validators = read(nodes, validators, records, activations, now).await?;
-    let finalized = lowest_finalized(nodes).await;
+    let validators = read(&nodes, validators, &records, now).await?;
+    let finalized = lowest_finalized(&nodes).await;
     Ok(DutyReport { spec, now, finalized, validators })
 }
 
@@ -177,10 +174,7 @@ pub fn indexed_validators(
 }
 
 /// Requested validators that the first answering beacon node knows. `None`: none answers.
-pub(super) async fn find_validators(
-    nodes: &BeaconNodes,
-    names: &[ValidatorName],
-) -> Option<Vec<ChainValidator>> {
+async fn find_validators(nodes: &BeaconNodes, names: &[ValidatorName]) -> Option<Vec<ChainValidator>> {
     for (node, _) in nodes.each().iter().filter(|(_, status)| status.usable()) {
         if let Ok(found) = node.chain_validators(names, false).await {
             return Some(found);
@@ -207,7 +201,7 @@ pub(super) async fn connect(
     Ok((nodes, spec))
 }
 
-async fn lowest_finalized(nodes: &BeaconNodes) -> Option<Epoch> {
+pub(super) async fn lowest_finalized(nodes: &BeaconNodes) -> Option<Epoch> {
     let mut slots = Vec::new();
     for (node, _) in nodes.each().iter().filter(|(_, status)| status.usable()) {
         slots.extend(node.header(BlockId::Finalized).await.ok().flatten().map(|header| header.slot));
@@ -219,18 +213,13 @@ async fn read(
     nodes: &BeaconNodes,
     validators: &[ValidatorPubkey],
     records: &[ValidatorRecord],
-    activations: &Activations,
     now: Epoch,
 ) -> Result<Vec<ValidatorDuties>, BeaconFailure> {
+    let active = Vec::from_iter(records.iter().filter(|record| record.active).map(|record| record.index));
     let newest = now.saturating_sub(REWARDS_FINAL_AFTER);
     let mut epochs: Vec<(Epoch, BTreeMap<ValidatorIndex, bool>)> = Vec::new();
     for back in 0..EPOCHS.min(newest.get()) {
         let epoch = newest.saturating_sub(back);
-        // A beacon node may refuse the question about a validator before its activation.
-        let had_duty = |record: &&ValidatorRecord| {
-            record.active && activations.get(&record.pubkey).is_none_or(|activation| *activation <= epoch)
-        };
-        let active = Vec::from_iter(records.iter().filter(had_duty).map(|record| record.index));
         if active.is_empty() {
             break;
         }
@@ -242,12 +231,7 @@ async fn read(
     }
     let duties = |validator: &ValidatorPubkey| {
         let record = records.iter().find(|record| record.pubkey == *validator);
-        let state = match record {
-            None => ChainState::Unknown,
-            Some(record) if record.active => ChainState::Active,
-            Some(record) if record.waiting.is_some() => ChainState::Waiting,
-            Some(_) => ChainState::Exited,
-        };
+        let state = ChainState::of(record);
         let attested = epochs.iter().filter_map(|(epoch, attested)| {
             let attested = attested.get(&record?.index)?;
             Some((*epoch, *attested))

@@ -19,7 +19,7 @@ use hearth_types::{ContractCall, OwnerAddress, SsvNetwork, ValidatorPubkey};
 use serde_json::json;
 
 use super::chain::{Chain, ChainError, ChainSource, ask};
-use super::clearance::{Clearance, SignerSources, Start, request_clearance};
+use super::clearance::{Clearance, DoppelgangerCheck, SignerSources, Start};
 use super::deposit::check_deposit_network;
 use super::stake::{AssumedStake, Members, StakeSources, Stakes};
 use super::transaction::for_wallet;
@@ -114,13 +114,13 @@ pub fn check_before_registration(
     source: ChainSource<'_>,
     progress: Progress<'_>,
 ) -> Result<(ChainCheck, Clearance), ChainError> {
-    ask(async {
+    ask(DoppelgangerCheck::run(Start::Registration, signers, async |check| {
         let chain = Chain::open_with_copies(source, Pace::Command, progress).await?;
         let checked = chain.check(file).await?;
         let missing = keys(&checked.missing);
-        let clearance = request_clearance(&missing, Start::Registration, signers, chain.network).await?;
+        let clearance = check.request_clearance(&missing, chain.network).await?;
         Ok((checked, clearance))
-    })
+    }))
 }
 
 /// Checks that no validator of a file has another signer. This is all that can be known without an execution client,
@@ -130,7 +130,9 @@ pub fn check_for_web_app(
     signers: SignerSources<'_>,
     network: SsvNetwork,
 ) -> Result<Clearance, ChainError> {
-    ask(async { Ok(request_clearance(&keys(file.validators()), Start::Registration, signers, network).await?) })
+    ask(DoppelgangerCheck::run(Start::Registration, signers, async |check| {
+        Ok(check.request_clearance(&keys(file.validators()), network).await?)
+    }))
 }
 
 /// Checks a file, and returns the transaction for its first validators that are not registered. `None`: all are
@@ -142,11 +144,11 @@ pub fn plan_registration(
     source: ChainSource<'_>,
     progress: Progress<'_>,
 ) -> Result<Option<RegistrationPlan>, ChainError> {
-    ask(async {
+    ask(DoppelgangerCheck::run(Start::Registration, signers, async |check| {
         let chain = Chain::open_with_copies(source, Pace::Command, progress).await?;
         let ChainCheck { missing, .. } = chain.check(file).await?;
-        Box::pin(chain.plan(file, &missing, coverage, signers)).await
-    })
+        Box::pin(chain.plan(file, &missing, coverage, check)).await
+    }))
 }
 
 fn keys(shares: &[KeyShares]) -> Vec<ValidatorPubkey> {
@@ -180,7 +182,7 @@ impl Chain {
         file: &KeysharesFile,
         missing: &[KeyShares],
         coverage: Coverage<'_>,
-        signers: SignerSources<'_>,
+        check: &mut DoppelgangerCheck<'_>,
     ) -> Result<Option<RegistrationPlan>, ChainError> {
         check_deposit_network(coverage.stake, self.network.chain_id)?;
         let Some((cluster, validators)) = first_transaction(missing) else { return Ok(None) };
@@ -190,7 +192,7 @@ impl Chain {
         // Together, because each waits for a beacon node that does not answer.
         let of_file = keys(file.validators());
         let (clearance, stakes, account) = join3(
-            request_clearance(&new, Start::Registration, signers, self.network),
+            check.request_clearance(&new, self.network),
             Stakes::read(coverage.stake, &of_file, &accepted, self.network),
             self.lido_account(cluster.owner, &of_file, coverage.stake.beacon_nodes),
         )

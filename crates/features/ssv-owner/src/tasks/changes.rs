@@ -21,8 +21,15 @@ impl Worker {
         let subject: Subject = subject.parse()?;
         let client = self.needed_client()?;
         let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
-        let order =
-            ChangeOrder { subject, operators, change, beacon_nodes: &beacon_nodes, home: &self.resources.home };
+        let on_wait = &|done, total| self.progress(SsvStep::Duties)(done, total);
+        let order = ChangeOrder {
+            subject,
+            operators,
+            change,
+            beacon_nodes: &beacon_nodes,
+            home: &self.resources.home,
+            on_wait,
+        };
         let mut prepared = prepare_change(order, self.source(&client), &mut self.progress(SsvStep::Chain))?;
         let unfollowed = if is_preview { None } else { self.follow_sender(&prepared.transaction) };
         if let Some(sheet) = &mut prepared.sheet {

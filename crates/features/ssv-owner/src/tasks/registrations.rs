@@ -27,7 +27,8 @@ impl Worker {
         let file = path.display().to_string();
         let shares = describe(content.validators());
         let beacon_nodes = self.resources.settings.in_effect().beacon_nodes;
-        let signers = SignerSources { home: &self.resources.home, beacon_nodes: &beacon_nodes };
+        let on_wait = &|done, total| self.progress(SsvStep::Duties)(done, total);
+        let signers = SignerSources { home: &self.resources.home, beacon_nodes: &beacon_nodes, on_wait };
         let Some(client) = self.client()? else {
             drop(self.progress(SsvStep::Duties));
             let clearance = check_for_web_app(&content, signers, self.network).map_err(|error| {

@@ -1,15 +1,22 @@
 //! Registration, its check and reactivation, while another program may sign.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Once};
 
 use hearth_api::ssv_changes::{SsvChange, SsvPrepared};
-use hearth_home::Installation;
+use hearth_crypto::PublicKey;
+use hearth_home::{Installation, clock};
+use hearth_sim::chain::Chain;
+use hearth_sim::http::{Behavior, Server, SharedChain};
 use hearth_ssv_owner::commands::{
-    ChainError, ChainSource, ChangeOrder, KeysharesFile, SignerSources, Subject, check_before_registration,
-    plan_registration, prepare_change,
+    ChainError, ChainSource, ChangeOrder, KeysharesFile, RegistrationPlan, SignerSources, Subject,
+    WaitProgress, check_before_registration, plan_registration, prepare_change,
 };
-use hearth_types::ValidatorPubkey;
+use hearth_types::{
+    ChainSpec, Epoch, ForkName, ForkSchedule, ForkVersion, Root, ScheduledFork, UnixMillis, ValidatorIndex,
+    ValidatorPubkey,
+};
 use tempfile::TempDir;
+use tokio::runtime::Runtime;
 
 use crate::entered;
 use crate::ssv_world::beacon::{Rewards, serve_active};
@@ -42,7 +49,7 @@ fn registered_validators_may_attest_while_the_others_are_registered() {
 }
 
 #[test]
-fn active_validator_is_refused_if_no_beacon_node_shows_its_rewards() {
+fn active_validator_is_refused_if_no_beacon_node_shows_its_blocks_or_its_rewards() {
     let world = World::new();
     let beacon_nodes = [serve_active(&[world.key(0)], Rewards::Unavailable)];
     for refusal in world.register(&beacon_nodes).map(Result::unwrap_err) {
@@ -84,6 +91,118 @@ fn clusters_of_this_computer_are_checked_without_a_beacon_node() {
     }
 }
 
+#[test]
+fn without_rewards_a_registration_waits_for_blocks_and_then_reads_the_contract_again() {
+    let world = World::new();
+    let beacon = SimulatedBeacon::start(world.key(1));
+    let first_epoch = beacon.epoch();
+    let registered = Once::new();
+    let plan = world.plan(&beacon, &|_, _| {
+        registered.call_once(|| {
+            world.contract.lock().unwrap().add_funded(&world.file.validators()[0]);
+        });
+        true
+    });
+
+    assert_eq!(
+        Vec::from_iter(plan.unwrap().validators.iter().map(hearth_ssv::KeyShares::validator)),
+        [world.key(1)]
+    );
+    assert!(beacon.epoch() >= first_epoch.saturating_add(2), "the blocks cover as many epochs as rewards do");
+}
+
+#[test]
+fn without_rewards_a_silent_validator_is_reactivated() {
+    let world = World::new();
+    world.liquidate();
+    let beacon = SimulatedBeacon::start(world.key(0));
+    assert!(world.reactivate(&[beacon.server.url()]).unwrap().transaction.title.starts_with("Reactivate"));
+}
+
+#[test]
+fn attestation_that_only_blocks_show_ends_the_wait_with_a_refusal() {
+    let world = World::new();
+    let beacon = SimulatedBeacon::start(world.key(0));
+    let attested = Once::new();
+    let refusal = world.plan(&beacon, &|_, _| {
+        attested.call_once(|| beacon.attest());
+        true
+    });
+    let refusal = refusal.unwrap_err().to_string();
+    assert!(refusal.contains("has signed a short time ago"), "{refusal}");
+}
+
+#[test]
+fn beacon_node_that_forgets_the_validator_during_the_wait_gives_no_transaction() {
+    let world = World::new();
+    let beacon = SimulatedBeacon::start(world.key(0));
+    let forgotten = Once::new();
+    let outcome = world.plan(&beacon, &|_, _| {
+        forgotten.call_once(|| {
+            let mut chain = beacon.chain.lock();
+            *chain = Chain::new(chain.spec().clone(), Vec::new());
+        });
+        true
+    });
+    assert!(matches!(outcome, Err(ChainError::Start(_))), "{outcome:?}");
+}
+
+#[test]
+fn canceled_wait_gives_no_transaction() {
+    let world = World::new();
+    let beacon = SimulatedBeacon::start(world.key(0));
+    let refusal = world.plan(&beacon, &|_, _| false).unwrap_err();
+    assert!(refusal.to_string().contains("was canceled"), "{refusal}");
+}
+
+/// Beacon node with blocks but no rewards, on a fast chain with Hoodi's fork version and one active validator.
+struct SimulatedBeacon {
+    server: Server,
+    chain: SharedChain,
+    _runtime: Runtime,
+}
+
+impl SimulatedBeacon {
+    fn start(validator: ValidatorPubkey) -> Self {
+        let fork = |name: ForkName| {
+            let number = u8::try_from(name.number()).unwrap();
+            ScheduledFork {
+                name,
+                epoch: Epoch::new(0),
+                version: ForkVersion::new([0x10 + number, 0, 0x09, 0x10]),
+            }
+        };
+        let forks = ForkName::ALL.into_iter().filter(|name| *name <= ForkName::Fulu).map(fork).collect();
+        let forks = ForkSchedule::new(forks, Epoch::FAR_FUTURE).unwrap();
+        let genesis = UnixMillis::new((clock::now().get() / 1_000 - 20) * 1_000);
+        let spec = ChainSpec::new(genesis, Root::new([0x11; 32]), 1_000, 2, forks).unwrap();
+        let now = spec.slot_at(clock::now()).unwrap();
+        let chain =
+            SharedChain::new(Chain::new(spec, vec![PublicKey::from_bytes(validator.as_bytes()).unwrap()]));
+        chain.advance_to(now);
+
+        let runtime = Runtime::new().unwrap();
+        let server = runtime.block_on(Server::start_like(chain.clone(), &Behavior::GRANDINE)).unwrap();
+        Self { server, chain, _runtime: runtime }
+    }
+
+    fn epoch(&self) -> Epoch {
+        let chain = self.chain.lock();
+        chain.spec().epoch_of(chain.spec().slot_at(clock::now()).unwrap())
+    }
+
+    /// Another validator client performs the latest duty that is due.
+    fn attest(&self) {
+        let validator = ValidatorIndex::new(0);
+        let now = self.epoch();
+        let mut chain = self.chain.lock();
+        let due = [now, now.saturating_sub(1)]
+            .into_iter()
+            .find_map(|epoch| chain.attestation_data(chain.duty(validator, epoch)?.slot));
+        chain.add_foreign_vote(validator, due.unwrap());
+    }
+}
+
 const UNCHECKED: &str = "not checked whether another program signs";
 
 /// An owner with the key shares of two validators.
@@ -115,13 +234,23 @@ impl World {
 
     /// Warnings of the check, and of the transaction.
     fn register(&self, beacon_nodes: &[String]) -> [Result<String, ChainError>; 2] {
-        let signers = SignerSources { home: self.folder.path(), beacon_nodes };
+        let signers = SignerSources { home: self.folder.path(), beacon_nodes, on_wait: &|_, _| true };
         let checked = check_before_registration(&self.file, signers, self.source(), &mut |_, _| true);
         let planned = plan_registration(&self.file, entered(30, 32), signers, self.source(), &mut |_, _| true);
         [
             checked.map(|(_, clearance)| clearance.warning().unwrap_or_default()),
             planned.map(|plan| plan.unwrap().warnings().join(" ")),
         ]
+    }
+
+    fn plan(
+        &self,
+        beacon: &SimulatedBeacon,
+        on_wait: WaitProgress<'_>,
+    ) -> Result<RegistrationPlan, ChainError> {
+        let signers = SignerSources { home: self.folder.path(), beacon_nodes: &[beacon.server.url()], on_wait };
+        plan_registration(&self.file, entered(30, 32), signers, self.source(), &mut |_, _| true)
+            .map(Option::unwrap)
     }
 
     /// Registers the first validator in a liquidated cluster.
@@ -132,8 +261,14 @@ impl World {
     fn reactivate(&self, beacon_nodes: &[String]) -> Result<SsvPrepared, ChainError> {
         let change = &SsvChange::Reactivate { days: 90 };
         let home = self.folder.path();
-        let order =
-            ChangeOrder { subject: Subject::Owner(owner()), operators: &[], change, beacon_nodes, home };
+        let order = ChangeOrder {
+            subject: Subject::Owner(owner()),
+            operators: &[],
+            change,
+            beacon_nodes,
+            home,
+            on_wait: &|_, _| true,
+        };
         prepare_change(order, self.source(), &mut |_, _| true)
     }
 }

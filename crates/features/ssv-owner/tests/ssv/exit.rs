@@ -31,6 +31,7 @@ fn failed_scan_does_not_block_the_exit_of_a_known_validator() {
             change: &change,
             beacon_nodes: &beacon_nodes,
             home: folder.path(),
+            on_wait: &|_, _| true,
         };
         prepare_change(order, source, &mut |_, _| true).map_err(|error| error.to_string())
     };

@@ -35,7 +35,7 @@ fn entered(days: u32, eth: u32) -> Coverage<'static> {
 
 /// A computer without a node and without beacon nodes.
 fn no_signers() -> SignerSources<'static> {
-    SignerSources { home: Path::new("no such data folder"), beacon_nodes: &[] }
+    SignerSources { home: Path::new("no such data folder"), beacon_nodes: &[], on_wait: &|_, _| true }
 }
 
 /// Fees of five parties for 180 days and for the collateral.

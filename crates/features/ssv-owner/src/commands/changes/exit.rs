@@ -13,10 +13,12 @@ use hearth_types::explanation::Explain;
 use super::standing::{self, Agreement};
 use super::{ChangeOrder, ChangeRefusal, rules};
 use crate::commands::chain::{Chain, ChainError, ChainSource, network_reader};
+use crate::commands::clearance::DoppelgangerCheck;
 use crate::commands::report::Subject;
 
 pub(super) async fn prepare(
     order: ChangeOrder<'_>,
+    check: &mut DoppelgangerCheck<'_>,
     source: ChainSource<'_>,
     progress: Progress<'_>,
 ) -> Result<SsvPrepared, ChainError> {
@@ -28,7 +30,7 @@ pub(super) async fn prepare(
 
     let mut chain = Chain(reader.into_chain());
     match outcome {
-        Ok(()) => Box::pin(chain.prepare(order)).await,
+        Ok(()) => Box::pin(chain.prepare(order, check)).await,
         Err(
             error @ (RegistryError::Interrupted
             | RegistryError::OtherVersion(_)

@@ -1,12 +1,11 @@
+use hearth_beacon::{AwaitedValidator, VoteReport};
 use hearth_testkit::chain_spec;
-use hearth_types::ForkName;
+use hearth_types::{Activity, AttestationData, Checkpoint, CommitteeIndex, ForkName, Root, Slot};
 
+use self::RecentVotes::{Attested, Silent, Unread};
 use super::Doubt::{Attested as Voted, Unreported};
-use super::RecentVotes::{Attested, Silent, Unread};
-use hearth_beacon::AwaitedValidator;
-use hearth_types::{AttestationData, Checkpoint, CommitteeIndex, Root, Slot};
-
 use super::*;
+use crate::commands::ValidatorDuties;
 
 const KEY: ValidatorPubkey = ValidatorPubkey::new([1; 48]);
 const OTHER: ValidatorPubkey = ValidatorPubkey::new([2; 48]);
@@ -31,7 +30,7 @@ fn active_validator_passes_only_after_two_silent_epochs_in_the_rewards() {
 #[test]
 fn old_rewards_do_not_replace_missing_ones() {
     let mut evidence = active(&[false; 8], Silent);
-    evidence.report.validators[0].attested.remove(0);
+    evidence.seen.report.awaited.get_mut(&KEY).unwrap().epochs.retain(|(epoch, _)| epoch.get() != NOW - 2);
     assert_eq!(wait(&evidence), Some((104, Unreported)));
 }
 
@@ -48,7 +47,7 @@ fn unread_blocks_pass_with_a_warning_and_silent_ones_without() {
     assert!(warning(&active(&[false; 8], Unread)).unwrap().contains("last two epochs"));
 
     let mut left_out = active(&[false; 8], Silent);
-    left_out.recent.clear();
+    left_out.seen.report.awaited.get_mut(&KEY).unwrap().epochs.retain(|(epoch, _)| epoch.get() != NOW - 1);
     assert!(warning(&left_out).is_some());
 }
 
@@ -60,18 +59,20 @@ fn new_validator_without_rewards_passes_only_with_silent_blocks() {
         ("it has begun to attest", 99, &[], Attested(Epoch::new(99)), Some((103, Voted))),
         ("its first epoch is silent", 98, &[false], Silent, None),
         ("it attested in its first epoch", 98, &[true], Silent, Some((102, Voted))),
+        ("the reader takes it for inactive", 104, &[false, false], Silent, Some((104, Unreported))),
         ("its first epoch is left out", 98, &[], Silent, Some((104, Unreported))),
     ] {
         let mut evidence = active(attested, recent);
-        evidence.activations.insert(KEY, Epoch::new(activation));
+        evidence.seen.report.awaited.get_mut(&KEY).unwrap().duties_from = Epoch::new(activation);
         assert_eq!(wait(&evidence), expected, "{name}");
     }
 }
 
 #[test]
 fn refusal_names_the_validator_with_the_longest_wait() {
-    let mut evidence = active(&[true; 8], Unread);
-    evidence.report.validators.push(duties(OTHER, ChainState::Active, &[false, true]));
+    let validators =
+        vec![duties(KEY, ChainState::Active, &[true; 8]), duties(OTHER, ChainState::Active, &[false, true])];
+    let evidence = evidence(validators, Unread);
     assert!(matches!(judge(&evidence), Err(Obstacle::NotSilent { validator, .. }) if validator == KEY));
 }
 
@@ -79,7 +80,7 @@ fn refusal_names_the_validator_with_the_longest_wait() {
 fn only_active_validators_need_finality() {
     let judged = |state, finalized: Option<u64>| {
         let mut evidence = evidence(vec![duties(KEY, state, &[false; 8])], Unread);
-        evidence.report.finalized = finalized.map(Epoch::new);
+        evidence.finalized = finalized.map(Epoch::new);
         judge(&evidence)
     };
     assert!(judged(ChainState::Active, Some(NOW - 4)).is_ok());
@@ -95,7 +96,7 @@ fn remedy_fits_the_transaction() {
     let text =
         |start, evidence: &Evidence| StartRefusal { start, obstacle: judge(evidence).unwrap_err() }.to_string();
     let mut not_final = active(&[false; 8], Silent);
-    not_final.report.finalized = None;
+    not_final.finalized = None;
     for (evidence, registration, reactivation) in [
         (not_final, "Register it once", "finalizes"),
         (active(&[true, false], Unread), "Stop every program", "another signer"),
@@ -109,6 +110,13 @@ fn remedy_fits_the_transaction() {
     }
 }
 
+#[test]
+fn attestation_still_counts_when_a_later_report_shows_only_silence() {
+    let mut evidence = active(&[false; 8], Attested(Epoch::new(NOW)));
+    evidence.seen.add(active(&[false; 8], Silent).seen.report);
+    assert_eq!(wait(&evidence), Some((104, Voted)));
+}
+
 /// Clearance of silent validators in these states.
 pub(crate) fn cleared(validators: &[(ValidatorPubkey, ChainState)]) -> Clearance {
     let validators = validators.iter().map(|(key, state)| duties(*key, *state, &[false; 8]));
@@ -117,7 +125,7 @@ pub(crate) fn cleared(validators: &[(ValidatorPubkey, ChainState)]) -> Clearance
 
 /// Epoch from which the validators can pass. `None`: they pass.
 fn wait(evidence: &Evidence) -> Option<(u64, Doubt)> {
-    let spec = &evidence.report.spec;
+    let spec = &evidence.spec;
     match judge(evidence).err()? {
         Obstacle::NotSilent { doubt, ready, .. } => {
             Some((spec.epoch_of(spec.slot_at(ready).unwrap()).get(), doubt))
@@ -138,40 +146,71 @@ fn duties(validator: ValidatorPubkey, state: ChainState, attested: &[bool]) -> V
 
 /// Evidence in epoch 100 of a chain that finalizes.
 fn evidence(validators: Vec<ValidatorDuties>, recent: RecentVotes) -> Evidence {
-    let recent = validators.iter().map(|duties| (duties.validator, recent)).collect();
-    let spec = chain_spec(ForkName::Electra, 32);
-    let report = DutyReport { spec, now: Epoch::new(NOW), finalized: Some(Epoch::new(NOW - 2)), validators };
-    Evidence { report, activations: BTreeMap::new(), recent, blocks_failure: None }
+    let mut report = VoteReport { asked: Epoch::new(NOW), ..VoteReport::default() };
+    let mut states = Vec::new();
+    for ValidatorDuties { validator, state, attested } in validators {
+        let activity = |has_attested| if has_attested { Activity::Attested } else { Activity::Silent };
+        let mut epochs =
+            Vec::from_iter(attested.into_iter().rev().map(|(epoch, it)| (epoch, Some(activity(it)))));
+        match recent {
+            Attested(target) => report.votes.push((validator, vote(target.get()))),
+            Silent => {
+                epochs.push((Epoch::new(NOW - 1), Some(Activity::Silent)));
+                report.read_until = Some(Slot::new(32 * NOW));
+            }
+            Unread => {}
+        }
+        report.awaited.insert(validator, AwaitedValidator { epochs, ..AwaitedValidator::default() });
+        states.push((validator, state));
+    }
+
+    let mut seen = Observations::default();
+    seen.add(report);
+    Evidence { spec: chain_spec(ForkName::Electra, 32), states, finalized: Some(Epoch::new(NOW - 2)), seen }
 }
 
-#[test]
-fn blocks_show_silence_only_if_all_of_both_epochs_are_read() {
-    let key = ValidatorPubkey::new([1; 48]);
+/// What the blocks show from the start of the previous epoch up to the head.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum RecentVotes {
+    Attested(Epoch),
+    Silent,
+    Unread,
+}
+
+fn vote(target: u64) -> AttestationData {
     let checkpoint = |epoch| Checkpoint { epoch: Epoch::new(epoch), root: Root::new([2; 32]) };
-    let vote = |target| AttestationData {
+    AttestationData {
         slot: Slot::new(32 * target),
         index: CommitteeIndex::new(0),
         beacon_block_root: Root::new([2; 32]),
         source: checkpoint(target - 1),
         target: checkpoint(target),
-    };
+    }
+}
+
+#[test]
+fn blocks_show_silence_only_if_all_of_both_epochs_are_read() {
     let silent = Some(Activity::Silent);
     for (name, targets, previous, is_read, expected) in [
-        ("silent", vec![], silent, true, RecentVotes::Silent),
-        ("a vote in this epoch", vec![100], silent, true, RecentVotes::Attested(Epoch::new(100))),
-        ("votes before a failure", vec![99, 100], None, false, RecentVotes::Attested(Epoch::new(100))),
-        ("a block of this epoch is unread", vec![], silent, false, RecentVotes::Unread),
-        ("the head is old", vec![], None, true, RecentVotes::Unread),
+        ("silent", vec![], silent, true, Silent),
+        ("a vote in this epoch", vec![100], silent, true, Attested(Epoch::new(100))),
+        ("votes before a failure", vec![99, 100], None, false, Attested(Epoch::new(100))),
+        ("a block of this epoch is unread", vec![], silent, false, Unread),
+        ("the head is old", vec![], None, true, Unread),
     ] {
         let awaited =
             AwaitedValidator { epochs: vec![(Epoch::new(99), previous)], ..AwaitedValidator::default() };
         let report = VoteReport {
             asked: Epoch::new(100),
-            votes: targets.into_iter().map(|target| (key, vote(target))).collect(),
+            votes: targets.into_iter().map(|target| (KEY, vote(target))).collect(),
             read_until: is_read.then_some(Slot::new(3_205)),
-            awaited: [(key, awaited)].into(),
+            awaited: [(KEY, awaited)].into(),
             ..VoteReport::default()
         };
-        assert_eq!(recent_votes(&report), [(key, expected)].into(), "{name}");
+        let mut seen = Observations::default();
+        seen.add(report);
+        let target = if let Attested(target) = expected { Some(target) } else { None };
+        assert_eq!(seen.last_attested.get(&KEY).copied(), target, "{name}");
+        assert_eq!(seen.is_silent_up_to_head(&KEY), expected == Silent, "{name}");
     }
 }

@@ -1,0 +1,143 @@
+//! Gathers the evidence for a clearance, and follows the chain if only future blocks can complete it.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use hearth_beacon::BeaconNodes;
+use hearth_home::clock;
+use hearth_types::{SsvNetwork, ValidatorPubkey};
+
+use super::observer::Observer;
+use super::{Checked, Clearance, Doubt, Evidence, Obstacle, SignerSources, Start, StartRefusal, judge};
+use crate::commands::chain::ChainError;
+use crate::commands::duties::{ChainState, DutiesError, connect, lowest_finalized};
+use crate::commands::handover::{SILENT_EPOCHS, check_own_clusters};
+
+/// Epochs by which a wait may overrun, for example while the beacon node restarts.
+const GRACE_EPOCHS: u64 = 2;
+/// Time between progress reports, which is also how soon a wait can be canceled.
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The doppelganger check of one command.
+pub(in crate::commands) struct DoppelgangerCheck<'a> {
+    start: Start,
+    sources: SignerSources<'a>,
+    observer: Observer,
+    /// Beacon nodes and active validators of the latest request that reached the chain.
+    latest: Option<(BeaconNodes, BTreeSet<ValidatorPubkey>)>,
+}
+
+impl<'a> DoppelgangerCheck<'a> {
+    /// Runs a command that needs a clearance. If the beacon nodes serve blocks but no rewards, this waits until the
+    /// blocks cover enough epochs. It then runs the whole command again, because nonces, balances and finality may
+    /// have changed meanwhile. Dropping the future is safe.
+    pub(in crate::commands) async fn run<T>(
+        start: Start,
+        sources: SignerSources<'a>,
+        mut command: impl AsyncFnMut(&mut Self) -> Result<T, ChainError>,
+    ) -> Result<T, ChainError> {
+        let mut check = Self { start, sources, observer: Observer::default(), latest: None };
+        match Box::pin(command(&mut check)).await {
+            Err(ChainError::Start(StartRefusal {
+                obstacle: Obstacle::NotSilent { doubt: Doubt::Unreported, .. },
+                ..
+            })) => {}
+            outcome => return outcome,
+        }
+
+        Box::pin(check.wait_for_blocks()).await.map_err(|obstacle| StartRefusal { start, obstacle })?;
+        Box::pin(command(&mut check)).await
+    }
+
+    /// Checks that these validators can get a new signer: no cluster of this computer has one, and the active ones
+    /// are silent on a chain that finalizes.
+    pub(in crate::commands) async fn request_clearance(
+        &mut self,
+        validators: &[ValidatorPubkey],
+        network: SsvNetwork,
+    ) -> Result<Clearance, StartRefusal> {
+        let without_evidence =
+            |checked| Clearance { validators: validators.to_vec(), exited: Vec::new(), checked };
+        if validators.is_empty() {
+            return Ok(without_evidence(Checked::UpToHead));
+        }
+
+        let start = self.start;
+        let refusal = |obstacle| StartRefusal { start, obstacle };
+        check_own_clusters(self.sources.home, validators)
+            .map_err(|error| refusal(Obstacle::OwnCluster(error.into())))?;
+
+        match self.read_evidence(validators, network).await {
+            Ok(evidence) => judge(&evidence).map_err(refusal),
+            // New validators are registered before their deposit, often on a computer without a beacon node. After
+            // a wait, though, we know that a validator is active.
+            Err(error) if start == Start::Registration && self.latest.is_none() => {
+                Ok(without_evidence(Checked::Nothing(error.cause())))
+            }
+            Err(error) => Err(refusal(Obstacle::NoStates(error.into()))),
+        }
+    }
+
+    async fn read_evidence(
+        &mut self,
+        validators: &[ValidatorPubkey],
+        network: SsvNetwork,
+    ) -> Result<Evidence, DutiesError> {
+        let (nodes, spec) = connect(self.sources.beacon_nodes, network).await?;
+        let records = nodes.states(validators).await?;
+
+        let mut states = Vec::new();
+        for key in validators {
+            let was_active = self.latest.as_ref().is_some_and(|(_, active)| active.contains(key));
+            let state = match ChainState::of(records.iter().find(|record| record.pubkey == *key)) {
+                // An activation is never undone, so this response must not void what the wait has seen.
+                ChainState::Unknown | ChainState::Waiting if was_active => ChainState::Active,
+                state => state,
+            };
+            states.push((*key, state));
+        }
+
+        let active =
+            states.iter().filter(|(_, state)| *state == ChainState::Active).map(|(key, _)| *key).collect();
+        self.observer.update(&nodes, &active).await;
+        let finalized = lowest_finalized(&nodes).await;
+
+        self.latest = Some((nodes, active));
+        Ok(Evidence { spec, states, finalized, seen: self.observer.seen.clone() })
+    }
+
+    /// Reads the blocks of each slot until they show an attestation or enough silence, or the time is up.
+    async fn wait_for_blocks(&mut self) -> Result<(), Obstacle> {
+        let Some((nodes, active)) = &self.latest else { return Ok(()) };
+        let spec = nodes.spec();
+
+        // The blocks reach back to the previous epoch, which must become the oldest required one.
+        let ready = self.observer.seen.report.asked.saturating_add(SILENT_EPOCHS);
+        let deadline = spec.slot_start(spec.first_slot(ready.saturating_add(GRACE_EPOCHS)));
+        let began = clock::now();
+        let total_seconds = spec.slot_start(spec.first_slot(ready).next()).millis_since(began) / 1_000;
+
+        let mut last_read = spec.slot_at(began);
+        while clock::now() < deadline {
+            let waited_seconds = clock::now().millis_since(began) / 1_000;
+            if !(self.sources.on_wait)(waited_seconds.min(total_seconds), total_seconds) {
+                return Err(Obstacle::Canceled);
+            }
+            tokio::time::sleep(PROGRESS_INTERVAL).await;
+
+            let slot = spec.slot_at(clock::now());
+            if slot == last_read {
+                continue;
+            }
+            last_read = slot;
+            self.observer.update(nodes, active).await;
+
+            let seen = &self.observer.seen;
+            let is_silent = |key| seen.is_silent_in_required_epochs(key) && seen.is_silent_up_to_head(key);
+            if !seen.last_attested.is_empty() || active.iter().all(is_silent) {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
