@@ -135,7 +135,7 @@ impl Problem {
         }
     }
 
-    pub(crate) fn may_be_rate_limit(&self) -> bool {
+    pub fn may_be_rate_limit(&self) -> bool {
         matches!(self.class(), ErrorClass::RateLimited | ErrorClass::LimitExceeded)
     }
 

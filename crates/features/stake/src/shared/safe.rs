@@ -16,7 +16,7 @@ use hearth_shared_stake::{
     Recipient, SENTINEL, SINGLETON, SINGLETON_SLOT, SafeState, SharedStake, Stake, abi, event_topics, keccak,
 };
 use hearth_types::typed::checksum_address;
-use hearth_types::{BlockRef, ContractCall, ExecutionAddress, Root};
+use hearth_types::{BlockRef, ContractCall, ExecutionAddress, ExecutionBlock, Root};
 
 use crate::abi::{SafeSetup, decoder_config, event_topic, topic};
 use crate::log_history::{HistoryQuery, HistoryRequest, LogHistory};
@@ -95,9 +95,20 @@ impl SafeReader {
         history: &mut LogHistory,
     ) -> Result<SafeRead, Refusal> {
         let reading = Box::pin(self.read_by_number(state, stake, history)).await.map_err(unread)?;
-        let head = self.client.block(Some(self.head())).await.map_err(unread)?;
+        let head = self.block_after_scan().await.map_err(unread)?;
         require(head.is_some_and(|head| head.block == self.blocks.head), Refusal::Reorganized)?;
         Ok(reading)
+    }
+
+    /// Requests the block of this reading again. A scan can use up the rate limit without ever exceeding it.
+    async fn block_after_scan(&self) -> Result<Option<ExecutionBlock>, BeaconError> {
+        match self.client.block(Some(self.head())).await {
+            Err(error) if error.problem.may_be_rate_limit() => {
+                let Ok(client) = ExecutionClient::new(self.client.url().clone()) else { return Err(error) };
+                client.waiting_out_rate_limits().block(Some(self.head())).await
+            }
+            outcome => outcome,
+        }
     }
 
     async fn read_by_number(
