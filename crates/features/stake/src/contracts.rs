@@ -11,6 +11,7 @@ use hearth_beacon::{ExecutionClient, LogQuery, LogScanner, ScanOrder};
 use hearth_types::{ChainSpec, ExecutionAddress};
 
 use crate::follow::Logged;
+use crate::log_history::UNSETTLED;
 use crate::transaction::Call;
 
 /// Time for a question that a command waits for.
@@ -19,8 +20,6 @@ const TIME: Duration = Duration::from_secs(3);
 const BEHIND_MS: u64 = 3_600_000;
 /// Blocks in one request for events. Some clients refuse more.
 pub(crate) const BLOCKS: u64 = 1_000;
-/// Blocks that can still leave the chain.
-pub(crate) const UNSETTLED: u64 = 128;
 
 /// Execution client on the right chain.
 pub(crate) struct Contracts {

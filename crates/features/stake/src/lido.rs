@@ -19,8 +19,9 @@ use hearth_types::typed::checksum_address;
 use serde::{Deserialize, Serialize};
 
 use crate::abi::{self, ValidatorExitRequest};
-use crate::contracts::{BLOCKS, UNSETTLED};
+use crate::contracts::BLOCKS;
 use crate::controller::Reader;
+use crate::log_history::UNSETTLED;
 use crate::state::ChainState;
 
 /// Blocks that are searched after a start: two weeks. Lido has forced the exit after an older request.

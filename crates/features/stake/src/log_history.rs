@@ -16,8 +16,9 @@ use tokio::time::{Instant, timeout_at};
 
 use self::search::SearchProgress;
 pub(crate) use self::search::{FoundLogs, HistoryQuery, Search};
-use crate::contracts::UNSETTLED;
 
+/// Blocks that can still leave the chain.
+pub(crate) const UNSETTLED: u64 = 128;
 /// The longest extra wait for a slow client: the timeouts of two requests.
 const MAX_EXTRA_WAIT: Duration = Duration::from_secs(120);
 
@@ -77,7 +78,7 @@ impl LogHistory {
         }
 
         match std::mem::take(&mut self.state) {
-            State::Failed(search) => self.spawn(search, &request.client),
+            State::Failed(search) => self.start(search, &request.client),
             state => self.state = state,
         }
         self.wait(max_wait).await?;
@@ -85,7 +86,7 @@ impl LogHistory {
         let from = self.request.as_ref().map_or(0, HistoryRequest::first_unsettled).max(request.first);
         self.found.logs.retain(|log| (request.first..from).contains(&log.block.number));
         let blocks = from..request.head.saturating_add(1);
-        self.spawn(Box::new(Search::new(request.query.clone(), blocks, request.finalized)), &request.client);
+        self.start(Box::new(Search::new(request.query.clone(), blocks, request.finalized)), &request.client);
         self.request = Some(request);
 
         self.wait(max_wait).await?;
@@ -128,7 +129,7 @@ impl LogHistory {
         }
     }
 
-    fn spawn(&mut self, mut search: Box<Search>, client: &Arc<ExecutionClient>) {
+    fn start(&mut self, mut search: Box<Search>, client: &Arc<ExecutionClient>) {
         let client = Arc::clone(client);
         let progress = self.progress.clone();
         let began = Instant::now();

@@ -12,8 +12,8 @@ use tokio::time::timeout;
 use super::known;
 use super::reader::{Code, Reader};
 use crate::abi;
-use crate::contracts::{Contracts, UNSETTLED};
-use crate::log_history::{FoundLogs, HistoryQuery, HistoryRequest, HistoryUnread, LogHistory};
+use crate::contracts::Contracts;
+use crate::log_history::{FoundLogs, HistoryQuery, HistoryRequest, HistoryUnread, LogHistory, UNSETTLED};
 
 /// How long a command waits for one search, and for all of them.
 const SEARCH_WAIT: Duration = Duration::from_secs(8);

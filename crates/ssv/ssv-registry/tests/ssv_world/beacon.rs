@@ -70,7 +70,9 @@ fn start(
     let pending: Value = pending.iter().map(deposit).collect();
     let spec =
         include_str!("../../../../services/beacon/tests/vectors/spec.json").replace("0x00000042", GENESIS);
-    let spec: Value = serde_json::from_str(&spec).unwrap();
+    let mut spec: Value = serde_json::from_str(&spec).unwrap();
+    // Its validators are old enough to exit.
+    spec["data"]["SHARD_COMMITTEE_PERIOD"] = json!("64");
     let genesis_time = clock::now().get() / 1_000 - AGE_EPOCHS * SLOTS_PER_EPOCH * SLOT_SECONDS;
     let genesis = json!({
         "genesis_time": genesis_time.to_string(),
