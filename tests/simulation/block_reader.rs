@@ -7,16 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hearth_beacon::{
-    Block, BlockHeader, ChainSource, Committee, Places, Reach, ValidatorDuties, VoteQuery, VoteReport,
-    VoteWatch,
+    Block, BlockHeader, ChainSource, Committee, Reach, ValidatorDuties, VoteQuery, VoteReport, VoteWatch,
 };
 use hearth_crypto::SecretKey;
 use hearth_duties::BeaconFailure;
 use hearth_sim::chain::{BranchId, Chain};
 use hearth_testkit::chain_spec;
-use hearth_types::{
-    Activity, AttesterDuty, CommitteeIndex, Epoch, ForkName, Root, Slot, ValidatorIndex, ValidatorPubkey,
-};
+use hearth_types::{Activity, AttesterDuty, Epoch, ForkName, Root, Slot, ValidatorIndex, ValidatorPubkey};
 use hearth_world::block_source::{BlockSource, at_once};
 use hearth_world::clients::{Clients, Route, RouteFault};
 use rand::{RngExt, SeedableRng};
@@ -34,8 +31,6 @@ struct Reader {
     validators: Arc<BTreeSet<ValidatorPubkey>>,
     reach: Reach,
     awaits_silence: bool,
-    /// Number of committees that each duty names. With 64, the reader asks for derived places.
-    committees_at_slot: u64,
     clients: Clients,
     /// Reorg to a branch, after this many further requests.
     reorg: Cell<Option<(u32, BranchId)>>,
@@ -56,7 +51,6 @@ impl Reader {
             watch: VoteWatch::default(),
             reach,
             awaits_silence: true,
-            committees_at_slot: 1,
             clients: Clients::default(),
             reorg: Cell::default(),
             large_requests: Cell::default(),
@@ -122,9 +116,7 @@ impl ChainSource for &Reader {
     }
 
     async fn duties(&self, epoch: Epoch, of: &[ValidatorIndex]) -> Result<Vec<AttesterDuty>, BeaconFailure> {
-        let duties = self.ask(async |node| node.duties(epoch, of).await)?;
-        let committees_at_slot = self.committees_at_slot;
-        Ok(duties.into_iter().map(|duty| AttesterDuty { committees_at_slot, ..duty }).collect())
+        self.ask(async |node| node.duties(epoch, of).await)
     }
 
     async fn head(&self) -> Result<BlockHeader, BeaconFailure> {
@@ -143,16 +135,6 @@ impl ChainSource for &Reader {
     async fn committees(&self, slot: Slot, head: Root) -> Result<Arc<[Committee]>, BeaconFailure> {
         self.large_requests.update(|count| count + 1);
         self.ask(async |node| node.committees(slot, head).await)
-    }
-
-    async fn derived_places(
-        &self,
-        slot: Slot,
-        duties: &BTreeMap<ValidatorIndex, CommitteeIndex>,
-    ) -> Option<Places> {
-        let committees = self.committees(slot, Root::new([0; 32])).await.ok()?;
-        let has_all = duties.keys().all(|index| committees[0].validators.contains(index));
-        has_all.then(|| Places::of(&committees, |index| duties.contains_key(&index)))
     }
 
     async fn rewards(
@@ -174,12 +156,7 @@ fn no_reorg_or_fault_makes_an_epoch_with_an_attestation_silent_or_invents_one() 
         reader.chain.get_mut().leave_empty((1..60).filter(|_| rng.random_ratio(1, 6)));
         let mut branches = vec![BranchId(0)];
         let mut signed = BTreeSet::new();
-        // These seeds derive places until a wait begins.
-        let mut wait_from = 0;
-        if seed % 5 == 0 {
-            reader.committees_at_slot = 64;
-            wait_from = rng.random_range(10..40);
-        }
+        let wait_from = if seed % 5 == 0 { rng.random_range(10..40) } else { 0 };
 
         for step in 0..60 {
             reader.awaits_silence = step >= wait_from;

@@ -60,14 +60,6 @@ impl Places {
         Self { committees: committees.collect() }
     }
 
-    /// Adds the other committees of a slot, which have no wanted validator. `lengths`: of all, from index 0 on.
-    pub(crate) fn with_lengths(mut self, slot: Slot, lengths: Vec<usize>) -> Self {
-        for (index, members) in (0..).map(CommitteeIndex::new).zip(lengths) {
-            self.committees.entry((slot, index)).or_insert(Positions { members, wanted: Vec::new() });
-        }
-        self
-    }
-
     /// The positions of these validators alone.
     #[must_use]
     pub fn only(&self, validators: &[ValidatorIndex]) -> Self {
@@ -76,11 +68,6 @@ impl Places {
             wanted: wanted.iter().filter(|(_, validator)| validators.contains(validator)).copied().collect(),
         };
         Self { committees: self.committees.iter().map(|(key, positions)| (*key, reduced(positions))).collect() }
-    }
-
-    /// Whether it has the position of a validator.
-    pub(crate) fn contains(&self, validator: ValidatorIndex) -> bool {
-        self.validators().any(|member| member == validator)
     }
 
     /// The wanted validators that are members.

@@ -346,12 +346,7 @@ impl BeaconNode {
         self.committees_in("head", slot, &format!("epoch={}&slot={slot}", spec.epoch_of(slot))).await
     }
 
-    pub(crate) async fn committees_in(
-        &self,
-        state: &str,
-        slot: Slot,
-        query: &str,
-    ) -> Result<Vec<Committee>, BeaconError> {
+    async fn committees_in(&self, state: &str, slot: Slot, query: &str) -> Result<Vec<Committee>, BeaconError> {
         let path = format!("/eth/v1/beacon/states/{state}/committees");
         let committees = self.get(COMMITTEES, &path, Some(query), wire::verified_data).await?;
         check::committees(slot, committees).map_err(|wrong| self.wrong(COMMITTEES.name, wrong))

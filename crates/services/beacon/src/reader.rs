@@ -6,7 +6,6 @@
 //! request    one read: its beacon nodes in order, then the rewards
 //! votes      duties, committees and blocks of some validators, and the epochs that they show to be silent
 //! links      parent roots from the head back, which show empty slots and reorgs
-//! lengths    the lengths of all committees of a slot, from a few of them
 //! source     the requests of a read, so that simulations run the same code
 //! http       those requests to a real beacon node, and the blocks that its readers share
 //! by_slot    the block of a past slot, for the statistics
@@ -19,7 +18,6 @@
 
 mod by_slot;
 mod http;
-mod lengths;
 mod links;
 mod query;
 mod request;

@@ -1,13 +1,12 @@
 //! Responses of one beacon node that the runners and the statistics share.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use hearth_types::{ChainSpec, Root, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{ChainSpec, Root, Slot, ValidatorPubkey};
 
 use crate::empty_slots::EmptySlots;
 use crate::failed_reads::FailedReads;
-use crate::inclusion::Places;
 use crate::wire::{Block, Committee};
 
 /// Latest large responses of one node, oldest first, its empty slots and its failed reads.
@@ -16,12 +15,9 @@ pub(crate) struct SharedReads {
     /// Each lock is held during a request, because several readers may ask at once.
     pub(crate) blocks: tokio::sync::Mutex<VecDeque<(Root, Block)>>,
     pub(crate) committees: tokio::sync::Mutex<VecDeque<RecentCommittees>>,
-    pub(crate) places: tokio::sync::Mutex<VecDeque<(Slot, Places)>>,
     pub(crate) requests: tokio::sync::Mutex<VecDeque<(Root, BlockRequests)>>,
     empty_slots: Mutex<EmptySlots>,
     failed: Mutex<FailedReads>,
-    /// First slot for which the node is asked for single committees.
-    derives_from: Mutex<Slot>,
 }
 
 #[derive(Debug)]
@@ -53,19 +49,8 @@ impl SharedReads {
         recent.remove(position).map(|known| known.committees)
     }
 
-    /// Places in a slot, if a runner has just derived them for all these validators.
-    pub(crate) async fn places_of(&self, slot: Slot, validators: &BTreeSet<ValidatorIndex>) -> Option<Places> {
-        let recent = self.places.lock().await;
-        let (_, places) = recent.iter().rfind(|(known, _)| *known == slot)?;
-        validators.iter().all(|validator| places.contains(*validator)).then(|| places.clone())
-    }
-
     pub(crate) fn empty_slots(&self) -> MutexGuard<'_, EmptySlots> {
         self.empty_slots.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    pub(crate) fn derives_from(&self) -> MutexGuard<'_, Slot> {
-        self.derives_from.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn failed(&self) -> MutexGuard<'_, FailedReads> {

@@ -31,19 +31,13 @@ impl BeaconNodes {
         self.query(None, ask).await
     }
 
-    /// Returns the places of at least these validators in the committees of a slot.
+    /// Returns the places of these validators in the committees of a slot.
     pub async fn places(
         &self,
         slot: Slot,
         validators: &BTreeSet<ValidatorIndex>,
     ) -> Result<Places, BeaconFailure> {
-        let ask = |node: Arc<BeaconNode>| async move {
-            if let Some(places) = node.shared_reads.places_of(slot, validators).await {
-                return Ok(places);
-            }
-            Ok(Places::of(&node.shared_committees(slot).await?, |index| validators.contains(&index)))
-        };
-        self.query_state(COMMITTEES.name, self.spec.epoch_of(slot), ask).await
+        Ok(Places::of(&self.committees(slot).await?, |index| validators.contains(&index)))
     }
 
     /// Returns the committees of a slot from the first healthy node that answers.

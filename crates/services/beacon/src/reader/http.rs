@@ -4,11 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hearth_duties::BeaconFailure;
-use hearth_types::{
-    AttesterDuty, ChainSpec, CommitteeIndex, Epoch, ForkName, Root, Slot, ValidatorIndex, ValidatorPubkey,
-};
+use hearth_types::{AttesterDuty, ChainSpec, Epoch, ForkName, Root, Slot, ValidatorIndex, ValidatorPubkey};
 
-use super::lengths::{LAST_COMMITTEE, LengthSearch};
 use super::query::ReadFailure;
 use super::request::{VoteRequest, VoteResponse};
 use super::source::ChainSource;
@@ -16,7 +13,6 @@ use crate::absent_routes::OptionalRoute;
 use crate::block_id::BlockId;
 use crate::error::{BeaconError, Problem};
 use crate::fallback::RequestErrors;
-use crate::inclusion::Places;
 use crate::large::{LargeRequest, TimeLimit};
 use crate::node::{BLOCK, BeaconNode, KEYS_PER_POST};
 use crate::nodes::BeaconNodes;
@@ -30,10 +26,6 @@ use crate::{check, ssz};
 const KEPT_BLOCKS: usize = 16;
 /// Slots whose committees are kept until the statistics take them.
 const KEPT_COMMITTEES: usize = 3;
-/// Most single committees that are requested for a slot.
-const MAX_SINGLE_COMMITTEES: usize = 24;
-/// Epochs for which a node is asked only for whole lists, after it has failed or was slow with single committees.
-const SPARED_EPOCHS: u64 = 64;
 
 impl BeaconNodes {
     /// Performs a read with the usable nodes. Their failures do not move duties to other nodes.
@@ -41,7 +33,7 @@ impl BeaconNodes {
         let spec = &self.spec;
         let usable = ranked(&self.statuses.borrow(), Some(request.epoch(spec)));
         let nodes = usable.into_iter().filter_map(|index| self.nodes.get(index));
-        let sources: Vec<_> = nodes.map(|node| NodeSource { spec, node, all: self }).collect();
+        let sources: Vec<_> = nodes.map(|node| NodeSource { spec, node }).collect();
         Box::pin(request.read(spec, &sources)).await
     }
 }
@@ -82,49 +74,6 @@ impl BeaconNode {
 struct NodeSource<'a> {
     spec: &'a ChainSpec,
     node: &'a BeaconNode,
-    all: &'a BeaconNodes,
-}
-
-impl NodeSource<'_> {
-    /// Requests single committees, each at most once, until they determine the places.
-    async fn derive_places(
-        &self,
-        slot: Slot,
-        duties: &BTreeMap<ValidatorIndex, CommitteeIndex>,
-    ) -> Option<Places> {
-        let mut known = self.committees_with(slot, LAST_COMMITTEE).await?;
-        let last = known.iter().find(|committee| committee.index == LAST_COMMITTEE)?;
-        let mut search = LengthSearch::new(self.spec, slot, last.validators.len())?;
-        loop {
-            for committee in &known {
-                search.add(committee.index, committee.validators.len());
-            }
-            let own = duties.values().copied().find(|index| known.iter().all(|it| it.index != *index));
-            let Some(index) = own.or_else(|| search.next_request()) else { break };
-            if known.len() >= MAX_SINGLE_COMMITTEES {
-                return None;
-            }
-            known.extend(self.committees_with(slot, index).await?.into_iter().find(|it| it.index == index));
-        }
-
-        let places =
-            Places::of(&known, |index| duties.contains_key(&index)).with_lengths(slot, search.lengths()?);
-        duties.keys().all(|validator| places.contains(*validator)).then_some(places)
-    }
-
-    /// One committee of the head's state, or all of its slot from a node that ignores the index.
-    async fn committees_with(&self, slot: Slot, index: CommitteeIndex) -> Option<Vec<Committee>> {
-        let query = format!("epoch={}&slot={slot}&index={index}", self.spec.epoch_of(slot));
-        let committees =
-            self.node.committees_in("head", slot, &query).await.inspect_err(|_| self.spare(slot)).ok()?;
-        committees.iter().any(|committee| committee.index == index).then_some(committees)
-    }
-
-    /// Pauses the requests for single committees, which would only add to those for the whole list.
-    fn spare(&self, failed: Slot) {
-        let epoch = self.spec.epoch_of(failed).saturating_add(SPARED_EPOCHS);
-        *self.node.shared_reads.derives_from() = self.spec.first_slot(epoch);
-    }
 }
 
 impl ChainSource for NodeSource<'_> {
@@ -164,7 +113,6 @@ impl ChainSource for NodeSource<'_> {
     }
 
     async fn committees(&self, slot: Slot, head: Root) -> Result<Arc<[Committee]>, BeaconFailure> {
-        self.node.shared_reads.places.lock().await.retain(|(known, _)| *known != slot);
         let mut recent = self.node.shared_reads.committees.lock().await;
         if let Some(known) = recent.iter().find(|known| (known.slot, known.head) == (slot, head)) {
             return Ok(Arc::clone(&known.committees));
@@ -180,33 +128,6 @@ impl ChainSource for NodeSource<'_> {
             recent.pop_front();
         }
         Ok(committees)
-    }
-
-    async fn derived_places(
-        &self,
-        slot: Slot,
-        duties: &BTreeMap<ValidatorIndex, CommitteeIndex>,
-    ) -> Option<Places> {
-        if slot < *self.node.shared_reads.derives_from() {
-            return None;
-        }
-        let derive = async {
-            let mut recent = self.node.shared_reads.places.lock().await;
-            let places = self.derive_places(slot, duties).await?;
-            recent.push_back((slot, places.clone()));
-            if recent.len() > KEPT_COMMITTEES {
-                recent.pop_front();
-            }
-            Some(places)
-        };
-        let in_time = tokio::time::timeout(self.node.timeouts().query, Box::pin(derive)).await;
-        in_time.inspect_err(|_| self.spare(slot)).ok()?
-    }
-
-    async fn forget_places(&self, slots: &[Slot]) {
-        for node in &self.all.nodes {
-            node.shared_reads.places.lock().await.retain(|(slot, _)| !slots.contains(slot));
-        }
     }
 
     async fn rewards(

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hearth_duties::BeaconFailure;
-use hearth_types::{AttesterDuty, CommitteeIndex, Epoch, Root, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{AttesterDuty, Epoch, Root, Slot, ValidatorIndex, ValidatorPubkey};
 
 use super::query::ReadFailure;
-use crate::inclusion::Places;
 use crate::wire::{Block, BlockHeader, Committee, ValidatorDuties};
 
 /// One beacon node, real or simulated. Each response is checked against its request, and none is optimistic.
@@ -37,19 +36,6 @@ pub trait ChainSource {
 
     /// Committees of a recent slot. `head`: root of the head that it has just reported.
     async fn committees(&self, slot: Slot, head: Root) -> Result<Arc<[Committee]>, BeaconFailure>;
-
-    /// Places of all these validators in a recent slot, from the committees that their duties name and a few others.
-    /// `None`: only [`Self::committees`] can show them.
-    async fn derived_places(
-        &self,
-        _slot: Slot,
-        _duties: &BTreeMap<ValidatorIndex, CommitteeIndex>,
-    ) -> Option<Places> {
-        None
-    }
-
-    /// Learns that the derived places of these slots may be wrong, whichever node they came from.
-    async fn forget_places(&self, _slots: &[Slot]) {}
 
     /// Whether the rewards of a past epoch show an attestation of each validator.
     async fn rewards(

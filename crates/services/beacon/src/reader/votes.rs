@@ -12,11 +12,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use hearth_types::{
-    Activity, AttestationData, ChainSpec, CommitteeIndex, Epoch, Root, Slot, ValidatorIndex, ValidatorPubkey,
-};
+use hearth_types::{Activity, AttestationData, ChainSpec, Epoch, Root, Slot, ValidatorIndex, ValidatorPubkey};
 
-use super::lengths::MAX_COMMITTEES;
 use super::links::{Branch, Links};
 use super::query::{Reach, ReadFailure, VoteQuery, oldest_reported, reported_epochs};
 use super::source::ChainSource;
@@ -31,8 +28,6 @@ const ACTIVATION_DELAY: u64 = 4;
 const MAX_PASSES: usize = 4;
 /// Failed blocks after which a read ends.
 const MAX_FAILED_BLOCKS: usize = 3;
-/// Most validators of a runner whose places are derived, which takes about 12 requests for each duty.
-const MAX_DERIVED: usize = 4;
 
 /// All that the reads of one runner have found in the recent epochs.
 #[derive(Debug, Default)]
@@ -64,8 +59,6 @@ struct ChainState {
 struct EpochVotes {
     /// Slot of each validator's duty. It counts once the committees of that slot have the validator.
     duties: BTreeMap<ValidatorPubkey, Slot>,
-    /// Committee that each duty names, if its place may be derived.
-    derivable: BTreeMap<ValidatorIndex, CommitteeIndex>,
     attested: BTreeSet<ValidatorPubkey>,
     /// Validators that a current beacon node has shown to be silent, in the epoch of the latest read.
     silent: BTreeSet<ValidatorPubkey>,
@@ -74,8 +67,6 @@ struct EpochVotes {
 #[derive(Debug)]
 struct DutySlot {
     places: Places,
-    /// Whether `places` come from some of the committees only.
-    is_derived: bool,
     members: BTreeMap<ValidatorIndex, ValidatorPubkey>,
     /// Blocks whose attestations for this slot are read.
     read: BTreeSet<Root>,
@@ -114,9 +105,6 @@ impl<S> Read<'_, S> {
 impl VoteSearch {
     /// Begins a read. In a new epoch, the validators and their silence are requested again.
     pub(super) fn enter(&mut self, spec: &ChainSpec, query: &VoteQuery) {
-        // Silence rests on whole lists only.
-        self.slots.retain(|_, duty| !duty.is_derived || query.awaited.is_empty());
-
         let now = spec.epoch_of(query.now);
         if std::mem::replace(&mut self.epoch, now) == now {
             return;
@@ -275,9 +263,6 @@ impl VoteSearch {
                 }
                 let votes = self.epochs.entry(epoch).or_default();
                 votes.duties.insert(duty.pubkey, duty.slot);
-                if duty.committees_at_slot == MAX_COMMITTEES && read.query.validators.len() <= MAX_DERIVED {
-                    votes.derivable.insert(duty.validator_index, duty.committee_index);
-                }
                 if self.slots.get(&duty.slot).is_some_and(|it| !it.members.contains_key(&duty.validator_index))
                 {
                     self.slots.remove(&duty.slot);
@@ -303,28 +288,15 @@ impl VoteSearch {
             let due = duties.filter(|(_, duty)| **duty == slot).map(|(validator, _)| *validator);
             let keys: BTreeMap<_, _> = due.filter_map(|key| Some((self.index_in(&key, epoch)?, key))).collect();
 
-            // Each duty has one attempt. After a reorg or a misfit, and during a wait, the whole list decides.
-            let derivable = &mut self.epochs.entry(epoch).or_default().derivable;
-            let named: Option<BTreeMap<_, _>> =
-                keys.keys().map(|index| derivable.remove_entry(index)).collect();
-            let derived = match named {
-                Some(named) if read.query.awaited.is_empty() => read.source.derived_places(slot, &named).await,
-                _ => None,
-            };
-            let is_derived = derived.is_some();
-            let places = match derived {
-                Some(places) => places,
-                None => {
-                    Places::of(&read.source.committees(slot, head).await?, |index| keys.contains_key(&index))
-                }
-            };
+            let committees = read.source.committees(slot, head).await?;
+            let places = Places::of(&committees, |index| keys.contains_key(&index));
             let members: BTreeMap<_, _> =
                 places.validators().filter_map(|index| Some((index, *keys.get(&index)?))).collect();
 
             let confirmed: BTreeSet<_> = members.values().collect();
             let duties = &mut self.epochs.entry(epoch).or_default().duties;
             duties.retain(|validator, duty| *duty != slot || confirmed.contains(validator));
-            self.slots.insert(slot, DutySlot { places, is_derived, members, read: BTreeSet::new() });
+            self.slots.insert(slot, DutySlot { places, members, read: BTreeSet::new() });
         }
         Ok(())
     }
@@ -364,10 +336,6 @@ impl VoteSearch {
                 Ok(block) => self.take_block(read.spec, &block, header.root, &slots),
                 Err(failure) => Err(failure.into()),
             };
-            if matches!(outcome, Err(ReadFailure::Misfit(..))) {
-                self.slots.retain(|slot, duty| !(duty.is_derived && slots.contains(slot)));
-                read.source.forget_places(&slots).await;
-            }
             failures.extend(outcome.err());
             if failures.len() == MAX_FAILED_BLOCKS {
                 break;
@@ -386,16 +354,11 @@ impl VoteSearch {
         slots: &[Slot],
     ) -> Result<(), ReadFailure> {
         for slot in slots {
-            let Some(DutySlot { places, is_derived, members, read }) = self.slots.get_mut(slot) else {
+            let Some(DutySlot { places, members, read }) = self.slots.get_mut(slot) else {
                 continue;
             };
             let epoch = spec.epoch_of(*slot);
             let attestations = block.attestations.iter().filter(|attestation| attestation.data.slot == *slot);
-            // One misfit disproves derived places, also for the aggregates that fit.
-            if *is_derived && let Some(misfit) = attestations.clone().find_map(|it| it.attesters(places).err())
-            {
-                return Err(ReadFailure::Misfit(block.slot, misfit));
-            }
             for attestation in attestations {
                 let data = attestation.data;
                 if data.target.epoch != epoch || data.source.epoch > epoch {

@@ -181,7 +181,7 @@ fn entries(committees: &[Vec<u64>]) -> Vec<Value> {
 /// Node with an aggregate of all committees but the first, in which the validator's bit differs from all others.
 async fn large_node(committees: &[Vec<u64>], has_voted: bool) -> FakeNode {
     let node = node(&[]).await;
-    node.script(COMMITTEES, [Act::Indexed(entries(committees))]);
+    node.script(COMMITTEES, [data(json!(entries(committees)))]);
     node.change(&format!("{DUTIES}/4"), |body| {
         body["data"][0]["committees_at_slot"] = json!("64");
         body["data"][0]["committee_index"] = json!("40");
@@ -206,115 +206,22 @@ fn without_wait() -> VoteQuery {
     }
 }
 
-fn whole_lists(node: &FakeNode) -> usize {
-    node.seen(COMMITTEES).iter().filter(|seen| !seen.query.contains("index")).count()
-}
-
+/// Nimbus shuffles all validators again for each request, even if it asks for a single committee.
 #[tokio::test]
-async fn few_committees_show_a_vote_and_each_doubt_takes_the_whole_list() {
-    let usual = large_committees();
-    let [mut moved, mut uneven, mut misfit] = [(); 3].map(|()| usual.clone());
-    moved[40][100] = 8;
-    moved[2][0] = 7;
-    uneven[40].extend([8, 9, 10]);
-    misfit[2].push(8);
-    let query = without_wait();
-
-    for (name, committees, first, lists) in [
-        ("the usual case", &usual, None, 0),
-        ("the index is ignored", &usual, Some(data(json!(entries(&usual)))), 0),
-        ("the index is refused", &usual, Some(error(400)), 1),
-        ("the last committee is missing", &usual, Some(data(json!([]))), 1),
-        ("the duty is of another branch", &moved, None, 1),
-        ("no number of validators gives the lengths", &uneven, None, 1),
-        ("only the aggregate shows another length", &misfit, None, 1),
-    ] {
-        for has_voted in [true, false] {
-            let node = large_node(committees, has_voted).await;
-            first.iter().for_each(|act| node.script_first(COMMITTEES, act.clone()));
-            let nodes = connect(&[&node]).await;
-            let mut response = nodes.read_votes(VoteRequest::new(query.clone())).await;
-            if *committees == misfit {
-                assert!(response.report().failure().is_some() && response.report().votes.is_empty());
-                response = nodes.read_votes(response.followed_by(query.clone())).await;
-            }
-            let report = response.report();
-            assert_eq!((report.votes.len(), report.failure()), (usize::from(has_voted), None), "{name}");
-
-            let places = async |index| nodes.places(Slot::new(34), &[ValidatorIndex::new(index)].into()).await;
-            assert_eq!(places(7).await.unwrap().members(), committees.concat().len(), "{name}");
-            assert_eq!(whole_lists(&node), lists, "{name}");
-            assert!(node.seen(COMMITTEES).len() < 16, "{name}");
-            places(9).await.unwrap();
-            assert_eq!(node.seen("/eth/v1/beacon/states/34/committees").len(), 1, "{name}: another validator");
-        }
-    }
-}
-
-#[tokio::test]
-async fn later_aggregate_that_misfits_voids_the_vote_and_the_shared_places() {
-    let node = large_node(&large_committees(), true).await;
-    node.change(&block_path(39), |body| {
-        let votes = body["data"]["message"]["body"]["attestations"].as_array_mut().unwrap();
-        votes.push(votes[0].clone());
-        votes[1]["aggregation_bits"] = json!("0x05");
-    });
-    let nodes = connect(&[&node]).await;
-    let response = nodes.read_votes(VoteRequest::new(without_wait())).await;
-    assert!(response.report().failure().is_some() && response.report().votes.is_empty());
-
-    nodes.places(Slot::new(34), &[ValidatorIndex::new(7)].into()).await.unwrap();
-    assert_eq!(node.seen("/eth/v1/beacon/states/34/committees").len(), 1);
-}
-
-#[tokio::test]
-async fn node_that_refuses_or_delays_a_single_committee_is_asked_for_no_other() {
-    for act in [error(429), Act::Hang] {
-        let node = large_node(&large_committees(), true).await;
-        node.script_first(COMMITTEES, act);
+async fn one_request_for_all_committees_of_a_slot_finds_the_attestation() {
+    let committees = large_committees();
+    for has_voted in [true, false] {
+        let node = large_node(&committees, has_voted).await;
         let nodes = connect(&[&node]).await;
-        for _ in 0..2 {
-            assert_eq!(nodes.read_votes(VoteRequest::new(without_wait())).await.report().votes.len(), 1);
-        }
-        assert_eq!((node.seen(COMMITTEES).len(), whole_lists(&node)), (2, 1));
+        let response = nodes.read_votes(VoteRequest::new(without_wait())).await;
+        let report = response.report();
+        assert_eq!((report.votes.len(), report.failure()), (usize::from(has_voted), None));
+
+        let places = nodes.places(Slot::new(34), &[ValidatorIndex::new(7)].into()).await.unwrap();
+        assert_eq!(places.members(), committees.concat().len());
+        let queries = Vec::from_iter(node.seen(COMMITTEES).into_iter().map(|request| request.query));
+        assert_eq!(queries, ["epoch=4&slot=34"]);
     }
-}
-
-#[tokio::test]
-async fn committees_of_equal_length_take_a_limited_number_of_requests() {
-    let mut committees = large_committees();
-    committees.iter_mut().for_each(|members| members.truncate(128));
-    let node = large_node(&committees, true).await;
-    // Shorter epochs have too few layouts to reach the limit.
-    node.change("/eth/v1/config/spec", |body| body["data"]["SLOTS_PER_EPOCH"] = json!("32"));
-    let duty = json!({
-        "pubkey": VALIDATOR, "validator_index": "7", "committee_index": "40", "committee_length": "128",
-        "committees_at_slot": "64", "validator_committee_index": "100", "slot": "34",
-    });
-    node.script(&format!("{DUTIES}/1"), [data(json!([duty]))]);
-    connect(&[&node]).await.read_votes(VoteRequest::new(without_wait())).await;
-    assert_eq!((node.seen(COMMITTEES).len(), whole_lists(&node)), (25, 1));
-}
-
-#[tokio::test]
-async fn wait_that_begins_later_replaces_derived_places() {
-    let node = large_node(&large_committees(), false).await;
-    let nodes = connect(&[&node]).await;
-    let response = nodes.read_votes(VoteRequest::new(without_wait())).await;
-    assert_eq!(whole_lists(&node), 0);
-
-    let query = VoteQuery { awaited: [(VALIDATOR, None)].into(), ..without_wait() };
-    let response = nodes.read_votes(response.followed_by(query)).await;
-    assert_eq!(response.report().activity(&VALIDATOR, Epoch::new(4)), Some(Activity::Silent));
-    assert_eq!(whole_lists(&node), 1);
-}
-
-#[tokio::test]
-async fn validator_that_waits_takes_the_whole_list_at_once() {
-    let node = large_node(&large_committees(), false).await;
-    let report = read(&connect(&[&node]).await, 41, 4).await;
-    assert_eq!(report.activity(&VALIDATOR, Epoch::new(4)), Some(Activity::Silent));
-    assert_eq!((node.seen(COMMITTEES).len(), whole_lists(&node)), (1, 1));
 }
 
 #[tokio::test]

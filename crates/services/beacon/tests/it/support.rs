@@ -42,8 +42,6 @@ pub(crate) enum Act {
     OnceAskedAgain(u16),
     /// Refuses a whole list that has one of these validators, and does not name the entry, as Prysm does.
     RefuseListsWith(&'static [&'static str]),
-    /// Responds with the entry of this list that the query names by `index`, or with all.
-    Indexed(Vec<Value>),
     /// Accepts the request and never responds.
     Hang,
     /// Sends one byte and never the next.
@@ -130,12 +128,6 @@ impl FakeNode {
                         |entry: &Value| refused.iter().any(|index| entry["validator_index"] == *index);
                     let has_one = Value::as_array(&body).unwrap().iter().any(is_refused);
                     respond(if has_one { 400 } else { 200 }, &json!({ "message": "not active or exiting" }))
-                }
-                Act::Indexed(mut entries) => {
-                    entries.retain(|entry| {
-                        query.split_once("index=").is_none_or(|(_, index)| entry["index"] == index)
-                    });
-                    respond(200, &json!({ "data": entries }))
                 }
                 other => other,
             };
@@ -247,7 +239,7 @@ async fn perform(act: Act) -> Response<Body> {
             response.header("Eth-Builder-Url", builder).body(Body::from(body)).unwrap()
         }
         Act::OnceAskedAgain(status) => response.status(status).body(Body::empty()).unwrap(),
-        Act::Hang | Act::Indexed(_) | Act::RefuseListsWith(_) => std::future::pending().await,
+        Act::Hang | Act::RefuseListsWith(_) => std::future::pending().await,
         Act::Stall => {
             let forever = stream::unfold(true, async |first| {
                 if !first {
