@@ -67,6 +67,19 @@ fn cluster_attests_after_missed_epochs_unless_both_blocks_and_rewards_fail() {
     }
 }
 
+// Shows: slow-endpoint
+#[test]
+fn cluster_with_a_slow_endpoint_attests_right_after_a_missed_epoch() {
+    for route in [Route::Duties, Route::Blocks] {
+        let day = BadDay::missed_epoch_with_slow(route);
+        let mut world = World::before(&day);
+        assert_eq!(day.play(&mut world), Ok(Ending::Recovered), "{route:?}");
+        let attested =
+            [4, 5, 6].map(|epoch| world.chain_mut().has_attested(ValidatorIndex::new(0), Epoch::new(epoch)));
+        assert_eq!(attested, [true, false, true], "{route:?}");
+    }
+}
+
 // Shows: split-bound
 #[test]
 fn split_key_surrounds_no_vote_of_an_abandoned_branch_after_a_restart() {

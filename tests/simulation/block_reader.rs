@@ -13,7 +13,9 @@ use hearth_crypto::SecretKey;
 use hearth_duties::BeaconFailure;
 use hearth_sim::chain::{BranchId, Chain};
 use hearth_testkit::chain_spec;
-use hearth_types::{Activity, AttesterDuty, Epoch, ForkName, Root, Slot, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{
+    Activity, AttesterDuty, Epoch, ForkName, Root, Slot, UnixMillis, ValidatorIndex, ValidatorPubkey,
+};
 use hearth_world::block_source::{BlockSource, at_once};
 use hearth_world::clients::{Clients, Route, RouteFault};
 use rand::{RngExt, SeedableRng};
@@ -23,6 +25,18 @@ use crate::seeds;
 
 const SLOTS_PER_EPOCH: u64 = 4;
 const FIRST: ValidatorIndex = ValidatorIndex::new(0);
+
+/// Endpoint of the beacon API that the reader uses.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Endpoint {
+    Syncing,
+    Validators,
+    Duties,
+    Headers,
+    Blocks,
+    Committees,
+    Rewards,
+}
 
 /// Runner that awaits the silence of its validators, and its beacon node.
 struct Reader {
@@ -36,17 +50,28 @@ struct Reader {
     reorg: Cell<Option<(u32, BranchId)>>,
     /// Number of the requested blocks and committees.
     large_requests: Cell<u32>,
+    /// Endpoint whose requests each take 3 s of `clock`, while the chain moves on.
+    slow: Option<Endpoint>,
+    clock: Cell<UnixMillis>,
 }
 
 impl Reader {
     /// Reader of the first two of eight validators.
     fn new(reach: Reach) -> Self {
-        let keys = (1..=8).map(|byte| SecretKey::from_bytes(&[byte; 32]).unwrap().public_key());
-        let chain = Chain::new(chain_spec(ForkName::Fulu, SLOTS_PER_EPOCH), keys.collect());
+        Self::with_size(reach, SLOTS_PER_EPOCH, 2)
+    }
+
+    /// Reader of the first validators on a chain that has two for each slot.
+    fn with_size(reach: Reach, slots_per_epoch: u64, validators: usize) -> Self {
+        let last = u8::try_from(2 * slots_per_epoch).unwrap();
+        let keys = (1..=last).map(|byte| SecretKey::from_bytes(&[byte; 32]).unwrap().public_key());
+        let chain = Chain::new(chain_spec(ForkName::Fulu, slots_per_epoch), keys.collect());
         Self {
             validators: Arc::new(
-                chain.validators().take(2).filter_map(|index| chain.pubkey_of(index)).collect(),
+                chain.validators().take(validators).filter_map(|index| chain.pubkey_of(index)).collect(),
             ),
+            slow: None,
+            clock: Cell::new(chain.spec().genesis_time),
             chain: RefCell::new(chain),
             watch: VoteWatch::default(),
             reach,
@@ -96,8 +121,50 @@ impl Reader {
         }
     }
 
+    fn set_clock(&self, time: UnixMillis) {
+        self.clock.set(time);
+        let mut chain = self.chain.borrow_mut();
+        let slot = chain.spec().slot_at(time).unwrap();
+        chain.advance(slot);
+    }
+
+    /// Reads on the schedule of a node whose validators wait for two silent epochs. Returns the slot in which that
+    /// wait ends, for each epoch in which it does.
+    fn await_silence(&mut self, from: Slot, until: Slot) -> BTreeMap<Epoch, Slot> {
+        let spec = self.chain.borrow().spec().clone();
+        let mut cleared = BTreeMap::new();
+        self.set_clock(spec.slot_start(from));
+        while self.clock.get() < spec.slot_start(until) {
+            let now = self.chain.borrow().head();
+            let epoch = spec.epoch_of(now);
+            let wanted = if cleared.contains_key(&epoch) { None } else { Some(epoch.saturating_sub(2)) };
+            let query = || VoteQuery {
+                now,
+                validators: Arc::clone(&self.validators),
+                reach: self.reach,
+                awaited: self.validators.iter().map(|key| (*key, wanted)).collect(),
+            };
+            let Some(request) = self.watch.begin(&spec, self.clock.get(), wanted.is_some(), query) else {
+                self.set_clock(self.clock.get().saturating_add(1_000));
+                continue;
+            };
+
+            let response = at_once(request.read(&spec, &[&*self]));
+            let report = self.watch.end(response, self.clock.get());
+            assert_eq!(report.failure(), None, "{:?}", self.slow);
+            let latest_two = &report.activity_of(&self.validators)[1..];
+            if latest_two.iter().all(|(_, activity)| *activity == Some(Activity::Silent)) {
+                cleared.entry(epoch).or_insert_with(|| self.chain.borrow().head());
+            }
+        }
+        cleared
+    }
+
     /// Performs one request, and the reorg that is due before it.
-    fn ask<T>(&self, request: impl AsyncFnOnce(&BlockSource<'_>) -> T) -> T {
+    fn ask<T>(&self, endpoint: Endpoint, request: impl AsyncFnOnce(&BlockSource<'_>) -> T) -> T {
+        if self.slow == Some(endpoint) {
+            self.set_clock(self.clock.get().saturating_add(3_000));
+        }
         match self.reorg.take() {
             Some((0, branch)) => self.chain.borrow_mut().switch_to(branch),
             later => self.reorg.set(later.map(|(requests, branch)| (requests - 1, branch))),
@@ -108,33 +175,33 @@ impl Reader {
 
 impl ChainSource for &Reader {
     async fn synced_head(&self) -> Result<Slot, BeaconFailure> {
-        self.ask(async |node| node.synced_head().await)
+        self.ask(Endpoint::Syncing, async |node| node.synced_head().await)
     }
 
     async fn validators(&self, pubkeys: &[ValidatorPubkey]) -> Result<Vec<ValidatorDuties>, BeaconFailure> {
-        self.ask(async |node| node.validators(pubkeys).await)
+        self.ask(Endpoint::Validators, async |node| node.validators(pubkeys).await)
     }
 
     async fn duties(&self, epoch: Epoch, of: &[ValidatorIndex]) -> Result<Vec<AttesterDuty>, BeaconFailure> {
-        self.ask(async |node| node.duties(epoch, of).await)
+        self.ask(Endpoint::Duties, async |node| node.duties(epoch, of).await)
     }
 
     async fn head(&self) -> Result<BlockHeader, BeaconFailure> {
-        self.ask(async |node| node.head().await)
+        self.ask(Endpoint::Headers, async |node| node.head().await)
     }
 
     async fn header(&self, root: Root) -> Result<Option<BlockHeader>, BeaconFailure> {
-        self.ask(async |node| node.header(root).await)
+        self.ask(Endpoint::Headers, async |node| node.header(root).await)
     }
 
     async fn block(&self, header: BlockHeader) -> Result<Block, BeaconFailure> {
         self.large_requests.update(|count| count + 1);
-        self.ask(async |node| node.block(header).await)
+        self.ask(Endpoint::Blocks, async |node| node.block(header).await)
     }
 
     async fn committees(&self, slot: Slot, head: Root) -> Result<Arc<[Committee]>, BeaconFailure> {
         self.large_requests.update(|count| count + 1);
-        self.ask(async |node| node.committees(slot, head).await)
+        self.ask(Endpoint::Committees, async |node| node.committees(slot, head).await)
     }
 
     async fn rewards(
@@ -142,7 +209,7 @@ impl ChainSource for &Reader {
         epoch: Epoch,
         of: &[ValidatorIndex],
     ) -> Result<BTreeMap<ValidatorIndex, bool>, BeaconFailure> {
-        self.ask(async |node| node.rewards(epoch, of).await)
+        self.ask(Endpoint::Rewards, async |node| node.rewards(epoch, of).await)
     }
 }
 
@@ -286,4 +353,22 @@ fn validator_that_attests_costs_one_block_and_the_committees_of_one_slot_in_an_e
         votes += reader.read(None).votes.len();
     }
     assert_eq!((votes, reader.large_requests.get()), (8, 16));
+}
+
+/// The hardest case: a duty in every slot, and a start with almost two epochs of blocks to catch up on.
+// Shows: slow-endpoint
+#[test]
+fn reader_catches_up_and_keeps_up_while_any_one_endpoint_takes_three_seconds() {
+    use Endpoint::{Blocks, Committees, Duties, Headers, Rewards, Syncing, Validators};
+
+    for endpoint in [Syncing, Validators, Duties, Headers, Blocks, Committees, Rewards] {
+        let mut reader = Reader::with_size(Reach::EveryBlock, 32, 32);
+        reader.slow = Some(endpoint);
+        let cleared = reader.await_silence(Slot::new(4 * 32 - 1), Slot::new(6 * 32 + 2));
+
+        assert!(cleared[&Epoch::new(4)] < Slot::new(5 * 32), "{endpoint:?}: {cleared:?}");
+        for epoch in [5, 6] {
+            assert_eq!(cleared[&Epoch::new(epoch)], Slot::new(epoch * 32), "{endpoint:?}");
+        }
+    }
 }

@@ -47,6 +47,8 @@ pub struct BadDay {
     pub has_blocks: bool,
     /// Routes that fail permanently, each with its operator. They fail from the start, and after the last step.
     pub broken: Vec<(usize, Route)>,
+    /// Routes that always take 2.5 s, each with its operator, unless they have another fault.
+    pub slow: Vec<(usize, Route)>,
     /// The faults.
     pub steps: Vec<Step>,
 }
@@ -157,7 +159,7 @@ pub trait Runner {
 impl BadDay {
     /// Performs the day, gives the operators good clients, and judges.
     pub fn play(&self, runner: &mut impl Runner) -> Result<Ending, Failure> {
-        let mut play = play::Play::new(runner, &self.broken);
+        let mut play = play::Play::new(runner, self);
         self.steps.iter().for_each(|step| play.perform(step));
         verdict::judge(self, &mut play)
     }

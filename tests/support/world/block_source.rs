@@ -8,6 +8,7 @@ use std::task::{Context, Poll, Waker};
 
 use hearth_beacon::{
     Block, BlockAttestation, BlockHeader, ChainSource, Committee, ValidatorDuties, VoteRequest, VoteResponse,
+    reader_timeout,
 };
 use hearth_duties::BeaconFailure;
 use hearth_sim::chain::Chain;
@@ -50,7 +51,11 @@ impl<'a> BlockSource<'a> {
             .clients
             .delay_ms(route)
             .ok_or_else(|| BeaconFailure::Refused(format!("{route:?}: status 500")))?;
-        self.delay_ms.set(self.delay_ms.get().max(delay_ms));
+        let limit_ms = u64::try_from(reader_timeout(self.chain.spec()).as_millis()).unwrap_or(u64::MAX);
+        self.delay_ms.set(self.delay_ms.get().max(delay_ms.min(limit_ms)));
+        if delay_ms > limit_ms {
+            return Err(BeaconFailure::Unreachable(format!("{route:?}: no response within {limit_ms} ms")));
+        }
         Ok(())
     }
 

@@ -101,7 +101,7 @@ pub use queue_entries::{PendingConsolidation, PendingWithdrawal};
 pub use queue_reads::PendingDeposit;
 pub use reader::{
     AwaitedValidator, ChainSource, Reach, ReadFailure, VoteQuery, VoteReport, VoteRequest, VoteResponse,
-    VoteWatch,
+    VoteWatch, reader_timeout,
 };
 pub use rewards::AttestationRewards;
 pub use stake::{PendingDeposits, ValidatorStake};

@@ -124,6 +124,12 @@ impl BeaconNode {
         Arc::new(Self { until, ..self.clone() })
     }
 
+    /// The same node, with at least this time limit for each query.
+    pub(crate) fn with_min_timeout(&self, timeout: Duration) -> Self {
+        let timeouts = Timeouts { query: self.timeouts.query.max(timeout), ..self.timeouts };
+        Self { timeouts, ..self.clone() }
+    }
+
     /// Time limit of a request that has this one without a duty.
     fn limit(&self, usual: Duration) -> Duration {
         self.until.map_or(usual, |until| usual.max(until.saturating_duration_since(Instant::now())))

@@ -105,12 +105,19 @@ impl BeaconNodes {
 
     /// Checks once whether every node is reachable, on our chain and at the head. Cancel-safe.
     pub async fn check(&self) {
-        self.check_all(Duration::ZERO).await;
+        self.check_all(Duration::ZERO, Duration::ZERO).await;
     }
 
     /// `config_age`: age up to which the configuration of an unchanged node is not read again.
-    async fn check_all(&self, config_age: Duration) {
-        join_all((0..self.nodes.len()).map(|index| self.check_one(index, config_age))).await;
+    /// `min_timeout`: least time that a node gets to report its sync status.
+    async fn check_all(&self, config_age: Duration, min_timeout: Duration) {
+        join_all((0..self.nodes.len()).map(|index| self.check_one(index, config_age, min_timeout))).await;
+    }
+
+    /// Least time for the sync status while duties run. Giving up on the only beacon node would gain nothing, but
+    /// one of several must not hold up the check of the others.
+    fn min_sync_timeout(&self) -> Duration {
+        if self.nodes.len() == 1 { Duration::from_millis(self.spec.slot_ms()) } else { Duration::ZERO }
     }
 
     /// Checks the nodes for a request that can use none of them, unless another request has just done so.
@@ -124,7 +131,7 @@ impl BeaconNodes {
             is_due
         };
         if is_due {
-            self.check().await;
+            self.check_all(Duration::ZERO, self.min_sync_timeout()).await;
         }
     }
 
@@ -145,7 +152,7 @@ impl BeaconNodes {
         loop {
             sleep(every).await;
             if Instant::now() < clients_at {
-                self.check_all(epoch).await;
+                self.check_all(epoch, self.min_sync_timeout()).await;
             } else {
                 let known = join_all((0..self.nodes.len()).map(|index| self.read_client(index))).await;
                 // Between two of these requests there is at least one check.
@@ -231,11 +238,11 @@ impl BeaconNodes {
         self.stragglers.wait().await;
     }
 
-    async fn check_one(&self, index: usize, config_age: Duration) {
+    async fn check_one(&self, index: usize, config_age: Duration, min_timeout: Duration) {
         let Some(node) = self.nodes.get(index) else { return };
         let started = Instant::now();
         let syncing = async {
-            let answer = node.syncing().await;
+            let answer = node.with_min_timeout(min_timeout).syncing().await;
             (answer, u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX))
         };
         let (identity, (syncing, latency_ms)) = tokio::join!(node.recent_identity(config_age), syncing);

@@ -27,5 +27,5 @@ mod watch;
 
 pub use query::{AwaitedValidator, Reach, ReadFailure, VoteQuery, VoteReport};
 pub use request::{VoteRequest, VoteResponse};
-pub use source::ChainSource;
+pub use source::{ChainSource, reader_timeout};
 pub use watch::VoteWatch;

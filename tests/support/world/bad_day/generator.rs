@@ -36,6 +36,7 @@ impl BadDay {
             generator.add_fault();
             generator.wait(2);
         }
+        generator.slow_down_route();
         generator.day
     }
 }
@@ -81,6 +82,17 @@ impl Generator {
                 self.day.broken.push((self.rng.random_range(0..OPERATORS), route));
             }
         }
+    }
+
+    /// On every other day, one route of the block reader is permanently slow at some operators.
+    fn slow_down_route(&mut self) {
+        let route = match self.rng.random_range(0..8) {
+            0..2 => Route::Duties,
+            2 => Route::Blocks,
+            3 => Route::Rewards,
+            _ => return,
+        };
+        self.day.slow = self.some_operators().into_iter().map(|operator| (operator, route)).collect();
     }
 
     /// The past of the keys, and the first start of the nodes.

@@ -4,8 +4,11 @@ use hearth_sim::chain::Chain;
 use hearth_types::{Epoch, Slot};
 
 use super::other_program::OtherProgram;
-use super::{EPOCH_MS, Incident, OPERATORS, Runner, SLOT_MS, Step};
+use super::{BadDay, EPOCH_MS, Incident, OPERATORS, Runner, SLOT_MS, Step};
 use crate::clients::{Clients, Route, RouteFault};
+
+/// Response time of a route that is always slow.
+const SLOW_MS: u64 = 2_500;
 
 /// Day in progress.
 pub(super) struct Play<'a, R> {
@@ -13,21 +16,32 @@ pub(super) struct Play<'a, R> {
     pub(super) other_program: OtherProgram,
     /// Routes that fail at these operators, whatever their clients are.
     pub(super) broken: Vec<(usize, Route)>,
+    slow: Vec<(usize, Route)>,
     /// Time since genesis.
     passed_ms: u64,
     congestion_ms: u64,
 }
 
 impl<'a, R: Runner> Play<'a, R> {
-    pub(super) fn new(runner: &'a mut R, broken: &[(usize, Route)]) -> Self {
+    pub(super) fn new(runner: &'a mut R, day: &BadDay) -> Self {
         let other_program = OtherProgram::default();
-        let mut play = Self { runner, other_program, broken: broken.to_vec(), passed_ms: 0, congestion_ms: 0 };
+        let mut play = Self {
+            runner,
+            other_program,
+            broken: day.broken.clone(),
+            slow: day.slow.clone(),
+            passed_ms: 0,
+            congestion_ms: 0,
+        };
         (0..OPERATORS).for_each(|operator| play.set_clients(operator, Clients::default()));
         play
     }
 
-    /// Gives an operator these clients, with its broken routes.
+    /// Gives an operator these clients, with its slow and broken routes.
     pub(super) fn set_clients(&mut self, operator: usize, mut clients: Clients) {
+        for (_, route) in self.slow.iter().filter(|(of, _)| *of == operator) {
+            clients.faults.entry(*route).or_insert(RouteFault::Slow(SLOW_MS));
+        }
         let broken = self.broken.iter().filter(|(of, _)| *of == operator);
         clients.faults.extend(broken.map(|(_, route)| (*route, RouteFault::Fails)));
         self.runner.apply(operator, &Incident::Clients(clients));

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use hearth_duties::BeaconFailure;
 use hearth_types::{AttesterDuty, ChainSpec, Epoch, ForkName, Root, Slot, ValidatorIndex, ValidatorPubkey};
 
 use super::query::ReadFailure;
 use super::request::{VoteRequest, VoteResponse};
-use super::source::ChainSource;
+use super::source::{ChainSource, reader_timeout};
 use crate::absent_routes::OptionalRoute;
 use crate::block_id::BlockId;
 use crate::error::{BeaconError, Problem};
@@ -29,11 +30,28 @@ const KEPT_COMMITTEES: usize = 3;
 
 impl BeaconNodes {
     /// Performs a read with the usable nodes. Their failures do not move duties to other nodes.
+    ///
+    /// A node that hangs must not hold up a working fallback. So every node but the last starts with the short time
+    /// limit of a query, and gets the reader's full limit only if no later node has completed the read.
     pub async fn read_votes(&self, request: VoteRequest) -> VoteResponse {
         let spec = &self.spec;
         let usable = ranked(&self.statuses.borrow(), Some(request.epoch(spec)));
         let nodes = usable.into_iter().filter_map(|index| self.nodes.get(index));
-        let sources: Vec<_> = nodes.map(|node| NodeSource { spec, node }).collect();
+        let nodes: Vec<_> = nodes.map(|node| (node, AtomicBool::new(false))).collect();
+
+        let mut sources = Vec::new();
+        let mut retries = Vec::new();
+        for (position, (node, timed_out)) in nodes.iter().enumerate() {
+            let patient = node.with_min_timeout(reader_timeout(spec));
+            if position + 1 == nodes.len() {
+                sources.push(NodeSource { spec, node: patient, timed_out, is_retry: false });
+            } else {
+                sources.push(NodeSource { spec, node: BeaconNode::clone(node), timed_out, is_retry: false });
+                retries.push(NodeSource { spec, node: patient, timed_out, is_retry: true });
+            }
+        }
+        sources.append(&mut retries);
+
         Box::pin(request.read(spec, &sources)).await
     }
 }
@@ -70,19 +88,37 @@ impl BeaconNode {
     }
 }
 
-/// Beacon node on the chain of `spec`.
+/// One attempt to read from a beacon node on the chain of `spec`.
 struct NodeSource<'a> {
     spec: &'a ChainSpec,
-    node: &'a BeaconNode,
+    node: BeaconNode,
+    /// Whether a request to this node has timed out during the current read.
+    timed_out: &'a AtomicBool,
+    /// Whether this attempt repeats an earlier one with a longer time limit.
+    is_retry: bool,
+}
+
+impl NodeSource<'_> {
+    /// Converts the error of a request, and remembers a timeout.
+    fn checked<T>(&self, result: Result<T, BeaconError>) -> Result<T, BeaconFailure> {
+        if let Err(BeaconError { problem: Problem::Timeout { .. }, .. }) = &result {
+            self.timed_out.store(true, Ordering::Relaxed);
+        }
+        result.map_err(failure)
+    }
 }
 
 impl ChainSource for NodeSource<'_> {
+    fn is_worth_asking(&self) -> bool {
+        !self.is_retry || self.timed_out.load(Ordering::Relaxed)
+    }
+
     async fn synced_head(&self) -> Result<Slot, BeaconFailure> {
-        Ok(self.node.following().await.map_err(failure)?.head_slot)
+        Ok(self.checked(self.node.following().await)?.head_slot)
     }
 
     async fn validators(&self, pubkeys: &[ValidatorPubkey]) -> Result<Vec<ValidatorDuties>, BeaconFailure> {
-        let entries: Vec<ValidatorEntry> = self.node.validator_entries(pubkeys).await.map_err(failure)?;
+        let entries: Vec<ValidatorEntry> = self.checked(self.node.validator_entries(pubkeys).await)?;
         Ok(entries.iter().map(ValidatorEntry::duties).collect())
     }
 
@@ -93,23 +129,23 @@ impl ChainSource for NodeSource<'_> {
     ) -> Result<Vec<AttesterDuty>, BeaconFailure> {
         let mut duties = Vec::new();
         for batch in validators.chunks(KEYS_PER_POST) {
-            duties.extend(self.node.attester_duties(self.spec, epoch, batch).await.map_err(failure)?);
+            duties.extend(self.checked(self.node.attester_duties(self.spec, epoch, batch).await)?);
         }
         Ok(duties)
     }
 
     async fn head(&self) -> Result<BlockHeader, BeaconFailure> {
-        let head = self.node.header(BlockId::Head).await.map_err(failure)?;
+        let head = self.checked(self.node.header(BlockId::Head).await)?;
         let missing = || self.node.http().error(BLOCK, Problem::NotYet("it has no header of its head".into()));
         head.ok_or_else(|| failure(missing()))
     }
 
     async fn header(&self, root: Root) -> Result<Option<BlockHeader>, BeaconFailure> {
-        self.node.header(BlockId::Root(root)).await.map_err(failure)
+        self.checked(self.node.header(BlockId::Root(root)).await)
     }
 
     async fn block(&self, header: BlockHeader) -> Result<Block, BeaconFailure> {
-        self.node.block_of(self.spec, header).await.map_err(failure)
+        self.checked(self.node.block_of(self.spec, header).await)
     }
 
     async fn committees(&self, slot: Slot, head: Root) -> Result<Arc<[Committee]>, BeaconFailure> {
@@ -122,7 +158,7 @@ impl ChainSource for NodeSource<'_> {
             Err(BeaconError { problem: Problem::Status { .. }, .. }) => self.node.committees(slot).await,
             answer => answer,
         };
-        let committees = Arc::from(committees.map_err(failure)?);
+        let committees = Arc::from(self.checked(committees)?);
         recent.push_back(RecentCommittees { slot, head, committees: Arc::clone(&committees) });
         if recent.len() > KEPT_COMMITTEES {
             recent.pop_front();

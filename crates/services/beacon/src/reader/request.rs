@@ -149,6 +149,9 @@ async fn read_blocks(
 ) -> BlocksOutcome {
     let mut best: Option<BlocksOutcome> = None;
     for source in sources {
+        if !source.is_worth_asking() {
+            continue;
+        }
         let has_current = matches!(best, Some(BlocksOutcome::Failed { is_current: true, .. }));
         let outcome = match begin(spec, query, source).await {
             // Its old head would look like a reorg.
@@ -206,7 +209,7 @@ fn wanted_rewards(
         for epoch in reported_epochs(now).filter(|epoch| epoch.saturating_add(REWARDS_FINAL_AFTER) <= now) {
             // Without blocks, both epochs are requested at once, in time for the first duties.
             let is_needed = epoch == lacking || (is_unreadable && lacking.next() == now);
-            if is_needed && search.activity(validator, epoch).is_none() {
+            if is_needed && search.was_active(validator, epoch) && search.activity(validator, epoch).is_none() {
                 wanted.entry(epoch).or_default().push(*validator);
             }
         }
@@ -226,6 +229,9 @@ async fn read_rewards(
     for (epoch, validators) in wanted.into_iter().rev() {
         let mut outcome = Ok(());
         for source in sources {
+            if !source.is_worth_asking() {
+                continue;
+            }
             let Ok(read) = begin(spec, query, source).await else { continue };
             // The rewards are final with the first block of the current epoch.
             if spec.epoch_of(read.synced_head) < now || !read.is_current(read.synced_head) {

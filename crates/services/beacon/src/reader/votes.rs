@@ -12,6 +12,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use hearth_duties::BeaconFailure;
 use hearth_types::{Activity, AttestationData, ChainSpec, Epoch, Root, Slot, ValidatorIndex, ValidatorPubkey};
 
 use super::links::{Branch, Links};
@@ -201,6 +202,11 @@ impl VoteSearch {
         }
     }
 
+    /// Whether a validator is known to have had a duty in an epoch.
+    pub(super) fn was_active(&self, validator: &ValidatorPubkey, epoch: Epoch) -> bool {
+        self.index_in(validator, epoch).is_some()
+    }
+
     /// Epoch before which a validator has no duty that could still be signed.
     pub(super) fn duties_from(&self, validator: &ValidatorPubkey) -> Epoch {
         let Some(ChainState { known, next_activation }) = self.validators.get(validator) else {
@@ -336,8 +342,10 @@ impl VoteSearch {
                 Ok(block) => self.take_block(read.spec, &block, header.root, &slots),
                 Err(failure) => Err(failure.into()),
             };
+            // Each further timeout would delay the report by a slot.
+            let is_unreachable = matches!(outcome, Err(ReadFailure::Request(BeaconFailure::Unreachable(_))));
             failures.extend(outcome.err());
-            if failures.len() == MAX_FAILED_BLOCKS {
+            if is_unreachable || failures.len() == MAX_FAILED_BLOCKS {
                 break;
             }
             open = self.open_duties(read.spec, read.query);

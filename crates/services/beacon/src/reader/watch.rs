@@ -1,6 +1,6 @@
 //! Times at which a runner reads the blocks. Time is an argument, so nodes and simulations share this code.
 
-use hearth_types::{ChainSpec, UnixMillis};
+use hearth_types::{ChainSpec, Slot, UnixMillis};
 
 use super::query::{VoteQuery, VoteReport};
 use super::request::{ReaderState, VoteRequest, VoteResponse};
@@ -15,6 +15,8 @@ const URGENT_READS: u64 = 12;
 pub struct VoteWatch {
     /// `None`: a read has it.
     state: Option<Box<ReaderState>>,
+    /// Slot in which the latest read began.
+    began_in: Slot,
     last: Option<LastRead>,
 }
 
@@ -26,7 +28,7 @@ struct LastRead {
 
 impl Default for VoteWatch {
     fn default() -> Self {
-        Self { state: Some(Box::default()), last: None }
+        Self { state: Some(Box::default()), began_in: Slot::default(), last: None }
     }
 }
 
@@ -36,12 +38,15 @@ impl VoteWatch {
         self.state.as_ref()?;
         let Some(LastRead { ended, has_failed }) = self.last else { return Some(spec.genesis_time) };
 
-        let slot = spec.slot_at(ended).unwrap_or_default();
         if is_urgent {
             // A failed read may have been a large one.
             let pause_ms = spec.slot_ms() / if has_failed { 2 } else { URGENT_READS };
-            return Some(ended.saturating_add(pause_ms).min(spec.slot_start(slot.next())));
+            // A slow read that began in an earlier slot may be about the wrong epoch, so no pause follows it.
+            let next_slot = spec.slot_start(self.began_in.next());
+            return Some(next_slot.clamp(ended, ended.saturating_add(pause_ms)));
         }
+
+        let slot = spec.slot_at(ended).unwrap_or_default();
         let late_in = |slot| spec.slot_start(slot).saturating_add(spec.slot_ms() * SIXTHS / 6);
         Some(if ended < late_in(slot) { late_in(slot) } else { late_in(slot.next()) })
     }
@@ -59,6 +64,7 @@ impl VoteWatch {
         if self.next_read(spec, is_urgent)? > now {
             return None;
         }
+        self.began_in = spec.slot_at(now).unwrap_or_default();
         Some(VoteRequest { state: self.state.take()?, query: query() })
     }
 

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
+use futures::future::join_all;
 use hearth_beacon::{BeaconNodes, Reach, Timeouts, VoteQuery, VoteReport, VoteRequest};
 use hearth_types::{Activity, Epoch, Root, Slot, ValidatorIndex, ValidatorPubkey};
 use serde_json::{Value, json};
@@ -12,11 +14,15 @@ use crate::support::{Act, FakeNode, connected, respond};
 const SYNCING: &str = "/eth/v1/node/syncing";
 const DUTIES: &str = "/eth/v1/validator/duties/attester";
 const COMMITTEES: &str = "/eth/v1/beacon/states/head/committees";
+const VALIDATORS: &str = "/eth/v1/beacon/states/head/validators";
 const REWARDS: &str = "/eth/v1/beacon/rewards/attestations";
 /// It has the index 7, and attests in the slots 34 and 47. Epoch 5 begins with slot 40.
 const VALIDATOR: ValidatorPubkey = ValidatorPubkey::new([0xa1; 48]);
 /// Slots with a block, up to the head.
 const BLOCKS: [u64; 5] = [33, 34, 36, 39, 40];
+
+/// Longer than the time limit of a query, and much shorter than a slot.
+const SLOW: Duration = Duration::from_secs(3);
 
 fn root(slot: u64) -> Root {
     Root::new([u8::try_from(slot).unwrap(); 32])
@@ -58,6 +64,10 @@ fn rewards(source: &str) -> Act {
 /// Node with the head in slot 40. The block of slot 39 has an attestation of the first of two members in slot 34.
 async fn node(members: &[&str]) -> FakeNode {
     let node = FakeNode::healthy().await;
+    node.change("/eth/v1/config/spec", |body| {
+        body["data"]["SECONDS_PER_SLOT"] = json!("12");
+        body["data"]["SLOT_DURATION_MS"] = json!("12000");
+    });
     node.script(SYNCING, [syncing(40, false)]);
     node.script(COMMITTEES, [committees(members)]);
     for (epoch, slot) in [(4, "34"), (5, "47")] {
@@ -131,6 +141,64 @@ async fn only_linked_blocks_of_a_node_at_the_head_show_silence() {
         assert_eq!(report.blocks_failure.is_none(), expected.is_some(), "{name}: {report:?}");
         assert!(node.seen("/eth/v1/validator/liveness/4").is_empty());
     }
+}
+
+// Shows: slow-endpoint
+#[tokio::test]
+async fn slow_answer_of_any_endpoint_still_shows_silence() {
+    let paths =
+        [SYNCING, VALIDATORS, &format!("{DUTIES}/4"), COMMITTEES, &header_path(root(36)), &block_path(39)];
+    let reads = paths.map(async |path| {
+        let node = node(&["1", "7"]).await;
+        let nodes = connect(&[&node]).await;
+        node.delay(path, SLOW);
+        let report = read(&nodes, 41, 4).await;
+        assert_eq!(report.activity(&VALIDATOR, Epoch::new(4)), Some(Activity::Silent), "{path}: {report:?}");
+    });
+    join_all(reads).await;
+}
+
+#[tokio::test]
+async fn slow_node_gets_more_time_only_if_its_fallback_fails() {
+    let reads =
+        [(committees(&["1", "7"]), 1), (committees(&["1", "2"]), 2)].map(async |(of_fallback, attempts)| {
+            let slow = node(&["1", "7"]).await;
+            let fallback = node(&[]).await;
+            fallback.script(COMMITTEES, [of_fallback]);
+            let nodes = connect(&[&slow, &fallback]).await;
+            slow.delay(COMMITTEES, SLOW);
+
+            let report = read(&nodes, 41, 4).await;
+            assert_eq!(report.activity(&VALIDATOR, Epoch::new(4)), Some(Activity::Silent), "{report:?}");
+            assert_eq!(slow.seen(COMMITTEES).len(), attempts);
+            assert!(!fallback.seen(COMMITTEES).is_empty());
+        });
+    join_all(reads).await;
+}
+
+#[tokio::test]
+async fn only_node_stays_usable_while_its_sync_status_is_slow() {
+    let node = node(&["1", "7"]).await;
+    let nodes = connect(&[&node]).await;
+    node.script(SYNCING, [Act::Delayed(SLOW, Box::new(syncing(41, false)))]);
+
+    let mut status = nodes.status();
+    tokio::select! {
+        () = nodes.keep_checking(Duration::from_millis(1)) => unreachable!("it never ends"),
+        checked = status.wait_for(|all| all[0].head_slot != Some(Slot::new(40))) => {
+            assert!(checked.unwrap()[0].usable());
+        }
+    }
+}
+
+#[tokio::test]
+async fn failed_request_for_validators_is_not_blamed_on_the_rewards() {
+    let node = node(&["1", "7"]).await;
+    let nodes = connect(&[&node]).await;
+    node.script(&format!("POST {VALIDATORS}"), [error(500)]);
+    let report = read(&nodes, 40, 3).await;
+    assert!(report.blocks_failure.is_some());
+    assert_eq!(report.rewards_failure, None);
 }
 
 #[tokio::test]

@@ -42,6 +42,8 @@ pub(crate) enum Act {
     OnceAskedAgain(u16),
     /// Refuses a whole list that has one of these validators, and does not name the entry, as Prysm does.
     RefuseListsWith(&'static [&'static str]),
+    /// Reacts like this after a delay.
+    Delayed(Duration, Box<Act>),
     /// Accepts the request and never responds.
     Hang,
     /// Sends one byte and never the next.
@@ -167,6 +169,15 @@ impl FakeNode {
         self.script.lock().unwrap().get_mut(path).unwrap().push_front(act);
     }
 
+    /// Delays the responses of `path` from now on.
+    pub(crate) fn delay(&self, path: &str, delay: Duration) {
+        let mut script = self.script.lock().unwrap();
+        let (_, acts) = script.iter_mut().find(|(known, _)| known.ends_with(path)).unwrap();
+        for act in acts {
+            *act = Act::Delayed(delay, Box::new(act.clone()));
+        }
+    }
+
     /// Uses `act` for all routes from now on.
     pub(crate) fn script_all(&self, act: &Act) {
         self.script.lock().unwrap().values_mut().for_each(|acts| *acts = [act.clone()].into());
@@ -231,6 +242,10 @@ async fn perform(act: Act) -> Response<Body> {
         Act::Late(time, fork, body) => {
             tokio::time::sleep(time).await;
             response.header("Eth-Consensus-Version", fork).body(Body::from(body)).unwrap()
+        }
+        Act::Delayed(delay, act) => {
+            tokio::time::sleep(delay).await;
+            Box::pin(perform(*act)).await
         }
         Act::WithPayload(body) => {
             response.header("Eth-Execution-Payload-Included", "true").body(Body::from(body)).unwrap()
