@@ -24,6 +24,7 @@ jobs:
           - { tests: -p hearth-ssv-owner --lib link::tests::dishonest, seeds: 20000 }
           - { tests: -p hearth-ssv-duties --test ssv_duties liar, seeds: 200 }
           - { tests: -p hearth-ssv-duties --test ssv_duties bad_days, seeds: 1000 }
+          - { tests: -p hearth-ssv-duties --test ssv_duties doppelganger, seeds: 200 }
           - { tests: -p hearth-ssv-duties --test ssv_duties status, seeds: 200 }
           - { tests: -p hearth-ssv-duties --test ssv_duties silent_leader, seeds: 200 }
           - { tests: -p hearth-shared-stake --test it search, seeds: 10000 }

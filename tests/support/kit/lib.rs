@@ -220,6 +220,8 @@ pub fn cluster_view() -> ClusterView {
         validators: 1,
         slashed: 0,
         signed_elsewhere: 0,
+        waiting_validators: 0,
+        doppelganger: None,
         other_chain: 0,
         leaving: None,
         fee_wish: None,

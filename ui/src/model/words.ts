@@ -131,6 +131,7 @@ export function fixOf(kind: AlertKind): Fix {
     case "relay_only":
     case "slashed":
     case "signed_elsewhere":
+    case "doppelganger":
     case "other_withdrawal_address":
     case "leaving":
       return "cluster";

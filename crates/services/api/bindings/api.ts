@@ -314,7 +314,13 @@ export type AlertKind = { "code": "not_signing",
   /** Address in the plan. */
   planned: string, } | { "code": "signed_elsewhere",
   /** Number of affected validators. */
-  validators: number, } | { "code": "other_chain" } | { "code": "no_finality" } | { "code": "leaving",
+  validators: number, } | { "code": "doppelganger",
+  /** Number of affected validators. */
+  validators: number,
+  /** Index of one of them, or the start of its public key. */
+  validator: string,
+  /** Whether there is evidence that no quorum signed. */
+  is_confirmed: boolean, } | { "code": "other_chain" } | { "code": "no_finality" } | { "code": "leaving",
   /** Number of exiting validators. */
   validators: number,
   /** Whole days until the last of them has no more duties. */
@@ -1068,6 +1074,10 @@ export type ClusterView = {
   /** Number of validators for which nothing is signed, because the chain has attestations that the cluster
  * did not make. */
   signed_elsewhere: number,
+  /** Number of a committee's validators that doppelganger protection holds back at this node. */
+  waiting_validators: number,
+  /** Those of them for which another client seems to attest. */
+  doppelganger: DoppelgangerView | null,
   /** Latest duties in a row in which the operators proposed attestations for a chain that this node's beacon
  * nodes do not follow. */
   other_chain: number,
@@ -1470,6 +1480,14 @@ export type DiversityView = {
   summary: string,
   /** Easiest improvement; `None` if there is no risk, or if no single change helps. */
   change: SuggestedChange | null, };
+
+export type DoppelgangerView = {
+  /** Their number. */
+  validators: number,
+  /** Index of one of them, or the start of its public key. */
+  validator: string,
+  /** Whether there is evidence that no quorum signed. Otherwise this node may only be cut off from its committee. */
+  is_confirmed: boolean, };
 
 export type Downtime = {
   /** When the node was last known to run. */

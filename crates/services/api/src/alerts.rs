@@ -297,6 +297,15 @@ pub enum AlertKind {
         /// Number of affected validators.
         validators: u32,
     },
+    /// The chain has attestations that no known quorum of an SSV committee has signed.
+    Doppelganger {
+        /// Number of affected validators.
+        validators: u32,
+        /// Index of one of them, or the start of its public key.
+        validator: String,
+        /// Whether there is evidence that no quorum signed.
+        is_confirmed: bool,
+    },
     /// The operators attest to a chain that this node's beacon nodes do not follow.
     OtherChain,
     /// The chain does not finalize.

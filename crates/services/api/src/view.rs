@@ -258,6 +258,12 @@ pub struct ClusterView {
     /// did not make.
     #[serde(default)]
     pub signed_elsewhere: u32,
+    /// Number of a committee's validators that doppelganger protection holds back at this node.
+    #[serde(default)]
+    pub waiting_validators: u32,
+    /// Those of them for which another client seems to attest.
+    #[serde(default)]
+    pub doppelganger: Option<DoppelgangerView>,
     /// Latest duties in a row in which the operators proposed attestations for a chain that this node's beacon
     /// nodes do not follow.
     #[serde(default)]
@@ -333,6 +339,18 @@ pub struct ClusterView {
     pub needed_until_ms: Option<u64>,
 }
 
+/// Validators of an SSV committee with recent attestations that no known quorum has signed.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct DoppelgangerView {
+    /// Their number.
+    pub validators: u32,
+    /// Index of one of them, or the start of its public key.
+    pub validator: String,
+    /// Whether there is evidence that no quorum signed. Otherwise this node may only be cut off from its committee.
+    pub is_confirmed: bool,
+}
+
 impl ClusterView {
     /// Whether its runner has a feature.
     pub fn has(&self, feature: Feature) -> bool {
@@ -390,6 +408,8 @@ pub(crate) fn cluster_view() -> ClusterView {
         validators: 1,
         slashed: 0,
         signed_elsewhere: 0,
+        waiting_validators: 0,
+        doppelganger: None,
         other_chain: 0,
         leaving: None,
         fee_wish: None,

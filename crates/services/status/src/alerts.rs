@@ -11,6 +11,7 @@ mod budget;
 mod clients;
 mod computer;
 mod definition;
+mod doppelganger;
 mod duties;
 mod engine;
 mod finality;

@@ -81,6 +81,7 @@ pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
         Waiting::Misses if now.view.node.lacks_finality => text!("runbook.wait.leak"),
         Waiting::Misses => now.cost_of_misses(),
         Waiting::Slashing => text!("runbook.wait.slashing"),
+        Waiting::Doppelganger => text!("runbook.wait.doppelganger"),
         Waiting::Theft => text!("shared.runbook.waitTheft"),
         Waiting::Spare => text!("runbook.wait.spare"),
         Waiting::Nothing => text!("runbook.wait.nothing"),

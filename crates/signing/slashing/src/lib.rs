@@ -64,5 +64,5 @@ pub use permit::SigningPermit;
 pub use prune::{EpochStart, RETENTION_EPOCHS};
 pub use records::DecisionRecord;
 pub use rules::{RecordedVote, SigningRefusal};
-pub use signing_gate::{PeerStatement, SigningGate, SigningReadiness};
+pub use signing_gate::{DoppelgangerWait, PeerStatement, SigningGate, SigningReadiness};
 pub use source_bound::ValidatorPast;

@@ -10,13 +10,14 @@
 //!   attestation, as far as they follow the latest decision of the cluster ([`silence`]). A node supports no proposal
 //!   without this, so every decision goes back to such evidence.
 //!
-//! Committees have the same gaps, fence and bound. Their operators give no answers, and their validators have many
+//! Committees follow the same two rules. Their operators give no answers, and their validators have many
 //! owners, so [`committees`] brings other evidence.
 //!
 //! Source: ADR 16.
 
 mod committees;
-mod handover;
+mod doppelganger;
+mod latest_epochs;
 #[cfg(test)]
 mod model;
 mod silence;
@@ -26,7 +27,9 @@ mod tests;
 use std::collections::BTreeMap;
 
 use committees::CommitteeEvidence;
+pub use doppelganger::DoppelgangerWait;
 use hearth_types::{Activity, Epoch, OperatorIndex, Threshold, faulty_tolerated};
+use latest_epochs::LatestEpochs;
 use silence::SilenceWatch;
 
 use crate::{Fence, FenceUpdate, Gap, HistoryGap, OpenedHistory, RecordedVote, StoredGap};
@@ -68,10 +71,8 @@ pub struct SigningGate {
     first: Epoch,
     /// Epoch of the latest decision that this node has signed before its start.
     signed_decision: Epoch,
-    /// Latest epoch with a decision of the cluster on an attestation or a block.
-    decided: Option<Epoch>,
-    /// Latest such epoch before that one.
-    decided_before: Option<Epoch>,
+    /// Epochs with a decision of the cluster on an attestation or a block.
+    decided: LatestEpochs,
     /// Latest target of the cluster's attestations that the answers have brought into the history.
     voted: Option<Epoch>,
     /// Reports of the chain about all validators of a cluster.
@@ -184,8 +185,7 @@ impl SigningGate {
             lifted: None,
             first: Epoch::default(),
             signed_decision: Epoch::default(),
-            decided: None,
-            decided_before: None,
+            decided: LatestEpochs::default(),
             voted: None,
             chain: SilenceWatch::default(),
             slashed: 0,
@@ -214,8 +214,9 @@ impl SigningGate {
             return SigningReadiness::Asking { heard, needed: self.needed(gap), last };
         }
         let is_bound_stored = self.stored.fenced.is_none_or(|gap| self.up_to_silence(gap, now) == gap);
-        if !self.is_silent(self.decided, now) || !is_bound_stored {
-            return SigningReadiness::Watching { attested: self.chain.has_attested(self.decided, now) };
+        let decided = self.decided.latest();
+        if !self.is_silent(decided, now) || !is_bound_stored {
+            return SigningReadiness::Watching { attested: self.chain.latest_attested(decided, now).is_some() };
         }
         let bound = self.stored.fenced.map(Gap::lowest_source).unwrap_or_default();
         // The chain may have justified an epoch since an attestation from below the fence.
@@ -228,7 +229,7 @@ impl SigningGate {
     /// The consensus of a duty can outlast its epoch. A later decision rests on the silence of later epochs, so it is
     /// no evidence for that duty.
     pub fn may_sign(&self, epoch: Epoch) -> bool {
-        self.is_silent(self.decided_for(epoch), epoch) && self.readiness(epoch).has_waited()
+        self.is_silent(self.decided.up_to(epoch), epoch) && self.readiness(epoch).has_waited()
     }
 
     /// Decides the fence in epoch `now`. `None`: there is nothing to store. `waited`: the others had time to answer,
@@ -336,10 +337,7 @@ impl SigningGate {
 
     /// Records a decision of the cluster on an attestation or a block, whichever programs made it.
     pub fn see_decision(&mut self, epoch: Epoch) {
-        if self.decided != Some(epoch) {
-            self.decided_before = self.decided_before.max(self.decided.min(Some(epoch)));
-            self.decided = self.decided.max(Some(epoch));
-        }
+        self.decided.insert(epoch);
     }
 
     /// Records the latest decision that the history has stored with a signature of this node.
@@ -356,19 +354,19 @@ impl SigningGate {
 
     /// Whether the duties of epoch `now` depend on a silence, because the cluster has no recent decision.
     pub fn awaits_silence(&self, now: Epoch) -> bool {
-        self.decided_for(now).is_none_or(|decided| decided.next() < now)
+        self.decided.up_to(now).is_none_or(|decided| decided.next() < now)
     }
 
     /// Returns the newest past epoch for which the cluster lacks a report in epoch `now`.
     pub fn wanted_epoch(&self, now: Epoch) -> Option<Epoch> {
-        self.chain.wanted(self.decided_for(now), now)
+        self.chain.wanted(self.decided.up_to(now), now)
     }
 
     /// Records the report about the cluster in a past epoch, as requested in the epoch `asked`. `None`: there is none,
     /// or a reorg has voided it.
     pub fn see_activity(&mut self, past: Epoch, asked: Epoch, activity: Option<Activity>) {
         self.chain.see(past, asked, activity);
-        if self.decided.is_some() {
+        if self.decided.latest().is_some() {
             self.chain.forget_start();
         }
     }
@@ -429,11 +427,6 @@ impl SigningGate {
         }
     }
 
-    /// Latest decision that counts for a duty of this epoch. Later ones do not.
-    fn decided_for(&self, epoch: Epoch) -> Option<Epoch> {
-        [self.decided, self.decided_before].into_iter().flatten().find(|decided| *decided <= epoch)
-    }
-
     /// Whether the chain shows that the epochs of a cluster since a decision are silent. Committees judge each
     /// validator alone.
     fn is_silent(&self, decided: Option<Epoch>, now: Epoch) -> bool {
@@ -443,7 +436,7 @@ impl SigningGate {
     /// Extends a gap to the silent epochs, until the first decision. The earlier program of a key may have attested
     /// long after this node started, but not in a silence that this node has watched.
     fn up_to_silence(&self, gap: Gap, now: Epoch) -> Gap {
-        let first_silent = if self.decided.is_none() { self.chain.start(now) } else { None };
+        let first_silent = if self.decided.latest().is_none() { self.chain.start(now) } else { None };
         let foreign = first_silent.map(|first| Gap::new(HistoryGap::Foreign, first.saturating_sub(1)));
         foreign.filter(|foreign| foreign.since > gap.since).map_or(gap, |foreign| foreign.or_wider(Some(gap)))
     }

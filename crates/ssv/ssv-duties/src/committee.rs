@@ -235,7 +235,7 @@ impl CommitteeWork {
         if message.is_decision() {
             self.report_decision(id, &message.envelope.value, moment, out);
         }
-        self.watch_partials(id, &message, moment);
+        self.watch_message(id, &message, moment, out);
         if self.runs.contains_key(&id) {
             self.with_run(id, moment, out, |run, context| run.receive(&message, context));
         } else if id.may_begin(moment.slot, moment.spec.slots_per_epoch()) {

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use hearth_duties::{Deadlined, DutyEvent, Signable, ValidatorRecord};
-use hearth_types::{Duty, Epoch, ExecutionAddress, OperatorIndex, Slot, UnixMillis, ValidatorPubkey};
+use hearth_types::{
+    Duty, Epoch, ExecutionAddress, OperatorIndex, SignatureBytes, Slot, UnixMillis, ValidatorPubkey,
+};
 
 use crate::address::{Executor, RunnerRole};
 use crate::message::Draft;
@@ -50,8 +52,10 @@ pub enum Output {
     Publish(SignedSsvMessage),
     /// A quorum has decided these attestations or this block. Record them, whether or not this operator signs them.
     Decided(Vec<(ValidatorPubkey, Signable)>),
-    /// A quorum has sent valid partial signatures for the attestations of these awaited validators in an epoch.
+    /// A quorum has sent valid partial signatures for the attestations of these validators in an epoch.
     SignedByQuorum(Epoch, Vec<ValidatorPubkey>),
+    /// Too many operators are stuck in consensus for a quorum to sign the attestations of these validators in an epoch.
+    Stalled(Epoch, Vec<ValidatorPubkey>),
     /// Ask the beacon nodes, and answer with [`crate::Input::Answer`].
     Ask(Option<RunId>, Deadlined),
     /// Progress of a duty.
@@ -66,4 +70,13 @@ pub enum Output {
     OtherRecipient(Slot, ExecutionAddress),
     /// Another program signs with the key of this operator. Nothing is sent until [`crate::Input::SendsFrom`].
     Copy,
+}
+
+impl Output {
+    /// Reports the attestations among these verified group signatures, if there are any.
+    pub(crate) fn signed_by_quorum(epoch: Epoch, complete: &[(Item, SignatureBytes)]) -> Option<Self> {
+        let attestations = complete.iter().filter(|(item, _)| matches!(item.signable, Signable::Vote(..)));
+        let validators: Vec<_> = attestations.map(|(item, _)| item.who.0).collect();
+        if validators.is_empty() { None } else { Some(Self::SignedByQuorum(epoch, validators)) }
+    }
 }

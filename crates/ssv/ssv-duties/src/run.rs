@@ -207,6 +207,11 @@ impl DutyRunner {
         if let Agreed::Vote(data) = self.agreed.as_ref().or(self.own.as_ref())? { Some(*data) } else { None }
     }
 
+    /// Whether it has accepted a decision, and so combines the partial signatures for it.
+    pub(crate) const fn has_agreed(&self) -> bool {
+        self.agreed.is_some()
+    }
+
     /// Returns the decided value once.
     pub(crate) const fn take_decision(&mut self) -> Option<Arc<[u8]>> {
         self.unreported.take()

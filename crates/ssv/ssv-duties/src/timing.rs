@@ -10,7 +10,7 @@ use crate::address::RunnerRole;
 /// Slots after its duty's slot for which an owner's request is performed.
 pub(crate) const EVENT_LIFE: u64 = 32;
 /// Rounds that take a sixth of a slot. Later ones take ten slots.
-const SHORT_ROUNDS: u64 = 8;
+pub(crate) const SHORT_ROUNDS: u64 = 8;
 
 /// Time for the work on selection proofs: after the block and the vote, and early enough for the aggregate. `None`:
 /// the role has no such proofs.

@@ -24,8 +24,6 @@ pub enum Input {
     Tick,
     /// All committees of this operator.
     Committees(Vec<Committee>),
-    /// Validators of these committees for which [`Output::SignedByQuorum`] is wanted.
-    Awaited(BTreeSet<ValidatorPubkey>),
     /// Duties may begin from this slot on. Until the first such input, none does.
     SendsFrom(Slot),
     /// No duty may begin until the next [`Input::SendsFrom`].
@@ -129,7 +127,6 @@ impl Workflow {
         match input {
             Input::Tick => self.each(&mut all, |work, out| work.tick(moment, out)),
             Input::Committees(committees) => self.replace(committees, moment, &mut all),
-            Input::Awaited(awaited) => self.committees.values_mut().for_each(|work| work.set_awaited(&awaited)),
             Input::SendsFrom(_) | Input::Pause => {}
             Input::Stopping => self.each(&mut all, |work, out| work.report_submitted(moment, out)),
             Input::Received(message) => match self.committee_of(&message) {

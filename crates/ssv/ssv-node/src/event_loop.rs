@@ -154,6 +154,7 @@ impl Environment for EventLoop {
             | Output::Publish(_)
             | Output::Decided(_)
             | Output::SignedByQuorum(..)
+            | Output::Stalled(..)
             | Output::Copy => {}
         }
         None

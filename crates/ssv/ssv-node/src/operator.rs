@@ -138,8 +138,12 @@ impl Operator {
             }
             Output::Decided(messages) => self.decisions.add(messages),
             Output::SignedByQuorum(epoch, validators) => {
-                validators.iter().for_each(|validator| self.gate.see_signature_of(validator, epoch));
-                self.standing.mark_changed();
+                self.see_quorum(epoch, &validators, self.epoch_at(env.now()))
+            }
+            Output::Stalled(epoch, validators) => {
+                for validator in &validators {
+                    self.gate.see_stalled_consensus_of(validator, epoch);
+                }
             }
             Output::Send(draft) => {
                 let signature =

@@ -14,12 +14,11 @@ use hearth_monitor::status::{
     ClusterEvent, ClusterStatusSender, Membership, SigningObstacle, StatusEvent, StatusSender,
 };
 use hearth_monitor::{ClusterHost, NodeEvent, Observer};
-use hearth_slashing::SigningReadiness;
 use hearth_ssv_duties::{Committee, CommitteeId};
 use hearth_ssv_gossip::{Status, Subnets};
 use hearth_text::{listed, text};
+use hearth_types::OperatorIndex;
 use hearth_types::typed::checksum_address;
-use hearth_types::{Epoch, OperatorIndex, ValidatorPubkey};
 
 use crate::operator::{Operator, Reading, Roster, Standing};
 use crate::own_part::{Liquidated, OwnPartWatch};
@@ -213,7 +212,7 @@ impl StatusReporter {
             events.send(ClusterEvent::SigningReadiness(readiness));
             events.send(ClusterEvent::WatchFailure(own.read_failure()));
             events.send(ClusterEvent::SignedElsewhere(own.stopped(*id)));
-            events.send(ClusterEvent::WithEarlierProgram(with_earlier_program(own, *id, epoch)));
+            events.send(ClusterEvent::DoppelgangerWaits(own.doppelganger_waits(*id, epoch)));
             events.send(ClusterEvent::Obstacle(SigningObstacle::Registry, unread.clone()));
             events.send(ClusterEvent::Obstacle(SigningObstacle::Record, standing.unwritten.clone()));
         }
@@ -275,14 +274,6 @@ impl Drop for StatusReporter {
         self.host.claim(BTreeSet::new());
         self.node.send(StatusEvent::SsvOperator(None));
     }
-}
-
-/// Validators of a committee whose key shares wait, because another program has attested for them.
-fn with_earlier_program(own: &Operator, id: CommitteeId, now: Epoch) -> BTreeSet<ValidatorPubkey> {
-    let committee = own.standing().roster.committees.iter().find(|committee| committee.seats.id() == id);
-    let validators = committee.into_iter().flat_map(|committee| committee.validators.keys().copied());
-    let attested = SigningReadiness::Watching { attested: true };
-    validators.filter(|validator| own.gate().readiness_of(validator, now) == attested).collect()
 }
 
 /// The validators belong to others, so their withdrawal address does not concern this node.

@@ -120,7 +120,8 @@ impl Generator {
             5 => self.day.add(Step::Congestion(self.rng.random_range(300..5_000))),
             6 => self.restart_some(),
             7 => self.lose_history(),
-            8..11 => self.pause_all(),
+            8..10 => self.pause_all(),
+            10 => self.bridge_outage(),
             _ => {
                 let victim = match self.rng.random_range(0..4) {
                     0 => Victim::Newcomer,
@@ -223,12 +224,21 @@ impl Generator {
             _ => self.run_other_program(),
         }
         self.wait(4);
-        // An operator that has signed with its key share waits for no other program.
-        let stops_late = self.scope == Scope::Cluster && self.rng.random();
+        let stops_late = self.rng.random();
         self.start_all(stops_late);
     }
 
-    /// Starts the other program during a pause. From then on, no source is below its own.
+    /// Two honest operators go offline. The owner starts the old client, and forgets to stop it when they return.
+    fn bridge_outage(&mut self) {
+        let mut honest: Vec<_> = (0..OPERATORS).filter(|operator| self.day.liar != Some(*operator)).collect();
+        honest.shuffle(&mut self.rng);
+        self.day.add_for(honest.into_iter().take(2), &Incident::Stop);
+        self.run_other_program();
+        self.wait(2);
+        self.start_all(true);
+    }
+
+    /// Starts the other program during a pause or an outage. From then on, no source is below its own.
     fn run_other_program(&mut self) {
         self.viable = vec![self.canonical];
         self.max_depth = 0;

@@ -4,7 +4,7 @@ use hearth_sim::chain::BranchId;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
-use super::{BadDay, EPOCH_MS, Incident, OPERATORS, SLOT_MS, SLOTS_PER_EPOCH, Step, Theft};
+use super::{BadDay, Incident, OPERATORS, SLOT_MS, SLOTS_PER_EPOCH, Step, Theft};
 use crate::clients::{Clients, Route, RouteFault};
 
 const FIRST_BRANCH: BranchId = BranchId(0);
@@ -102,8 +102,9 @@ impl BadDay {
     /// A route is permanently slow at two operators, and the validators miss one epoch.
     pub fn missed_epoch_with_slow(route: Route) -> Self {
         let mut day = Self { slow: vec![(0, route), (1, route)], ..Self::good_morning(0) };
-        day.add_for([2, 3], &Incident::Clients(Clients::default().with(Route::DutyData, RouteFault::Fails)));
-        day.add(Step::Run(EPOCH_MS - 1));
+        day.add_for([2, 3], &Incident::Stop);
+        day.add(Step::Run(2 * SLOT_MS));
+        day.add_for([2, 3], &Incident::Start);
         day
     }
 

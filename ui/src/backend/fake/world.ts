@@ -284,6 +284,8 @@ export class World {
       validators: cluster.validators.length,
       slashed: 0,
       signed_elsewhere: 0,
+      waiting_validators: 0,
+      doppelganger: null,
       other_chain: 0,
       leaving: null,
       fee_wish: cluster.feeProposal ?? null,

@@ -153,7 +153,8 @@ function stopped(cluster: ClusterView, { view, nowMs }: Known): Details {
     lost === null || view.network === null ? "" : t("stopped.lost", { amount: estimate(lost, view.network.coin) });
   const missing = missingOperators(cluster);
   if (missing.length > 0) actions.unshift({ label: t("note.copy"), copy: missingNote(missing, cluster, nowMs) });
-  return { more: view.node.lacks_finality ? t("outcome.leak") : `${cost} ${t("stopped.cost")}`.trim(), actions };
+  const loss = view.node.lacks_finality ? t("outcome.leak") : cost;
+  return { more: `${loss} ${t("stopped.oldClient")}`.trim(), actions };
 }
 
 function absent(cluster: ClusterView, operator: number, { nowMs, forming, keys }: Known): Details {

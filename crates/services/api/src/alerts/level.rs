@@ -22,6 +22,7 @@ impl AlertKind {
             Self::IncompatibleVersion { .. } => 0,
             Self::Slashed { .. } => 0,
             Self::SignedElsewhere { .. } => 0,
+            Self::Doppelganger { .. } => 23,
             Self::OtherChain => 0,
             Self::Leaving { .. } => 0,
             Self::FeesWanted { .. } => 0,

@@ -52,8 +52,8 @@ pub struct VoteReport {
 /// Past of a validator that signs only after a silence.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct AwaitedValidator {
-    /// Epoch before which it has no duty that could still be signed. It is 0 while that is unknown.
-    pub duties_from: Epoch,
+    /// Epoch before which it has no duty that could still be signed. `None`: its state is unknown.
+    pub duties_from: Option<Epoch>,
     /// Reports about the three epochs before the current one, oldest first.
     pub epochs: Vec<(Epoch, Option<Activity>)>,
 }

@@ -208,15 +208,13 @@ impl VoteSearch {
     }
 
     /// Epoch before which a validator has no duty that could still be signed.
-    pub(super) fn duties_from(&self, validator: &ValidatorPubkey) -> Epoch {
-        let Some(ChainState { known, next_activation }) = self.validators.get(validator) else {
-            return Epoch::default();
-        };
-        match known {
+    pub(super) fn duties_from(&self, validator: &ValidatorPubkey) -> Option<Epoch> {
+        let ChainState { known, next_activation } = self.validators.get(validator)?;
+        Some(match known {
             Some((_, active)) if active.end < self.epoch => Epoch::FAR_FUTURE,
             Some((_, active)) => active.start.min(*next_activation),
             None => *next_activation,
-        }
+        })
     }
 
     /// Returns the attestations that were found since the last call.

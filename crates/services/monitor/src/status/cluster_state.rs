@@ -1,5 +1,6 @@
 //! State of a cluster for the status view, and the effect of each event on it.
 
+mod doppelganger;
 mod refusal;
 mod self_reports;
 mod validators;
@@ -228,10 +229,15 @@ impl ClusterState {
                 if let SigningReadiness::Waiting { last, .. } = readiness {
                     self.epochs.wait_until(last);
                 }
+                // These waits are reported repeatedly, and are shown once they have lasted for a while.
                 let since = self.readiness.filter(|(before, _)| {
                     matches!(
                         (before, readiness),
                         (SigningReadiness::Asking { .. }, SigningReadiness::Asking { .. })
+                            | (
+                                SigningReadiness::Watching { attested: false },
+                                SigningReadiness::Watching { attested: false }
+                            )
                     )
                 });
                 self.readiness = Some((readiness, since.map_or(now, |(_, since)| since)));
@@ -317,13 +323,7 @@ impl ClusterState {
                 self.tenures.first_epochs = epochs;
                 self.update_tenures(spec, now);
             }
-            // It comes in each slot.
-            ClusterEvent::WithEarlierProgram(validators) => {
-                self.tenures.with_earlier_program = validators;
-                if !self.tenures.with_earlier_program.is_empty() {
-                    self.update_tenures(spec, now);
-                }
-            }
+            ClusterEvent::DoppelgangerWaits(waits) => self.show_doppelganger_waits(cluster, &waits, spec, now),
             ClusterEvent::Validators(records) => {
                 let slashed = records.iter().filter(|record| record.slashed).count();
                 cluster.slashed = u32::try_from(slashed).unwrap_or(u32::MAX);

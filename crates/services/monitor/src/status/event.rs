@@ -16,7 +16,7 @@ use hearth_api::view::{FailedCluster, StartStep};
 use hearth_beacon::{NodeStatus, Progress};
 use hearth_duties::{DutyEvent, ValidatorRecord};
 use hearth_history::chain_search::ChainSearch;
-use hearth_slashing::SigningReadiness;
+use hearth_slashing::{DoppelgangerWait, SigningReadiness};
 use hearth_status::{Machine, OwnerFacts, SsvCopy, SsvStatus};
 use hearth_text::text;
 use hearth_types::{
@@ -140,8 +140,8 @@ pub enum ClusterEvent {
     RegistryNumbers(Vec<u64>),
     /// First epoch with duties for each validator of a committee. A new key share waits for it.
     FirstEpochs(BTreeMap<ValidatorPubkey, Epoch>),
-    /// All validators of a committee whose new key shares wait, because another program has attested for them.
-    WithEarlierProgram(BTreeSet<ValidatorPubkey>),
+    /// All validators of a committee that doppelganger protection holds back.
+    DoppelgangerWaits(BTreeMap<ValidatorPubkey, DoppelgangerWait>),
     /// State of the validators on the chain.
     Validators(Vec<ValidatorRecord>),
     /// Number of connections that this node rejected in the last minute, and the source of most of them.

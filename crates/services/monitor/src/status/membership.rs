@@ -60,6 +60,8 @@ impl Membership {
             strip: Vec::new(),
             slashed: 0,
             signed_elsewhere: 0,
+            waiting_validators: 0,
+            doppelganger: None,
             other_chain: 0,
             leaving: None,
             fee_wish: None,

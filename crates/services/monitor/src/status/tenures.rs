@@ -14,8 +14,8 @@ const KEPT_EPOCHS: u64 = 64;
 pub(super) struct Tenures {
     /// First epoch with duties for each validator of a committee.
     pub(super) first_epochs: BTreeMap<ValidatorPubkey, Epoch>,
-    /// Validators that another program still has.
-    pub(super) with_earlier_program: BTreeSet<ValidatorPubkey>,
+    /// Validators for which another client seems to attest.
+    pub(super) with_doppelganger: BTreeSet<ValidatorPubkey>,
     /// `None`: all duties count, because the validators never change, or their indexes are not known yet.
     by_index: Option<BTreeMap<ValidatorIndex, Tenure>>,
 }
@@ -41,7 +41,7 @@ impl Tenures {
                 continue;
             };
             let earliest = before.remove(&index).map(|known| known.until.unwrap_or(known.from));
-            let from = if self.with_earlier_program.contains(&member.pubkey) {
+            let from = if self.with_doppelganger.contains(&member.pubkey) {
                 now.next()
             } else {
                 earliest.unwrap_or_default()

@@ -87,6 +87,8 @@ pub(crate) enum Steps<'a> {
 /// Cost of waiting with the steps.
 pub(crate) enum Waiting {
     Slashing,
+    /// Operators without doppelganger protection may sign next to another client.
+    Doppelganger,
     /// The money in the Safe of a shared stake can be taken.
     Theft,
     Misses,

@@ -28,7 +28,7 @@ use super::signatures::SignatureWatch;
 use super::ssv::{SsvCause, SsvReports};
 use super::track::{Track, Transition};
 use super::upgrades::{gloas_findings, new_rules_finding};
-use super::{budget, clients, computer, finality, forks, safe};
+use super::{budget, clients, computer, doppelganger, finality, forks, safe};
 use crate::operator_state::proof_slots;
 
 pub(super) const SECOND: u64 = 1_000;
@@ -101,6 +101,7 @@ pub(super) enum Cause {
     LeftOut(String),
     Slashed(ClusterId),
     SignedElsewhere(ClusterId),
+    Doppelganger(ClusterId),
     OtherWithdrawalAddress(ClusterId),
     SafeChanged(ClusterId),
     SafeTransactionUnknown(ClusterId),
@@ -372,6 +373,7 @@ impl AlertEngine {
         );
         self.excused.clear();
         for cluster in &view.clusters {
+            findings.push(doppelganger::finding(cluster, slot_ms));
             if cluster.for_customers {
                 findings.extend(customer_findings(cluster));
                 continue;

@@ -90,7 +90,7 @@ impl Finding {
     }
 }
 
-/// The only findings for a committee of customers. A customer can cause them alone, so they can be muted.
+/// Findings about the keys in a committee of customers. A customer can cause them alone, so they can be muted.
 pub(super) fn customer_findings(committee: &ClusterView) -> [Finding; 2] {
     key_findings(committee).map(|finding| Finding { severity: Severity::Warning, ..finding })
 }

@@ -29,6 +29,8 @@ pub(super) struct SignatureWatch {
     /// Duties with any signature.
     signed: u32,
     latest_ms: u64,
+    /// Latest time at which doppelganger protection held back a validator at this node.
+    doppelganger_wait_ms: Option<u64>,
     /// Due time of the latest duty, with or without signatures.
     attempted_ms: u64,
     operators: BTreeMap<u8, Operator>,
@@ -207,6 +209,10 @@ impl SignatureWatch {
             return;
         }
         let now = (self.signed, self.latest_ms);
+        if cluster.waiting_validators > 0 {
+            self.doppelganger_wait_ms = Some(now_ms);
+        }
+        let may_have_sat_out = self.doppelganger_wait_ms >= Some(self.latest_ms);
         let drills = &cluster.absences.drills;
         for seat in &cluster.seats {
             let operator = self.operators.entry(seat.number).or_insert(Operator::new(now));
@@ -214,7 +220,7 @@ impl SignatureWatch {
             let in_drill = drills.iter().any(|drill| withholds_signatures(drill, seat, beacons));
             // The last duty of a drill can arrive together with its end.
             let was_in_drill = std::mem::replace(&mut operator.in_drill, in_drill);
-            let waits = seat.me && cluster.pause.is_some();
+            let waits = seat.me && (cluster.pause.is_some() || may_have_sat_out);
             if (!operator.was_connected || waits || in_drill || was_in_drill) && !operator.silent {
                 // Its absence is known. After its return it has as much time as the others.
                 operator.at = now;

@@ -392,6 +392,27 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             waiting: Waiting::Slashing,
             recall: Recall::Settled,
         },
+        AlertKind::Doppelganger { validators, validator, is_confirmed } => Definition {
+            title: if *is_confirmed {
+                text!("alert.doppelganger.title", n = validators, validator)
+            } else {
+                text!("alert.possibleDoppelganger.title", n = validators, validator)
+            },
+            text: if *is_confirmed {
+                text!("alert.doppelganger.text")
+            } else {
+                text!("alert.possibleDoppelganger.text")
+            },
+            action: Some(if *is_confirmed {
+                text!("alert.doppelganger.action")
+            } else {
+                text!("alert.possibleDoppelganger.action")
+            }),
+            rule: Rule::when(text!("condition.doppelganger")).critical(text!("rule.criticalWithoutQuorum")),
+            steps: Steps::Action,
+            waiting: Waiting::Doppelganger,
+            recall: Recall::Duties,
+        },
         AlertKind::NewRules { days, from_ms, release, checked } => Definition {
             title: match days {
                 0 => text!("alert.networkUpgrade.today"),

@@ -27,6 +27,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::NotSigning { here, needed, missing: Vec::new(), reason: Some(reason.clone()) },
         AlertKind::Slashed { validators },
         AlertKind::SignedElsewhere { validators },
+        AlertKind::Doppelganger { validators, validator: "1234".into(), is_confirmed: false },
         AlertKind::NoBeaconNode {
             known: 1,
             outdated: 0,

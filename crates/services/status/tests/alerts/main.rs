@@ -10,6 +10,7 @@
 mod beacon_nodes;
 mod computer;
 mod course;
+mod doppelganger;
 mod duties;
 #[path = "../fake_node/mod.rs"]
 mod fake_node;

@@ -4,7 +4,7 @@
 //! The bound on sources then ends for each validator alone, as [`ValidatorBound`] describes. After a pause with an
 //! intact history, it ends for all once the node has read the recent blocks.
 //!
-//! A new or reactivated key share also waits for the earlier program of its validator, as [`Handover`] describes.
+//! Each validator also has its own doppelganger protection: see [`DoppelgangerWatch`].
 //!
 //! Source: ADR 45.
 
@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 
 use hearth_types::{Activity, Epoch, ValidatorPubkey};
 
-use super::handover::Handover;
+use super::doppelganger::{DoppelgangerWait, DoppelgangerWatch};
 use super::{Scope, SigningGate, SigningReadiness};
 use crate::source_bound::ValidatorBound;
 use crate::{Gap, HistoryGap, OpenedHistory, RETENTION_EPOCHS, RecordedVote, StoredGap, ValidatorPast};
@@ -25,6 +25,8 @@ use crate::{Gap, HistoryGap, OpenedHistory, RETENTION_EPOCHS, RecordedVote, Stor
 pub(super) struct CommitteeEvidence {
     /// Latest epoch in which this node would have heard another program with its key.
     listened: Epoch,
+    /// Epoch of the start, or of the latest return from a pause.
+    online_since: Epoch,
     /// Pause that the stored fence does not cover. It is never merged with a stored gap, whose bound must outlast it.
     pub(super) pause: Option<Gap>,
     /// Pause whose bound applies until the recent blocks are read.
@@ -36,7 +38,7 @@ pub(super) struct CommitteeEvidence {
 
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 struct ValidatorEvidence {
-    handover: Handover,
+    doppelganger: DoppelgangerWatch,
     bound: ValidatorBound,
     /// Latest attestation that the own beacon node has proposed for it.
     proposed: Option<RecordedVote>,
@@ -57,6 +59,7 @@ impl SigningGate {
         // Reports and imports enter the history during a pause too, so only own signatures show that it was in use.
         check.committees.listened = past.values().filter_map(|past| past.signed).fold(in_use, Epoch::max);
         check.committees.past = past;
+        check.committees.online_since = now;
         // The last run may have ended before it could read the blocks. Its bound was at most this one.
         check.committees.unread = Some(Gap::new(HistoryGap::Restarted, now.saturating_sub(2)));
         // A start has no peers for some seconds, which must not lengthen its pause.
@@ -79,6 +82,7 @@ impl SigningGate {
             self.committees.pause = Some(pause);
             self.committees.unread = Some(pause);
             self.committees.listened = listened.min(now);
+            self.committees.online_since = now;
         }
         if has_peers {
             self.committees.listened = self.committees.listened.max(now);
@@ -106,24 +110,28 @@ impl SigningGate {
             let may_be_pruned = first.saturating_add(RETENTION_EPOCHS) < self.committees.listened;
             let past = if may_be_pruned { ValidatorPast { fence: first, ..past } } else { past };
             let bound = ValidatorBound::new(first, past);
-            let handover = Handover::new(first, past.signed, may_be_pruned);
-            let new = ValidatorEvidence { handover, bound, proposed: None, refused_source: None };
+            let doppelganger = DoppelgangerWatch::new(first, past.signed, may_be_pruned);
+            let new = ValidatorEvidence { doppelganger, bound, proposed: None, refused_source: None };
             let mut evidence = before.remove(&validator).unwrap_or(new);
-            evidence.handover.begin_in(first);
+            evidence.doppelganger.begin_in(first);
             evidence.bound.begin_in(first);
             self.committees.validators.insert(validator, evidence);
         }
     }
 
-    /// Validators whose handover has not ended, each with the newest past epoch that lacks a report in epoch
+    /// Validators without a recent quorum, each with the newest past epoch that lacks a report in epoch
     /// `now`.
     pub fn awaited(&self, now: Epoch) -> impl Iterator<Item = (ValidatorPubkey, Option<Epoch>)> {
-        let awaited = self.committees.validators.iter().filter(|(_, evidence)| !evidence.handover.is_done());
-        awaited.map(move |(validator, evidence)| (*validator, evidence.handover.wanted_epoch(now)))
+        let awaited = self
+            .committees
+            .validators
+            .iter()
+            .filter(move |(_, evidence)| evidence.doppelganger.needs_reports(now));
+        awaited.map(move |(validator, evidence)| (*validator, evidence.doppelganger.wanted_epoch(now)))
     }
 
-    /// Records the report about a validator in a past epoch, as [`Self::see_activity`] does for a cluster. Its earlier
-    /// program may have attested until the silence began, so its bound rises to that.
+    /// Records the report about a validator in a past epoch, as [`Self::see_activity`] does for a cluster. The old client
+    /// of a new key share may have attested until the silence began, so its bound rises to that.
     pub fn see_activity_of(
         &mut self,
         validator: &ValidatorPubkey,
@@ -132,8 +140,8 @@ impl SigningGate {
         activity: Option<Activity>,
     ) {
         let Some(evidence) = self.committees.validators.get_mut(validator) else { return };
-        evidence.handover.see_activity(past, asked, activity);
-        if let Some(first_silent) = evidence.handover.silent_from(asked) {
+        evidence.doppelganger.see_activity(past, asked, activity);
+        if let Some(first_silent) = evidence.doppelganger.handover_epoch(asked) {
             evidence.bound.begin_in(first_silent.next());
         }
     }
@@ -141,20 +149,46 @@ impl SigningGate {
     /// Records that a validator has no duty before an epoch. No other program has attested for one that was not active
     /// before its key share.
     pub fn see_first_duty_of(&mut self, validator: &ValidatorPubkey, epoch: Epoch) {
-        self.see_signature_of(validator, epoch);
+        if let Some(evidence) = self.committees.validators.get_mut(validator) {
+            evidence.doppelganger.see_duties_from(epoch);
+        }
     }
 
-    /// Records that this operator or a quorum has signed a slashable message of a validator in an epoch. A decision is
-    /// not enough, because it names no validator.
-    pub fn see_signature_of(&mut self, validator: &ValidatorPubkey, epoch: Epoch) {
+    /// Records that a quorum has signed a validator's attestation in an epoch. A decision is not enough, because it
+    /// names no validator.
+    pub fn see_quorum_of(&mut self, validator: &ValidatorPubkey, epoch: Epoch) {
         if let Some(evidence) = self.committees.validators.get_mut(validator) {
-            evidence.handover.end_in(epoch);
+            evidence.doppelganger.see_quorum(epoch);
         }
+    }
+
+    /// Records that too many operators were stuck in consensus to sign a validator's attestation in an epoch. This
+    /// affects only the reason that is shown for a wait.
+    pub fn see_stalled_consensus_of(&mut self, validator: &ValidatorPubkey, epoch: Epoch) {
+        if let Some(evidence) = self.committees.validators.get_mut(validator) {
+            evidence.doppelganger.see_stalled_consensus(epoch);
+        }
+    }
+
+    /// Records that this operator has signed a slashable message of a validator in an epoch.
+    pub fn see_own_signature_of(&mut self, validator: &ValidatorPubkey, epoch: Epoch) {
+        if let Some(evidence) = self.committees.validators.get_mut(validator) {
+            evidence.doppelganger.see_own_signature(epoch);
+        }
+    }
+
+    /// Why doppelganger protection holds back a validator in epoch `now`. `None`: it doesn't, or the whole operator
+    /// is waiting anyway.
+    pub fn doppelganger_wait(&self, validator: &ValidatorPubkey, now: Epoch) -> Option<DoppelgangerWait> {
+        if !self.may_sign(now) {
+            return None;
+        }
+        self.committees.validators.get(validator)?.doppelganger.wait(now, self.committees.online_since)
     }
 
     /// Whether the key share of a validator may sign attestations and blocks of an epoch, if [`Self::may_sign`].
     pub fn may_sign_for(&self, validator: &ValidatorPubkey, epoch: Epoch) -> bool {
-        self.committees.validators.get(validator).is_some_and(|evidence| evidence.handover.may_sign(epoch))
+        self.committees.validators.get(validator).is_some_and(|evidence| evidence.doppelganger.may_sign(epoch))
     }
 
     /// Records that the history has an attestation of a validator from a block.
@@ -190,10 +224,10 @@ impl SigningGate {
 
     /// Returns whether a validator may sign for epoch `now`.
     pub fn readiness_of(&self, validator: &ValidatorPubkey, now: Epoch) -> SigningReadiness {
+        if let Some(wait) = self.doppelganger_wait(validator, now) {
+            return SigningReadiness::Watching { attested: wait != DoppelgangerWait::Unread };
+        }
         match (self.readiness(now), self.committees.validators.get(validator)) {
-            (SigningReadiness::Ready, Some(evidence)) if evidence.handover.holds_back(now) => {
-                SigningReadiness::Watching { attested: evidence.handover.has_attested(now) }
-            }
             (SigningReadiness::Ready, Some(evidence)) => {
                 // A validator without a recent duty has exited, or has waited.
                 let source = evidence.proposed.filter(|vote| vote.target.next() >= now).map(|vote| vote.source);

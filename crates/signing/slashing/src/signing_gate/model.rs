@@ -186,7 +186,7 @@ impl Node {
     fn start(&mut self, now: u8) {
         let history = self.open_history(now);
         let mut check = SigningGate::new(4, Threshold::default_for(4), &history, epoch(now));
-        check.decided = self.disk.decisions.last().map(|vote| epoch(vote.target));
+        check.decided = LatestEpochs::new(self.disk.decisions.last().map(|vote| epoch(vote.target)));
         self.check = Some(check);
     }
 
@@ -363,7 +363,8 @@ impl World {
         // Answers that have changed nothing are the same as answers that come later, and the search has those too.
         check.ask_again();
         // They bring their votes again. And no duty of the model outlasts its epoch.
-        node.check = Some(SigningGate { voted: None, decided_before: None, ..check });
+        node.check =
+            Some(SigningGate { voted: None, decided: LatestEpochs::new(check.decided.latest()), ..check });
         node
     }
 
@@ -374,7 +375,9 @@ impl World {
 
     fn learn(&mut self, me: usize, vote: Vote) {
         let node = &mut self.nodes.0[me];
-        node.check.iter_mut().for_each(|check| check.decided = check.decided.max(Some(epoch(vote.target))));
+        node.check.iter_mut().for_each(|check| {
+            check.decided = LatestEpochs::new(check.decided.latest().max(Some(epoch(vote.target))))
+        });
         if node.supports(vote) && !node.disk.decisions.contains(&vote) {
             node.disk.sign(vote);
             node.signed.push(vote);
@@ -391,7 +394,7 @@ impl World {
         // The next check gets the same reports again.
         for check in self.nodes.0.iter_mut().flat_map(|node| &mut node.check) {
             check.chain.forget_reports();
-            if check.decided.is_some() {
+            if check.decided.latest().is_some() {
                 check.chain.forget_start();
             }
         }

@@ -1,5 +1,5 @@
 //! Reports of the chain about past epochs, and the silence that they show. A cluster has one watch for all its
-//! validators, and an operator of SSV Network one for each new key share.
+//! validators, and an SSV operator has one for each validator.
 
 use std::collections::BTreeMap;
 
@@ -65,9 +65,9 @@ impl SilenceWatch {
             && judged.all(|epoch| self.report(epoch, now) == Some(Activity::Silent))
     }
 
-    /// Whether one of those epochs has an attestation.
-    pub(super) fn has_attested(&self, decided: Option<Epoch>, now: Epoch) -> bool {
-        self.judged(decided, now).any(|epoch| self.report(epoch, now) == Some(Activity::Attested))
+    /// The newest of those epochs with an attestation.
+    pub(super) fn latest_attested(&self, decided: Option<Epoch>, now: Epoch) -> Option<Epoch> {
+        self.judged(decided, now).find(|epoch| self.report(*epoch, now) == Some(Activity::Attested))
     }
 
     /// The newest of those epochs without a report.

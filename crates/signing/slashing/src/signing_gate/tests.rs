@@ -230,7 +230,8 @@ fn after_a_pause_as_many_answers_are_needed_as_when_new() {
 
 /// Start in epoch 9 with all answers, whose latest decision is of this epoch.
 fn answered(decided: Option<u64>) -> SigningGate {
-    let mut check = SigningGate { decided: decided.map(Epoch::new), ..start_of(4, 3, None, (0, 9)) };
+    let mut check =
+        SigningGate { decided: LatestEpochs::new(decided.map(Epoch::new)), ..start_of(4, 3, None, (0, 9)) };
     answer(&mut check, 1..4, false);
     check
 }
@@ -574,7 +575,7 @@ fn restart_before_the_first_vote_needs_no_wait_and_keeps_the_bound() {
 // Shows: split-bound
 #[test]
 fn bound_rises_to_the_last_vote_of_a_program_that_stopped_late() {
-    let mut check = SigningGate { decided: None, ..start(Some(HistoryGap::New)) };
+    let mut check = SigningGate { decided: LatestEpochs::default(), ..start(Some(HistoryGap::New)) };
     let until_20 = |epoch| if epoch <= 20 { Activity::Attested } else { Activity::Silent };
     assert_eq!(watch(&mut check, 11, until_20), SigningReadiness::Watching { attested: true });
     for past in [22, 21] {
@@ -593,7 +594,7 @@ fn bound_stays_through_a_watched_silence_and_rises_after_a_break() {
     for (name, unwatched, attested, bound) in
         [("unbroken", 0..0, 0, 9), ("no reports", 14..18, 0, 15), ("another program", 0..0, 15, 15)]
     {
-        let mut check = SigningGate { decided: None, ..start(Some(HistoryGap::New)) };
+        let mut check = SigningGate { decided: LatestEpochs::default(), ..start(Some(HistoryGap::New)) };
         let chain = |epoch| if epoch == attested { Activity::Attested } else { Activity::Silent };
         for now in (9..30).filter(|now| !unwatched.contains(now)) {
             watch(&mut check, now, chain);
@@ -646,7 +647,7 @@ fn clock_jump_continues_only_a_wait_that_had_not_ended() {
 #[test]
 fn reports_about_other_validators_are_requested_again() {
     let mut check = start(None);
-    check.decided = None;
+    check.decided = LatestEpochs::default();
     watch(&mut check, 9, |_| Activity::Silent);
     assert_eq!(check.wanted_epoch(Epoch::new(9)), None);
     check.forget_activity();

@@ -1,71 +1,76 @@
-//! Attestations that a quorum has signed for a validator whose key share still waits, also while no duty runs here.
+//! Evidence for doppelganger protection: which attestations a quorum has signed, and which it can't have signed.
 //!
-//! Only the decided attestation counts. Operators sign messages that cannot be slashed without any wait.
+//! A run that accepts the decision combines the partial signatures anyway, and reports their quorums. This module
+//! covers the other cases, such as an operator that is paused. Only the decided attestation counts, because operators
+//! sign messages that cannot be slashed without any wait.
 //!
 //! Source: ADR 45.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_duties::Signable;
-use hearth_types::{UnixMillis, ValidatorPubkey};
+use hearth_qbft::MessageKind;
+use hearth_ssv::OperatorId;
+use hearth_types::UnixMillis;
 
 use super::{CommitteeWork, Moment};
 use crate::address::{AFTER_DECISION, RunnerRole};
 use crate::collection::PartialSigContainer;
 use crate::message::{Body, VerifiedMessage};
 use crate::output::{Output, RunId};
+use crate::run::DutyRunner;
 use crate::task::Item;
+use crate::timing::SHORT_ROUNDS;
+use crate::wire::PartialSignatureMessage;
 
-/// Partial signatures for the waiting validators of a committee.
+/// Messages about the recent attestations of a committee.
 #[derive(Debug, Default)]
 pub(super) struct QuorumWatch {
-    awaited: BTreeSet<ValidatorPubkey>,
-    /// Only votes in which one of them attests.
-    votes: BTreeMap<RunId, PartialSigContainer>,
+    partials: BTreeMap<RunId, PartialSigContainer>,
+    /// Operators that still had no decision in the last short round, which begins half a slot after the next block.
+    undecided: BTreeMap<RunId, BTreeSet<OperatorId>>,
     /// Time of the latest news. They are checked in the next step, so that they delay no submission.
     pub(super) check_at: Option<UnixMillis>,
 }
 
 impl QuorumWatch {
     pub(super) fn retain(&mut self, is_kept: impl Fn(&RunId) -> bool) {
-        self.votes.retain(|id, _| is_kept(id));
+        self.partials.retain(|id, _| is_kept(id));
+        self.undecided.retain(|id, _| is_kept(id));
     }
 }
 
 impl CommitteeWork {
-    /// Takes the validators of all committees whose key shares wait.
-    pub(crate) fn set_awaited(&mut self, awaited: &BTreeSet<ValidatorPubkey>) {
-        let own = awaited.iter().filter(|validator| self.committee.validators.contains_key(validator));
-        self.quorums.awaited = own.copied().collect();
-    }
-
-    /// Stores the partial signatures of a message that are for waiting attesters.
-    pub(super) fn watch_partials(&mut self, id: RunId, message: &VerifiedMessage, moment: Moment<'_>) {
-        let (Body::Partials(partials), Some(from)) = (&message.body, message.author()) else { return };
-        if id.role != RunnerRole::Committee
-            || partials.kind != AFTER_DECISION
-            || self.quorums.awaited.is_empty()
-        {
+    /// Takes a message of any operator, this one included.
+    pub(super) fn watch_message(
+        &mut self,
+        id: RunId,
+        message: &VerifiedMessage,
+        moment: Moment<'_>,
+        out: &mut Vec<Output>,
+    ) {
+        let Some(from) = message.author() else { return };
+        if id.role != RunnerRole::Committee || self.runs.get(&id).is_some_and(DutyRunner::has_agreed) {
             return;
         }
-        let waiting = self.attesters(id.slot).filter(|duty| self.quorums.awaited.contains(&duty.pubkey));
-        let waiting: BTreeSet<_> = waiting.map(|duty| duty.validator_index).collect();
-        let items: Vec<_> =
-            partials.items.iter().filter(|item| waiting.contains(&item.validator)).cloned().collect();
-        if !items.is_empty() {
-            self.quorums.votes.entry(id).or_default().add(from, &items, 1);
-            self.quorums.check_at = Some(moment.now);
+
+        match &message.body {
+            Body::Partials(partials) if partials.kind == AFTER_DECISION => {
+                self.watch_partials(id, from, &partials.items, moment);
+            }
+            Body::Consensus(MessageKind::RoundChange, change) if change.round >= SHORT_ROUNDS => {
+                self.watch_undecided(id, from, moment, out);
+            }
+            _ => {}
         }
     }
 
     /// Takes the messages that follow from a decision.
     pub(super) fn watch_decision(&mut self, id: RunId, items: &[Item], moment: Moment<'_>) {
-        let is_wanted = |item: &&Item| {
-            matches!(item.signable, Signable::Vote(..)) && self.quorums.awaited.contains(&item.who.0)
-        };
-        let wanted: Vec<_> = items.iter().filter(is_wanted).cloned().collect();
-        if !wanted.is_empty() {
-            self.quorums.votes.entry(id).or_default().want(&wanted);
+        let attestations: Vec<_> =
+            items.iter().filter(|item| matches!(item.signable, Signable::Vote(..))).cloned().collect();
+        if !attestations.is_empty() {
+            self.quorums.partials.entry(id).or_default().want(&attestations);
             self.quorums.check_at = Some(moment.now);
         }
     }
@@ -75,12 +80,41 @@ impl CommitteeWork {
         if self.quorums.check_at.take().is_none() {
             return;
         }
-        for (id, partials) in &mut self.quorums.votes {
+
+        self.quorums.partials.retain(|id, _| !self.runs.get(id).is_some_and(DutyRunner::has_agreed));
+        for (id, partials) in &mut self.quorums.partials {
             let complete = partials.combine(&self.committee, |_| true).complete;
-            if !complete.is_empty() {
-                let validators = complete.iter().map(|(item, _)| item.who.0).collect();
-                out.push(Output::SignedByQuorum(moment.spec.epoch_of(id.slot), validators));
-            }
+            out.extend(Output::signed_by_quorum(moment.spec.epoch_of(id.slot), &complete));
+        }
+    }
+
+    fn watch_partials(
+        &mut self,
+        id: RunId,
+        from: OperatorId,
+        items: &[PartialSignatureMessage],
+        moment: Moment<'_>,
+    ) {
+        let attesters: BTreeSet<_> = self.attesters(id.slot).map(|duty| duty.validator_index).collect();
+        let items: Vec<_> = items.iter().filter(|item| attesters.contains(&item.validator)).cloned().collect();
+        if !items.is_empty() {
+            self.quorums.partials.entry(id).or_default().add(from, &items, 1);
+            self.quorums.check_at = Some(moment.now);
+        }
+    }
+
+    /// An operator signs only after a decision. So once too many have none, the rest can't form a quorum.
+    fn watch_undecided(&mut self, id: RunId, from: OperatorId, moment: Moment<'_>, out: &mut Vec<Output>) {
+        let undecided = self.quorums.undecided.entry(id).or_default();
+        if !undecided.insert(from) || self.decided.contains(&id) {
+            return;
+        }
+
+        let seats = &self.committee.seats;
+        let possible_signers = usize::from(seats.count()).saturating_sub(undecided.len());
+        if possible_signers < seats.quorum() {
+            let validators = self.attesters(id.slot).map(|duty| duty.pubkey).collect();
+            out.push(Output::Stalled(moment.spec.epoch_of(id.slot), validators));
         }
     }
 }

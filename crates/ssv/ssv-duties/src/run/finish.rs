@@ -76,9 +76,12 @@ impl DutyRunner {
                 _ => {}
             }
         }
+
+        let quorum = Output::signed_by_quorum(context.spec.epoch_of(self.id.slot), &complete);
         for (duty, finished) in batches(complete) {
             self.submit(duty, finished, context);
         }
+        context.out.extend(quorum);
     }
 
     /// Shares that signed for an attester of this vote, and have a valid sample in this epoch.

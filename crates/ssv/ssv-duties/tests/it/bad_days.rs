@@ -8,6 +8,7 @@ use hearth_types::{Epoch, ValidatorIndex};
 use hearth_world::bad_day::{
     BadDay, Ending, Failure, Incident, Runner, SLOTS_PER_EPOCH, Scope, Step, Theft, Victim,
 };
+use hearth_world::clients::Route;
 
 use runner::{Committee, NEWCOMER, THIEF};
 
@@ -53,6 +54,14 @@ fn committee_waits_for_an_old_client_that_still_runs_whatever_a_liar_signs() {
             Ok(Ending::Recovered),
             "{liar:?}"
         );
+    }
+}
+
+// Shows: slow-endpoint
+#[test]
+fn committee_with_a_slow_endpoint_attests_after_a_missed_epoch() {
+    for route in [Route::Duties, Route::Blocks] {
+        assert_eq!(play(&BadDay::missed_epoch_with_slow(route)), Ok(Ending::Recovered), "{route:?}");
     }
 }
 

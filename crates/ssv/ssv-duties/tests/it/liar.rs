@@ -119,6 +119,7 @@ fn dishonest_operator_gets_no_slashable_pair_and_does_not_stop_the_others() {
                 let honest = world.programs.iter_mut().filter(|program| program.is_honest);
                 honest.for_each(|program| (program.view.old_history, program.view.other_head) = (false, false));
                 world.delay_ms = 100;
+                world.relays_decisions = true;
             }
             for after_ms in [50, 150, 1_600, 4_050, 4_150, 6_100, 8_100] {
                 world.run_until(world.spec.slot_start(Slot::new(slot)).saturating_add(after_ms));

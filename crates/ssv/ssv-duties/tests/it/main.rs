@@ -6,6 +6,7 @@ mod bad_days;
 mod colluder;
 mod committees;
 mod contract;
+mod doppelganger;
 mod handover;
 mod keys;
 mod liar;

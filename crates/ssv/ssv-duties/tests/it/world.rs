@@ -101,6 +101,8 @@ pub(crate) struct World {
     /// Whether a slashable pair fails the test here. That of a single program does too.
     pub(crate) fails_at_once: bool,
     pub(crate) colluder: Option<Colluder>,
+    /// Whether an honest operator passes on a liar's decision that it has accepted, as working gossip does.
+    pub(crate) relays_decisions: bool,
     seed: u64,
     now: UnixMillis,
     /// Receiver and content of all that is on its way, by the time of arrival.
@@ -157,6 +159,7 @@ impl World {
             secret_signers: operators / 3,
             fails_at_once: true,
             colluder: None,
+            relays_decisions: false,
             delay_ms: GOOD_NETWORK_MS,
             programs: Vec::new(),
             reports: Vec::new(),
@@ -386,7 +389,11 @@ impl World {
             self.slot(),
             self.seed
         );
-        message.into_iter().for_each(|message| self.step(to, Input::Received(message)));
+        let Some(message) = message else { return };
+        if self.relays_decisions && !is_honest && message.envelope().signers.len() > 1 {
+            self.publish(to, subnet, message.envelope().clone());
+        }
+        self.step(to, Input::Received(message));
     }
 
     /// Sends a message. One of a liar reaches only some, and never another program of the liar.

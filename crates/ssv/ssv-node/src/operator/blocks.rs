@@ -117,7 +117,9 @@ impl Operator {
     pub(super) fn record_report(&mut self) -> Result<(), DriverError> {
         let Some(report) = self.blocks.unrecorded.take() else { return Ok(()) };
         for (validator, awaited) in &report.awaited {
-            self.gate.see_first_duty_of(validator, awaited.duties_from);
+            if let Some(epoch) = awaited.duties_from {
+                self.gate.see_first_duty_of(validator, epoch);
+            }
             for (past, activity) in &awaited.epochs {
                 self.gate.see_activity_of(validator, *past, report.asked, *activity);
             }

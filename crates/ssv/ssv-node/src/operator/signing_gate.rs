@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_duties::Signable;
 use hearth_runtime::DriverError;
 use hearth_signer_process::{CloseGap, DutyMessages, Message, Refusal, SetSourceBounds, Sign, StoreGap};
-use hearth_slashing::{RecordedVote, SigningGate, SigningReadiness};
+use hearth_slashing::{DoppelgangerWait, RecordedVote, SigningGate, SigningReadiness};
 use hearth_ssv_duties::{CommitteeId, Job};
 use hearth_text::text;
 use hearth_types::{AttestationData, Epoch, SignatureBytes, ValidatorPubkey};
@@ -13,12 +13,42 @@ use hearth_types::{AttestationData, Epoch, SignatureBytes, ValidatorPubkey};
 use super::Operator;
 
 impl Operator {
-    /// Returns whether the operator signs for a committee in epoch `now`. If only some of its validators cannot
-    /// attest, it returns their reason.
+    /// Returns whether the operator signs for a committee in epoch `now`. A source that one validator can't attest
+    /// counts for the whole committee. Doppelganger protection counts only if it holds back all validators.
     pub fn readiness(&self, committee: CommitteeId, now: Epoch) -> SigningReadiness {
-        let running = self.standing.validators_of(Some(committee)).filter(|key| !self.stopped.contains(key));
-        let mut each = running.map(|validator| self.gate.readiness_of(&validator, now));
-        each.find(|readiness| *readiness != SigningReadiness::Ready).unwrap_or_else(|| self.gate.readiness(now))
+        let each = self.running(committee).map(|validator| self.gate.readiness_of(&validator, now));
+        let (waiting, others): (Vec<_>, Vec<_>) =
+            each.partition(|readiness| matches!(readiness, SigningReadiness::Watching { .. }));
+
+        let counted = if others.is_empty() { waiting } else { others };
+        let reason = counted.into_iter().find(|readiness| *readiness != SigningReadiness::Ready);
+        reason.unwrap_or_else(|| self.gate.readiness(now))
+    }
+
+    /// Validators of a committee that doppelganger protection holds back in epoch `now`.
+    pub fn doppelganger_waits(
+        &self,
+        committee: CommitteeId,
+        now: Epoch,
+    ) -> BTreeMap<ValidatorPubkey, DoppelgangerWait> {
+        self.running(committee)
+            .filter_map(|validator| Some((validator, self.gate.doppelganger_wait(&validator, now)?)))
+            .collect()
+    }
+
+    fn running(&self, committee: CommitteeId) -> impl Iterator<Item = ValidatorPubkey> {
+        self.standing.validators_of(Some(committee)).filter(|validator| !self.stopped.contains(validator))
+    }
+
+    /// Records that a quorum has signed the attestations of these validators in the epoch `signed`.
+    pub(super) fn see_quorum(&mut self, signed: Epoch, validators: &[ValidatorPubkey], now: Epoch) {
+        for validator in validators {
+            // Nearly all quorums change nothing that is shown, and a review visits every validator.
+            if !self.gate.may_sign_for(validator, now) {
+                self.standing.mark_changed();
+            }
+            self.gate.see_quorum_of(validator, signed);
+        }
     }
 
     /// The signing gate, for the readiness of single validators.
@@ -42,7 +72,7 @@ impl Operator {
             self.send_source_bounds()?;
         }
 
-        // A validator whose handover has not ended stops no other.
+        // A validator that waits for doppelganger protection stops no other.
         let waits =
             |(validator, signable)| can_be_slashed(signable) && !self.gate.may_sign_for(&validator, epoch);
         let waiting: Vec<bool> = job.messages().map(waits).collect();
@@ -66,7 +96,7 @@ impl Operator {
 
         for ((validator, signable), signature) in wanted.into_iter().zip(&signatures) {
             if signature.is_ok() && can_be_slashed(signable) {
-                self.gate.see_signature_of(&validator, epoch);
+                self.gate.see_own_signature_of(&validator, epoch);
                 self.standing.signer_fault = None;
                 self.standing.refusals.clear();
             }

@@ -222,9 +222,7 @@ impl Operator {
             env.set_committees(&committees);
             self.run(Input::Committees(committees), env)?;
         }
-        let awaited: BTreeMap<_, _> = self.gate.awaited(epoch).collect();
-        self.blocks.set_urgent(awaited.values().any(Option::is_some));
-        self.run(Input::Awaited(awaited.into_keys().collect()), env)?;
+        self.blocks.set_urgent(self.gate.awaited(epoch).any(|(_, wanted)| wanted.is_some()));
         if may_send && would_hear && self.standing.pruned_in.replace(reached) != Some(reached) {
             env.has_signed(self.call(EndEpoch(reached))?.newest_target.min(reached));
         }

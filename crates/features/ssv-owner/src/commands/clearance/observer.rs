@@ -104,12 +104,12 @@ impl Observations {
     pub(super) fn is_silent_in_required_epochs(&self, validator: &ValidatorPubkey) -> bool {
         let Some(past) = self.report.awaited.get(validator) else { return false };
         // The reader calls a validator silent if its beacon node doesn't list it as active. We know that it is.
-        if past.duties_from > self.report.asked {
+        if past.duties_from > Some(self.report.asked) {
             return false;
         }
 
         required_epochs(self.report.asked).all(|epoch| {
-            if epoch < past.duties_from {
+            if Some(epoch) < past.duties_from {
                 // The validator may have attested since its activation, and only the blocks show that.
                 self.is_silent_up_to_head(validator)
             } else {

@@ -63,7 +63,7 @@ fn new_validator_without_rewards_passes_only_with_silent_blocks() {
         ("its first epoch is left out", 98, &[], Silent, Some((104, Unreported))),
     ] {
         let mut evidence = active(attested, recent);
-        evidence.seen.report.awaited.get_mut(&KEY).unwrap().duties_from = Epoch::new(activation);
+        evidence.seen.report.awaited.get_mut(&KEY).unwrap().duties_from = Some(Epoch::new(activation));
         assert_eq!(wait(&evidence), expected, "{name}");
     }
 }

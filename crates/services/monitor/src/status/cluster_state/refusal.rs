@@ -50,9 +50,8 @@ impl ClusterState {
                 Some(text!("refuses.historyGap", gap = self.describe_gap(gap), minutes = minutes(last)?))
             }
             (SigningReadiness::Halted { .. }, _) => Some(text!("refuses.slashed")),
-            (SigningReadiness::Watching { attested: true }, _) if self.is_committee() => {
-                Some(text!("refuses.attestedInCommittee"))
-            }
+            // The doppelganger alert names the validators, and the node itself is fine.
+            (SigningReadiness::Watching { attested: true }, _) if self.is_committee() => None,
             (SigningReadiness::Watching { attested: true }, _) => Some(text!("refuses.attested")),
             (SigningReadiness::SourceBehind, _) => Some(text!("refuses.sourceBehind")),
             (SigningReadiness::SourceUnconfirmed, _) if !self.features.contains(&Feature::PeerChecks) => {

@@ -115,12 +115,14 @@ fn with_new_share() -> SigningGate {
     let mut check = start(None, 19, 20);
     check.see_blocks_read(Epoch::new(20));
     check.set_validators([(FIRST, Epoch::new(2)), (SECOND, Epoch::new(21))]);
+    check.see_quorum_of(&FIRST, Epoch::new(20));
     check
 }
 
-/// Reports the two epochs before `now`, for a second validator that has attested until an epoch. Returns whether both
-/// validators may sign.
+/// Reports the two epochs before `now`, for a second validator that has attested until an epoch. The committee keeps
+/// signing for the first. Returns whether both validators may sign.
 fn report(check: &mut SigningGate, now: u64, attested_until: u64) -> [bool; 2] {
+    check.see_quorum_of(&FIRST, Epoch::new(now - 1));
     for past in now - 2..now {
         let activity = if past <= attested_until { Activity::Attested } else { Activity::Silent };
         check.see_activity_of(&SECOND, Epoch::new(past), Epoch::new(now), Some(activity));
@@ -153,18 +155,71 @@ fn new_key_share_signs_after_two_silent_epochs_and_its_bound_rises_to_them() {
 
 // Shows: committee-earlier-program
 #[test]
-fn handover_ends_with_a_signature_or_an_activation_from_its_first_epoch_on_and_begins_again() {
-    for end in [SigningGate::see_signature_of, SigningGate::see_first_duty_of] {
-        let mut check = with_new_share();
-        end(&mut check, &SECOND, Epoch::new(20));
-        assert_eq!(report(&mut check, 22, 99), [true, false]);
-        end(&mut check, &SECOND, Epoch::new(21));
-        assert_eq!((report(&mut check, 22, 99), awaited(&check, 22)), ([true, true], vec![]));
+fn quorum_counts_only_from_the_registration_or_reactivation_on() {
+    let mut check = with_new_share();
+    check.see_quorum_of(&SECOND, Epoch::new(20));
+    assert_eq!(report(&mut check, 21, 99), [true, false]);
+    check.see_quorum_of(&SECOND, Epoch::new(21));
+    assert_eq!((report(&mut check, 22, 99), awaited(&check, 22)), ([true, true], vec![]));
 
-        check.set_validators([(FIRST, Epoch::new(2)), (SECOND, Epoch::new(21))]);
-        assert_eq!(report(&mut check, 23, 99), [true, true], "the same roster");
-        check.set_validators([(FIRST, Epoch::new(2)), (SECOND, Epoch::new(24))]);
-        assert_eq!(report(&mut check, 24, 99), [true, false], "a reactivation");
+    check.set_validators([(FIRST, Epoch::new(2)), (SECOND, Epoch::new(21))]);
+    assert_eq!(report(&mut check, 22, 99), [true, true], "the same roster");
+    check.see_quorum_of(&SECOND, Epoch::new(22));
+    check.set_validators([(FIRST, Epoch::new(2)), (SECOND, Epoch::new(23))]);
+    assert_eq!(report(&mut check, 23, 99), [true, false], "a reactivation");
+}
+
+#[test]
+fn only_the_first_epoch_after_an_activation_needs_no_evidence() {
+    let mut check = with_new_share();
+    for (duties_from, expected) in [(u64::MAX, [true, true]), (20, [false, false]), (21, [true, false])] {
+        check.see_first_duty_of(&SECOND, Epoch::new(duties_from));
+        assert_eq!([21, 22].map(|now| check.may_sign_for(&SECOND, Epoch::new(now))), expected, "{duties_from}");
+    }
+}
+
+// Shows: committee-outage
+#[test]
+fn every_epoch_since_the_last_quorum_must_be_silent_up_to_the_latest_two() {
+    for (name, now, attested_until, may_sign) in [
+        ("no missed epoch", 20, 19, true),
+        ("one missed epoch", 21, 19, true),
+        ("someone else attested in it", 21, 20, false),
+        ("one silent epoch since then", 22, 20, false),
+        ("two silent epochs since then", 23, 20, true),
+    ] {
+        let mut check = start(None, 19, 20);
+        check.see_own_signature_of(&SECOND, Epoch::new(20));
+        assert_eq!(check.may_sign_for(&SECOND, Epoch::new(now)), now == 20, "{name}, without a report");
+        assert_eq!(report(&mut check, now, attested_until), [true, may_sign], "{name}");
+        assert_eq!(bounds(&check), [0, 0], "{name}");
+    }
+}
+
+#[test]
+fn later_quorum_is_no_evidence_for_a_duty_that_has_outlasted_its_epoch() {
+    let mut check = start(None, 19, 20);
+    check.see_quorum_of(&SECOND, Epoch::new(22));
+    assert_eq!([20, 21, 22].map(|epoch| check.may_sign_for(&SECOND, Epoch::new(epoch))), [true, false, true]);
+}
+
+#[test]
+fn doppelganger_is_confirmed_by_a_stalled_consensus_until_that_wait_ends() {
+    use DoppelgangerWait::{AttestedWhileOff, Confirmed, Suspected};
+
+    let mut check = start(None, 19, 20);
+    check.see_stalled_consensus_of(&SECOND, Epoch::new(22));
+    for (now, attested_until, expected) in [
+        (21, 23, Some(AttestedWhileOff)),
+        (22, 23, Some(Suspected)),
+        (23, 23, Some(Confirmed)),
+        (24, 23, Some(Confirmed)),
+        (25, 23, Some(Confirmed)),
+        (26, 23, None),
+        (27, 26, Some(Suspected)),
+    ] {
+        report(&mut check, now, attested_until);
+        assert_eq!(check.doppelganger_wait(&SECOND, Epoch::new(now)), expected, "epoch {now}");
     }
 }
 

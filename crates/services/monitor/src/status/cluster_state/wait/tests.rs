@@ -2,6 +2,7 @@ use hearth_api::cluster::{ValidatorDetail, ValidatorStage};
 use hearth_api::duty::{DutyOutcome, Mark, OnChain, PLANNED_PAUSE};
 use hearth_api::self_report::SelfReport;
 use hearth_duties::{DutyEvent, Failure, FailureCode, Stage, ValidatorRecord};
+use hearth_slashing::DoppelgangerWait;
 use hearth_types::{Duty, DutyKind, Slot, ValidatorIndex, ValidatorPubkey};
 
 use super::super::tests::spec;
@@ -280,20 +281,45 @@ fn reactivated_committee_shows_its_wait_for_the_next_epoch() {
 fn committee_names_a_validator_that_waits_for_its_old_client_and_counts_the_duties_of_the_others() {
     let mut node = Node::new(&[Feature::OperatorKey]);
     node.register(START, &[(1, 2), (7, 2)]);
-    assert!(!node.is_calm(START, ATTESTED));
-    assert_eq!(
-        (node.view.refuses, node.view.another_signs),
-        (Some(text!("refuses.attestedInCommittee")), false)
-    );
+    for (wait, is_confirmed) in [
+        (DoppelgangerWait::Unread, None),
+        (DoppelgangerWait::AttestedWhileOff, None),
+        (DoppelgangerWait::Suspected, Some(false)),
+        (DoppelgangerWait::Confirmed, Some(true)),
+    ] {
+        node.apply(START, ClusterEvent::DoppelgangerWaits([(key(7), wait)].into()));
+        assert!(!node.is_calm(START, ATTESTED));
+        assert_eq!(
+            (&node.view.refuses, node.view.another_signs, node.view.waiting_validators),
+            (&None, false, 1)
+        );
+        let shown = node.view.doppelganger.as_ref().map(|it| (it.validator.as_str(), it.is_confirmed));
+        assert_eq!(shown, is_confirmed.map(|is_confirmed| ("7", is_confirmed)), "{wait:?}");
+
+        let counted =
+            [1, 7].map(|index| node.state.tenures().covers(ValidatorIndex::new(index), Slot::new(START)));
+        assert_eq!(counted, [true, is_confirmed.is_none()], "{wait:?}");
+    }
     assert_eq!(node.state.duty_log.foreign, None);
+}
+
+#[test]
+fn committee_that_keeps_waiting_for_its_beacon_node_says_so() {
+    let mut node = Node::new(&[Feature::OperatorKey]);
+    node.register(START, &[(1, 2)]);
+    for slot in START..START + 3 {
+        assert_eq!(node.view.refuses, None);
+        node.is_calm(slot, SigningReadiness::Watching { attested: false });
+    }
+    assert_eq!(node.view.refuses, Some(text!("refuses.watching")));
 }
 
 #[test]
 fn validator_misses_no_duty_before_its_first_epoch_with_another_program_or_after_it_has_left() {
     let mut node = Node::new(&[Feature::OperatorKey]);
     node.register(START, &[(1, 2), (2, 11), (3, 2), (7, 2)]);
-    node.apply(START + 4, ClusterEvent::WithEarlierProgram([key(3)].into()));
-    node.apply(START + 5, ClusterEvent::WithEarlierProgram([].into()));
+    node.apply(START + 4, ClusterEvent::DoppelgangerWaits([(key(3), DoppelgangerWait::Suspected)].into()));
+    node.apply(START + 5, ClusterEvent::DoppelgangerWaits([].into()));
     node.register(START + 8, &[(1, 2), (2, 11), (3, 2)]);
 
     // Validator 9 left before this start.

@@ -1,0 +1,175 @@
+//! Doppelganger protection for one validator of an SSV committee.
+//!
+//! The rule is the cluster's: every epoch since the validator's operators last signed, up to the latest two, must be
+//! silent on the chain. The evidence that they signed is a verified quorum of partial signatures. Each quorum includes
+//! an operator that has applied this rule, unless too few of them run Hearth.
+//!
+//! Source: ADR 45.
+
+use hearth_types::{Activity, Epoch};
+
+use super::latest_epochs::LatestEpochs;
+use super::silence::SilenceWatch;
+
+/// Reason why doppelganger protection holds back a validator of a committee.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum DoppelgangerWait {
+    /// The beacon node hasn't reported all epochs that must be silent.
+    Unread,
+    /// The validator attested while this node was off, as it does during an ordinary restart.
+    AttestedWhileOff,
+    /// The validator attested without a known quorum. Either another client has its key, or this node is cut off.
+    Suspected,
+    /// The validator attested although too many operators were stuck in consensus for a quorum to sign.
+    Confirmed,
+}
+
+/// Evidence about who signs for one validator. None of it is stored.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+pub(super) struct DoppelgangerWatch {
+    /// First epoch of the key share. Signatures from before it never count.
+    first: Epoch,
+    share: ShareState,
+    /// Epochs in which a quorum has signed the validator's attestation.
+    signed: LatestEpochs,
+    /// Epochs in which no quorum can have signed it.
+    stalled: LatestEpochs,
+    /// Epoch before which the validator has no duty, by the latest report.
+    duties_from: Epoch,
+    chain: SilenceWatch,
+    /// Whether the chain has shown an attestation in a stalled epoch, since the current wait began.
+    is_confirmed: bool,
+}
+
+#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
+enum ShareState {
+    /// An old client may have signed attestations that the history lacks.
+    New,
+    /// The history has no signature, but it may have been pruned. No attestation has been seen since the start.
+    MaybePruned,
+    /// The committee has taken over, or the validator had no duty before the key share.
+    InUse,
+}
+
+impl DoppelgangerWatch {
+    /// `own_signature`: the latest target that this operator had signed at startup. It stands in for that epoch's
+    /// quorum, because a restart would otherwise stop a committee that needs this operator.
+    pub(super) fn new(first: Epoch, own_signature: Option<Epoch>, may_be_pruned: bool) -> Self {
+        let own_signature = own_signature.filter(|epoch| *epoch >= first);
+        let share = match own_signature {
+            Some(_) => ShareState::InUse,
+            None if may_be_pruned => ShareState::MaybePruned,
+            None => ShareState::New,
+        };
+        Self {
+            first,
+            share,
+            signed: LatestEpochs::new(own_signature),
+            stalled: LatestEpochs::default(),
+            duties_from: Epoch::default(),
+            chain: SilenceWatch::default(),
+            is_confirmed: false,
+        }
+    }
+
+    /// Starts over if the first epoch has risen, because the validator may have run elsewhere in the meantime.
+    pub(super) fn begin_in(&mut self, first: Epoch) {
+        if first > self.first {
+            self.first = first;
+            self.share = ShareState::New;
+            self.signed = LatestEpochs::default();
+            self.duties_from = Epoch::default();
+        }
+    }
+
+    pub(super) fn see_quorum(&mut self, epoch: Epoch) {
+        if epoch >= self.first {
+            self.share = ShareState::InUse;
+            self.signed.insert(epoch);
+            self.is_confirmed = false;
+        }
+    }
+
+    pub(super) fn see_stalled_consensus(&mut self, epoch: Epoch) {
+        self.stalled.insert(epoch);
+    }
+
+    /// One partial signature explains no attestation on the chain, so it only stops the source bound from rising.
+    pub(super) fn see_own_signature(&mut self, epoch: Epoch) {
+        if epoch >= self.first {
+            self.share = ShareState::InUse;
+        }
+    }
+
+    /// Each report replaces the last, so that one wrong answer doesn't turn the protection off for good.
+    pub(super) fn see_duties_from(&mut self, epoch: Epoch) {
+        self.duties_from = epoch;
+        if epoch >= self.first {
+            self.share = ShareState::InUse;
+        }
+    }
+
+    pub(super) fn see_activity(&mut self, past: Epoch, asked: Epoch, activity: Option<Activity>) {
+        self.chain.see(past, asked, activity);
+
+        if activity == Some(Activity::Attested) && self.share == ShareState::MaybePruned {
+            self.share = ShareState::New;
+        }
+
+        match self.latest_unexplained(asked) {
+            Some(epoch) => self.is_confirmed |= self.stalled.contains(epoch),
+            None => self.is_confirmed = false,
+        }
+    }
+
+    pub(super) fn may_sign(&self, epoch: Epoch) -> bool {
+        self.chain.is_silent(self.explained_until(epoch), epoch)
+    }
+
+    /// Whether the validator needs reports in epoch `now`, because no quorum has signed for it recently.
+    pub(super) fn needs_reports(&self, now: Epoch) -> bool {
+        self.signed.up_to(now).is_none_or(|signed| signed.next() < now)
+    }
+
+    /// The newest epoch that must be silent and lacks a report.
+    pub(super) fn wanted_epoch(&self, now: Epoch) -> Option<Epoch> {
+        self.chain.wanted(self.explained_until(now), now)
+    }
+
+    /// Why the key share may not sign its duties in epoch `now`. `online_since`: the epoch of this node's latest start
+    /// or return from a pause.
+    pub(super) fn wait(&self, now: Epoch, online_since: Epoch) -> Option<DoppelgangerWait> {
+        if now < self.first || self.may_sign(now) {
+            return None;
+        }
+        Some(match self.latest_unexplained(now) {
+            None => DoppelgangerWait::Unread,
+            Some(_) if self.is_confirmed => DoppelgangerWait::Confirmed,
+            Some(epoch) if epoch <= online_since && self.share == ShareState::InUse => {
+                DoppelgangerWait::AttestedWhileOff
+            }
+            Some(_) => DoppelgangerWait::Suspected,
+        })
+    }
+
+    /// For a new key share, the first epoch of the silence that lasts until `now`. The old client may have attested
+    /// until then.
+    pub(super) fn handover_epoch(&self, now: Epoch) -> Option<Epoch> {
+        if self.share == ShareState::New { self.chain.start(now) } else { None }
+    }
+
+    fn latest_unexplained(&self, now: Epoch) -> Option<Epoch> {
+        self.chain.latest_attested(self.explained_until(now), now)
+    }
+
+    /// The latest epoch that needs no silence for a duty in `epoch`: a quorum signed in it, or the validator had never
+    /// been active.
+    fn explained_until(&self, epoch: Epoch) -> Option<Epoch> {
+        let signed = self.signed.up_to(epoch);
+        if self.duties_from < self.first {
+            return signed;
+        }
+        let inactive_until = self.duties_from.get().checked_sub(1).map(Epoch::new);
+        signed.max(inactive_until)
+    }
+}

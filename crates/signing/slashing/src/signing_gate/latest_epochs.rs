@@ -1,0 +1,40 @@
+//! The two latest epochs in which something has happened.
+
+use hearth_types::Epoch;
+
+/// Two are kept because a duty can outlast its epoch, and evidence from the next one doesn't count for it.
+#[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
+pub(super) struct LatestEpochs {
+    latest: Option<Epoch>,
+    previous: Option<Epoch>,
+}
+
+impl LatestEpochs {
+    pub(super) const fn new(latest: Option<Epoch>) -> Self {
+        Self { latest, previous: None }
+    }
+
+    /// Epochs may arrive in any order.
+    pub(super) fn insert(&mut self, epoch: Epoch) {
+        let epoch = Some(epoch);
+        if epoch > self.latest {
+            self.previous = self.latest;
+            self.latest = epoch;
+        } else if epoch < self.latest {
+            self.previous = self.previous.max(epoch);
+        }
+    }
+
+    pub(super) const fn latest(self) -> Option<Epoch> {
+        self.latest
+    }
+
+    /// The latest epoch that is not after `limit`.
+    pub(super) fn up_to(self, limit: Epoch) -> Option<Epoch> {
+        [self.latest, self.previous].into_iter().flatten().find(|epoch| *epoch <= limit)
+    }
+
+    pub(super) fn contains(self, epoch: Epoch) -> bool {
+        self.up_to(epoch) == Some(epoch)
+    }
+}
