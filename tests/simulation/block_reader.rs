@@ -53,6 +53,8 @@ struct Reader {
     /// Endpoint whose requests each take 3 s of `clock`, while the chain moves on.
     slow: Option<Endpoint>,
     clock: Cell<UnixMillis>,
+    /// Slot whose block always times out.
+    hanging_block: Option<Slot>,
 }
 
 impl Reader {
@@ -71,6 +73,7 @@ impl Reader {
                 chain.validators().take(validators).filter_map(|index| chain.pubkey_of(index)).collect(),
             ),
             slow: None,
+            hanging_block: None,
             clock: Cell::new(chain.spec().genesis_time),
             chain: RefCell::new(chain),
             watch: VoteWatch::default(),
@@ -196,6 +199,9 @@ impl ChainSource for &Reader {
 
     async fn block(&self, header: BlockHeader) -> Result<Block, BeaconFailure> {
         self.large_requests.update(|count| count + 1);
+        if self.hanging_block == Some(header.slot) {
+            return Err(BeaconFailure::Unreachable("timeout".into()));
+        }
         self.ask(Endpoint::Blocks, async |node| node.block(header).await)
     }
 
@@ -371,4 +377,13 @@ fn reader_catches_up_and_keeps_up_while_any_one_endpoint_takes_three_seconds() {
             assert_eq!(cleared[&Epoch::new(epoch)], Slot::new(epoch * 32), "{endpoint:?}");
         }
     }
+}
+
+#[test]
+fn block_that_always_times_out_hides_no_attestation_in_a_later_one() {
+    let mut reader = Reader::new(Reach::FirstVote);
+    reader.hanging_block = Some(Slot::new(18));
+    reader.run_to(20);
+    reader.advance(|validator| validator == FIRST);
+    assert_eq!(reader.run_to(24)[2], Some(Activity::Attested));
 }

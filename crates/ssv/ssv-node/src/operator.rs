@@ -136,7 +136,7 @@ impl Operator {
                 let signatures = self.sign(&job)?;
                 return Ok(Some(Input::Signed(committee, job, signatures)));
             }
-            Output::Decided(messages) => self.decisions.add(messages),
+            Output::Decided(messages) => self.see_decision(messages),
             Output::SignedByQuorum(epoch, validators) => {
                 self.see_quorum(epoch, &validators, self.epoch_at(env.now()))
             }

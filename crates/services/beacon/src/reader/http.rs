@@ -42,12 +42,10 @@ impl BeaconNodes {
         let mut sources = Vec::new();
         let mut retries = Vec::new();
         for (position, (node, timed_out)) in nodes.iter().enumerate() {
-            let patient = node.with_min_timeout(reader_timeout(spec));
-            if position + 1 == nodes.len() {
-                sources.push(NodeSource { spec, node: patient, timed_out, is_retry: false });
-            } else {
-                sources.push(NodeSource { spec, node: BeaconNode::clone(node), timed_out, is_retry: false });
-                retries.push(NodeSource { spec, node: patient, timed_out, is_retry: true });
+            let is_last = position + 1 == nodes.len();
+            sources.push(NodeSource { spec, node, timed_out, is_patient: is_last.into(), is_retry: false });
+            if !is_last {
+                retries.push(NodeSource { spec, node, timed_out, is_patient: true.into(), is_retry: true });
             }
         }
         sources.append(&mut retries);
@@ -91,7 +89,10 @@ impl BeaconNode {
 /// One attempt to read from a beacon node on the chain of `spec`.
 struct NodeSource<'a> {
     spec: &'a ChainSpec,
-    node: BeaconNode,
+    node: &'a BeaconNode,
+    /// Whether requests get the reader's full time limit. A timeout ends that, or each further one would delay the
+    /// report by a slot.
+    is_patient: AtomicBool,
     /// Whether a request to this node has timed out during the current read.
     timed_out: &'a AtomicBool,
     /// Whether this attempt repeats an earlier one with a longer time limit.
@@ -99,10 +100,20 @@ struct NodeSource<'a> {
 }
 
 impl NodeSource<'_> {
+    /// The node, with the time limit for the next request.
+    fn client(&self) -> BeaconNode {
+        if self.is_patient.load(Ordering::Relaxed) {
+            self.node.with_min_timeout(reader_timeout(self.spec))
+        } else {
+            self.node.clone()
+        }
+    }
+
     /// Converts the error of a request, and remembers a timeout.
     fn checked<T>(&self, result: Result<T, BeaconError>) -> Result<T, BeaconFailure> {
         if let Err(BeaconError { problem: Problem::Timeout { .. }, .. }) = &result {
             self.timed_out.store(true, Ordering::Relaxed);
+            self.is_patient.store(false, Ordering::Relaxed);
         }
         result.map_err(failure)
     }
@@ -114,11 +125,11 @@ impl ChainSource for NodeSource<'_> {
     }
 
     async fn synced_head(&self) -> Result<Slot, BeaconFailure> {
-        Ok(self.checked(self.node.following().await)?.head_slot)
+        Ok(self.checked(self.client().following().await)?.head_slot)
     }
 
     async fn validators(&self, pubkeys: &[ValidatorPubkey]) -> Result<Vec<ValidatorDuties>, BeaconFailure> {
-        let entries: Vec<ValidatorEntry> = self.checked(self.node.validator_entries(pubkeys).await)?;
+        let entries: Vec<ValidatorEntry> = self.checked(self.client().validator_entries(pubkeys).await)?;
         Ok(entries.iter().map(ValidatorEntry::duties).collect())
     }
 
@@ -129,23 +140,23 @@ impl ChainSource for NodeSource<'_> {
     ) -> Result<Vec<AttesterDuty>, BeaconFailure> {
         let mut duties = Vec::new();
         for batch in validators.chunks(KEYS_PER_POST) {
-            duties.extend(self.checked(self.node.attester_duties(self.spec, epoch, batch).await)?);
+            duties.extend(self.checked(self.client().attester_duties(self.spec, epoch, batch).await)?);
         }
         Ok(duties)
     }
 
     async fn head(&self) -> Result<BlockHeader, BeaconFailure> {
-        let head = self.checked(self.node.header(BlockId::Head).await)?;
+        let head = self.checked(self.client().header(BlockId::Head).await)?;
         let missing = || self.node.http().error(BLOCK, Problem::NotYet("it has no header of its head".into()));
         head.ok_or_else(|| failure(missing()))
     }
 
     async fn header(&self, root: Root) -> Result<Option<BlockHeader>, BeaconFailure> {
-        self.checked(self.node.header(BlockId::Root(root)).await)
+        self.checked(self.client().header(BlockId::Root(root)).await)
     }
 
     async fn block(&self, header: BlockHeader) -> Result<Block, BeaconFailure> {
-        self.checked(self.node.block_of(self.spec, header).await)
+        self.checked(self.client().block_of(self.spec, header).await)
     }
 
     async fn committees(&self, slot: Slot, head: Root) -> Result<Arc<[Committee]>, BeaconFailure> {
@@ -154,8 +165,8 @@ impl ChainSource for NodeSource<'_> {
             return Ok(Arc::clone(&known.committees));
         }
 
-        let committees = match self.node.recent_committees(self.spec, slot).await {
-            Err(BeaconError { problem: Problem::Status { .. }, .. }) => self.node.committees(slot).await,
+        let committees = match self.client().recent_committees(self.spec, slot).await {
+            Err(BeaconError { problem: Problem::Status { .. }, .. }) => self.client().committees(slot).await,
             answer => answer,
         };
         let committees = Arc::from(self.checked(committees)?);

@@ -12,7 +12,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use hearth_duties::BeaconFailure;
 use hearth_types::{Activity, AttestationData, ChainSpec, Epoch, Root, Slot, ValidatorIndex, ValidatorPubkey};
 
 use super::links::{Branch, Links};
@@ -340,10 +339,8 @@ impl VoteSearch {
                 Ok(block) => self.take_block(read.spec, &block, header.root, &slots),
                 Err(failure) => Err(failure.into()),
             };
-            // Each further timeout would delay the report by a slot.
-            let is_unreachable = matches!(outcome, Err(ReadFailure::Request(BeaconFailure::Unreachable(_))));
             failures.extend(outcome.err());
-            if is_unreachable || failures.len() == MAX_FAILED_BLOCKS {
+            if failures.len() == MAX_FAILED_BLOCKS {
                 break;
             }
             open = self.open_duties(read.spec, read.query);

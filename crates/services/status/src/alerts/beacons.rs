@@ -46,7 +46,7 @@ impl AlertEngine {
         };
         let blind = self.may_exist(&none);
         findings.push(none);
-        findings.push(unreadable_blocks(beacons).unless(blind));
+        findings.push(unreadable_blocks(view).unless(blind));
         for beacon in beacons {
             let url = beacon.url.clone();
             findings.push(Finding {

@@ -1,7 +1,7 @@
-//! Alert about blocks that cannot be read. Without them, a second signer is not noticed.
+//! Alert about blocks that cannot be read. Without them, a doppelganger is not noticed.
 
 use hearth_api::alerts::{AlertKind, Severity};
-use hearth_api::beacons::BeaconView;
+use hearth_api::view::NodeView;
 
 use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
 
@@ -9,16 +9,17 @@ use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
 const DELAYS: Delays = Delays { raise_ms: 0, clear_ms: 2 * MINUTE };
 
 /// Finding about the usable beacon nodes. One that serves its blocks is enough.
-pub(super) fn unreadable_blocks(beacons: &[BeaconView]) -> Finding {
-    let usable = beacons.iter().filter(|beacon| beacon.state.usable() == Some(true));
+pub(super) fn unreadable_blocks(view: &NodeView) -> Finding {
+    let usable = view.beacons.iter().filter(|beacon| beacon.state.usable() == Some(true));
     let errors: Vec<_> = usable.map(|beacon| beacon.blocks_error.as_ref()).collect();
     let have_all_failed = (!errors.is_empty()).then(|| errors.iter().all(Option::is_some));
     let error = errors.into_iter().flatten().next().cloned().unwrap_or_default();
+    let costs_duties = view.without_customers().any(|committee| committee.waiting_validators > 0);
     Finding {
         cause: Cause::BlocksUnreadable,
         cluster: None,
         kind: AlertKind::BlocksUnreadable { error },
-        severity: Severity::Warning,
+        severity: if costs_duties { Severity::Critical } else { Severity::Warning },
         verdict: AlertVerdict::bad_if(have_all_failed),
         delays: DELAYS,
         explained: false,

@@ -16,9 +16,19 @@ pub(super) fn finding(committee: &ClusterView, slot_ms: u64) -> Finding {
         cluster: Some(committee.id),
         kind: AlertKind::Doppelganger { validators, validator, is_confirmed },
         severity: if is_critical { Severity::Critical } else { Severity::Warning },
-        verdict: if validators > 0 { AlertVerdict::Bad } else { AlertVerdict::Good },
+        verdict: verdict(committee),
         // The last partial signature can arrive after the block.
         delays: Delays { raise_ms: if is_confirmed { 0 } else { slot_ms }, clear_ms: 0 },
         explained: false,
     }
+}
+
+fn verdict(committee: &ClusterView) -> AlertVerdict {
+    if committee.doppelganger.is_some() {
+        return AlertVerdict::Bad;
+    }
+
+    // A node that is still waiting for any reason can't say that the other client has stopped.
+    let is_waiting = committee.waiting_validators > 0 || committee.refuses.is_some();
+    if is_waiting { AlertVerdict::Between } else { AlertVerdict::Good }
 }

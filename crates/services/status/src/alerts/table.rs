@@ -188,9 +188,9 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             title: text!("alert.blocksUnreadable.title"),
             text: text!("alert.blocksUnreadable.text", error),
             action: Some(text!("check.beaconNode.serveBlocks")),
-            rule: Rule::when(text!("condition.blocksUnreadable")),
+            rule: Rule::when(text!("condition.blocksUnreadable")).critical(text!("rule.criticalWhileWaiting")),
             steps: Steps::Action,
-            waiting: Waiting::Nothing,
+            waiting: Waiting::Misses,
             recall: Recall::Measured,
         },
         AlertKind::PeerSlow { name, limit_ms, .. } => Definition {

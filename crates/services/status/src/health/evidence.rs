@@ -48,6 +48,13 @@ pub(super) fn health_of(cluster: &ClusterView, facts: &HealthInputs) -> Health {
         }
         _ => {}
     }
+
+    // The owner should know this before they restart the next operator.
+    let looks_fine = matches!(health.state, HealthState::Healthy | HealthState::Degraded);
+    if looks_fine && cluster.waiting_validators > 0 {
+        health.sentence.push(' ');
+        health.sentence.push_str(&text!("health.sitsOut", n = cluster.waiting_validators));
+    }
     health
 }
 

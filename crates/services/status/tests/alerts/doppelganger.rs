@@ -22,7 +22,12 @@ fn doppelganger_is_critical_only_with_evidence_and_ends_without_a_resume() {
         assert_eq!(alert.text.contains("cut off"), !is_confirmed);
 
         owner.view.clusters[0].doppelganger = None;
+        owner.view.clusters[0].waiting_validators = 1;
         owner.pass(2);
+        assert_eq!(owner.engine.current().len(), 1, "the silence is unknown");
+
+        owner.view.clusters[0].waiting_validators = 0;
+        owner.pass(3);
         assert_eq!(owner.engine.current(), []);
     }
 }
@@ -43,10 +48,22 @@ fn attestations_that_this_node_sits_out_are_no_fault_but_later_ones_are() {
     owner.view.clusters[0].waiting_validators = 1;
     (0..4).for_each(|slot| owner.pass_slot_signed_by(slot, &[2, 3, 4]));
     owner.engine.set_operator_states(5 * SLOT_MS, &mut owner.view);
+    let sentence = owner.published().health.sentence;
+    assert!(sentence.ends_with("holds back 1 validator at this node for now."), "{sentence}");
 
     owner.view.clusters[0].waiting_validators = 0;
     (4..6).for_each(|slot| owner.pass_slot_signed_by(slot, &[2, 3, 4]));
     assert!(!owner.view.clusters[0].silent);
     (6..8).for_each(|slot| owner.pass_slot_signed_by(slot, &[2, 3, 4]));
     assert!(owner.view.clusters[0].silent);
+}
+
+#[test]
+fn unreadable_blocks_are_critical_while_a_validator_waits_for_them() {
+    let mut owner = Owner::of(2);
+    owner.view.beacons[0].blocks_error = Some("status 500".into());
+    owner.view.clusters[0].waiting_validators = 1;
+    owner.pass(0);
+    let alert = owner.engine.current().pop().unwrap();
+    assert_eq!((alert.kind.code().as_str(), alert.severity), ("blocks_unreadable", Severity::Critical));
 }

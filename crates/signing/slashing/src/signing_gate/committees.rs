@@ -25,7 +25,7 @@ use crate::{Gap, HistoryGap, OpenedHistory, RETENTION_EPOCHS, RecordedVote, Stor
 pub(super) struct CommitteeEvidence {
     /// Latest epoch in which this node would have heard another program with its key.
     listened: Epoch,
-    /// Epoch of the start, or of the latest return from a pause.
+    /// Latest epoch in which this node was off, or couldn't follow its committees for a reason that it knows.
     online_since: Epoch,
     /// Pause that the stored fence does not cover. It is never merged with a stored gap, whose bound must outlast it.
     pub(super) pause: Option<Gap>,
@@ -168,6 +168,19 @@ impl SigningGate {
         if let Some(evidence) = self.committees.validators.get_mut(validator) {
             evidence.doppelganger.see_stalled_consensus(epoch);
         }
+    }
+
+    /// Records that a validator's committee has decided its attestation in an epoch, however late.
+    pub fn see_decision_of(&mut self, validator: &ValidatorPubkey, epoch: Epoch) {
+        if let Some(evidence) = self.committees.validators.get_mut(validator) {
+            evidence.doppelganger.see_decision(epoch);
+        }
+    }
+
+    /// Records that this node can't see quorums in epoch `now`, so that a missing one is no cause for suspicion. The
+    /// validator waits all the same.
+    pub const fn see_offline(&mut self, now: Epoch) {
+        self.committees.online_since = now;
     }
 
     /// Records that this operator has signed a slashable message of a validator in an epoch.

@@ -94,6 +94,13 @@ impl DoppelgangerWatch {
         self.stalled.insert(epoch);
     }
 
+    /// After a late decision, a quorum may have signed after all.
+    pub(super) fn see_decision(&mut self, epoch: Epoch) {
+        if self.stalled.contains(epoch) {
+            self.stalled = LatestEpochs::default();
+        }
+    }
+
     /// One partial signature explains no attestation on the chain, so it only stops the source bound from rising.
     pub(super) fn see_own_signature(&mut self, epoch: Epoch) {
         if epoch >= self.first {
@@ -136,8 +143,8 @@ impl DoppelgangerWatch {
         self.chain.wanted(self.explained_until(now), now)
     }
 
-    /// Why the key share may not sign its duties in epoch `now`. `online_since`: the epoch of this node's latest start
-    /// or return from a pause.
+    /// Why the key share may not sign its duties in epoch `now`. `online_since`: the latest epoch in which this node
+    /// was off, or couldn't follow its committees.
     pub(super) fn wait(&self, now: Epoch, online_since: Epoch) -> Option<DoppelgangerWait> {
         if now < self.first || self.may_sign(now) {
             return None;

@@ -8,7 +8,7 @@ use hearth_testkit::{chain_spec, seeds};
 use hearth_types::{AttestationData, Epoch, ForkName, Root, Slot, ValidatorIndex};
 use rand::RngExt as _;
 
-use crate::world::World;
+use crate::world::{IN_SYNC, World};
 
 /// It attests in the slots 16, 21, 26, 31, 32 and so on.
 const BRIDGED: ValidatorIndex = ValidatorIndex::new(0);
@@ -67,6 +67,19 @@ fn operator_that_restarts_during_a_duty_quietly_sits_out_one_attestation() {
     assert_eq!(missed(&mut world, ValidatorIndex::new(1), 4..7), [0; 0]);
 }
 
+#[test]
+fn quorum_that_an_operator_misses_while_it_looks_for_its_first_peers_raises_no_suspicion() {
+    let mut world = running_committee(1, &[0]);
+    world.programs[0].reading = None;
+    restart(&mut world, 0, 16..16);
+    world.programs[0].reading = Some(IN_SYNC);
+    world.programs[0].operator.as_mut().unwrap().is_alone = true;
+    world.run_to(17);
+    world.programs[0].operator.as_mut().unwrap().is_alone = false;
+    world.run_to(21);
+    assert_eq!(waits(&world, 0), [AttestedWhileOff]);
+}
+
 /// There is an attestation in every slot. With one operator offline, each restart costs those of its own slots.
 // Shows: committee-rolling-restart
 #[test]
@@ -88,7 +101,7 @@ fn rolling_restart_with_one_operator_offline_loses_only_the_duties_without_a_quo
 
 // Shows: committee-rolling-restart
 #[test]
-fn rolling_restart_of_all_operators_loses_no_duty() {
+fn rolling_restart_during_duties_of_different_validators_loses_none() {
     let mut world = running_committee(1, &[0, 1, 2, 3]);
     for (program, slot) in [17, 19, 21, 23].into_iter().enumerate() {
         restart(&mut world, program, slot..slot + 1);

@@ -20,10 +20,6 @@ pub(super) struct Decisions {
 }
 
 impl Decisions {
-    pub(super) fn add(&mut self, messages: Vec<(ValidatorPubkey, Signable)>) {
-        self.decided.extend(messages);
-    }
-
     pub(super) fn mark_signed(&mut self, validator: ValidatorPubkey, message: Signable) {
         self.signed.entry(validator).or_default().push(message);
     }
@@ -43,6 +39,16 @@ impl Decisions {
 }
 
 impl Operator {
+    /// Takes the slashable messages that a quorum has decided.
+    pub(super) fn see_decision(&mut self, messages: Vec<(ValidatorPubkey, Signable)>) {
+        for (validator, message) in &messages {
+            if let Signable::Vote(vote, _) = message {
+                self.gate.see_decision_of(validator, vote.target);
+            }
+        }
+        self.decisions.decided.extend(messages);
+    }
+
     /// Records the decisions of a step that this operator has not signed.
     pub(super) fn record_decisions(&mut self) -> Result<(), DriverError> {
         let unsigned = std::mem::take(&mut self.decisions).into_unsigned();

@@ -61,6 +61,8 @@ pub(crate) struct Standing {
     pub(crate) refusals: Refusals,
     /// Whether the signing history had validators at the start.
     has_past: bool,
+    /// Whether the operator has had both its registry and peers since the start.
+    has_joined: bool,
     /// Slot of the newest block when the registry was last complete.
     read_in: Option<Slot>,
     /// Latest epoch in which old messages were removed from the signing history.
@@ -86,6 +88,7 @@ impl Standing {
             signer_fault: None,
             refusals: Refusals::default(),
             has_past: newest_target > Epoch::default(),
+            has_joined: false,
             read_in: None,
             pruned_in: None,
             held_in: None,
@@ -198,7 +201,13 @@ impl Operator {
         // A clock that is ahead must not raise the fence. The beacon nodes may be an epoch behind.
         let head = self.spec.epoch_of(env.head());
         let reached = epoch.min(head.next());
-        // Nor may a clock that is behind end a gap with too low a fence.
+        let lacks_beacon_node = reached < epoch;
+        if !self.standing.has_joined || lacks_beacon_node {
+            self.gate.see_offline(epoch);
+        }
+        self.standing.has_joined |= is_read && would_hear;
+
+        // A clock that is behind must not end a gap with too low a fence.
         let is_clock_behind = head > epoch;
         let holds = self.standing.held_in != Some(reached) && (is_read || !is_waiting);
         let committees = if holds { Some(self.hold(reached, env)?) } else { None };

@@ -86,6 +86,7 @@ fn only_a_vote_from_after_the_wait_ends_a_bound_and_only_that_of_its_validator()
 fn owner_ends_only_a_bound_that_refuses_and_no_later_one() {
     let mut check = start(Some(StoredGap::Open(lost_in(20))), 10, 20);
     let now = Epoch::new(wait_from(&mut check, 20));
+    report(&mut check, 22, 10);
     check.see_source_of(&FIRST, RecordedVote { source: Epoch::new(9), target: now });
     [FIRST, SECOND].iter().for_each(|validator| check.lift_bound_of(validator, now));
     assert_eq!(bounds(&check), [0, 20]);
@@ -221,6 +222,15 @@ fn doppelganger_is_confirmed_by_a_stalled_consensus_until_that_wait_ends() {
         report(&mut check, now, attested_until);
         assert_eq!(check.doppelganger_wait(&SECOND, Epoch::new(now)), expected, "epoch {now}");
     }
+}
+
+#[test]
+fn late_decision_withdraws_the_evidence_of_a_stalled_consensus() {
+    let mut check = start(None, 20, 20);
+    check.see_stalled_consensus_of(&SECOND, Epoch::new(21));
+    check.see_decision_of(&SECOND, Epoch::new(21));
+    report(&mut check, 22, 21);
+    assert_eq!(check.doppelganger_wait(&SECOND, Epoch::new(22)), Some(DoppelgangerWait::Suspected));
 }
 
 #[test]
