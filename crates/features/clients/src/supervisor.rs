@@ -214,3 +214,30 @@ impl Keeper {
         has_ended
     }
 }
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::process::Command;
+
+    use hearth_api::clients::ClientExit;
+
+    use super::*;
+    use crate::start_failure::classify_exit;
+
+    #[test]
+    fn real_kill_is_recorded_with_its_cause() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut keeper = Keeper {
+            process: Command::new("sh").args(["-c", "kill -KILL $$"]).spawn().unwrap(),
+            log: Log::of(folder.path(), ClientLayer::Execution),
+            started: Instant::now().checked_sub(STARTUP_TIME).unwrap(),
+            stopping_since: None,
+        };
+        keeper.process.wait().unwrap();
+
+        let mut client = Process::default();
+        keeper.record_exit(&mut client);
+        assert_eq!((client.exits, client.crashes_ms.len()), (1, 1));
+        assert_eq!(classify_exit(&client.last_lines.concat()), ClientExit::Killed);
+    }
+}
