@@ -155,6 +155,9 @@ pub(crate) enum Refusal {
     },
     NoExecutionClient,
     ExecutionClientBehind,
+    ExecutionClientUnusable {
+        diagnosis: String,
+    },
     SafeNotRead,
     SafeUnread {
         reason: String,

@@ -195,7 +195,7 @@ impl Problem {
     }
 
     /// Whether the node could not be reached, as opposed to a bad response.
-    pub(crate) fn is_silence(&self) -> bool {
+    pub fn is_silence(&self) -> bool {
         matches!(self, Self::Timeout { .. } | Self::Connection(_))
     }
 }

@@ -16,7 +16,7 @@ pub enum RegistryError {
     /// The execution client cannot be reached safely.
     #[error(transparent)]
     NoTrustRoots(#[from] NoTrustRoots),
-    /// The execution client did not answer.
+    /// A request to the execution client failed.
     Client(#[from] BeaconError),
     /// A scan has stopped for a reason that may pass.
     ScanFailed(BeaconError),
@@ -57,10 +57,7 @@ impl Explain for RegistryError {
         match self {
             Self::Url(error) => Explanation::without_remedy(format!("the execution client: {error}")),
             Self::NoTrustRoots(error) => Explanation::without_remedy(error),
-            Self::Client(error) => Explanation::new(
-                format!("the execution client did not answer: {error}"),
-                "Check that it is running, and its address",
-            ),
+            Self::Client(error) => explain_client_error(error),
             Self::ScanFailed(error) => Explanation::new(
                 format!("the scan of SSV Network's event logs was interrupted: {error}"),
                 "Try again to resume it",
@@ -129,5 +126,43 @@ impl RegistryError {
     /// Whether events are missing.
     pub const fn is_of_history(&self) -> bool {
         matches!(self, Self::NoHistory | Self::Gap(_))
+    }
+}
+
+fn explain_client_error(error: &BeaconError) -> Explanation {
+    if let Some(diagnosis) = error.diagnosis() {
+        return diagnosis.context("the execution client can't be used");
+    }
+
+    if error.problem.is_silence() {
+        let cause = format!("the execution client did not answer: {error}");
+        return Explanation::new(cause, "Check that it is running, and its address");
+    }
+
+    Explanation::new(
+        format!("a request to the execution client failed: {error}"),
+        "Check its log, and try again",
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use hearth_beacon::{NodeUrl, Problem};
+
+    use super::*;
+
+    #[test]
+    fn only_a_silent_client_may_need_to_be_started() {
+        let node = "http://127.0.0.1:8545".parse::<NodeUrl>().unwrap().redacted();
+        let denied =
+            |message: &str| Problem::Status { status: 403, message: message.into(), failures: Vec::new() };
+        for (problem, advice) in [
+            (Problem::Timeout { budget_ms: 1 }, "that it is running"),
+            (denied("invalid host specified"), "--http.vhosts"),
+            (denied("method not allowed"), "Check its log"),
+        ] {
+            let error = RegistryError::Client(BeaconError { node: node.clone(), route: "eth_call", problem });
+            assert!(error.to_string().contains(advice), "{error}");
+        }
     }
 }

@@ -118,6 +118,7 @@ impl fmt::Display for Refusal {
             Self::PaymentNotStored { reason } => text!("shared.node.paymentNotStored", reason),
             Self::NoExecutionClient => text!("shared.node.noExecutionClient"),
             Self::ExecutionClientBehind => text!("shared.node.executionClientBehind"),
+            Self::ExecutionClientUnusable { diagnosis } => text!("task.unusableExecutionClient", diagnosis),
             Self::SafeNotRead => text!("shared.node.safeNotRead"),
             Self::SafeUnread { reason } => text!("shared.node.safeUnread", reason),
             Self::EventsUnread(HistoryUnread::Scanning { scanned_blocks }) => {

@@ -51,6 +51,10 @@ pub(crate) struct SafeRead {
 }
 
 fn unread(error: BeaconError) -> Refusal {
+    if let Some(diagnosis) = error.diagnosis() {
+        return Refusal::ExecutionClientUnusable { diagnosis: diagnosis.to_string() };
+    }
+
     let BeaconError { problem, .. } = error;
     Refusal::SafeUnread { reason: problem.to_string() }
 }
@@ -70,8 +74,9 @@ impl SafeReader {
         // The scan may have used up the rate limit, which must not cost the members their exit.
         let client = Arc::new(if history.is_throttled() { client.waiting_out_rate_limits() } else { client });
 
-        let (chain_id, finalized) =
-            tokio::try_join!(client.chain_id(), client.finalized_block()).map_err(unread)?;
+        // This request goes first, because its failure shows best what is wrong with an address.
+        let chain_id = client.chain_id().await.map_err(unread)?;
+        let finalized = client.finalized_block().await.map_err(unread)?;
         let head = client.block(None).await.map_err(unread)?;
         let head = head.filter(|head| clock::now().get().saturating_sub(head.time.get()) < BEHIND_MS);
         let head = head.ok_or(Refusal::ExecutionClientBehind)?.block;
