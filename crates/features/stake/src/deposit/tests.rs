@@ -126,7 +126,7 @@ fn stake_that_would_be_lost_on_this_network_is_not_prepared() {
 
 #[test]
 fn late_answer_about_the_controller_pays_nothing_and_a_missing_client_names_its_remedy() {
-    assert_refused(&rest(Controller::Unknown(Gap::Answer)), "does not respond");
+    assert_refused(&rest(Controller::Unknown(Gap::Answer)), "is offline");
     assert!(explained(rest(Controller::Unknown(Gap::Client))).contains("Name one in the settings"));
 }
 
