@@ -14,7 +14,7 @@ use hearth_api::lido::Lido;
 use hearth_types::ExecutionAddress;
 
 pub(crate) use form::Form;
-pub(crate) use manager::Manager;
+pub(crate) use manager::{Manager, read_roles};
 pub(crate) use reader::Reader;
 use reader::{Code, view};
 

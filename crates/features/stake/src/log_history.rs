@@ -21,6 +21,9 @@ pub(crate) use self::search::{FoundLogs, HistoryQuery, Search};
 pub(crate) const UNSETTLED: u64 = 128;
 /// The longest extra wait for a slow client: the timeouts of two requests.
 const MAX_EXTRA_WAIT: Duration = Duration::from_secs(120);
+/// The pause before a scan starts over is at least this long, and at least this many times as long as the scan.
+const MIN_RESCAN_PAUSE: Duration = Duration::from_secs(600);
+const RESCAN_PAUSE_FACTOR: u32 = 10;
 
 /// The logs that a caller needs.
 #[derive(Clone)]
@@ -50,6 +53,9 @@ pub(crate) struct LogHistory {
     state: State,
     /// How long the last search took, if it succeeded. A client that is always slow gets that much more time.
     extra_wait: Duration,
+    /// How long all searches took together.
+    scan_time: Duration,
+    rescan_at: Option<Instant>,
     progress: watch::Sender<SearchProgress>,
 }
 
@@ -59,9 +65,15 @@ enum State {
     Finished,
     Running {
         began: Instant,
-        task: JoinSet<(Box<Search>, Result<Duration, String>)>,
+        task: JoinSet<SearchRun>,
     },
     Failed(Box<Search>),
+}
+
+struct SearchRun {
+    search: Box<Search>,
+    elapsed: Duration,
+    outcome: Result<(), String>,
 }
 
 impl LogHistory {
@@ -73,12 +85,17 @@ impl LogHistory {
         request: HistoryRequest,
         max_wait: Duration,
     ) -> Result<FoundLogs, HistoryUnread> {
-        if !self.request.as_ref().is_some_and(|earlier| request.continues(earlier)) {
+        let is_rescan_due = self.rescan_at.is_some_and(|at| at <= Instant::now());
+        if is_rescan_due || !self.request.as_ref().is_some_and(|earlier| request.continues(earlier)) {
             *self = Self::default();
         }
 
         match std::mem::take(&mut self.state) {
-            State::Failed(search) => self.start(search, &request.client),
+            State::Failed(mut search) => {
+                // `self.request` keeps its finalized block, so the blocks after that one are scanned again below.
+                search.advance_finalized(request.finalized);
+                self.start(search, &request.client);
+            }
             state => self.state = state,
         }
         self.wait(max_wait).await?;
@@ -93,6 +110,12 @@ impl LogHistory {
         Ok(self.found.clone())
     }
 
+    /// Makes the first read after a pause start over. Until then, reads scan only the new blocks.
+    pub(crate) fn schedule_rescan(&mut self) {
+        let pause = (self.scan_time * RESCAN_PAUSE_FACTOR).max(MIN_RESCAN_PAUSE);
+        self.rescan_at.get_or_insert_with(|| Instant::now() + pause);
+    }
+
     pub(crate) const fn is_scanning(&self) -> bool {
         matches!(self.state, State::Running { .. })
     }
@@ -105,16 +128,19 @@ impl LogHistory {
     /// Waits for the end of the running search, however long it takes. Safe to drop.
     pub(crate) async fn finish(&mut self) -> Result<(), HistoryUnread> {
         let State::Running { task, .. } = &mut self.state else { return Ok(()) };
-        let Some(Ok((search, outcome))) = task.join_next().await else {
+        let Some(Ok(SearchRun { search, elapsed, outcome })) = task.join_next().await else {
             *self = Self::default();
             return Err(HistoryUnread::Failed(text!("stake.scan.crashed")));
         };
 
-        self.extra_wait = outcome.clone().unwrap_or_default().min(MAX_EXTRA_WAIT);
+        self.scan_time += elapsed;
         if let Err(reason) = outcome {
+            self.extra_wait = Duration::ZERO;
             self.state = State::Failed(search);
             return Err(HistoryUnread::Failed(reason));
         }
+
+        self.extra_wait = elapsed.min(MAX_EXTRA_WAIT);
         self.found.logs.extend(search.found.logs);
         self.found.has_gaps |= search.found.has_gaps;
         self.state = State::Finished;
@@ -136,7 +162,8 @@ impl LogHistory {
         let mut task = JoinSet::new();
         task.spawn(async move {
             let outcome = search.run(&*client, |now| _ = progress.send_replace(now)).await;
-            (search, outcome.map(|()| began.elapsed()).map_err(|failed| failed.error.problem.to_string()))
+            let outcome = outcome.map_err(|failed| failed.error.problem.to_string());
+            SearchRun { search, elapsed: began.elapsed(), outcome }
         });
         self.state = State::Running { began, task };
     }
@@ -145,6 +172,11 @@ impl LogHistory {
 impl HistoryRequest {
     /// Whether the logs found for an earlier request are of use. Another client may have logs that the last one lacked.
     fn continues(&self, earlier: &Self) -> bool {
+        // Without finality, a reorg of any depth may have replaced those logs, so they must not be stored as finalized.
+        if earlier.finalized.is_none() && self.finalized.is_some() {
+            return false;
+        }
+
         self.client.url() == earlier.client.url()
             && self.query == earlier.query
             && self.first >= earlier.first

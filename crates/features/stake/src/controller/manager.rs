@@ -3,14 +3,13 @@
 //! Source: obol-splits at fd5ff50, `ObolValidatorManager.sol` and `ObolValidatorManagerFactory.sol`; Solady,
 //! `OwnableRoles.sol`.
 
-use std::time::Duration;
+use std::collections::BTreeSet;
 
 use hearth_crypto::k1::keccak256;
 use hearth_types::ExecutionAddress;
-use tokio::time::timeout;
 
 use super::reader::{Code, Reader, owner, view};
-use super::role_holders::{RoleHolders, RolesUnknown};
+use super::role_holders::RolesUnknown;
 use crate::abi;
 
 pub(super) const WITHDRAWAL: u8 = 0x01;
@@ -23,9 +22,6 @@ pub(super) const DEPOSIT: u8 = 0x20;
 /// every payout below its threshold.
 pub(super) const TAKING: u8 = CONSOLIDATION | BENEFICIARY | REWARD;
 const ALL_ROLES: u8 = TAKING | WITHDRAWAL | RECOVERY | DEPOSIT;
-
-/// Time to read the present roles of all accounts that have had one.
-const ROLES_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// State of a manager.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -60,7 +56,8 @@ pub(super) fn created(creator: ExecutionAddress, nonce: u16) -> ExecutionAddress
 }
 
 impl Manager {
-    pub(crate) async fn read(address: ExecutionAddress, holders: RoleHolders, reader: &impl Reader) -> Self {
+    /// Reads everything but the roles, which need a scan of the logs.
+    pub(crate) async fn read(address: ExecutionAddress, reader: &impl Reader) -> Self {
         let read = async {
             if reader.code(address).await? == Code::Empty {
                 return Some(Self::Missing);
@@ -69,22 +66,21 @@ impl Manager {
                 owner: owner(reader, address).await?,
                 beneficiary: abi::from_address(view(reader, address, abi::principalRecipientCall {}).await?),
                 rewards: abi::from_address(view(reader, address, abi::rewardRecipientCall {}).await?),
-                roles: timeout(ROLES_TIMEOUT, roles(address, holders, reader))
-                    .await
-                    .unwrap_or(Err(RolesUnknown::Unavailable)),
+                roles: Err(RolesUnknown::Unavailable),
             })
         };
         read.await.unwrap_or(Self::Unread)
     }
 }
 
-async fn roles(
+/// The current roles of the accounts that have ever had one.
+pub(crate) async fn read_roles(
     manager: ExecutionAddress,
-    holders: RoleHolders,
+    holders: BTreeSet<ExecutionAddress>,
     reader: &impl Reader,
 ) -> Result<Vec<(ExecutionAddress, u8)>, RolesUnknown> {
     let mut all = Vec::new();
-    for holder in holders? {
+    for holder in holders {
         let roles = view(reader, manager, abi::rolesOfCall { user: abi::to_address(&holder) }).await;
         let roles = roles.ok_or(RolesUnknown::Unavailable)?.wrapping_to::<u8>() & ALL_ROLES;
         if roles != 0 {

@@ -10,7 +10,6 @@ use tokio::sync::Mutex;
 use tokio::time::timeout;
 
 use super::known;
-use super::reader::{Code, Reader};
 use crate::abi;
 use crate::contracts::Contracts;
 use crate::log_history::{FoundLogs, HistoryQuery, HistoryRequest, HistoryUnread, LogHistory, UNSETTLED};
@@ -40,6 +39,8 @@ pub(crate) struct RoleScans(std::sync::Mutex<VecDeque<(ExecutionAddress, Arc<Mut
 
 impl RoleScans {
     /// Starts or continues the scan of a manager. Safe to drop.
+    ///
+    /// The manager must exist. Without a creation to end at, the scan goes through the whole chain.
     pub(crate) async fn holders(
         &self,
         manager: ExecutionAddress,
@@ -47,11 +48,6 @@ impl RoleScans {
         chain: &Contracts,
     ) -> RoleHolders {
         let factory = known::manager_factory(chain_id).ok_or(RolesUnknown::Unavailable)?;
-        // Without a creation to end at, the scan would go through the whole chain.
-        if chain.code(manager).await.is_none_or(|code| code == Code::Empty) {
-            return Err(RolesUnknown::Unavailable);
-        }
-
         let request = HistoryRequest {
             client: Arc::clone(&chain.client),
             query: role_query(factory, manager),
@@ -86,13 +82,13 @@ async fn read(history: &Mutex<LogHistory>, request: HistoryRequest) -> RoleHolde
 
     let holders = holders_in(&found, &query);
     if holders.is_err() {
-        // A new client may have downloaded the missing logs by the next time.
-        *history = LogHistory::default();
+        // A new client may have downloaded the missing logs by then.
+        history.schedule_rescan();
     }
     holders
 }
 
-pub(super) fn role_query(factory: ExecutionAddress, manager: ExecutionAddress) -> HistoryQuery {
+pub(crate) fn role_query(factory: ExecutionAddress, manager: ExecutionAddress) -> HistoryQuery {
     let created = abi::event_topic::<abi::CreateObolValidatorManager>();
     let updated = abi::event_topic::<abi::RolesUpdated>();
     HistoryQuery {

@@ -91,7 +91,11 @@ impl Script {
                 let mut search = Search::new(query.clone(), 0..HEAD + 1, Some(HEAD));
                 let outcome = search.run(self, |_| {}).await.map_err(|_| RolesUnknown::Unavailable);
                 let holders = outcome.and_then(|()| holders_in(&search.found, &query));
-                Controller::Manager(Manager::read(address, holders, self).await).shown()
+                let mut manager = Manager::read(address, self).await;
+                if let (Manager::Read { roles, .. }, Ok(holders)) = (&mut manager, holders) {
+                    *roles = read_roles(address, holders, self).await;
+                }
+                Controller::Manager(manager).shown()
             }
             Some(known) => known.shown(),
             None => Controller::by_code(address, self).await.shown(),

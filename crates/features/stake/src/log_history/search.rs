@@ -55,7 +55,7 @@ pub(crate) struct Search {
     pending: VecDeque<LogQuery>,
     /// The logs of that query so far.
     current: Vec<ContractLog>,
-    /// The blocks that finished queries have scanned.
+    /// The blocks scanned before the scanner got its current range.
     scanned_blocks: u64,
     pub(crate) found: FoundLogs,
 }
@@ -81,6 +81,12 @@ impl Search {
             scanned_blocks: 0,
             found: FoundLogs::default(),
         }
+    }
+
+    /// Moves the block up to which missing logs count as pruned. The search keeps its position.
+    pub(super) fn advance_finalized(&mut self, finalized: Option<u64>) {
+        self.finalized = self.finalized.max(finalized);
+        self.set_blocks(self.scanner.remaining());
     }
 
     /// Runs to the end. After an error or a drop, the next call continues at the same block.
@@ -144,7 +150,11 @@ impl Search {
         if *query == self.query.with_creation {
             self.blocks.start = self.scanner.remaining().end;
         }
+        self.set_blocks(self.blocks.clone());
+    }
+
+    fn set_blocks(&mut self, blocks: Range<u64>) {
         self.scanned_blocks = self.scanned_blocks.saturating_add(self.scanner.scanned_blocks());
-        self.scanner.set_blocks(self.blocks.clone(), self.finalized);
+        self.scanner.set_blocks(blocks, self.finalized);
     }
 }

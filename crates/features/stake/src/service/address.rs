@@ -10,11 +10,12 @@ use hearth_home::clock;
 use hearth_text::text;
 use hearth_types::ExecutionAddress;
 use hearth_types::typed::{AddressError, PayeeAddress, Prefixed};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::{Host, StakeService};
 use crate::contracts::Contracts;
-use crate::controller::{Controller, Gap, Manager};
+use crate::controller::role_holders::RolesUnknown;
+use crate::controller::{Controller, Gap, Manager, read_roles};
 use crate::lido::{Builders, warn_without_builders};
 
 /// Time for all questions to the execution client about an address, and about the sender of a transaction.
@@ -80,20 +81,31 @@ impl<H: Host> StakeService<H> {
         let known = Controller::by_address(address, chain_id).await;
         let url = self.host.execution_client();
         let gap = if url.is_some() { Gap::Answer } else { Gap::Client };
+        let deadline = Instant::now() + TIME;
+
         let read = async {
             let contracts = Contracts::synced(url.clone(), chain_id).await?;
-            Some(match known.clone() {
-                Some(Controller::Manager(_)) => {
-                    let holders = self.role_scans.holders(address, chain_id, &contracts).await;
-                    let after_scan = Contracts::connect(url, chain_id).await?;
-                    Controller::Manager(Manager::read(address, holders, &after_scan).await)
-                }
+            let controller = match known.clone() {
+                Some(Controller::Manager(_)) => Controller::Manager(Manager::read(address, &contracts).await),
                 Some(known) => known,
                 None => Controller::by_code(address, &contracts).await,
-            })
+            };
+            Some((controller, contracts))
         };
-        let read = timeout(TIME, Box::pin(read)).await.ok().flatten();
-        read.or(known).unwrap_or(Controller::Unknown(gap))
+        let Ok(Some((mut controller, contracts))) = timeout_at(deadline, Box::pin(read)).await else {
+            return known.unwrap_or(Controller::Unknown(gap));
+        };
+
+        // The scan comes last, because it can use up the remaining time or the client's rate limit.
+        if let Controller::Manager(Manager::Read { roles, .. }) = &mut controller {
+            let scan = async {
+                let holders = self.role_scans.holders(address, chain_id, &contracts).await?;
+                let after_scan = Contracts::connect(url, chain_id).await.ok_or(RolesUnknown::Unavailable)?;
+                read_roles(address, holders, &after_scan).await
+            };
+            *roles = timeout_at(deadline, Box::pin(scan)).await.unwrap_or(Err(RolesUnknown::Unavailable));
+        }
+        controller
     }
 }
 

@@ -1,16 +1,17 @@
 //! A shared stake, a manager's roles and forced exits with a slow, limited or failing execution client.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use hearth_api::commands::StakeCommands;
 use hearth_api::shared_stake::{SharedAction, SharedIntent, SharedKind};
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
+use hearth_beacon::ExecutionClient;
 use hearth_shared_stake::ETH;
 use hearth_sim::http::execution::block_of;
 use hearth_sim::http::execution_limits::{ExecutionLimits, RateLimit};
-use hearth_types::{ContractLog, ExecutionAddress, Slot};
+use hearth_types::{ContractLog, ExecutionAddress, LogTopic, Slot};
 use serde_json::{Value, json};
 use tokio::sync::Notify;
 
@@ -18,8 +19,10 @@ use super::faulty_client::{refusing, replying};
 use super::members::Members;
 use crate::abi;
 use crate::contracts::Contracts;
-use crate::controller::role_holders::RoleScans;
+use crate::controller::role_holders::{RoleScans, RolesUnknown, role_query};
 use crate::controller::tests::{HOODI, factory, manager_address};
+use crate::controller::{Controller, Manager};
+use crate::log_history::{HistoryRequest, LogHistory};
 use crate::shared::safe::SCAN_WAIT;
 
 const PAYOUT: SharedIntent = SharedIntent::Payout { reserved: Vec::new() };
@@ -115,20 +118,13 @@ async fn hanging_scan_shows_its_progress_and_blocks_neither_kind_of_forced_exit(
 #[tokio::test]
 async fn later_look_at_a_manager_scans_only_the_new_blocks() {
     let all = Members::new(false).await;
-    let emit = |block, contract, event, value| {
-        let topics = vec![event, abi::topic(&value)];
-        let block = block_of(Slot::new(block));
-        all.chain.lock().logs.push(ContractLog { block, index: 0, contract, topics, data: Vec::new() });
-    };
     let manager = manager_address();
     let [early, late] = [1, 2].map(|byte| ExecutionAddress::new([byte; 20]));
-    emit(10, factory(), abi::event_topic::<abi::CreateObolValidatorManager>(), manager);
-    emit(11, manager, abi::event_topic::<abi::RolesUpdated>(), early);
-    emit(1_500, manager, abi::event_topic::<abi::RolesUpdated>(), late);
+    create_manager(&all, 10);
+    grant_role(&all, 11, early);
+    grant_role(&all, 1_500, late);
 
-    let url = all.nodes[0].service.host.execution_client.clone().unwrap();
-    let url = replying(&url, json!({ "result": "0x01" }), |request| request["method"] == "eth_getCode").await;
-    let client = Arc::new(hearth_beacon::ExecutionClient::new(url.parse().unwrap()).unwrap());
+    let client = client_at(&url_of(&all));
     let at = |head| Contracts { client: Arc::clone(&client), head };
 
     let scans = RoleScans::default();
@@ -136,4 +132,100 @@ async fn later_look_at_a_manager_scans_only_the_new_blocks() {
     all.chain.prune_logs(500);
     assert_eq!(scans.holders(manager, HOODI, &at(2_000)).await, Ok([early, late].into()));
     assert!(RoleScans::default().holders(manager, HOODI, &at(2_000)).await.is_err());
+}
+
+#[tokio::test]
+async fn incomplete_role_scan_starts_over_only_after_a_pause() {
+    let all = Members::new(false).await;
+    let chain = Contracts { client: client_at(&url_of(&all)), head: 1_000 };
+    let scans = RoleScans::default();
+    let look = || scans.holders(manager_address(), HOODI, &chain);
+    assert_eq!(look().await, Err(RolesUnknown::Unavailable));
+
+    // Only a scan that starts over finds this log. A look during the pause doesn't extend it.
+    create_manager(&all, 10);
+    for expected in [Err(RolesUnknown::Unavailable), Ok([].into())] {
+        tokio::time::pause();
+        tokio::time::advance(Duration::from_secs(301)).await;
+        tokio::time::resume();
+        assert_eq!(look().await, expected);
+    }
+}
+
+#[tokio::test]
+async fn manager_shows_its_owner_when_the_client_fails_after_the_role_scan() {
+    let mut all = Members::new(false).await;
+    create_manager(&all, 0);
+    let owner = ExecutionAddress::new([9; 20]);
+    let mut url = url_of(&all);
+    for (method, result) in [
+        ("eth_chainId", json!(format!("{HOODI:#x}"))),
+        ("eth_getCode", json!("0x01")),
+        ("eth_call", json!(abi::topic(&owner))),
+    ] {
+        url = replying(&url, json!({ "result": result }), move |request| request["method"] == method).await;
+    }
+
+    let has_scanned = Arc::new(AtomicBool::new(false));
+    let is_after_scan = move |request: &Value| {
+        let is_scan = request["method"] == "eth_getLogs";
+        has_scanned.fetch_or(is_scan, Ordering::Relaxed) && !is_scan
+    };
+    let service = &mut all.nodes[0].service;
+    service.host.execution_client = Some(refusing(&url, "no credits left", is_after_scan).await);
+
+    let roles = Err(RolesUnknown::Unavailable);
+    let expected = Manager::Read { owner: Some(owner), beneficiary: owner, rewards: owner, roles };
+    assert_eq!(service.controller(manager_address(), HOODI).await, Controller::Manager(expected));
+}
+
+#[tokio::test]
+async fn failed_search_ends_once_the_pruned_blocks_are_finalized() {
+    let check = async |finalized_at_first| {
+        let all = Members::new(false).await;
+        all.chain.prune_logs(500);
+        let query = role_query(factory(), manager_address());
+        let client = client_at(&url_of(&all));
+        let mut request =
+            HistoryRequest { client, query, first: 0, head: 1_000, finalized: finalized_at_first };
+
+        // No log ends this search early.
+        request.query.creation_topics = vec![LogTopic::new([1; 32])];
+
+        // The search reads this log before it fails. A reorg then moves it to the next block.
+        create_manager(&all, 600);
+        let mut history = LogHistory::default();
+        let max_wait = Duration::from_secs(600);
+        assert!(history.read(request.clone(), max_wait).await.is_err());
+
+        all.chain.lock().logs.clear();
+        create_manager(&all, 601);
+        request.finalized = Some(900);
+        let found = history.read(request, max_wait).await.unwrap();
+        assert!(found.has_gaps);
+        assert_eq!(Vec::from_iter(found.logs.iter().map(|log| log.block.number)), [601]);
+    };
+    tokio::join!(Box::pin(check(None)), Box::pin(check(Some(400))));
+}
+
+fn url_of(all: &Members) -> String {
+    all.nodes[0].service.host.execution_client.clone().unwrap()
+}
+
+fn client_at(url: &str) -> Arc<ExecutionClient> {
+    Arc::new(ExecutionClient::new(url.parse().unwrap()).unwrap())
+}
+
+fn create_manager(all: &Members, block: u64) {
+    emit(all, block, factory(), abi::event_topic::<abi::CreateObolValidatorManager>(), manager_address());
+}
+
+fn grant_role(all: &Members, block: u64, holder: ExecutionAddress) {
+    emit(all, block, manager_address(), abi::event_topic::<abi::RolesUpdated>(), holder);
+}
+
+fn emit(all: &Members, block: u64, contract: ExecutionAddress, event: LogTopic, value: ExecutionAddress) {
+    let topics = vec![event, abi::topic(&value)];
+    let block = block_of(Slot::new(block));
+    all.chain.lock().logs.push(ContractLog { block, index: 0, contract, topics, data: Vec::new() });
 }
