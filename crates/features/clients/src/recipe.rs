@@ -325,6 +325,16 @@ mod tests {
     }
 
     #[test]
+    fn mainnet_has_a_date_for_gloas_and_needs_a_geth_that_knows_it() {
+        let catalogue = Catalogue::built_in();
+        let gloas = &catalogue.network("mainnet").unwrap().forks[0];
+        assert_eq!(gloas.from_ms, (1_606_824_023 + 505_600 * 32 * 12) * 1_000);
+
+        let minimum = catalogue.named("Geth").unwrap().minimum_for("mainnet").unwrap();
+        assert!(*minimum > Version::parse("1.17.11").unwrap());
+    }
+
+    #[test]
     fn values_are_never_read_as_templates() {
         let value = |name: &str| (name == "data").then(|| "/a {jwt}; $(b)".to_owned());
         assert_eq!(fill("--datadir={data}/x", value).unwrap(), "--datadir=/a {jwt}; $(b)/x");

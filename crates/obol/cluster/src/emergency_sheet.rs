@@ -16,7 +16,8 @@ pub fn emergency_sheet(chain_id: Option<u64>, validators: &[(ValidatorPubkey, Op
         text!("emergencySheet.validator", key, address, data)
     };
     let head = text!("emergencySheet.head", chain, contract = checksum_address(&WITHDRAWAL_CONTRACT));
-    let parts = Vec::from_iter(std::iter::once(head).chain(validators.iter().map(one)));
+    let parts =
+        Vec::from_iter([head, text!("emergencySheet.izar")].into_iter().chain(validators.iter().map(one)));
     parts.join("\n\n") + "\n"
 }
 
@@ -50,5 +51,11 @@ mod tests {
         for part in ["0x00000961Ef480Eb55e80D19ad83579A64c007002", "560048", "0x11", &data] {
             assert!(sheet.contains(part), "{part} in {sheet}");
         }
+    }
+
+    #[test]
+    fn sheet_warns_of_izar_and_names_the_draft() {
+        let sheet = emergency_sheet(None, &[]);
+        assert!(["Izar", "draft", "EIP-8530"].iter().all(|part| sheet.contains(part)), "{sheet}");
     }
 }

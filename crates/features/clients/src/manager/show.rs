@@ -24,8 +24,6 @@ use crate::{DAY_MS, HOUR_MS, MINUTE_MS, RESERVE_GIB};
 /// Days before a full disk with a warning, and with a critical alert.
 const DISK_NOTICE_DAYS: u32 = 30;
 const DISK_CRITICAL_DAYS: u32 = 7;
-/// Time before an unknown fork with an alert.
-const FORK_NOTICE_MS: u64 = 14 * DAY_MS;
 /// Times after which a missing supervisor and missing confirmations are problems.
 const UNSUPERVISED_MS: u64 = MINUTE_MS;
 const UNCONFIRMED_MS: u64 = 20 * MINUTE_MS;
@@ -245,7 +243,7 @@ impl<H: Host> Manager<H> {
             let name = package.name();
             let fork = unknown_fork(setup, package, now_ms)
                 .map(|fork| (&fork.name, fork.from_ms.saturating_sub(now_ms)));
-            if let Some((fork, left_ms)) = fork.filter(|(_, left_ms)| *left_ms <= FORK_NOTICE_MS) {
+            if let Some((fork, left_ms)) = fork {
                 let reason = text!("clients.problem.fork", name, fork, n = left_ms / DAY_MS);
                 add(ClientsTopic::Version, left_ms <= FORK_DUE_MS, Some(reason));
             }

@@ -127,6 +127,11 @@ impl Payment {
         }
         explanation.warnings.extend(self.warnings.iter().cloned());
 
+        let is_first_deposit = self.due.batch.as_ref().is_some_and(|batch| batch.rest.is_none());
+        if is_first_deposit {
+            explanation.warnings.push(text!("stake.warning.izar"));
+        }
+
         if self.hides_address {
             explanation.replace(&address, &abbreviated(&address));
         }

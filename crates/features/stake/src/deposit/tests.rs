@@ -227,6 +227,22 @@ fn sheet_warns_of_a_safe_elsewhere_only_if_the_address_does_not_send() {
 }
 
 #[test]
+fn only_the_first_deposit_warns_of_izar() {
+    for (answer, is_warned) in [(Answer::Nothing, true), (Answer::FirstIsFinal, false)] {
+        for file_for in [None, LAUNCHPAD] {
+            let verdict = verdict(due(&[answer; 2], &Book::default()), Controller::Account, Ok(None));
+            let payment = Payment::new(verdict, file_for, Some(&pasted())).unwrap();
+            let reply = payment.explain(&state(answer).unwrap()).into_reply(payment.hash());
+
+            // The command line prints the first list, and the app shows the second.
+            for warnings in [reply.warnings, reply.sheet.unwrap().warnings] {
+                assert_eq!(warnings.concat().contains("EIP-8530"), is_warned, "{answer:?} {file_for:?}");
+            }
+        }
+    }
+}
+
+#[test]
 fn sheet_names_the_validator_by_its_key_also_once_it_has_an_index() {
     let payment = Payment::new(rest(Controller::Account), None, Some(&pasted())).unwrap();
     let title = payment.explain(&state(Answer::FirstIsFinal).unwrap()).sheet.title;

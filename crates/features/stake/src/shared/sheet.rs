@@ -61,6 +61,11 @@ fn question(doubt: Doubt) -> SharedQuestion {
     SharedQuestion::Doubt { text: doubt.to_string() }
 }
 
+/// Shown wherever a member commits money: at their contribution, and at the first deposit.
+fn izar_warning() -> String {
+    format!("{} {}", text!("stake.warning.izar"), text!("shared.caution.izar"))
+}
+
 fn hash_of(value: &impl std::fmt::Debug) -> Root {
     Root::new(Sha256::digest(format!("{value:?}")).into())
 }
@@ -130,7 +135,7 @@ impl Sheets<'_> {
         let sheet = TransactionSheet {
             amount: Some(format_eth(wei)),
             permanent: true,
-            warnings: vec![state.plan().risk()],
+            warnings: vec![state.plan().risk(), izar_warning()],
             background: vec![text!("shared.background.ownWallet")],
             ..TransactionSheet::new(title, text!("shared.effect.pay"), wallet, self.safe())
         };
@@ -174,6 +179,11 @@ impl Sheets<'_> {
 
     fn proposal(&self, review: &Review) -> PrepareSharedReply {
         let action = &review.proposal.action;
+        let mut warnings = Vec::from_iter(review.warnings.iter().map(ToString::to_string));
+        if matches!(action, Action::Deposit { amount } if *amount == FIRST_DEPOSIT) {
+            warnings.push(izar_warning());
+        }
+
         let (from, to) = self.parties(review);
         let sheet = TransactionSheet {
             amount: match action {
@@ -181,7 +191,7 @@ impl Sheets<'_> {
                 _ => amount_of(action).map(format_eth),
             },
             permanent: review.kind != Kind::Cancel,
-            warnings: review.warnings.iter().map(ToString::to_string).collect(),
+            warnings,
             ..TransactionSheet::new(title(review.kind, action), self.effect(review), from, to)
         };
         PrepareSharedReply {

@@ -94,6 +94,12 @@ pub(crate) enum Waiting {
     Misses,
     /// A further failure can cost duties.
     Spare,
+    /// All duties can stop at a network upgrade.
+    Upgrade,
+    /// Blocks can be missed from a network upgrade on.
+    UpgradeBlocks,
+    /// A managed client can lose the chain at a network upgrade.
+    ClientVersion,
     Nothing,
     /// Validators in SSV Network lack this operator.
     LeftOut,

@@ -13,13 +13,13 @@ use hearth_api::view::{ClusterView, NetworkView, NodeView, OperatorStatus};
 use hearth_text::{listed, text};
 use hearth_types::Network;
 
-use super::engine::{AlertVerdict, Cause, DAY, Delays, Finding, MINUTE};
-use super::upgrades::NEW_RULES_CRITICAL_DAYS;
+use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
+use super::upgrades::urgency;
 
 /// Epoch of the newest fork of public networks. It only warns: signatures follow the schedule of the beacon nodes.
 ///
 /// Source: the epochs of Gloas in docs/protocol/ssv-network.md 1.
-const NEWEST_FORKS: [(&str, u64); 2] = [("hoodi", 143_616), ("sepolia", 353_024)];
+const NEWEST_FORKS: [(&str, u64); 3] = [("mainnet", 505_600), ("hoodi", 143_616), ("sepolia", 353_024)];
 
 /// A report can change once a minute, and an operator's restart interrupts it.
 const DELAYS: Delays = Delays { raise_ms: 0, clear_ms: 5 * MINUTE };
@@ -156,14 +156,6 @@ fn built_in_ms(network: &NetworkView) -> Option<u64> {
     let (_, epoch) = NEWEST_FORKS.iter().find(|(name, _)| *name == network.name)?;
     let after_ms = epoch.checked_mul(network.slots_per_epoch)?.checked_mul(network.slot_ms)?;
     network.genesis_ms.checked_add(after_ms)
-}
-
-const fn urgency(now_ms: u64, from_ms: u64) -> Severity {
-    if from_ms.saturating_sub(now_ms) < NEW_RULES_CRITICAL_DAYS * DAY {
-        Severity::Critical
-    } else {
-        Severity::Warning
-    }
 }
 
 /// Whether these are more operators than consensus tolerates as faulty, and more than one.

@@ -415,7 +415,8 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
         },
         AlertKind::NewRules { days, from_ms, release, checked } => Definition {
             title: match days {
-                0 => text!("alert.networkUpgrade.today"),
+                // This title also stays once the upgrade has happened.
+                0 => text!("alert.networkUpgrade.today", date = date(*from_ms)),
                 days => text!("alert.networkUpgrade.days", n = days),
             },
             text: text!("alert.networkUpgrade.text", date = date(*from_ms)),
@@ -423,7 +424,7 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             rule: Rule::when(text!("condition.networkUpgrade"))
                 .critical(text!("rule.criticalDays", days = NEW_RULES_CRITICAL_DAYS)),
             steps: Steps::Action,
-            waiting: Waiting::Spare,
+            waiting: Waiting::Upgrade,
             recall: Recall::Duties,
         },
         AlertKind::OperatorsNotReady { from_ms, outdated, other_blocks, attests, proposes } => Definition {
@@ -432,7 +433,7 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             action: Some(text!("alert.notReady.action")),
             rule: Rule::when(text!("condition.notReady")),
             steps: Steps::Action,
-            waiting: Waiting::Spare,
+            waiting: if *attests { Waiting::UpgradeBlocks } else { Waiting::Upgrade },
             recall: Recall::Duties,
         },
         AlertKind::ForkMissing { from_ms, reason } => Definition {
@@ -441,7 +442,7 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             action: Some(text!("alert.forkMissing.action")),
             rule: Rule::when(text!("condition.forkMissing")),
             steps: Steps::Action,
-            waiting: Waiting::Spare,
+            waiting: Waiting::Upgrade,
             recall: Recall::Duties,
         },
         AlertKind::OperatorsLackFork { from_ms, names, unknown } => Definition {
@@ -450,7 +451,7 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             action: Some(text!("alert.operatorsLackFork.action")),
             rule: Rule::when(text!("condition.operatorsLackFork")),
             steps: Steps::Action,
-            waiting: Waiting::Spare,
+            waiting: Waiting::Upgrade,
             recall: Recall::Duties,
         },
         AlertKind::NoBuilders { from_ms } => Definition {
@@ -616,7 +617,7 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             action: Some(text!("alert.clientVersion.action")),
             rule: Rule::when(text!("condition.clientVersion")),
             steps: Steps::Clients(ClientsTopic::Version),
-            waiting: Waiting::Spare,
+            waiting: Waiting::ClientVersion,
             recall: Recall::Settled,
         },
         AlertKind::SlowStart { waiting_for } => Definition {

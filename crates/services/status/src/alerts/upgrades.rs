@@ -8,13 +8,12 @@ use hearth_types::operators_needed;
 
 use super::engine::{AT_ONCE, AlertVerdict, Cause, DAY, Finding};
 
-/// Days before an unsupported network upgrade at which the alert becomes a warning, and critical.
-const NEW_RULES_DAYS: u64 = 28;
+/// Days before a network upgrade at which an alert becomes critical.
 pub(super) const NEW_RULES_CRITICAL_DAYS: u64 = 7;
 /// Age up to which a check for updates tells whether a release exists.
 const CHECK_COUNTS_MS: u64 = 2 * DAY;
 
-/// Finding for an upcoming network upgrade that this version does not support.
+/// Finding for a network upgrade that this version does not support.
 pub(super) fn new_rules_finding(now_ms: u64, network: &NetworkView, updates: &UpdatesView) -> Finding {
     let from_ms = network.unknown_from_ms.unwrap_or(u64::MAX);
     let days = from_ms.saturating_sub(now_ms) / DAY;
@@ -28,14 +27,19 @@ pub(super) fn new_rules_finding(now_ms: u64, network: &NetworkView, updates: &Up
             release: release.map(|release| release.version.clone()),
             checked: updates.checked_ms.is_some_and(|at_ms| now_ms.saturating_sub(at_ms) < CHECK_COUNTS_MS),
         },
-        severity: match days {
-            ..NEW_RULES_CRITICAL_DAYS => Severity::Critical,
-            NEW_RULES_CRITICAL_DAYS..NEW_RULES_DAYS => Severity::Warning,
-            _ => Severity::Info,
-        },
+        severity: urgency(now_ms, from_ms),
         verdict: AlertVerdict::bad_if(Some(network.unknown_from_ms.is_some())),
         delays: AT_ONCE,
         explained: false,
+    }
+}
+
+/// At least a warning, however distant the upgrade: default channels skip notices, and an exit can take weeks.
+pub(super) const fn urgency(now_ms: u64, from_ms: u64) -> Severity {
+    if from_ms.saturating_sub(now_ms) < NEW_RULES_CRITICAL_DAYS * DAY {
+        Severity::Critical
+    } else {
+        Severity::Warning
     }
 }
 
@@ -89,11 +93,12 @@ pub fn date(at_ms: u64) -> String {
 
 /// Advice about an upgrade that this version does not support.
 pub(super) fn new_rules_action(release: Option<&str>, checked: bool) -> String {
-    match release {
+    let update = match release {
         Some(version) => text!("alert.networkUpgrade.release", version),
         None if checked => text!("alert.networkUpgrade.noRelease"),
         None => text!("alert.networkUpgrade.unchecked"),
-    }
+    };
+    text!("alert.networkUpgrade.exit", update)
 }
 
 /// Text for operators that are not ready. `attests`, `proposes`: what the cluster still does.

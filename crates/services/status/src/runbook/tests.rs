@@ -299,3 +299,15 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn alerts_about_a_network_upgrade_say_what_waiting_costs() {
+    let view = NodeView::default();
+    let now = Situation { view: &view, cluster: None, over: false, stopped_at: None, system: System::Linux };
+
+    for code in ["new_rules", "fork_missing", "operators_lack_fork", "operators_not_ready", "client_version"] {
+        let kind = examples().into_iter().find(|kind| kind.code() == code).unwrap();
+        let cost = waiting(&kind, &now);
+        assert!(cost.contains("upgrade") && !cost.contains("costs nothing"), "{code}: {cost}");
+    }
+}

@@ -30,8 +30,8 @@ fn slashings_and_unsupported_upgrades_have_alerts() {
     let now_ms = 100 * DAY * SLOT_MS;
     for (days, told) in [
         (None, None),
-        (Some(28), Some(Severity::Info)),
-        (Some(27), Some(Severity::Warning)),
+        (Some(365), Some(Severity::Warning)),
+        (Some(7), Some(Severity::Warning)),
         (Some(6), Some(Severity::Critical)),
         (Some(0), Some(Severity::Critical)),
     ] {

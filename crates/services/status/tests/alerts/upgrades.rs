@@ -23,8 +23,8 @@ fn unknown_fork_is_announced_with_its_date_and_the_truth_about_a_release() {
         (release(true), Some(NOW_MS), "Hearth 2.0.0 supports it"),
         (release(false), Some(NOW_MS), "No release of Hearth supports it"),
         (None, Some(NOW_MS), "No release of Hearth supports it"),
-        (None, Some(NOW_MS - 7 * 24 * 60 * MINUTE), "does not know whether"),
-        (None, None, "does not know whether"),
+        (None, Some(NOW_MS - 7 * 24 * 60 * MINUTE), "doesn't know whether"),
+        (None, None, "doesn't know whether"),
     ] {
         let mut owner = Owner::of(1);
         owner.view.network.as_mut().unwrap().unknown_from_ms = Some(FORK_MS);
@@ -32,7 +32,20 @@ fn unknown_fork_is_announced_with_its_date_and_the_truth_about_a_release() {
         owner.view.node.updates.checked_ms = checked_ms;
         let said = format!("{:?}", alert(owner, "new_rules").unwrap());
         assert!(said.contains("2027-01-15 08:00 UTC") && said.contains(expected), "{said}");
+        for advice in ["pays penalties", "exit your validators", "can take weeks"] {
+            assert!(said.contains(advice), "{advice} in {said}");
+        }
     }
+}
+
+#[test]
+fn unknown_fork_in_the_past_is_not_announced_as_upcoming() {
+    let mut owner = Owner::of(1);
+    owner.view.network.as_mut().unwrap().unknown_from_ms = Some(NOW_MS - 3 * 24 * 60 * MINUTE);
+
+    let alert = alert(owner, "new_rules").unwrap();
+    assert_eq!(alert.severity, Severity::Critical);
+    assert!(alert.title.starts_with("Your node can't sign from 2026-10-14 08:00 UTC"), "{}", alert.title);
 }
 
 #[test]

@@ -163,6 +163,19 @@ async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_on
 }
 
 #[tokio::test]
+async fn contribution_and_first_deposit_warn_of_izar() {
+    let warns = |reply: &PrepareSharedReply| reply.sheet.warnings.concat().contains("EIP-8530");
+    let all = Members::new(false).await;
+    all.open_payments().await;
+    for node in &all.nodes {
+        assert!(warns(&node.act(Pay).await));
+    }
+    all.finalize();
+
+    assert!(warns(&all.nodes[0].act(Propose { proposal: SharedIntent::Deposit }).await));
+}
+
+#[tokio::test]
 async fn pruned_payment_is_of_unknown_origin_and_its_refund_needs_a_confirmation() {
     let mut all = Members::new(false).await;
     all.open_payments().await;

@@ -4,6 +4,7 @@ use hearth_testkit::cluster_view;
 
 use super::*;
 use crate::AlertEngine;
+use crate::alerts::engine::DAY;
 
 const NOW: u64 = 1_790_000_000_000;
 const OLD: u64 = NOW - 300 * DAY;
@@ -108,6 +109,23 @@ fn node_without_reports_is_warned_of_the_fork_that_hearth_knows() {
             "{name}"
         );
     }
+}
+
+#[test]
+fn mainnet_has_a_date_for_gloas_but_a_simulated_mainnet_has_none() {
+    let mainnet = NetworkView {
+        name: "mainnet".into(),
+        test: false,
+        genesis_ms: 1_606_824_023_000,
+        slot_ms: 12_000,
+        slots_per_epoch: 32,
+        coin: Default::default(),
+        unknown_from_ms: None,
+    };
+
+    // `amsterdamTime` in Geth 1.17.12.
+    assert_eq!(built_in_ms(&mainnet), Some(1_800_974_423_000));
+    assert_eq!(built_in_ms(&NetworkView { genesis_ms: NOW, ..mainnet }), None);
 }
 
 #[test]
