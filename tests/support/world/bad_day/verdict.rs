@@ -82,8 +82,8 @@ fn recover(day: &BadDay, play: &mut Play<'_, impl Runner>) -> Result<Ending, Fai
         return Ok(Ending::Recovered);
     }
 
-    // At the start of an epoch, the status is that of a pending request.
-    play.perform(&Step::Run(SLOT_MS / 4));
+    // At the start of an epoch, the status is that of a pending request, and two slow reads can follow each other.
+    play.perform(&Step::Run(SLOT_MS / 2));
     if silent.iter().any(|validator| present(day).any(|operator| is_blind(play, operator, *validator))) {
         play.broken.retain(|(_, route)| route.is_for_duties());
         (0..OPERATORS).for_each(|operator| play.set_clients(operator, Clients::default()));
@@ -91,7 +91,7 @@ fn recover(day: &BadDay, play: &mut Play<'_, impl Runner>) -> Result<Ending, Fai
         if silent.is_empty() {
             return Ok(Ending::Repaired);
         }
-        play.perform(&Step::Run(SLOT_MS / 4));
+        play.perform(&Step::Run(SLOT_MS / 2));
     }
     let vote = current_vote(play.runner);
     let is_stalled = vote.source.epoch.next() < vote.target.epoch;
