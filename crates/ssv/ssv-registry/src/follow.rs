@@ -13,6 +13,7 @@ use crate::thread::read_chain;
 
 /// A read from the start that finds events missing is repeated after this multiple of its duration.
 const BACKOFF_FACTOR: u32 = 10;
+const MAX_BACKOFF: Duration = Duration::from_hours(24);
 /// Most blocks that a second read catches up between two updates. They take a few requests.
 const MAX_BLOCKS_BETWEEN_UPDATES: u64 = 30_000;
 
@@ -52,7 +53,7 @@ pub async fn follow(mut reader: Reader, mut subscriber: impl Subscriber, pause: 
 
 /// Time until the next attempt, after a read of this duration has found events missing.
 pub fn pause_after_gap(usual: Duration, duration: Duration) -> Duration {
-    usual.max(duration * BACKOFF_FACTOR)
+    usual.max(MAX_BACKOFF.min(duration * BACKOFF_FACTOR))
 }
 
 /// Read from the start, next to the updates.
@@ -131,6 +132,13 @@ mod tests {
 
         fn second_read_failed(&mut self, _: &RegistryError) -> Duration {
             FLOOR
+        }
+    }
+
+    #[test]
+    fn pause_after_a_gap_is_at_most_a_day() {
+        for (scan, pause) in [(0, 6), (1, 10), (4, 24)] {
+            assert_eq!(pause_after_gap(FLOOR, Duration::from_hours(scan)), Duration::from_hours(pause));
         }
     }
 
