@@ -92,6 +92,24 @@
   {/if}
   {#if watched === null}
     {#if settings.reply !== null && !settings.hasExecutionClient}<ExecutionClient {settings} />{/if}
+    {#if page === "exit" && paid === undefined}
+      {#if tasks.failureOf("watch") !== null}
+        <p>{t("fees.exitUnread")}</p>
+        <div class="row">
+          {#each cluster === null ? [account] : keys as subject (subject)}
+            <Button
+              onclick={() => {
+                model.begin({ change: { kind: "exit" }, subject, operators: [] });
+              }}
+            >
+              {t("ssv.act.exit")}
+              {short(subject)}
+            </Button>
+          {/each}
+        </div>
+      {/if}
+      {#if cluster !== null}<ForcedExit cluster={cluster.id} />{/if}
+    {/if}
   {:else}
     <Warnings tone="error" warnings={watched.ignored} />
     <Warnings warnings={watched.warnings} />
