@@ -22,6 +22,7 @@ use hearth_status::SsvCopy;
 use hearth_text::text;
 use hearth_types::{OwnerAddress, SsvNetwork, ValidatorPubkey};
 use tokio::sync::{Notify, watch};
+use tokio::task::JoinError;
 use tokio::time::timeout;
 pub use verdict::CopyVerdict;
 
@@ -53,6 +54,8 @@ pub struct CopyWatch {
 struct State {
     /// Result of the latest successful read. A failure keeps it.
     copies: Copies,
+    /// Copies in the stored state. `None`: they haven't been needed since the latest read.
+    stored: Option<Copies>,
     latest: Option<Attempt>,
 }
 
@@ -142,11 +145,38 @@ impl CopyWatch {
         if self.cannot_be_copied(validators) {
             return CopyVerdict::Clear;
         }
-        let without_copy = match self.interests().await.execution_client {
+
+        let Interests { owners, execution_client, .. } = self.interests().await;
+        let without_copy = match execution_client {
             Some(client) => self.refresh(&client).await,
             None => CopyVerdict::Unavailable(text!("ssv.noExecutionClient")),
         };
+        if matches!(without_copy, CopyVerdict::Unavailable(_))
+            && let Err(error) = self.load_stored(Vec::from_iter(owners)).await
+        {
+            return CopyVerdict::Pending(error.to_string());
+        }
+
         self.known(validators).map_or(without_copy, CopyVerdict::Copied)
+    }
+
+    /// Loads the copies that a command, a failed read or a read before the last restart has found.
+    async fn load_stored(&self, owners: Vec<OwnerAddress>) -> Result<(), JoinError> {
+        let Some(network) = self.network() else { return Ok(()) };
+        if self.state.borrow().stored.is_some() {
+            return Ok(());
+        }
+
+        let installation = Arc::clone(&self.installation);
+        let stored =
+            tokio::task::spawn_blocking(move || Copies::stored(&owners, &installation, &network)).await?;
+
+        // Waiting checks would take a notification for the end of a read.
+        self.state.send_if_modified(|state| {
+            state.stored = Some(stored);
+            false
+        });
+        Ok(())
     }
 
     /// Checks validators of the node's clusters. They need no read unless one may have been registered. While
@@ -174,7 +204,9 @@ impl CopyWatch {
 
     /// The most dangerous copy for these validators in the reads so far.
     pub fn known(&self, validators: &[ValidatorPubkey]) -> Option<FoundCopy> {
-        self.state.borrow().copies.worst(validators)
+        let state = self.state.borrow();
+        let all = state.stored.iter().chain([&state.copies]);
+        all.filter_map(|copies| copies.worst(validators)).max_by_key(|copy| copy.risk)
     }
 
     /// Waits for a recent read. Returns the verdict for validators without a known copy.
@@ -240,6 +272,7 @@ impl CopyWatch {
         .await;
 
         self.state.send_modify(|state| {
+            state.stored = None;
             let error = read.map(|copies| state.copies = copies).err();
             if state.error().is_none()
                 && let Some(error) = error.as_ref()

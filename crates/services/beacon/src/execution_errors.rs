@@ -60,6 +60,7 @@ const MISSING_LOGS: &[&str] = &[
     "receipt not available for",    // Nethermind
     "not available due to pruning", // Erigon
     "but data before txNum",        // Erigon
+    "data is older than",           // providers
 ];
 
 const TOO_MANY_LOGS: &[&str] = &[
@@ -128,6 +129,7 @@ impl Problem {
             Self::Status { status: 408 | 500.., .. } => ErrorClass::Unreachable,
             _ if self.mentions(BUSY) => ErrorClass::Busy,
             _ if self.mentions(METHOD) && self.mentions(UNSUPPORTED) => ErrorClass::Unsupported,
+            Self::Status { status: 403, .. } => ErrorClass::Unsupported,
 
             Self::Call { code: INTERNAL_ERROR | RESOURCE_UNAVAILABLE, .. } => ErrorClass::Busy,
             Self::Call { .. } | Self::Status { status: 400.., .. } => ErrorClass::Unknown,

@@ -287,7 +287,6 @@ impl LogScanner {
         let has_served = self.widest_served.is_some();
         match class {
             TooManyLogs => (0, ScanFailure::TooManyLogs),
-            Unsupported if !has_served && !self.has_earlier_progress => (0, ScanFailure::Refused),
             Unsupported if !has_served => (FEW_RETRIES, ScanFailure::Refused),
             Unknown if !has_served && !self.has_earlier_progress => (MORE_RETRIES, ScanFailure::Refused),
             // Providers count requests for up to a minute. A limit that this scan didn't use up may last all day.

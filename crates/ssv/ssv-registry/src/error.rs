@@ -39,6 +39,8 @@ pub enum RegistryError {
     NoHistory,
     /// The client left out events without an error.
     Gap(Gap),
+    /// Only the events of the newest blocks are missing.
+    LateLogs,
     /// The contract returned something else than requested.
     NoAnswer,
     /// The user of a part cannot store what follows from its events.
@@ -60,7 +62,7 @@ impl Explain for RegistryError {
             Self::Client(error) => explain_client_error(error),
             Self::ScanFailed(error) => Explanation::new(
                 format!("the scan of SSV Network's event logs was interrupted: {error}"),
-                "Try again to resume it",
+                "Try again to resume it, or use another execution client",
             ),
             Self::LogsRefused(error) => Explanation::new(
                 format!("the execution client refuses requests for event logs: {error}"),
@@ -86,6 +88,10 @@ impl Explain for RegistryError {
             Self::Gap(gap) => Explanation::new(
                 format!("events of SSV Network are missing in the execution client: {gap}"),
                 WITH_RECEIPTS,
+            ),
+            Self::LateLogs => Explanation::new(
+                "the execution client doesn't have the event logs of its newest blocks yet",
+                "Try again in two minutes",
             ),
             Self::NoAnswer => Explanation::new(
                 "the contract of SSV Network gave no usable answer",
@@ -115,7 +121,6 @@ impl RegistryError {
     /// safety check into a warning.
     pub fn is_permanent(&self) -> bool {
         match self {
-            Self::Client(error) => error.problem.is_unsupported(),
             Self::LogsRefused(_)
             | Self::OtherVersion(_)
             | Self::Events { source: FollowError::TooMany(_), .. } => true,

@@ -45,6 +45,8 @@ const MAX_LAG: u64 = 4;
 const MAX_PASSES: u32 = 8;
 /// Time for a client to store the logs of a block that it already shows.
 const LATE_LOGS_PAUSE: Duration = Duration::from_millis(500);
+/// The newest blocks, in which missing logs count as late and not as a gap.
+const LATE_BLOCKS: u64 = 8;
 
 /// Callback with the number of blocks that were read and of all blocks. Returns whether to continue.
 pub type Progress<'a> = &'a mut (dyn FnMut(u64, u64) -> bool + Send);
@@ -78,6 +80,8 @@ pub struct Reader {
     part: Part,
     role: Role,
     pace: Pace,
+    /// Number of the newest blocks that are left out.
+    distance: u64,
     chain: Chain,
     store: Store,
     newest_time: Option<UnixMillis>,
@@ -118,6 +122,7 @@ impl Reader {
             registry: registry.clone(),
             store: Store::new(registry.path(), registry.name(&part, &network), &network),
             chain: Chain { network, state: part.empty(), client },
+            distance: if matches!(part, Part::Operator { .. }) { OPERATOR_DISTANCE } else { 0 },
             part,
             role: Role::Current,
             pace,
@@ -155,15 +160,37 @@ impl Reader {
         loop {
             let mut gap = self.scan_and_compare(progress).await?;
             if gap.is_some() && matches!(self.part, Part::Network) {
-                // A gap turns the check for copies into a warning, so rule out that the newest logs were only late.
-                sleep(LATE_LOGS_PAUSE).await;
-                gap = self.scan_and_compare(progress).await?;
+                gap = Box::pin(self.confirm_gap(progress)).await?;
             }
 
             match self.conclude(gap) {
                 Err(RegistryError::Gap(_)) if may_retry => may_retry = false,
                 verified => return verified,
             }
+        }
+    }
+
+    /// As [`Self::read`], but a gap neither discards the state nor starts a rescan.
+    pub async fn read_once(&mut self, progress: Progress<'_>) -> Result<(), RegistryError> {
+        match self.scan_and_compare(progress).await? {
+            Some(gap) => Err(RegistryError::Gap(gap)),
+            None => self.conclude(None),
+        }
+    }
+
+    /// Rules out that the newest logs are only late, because a gap turns the check for copies into a warning.
+    async fn confirm_gap(&mut self, progress: Progress<'_>) -> Result<Option<Gap>, RegistryError> {
+        sleep(LATE_LOGS_PAUSE).await;
+        let Some(gap) = self.scan_and_compare(progress).await? else { return Ok(None) };
+
+        let usual = std::mem::replace(&mut self.distance, LATE_BLOCKS);
+        let in_older_blocks = self.scan_and_compare(progress).await;
+        self.distance = usual;
+
+        match in_older_blocks {
+            Ok(None) => Err(RegistryError::LateLogs),
+            Ok(Some(_)) | Err(RegistryError::NoHistory) => Ok(Some(gap)),
+            Err(error) => Err(error),
         }
     }
 
@@ -176,7 +203,7 @@ impl Reader {
             let outcome = self.find_gap().await;
 
             let may_have_expired = matches!(outcome, Err(RegistryError::Client(_))) && passes < MAX_PASSES;
-            if !may_have_expired || !lags(&self.chain.client, &self.part, &self.chain.state).await? {
+            if !may_have_expired || !lags(&self.chain.client, self.distance, &self.chain.state).await? {
                 return outcome;
             }
             passes += 1;
@@ -203,6 +230,10 @@ impl Reader {
         if !matches!(outcome, Err(RegistryError::Unstored(_))) {
             self.newest_time = follower.newest_time();
             self.chain.state = follower.into_state();
+        }
+        if matches!(outcome, Err(RegistryError::LogsRefused(_))) {
+            // An endpoint that now refuses other requests too has an outage.
+            self.chain.client.chain_id().await?;
         }
         outcome?;
 
@@ -236,9 +267,9 @@ impl Reader {
     /// Moves the state into a follower.
     fn follower(&mut self) -> Follower {
         let state = std::mem::replace(&mut self.chain.state, self.part.empty());
-        let follower = Follower::new(self.chain.network, state);
+        let follower = Follower::new(self.chain.network, state).at_distance(self.distance);
         match self.part {
-            Part::Operator { .. } => follower.after(self.newest_time).at_distance(OPERATOR_DISTANCE),
+            Part::Operator { .. } => follower.after(self.newest_time),
             // A settled block is older than any head that is accepted.
             Part::Cluster { .. } | Part::Accounts(_) | Part::Network => {
                 follower.after(Some(UnixMillis::new(0)))
@@ -270,7 +301,7 @@ impl Reader {
 
             let (after, _) = follower.progress();
             let was_short = after.saturating_sub(before) <= FEW_BLOCKS;
-            if was_short || !lags(&self.chain.client, &self.part, follower.state()).await? {
+            if was_short || !lags(&self.chain.client, self.distance, follower.state()).await? {
                 break;
             }
         }
@@ -368,8 +399,7 @@ impl Reader {
 }
 
 /// Whether the chain has moved on since the last block of this state was chosen.
-async fn lags(client: &ExecutionClient, part: &Part, state: &NetworkState) -> Result<bool, RegistryError> {
+async fn lags(client: &ExecutionClient, distance: u64, state: &NetworkState) -> Result<bool, RegistryError> {
     let (Some(head), Some(position)) = (client.block(None).await?, state.position()) else { return Ok(false) };
-    let distance = if matches!(part, Part::Operator { .. }) { OPERATOR_DISTANCE } else { 0 };
     Ok(head.block.number.saturating_sub(position.number) > distance + MAX_LAG)
 }

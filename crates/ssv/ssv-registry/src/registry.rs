@@ -41,6 +41,18 @@ impl Registry {
         stored_state(&self.path(), &self.cluster_name(cluster)).is_none_or(|state| state.compared.is_none())
     }
 
+    /// What earlier scans of the whole network have found: the current state, and then one that was set aside because
+    /// of a gap. Either may be outdated or incomplete. Blocks.
+    pub fn earlier_scans(&self, network: &SsvNetwork) -> impl Iterator<Item = NetworkState> + use<> {
+        let path = self.path();
+        let names = [self.name(&Part::Network, network), self.set_aside_name(network)];
+        names.into_iter().filter_map(move |name| stored_state(&path, &name))
+    }
+
+    pub(crate) fn set_aside_name(&self, network: &SsvNetwork) -> String {
+        format!("set aside {}", self.name(&Part::Network, network))
+    }
+
     /// Name of a part in the database.
     pub(crate) fn name(&self, part: &Part, network: &SsvNetwork) -> String {
         match part {

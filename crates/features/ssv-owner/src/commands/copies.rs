@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use hearth_home::Installation;
 use hearth_ssv::contract::FoundCopy;
-use hearth_ssv_registry::{Pace, Progress, RegistryError};
-use hearth_types::{OwnerAddress, ValidatorPubkey};
+use hearth_ssv_registry::{Pace, Progress, Registry, RegistryError};
+use hearth_types::{OwnerAddress, SsvNetwork, ValidatorPubkey};
 
 use super::chain::{Chain, ChainError, ChainSource, ask};
 
@@ -33,6 +34,16 @@ impl Copies {
         let chain = ask(Chain::open_with_copies(source, pace, progress))?;
         let found = chain.state.all_copies(owners).into_iter().map(|copy| (copy.shares.validator, copy));
         Ok(Self { chain_id: chain.network.chain_id, by_validator: found.collect() })
+    }
+
+    /// The copies that earlier scans have found, for when no scan is possible. There may be more. Blocks.
+    pub fn stored(owners: &[OwnerAddress], installation: &Installation, network: &SsvNetwork) -> Self {
+        let states = Registry::in_folder(installation.folder()).earlier_scans(network);
+        let mut found = Vec::from_iter(states.flat_map(|state| state.all_copies(owners)));
+        found.sort_by_key(|copy| copy.risk);
+
+        let by_validator = found.into_iter().map(|copy| (copy.shares.validator, copy)).collect();
+        Self { chain_id: network.chain_id, by_validator }
     }
 
     /// The most dangerous copy that concerns one of these validators.

@@ -191,6 +191,7 @@ impl ChainReader {
 
 fn needs_another_client(error: &RegistryError) -> bool {
     error.is_permanent()
+        || matches!(error, RegistryError::Client(error) if error.problem.is_unsupported())
         || matches!(
             error,
             RegistryError::Url(_) | RegistryError::OtherChain(_) | RegistryError::ClusterChain { .. }

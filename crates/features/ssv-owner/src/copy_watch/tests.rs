@@ -167,6 +167,9 @@ async fn temporary_failure_delays_splits_and_deposits_until_it_has_passed() {
         ("eth_chainId", -32_603, "internal error"),
         ("eth_getBlockByNumber", -32_000, "something new"),
         ("eth_call", -32_000, "missing trie node"),
+        ("eth_chainId", -32_601, ""),
+        ("eth_getBlockByNumber", -32_601, ""),
+        ("eth_call", -32_601, ""),
     ] {
         home.contract.lock().unwrap().failing = Some((method, json!({ "code": code, "message": message })));
         assert!(home.verdict_after_read(&node).await.for_split().is_err(), "{method}");
@@ -176,6 +179,28 @@ async fn temporary_failure_delays_splits_and_deposits_until_it_has_passed() {
     home.contract.lock().unwrap().failing = None;
     node.poll(true).await.unwrap();
     assert_eq!(node.check_own(&[home.key()]).await, CopyVerdict::Clear);
+}
+
+// Shows: copied-key-shares
+#[tokio::test]
+async fn stored_copy_prevents_a_split_after_a_restart_without_usable_logs() {
+    let home = Home::new();
+    [Contract::add_active, Contract::add_copy].into_iter().for_each(|event| home.emit(event));
+    home.contract.lock().unwrap().advance_days(1);
+    home.start(Some(&home.url)).poll(true).await.unwrap();
+
+    let mut pruned = home.contract.lock().unwrap().clone();
+    let mut with_gap = pruned.clone();
+    pruned.pruned_before = u64::MAX;
+    with_gap.hide_a_new_operator_and_all_old_logs();
+
+    let [pruned, with_gap] = [pruned, with_gap].map(|contract| serve(&Arc::new(Mutex::new(contract))));
+    for client in [Some(pruned), Some(with_gap), None] {
+        let node = home.start_on(Arc::new(HoodiNode), client.as_deref());
+        node.poll(true).await.unwrap_err();
+        assert!(matches!(node.check(&[home.key()]).await, CopyVerdict::Copied(_)), "{client:?}");
+        assert!(matches!(node.check(&[ValidatorPubkey::new([1; 48])]).await, CopyVerdict::Unavailable(_)));
+    }
 }
 
 #[test]
@@ -214,16 +239,15 @@ impl Home {
     }
 
     fn start(&self, execution_client: Option<&str>) -> Arc<CopyWatch> {
+        self.start_on(Arc::new(StartingNode), execution_client)
+    }
+
+    fn start_on(&self, host: Arc<dyn ChainHost>, execution_client: Option<&str>) -> Arc<CopyWatch> {
         let folder = self.folder.path();
         let settings =
             Settings { execution_client: execution_client.map(str::to_owned), ..Settings::default() };
         let installation = Arc::new(Installation::at(folder.join("state")));
-        Arc::new(CopyWatch::new(
-            folder,
-            SettingsHandle::new(folder, settings),
-            installation,
-            Arc::new(StartingNode),
-        ))
+        Arc::new(CopyWatch::new(folder, SettingsHandle::new(folder, settings), installation, host))
     }
 
     /// Reads the registrations two days later, as a cluster with the validator does.
@@ -251,6 +275,18 @@ impl Home {
             }
         }
         panic!("the read doesn't end");
+    }
+}
+
+struct HoodiNode;
+
+impl ChainHost for HoodiNode {
+    fn network(&self) -> Option<String> {
+        Some("hoodi".to_owned())
+    }
+
+    fn lacks_new_registrations(&self) -> bool {
+        false
     }
 }
 

@@ -1,10 +1,13 @@
 //! Exits while the log scan fails.
 
+use std::pin::pin;
 use std::sync::{Arc, Mutex};
+use std::task::{Context, Waker};
+use std::time::Duration;
 
 use hearth_api::ssv_changes::SsvChange;
 use hearth_home::Installation;
-use hearth_ssv_owner::commands::{ChainSource, ChangeOrder, Subject, prepare_change};
+use hearth_ssv_owner::commands::{ChainSource, ChangeOrder, Progress, Subject, prepare_change};
 use serde_json::json;
 
 use crate::ssv_world::beacon::{Rewards, serve_active};
@@ -20,7 +23,7 @@ fn failed_scan_does_not_block_the_exit_of_a_known_validator() {
     healthy.limits.kept_states = Some(128);
 
     let beacon_nodes = [serve_active(&[shares.validator()], Rewards::Attested)];
-    let prepare = |contract: &Contract, change: SsvChange, state: &str| {
+    let prepare_with = |contract: &Contract, change: SsvChange, state: &str, progress: Progress<'_>| {
         let url = serve(&Arc::new(Mutex::new(contract.clone())));
         let installation = Installation::at(folder.path().join(state));
         let source = ChainSource { execution_client: &url, installation: &installation, private: None };
@@ -33,13 +36,29 @@ fn failed_scan_does_not_block_the_exit_of_a_known_validator() {
             home: folder.path(),
             on_wait: &|_, _| true,
         };
-        prepare_change(order, source, &mut |_, _| true).map_err(|error| error.to_string())
+        prepare_change(order, source, progress).map_err(|error| error.to_string())
     };
+    let prepare =
+        |contract: &Contract, change, state: &str| prepare_with(contract, change, state, &mut |_, _| true);
     let expected = prepare(&healthy, SsvChange::Exit, "state").unwrap().transaction;
+
+    let mut take_a_minute = |_, _| {
+        tokio::time::pause();
+        // The first poll moves the clock.
+        let _pending =
+            pin!(tokio::time::advance(Duration::from_mins(1))).poll(&mut Context::from_waker(Waker::noop()));
+        tokio::time::resume();
+        true
+    };
+    let slow = prepare_with(&healthy, SsvChange::Exit, "state", &mut take_a_minute).unwrap();
+    assert_eq!(slow.transaction, expected);
+    assert!(slow.warnings.concat().contains("30 seconds"), "{:?}", slow.warnings);
 
     healthy.advance_days(1);
     let mut pruned = healthy.clone();
     pruned.pruned_before = u64::MAX;
+    let mut with_gap = healthy.clone();
+    with_gap.hide_a_new_operator_and_all_old_logs();
     let mut busy = healthy;
     busy.failing = Some(("eth_getLogs", json!({ "code": -32_603, "message": "internal error" })));
     for client in [&pruned, &busy] {
@@ -54,5 +73,11 @@ fn failed_scan_does_not_block_the_exit_of_a_known_validator() {
     let removed_since = prepare(&pruned, SsvChange::Exit, "state").unwrap_err();
     for refusal in [never_scanned, removed_since] {
         assert!(refusal.contains("force the exit"), "{refusal}");
+    }
+
+    // Another command's rescan finds no validator, and must not cost the exit its registration.
+    for _ in 0..2 {
+        assert_eq!(prepare(&with_gap, SsvChange::Exit, "state").unwrap().transaction, expected);
+        assert!(prepare(&with_gap, SsvChange::Remove, "state").is_err());
     }
 }

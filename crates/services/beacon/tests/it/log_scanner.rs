@@ -96,7 +96,9 @@ async fn only_an_endpoint_that_has_served_nothing_counts_as_refusing() {
         (call(-32_601, ""), [Refused, Refused, Temporary]),
         (call(-32_000, "eth_getLogs is disabled"), [Refused, Refused, Temporary]),
         (call(-32_000, "no"), [Refused, Temporary, Temporary]),
-        (status(403), [Refused, Temporary, Temporary]),
+        (status(400), [Refused, Temporary, Temporary]),
+        (status(403), [Refused, Refused, Temporary]),
+        (call(-32_000, "Requested data is older than 128 blocks"), [Pruned; 3]),
         (call(4_444, ""), [Pruned; 3]),
         (call(-32_000, "old data not available due to pruning"), [Pruned; 3]),
         (call(-32_005, "query returned more than 10000 results"), [TooManyLogs; 3]),
@@ -115,6 +117,15 @@ async fn only_an_endpoint_that_has_served_nothing_counts_as_refusing() {
             finish(&mut scanner(OldestFirst), &later).await,
         ];
         assert_eq!(failures, expected.map(Err), "{problem}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn brief_refusal_at_the_start_of_a_scan_is_retried() {
+    for problem in [status(401), status(403), call(-32_601, "")] {
+        let reloaded = Instant::now() + Duration::from_secs(1);
+        let client = Client::new(|_| (Instant::now() < reloaded).then(|| problem.clone()));
+        assert_eq!(finish(&mut scanner(OldestFirst), &client).await, Ok(()), "{problem}");
     }
 }
 

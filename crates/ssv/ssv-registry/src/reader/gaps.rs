@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use hearth_ssv::OperatorId;
-use hearth_ssv::contract::{Contracts, Gap};
+use hearth_ssv::contract::{Contracts, Gap, NetworkState};
 use rand::seq::SliceRandom;
 
 use super::{GapVerdict, Reader, Role, WATCHED_BLOCKS};
 use crate::chain::Chain;
 use crate::error::RegistryError;
 use crate::part::Part;
+use crate::store::{Store, stored_state};
 
 /// Operators whose validators are compared with the contract at each read. All are once a day, and while there is a gap.
 const COMPARED_OPERATORS: usize = 32;
@@ -41,6 +42,9 @@ impl Reader {
     pub(super) fn conclude(&mut self, gap: Option<Gap>) -> Result<(), RegistryError> {
         let Some(gap) = gap else {
             self.store.complete(&self.chain.state, self.newest_time);
+            if matches!(self.part, Part::Network) && self.store.is_written() {
+                self.set_aside_store().remove();
+            }
             return Ok(());
         };
         match (&self.part, self.role) {
@@ -48,9 +52,30 @@ impl Reader {
                 self.verdict = GapVerdict::Gap;
                 self.store.keep(&self.chain.state, self.newest_time);
             }
+            (Part::Network, Role::Current) => {
+                self.set_aside();
+                self.discard();
+            }
             _ => self.discard(),
         }
         Err(RegistryError::Gap(gap))
+    }
+
+    /// Keeps a state with a gap until a scan is complete. Exits and the check for copies still need what it shows.
+    fn set_aside(&self) {
+        let Chain { network, state, .. } = &self.chain;
+
+        // A rescan with a pruned client finds less than the scan before it.
+        let size = |state: &NetworkState| (state.operators().len(), state.registration_count());
+        let kept = stored_state(&self.registry.path(), &self.registry.set_aside_name(network));
+        if kept.is_none_or(|kept| size(&kept) < size(state)) {
+            self.set_aside_store().replace(state, self.newest_time);
+        }
+    }
+
+    fn set_aside_store(&self) -> Store {
+        let network = &self.chain.network;
+        Store::new(self.registry.path(), self.registry.set_aside_name(network), network)
     }
 
     /// Compares the events with the counts of the contract. The state remembers when all agreed.

@@ -57,6 +57,46 @@ async fn late_logs_of_the_newest_block_are_no_gap_in_the_network() {
 }
 
 #[tokio::test]
+async fn missing_logs_are_a_gap_only_once_their_block_is_no_longer_new() {
+    let home = Home::new();
+    home.change(|contract| {
+        contract.has_old_states = true;
+        contract.advance_days(1);
+        contract.add_active(&home.file.validators()[0]);
+        contract.lost.insert(contract.head);
+    });
+
+    let mut reader = home.reader(Part::Network);
+    let error = reader.read(&mut |_, _| true).await.unwrap_err();
+    assert!(matches!(error, RegistryError::LateLogs) && !error.is_permanent(), "{error}");
+
+    home.change(|contract| contract.head += LATE_BLOCKS);
+    assert!(matches!(reader.read(&mut |_, _| true).await, Err(RegistryError::Gap(_))));
+
+    home.change(|contract| contract.lost.clear());
+    assert_eq!(registrations(&mut reader).await, 1);
+    assert_eq!(home.registry().earlier_scans(&reader.chain.network).count(), 1, "nothing stays set aside");
+}
+
+#[tokio::test]
+async fn refusal_of_logs_is_temporary_if_other_requests_are_refused_too() {
+    let home = Home::new();
+    let refusal = serde_json::json!({ "code": -32_601, "message": "" });
+    let mut requests = 0;
+    let mut begin_outage = |_, _| {
+        requests += 1;
+        if requests == 2 {
+            home.change(|contract| contract.failing = Some(("*", refusal.clone())));
+        }
+        true
+    };
+
+    let error = home.reader(Part::Network).read(&mut begin_outage).await.unwrap_err();
+    assert!(matches!(&error, RegistryError::Client(failed) if failed.route == "eth_chainId"), "{error}");
+    assert!(!error.is_permanent());
+}
+
+#[tokio::test]
 async fn file_of_an_earlier_version_is_continued_without_its_events() {
     for (at, file) in ["ssv-registrations.json", "ssv-accounts.json", "ssv-hoodi.json"].into_iter().enumerate()
     {

@@ -49,12 +49,14 @@ pub(crate) struct Contract {
     /// Largest range of blocks for logs.
     max_blocks: u64,
     pub(crate) limits: ExecutionLimits,
-    /// A method that always fails, with its error.
+    /// A method that always fails, or `*` for all, with its error.
     pub(crate) failing: Option<(&'static str, Value)>,
     /// Whether the client has lost the events of removed validators.
     pub(crate) omits_removals: bool,
     /// Blocks whose events the client leaves out without an error.
     pub(crate) lost: BTreeSet<u64>,
+    /// Whether calls see the state of the requested block, instead of the head.
+    pub(crate) has_old_states: bool,
     /// First block whose receipts the client has.
     pub(crate) pruned_before: u64,
     /// Error code for the logs of earlier blocks.
@@ -82,6 +84,7 @@ impl Contract {
             failing: None,
             omits_removals: false,
             lost: BTreeSet::new(),
+            has_old_states: false,
             pruned_before: 0,
             pruned_code: 4444,
             is_unordered: false,
@@ -106,6 +109,14 @@ impl Contract {
         self.limits.max_log_range = Some(10_000);
         self.limits.searched_per_new_block = Some(1_000);
         self.limits.kept_states = Some(128);
+    }
+
+    /// Prunes without an error, so that a stored scan gets a gap and a rescan finds no validator.
+    pub(crate) fn hide_a_new_operator_and_all_old_logs(&mut self) {
+        self.emit(vec![operator_added(IDS[3] + 1, &operator_key(3))]);
+        self.lost = self.logs.iter().map(|log| log.block.number).collect();
+        self.emit(vec![operator_added(IDS[3] + 2, &operator_key(3))]);
+        self.advance_days(1);
     }
 
     /// Puts events into a new block.
@@ -194,7 +205,15 @@ impl Contract {
     }
 
     /// Returns the result of a call, or the bytes of an error.
-    fn call(&self, call: &Value) -> Result<Vec<u8>, Vec<u8>> {
+    fn call(&self, call: &Value, block: Option<u64>) -> Result<Vec<u8>, Vec<u8>> {
+        if self.has_old_states
+            && let Some(head) = block
+        {
+            let mut earlier = Self { head, ..self.clone() };
+            earlier.logs.retain(|log| log.block.number <= head);
+            return earlier.call(call, None);
+        }
+
         let digits = |field: &str| call[field].as_str().unwrap_or("0x0").trim_start_matches("0x");
         let call = ContractCall {
             from: call["from"].as_str().map(|account| account.parse().unwrap()),
@@ -214,7 +233,7 @@ impl Contract {
     /// Responds to a JSON-RPC request.
     fn respond(&mut self, request: &Value) -> Value {
         let admitted = match &self.failing {
-            Some((method, error)) if request["method"] == *method => Err(error.clone()),
+            Some((method, error)) if request["method"] == *method || *method == "*" => Err(error.clone()),
             _ => self.limits.admit(request, self.head),
         };
         match admitted {
@@ -261,7 +280,7 @@ impl Contract {
                     Err(json!({ "code": -32_005, "message": "block range too large" }))
                 }
             }
-            "eth_call" => match self.call(&params[0]) {
+            "eth_call" => match self.call(&params[0], number(&params[1]).ok()) {
                 Ok(result) => Ok(json!(format!("0x{}", hex::encode(result)))),
                 Err(error) => {
                     let data = format!("0x{}", hex::encode(error));

@@ -3,18 +3,24 @@
 //! The request names only the validators and their operators, and the contract checks both. So a registration from an
 //! earlier scan is enough.
 
+use std::time::Duration;
+
 use hearth_api::ssv_changes::SsvPrepared;
 use hearth_beacon::CallOutcome;
-use hearth_ssv::contract::{ClusterSnapshot, Contracts};
-use hearth_ssv_registry::{Pace, Progress, RegistryError};
+use hearth_ssv::contract::{ClusterSnapshot, Contracts, NetworkState};
+use hearth_ssv_registry::{Pace, Progress, Registry, RegistryError};
 use hearth_text::text;
 use hearth_types::explanation::Explain;
+use tokio::time::timeout;
 
 use super::standing::{self, Agreement};
 use super::{ChangeOrder, ChangeRefusal, rules};
 use crate::commands::chain::{Chain, ChainError, ChainSource, network_reader};
 use crate::commands::clearance::DoppelgangerCheck;
 use crate::commands::report::Subject;
+
+/// How long an exit waits for a scan if an earlier one has the registration.
+const SCAN_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn prepare(
     order: ChangeOrder<'_>,
@@ -24,24 +30,44 @@ pub(super) async fn prepare(
 ) -> Result<SsvPrepared, ChainError> {
     let mut reader = network_reader(source, Pace::Command).await?;
     reader.restore();
-    // A scan that finds a gap discards the state.
-    let stored = reader.chain().state.clone();
-    let outcome = reader.read(progress).await;
+
+    let stored = if is_registered(&reader.chain().state, order.subject) {
+        Some(reader.chain().state.clone())
+    } else {
+        let registry = Registry::in_folder(source.installation.folder());
+        registry.earlier_scans(&reader.chain().network).find(|state| is_registered(state, order.subject))
+    };
+
+    let outcome = if stored.is_some() {
+        timeout(SCAN_TIMEOUT, reader.read_once(progress)).await
+    } else {
+        Ok(reader.read(progress).await)
+    };
 
     let mut chain = Chain(reader.into_chain());
-    match outcome {
-        Ok(()) => Box::pin(chain.prepare(order, check)).await,
-        Err(
+    let reason = match outcome {
+        Ok(Ok(())) => return Box::pin(chain.prepare(order, check)).await,
+        Ok(Err(
             error @ (RegistryError::Interrupted
             | RegistryError::OtherVersion(_)
             | RegistryError::ClusterChain { .. }),
-        ) => Err(error.into()),
-        Err(error) => {
-            if chain.state.position().is_none() {
-                chain.0.state = stored;
-            }
-            Box::pin(from_earlier_scan(&chain, order, error.explain().cause)).await
-        }
+        )) => return Err(error.into()),
+        Ok(Err(error)) => error.explain().cause,
+        Err(_elapsed) => text!("ssv.exit.slowScan", seconds = SCAN_TIMEOUT.as_secs()),
+    };
+
+    if !is_registered(&chain.state, order.subject)
+        && let Some(stored) = stored
+    {
+        chain.0.state = stored;
+    }
+    Box::pin(from_earlier_scan(&chain, order, reason)).await
+}
+
+fn is_registered(state: &NetworkState, subject: Subject) -> bool {
+    match subject {
+        Subject::Validator(validator) => state.registration(&validator).is_some(),
+        Subject::Owner(owner) => state.registrations().any(|(_, known)| known.cluster.owner == owner),
     }
 }
 
