@@ -157,7 +157,11 @@ impl CopyWatch {
             return CopyVerdict::Pending(error.to_string());
         }
 
-        self.known(validators).map_or(without_copy, CopyVerdict::Copied)
+        match (self.known(validators), without_copy) {
+            (None, verdict) => verdict,
+            (Some(copy), CopyVerdict::Clear) => CopyVerdict::Copied(copy),
+            (Some(copy), unknown) => CopyVerdict::CopiedEarlier { copy, now: Box::new(unknown) },
+        }
     }
 
     /// Loads the copies that a command, a failed read or a read before the last restart has found.

@@ -71,7 +71,7 @@ export class AccountModel {
 
   /** Closes the dialog. `wait`: that for the block of a sent transaction. */
   end(wait?: Waiting): void {
-    if (wait !== undefined && this.#latest !== null) this.sent = { kind: this.#latest.begun.change.kind, wait };
+    if (wait !== undefined && this.begun !== null) this.sent = { kind: this.begun.change.kind, wait };
     this.begun = null;
     this.read();
   }

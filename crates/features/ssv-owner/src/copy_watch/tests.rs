@@ -198,7 +198,13 @@ async fn stored_copy_prevents_a_split_after_a_restart_without_usable_logs() {
     for client in [Some(pruned), Some(with_gap), None] {
         let node = home.start_on(Arc::new(HoodiNode), client.as_deref());
         node.poll(true).await.unwrap_err();
-        assert!(matches!(node.check(&[home.key()]).await, CopyVerdict::Copied(_)), "{client:?}");
+        let verdict = node.check(&[home.key()]).await;
+        assert!(verdict.for_split().is_err(), "{client:?}");
+
+        // The copy was harmless for a deposit, which must not hide that later ones are unknown.
+        let CopyVerdict::CopiedEarlier { now, .. } = &verdict else { panic!("{client:?}: {verdict:?}") };
+        let unknown = now.for_deposit().unwrap().unwrap();
+        assert!(verdict.for_deposit().unwrap().unwrap().contains(&unknown), "{client:?}");
         assert!(matches!(node.check(&[ValidatorPubkey::new([1; 48])]).await, CopyVerdict::Unavailable(_)));
     }
 }

@@ -3,7 +3,7 @@
 use hearth_api::payment::Objection;
 use hearth_runtime::sentence;
 use hearth_ssv::contract::{CopyRisk, FoundCopy};
-use hearth_text::text;
+use hearth_text::{joined, text};
 
 /// Result of a search for copies of some validators' key shares.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -12,6 +12,13 @@ pub enum CopyVerdict {
     Clear,
     /// The most dangerous one.
     Copied(FoundCopy),
+    /// An earlier scan has found a copy, and there may be worse ones by now.
+    CopiedEarlier {
+        /// The most dangerous one back then.
+        copy: FoundCopy,
+        /// Why there is no current result.
+        now: Box<Self>,
+    },
     /// Unknown for this reason. A later search can succeed.
     Pending(String),
     /// Unknown for this reason, which waiting does not end.
@@ -27,6 +34,9 @@ impl CopyVerdict {
                 Ok(Some(text!("ssv.copies.harmless", validator = shares.validator.abbreviated())))
             }
             Self::Copied(copy) => Err(Objection::Refuse(sentence(&copy.shares.to_string()))),
+            Self::CopiedEarlier { copy, now } => {
+                Ok(joined([Self::Copied(*copy).for_deposit()?, now.for_deposit()?]))
+            }
             Self::Pending(reason) => Err(Objection::Unknown(text!("ssv.copies.pending", reason))),
             Self::Unavailable(reason) => Ok(Some(text!("ssv.copies.unknown", reason))),
         }
@@ -38,7 +48,7 @@ impl CopyVerdict {
             Self::Clear | Self::Pending(_) | Self::Unavailable(_) => {
                 self.for_deposit().map_err(Objection::reason)
             }
-            Self::Copied(copy) => {
+            Self::Copied(copy) | Self::CopiedEarlier { copy, .. } => {
                 Err(text!("ssv.copies.noSplit", validator = copy.shares.validator.abbreviated()))
             }
         }

@@ -54,6 +54,13 @@ fn failed_scan_does_not_block_the_exit_of_a_known_validator() {
     assert_eq!(slow.transaction, expected);
     assert!(slow.warnings.concat().contains("30 seconds"), "{:?}", slow.warnings);
 
+    // If the stored registration is outdated, a slow scan runs to its end.
+    prepare(&healthy, SsvChange::Exit, "outdated").unwrap();
+    let mut removed = healthy.clone();
+    removed.take_out(&shares);
+    let after_slow_scan = prepare_with(&removed, SsvChange::Exit, "outdated", &mut take_a_minute).unwrap_err();
+    assert_eq!(after_slow_scan, prepare(&removed, SsvChange::Exit, "outdated").unwrap_err());
+
     healthy.advance_days(1);
     let mut pruned = healthy.clone();
     pruned.pruned_before = u64::MAX;

@@ -19,7 +19,7 @@ use crate::commands::chain::{Chain, ChainError, ChainSource, network_reader};
 use crate::commands::clearance::DoppelgangerCheck;
 use crate::commands::report::Subject;
 
-/// How long an exit waits for a scan if an earlier one has the registration.
+/// How long a validator's exit waits for a scan if an earlier one has its registration.
 const SCAN_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn prepare(
@@ -38,11 +38,13 @@ pub(super) async fn prepare(
         registry.earlier_scans(&reader.chain().network).find(|state| is_registered(state, order.subject))
     };
 
-    let outcome = if stored.is_some() {
-        timeout(SCAN_TIMEOUT, reader.read_once(progress)).await
-    } else {
-        Ok(reader.read(progress).await)
+    let outcome = match order.subject {
+        _ if stored.is_none() => Ok(reader.read(progress).await),
+        Subject::Validator(_) => timeout(SCAN_TIMEOUT, reader.read_once(progress)).await,
+        // Only a finished scan shows all validators of an account.
+        Subject::Owner(_) => Ok(reader.read_once(progress).await),
     };
+    let was_cut_short = stored.is_some() && matches!(outcome, Err(_) | Ok(Err(RegistryError::Gap(_))));
 
     let mut chain = Chain(reader.into_chain());
     let reason = match outcome {
@@ -61,7 +63,20 @@ pub(super) async fn prepare(
     {
         chain.0.state = stored;
     }
-    Box::pin(from_earlier_scan(&chain, order, reason)).await
+
+    let prepared = Box::pin(from_earlier_scan(&chain, order, reason)).await;
+    let is_outdated = matches!(prepared, Err(ChainError::Change(ChangeRefusal::UnknownRegistration { .. })));
+    if !(was_cut_short && is_outdated) {
+        return prepared;
+    }
+
+    // The operators have changed since the earlier scan, and a full one may still find the new ones.
+    let mut reader = network_reader(source, Pace::Command).await?;
+    match reader.read(progress).await {
+        Ok(()) => Box::pin(Chain(reader.into_chain()).prepare(order, check)).await,
+        Err(error @ RegistryError::Interrupted) => Err(error.into()),
+        Err(error) => Err(ChangeRefusal::UnknownRegistration { reason: error.explain().cause }.into()),
+    }
 }
 
 fn is_registered(state: &NetworkState, subject: Subject) -> bool {

@@ -34,6 +34,7 @@ impl FormingHandler {
         let keys = Vec::from_iter(reply.validators.iter().map(|validator| validator.pubkey));
         reply.warning = match self.copies.check(&keys).await {
             CopyVerdict::Copied(_) => None,
+            CopyVerdict::CopiedEarlier { now, .. } => now.for_split().unwrap_or_else(Some),
             verdict => verdict.for_split().unwrap_or_else(Some),
         };
         for validator in std::mem::take(&mut reply.validators) {
