@@ -64,11 +64,15 @@ describe("a user with special settings or only a keyboard", () => {
     ["is static with reduced motion", "reduce", false],
   ] as const)("sees a flame that %s", (_, motion, moves) =>
     within({ motion }, async ({ page }) => {
-      await page.waitForSelector(".fire.breathing");
-      const running = await page.evaluate(
-        () =>
-          document.getAnimations().filter((one) => one.playState === "running" && one instanceof CSSAnimation).length,
-      );
+      const fire = await page.waitForSelector(".fire.breathing");
+      const running = await fire.evaluate((element) => {
+        // The animation runs only once and may be over by now, so restart it.
+        element.classList.remove("breathing");
+        element.getBoundingClientRect();
+        element.classList.add("breathing");
+        const animations = document.getAnimations();
+        return animations.filter((one) => one.playState === "running" && one instanceof CSSAnimation).length;
+      });
       expect(running > 0).toBe(moves);
     }),
   );
