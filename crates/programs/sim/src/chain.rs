@@ -3,8 +3,12 @@
 
 mod answers;
 mod branch;
+#[cfg(test)]
+mod gloas_tests;
 mod network;
 mod newcomers;
+mod payloads;
+mod preferences;
 mod rates;
 mod service;
 mod slashed;
@@ -22,6 +26,7 @@ use hearth_types::{
     AttestationData, AttesterDuty, ChainSpec, Checkpoint, CommitteeIndex, Epoch, ForkSchedule, Root,
     SignatureBytes, SigningRoot, SingleAttestation, Slot, ValidatorIndex, ValidatorPubkey,
 };
+pub use preferences::BeaconNodeId;
 pub(crate) use rates::Rates;
 use serde::Serialize;
 pub use service::DutyCounts;
@@ -51,6 +56,12 @@ pub enum Rejection {
     /// The validator is not in the sync committee.
     #[error("validator {0} is not in the sync committee")]
     NotAMember(ValidatorIndex),
+    /// The validator has no payload attestation duty in this slot.
+    #[error("validator {validator} is not in the payload timeliness committee of slot {slot}")]
+    NotInPayloadCommittee { validator: ValidatorIndex, slot: Slot },
+    /// Only the first preferences for a slot and dependent root count.
+    #[error("slot {0} has other proposer preferences")]
+    ConflictingPreferences(Slot),
     /// Another validator proposes in this slot.
     #[error("validator {validator} does not propose in slot {slot}")]
     NotItsTurn { validator: ValidatorIndex, slot: Slot },
@@ -121,6 +132,8 @@ pub struct Chain {
     other_program_ends: Option<Slot>,
     network: network::Network,
     service: service::Service,
+    payloads: payloads::Payloads,
+    preferences: preferences::PreferencesPool,
     slashed: slashed::Slashed,
     /// Events of other contracts than those of the protocol.
     pub logs: Vec<hearth_types::ContractLog>,
@@ -151,6 +164,8 @@ impl Chain {
             other_program_ends: None,
             network: network::Network::default(),
             service: service::Service::default(),
+            payloads: payloads::Payloads::default(),
+            preferences: preferences::PreferencesPool::default(),
             slashed: slashed::Slashed::default(),
             logs: Vec::new(),
         }
@@ -277,7 +292,11 @@ impl Chain {
 
     /// Attestation data of an honest validator in `slot`. `None` before the slot.
     pub fn attestation_data(&self, slot: Slot) -> Option<AttestationData> {
-        (slot <= self.head).then(|| self.branch.vote(&self.spec, slot))
+        (slot <= self.head).then(|| self.honest_vote(slot))
+    }
+
+    fn honest_vote(&self, slot: Slot) -> AttestationData {
+        AttestationData { index: self.attestation_index(slot, slot), ..self.branch.vote(&self.spec, slot) }
     }
 
     /// Attestation data of a validator for `slot`, as the blocks have it.
@@ -443,7 +462,7 @@ mod tests {
     }
 
     fn chain(validators: u8, slots_per_epoch: u64) -> Chain {
-        let spec = chain_spec(ForkName::Fulu, slots_per_epoch);
+        let spec = chain_spec(ForkName::Gloas, slots_per_epoch);
         Chain::new(spec, (1..=validators).map(|n| secret(n).public_key()).collect())
     }
 

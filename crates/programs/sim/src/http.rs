@@ -8,6 +8,7 @@ mod contracts;
 pub mod deposits;
 pub mod execution;
 pub mod execution_limits;
+mod gloas;
 pub mod other_contract;
 mod payloads;
 pub mod practice;
@@ -30,15 +31,15 @@ use axum::routing::{get, post};
 use axum::serve::ListenerExt;
 use futures::stream::{self, Stream};
 use hearth_types::{
-    AttestationData, BeaconClients, Epoch, ForkName, Gwei, SingleAttestation, Slot, SyncCommitteeMessage,
-    UnixMillis, ValidatorIndex, ValidatorPubkey,
+    AttestationData, BeaconClients, Epoch, ForkName, Gwei, Proposal, SignatureBytes, SingleAttestation, Slot,
+    SyncCommitteeMessage, UnixMillis, ValidatorIndex, ValidatorPubkey,
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-use crate::chain::{Chain, Rejection, bytes_of};
+use crate::chain::{BeaconNodeId, Chain, Rejection, bytes_of};
 use crate::requests::Validator;
 use balances::Balances;
 pub use behavior::Behavior;
@@ -58,6 +59,8 @@ pub struct SharedChain {
     /// Only a practice chain has one.
     wallet: Option<practice::Wallet>,
     contract: Option<other_contract::OtherContract>,
+    /// The beacon node that serves this handle.
+    node: BeaconNodeId,
     /// Head at which one beacon node has stopped. The others do not share it.
     stalled_at: Arc<Mutex<Option<Slot>>>,
     /// Conduct of one beacon node. The others do not share it.
@@ -75,6 +78,7 @@ impl SharedChain {
             clock: now,
             wallet: None,
             contract: None,
+            node: BeaconNodeId::default(),
             stalled_at: Arc::default(),
             conduct: Arc::default(),
             execution_limits: Arc::default(),
@@ -100,6 +104,17 @@ impl SharedChain {
     fn own_head(&self) -> Slot {
         let stalled = *self.stalled_at();
         stalled.unwrap_or_else(|| self.lock().head())
+    }
+
+    /// Builds a block on this beacon node's head.
+    fn produce(
+        &self,
+        slot: Slot,
+        randao_reveal: &SignatureBytes,
+        builders: bool,
+    ) -> Result<Proposal, Rejection> {
+        let parent = self.own_head().min(slot.saturating_sub(1));
+        self.lock().produce(self.node, slot, parent, randao_reveal, builders)
     }
 
     /// Expected and existing deposits.
@@ -136,7 +151,7 @@ impl SharedChain {
     }
 }
 
-/// Beacon node that serves a simulated chain until it is dropped.
+/// Beacon node that serves a simulated chain until it is dropped. It starts without any proposer preferences.
 #[derive(Debug)]
 pub struct Server {
     address: SocketAddr,
@@ -166,9 +181,11 @@ impl Server {
     }
 
     async fn serve(chain: SharedChain, port: u16, clients: &BeaconClients) -> std::io::Result<Self> {
-        let chain = SharedChain { stalled_at: Arc::default(), ..chain };
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
         let address = listener.local_addr()?;
+        let chain = SharedChain { node: BeaconNodeId(address.port()), stalled_at: Arc::default(), ..chain };
+        chain.lock().restart_beacon_node(chain.node);
+
         let stop = CancellationToken::new();
         // Otherwise an event waits until the receiver confirms the one before, 40 ms later.
         let listener = listener.tap_io(|connection| {
@@ -192,6 +209,11 @@ impl Server {
     pub fn stall(&self, is_stalled: bool) {
         let head = self.chain.lock().head();
         *self.chain.stalled_at() = is_stalled.then_some(head);
+    }
+
+    /// Identifies this beacon node, as for [`Chain::restart_beacon_node`].
+    pub const fn id(&self) -> BeaconNodeId {
+        self.chain.node
     }
 
     /// Path and query of each request that it has refused because of a [`Behavior`].
@@ -259,6 +281,7 @@ fn router(chain: SharedChain, clients: &BeaconClients) -> Router {
         .route("/eth/v1/beacon/pool/sync_committees", post(submit_sync_votes))
         .merge(version::router(clients))
         .merge(service::router())
+        .merge(gloas::router())
         .merge(deposits::router())
         .merge(execution::router())
         .merge(practice::router(&chain))
@@ -341,6 +364,7 @@ async fn spec(State(chain): State<SharedChain>) -> Response {
         ("MAX_COMMITTEES_PER_SLOT", preset.committees_per_slot),
         ("SYNC_COMMITTEE_SIZE", preset.sync_committee_size),
         ("EPOCHS_PER_SYNC_COMMITTEE_PERIOD", preset.sync_committee_epochs),
+        ("PTC_SIZE", preset.payload_committee_size),
         ("MAX_WITHDRAWALS_PER_PAYLOAD", preset.withdrawals),
         ("BASE_REWARD_FACTOR", preset.base_reward_factor),
         ("MIN_GENESIS_ACTIVE_VALIDATOR_COUNT", preset.genesis_validators),
@@ -348,6 +372,10 @@ async fn spec(State(chain): State<SharedChain>) -> Response {
         entries.insert(name.to_owned(), json!(size.to_string()));
     }
     entries.extend(constants::constants());
+    if let Some(limit) = chain.scheduled_gas_limit() {
+        let schedule = json!([{ "EPOCH": "0", "GAS_LIMIT": limit.to_string() }]);
+        entries.insert("GAS_LIMIT_SCHEDULE".to_owned(), schedule);
+    }
     for fork in spec.forks.forks() {
         // The first fork has another name here, and no epoch, because it starts at genesis.
         if fork.name == ForkName::Phase0 {
@@ -497,6 +525,7 @@ async fn attestation_data(State(chain): State<SharedChain>, Query(asked): Query<
     match chain.attestation_data(asked.slot) {
         Some(mut attestation) => {
             attestation.beacon_block_root = chain.root_at(head);
+            attestation.index = chain.attestation_index(asked.slot, head);
             attestation.target.root =
                 chain.root_at(head.min(chain.spec().first_slot(attestation.target.epoch)));
             data(json!(attestation))
@@ -554,7 +583,7 @@ async fn block(State(chain): State<SharedChain>, Path(id): Path<String>) -> Resp
     let has_vote = |place| members.iter().any(|member| member.places.contains(&place));
     let sync_bits: Vec<bool> = (0..chain.spec().preset.sync_committee_size).map(has_vote).collect();
     let (payload_field, payload) = if chain.spec().is_gloas(slot) {
-        ("signed_execution_payload_bid", payloads::bid(chain.spec(), slot))
+        ("signed_execution_payload_bid", payloads::bid(&chain, slot))
     } else {
         ("execution_payload", json!({ "withdrawals": balances.withdrawals(slot, &chain, &deposits) }))
     };
@@ -577,13 +606,13 @@ async fn envelope(State(shared): State<SharedChain>, Path(slot): Path<Slot>) -> 
     if !chain.spec().is_gloas(slot) {
         return refuse(StatusCode::BAD_REQUEST, "there are no envelopes before Gloas");
     }
-    if slot >= head || payloads::is_withheld(chain.spec(), slot) {
+    if slot >= head || chain.is_withheld(slot) {
         return refuse(StatusCode::NOT_FOUND, "there is no such envelope");
     }
 
     let balances = shared.balances();
     balances.advance(&chain, &shared.deposits());
-    let deducted_in = payloads::deducted_in(chain.spec(), slot);
+    let deducted_in = payloads::deducted_in(&chain, slot);
     data(payloads::envelope(slot, &balances.withdrawals(deducted_in, &chain, &shared.deposits())))
 }
 

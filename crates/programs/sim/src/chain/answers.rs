@@ -5,12 +5,12 @@ use std::sync::Arc;
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, ValidatorRecord};
 use hearth_types::{Root, ValidatorIndex, ValidatorPubkey};
 
-use super::{BranchId, Chain};
+use super::{BeaconNodeId, BranchId, Chain};
 
 /// Way in which a beacon node sees the chain.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ChainView {
-    /// Makes its blocks differ from those of other beacon nodes.
+    /// Its [`BeaconNodeId`].
     pub number: u8,
     /// Whether it has a head that no other one has.
     pub other_head: bool,
@@ -31,6 +31,7 @@ impl Chain {
     }
 
     fn respond(&mut self, query: BeaconRequest, view: ChainView) -> BeaconResponse {
+        let node = BeaconNodeId(view.number.into());
         match query {
             BeaconRequest::Validators { pubkeys } => {
                 let record = |pubkey: &ValidatorPubkey| {
@@ -56,7 +57,7 @@ impl Chain {
             }
             BeaconRequest::AttestationData { slot } => {
                 // The slot can be in the future if the clock of the caller is fast.
-                let mut data = self.branch.vote(&self.spec, slot);
+                let mut data = self.honest_vote(slot);
                 if view.other_head {
                     data.beacon_block_root = Root::new([0xee; 32]);
                 }
@@ -64,22 +65,23 @@ impl Chain {
             }
             BeaconRequest::Submit { duty, finished } => {
                 let validators = finished.count();
-                let outcome = self.take(finished);
+                let outcome = self.take(node, finished);
                 let outcome = outcome.map_err(|error| BeaconFailure::Refused(error.to_string()));
                 BeaconResponse::Submitted { duty, validators, outcome }
             }
             BeaconRequest::SyncDuties { epoch, validators } => {
                 BeaconResponse::SyncDuties { epoch, duties: Ok(self.sync_duties(&validators)) }
             }
-            // The simulated chain has no votes on payloads.
-            BeaconRequest::PayloadDuties { epoch, .. } => {
-                BeaconResponse::PayloadDuties { epoch, duties: Ok(Vec::new()) }
+            BeaconRequest::PayloadDuties { epoch, validators } => {
+                BeaconResponse::PayloadDuties { epoch, duties: Ok(self.payload_duties(epoch, &validators)) }
             }
-            BeaconRequest::PayloadStatus { slot } => BeaconResponse::PayloadStatus { slot, status: Ok(None) },
+            BeaconRequest::PayloadStatus { slot } => {
+                BeaconResponse::PayloadStatus { slot, status: Ok(self.payload_status(slot)) }
+            }
             BeaconRequest::ProposalBasis { slot } => {
                 let basis = hearth_duties::ProposalBasis {
-                    dependent_root: Root::new([0; 32]),
-                    scheduled_gas_limit: None,
+                    dependent_root: self.dependent_root(self.spec.epoch_of(slot)),
+                    scheduled_gas_limit: self.scheduled_gas_limit(),
                 };
                 BeaconResponse::ProposalBasis { slot, basis: Ok(basis) }
             }
@@ -90,11 +92,9 @@ impl Chain {
                 BeaconResponse::ProposerDuties { epoch, duties: Ok(self.proposers(epoch)) }
             }
             BeaconRequest::Block { slot, randao_reveal, builders_until, .. } => {
-                let state_root = Root::new([view.number; 32]);
                 let builders = builders_until.is_some();
-                let proposal = self
-                    .produce_with(slot, slot.saturating_sub(1), &randao_reveal, builders, state_root)
-                    .map(Arc::new);
+                let proposal =
+                    self.produce(node, slot, slot.saturating_sub(1), &randao_reveal, builders).map(Arc::new);
                 let proposal = proposal.map_err(|error| BeaconFailure::Refused(error.to_string()));
                 BeaconResponse::Block { slot, proposal }
             }
@@ -109,8 +109,15 @@ impl Chain {
                 BeaconResponse::Contributions { slot, contributions: Ok(contributions) }
             }
             BeaconRequest::Announce(announcement) => {
-                if let Announcement::FeeRecipients(paid) = announcement {
-                    paid.into_iter().for_each(|(validator, paid)| self.prepare(validator, paid));
+                match announcement {
+                    Announcement::FeeRecipients(paid) => {
+                        paid.into_iter().for_each(|(validator, paid)| self.prepare(validator, paid));
+                    }
+                    Announcement::Preferences(signed) => {
+                        // The HTTP client doesn't report a rejected repeat either.
+                        let _outcome = self.submit_preferences(node, &signed);
+                    }
+                    _ => {}
                 }
                 BeaconResponse::Announced(Ok(()))
             }

@@ -125,6 +125,11 @@ impl Branch {
         self.blocks.range(..=slot).next_back().map_or(Root::new([0; 32]), |(_, root)| *root)
     }
 
+    /// Slot of the newest block at or before `slot`.
+    pub(super) fn block_slot_at(&self, slot: Slot) -> Slot {
+        self.blocks.range(..=slot).next_back().map_or(Slot::new(0), |(slot, _)| *slot)
+    }
+
     /// Slot of a block of this branch.
     pub(super) fn slot_of(&self, root: Root) -> Option<Slot> {
         self.blocks.iter().rev().find(|(_, known)| **known == root).map(|(slot, _)| *slot)

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_crypto::Signature;
+use hearth_crypto::k1::keccak256;
 use hearth_duties::SignedDuty;
 use hearth_types::{
     AggregateAndProof, AggregatedAttestation, AttestationData, BlockHeader, CommitteeIndex,
@@ -14,7 +15,7 @@ use hearth_types::{
     ValidatorIndex, ValidatorRegistration, VoluntaryExit, Voters, is_aggregator, is_sync_aggregator,
 };
 
-use super::{Chain, Rejection, SlashableMessage};
+use super::{BeaconNodeId, Chain, Rejection, SlashableMessage};
 
 /// Committee length of a chain that assigns only attestations. It is the longest possible, so one in 128
 /// members aggregates.
@@ -36,14 +37,14 @@ pub(super) struct Service {
     enabled: bool,
     /// The chain's validators propose in every slot that is a multiple of this. Others propose in the rest.
     proposes_every: Option<u64>,
-    /// Fee recipient of each validator.
+    /// Fee recipient of each validator, before Gloas.
     paid: BTreeMap<ValidatorIndex, ExecutionAddress>,
     /// Fee recipient of the builder's blocks, if there is a builder.
     builder: Option<ExecutionAddress>,
     /// Latest registration of each validator with the builder.
     registered: BTreeMap<ValidatorIndex, ValidatorRegistration>,
-    /// Fee recipient of each accepted block.
-    proposals: BTreeMap<Slot, ExecutionAddress>,
+    /// Slots with an accepted block.
+    proposals: BTreeSet<Slot>,
     aggregates: BTreeSet<(Slot, ValidatorIndex)>,
     sync_votes: BTreeMap<(Slot, ValidatorIndex), (Root, SignatureBytes)>,
     contributions: BTreeSet<(Slot, ValidatorIndex, u64)>,
@@ -64,6 +65,13 @@ pub struct DutyCounts {
     pub done: usize,
 }
 
+impl DutyCounts {
+    /// Counts of a duty that a slot has at most once.
+    pub(super) fn single(is_due: bool, is_done: bool) -> Self {
+        Self { due: usize::from(is_due), done: usize::from(is_due && is_done) }
+    }
+}
+
 impl Chain {
     /// Assigns all duties. Committees are small, so every member aggregates.
     #[must_use]
@@ -82,7 +90,7 @@ impl Chain {
         self
     }
 
-    /// Adds a builder that pays more than any other block, and sends the fees to this account.
+    /// Adds a builder that pays more than any other block, and sends the fees to this account. It stops at Gloas.
     #[must_use]
     pub const fn with_builder(mut self, account: ExecutionAddress) -> Self {
         self.service.builder = Some(account);
@@ -96,6 +104,10 @@ impl Chain {
         self
     }
 
+    pub(super) const fn assigns_all_duties(&self) -> bool {
+        self.service.enabled
+    }
+
     pub(super) const fn committee_length(&self, members: usize) -> u64 {
         match members {
             _ if !self.service.enabled => FEW_AGGREGATORS,
@@ -106,7 +118,7 @@ impl Chain {
 
     /// Assigned and performed duties in `slot`, by name. Members of the sync committee owe a contribution for
     /// each of their subcommittees. With `one_each`, they owe only the one that their cluster selected.
-    pub fn served(&self, slot: Slot, one_each: bool) -> [(&'static str, DutyCounts); 4] {
+    pub fn served(&self, slot: Slot, one_each: bool) -> [(&'static str, DutyCounts); 7] {
         let validators: Vec<ValidatorIndex> = self.validators().collect();
         let members = self.sync_duties(&validators);
         let attesters = if self.service.enabled { self.committee(slot).len() } else { 0 };
@@ -122,17 +134,17 @@ impl Chain {
             contributions.count()
         };
         let subcommittees = if one_each { 1 } else { 2 };
+        let proposes = self.proposer(slot).is_some();
+        let proposes_on_gloas = proposes && self.spec.is_gloas(slot);
+
         [
-            (
-                "block",
-                DutyCounts {
-                    due: usize::from(self.proposer(slot).is_some()),
-                    done: usize::from(self.service.proposals.contains_key(&slot)),
-                },
-            ),
+            ("block", DutyCounts::single(proposes, self.has_proposal(slot))),
             ("aggregate", DutyCounts { due: aggregators, done: aggregates }),
             ("sync vote", DutyCounts { due: members.len(), done: self.sync_votes(slot).len() }),
             ("sync contribution", DutyCounts { due: subcommittees * members.len(), done: contributed }),
+            ("proposer preference", DutyCounts::single(proposes_on_gloas, self.preferences(slot).is_some())),
+            ("payload envelope", DutyCounts::single(proposes_on_gloas, self.paid_in(slot).is_some())),
+            ("payload attestation", self.payload_attestation_counts(slot)),
         ]
     }
 
@@ -149,7 +161,7 @@ impl Chain {
     /// Proposer of a slot's block. Blocks that the chain creates itself have no valid index.
     pub fn proposer_of(&self, slot: Slot) -> ValidatorIndex {
         match self.proposer(slot) {
-            Some(duty) if self.service.proposals.contains_key(&slot) => duty.validator_index,
+            Some(duty) if self.has_proposal(slot) => duty.validator_index,
             _ => ValidatorIndex::new(u64::MAX),
         }
     }
@@ -161,7 +173,7 @@ impl Chain {
         slots.map(Slot::new).filter_map(|slot| self.proposer(slot)).collect()
     }
 
-    /// Sets the fee recipient of a validator.
+    /// Sets the fee recipient of a validator's blocks before Gloas.
     pub fn prepare(&mut self, validator: ValidatorIndex, paid: ExecutionAddress) {
         self.service.paid.insert(validator, paid);
     }
@@ -183,30 +195,31 @@ impl Chain {
         self.service.registered.get(&validator).map(|registration| registration.fee_recipient)
     }
 
-    /// Creates a block for the proposer of `slot`, if the RANDAO reveal is valid. With `builders`, it is the
-    /// builder's block if there is one.
+    /// Creates a beacon node's block for the proposer of `slot` on the head in `parent`, if the RANDAO reveal is
+    /// valid. With `builders`, it is the builder's block if there is one.
     pub fn produce(
         &self,
-        slot: Slot,
-        randao_reveal: &SignatureBytes,
-        builders: bool,
-    ) -> Result<Proposal, Rejection> {
-        self.produce_with(slot, slot.saturating_sub(1), randao_reveal, builders, Root::new([0; 32]))
-    }
-
-    /// Same as [`Self::produce`], on the head in `parent`, with the state root of one beacon node. Each beacon node selects other
-    /// transactions.
-    pub fn produce_with(
-        &self,
+        node: BeaconNodeId,
         slot: Slot,
         parent: Slot,
         randao_reveal: &SignatureBytes,
         builders: bool,
-        state_root: Root,
     ) -> Result<Proposal, Rejection> {
         let ProposerDuty { validator_index, .. } = self.proposer(slot).ok_or(Rejection::OutOfTime(slot))?;
         let epoch = self.spec.epoch_of(slot);
         self.check_non_slashable(validator_index, NonSlashableMessage::Randao { epoch }, randao_reveal)?;
+
+        let registered = builders && self.service.registered.contains_key(&validator_index);
+        let builder = if registered { self.service.builder } else { None };
+        let paid = if self.spec.is_gloas(slot) {
+            self.preferences_at(node, slot).map(|preferences| preferences.fee_recipient)
+        } else {
+            builder.or(self.service.paid.get(&validator_index).copied())
+        };
+        let paid = paid.unwrap_or(ExecutionAddress::new([0; 20]));
+
+        // Each beacon node selects other transactions, and a block's root depends on whom it pays.
+        let state_root = Root::new(keccak256(&[node.0.to_le_bytes().as_slice(), paid.as_bytes()].concat()));
         let header = BlockHeader {
             slot,
             proposer_index: validator_index,
@@ -214,10 +227,6 @@ impl Chain {
             state_root,
             body_root: Root::new([0; 32]),
         };
-        let registered = builders && self.service.registered.contains_key(&validator_index);
-        let builder = if registered { self.service.builder } else { None };
-        let paid = builder.or(self.service.paid.get(&validator_index).copied());
-        let paid = paid.unwrap_or(ExecutionAddress::new([0; 20]));
         if self.spec.is_gloas(slot) {
             return Ok(Proposal::min_of_gloas(&self.spec, &header, paid)?);
         }
@@ -240,13 +249,19 @@ impl Chain {
         if slot != self.head {
             return Err(Rejection::OutOfTime(slot));
         }
-        if proposal.blinded && self.service.builder != Some(proposal.fee_recipient) {
+        if proposal.is_of_builder() && self.service.builder != Some(proposal.fee_recipient) {
             return Err(Rejection::Elsewhere("payload"));
         }
         if proposal.header.parent_root != self.root_at(slot.saturating_sub(1)) {
             return Err(Rejection::Elsewhere("parent"));
         }
-        self.service.proposals.entry(slot).or_insert(proposal.fee_recipient);
+
+        self.service.proposals.insert(slot);
+        if self.spec.is_gloas(slot) {
+            self.payloads.blocks.entry(slot).or_insert_with(|| proposal.block_and_envelope().0.to_vec());
+        } else {
+            self.payloads.paid.entry(slot).or_insert(proposal.fee_recipient);
+        }
         Ok(())
     }
 
@@ -254,12 +269,14 @@ impl Chain {
     /// blocks.
     pub fn orphan(&mut self, slot: Slot) {
         self.service.proposals.remove(&slot);
+        self.payloads.blocks.remove(&slot);
+        self.payloads.paid.remove(&slot);
         self.reorg(self.head.next().get().saturating_sub(slot.get()), true);
     }
 
-    /// Fee recipient of the accepted block in `slot`.
-    pub fn paid_in(&self, slot: Slot) -> Option<ExecutionAddress> {
-        self.service.proposals.get(&slot).copied()
+    /// Whether the chain has accepted a validator's block in `slot`.
+    pub fn has_proposal(&self, slot: Slot) -> bool {
+        self.service.proposals.contains(&slot)
     }
 
     // Aggregates.
@@ -448,7 +465,7 @@ impl Chain {
     }
 
     /// Accepts a finished duty of a cluster. Each part is checked, even if the first one is rejected.
-    pub fn take(&mut self, finished: SignedDuty) -> Result<(), Rejection> {
+    pub fn take(&mut self, node: BeaconNodeId, finished: SignedDuty) -> Result<(), Rejection> {
         let outcomes: Vec<Result<(), Rejection>> = match finished {
             SignedDuty::Attestations(all) => all.into_iter().map(|one| self.submit(one)).collect(),
             SignedDuty::Block(proposal, signature) => vec![self.submit_block(&proposal, &signature)],
@@ -456,14 +473,19 @@ impl Chain {
             SignedDuty::SyncVotes(all) => all.iter().map(|one| self.submit_sync_vote(one)).collect(),
             SignedDuty::Contributions(all) => all.iter().map(|one| self.submit_contribution(one)).collect(),
             SignedDuty::Exits(all) => all.iter().map(|one| self.submit_exit(one)).collect(),
-            SignedDuty::Payload(..) | SignedDuty::PayloadAttestations(_) | SignedDuty::Preferences(_) => {
-                vec![Err(Rejection::Elsewhere("fork"))]
+            SignedDuty::Payload(proposal, signature) => {
+                let (_, envelope) = proposal.block_and_envelope();
+                vec![self.submit_envelope(envelope.unwrap_or_default(), &signature)]
             }
+            SignedDuty::PayloadAttestations(all) => {
+                all.iter().map(|one| self.submit_payload_attestation(one)).collect()
+            }
+            SignedDuty::Preferences(signed) => vec![self.submit_preferences(node, &signed)],
         };
         outcomes.into_iter().collect()
     }
 
-    fn check_non_slashable(
+    pub(super) fn check_non_slashable(
         &self,
         validator: ValidatorIndex,
         message: NonSlashableMessage,

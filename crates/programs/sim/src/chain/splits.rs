@@ -4,7 +4,7 @@
 
 use hearth_types::{Epoch, Slot};
 
-use super::{BranchId, Chain};
+use super::{Branch, BranchId, Chain};
 
 /// Epochs after which a block changes the attester duties. Source: consensus-specs, `MIN_SEED_LOOKAHEAD`.
 const SHUFFLING_DELAY: u64 = 2;
@@ -17,6 +17,10 @@ impl Chain {
         let last = self.head.saturating_sub(depth);
         self.side_branches.push(self.branch.split(id, &self.spec, last, self.head, justifies));
         id
+    }
+
+    pub(super) fn branches(&self) -> impl Iterator<Item = &Branch> {
+        std::iter::once(&self.branch).chain(&self.side_branches)
     }
 
     /// Makes a branch the canonical one.

@@ -238,7 +238,7 @@ impl Ledger {
             }
             self.state.process_effective_balance_updates();
         }
-        if chain.has_block(slot) && payloads::deducted_in(spec, slot) == slot {
+        if chain.has_block(slot) && payloads::deducted_in(chain, slot) == slot {
             for (validator, gwei) in self.state.pay_partial_withdrawals() {
                 self.withdraw(slot, validator, gwei);
             }
@@ -246,7 +246,7 @@ impl Ledger {
         }
         if chain.has_block(slot) {
             self.process_requests(slot, &stakes, chain, deposits);
-            if chain.paid_in(slot).is_some() {
+            if chain.has_proposal(slot) {
                 self.earn(chain.proposer_of(slot), rates.block);
             }
             let members: Vec<_> = stakes.keys().copied().collect();

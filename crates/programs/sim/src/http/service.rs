@@ -66,9 +66,11 @@ async fn produce(
     Path(slot): Path<Slot>,
     Query(BlockQuery { randao_reveal, builder_boost_factor }): Query<BlockQuery>,
 ) -> Response {
-    let parent = chain.own_head().min(slot.saturating_sub(1));
-    match chain.lock().produce_with(slot, parent, &randao_reveal, builder_boost_factor > 0, Root::new([0; 32]))
-    {
+    if chain.lock().spec().is_gloas(slot) {
+        return refuse(StatusCode::BAD_REQUEST, "this endpoint has no blocks from Gloas on");
+    }
+
+    match chain.produce(slot, &randao_reveal, builder_boost_factor > 0) {
         Ok(Proposal { fork, blinded, bytes, .. }) => (
             [
                 ("content-type", "application/octet-stream"),
@@ -95,10 +97,13 @@ fn publish(shared: &SharedChain, blinded: bool, headers: &HeaderMap, body: &[u8]
     let Some(fork) = ForkName::ALL.into_iter().find(|fork| Some(fork.as_str()) == version) else {
         return refuse(StatusCode::BAD_REQUEST, "header Eth-Consensus-Version is missing");
     };
+
+    // From Gloas on, every block is published without its payload.
+    let blinded = blinded || fork >= ForkName::Gloas;
     let mut chain = shared.lock();
     let accepted = match Proposal::read_signed(chain.spec(), fork, blinded, body) {
         Ok((proposal, signature)) => {
-            let is_duplicate = chain.paid_in(proposal.header.slot).is_some();
+            let is_duplicate = chain.has_proposal(proposal.header.slot);
             chain.submit_block(&proposal, &signature).map(|()| is_duplicate.then_some(proposal.header))
         }
         Err(misshapen) => Err(misshapen.into()),
@@ -182,6 +187,10 @@ async fn register(
     Json(registrations): Json<Vec<SignedObject<ValidatorRegistration>>>,
 ) -> Response {
     let mut chain = chain.lock();
+    if chain.spec().is_gloas(chain.head()) {
+        return replaced_by_preferences();
+    }
+
     outcome(registrations.iter().map(|registration| chain.register(registration)))
 }
 
@@ -193,8 +202,17 @@ struct Preparation {
 
 async fn prepare(State(chain): State<SharedChain>, Json(prepared): Json<Vec<Preparation>>) -> Response {
     let mut chain = chain.lock();
+    if chain.spec().is_gloas(chain.head()) {
+        return replaced_by_preferences();
+    }
+
     for Preparation { validator_index, fee_recipient } in prepared {
         chain.prepare(validator_index, fee_recipient);
     }
     StatusCode::OK.into_response()
+}
+
+/// Lodestar 1.50 answers `prepare_beacon_proposer` with this status. The beacon API retires `register_validator` too.
+fn replaced_by_preferences() -> Response {
+    refuse(StatusCode::GONE, "proposer preferences replace this endpoint from Gloas on")
 }

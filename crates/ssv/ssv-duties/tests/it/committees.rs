@@ -33,6 +33,10 @@ fn has_attested(world: &World, validator: u64, epoch: u64) -> bool {
 fn assert_all_done(world: &World, slots: Range<u64>) {
     for slot in slots.map(Slot::new) {
         for (name, counts) in world.chain.served(slot, false) {
+            // These are due before their slot, when the operators still wait and send nothing.
+            if name == "proposer preference" && slot.get() == FIRST {
+                continue;
+            }
             assert_eq!(counts.done, counts.due, "{name} in slot {slot}");
         }
         assert!(
@@ -243,7 +247,7 @@ fn gloas_has_its_payloads_their_votes_and_preferences() {
         slots(
             |one| if let SignedDuty::Preferences(one) = one { Some(one.message.proposal_slot) } else { None },
         );
-    assert_eq!((payloads, votes), ((FIRST..FIRST + 4).collect(), [FIRST].into()));
+    assert_eq!((payloads, votes), ((FIRST..FIRST + 4).collect(), [FIRST + 2].into()));
     assert!(preferences.is_superset(&(FIRST + 1..FIRST + 4).collect()), "{preferences:?}");
 }
 

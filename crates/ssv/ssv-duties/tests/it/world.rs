@@ -16,8 +16,8 @@ use hearth_ssv_duties::{
 use hearth_ssv_node::operator::Reading;
 use hearth_ssv_node::select_roster;
 use hearth_types::{
-    BuilderPreferences, ChainSpec, Epoch, OperatorIndex, PayloadStatus, PtcDuty, SignatureBytes, Slot,
-    UnixMillis, ValidatorIndex, ValidatorPubkey,
+    BuilderPreferences, ChainSpec, Epoch, OperatorIndex, SignatureBytes, Slot, UnixMillis, ValidatorIndex,
+    ValidatorPubkey,
 };
 use hearth_world::block_source::read_votes;
 use hearth_world::clients::{Clients, Route, RouteFault, syncing_response};
@@ -86,7 +86,7 @@ pub(crate) struct World {
     /// Longest way of a message, in milliseconds.
     pub(crate) delay_ms: u64,
     pub(crate) reports: Vec<DutyEvent>,
-    /// Submissions of Gloas that the chain cannot judge.
+    /// Submitted envelopes, payload attestations and preferences, including those that the chain rejected.
     pub(crate) of_gloas: Vec<SignedDuty>,
     /// Builders in each request for a block.
     pub(crate) asked_builders: Vec<(Slot, Vec<BuilderPreferences>)>,
@@ -518,7 +518,7 @@ impl World {
     }
 }
 
-/// Answer of the chain. From Gloas on, the first validator votes on each payload.
+/// Response of the chain.
 fn answer(
     chain: &mut Chain,
     view: ChainView,
@@ -526,22 +526,6 @@ fn answer(
     of_gloas: &mut Vec<SignedDuty>,
 ) -> BeaconResponse {
     match query {
-        BeaconRequest::PayloadDuties { epoch, .. } => {
-            let validator_index = ValidatorIndex::new(0);
-            let first = chain.spec().first_slot(epoch);
-            let duty =
-                PtcDuty { pubkey: chain.pubkey_of(validator_index).unwrap(), validator_index, slot: first };
-            BeaconResponse::PayloadDuties { epoch, duties: Ok(vec![duty]) }
-        }
-        BeaconRequest::PayloadStatus { slot } => {
-            let status = PayloadStatus {
-                beacon_block_root: chain.root_at(slot),
-                slot,
-                payload_present: true,
-                blob_data_available: true,
-            };
-            BeaconResponse::PayloadStatus { slot, status: Ok(Some(status)) }
-        }
         BeaconRequest::Submit {
             duty,
             finished:
@@ -549,8 +533,8 @@ fn answer(
                 | SignedDuty::PayloadAttestations(_)
                 | SignedDuty::Preferences(_)),
         } => {
-            of_gloas.push(finished);
-            BeaconResponse::Submitted { duty, validators: 1, outcome: Ok(()) }
+            of_gloas.push(finished.clone());
+            chain.answer(BeaconRequest::Submit { duty, finished }, view)
         }
         BeaconRequest::Announce(Announcement::Registrations(all)) => {
             all.iter().for_each(|one| chain.register(one).unwrap());

@@ -1,0 +1,137 @@
+//! Execution payload envelopes and payload attestations, from Gloas on.
+//!
+//! On a public chain, a validator is rarely in the payload timeliness committee (PTC). Here, one validator has
+//! that duty in one slot of each epoch, and only if the chain assigns all duties.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hearth_types::{
+    CommitteeIndex, Epoch, ExecutionAddress, ForkName, NonSlashableMessage, PayloadAttestationMessage,
+    PayloadStatus, Proposal, PtcDuty, Shape, SignatureBytes, Slot, ValidatorIndex,
+};
+
+use super::{Chain, DutyCounts, Rejection};
+
+/// Other proposers withhold one payload in so many. The number is odd, so that this happens in all parts of an epoch.
+const WITHHELD_EVERY: u64 = 5;
+
+#[derive(Debug, Default)]
+pub(super) struct Payloads {
+    /// SSZ of each accepted block, which its envelope must match.
+    pub(super) blocks: BTreeMap<Slot, Vec<u8>>,
+    /// Fee recipient of each accepted payload. Before Gloas, the payload comes with its block.
+    pub(super) paid: BTreeMap<Slot, ExecutionAddress>,
+    /// Slots whose committee member has attested.
+    attested: BTreeSet<Slot>,
+}
+
+impl Chain {
+    /// Accepts an envelope in SSZ, or returns why it was rejected. The first one of a block counts.
+    pub fn submit_envelope(&mut self, envelope: &[u8], signature: &SignatureBytes) -> Result<(), Rejection> {
+        let slot = self.head;
+        let block = self.payloads.blocks.get(&slot).ok_or(Rejection::Elsewhere("envelope's block"))?;
+
+        // Reading both together checks the envelope against the block's root and its bid.
+        let contents = Proposal::with_payload(block, envelope);
+        let proposal = Proposal::read(&self.spec, ForkName::Gloas, false, contents.into())
+            .map_err(|_| Rejection::Elsewhere("payload"))?;
+        let root = proposal.payload.ok_or(Rejection::Elsewhere("payload"))?.root;
+        self.check_non_slashable(
+            proposal.header.proposer_index,
+            NonSlashableMessage::Payload { slot, root },
+            signature,
+        )?;
+
+        self.payloads.paid.entry(slot).or_insert(proposal.fee_recipient);
+        Ok(())
+    }
+
+    /// The same for a `SignedExecutionPayloadEnvelope` in SSZ.
+    pub(crate) fn submit_signed_envelope(&mut self, signed: &[u8]) -> Result<(), Rejection> {
+        let part = |name| Shape::signed_envelope().part(&self.spec.preset, signed, name);
+        let envelope = part("message")?.bytes();
+        let signature = SignatureBytes::new(part("signature")?.array()?);
+        self.submit_envelope(envelope, &signature)
+    }
+
+    /// Whom the accepted block in `slot` paid. From Gloas on, it pays nobody until its envelope is accepted.
+    pub fn paid_in(&self, slot: Slot) -> Option<ExecutionAddress> {
+        self.payloads.paid.get(&slot).copied()
+    }
+
+    /// Whether a proposer from outside the simulation withholds the payload of `slot`.
+    pub(crate) fn is_withheld(&self, slot: Slot) -> bool {
+        self.spec.is_gloas(slot)
+            && slot.get() % WITHHELD_EVERY == WITHHELD_EVERY - 1
+            && self.proposer(slot).is_none()
+    }
+
+    fn has_payload(&self, slot: Slot) -> bool {
+        if self.has_proposal(slot) { self.paid_in(slot).is_some() } else { !self.is_withheld(slot) }
+    }
+
+    /// `index` of an attestation in `slot` at a beacon node with this head: 1 for an earlier block with its payload.
+    pub(crate) fn attestation_index(&self, slot: Slot, head: Slot) -> CommitteeIndex {
+        let block = self.branch.block_slot_at(head);
+        CommitteeIndex::new(u64::from(self.spec.is_gloas(slot) && block < slot && self.has_payload(block)))
+    }
+
+    /// Payload attestation duties of these validators in an epoch.
+    pub fn payload_duties(&self, epoch: Epoch, asked: &[ValidatorIndex]) -> Vec<PtcDuty> {
+        self.payload_duty(epoch).into_iter().filter(|duty| asked.contains(&duty.validator_index)).collect()
+    }
+
+    fn payload_duty(&self, epoch: Epoch) -> Option<PtcDuty> {
+        let slot = self.spec.first_slot(epoch).saturating_add(epoch.get() % self.spec.slots_per_epoch());
+        let validator_index = ValidatorIndex::new(epoch.get().checked_rem(self.validators.len() as u64)?);
+        if !self.assigns_all_duties() || !self.spec.is_gloas(slot) || !self.has_duties(validator_index, epoch) {
+            return None;
+        }
+        Some(PtcDuty { pubkey: self.pubkey_of(validator_index)?, validator_index, slot })
+    }
+
+    fn payload_attester(&self, slot: Slot) -> Option<ValidatorIndex> {
+        let duty = self.payload_duty(self.spec.epoch_of(slot)).filter(|duty| duty.slot == slot)?;
+        Some(duty.validator_index)
+    }
+
+    /// What an honest committee member attests to. `None` if the slot has no block.
+    pub fn payload_status(&self, slot: Slot) -> Option<PayloadStatus> {
+        if !self.has_block(slot) {
+            return None;
+        }
+        let is_present = self.has_payload(slot);
+        Some(PayloadStatus {
+            beacon_block_root: self.root_at(slot),
+            slot,
+            payload_present: is_present,
+            blob_data_available: is_present,
+        })
+    }
+
+    /// Accepts a payload attestation, or returns why it was rejected.
+    pub fn submit_payload_attestation(&mut self, message: &PayloadAttestationMessage) -> Result<(), Rejection> {
+        let PayloadAttestationMessage { validator_index: validator, data, signature } = *message;
+        let slot = data.slot;
+
+        // As with sync committee messages, the previous slot is accepted because clocks differ.
+        if slot > self.head || slot.next() < self.head {
+            return Err(Rejection::OutOfTime(slot));
+        }
+        if self.payload_attester(slot) != Some(validator) {
+            return Err(Rejection::NotInPayloadCommittee { validator, slot });
+        }
+        if !self.branches().any(|branch| branch.slot_of(data.beacon_block_root) == Some(slot)) {
+            return Err(Rejection::Elsewhere("block"));
+        }
+        self.check_non_slashable(validator, NonSlashableMessage::PayloadAttestation(data), &signature)?;
+
+        self.payloads.attested.insert(slot);
+        Ok(())
+    }
+
+    pub(super) fn payload_attestation_counts(&self, slot: Slot) -> DutyCounts {
+        let is_due = self.payload_attester(slot).is_some() && self.has_block(slot);
+        DutyCounts::single(is_due, self.payloads.attested.contains(&slot))
+    }
+}

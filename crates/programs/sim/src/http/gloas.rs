@@ -1,0 +1,118 @@
+//! Endpoints for the duties that Gloas adds or changes.
+
+use axum::body::Bytes;
+use axum::extract::{Path, Query, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post};
+use axum::{Json, Router};
+use hearth_types::{
+    Epoch, ForkName, PayloadAttestationMessage, ProposerPreferences, SignatureBytes, SignedObject, Slot,
+    ValidatorIndex,
+};
+use serde::Deserialize;
+use serde_json::json;
+
+use super::{SharedChain, SlotQuery, data, outcome, refuse};
+
+pub(super) fn router() -> Router<SharedChain> {
+    Router::new()
+        .route("/eth/v2/validator/duties/proposer/{epoch}", get(proposers))
+        .route("/eth/v1/validator/proposer_preferences", post(submit_preferences))
+        .route("/eth/v4/validator/blocks/{slot}", post(produce))
+        .route("/eth/v1/beacon/execution_payload_envelopes", post(publish_envelope))
+        .route("/eth/v1/validator/duties/ptc/{epoch}", post(payload_duties))
+        .route("/eth/v1/validator/payload_attestation_data", get(payload_status))
+        .route("/eth/v1/beacon/pool/payload_attestations", post(submit_payload_attestations))
+}
+
+async fn proposers(State(chain): State<SharedChain>, Path(epoch): Path<Epoch>) -> Response {
+    let chain = chain.lock();
+    let body = json!({
+        "data": chain.proposers(epoch),
+        "dependent_root": chain.dependent_root(epoch),
+        "execution_optimistic": false,
+    });
+    Json(body).into_response()
+}
+
+async fn submit_preferences(
+    State(shared): State<SharedChain>,
+    Json(preferences): Json<Vec<SignedObject<ProposerPreferences>>>,
+) -> Response {
+    let mut chain = shared.lock();
+    outcome(preferences.iter().map(|signed| chain.submit_preferences(shared.node, signed)))
+}
+
+#[derive(Deserialize)]
+struct BlockQuery {
+    randao_reveal: SignatureBytes,
+}
+
+/// Returns a block with its payload. No builder bids on this chain, so the body with their list is ignored.
+async fn produce(
+    State(shared): State<SharedChain>,
+    Path(slot): Path<Slot>,
+    Query(query): Query<BlockQuery>,
+    _builders: Bytes,
+) -> Response {
+    if !shared.lock().spec().is_gloas(slot) {
+        return refuse(StatusCode::BAD_REQUEST, "this endpoint has no blocks before Gloas");
+    }
+
+    let headers = [
+        ("content-type", "application/octet-stream"),
+        ("eth-consensus-version", ForkName::Gloas.as_str()),
+        ("eth-execution-payload-included", "true"),
+    ];
+    match shared.produce(slot, &query.randao_reveal, false) {
+        Ok(proposal) => (headers, proposal.bytes.to_vec()).into_response(),
+        Err(rejection) => refuse(StatusCode::BAD_REQUEST, &rejection.to_string()),
+    }
+}
+
+async fn publish_envelope(State(chain): State<SharedChain>, headers: HeaderMap, body: Bytes) -> Response {
+    let has_blobs = headers.get("eth-blob-data-included").is_some_and(|value| value == "true");
+    let signed = if has_blobs { without_blobs(&body) } else { Some(&*body) };
+    let Some(signed) = signed else {
+        return refuse(StatusCode::BAD_REQUEST, "the body is not an envelope with blobs");
+    };
+
+    match chain.lock().submit_signed_envelope(signed) {
+        Ok(()) => StatusCode::OK.into_response(),
+        Err(rejection) => refuse(StatusCode::BAD_REQUEST, &rejection.to_string()),
+    }
+}
+
+/// The first field of `SignedExecutionPayloadEnvelopeContents`, which lies between the first two SSZ offsets.
+fn without_blobs(contents: &[u8]) -> Option<&[u8]> {
+    let [start, end, ..] = contents.as_chunks::<4>().0 else { return None };
+    contents.get(u32::from_le_bytes(*start) as usize..u32::from_le_bytes(*end) as usize)
+}
+
+async fn payload_duties(
+    State(chain): State<SharedChain>,
+    Path(epoch): Path<Epoch>,
+    Json(asked): Json<Vec<ValidatorIndex>>,
+) -> Response {
+    data(json!(chain.lock().payload_duties(epoch, &asked)))
+}
+
+async fn payload_status(
+    State(chain): State<SharedChain>,
+    Query(SlotQuery { slot }): Query<SlotQuery>,
+) -> Response {
+    let head = chain.own_head();
+    match chain.lock().payload_status(slot) {
+        Some(status) if slot <= head => data(json!(status)),
+        _ => StatusCode::NO_CONTENT.into_response(),
+    }
+}
+
+async fn submit_payload_attestations(
+    State(chain): State<SharedChain>,
+    Json(messages): Json<Vec<PayloadAttestationMessage>>,
+) -> Response {
+    let mut chain = chain.lock();
+    outcome(messages.iter().map(|message| chain.submit_payload_attestation(message)))
+}
