@@ -272,7 +272,7 @@ pub(crate) mod tests {
     pub(crate) fn prepare(handle: &WalletHandle, value_wei: &str) -> Result<Value, UiError> {
         let to = "0x00000961Ef480Eb55e80D19ad83579A64c007002".into();
         let parts = vec![DataPart { digits: "00".repeat(56), meaning: String::new() }];
-        let exit = Transaction { to, value_wei: value_wei.into(), parts, ..Transaction::default() };
+        let exit = Transaction { to, value_wei: value_wei.parse().unwrap(), parts, ..Transaction::default() };
         let order = json!(PrepareStakeRequest::new(StakeKind::ForceExit, "7", None));
         Ok(handle.review("prepare_stake", order, json!({ "transaction": exit }))?["transaction"].take())
     }
@@ -297,8 +297,7 @@ pub(crate) mod tests {
     fn change_of_a_task_reaches_the_window_only_after_its_request() {
         let account = "02".repeat(20);
         let parts = vec![DataPart { digits: format!("dbcdc2cc{account:0>64}"), meaning: String::new() }];
-        let call =
-            Transaction { to: format!("0x{account}"), value_wei: "0".into(), parts, ..Transaction::default() };
+        let call = Transaction { to: format!("0x{account}"), parts, ..Transaction::default() };
         let reply = json!({ "prepared": { "transaction": call } });
         let handle = WalletHandle::default();
         assert_eq!(handle.review("ssv", json!({}), reply.clone()).unwrap(), json!({}));

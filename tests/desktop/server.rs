@@ -7,6 +7,7 @@ use hearth_api::local::Listener;
 use hearth_api::message::{Hello, Role, ServerMessage};
 use hearth_api::wallet::Transaction;
 use hearth_testkit::write_program;
+use hearth_types::Wei;
 use serde_json::{Value, json};
 use tokio::io::{AsyncWriteExt, copy, sink};
 use tokio::sync::watch;
@@ -62,7 +63,7 @@ async fn app_signs_in_to_a_server_and_trusts_it_with_neither_wallet_nor_files() 
     open_page().await;
 
     let to = format!("0x{}", "6".repeat(40));
-    let transfer = Transaction { chain_id: 1, to, value_wei: "1".into(), ..Transaction::default() };
+    let transfer = Transaction { chain_id: 1, to, value_wei: Wei::new(1), ..Transaction::default() };
     let (reply, current) = watch::channel(json!({"prepared": {"transaction": transfer}}));
     hostile_node(&on_server, current);
     let call = async |command: &str, request| {

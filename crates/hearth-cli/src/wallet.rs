@@ -197,7 +197,7 @@ mod tests {
         Transaction {
             chain_id: 1,
             to: "0x00000961Ef480Eb55e80D19ad83579A64c007002".into(),
-            value_wei: "1000000000".into(),
+            value_wei: hearth_types::Wei::GWEI,
             parts: vec![DataPart { digits: "abcd".into(), meaning: "Key\u{1b}[2J".into() }],
             ..Transaction::default()
         }

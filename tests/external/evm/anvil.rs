@@ -4,7 +4,7 @@ use hearth_crypto::k1::keccak256;
 use hearth_shared_stake::abi::address_word;
 use hearth_testkit::command_in;
 use hearth_tests::{Running, free_ports};
-use hearth_types::{ContractCall, ExecutionAddress};
+use hearth_types::{ContractCall, ExecutionAddress, Wei};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -74,7 +74,7 @@ impl Anvil {
 
     /// The Safe calls itself, as it does for a threshold of its owners.
     pub(super) fn administer(&self, safe: ExecutionAddress, data: Vec<u8>) {
-        self.send(&ContractCall { from: Some(safe), to: safe, value_wei: 0, data })
+        self.send(&ContractCall { from: Some(safe), to: safe, value_wei: Wei::ZERO, data })
             .expect("the Safe may do it");
     }
 }

@@ -1,13 +1,15 @@
 //! Cases that hold on a real EVM and on the model. Each begins after the key ceremony.
 
+use std::collections::BTreeMap;
+
 use hearth_shared_stake::{
-    Change, Contract, ETH, FACTORY, Life, MULTI_SEND, NodeId, Refusal, Request, SafeId, SafeTransaction, Scope,
+    Change, Contract, FACTORY, Life, MULTI_SEND, NodeId, Refusal, Request, SafeId, SafeTransaction, Scope,
     Stake,
 };
 use hearth_sim::requests::WITHDRAWAL_CONTRACT;
-use hearth_types::{ContractCall, Gwei};
+use hearth_types::{ContractCall, Gwei, MemberIndex, Wei};
 
-use super::members::{Members, NEW_WALLET, OUTSIDER, PAYOUT, SAVINGS, deposited, signature, wallet};
+use super::members::{ETH, Members, NEW_WALLET, OUTSIDER, PAYOUT, SAVINGS, deposited, signature, wallet};
 
 pub(super) const ALL: [fn(&mut Members); 12] = [
     whole_life_leaves_three_wei,
@@ -26,19 +28,19 @@ pub(super) const ALL: [fn(&mut Members); 12] = [
 
 /// Balance of a member after the payment.
 const REST: u128 = SAVINGS - 8 * ETH;
-const EXIT: Request = Request::ForceExit { fee_wei: 1 };
+const EXIT: Request = Request::ForceExit { fee_wei: Wei::new(1) };
 // Source: safe-smart-account 1.4.1, its list of error codes.
 const CALL_FAILED: &str = "GS013";
 const TOO_FEW_SIGNATURES: &str = "GS020";
 const INVALID_OWNER: &str = "GS026";
 
 const fn refund(scope: Scope) -> Request {
-    Request::Refund { scope, assignment: Vec::new(), reserved: Vec::new() }
+    Request::Refund { scope, assignment: BTreeMap::new(), reserved: Vec::new() }
 }
 
 fn whole_life_leaves_three_wei(members: &mut Members) {
     members.earn(4 * ETH);
-    assert_eq!((members.balances(), members.reading().safe.balance), ([REST; 4], 4 * ETH));
+    assert_eq!((members.balances(), members.reading().safe.balance.get()), ([REST; 4], 4 * ETH));
     members.decide(&PAYOUT);
     assert_eq!(members.balances(), [REST + ETH; 4]);
 
@@ -48,9 +50,12 @@ fn whole_life_leaves_three_wei(members: &mut Members) {
     members.stake = Stake::Complete { balance: Gwei::new(0), life: Life::Exited };
     members.receive(32 * ETH + 7);
     members.decide(&PAYOUT);
-    assert_eq!((members.balances(), members.reading().safe.balance), ([SAVINGS + ETH + 1; 4], 3));
+    assert_eq!((members.balances(), members.reading().safe.balance.get()), ([SAVINGS + ETH + 1; 4], 3));
     for account in members.rules(1).accounts().members {
-        assert_eq!((account.paid_out, account.earned), (Some(9 * ETH + 1), Some(ETH as i128 + 1)));
+        assert_eq!(
+            (account.paid_out.map(Wei::get), account.earned),
+            (Some(9 * ETH + 1), Some(ETH as i128 + 1))
+        );
     }
 }
 
@@ -84,7 +89,7 @@ fn absent_batch_is_refused_because_it_would_only_use_the_nonce(members: &mut Mem
 
     assert_eq!(members.send(&call), Ok(()));
     members.read();
-    assert_eq!((members.reading().nonce(), members.reading().safe.balance), (1, 24 * ETH));
+    assert_eq!((members.reading().nonce(), members.reading().safe.balance.get()), (1, 24 * ETH));
 }
 
 fn direct_first_deposit_opens_only_a_refund(members: &mut Members) {
@@ -92,7 +97,7 @@ fn direct_first_deposit_opens_only_a_refund(members: &mut Members) {
     members.stake = deposited(1);
     members.read();
     assert_eq!(members.refusal(&PAYOUT), Refusal::StakeIncomplete);
-    assert_eq!(members.refusal(&Request::Deposit), Refusal::NotFunded { wei: 8 * ETH });
+    assert_eq!(members.refusal(&Request::Deposit), Refusal::NotFunded { wei: Wei::from_eth(8) });
     members.decide(&refund(Scope::All));
     assert_eq!(members.balances(), [SAVINGS; 4]);
 }
@@ -101,7 +106,10 @@ fn excess_returns_before_the_deposit_and_all_bear_a_lost_one(members: &mut Membe
     members.collect(4);
     members.transfer(2, 8 * ETH);
     members.settle();
-    assert_eq!(members.refusal(&Request::Deposit), Refusal::Overpaid { wallet: wallet(2), wei: 8 * ETH });
+    assert_eq!(
+        members.refusal(&Request::Deposit),
+        Refusal::Overpaid { wallet: wallet(2), wei: Wei::from_eth(8) }
+    );
     members.decide(&refund(Scope::Excess));
     assert_eq!(members.balances(), [REST; 4]);
 
@@ -117,17 +125,20 @@ fn payment_before_the_creation_is_of_unknown_origin(members: &mut Members) {
     members.transfer(3, 8 * ETH);
     members.collect(3);
     let accounts = members.rules(0).accounts();
-    assert_eq!((accounts.unknown_origin, accounts.members[3].paid), (8 * ETH, None));
+    assert_eq!((accounts.unknown_origin.get(), accounts.members[3].paid), (8 * ETH, None));
     members.decide(&Request::Refund {
         scope: Scope::All,
-        assignment: vec![(3, 8 * ETH)],
+        assignment: [(MemberIndex::new(3), Wei::from_eth(8))].into(),
         reserved: Vec::new(),
     });
     assert_eq!(members.balances(), [SAVINGS; 4]);
 }
 
 fn reserve_keeps_the_part_of_a_wallet_that_rejects_ether(members: &mut Members) {
-    let (past_it, release) = (Request::Payout { reserved: vec![2] }, Request::Release { position: 2 });
+    let (past_it, release) = (
+        Request::Payout { reserved: vec![MemberIndex::new(2)] },
+        Request::Release { position: MemberIndex::new(2) },
+    );
     members.earn(4 * ETH);
     members.chain.reject_ether(wallet(2), true);
     let call = members.agree(&PAYOUT);
@@ -136,17 +147,17 @@ fn reserve_keeps_the_part_of_a_wallet_that_rejects_ether(members: &mut Members) 
     // The reserve receives before and after its creation. The delegated wallet is among the signers.
     members.decide(&past_it);
     assert_eq!(members.refusal(&release), Refusal::ReserveNotCreated);
-    members.create(Some(2));
+    members.create(Some(MemberIndex::new(2)));
     members.receive(4 * ETH);
     members.decide(&past_it);
     assert_eq!(members.balances(), [REST + 2 * ETH, REST + 2 * ETH, REST, REST + 2 * ETH]);
-    assert_eq!(members.rules(0).accounts().members[2].in_reserve, 2 * ETH);
+    assert_eq!(members.rules(0).accounts().members[2].in_reserve.get(), 2 * ETH);
 
     let call = members.agree(&release);
     members.assert_reverts(&call, CALL_FAILED);
     members.chain.reject_ether(wallet(2), false);
     let SafeTransaction { to, data, .. } = transaction_in(members, &call);
-    let without_the_safe = ContractCall { from: Some(wallet(2)), to, value_wei: 0, data };
+    let without_the_safe = ContractCall { from: Some(wallet(2)), to, value_wei: Wei::ZERO, data };
     assert!(members.send(&without_the_safe).is_err());
     assert_eq!(members.send(&call), Ok(()));
     assert_eq!(members.balances(), [REST + 2 * ETH; 4]);
@@ -155,17 +166,17 @@ fn reserve_keeps_the_part_of_a_wallet_that_rejects_ether(members: &mut Members) 
 /// The new wallet sorts last, so positions and signatures have different orders.
 fn new_wallet_gets_the_part_and_the_reserve_of_the_old_one(members: &mut Members) {
     members.earn(4 * ETH);
-    members.decide(&Request::Payout { reserved: vec![2] });
+    members.decide(&Request::Payout { reserved: vec![MemberIndex::new(2)] });
     members.prove(2, NEW_WALLET);
-    members.decide(&Request::ReplaceWallet { position: 2, new: wallet(NEW_WALLET) });
+    members.decide(&Request::ReplaceWallet { position: MemberIndex::new(2), new: wallet(NEW_WALLET) });
     members.receive(8 * ETH);
     assert_eq!(members.refusal(&PAYOUT), Refusal::WalletUnconfirmed { old: wallet(2) });
     assert_eq!(members.rules(0).change(), None);
 
     members.confirm_new_wallet();
     members.decide(&PAYOUT);
-    members.create(Some(2));
-    members.decide(&Request::Release { position: 2 });
+    members.create(Some(MemberIndex::new(2)));
+    members.decide(&Request::Release { position: MemberIndex::new(2) });
     assert_eq!(members.balances(), [REST + 3 * ETH, REST + 3 * ETH, REST, REST + 3 * ETH]);
     assert_eq!(members.chain.balance(wallet(NEW_WALLET)), SAVINGS + 3 * ETH);
 }
@@ -190,7 +201,7 @@ fn one_of_competing_proposals_runs_once(members: &mut Members) {
     members.assert_reverts(&cancel, INVALID_OWNER);
     members.settle();
     (0..4).for_each(|member| assert_eq!(members.rules(member).proposals(), []));
-    assert_eq!((members.reading().nonce(), members.reading().safe.balance), (1, 32 * ETH));
+    assert_eq!((members.reading().nonce(), members.reading().safe.balance.get()), (1, 32 * ETH));
 }
 
 fn safe_needs_sorted_signatures_of_three_owners_for_its_chain(members: &mut Members) {

@@ -3,16 +3,19 @@
 use hearth_crypto::k1::{NodeKey, ethereum_address, recover};
 use hearth_shared_stake::abi::number_word;
 use hearth_shared_stake::{
-    Cluster, Confirmations, ETH, Life, Member, NodeId, Plan, Reading, Refusal, Request, Rules, STAKE,
-    SharedStake, Signable, Signature, Stake, Validator,
+    Cluster, Confirmations, Life, Member, NodeId, Plan, Reading, Refusal, Request, Rules, STAKE, SharedStake,
+    Signable, Signature, Stake, Validator,
 };
 use hearth_sim::http::execution::DEPOSIT_CONTRACT;
 use hearth_stake::read_safe;
-use hearth_types::{ContractCall, ExecutionAddress, Gwei, Root, SignatureBytes, ValidatorPubkey};
+use hearth_types::{
+    ContractCall, ExecutionAddress, Gwei, MemberIndex, Root, SignatureBytes, ValidatorPubkey, Wei,
+};
 use tokio::runtime::{Builder, Runtime};
 
 use super::chain::Chain;
 
+pub(super) const ETH: u128 = Wei::ETH.get();
 /// Private keys: of the four positions, of [`NEW_WALLET`], and of [`OUTSIDER`].
 const KEYS: [u128; 6] = [4, 2, 3, 1, 5, 6];
 pub(super) const NEW_WALLET: usize = 4;
@@ -148,12 +151,16 @@ impl<'a> Members<'a> {
 
     /// Sends ETH to the Safe without asking a node.
     pub(super) fn transfer(&self, holder: usize, value_wei: u128) {
-        let call =
-            ContractCall { from: Some(wallet(holder)), to: self.plan.safe(), value_wei, data: Vec::new() };
+        let call = ContractCall {
+            from: Some(wallet(holder)),
+            to: self.plan.safe(),
+            value_wei: Wei::new(value_wei),
+            data: Vec::new(),
+        };
         self.send(&call).expect("the Safe takes it");
     }
 
-    pub(super) fn create(&mut self, reserve: Option<usize>) {
+    pub(super) fn create(&mut self, reserve: Option<MemberIndex>) {
         self.send(&self.rules(0).create(reserve).expect("it is due")).expect("the factory takes it");
         self.read();
     }

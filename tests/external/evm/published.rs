@@ -3,13 +3,14 @@
 use hearth_crypto::k1::keccak256;
 use hearth_shared_stake::abi::{address_word, number_word};
 use hearth_shared_stake::{
-    Change, Contract, ETH, FACTORY, MULTI_SEND, NodeId, Operation, Refusal, SINGLETON, SafeId, SafeTransaction,
+    Change, Contract, FACTORY, MULTI_SEND, NodeId, Operation, Refusal, SafeId, SafeTransaction, Singleton,
 };
+use hearth_types::Wei;
 use serde_json::json;
 
 use super::anvil::{Anvil, encode};
 use super::chain::Chain;
-use super::members::{Members, OUTSIDER, PAYOUT, signer_of, wallet};
+use super::members::{ETH, Members, OUTSIDER, PAYOUT, signer_of, wallet};
 use crate::realchain::http::bytes;
 
 /// Code that returns 1 for each call, so a Safe accepts it as its guard.
@@ -22,7 +23,7 @@ pub(super) fn hashes_and_addresses_are_those_of_the_contracts(anvil: &Anvil) {
     assert_eq!("0x43d7Bf282F449aAf1fA25dcBc54453BeAf8d2d49".parse(), Ok(safe));
     members.earn(ETH);
     for (contract, address) in [
-        (Contract::Singleton, SINGLETON),
+        (Contract::Singleton(Singleton::Safe), Singleton::Safe.address()),
         (Contract::Factory, FACTORY),
         (Contract::MultiSend, MULTI_SEND),
         (Contract::Proxy, safe),
@@ -40,8 +41,13 @@ pub(super) fn wallet_signs_the_same_hash_from_typed_data(anvil: &Anvil) {
     let account = anvil.ask("eth_accounts", json!([]))[0].take();
     let trial = SafeTransaction::trial(SafeId { chain_id: anvil.id(), address: wallet(0) }, NodeId([2; 33]));
     let operation = Operation::DelegateCall;
-    let other =
-        SafeTransaction { to: MULTI_SEND, value_wei: 31 * ETH + 1, operation, nonce: 2, ..trial.clone() };
+    let other = SafeTransaction {
+        to: MULTI_SEND,
+        value_wei: Wei::new(31 * ETH + 1),
+        operation,
+        nonce: 2,
+        ..trial.clone()
+    };
     for transaction in [trial, other] {
         let signature = bytes(&anvil.ask("eth_signTypedData_v4", json!([account, transaction.typed_data()])));
         let signer = signer_of(transaction.hash().as_bytes(), &signature.try_into().expect("65 bytes"));

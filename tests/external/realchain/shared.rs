@@ -6,8 +6,8 @@ use std::net::TcpStream;
 
 use friends::{Friends, NAMES, balance, node_address, wallet};
 use hearth_api::shared_stake::SharedStep;
-use hearth_shared_stake::{ETH, format_eth};
 use hearth_tests::LogsOfFailure;
+use hearth_types::Wei;
 use serde_json::json;
 
 use crate::realchain::chain::{CHAIN_ID, EXECUTION, QUICK_CHAIN_ID, validator};
@@ -16,6 +16,7 @@ use crate::realchain::http::{call, items, quantity};
 use crate::realchain::life::{OPERATORS, network_options};
 use crate::realchain::wallet::transact;
 
+const ETH: u128 = Wei::ETH.get();
 /// Balance of each wallet at the start.
 const SAVINGS: u128 = 10 * ETH;
 const PART: u128 = 8 * ETH;
@@ -61,7 +62,7 @@ fn live(name: &str, ending: Ending) {
     transact(Some(&plan.safe), ODD_WEI, &[]);
     let total = balance(&plan.safe);
     friends.sees(2, "the stake in the Safe", |view| {
-        view.step == SharedStep::Exited && view.balance_wei == Some(total.to_string())
+        view.step == SharedStep::Exited && view.balance_wei == Some(Wei::new(total))
     });
     match ending {
         Ending::Together => decide(&mut friends, "payout", [3, 1, 0], 0),
@@ -69,8 +70,8 @@ fn live(name: &str, ending: Ending) {
     }
     let left = balance(&plan.safe);
     friends.life.row("at most 3 wei remain", left <= 3, &left);
-    let end = friends
-        .sees(0, "the final payout", |view| view.balance_wei == Some(left.to_string()) && !view.settling);
+    let end =
+        friends.sees(0, "the final payout", |view| view.balance_wei == Some(Wei::new(left)) && !view.settling);
     if let Ending::Together = ending {
         let earned = end.own().and_then(|own| own.earned_wei.clone());
         let due = (rewards + total / 4).cast_signed() - PART.cast_signed();
@@ -130,15 +131,12 @@ fn pay(friends: &mut Friends) {
     for member in (0..OPERATORS).rev() {
         friends.sends(member, "pay");
     }
-    friends
-        .sees(0, "four payments", |view| view.members.iter().all(|it| it.paid_wei == Some(PART.to_string())));
+    friends.sees(0, "four payments", |view| view.members.iter().all(|it| it.paid_wei == Some(Wei::new(PART))));
 }
 
 fn deposit(friends: &mut Friends) {
     decide(friends, "deposit", [1, 0, 2], 3);
-    friends.sees(0, "the first deposit", |view| {
-        view.balance_wei == Some((31 * ETH).to_string()) && !view.settling
-    });
+    friends.sees(0, "the first deposit", |view| view.balance_wei == Some(Wei::from_eth(31)) && !view.settling);
     friends.is_refused(0, "payout", "once the whole stake is final");
     decide(friends, "deposit", [3, 2, 1], 0);
     friends.sees(0, "the whole stake", |view| view.step == SharedStep::Staking);
@@ -155,7 +153,7 @@ fn pay_out_rewards(friends: &mut Friends, safe: &str, key: &str) -> u128 {
     for member in 0..OPERATORS {
         friends.sees(member, "that amount for all", |view| {
             let is_explained = !view.settling && view.unknown_transaction.is_none();
-            is_explained && view.members.iter().all(|it| it.paid_out_wei == Some(amount.to_string()))
+            is_explained && view.members.iter().all(|it| it.paid_out_wei == Some(Wei::new(amount)))
         });
     }
     amount
@@ -242,7 +240,7 @@ fn compare_balances(friends: &mut Friends, [rewards, last]: [u128; 2], exit_fees
         let (after, gas, fee) = (balance(&wallet(member)), friends.gas[member], exit_fees[member]);
         let due = SAVINGS - PART + rewards + last - gas - fee;
         friends.life.row(&format!("{name} has a quarter of both payouts"), after == due, &(after, due));
-        let amounts = [SAVINGS, PART, rewards, last, gas, fee, after].map(format_eth);
+        let amounts = [SAVINGS, PART, rewards, last, gas, fee, after].map(|wei| Wei::new(wei).format_eth());
         table.push(format!("| {name} | {} |", amounts.join(" | ")));
     }
     println!("\n| member | before | paid | rewards | last payout | gas | fee of the exit | after |");

@@ -1,5 +1,7 @@
 //! Commands for validators in SSV Network.
 
+use hearth_types::Wei;
+
 use super::*;
 
 /// Splits the second of two keys, with the command `for_ssv` and for a cluster.
@@ -135,7 +137,7 @@ fn registration_in_ssv_network_needs_the_stake_and_continues_with_the_rest() {
         (&json!(ADDRESS), &json!("13461900000000000"))
     );
     let data = hex::decode(&data[2..]).unwrap();
-    let call = hearth_types::ContractCall { value_wei: 13_461_900_000_000_000, data, ..call };
+    let call = hearth_types::ContractCall { value_wei: Wei::new(13_461_900_000_000_000), data, ..call };
     contract.lock().unwrap().send(&call).unwrap();
     shows(&format!("{register} --browser"), &["All validators of this file are registered"]);
     shows(&format!("ssv check keyshares.json {chain}"), &["registered with these key shares"]);
@@ -162,7 +164,7 @@ fn call_in(file: &std::path::Path) -> hearth_types::ContractCall {
     hearth_types::ContractCall {
         from: Some(sent["from"].as_str().unwrap().parse().unwrap()),
         to: sent["to"].as_str().unwrap().parse().unwrap(),
-        value_wei: u128::from_str_radix(digits("value"), 16).unwrap(),
+        value_wei: Wei::new(u128::from_str_radix(digits("value"), 16).unwrap()),
         data: hex::decode(digits("data")).unwrap(),
     }
 }

@@ -92,9 +92,9 @@ impl Staker {
         assert!(transaction.from.as_ref().is_none_or(|from| from == BURN_ADDRESS), "{transaction:?}");
         assert_eq!(transaction.chain_id, 3_735_928);
         let to = transaction.to.parse().expect("an address");
-        let value = transaction.value_wei.parse();
+        let value = transaction.value_wei.get();
         let data = hex::decode(transaction.data().trim_start_matches("0x")).expect("hex digits");
-        self.cluster.chain.send(owner(), to, value.expect("a number"), &data).expect("the contract takes it")
+        self.cluster.chain.send(owner(), to, value, &data).expect("the contract takes it")
     }
 
     /// Sends a request that no node has prepared.
@@ -300,7 +300,7 @@ async fn lone_operator_makes_both_deposits_and_forces_exits() {
     let waits = ["earlier transaction", "Wait until that is final"];
     let (id, rest) = prepare_after(&mut window, &deposit, &waits).await.expect("the rest is due");
     assert!(staker.cluster.head() >= block.saturating_add(4), "the first deposit is not final");
-    assert_eq!([&small.value_wei, &rest.value_wei], ["1000000000000000000", "31000000000000000000"]);
+    assert_eq!([small.value_wei, rest.value_wei], [1, 31].map(hearth_types::Wei::from_eth));
     staker.send(&rest);
     assert_eq!(reaches(&mut window, id, RequestStage::Done).await.stage, RequestStage::Done);
     assert_refused(&mut window, deposit, "Do not deposit again").await;

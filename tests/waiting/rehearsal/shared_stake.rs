@@ -4,6 +4,7 @@ use hearth_api::forming::{PlannedMember, StakeToShare};
 use hearth_api::shared_stake::{
     SharedAction, SharedChange, SharedIntent, SharedKind, SharedProposal, SharedStakeView,
 };
+use hearth_types::Wei;
 
 use super::*;
 
@@ -52,12 +53,12 @@ async fn four_members_get_their_parts_of_stake_and_rewards() {
     let due = PARTS.map(|part| total * u128::from(part) / (32 * GWEI));
     assert_eq!(app.balances(), std::array::from_fn(|at| before[at] - u128::from(PARTS[at]) * GWEI + due[at]));
     assert_eq!((stake.obstacle, stake.unknown_transaction), (None, None));
-    let paid_out = |stake: SharedStakeView| stake.own()?.paid_out_wei.clone().filter(|wei| wei != "0");
-    assert_eq!(app.stake("the own payout", paid_out).await, due[0].to_string());
+    let paid_out = |stake: SharedStakeView| stake.own()?.paid_out_wei?.nonzero();
+    assert_eq!(app.stake("the own payout", paid_out).await, Wei::new(due[0]));
 }
 
 fn balance(stake: &SharedStakeView) -> Option<u128> {
-    stake.balance_wei.as_ref()?.parse().ok()
+    stake.balance_wei.map(Wei::get)
 }
 
 async fn tell(node: &mut Client, change: SharedChange) -> Result<(), UiError> {
@@ -66,7 +67,7 @@ async fn tell(node: &mut Client, change: SharedChange) -> Result<(), UiError> {
 
 impl App {
     fn balances(&self) -> [u128; 4] {
-        std::array::from_fn(|at| self.state.wallets[at].balance_wei.parse().unwrap())
+        std::array::from_fn(|at| self.state.wallets[at].balance_wei.get())
     }
 
     async fn plan_shared_stake(&self) {

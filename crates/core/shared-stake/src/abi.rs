@@ -7,6 +7,19 @@ use hearth_types::ExecutionAddress;
 
 // Source: safe-smart-account 1.4.1.
 sol! {
+    struct SafeTx {
+        address to;
+        uint256 value;
+        bytes data;
+        uint8 operation;
+        uint256 safeTxGas;
+        uint256 baseGas;
+        uint256 gasPrice;
+        address gasToken;
+        address refundReceiver;
+        uint256 nonce;
+    }
+
     function createProxyWithNonce(address singleton, bytes initializer, uint256 saltNonce) returns (address);
     function setup(
         address[] owners, uint256 threshold, address to, bytes data, address fallbackHandler, address paymentToken,

@@ -1,7 +1,7 @@
 //! Compact bytes of values, and their form in a chat message. Numbers are big-endian, and a list begins with its length
 //! in one byte.
 
-use hearth_types::{ExecutionAddress, Gwei};
+use hearth_types::{ExecutionAddress, Gwei, Wei};
 
 /// Value whose bytes show where they end.
 pub(crate) trait Codec: Sized {
@@ -91,6 +91,7 @@ codec_by!(u8, to_be_bytes, from_be_bytes);
 codec_by!(u64, to_be_bytes, from_be_bytes);
 codec_by!(u128, to_be_bytes, from_be_bytes);
 codec_by!(Gwei, get, new);
+codec_by!(Wei, get, new);
 codec_by!(ExecutionAddress, as_bytes, new);
 
 impl<const N: usize> Codec for [u8; N] {

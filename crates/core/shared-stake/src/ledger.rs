@@ -2,10 +2,9 @@
 //!
 //! Totals are computed from the whole list, because a peer can name an execution long after its event.
 
-use hearth_types::Root;
+use hearth_types::{MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
-use crate::amount::{StoredWei, sum, to_wei};
 use crate::plan::Plan;
 use crate::proposal::{Action, Proposal};
 use crate::reading::{Event, Finalized, Reading};
@@ -16,7 +15,7 @@ use crate::roster::Roster;
 pub(crate) struct Ledger {
     /// Last block in it, with the Safe's balance and nonce there.
     pub(crate) block: Option<u64>,
-    pub(crate) balance: StoredWei,
+    pub(crate) balance: Wei,
     pub(crate) nonce: u64,
     records: Vec<Record>,
 }
@@ -25,7 +24,7 @@ pub(crate) struct Ledger {
 #[serde(rename_all = "snake_case")]
 enum Record {
     /// Payments of each position between two executions.
-    Received(Vec<StoredWei>),
+    Received(Vec<Wei>),
     Executed {
         hash: Root,
         block: u64,
@@ -49,21 +48,21 @@ pub struct UnknownExecution {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Proven {
     /// Payments less refunds.
-    pub(crate) paid: u128,
+    pub(crate) paid: Wei,
     /// The amount of them that is still in the Safe.
-    pub(crate) held: u128,
-    pub(crate) paid_out: u128,
+    pub(crate) held: Wei,
+    pub(crate) paid_out: Wei,
     /// Includes money of unknown origin.
-    pub(crate) refunded: u128,
+    pub(crate) refunded: Wei,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Totals {
     pub(crate) members: Vec<Proven>,
     /// Sum of the Safe's known deposits.
-    pub(crate) deposited: u128,
+    pub(crate) deposited: Wei,
     /// Balance that no member's `held` explains.
-    pub(crate) unknown_origin: u128,
+    pub(crate) unknown_origin: Wei,
     pub(crate) unknown_executions: Vec<UnknownExecution>,
 }
 
@@ -86,7 +85,7 @@ impl Ledger {
             match event {
                 Event::Received { from, wei } => {
                     if let Some(position) =
-                        roster.position_ever(from).or(owners.iter().position(|it| *it == from))
+                        roster.position_ever(from).or(MemberIndex::find(owners, |it| *it == from))
                     {
                         self.add_payment(position, wei, roster.plan().members().len());
                     }
@@ -101,16 +100,16 @@ impl Ledger {
             self.records.push(Record::Gap { block: until.block });
         }
         self.block = Some(until.block);
-        self.balance = StoredWei(until.balance);
+        self.balance = until.balance;
         self.nonce = until.nonce;
     }
 
-    fn add_payment(&mut self, position: usize, wei: u128, members: usize) {
+    fn add_payment(&mut self, position: MemberIndex, wei: Wei, members: usize) {
         if !matches!(self.records.last(), Some(Record::Received(_))) {
-            self.records.push(Record::Received(vec![StoredWei(0); members]));
+            self.records.push(Record::Received(vec![Wei::ZERO; members]));
         }
         if let Some(Record::Received(amounts)) = self.records.last_mut()
-            && let Some(StoredWei(amount)) = amounts.get_mut(position)
+            && let Some(amount) = amounts.get_mut(position.as_usize())
         {
             *amount = amount.saturating_add(wei);
         }
@@ -145,7 +144,7 @@ impl Ledger {
         for record in &self.records {
             match record {
                 Record::Received(amounts) => {
-                    for (member, StoredWei(wei)) in totals.members.iter_mut().zip(amounts) {
+                    for (member, wei) in totals.members.iter_mut().zip(amounts) {
                         member.paid = member.paid.saturating_add(*wei);
                         member.held = member.held.saturating_add(*wei);
                     }
@@ -160,12 +159,13 @@ impl Ledger {
             }
         }
 
-        let unexplained = self.balance.0.checked_sub(sum(totals.members.iter().map(|member| member.held)));
+        let unexplained =
+            self.balance.checked_sub(totals.members.iter().map(|member| member.held).sum::<Wei>());
         if unexplained.is_none() && !is_complete {
             // The Safe cannot cover all claims, so the first refund would be at the cost of the others.
-            totals.members.iter_mut().for_each(|member| member.held = 0);
+            totals.members.iter_mut().for_each(|member| member.held = Wei::ZERO);
         }
-        totals.unknown_origin = unexplained.unwrap_or(self.balance.0);
+        totals.unknown_origin = unexplained.unwrap_or(self.balance);
         totals
     }
 }
@@ -174,13 +174,13 @@ impl Totals {
     /// An amount above a member's `held` comes from money of unknown origin. `None`: a recipient is no member.
     fn apply(&mut self, action: &Action, roster: &Roster, is_complete: bool) -> Option<()> {
         match action {
-            Action::Deposit { amount } => self.deposit(to_wei(*amount), roster.plan()),
+            Action::Deposit { amount } => self.deposit(Wei::from_gwei(*amount), roster.plan()),
             Action::Distribute { transfers } => {
                 let amounts = roster.amounts(transfers)?;
                 let is_payout = is_complete && roster.plan().is_payout(&amounts);
                 for (member, wei) in self.members.iter_mut().zip(amounts) {
                     let returned = wei.min(member.held);
-                    member.held -= returned;
+                    member.held = member.held.saturating_sub(returned);
                     if is_payout {
                         member.paid_out = member.paid_out.saturating_add(wei);
                     } else {
@@ -200,16 +200,20 @@ impl Totals {
         Some(())
     }
 
-    fn deposit(&mut self, wei: u128, plan: &Plan) {
+    fn deposit(&mut self, wei: Wei, plan: &Plan) {
         self.deposited = self.deposited.saturating_add(wei);
         let portions = plan.divide(wei);
-        let uncovered =
-            sum(self.members.iter().zip(&portions).map(|(it, portion)| portion.saturating_sub(it.held)));
+        let uncovered = self
+            .members
+            .iter()
+            .zip(&portions)
+            .map(|(it, portion)| portion.saturating_sub(it.held))
+            .sum::<Wei>();
         for ((member, portion), planned) in self.members.iter_mut().zip(portions).zip(plan.members()) {
             // Transfers before a deposit were refunds, even in the proportion of a payout.
             member.paid = member.paid.saturating_sub(std::mem::take(&mut member.paid_out));
             // Any excess may have stood in for the portions of members without a proven payment.
-            let excess = member.paid.saturating_sub(to_wei(planned.part));
+            let excess = member.paid.saturating_sub(Wei::from_gwei(planned.part));
             member.held = member.held.saturating_sub(portion).saturating_sub(excess.min(uncovered));
         }
     }

@@ -1,7 +1,7 @@
 //! Rules for the money of members who fund one validator through an unchanged Safe 1.4.1. No IO, clock or key.
 //!
 //! ```text
-//! without a chain   amount        wei, and their division by parts
+//! without a chain   amount        the amounts of a stake, and their division by parts
 //!                   plan          wallets and parts, the allowed networks, and the risk
 //!                   contracts     Safe's contracts, and the address and creation of a Safe
 //!                   abi           their functions and events
@@ -24,7 +24,7 @@
 //! [`SharedStake::receive`]. It stores the state, sends [`SharedStake::note`], and asks [`SharedStake::rules`]. The app
 //! needs only a [`Roster`].
 //!
-//! A *position* is the index of a member in the plan and in `getOwners()`. Amounts of type `u128` are wei.
+//! A *position* is a member's `MemberIndex`: their place in the plan and in `getOwners()`.
 //!
 //! Invariants:
 //!
@@ -52,11 +52,11 @@ mod state;
 mod transaction;
 mod warning;
 
-pub use amount::{ETH, FIRST_DEPOSIT, STAKE, format_eth, parse_eth, portion, to_wei};
+pub use amount::{FIRST_DEPOSIT, STAKE, portion};
 pub use cluster::{Cluster, NodeId, Recover, Validator};
 pub use contracts::{
-    Contract, FACTORY, FALLBACK_HANDLER_SLOT, GUARD_SLOT, MULTI_SEND, SENTINEL, SINGLETON, SINGLETON_SLOT,
-    SafeSetup, keccak,
+    Contract, FACTORY, FALLBACK_HANDLER_SLOT, GUARD_SLOT, MULTI_SEND, SENTINEL, SINGLETON_SLOT, SafeSetup,
+    Singleton, keccak,
 };
 pub use entry::{Entry, MAX_NOTE_BYTES, Note, Trial};
 pub use ledger::UnknownExecution;

@@ -5,11 +5,11 @@ use std::str::FromStr;
 
 use hearth_text::text;
 use hearth_types::typed::{AddressError, PayeeAddress, checksum_address};
-use hearth_types::{ExecutionAddress, Gwei, Network};
+use hearth_types::{ExecutionAddress, Gwei, MemberIndex, Network, Wei};
 
-use crate::amount::{GWEI, STAKE, format_eth, parse_eth, portion, sum, to_wei};
+use crate::amount::{STAKE, portion};
 use crate::codec::{self, Codec, codec_of_fields, serde_as_text};
-use crate::contracts::{SENTINEL, SafeSetup, keccak};
+use crate::contracts::{SENTINEL, SafeSetup, Singleton, keccak};
 
 pub const MAX_MEMBERS: usize = 16;
 /// Chains with real money and without validators of Ethereum, which must not pass as private ones: OP, BNB, Unichain,
@@ -30,9 +30,8 @@ impl Member {
     /// Reads a wallet and a part in ETH as a person typed them.
     pub fn parse(wallet: &str, part: &str, chain_id: u64) -> Result<Self, PlanError> {
         let wallet = PayeeAddress::on_chain(wallet, chain_id).and_then(|wallet| wallet.owned_on(chain_id));
-        let wei = parse_eth(part).filter(|wei| wei.is_multiple_of(GWEI));
-        let gwei = wei.and_then(|wei| u64::try_from(wei / GWEI).ok());
-        Ok(Self { wallet: wallet.map_err(PlanError::Wallet)?, part: Gwei::new(gwei.ok_or(PlanError::Part)?) })
+        let part = Wei::parse_eth(part).and_then(Wei::to_gwei_exact);
+        Ok(Self { wallet: wallet.map_err(PlanError::Wallet)?, part: part.ok_or(PlanError::Part)? })
     }
 }
 
@@ -70,13 +69,15 @@ impl Plan {
         if members.iter().any(|member| member.part.get() == 0) {
             return Err(PlanError::Part);
         }
-        let wei = sum(members.iter().map(|member| to_wei(member.part)));
-        if wei != to_wei(STAKE) {
+        let wei = members.iter().map(|member| Wei::from_gwei(member.part)).sum::<Wei>();
+        if wei != Wei::from_gwei(STAKE) {
             return Err(PlanError::Sum { wei });
         }
 
         let safe = shared_setup(&members, threshold, &random).address();
-        let reserves = (0..count).map(|position| reserve_setup(safe, position).address()).collect();
+        let reserves = MemberIndex::enumerate(&members)
+            .map(|(position, _)| reserve_setup(safe, position).address())
+            .collect();
         Ok(Self { members, threshold, random, safe, reserves })
     }
 
@@ -91,8 +92,16 @@ impl Plan {
         &self.members
     }
 
-    pub fn position(&self, wallet: ExecutionAddress) -> Option<usize> {
-        self.members.iter().position(|member| member.wallet == wallet)
+    pub fn positions(&self) -> impl Iterator<Item = MemberIndex> {
+        MemberIndex::enumerate(&self.members).map(|(position, _)| position)
+    }
+
+    pub const fn singleton(&self) -> Singleton {
+        Singleton::Safe
+    }
+
+    pub fn position(&self, wallet: ExecutionAddress) -> Option<MemberIndex> {
+        MemberIndex::find(&self.members, |member| member.wallet == wallet)
     }
 
     pub const fn threshold(&self) -> u8 {
@@ -117,19 +126,19 @@ impl Plan {
         &self.reserves
     }
 
-    pub fn reserve_setup(&self, position: usize) -> Option<SafeSetup> {
-        (position < self.members.len()).then(|| reserve_setup(self.safe, position))
+    pub fn reserve_setup(&self, position: MemberIndex) -> Option<SafeSetup> {
+        (position.as_usize() < self.members.len()).then(|| reserve_setup(self.safe, position))
     }
 
     /// Amount of each position in a payout of `total`.
-    pub fn divide(&self, total: u128) -> Vec<u128> {
+    pub fn divide(&self, total: Wei) -> Vec<Wei> {
         self.members.iter().map(|member| portion(total, member.part)).collect()
     }
 
     /// Whether these amounts are the payout of some total. Rounding leaves less than one wei for each member.
-    pub fn is_payout(&self, amounts: &[u128]) -> bool {
-        let paid = sum(amounts.iter().copied());
-        (0..self.members.len() as u128).any(|left| self.divide(paid.saturating_add(left)) == amounts)
+    pub fn is_payout(&self, amounts: &[Wei]) -> bool {
+        let paid = amounts.iter().sum::<Wei>();
+        (0..self.members.len() as u128).any(|left| self.divide(paid.saturating_add(Wei::new(left))) == amounts)
     }
 
     pub fn risk(&self) -> String {
@@ -149,12 +158,17 @@ impl Plan {
 fn shared_setup(members: &[Member], threshold: u8, random: &[u8; 16]) -> SafeSetup {
     let mut salted = [b"hearth: shared stake\n1\n".as_slice(), random].concat();
     members.iter().for_each(|member| member.write(&mut salted));
-    SafeSetup { owners: members.iter().map(|it| it.wallet).collect(), threshold, salt_nonce: keccak(&salted) }
+    SafeSetup {
+        singleton: Singleton::Safe,
+        owners: members.iter().map(|it| it.wallet).collect(),
+        threshold,
+        salt_nonce: keccak(&salted),
+    }
 }
 
-fn reserve_setup(safe: ExecutionAddress, position: usize) -> SafeSetup {
-    let salted = [b"hearth: reserve\n1\n".as_slice(), &(position as u64).to_be_bytes()].concat();
-    SafeSetup { owners: vec![safe], threshold: 1, salt_nonce: keccak(&salted) }
+fn reserve_setup(safe: ExecutionAddress, position: MemberIndex) -> SafeSetup {
+    let salted = [b"hearth: reserve\n1\n".as_slice(), &u64::from(position.get()).to_be_bytes()].concat();
+    SafeSetup { singleton: Singleton::Safe, owners: vec![safe], threshold: 1, salt_nonce: keccak(&salted) }
 }
 
 impl Codec for Plan {
@@ -221,7 +235,7 @@ pub enum PlanError {
     Wallet(AddressError),
     Repeated(ExecutionAddress),
     Part,
-    Sum { wei: u128 },
+    Sum { wei: Wei },
     Unreadable,
 }
 
@@ -237,7 +251,7 @@ impl fmt::Display for PlanError {
             }
             Self::Repeated(wallet) => text!("shared.planError.repeated", wallet = checksum_address(wallet)),
             Self::Part => text!("shared.planError.part"),
-            Self::Sum { wei } => text!("shared.planError.sum", amount = format_eth(*wei)),
+            Self::Sum { wei } => text!("shared.planError.sum", amount = wei.format_eth()),
             Self::Unreadable => text!("shared.planError.unreadable"),
         })
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use hearth_types::{ExecutionAddress, Root};
+use hearth_types::{ExecutionAddress, MemberIndex, Root};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Cluster, NodeId};
@@ -78,7 +78,7 @@ impl Pool {
     }
 
     /// The one position that a node has proven.
-    pub(crate) fn position_of(&self, node: NodeId, roster: &Roster) -> Option<usize> {
+    pub(crate) fn position_of(&self, node: NodeId, roster: &Roster) -> Option<MemberIndex> {
         let [of_member, _] = self.trials_of(node, roster);
         roster.position_ever(of_member?.wallet)
     }

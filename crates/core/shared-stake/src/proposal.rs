@@ -2,25 +2,25 @@
 
 use alloy_sol_types::SolCall;
 use hearth_model::money::WITHDRAWAL_CONTRACT;
-use hearth_types::{ExecutionAddress, Gwei, SignatureBytes, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, Gwei, SignatureBytes, ValidatorPubkey, Wei};
 use sha2::{Digest, Sha256};
 
 use crate::abi::{self, address_word, from_address, number_word, to_address};
-use crate::amount::{ETH, FIRST_DEPOSIT, GWEI, to_wei};
+use crate::amount::FIRST_DEPOSIT;
 use crate::cluster::{NodeId, Validator};
 use crate::codec::{Codec, codec_of_fields, serde_as_text};
 use crate::contracts::MULTI_SEND;
 use crate::transaction::{Operation, SafeId, SafeTransaction, TRIAL_NONCE};
 
 /// Largest fee of a forced exit. The Safe pays it if the executor brings none.
-pub const MAX_EXIT_FEE: u128 = ETH / 1_000;
+pub const MAX_EXIT_FEE: Wei = Wei::from_milli_eth(1);
 /// The chain checks only the signature of a validator's first deposit.
 const NO_SIGNATURE: SignatureBytes = SignatureBytes::new([0; 96]);
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Transfer {
     pub to: ExecutionAddress,
-    pub wei: u128,
+    pub wei: Wei,
 }
 codec_of_fields!(Transfer: to, wei);
 
@@ -35,7 +35,7 @@ pub enum Action {
         transfers: Vec<Transfer>,
     },
     ForceExit {
-        fee_wei: u128,
+        fee_wei: Wei,
     },
     /// `previous`: the owner before `old` in the Safe's list.
     ReplaceWallet {
@@ -53,8 +53,8 @@ pub enum Action {
 
 impl Action {
     /// Value that the executor sends along.
-    pub const fn executor_wei(&self) -> u128 {
-        if let Self::ForceExit { fee_wei } = self { *fee_wei } else { 0 }
+    pub const fn executor_wei(&self) -> Wei {
+        if let Self::ForceExit { fee_wei } = self { *fee_wei } else { Wei::ZERO }
     }
 }
 
@@ -73,12 +73,12 @@ impl Proposal {
         match &self.action {
             Action::Deposit { amount } => call(
                 validator.deposit_contract,
-                to_wei(*amount),
+                Wei::from_gwei(*amount),
                 deposit_data(safe.address, validator, *amount),
             ),
             Action::Distribute { transfers } => SafeTransaction {
                 operation: Operation::DelegateCall,
-                ..call(MULTI_SEND, 0, batch_data(transfers))
+                ..call(MULTI_SEND, Wei::ZERO, batch_data(transfers))
             },
             // Source: EIP-7002. An amount of zero requests the exit.
             Action::ForceExit { fee_wei } => {
@@ -87,14 +87,14 @@ impl Proposal {
             Action::ReplaceWallet { previous, old, new } => {
                 let [previous, old, new] = [previous, old, new].map(to_address);
                 let swap = abi::swapOwnerCall { prevOwner: previous, oldOwner: old, newOwner: new };
-                call(safe.address, 0, swap.abi_encode())
+                call(safe.address, Wei::ZERO, swap.abi_encode())
             }
             Action::Release { reserve, transfer } => {
                 // With a `v` of 1, a Safe takes the call by the owner in `r` as that owner's approval.
                 let approval = [address_word(&safe.address).as_slice(), &[0; 32], &[1]].concat();
-                call(*reserve, 0, call(transfer.to, transfer.wei, Vec::new()).execution_data(&approval))
+                call(*reserve, Wei::ZERO, call(transfer.to, transfer.wei, Vec::new()).execution_data(&approval))
             }
-            Action::Cancel => call(safe.address, 0, Vec::new()),
+            Action::Cancel => call(safe.address, Wei::ZERO, Vec::new()),
         }
     }
 }
@@ -138,7 +138,7 @@ impl Decoded {
             validator = Some(ValidatorPubkey::new(*deposit.pubkey.first_chunk()?));
             deposit_contract = Some(to);
             first_signature = SignatureBytes::new(*deposit.signature.first_chunk()?);
-            Action::Deposit { amount: Gwei::new((value_wei / GWEI).try_into().ok()?) }
+            Action::Deposit { amount: value_wei.to_gwei_exact()? }
         } else {
             let (inner, _) = SafeTransaction::from_execution(safe, nonce, data)?;
             Action::Release { reserve: to, transfer: Transfer { to: inner.to, wei: inner.value_wei } }
@@ -178,7 +178,8 @@ fn deposit_data(safe: ExecutionAddress, validator: &Validator, amount: Gwei) -> 
 
 /// Each transfer is an operation, a recipient, a value and the length of its data. Source: `MultiSendCallOnly.sol`.
 fn batch_data(transfers: &[Transfer]) -> Vec<u8> {
-    let pack = |it: &Transfer| [[0].as_slice(), it.to.as_bytes(), &number_word(it.wei), &[0; 32]].concat();
+    let pack =
+        |it: &Transfer| [[0].as_slice(), it.to.as_bytes(), &number_word(it.wei.get()), &[0; 32]].concat();
     abi::multiSendCall { transactions: Vec::from_iter(transfers.iter().map(pack)).concat().into() }.abi_encode()
 }
 

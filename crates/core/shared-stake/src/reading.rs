@@ -5,10 +5,10 @@ use std::ops::RangeInclusive;
 
 use alloy_primitives::U256;
 use alloy_sol_types::SolEvent;
-use hearth_types::{ContractLog, ExecutionAddress, LogTopic, Root};
+use hearth_types::{ContractLog, ExecutionAddress, LogTopic, Root, Wei};
 
-use crate::abi::{self, address_in, address_word};
-use crate::contracts::{Contract, SINGLETON};
+use crate::abi::{self, address_in};
+use crate::contracts::{Contract, Singleton};
 use crate::refusal::Change;
 use crate::stake::Stake;
 
@@ -33,15 +33,25 @@ pub struct Reading {
 /// Keccak-256 of the code at the addresses of Safe's contracts, also of empty code.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct CodeHashes {
-    pub singleton: Root,
+    pub safe: Root,
+    pub safe_l2: Root,
     pub factory: Root,
     pub multi_send: Root,
+}
+
+impl CodeHashes {
+    pub(crate) const fn singleton(&self, singleton: Singleton) -> Root {
+        match singleton {
+            Singleton::Safe => self.safe,
+            Singleton::SafeL2 => self.safe_l2,
+        }
+    }
 }
 
 /// The address of a Safe, which can hold money before its creation.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct AccountState {
-    pub balance: u128,
+    pub balance: Wei,
     /// `None`: the address has no code.
     pub contract: Option<SafeState>,
 }
@@ -63,12 +73,18 @@ pub struct SafeState {
 }
 
 impl SafeState {
+    /// Either singleton counts for any plan, because Safe's app offers to migrate a Safe to `SafeL2`.
+    pub(crate) fn has_known_code(&self, reading: &Reading) -> bool {
+        let Some(singleton) = Singleton::from_word(&self.singleton) else { return false };
+
+        Contract::Proxy.has_hash(self.code_hash, reading.chain_id)
+            && Contract::Singleton(singleton).has_hash(reading.code.singleton(singleton), reading.chain_id)
+    }
+
     /// First difference from a new Safe with this threshold, apart from its owners.
-    pub(crate) fn change(&self, chain_id: u64, threshold: u8) -> Option<Change> {
-        let is_safe =
-            Contract::Proxy.has_hash(self.code_hash, chain_id) && self.singleton == address_word(&SINGLETON);
+    pub(crate) fn change(&self, reading: &Reading, threshold: u8) -> Option<Change> {
         let changes = [
-            (!is_safe, Change::Code),
+            (!self.has_known_code(reading), Change::Code),
             (self.has_modules, Change::Module),
             (self.guard != [0; 32], Change::Guard),
             (self.fallback_handler != [0; 32], Change::FallbackHandler),
@@ -82,7 +98,7 @@ impl SafeState {
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Finalized {
     pub block: u64,
-    pub balance: u128,
+    pub balance: Wei,
     /// Zero before its creation.
     pub nonce: u64,
 }
@@ -100,7 +116,7 @@ pub const fn event_topics() -> [LogTopic; 3] {
 pub(crate) enum Event {
     Received {
         from: ExecutionAddress,
-        wei: u128,
+        wei: Wei,
     },
     /// A nonce was used. A proposal that fails reverts, so the hash of a failure is never that of a proposal.
     Executed {
@@ -114,7 +130,7 @@ impl Event {
         let [received, executed @ ..] = event_topics();
         let [kind, subject] = log.topics.as_slice() else { return None };
         if *kind == received {
-            let wei = U256::try_from_be_slice(&log.data)?.try_into().ok()?;
+            let wei = Wei::new(U256::try_from_be_slice(&log.data)?.try_into().ok()?);
             return Some(Self::Received { from: address_in(subject.as_bytes()), wei });
         }
         executed

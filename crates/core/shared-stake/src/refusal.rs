@@ -3,10 +3,9 @@
 use std::fmt;
 
 use hearth_text::text;
-use hearth_types::ExecutionAddress;
 use hearth_types::typed::checksum_address;
+use hearth_types::{ExecutionAddress, Wei};
 
-use crate::amount::format_eth;
 use crate::contracts::Contract;
 use crate::plan::PlanError;
 use crate::proposal::MAX_EXIT_FEE;
@@ -50,11 +49,11 @@ pub enum Refusal {
     PaymentNotFinal,
     AlreadyFunded,
     NotFunded {
-        wei: u128,
+        wei: Wei,
     },
     Overpaid {
         wallet: ExecutionAddress,
-        wei: u128,
+        wei: Wei,
     },
     OtherDeposit,
 
@@ -62,7 +61,7 @@ pub enum Refusal {
     NothingToRefund,
     NothingToPayOut,
     AssignmentNeeded {
-        wei: u128,
+        wei: Wei,
     },
     AssignmentUnconfirmed,
     AboveDue,
@@ -123,7 +122,7 @@ impl fmt::Display for Refusal {
             Self::Plan(error) => error.to_string(),
             Self::Contract(contract) => text!("shared.rule.contract", name = contract.name()),
             Self::Changed(change) => text!("shared.rule.changed", change),
-            Self::FeeTooHigh => text!("shared.rule.feeTooHigh", amount = format_eth(MAX_EXIT_FEE)),
+            Self::FeeTooHigh => text!("shared.rule.feeTooHigh", amount = MAX_EXIT_FEE.format_eth()),
             Self::OtherChain => text!("shared.rule.otherChain"),
             Self::NoFinalState => text!("shared.rule.noFinalState"),
             Self::ClientBehind => text!("shared.rule.clientBehind"),
@@ -146,14 +145,14 @@ impl fmt::Display for Refusal {
             Self::PaymentOnItsWay => text!("shared.rule.paymentOnItsWay"),
             Self::PaymentNotFinal => text!("shared.rule.paymentNotFinal"),
             Self::AlreadyFunded => text!("shared.rule.alreadyFunded"),
-            Self::NotFunded { wei } => text!("shared.rule.notFunded", amount = format_eth(*wei)),
+            Self::NotFunded { wei } => text!("shared.rule.notFunded", amount = wei.format_eth()),
             Self::Overpaid { wallet, wei } => {
-                text!("shared.rule.overpaid", wallet = checksum_address(wallet), amount = format_eth(*wei))
+                text!("shared.rule.overpaid", wallet = checksum_address(wallet), amount = wei.format_eth())
             }
             Self::OtherDeposit => text!("shared.rule.otherDeposit"),
             Self::NothingToRefund => text!("shared.rule.nothingToRefund"),
             Self::NothingToPayOut => text!("shared.rule.nothingToPayOut"),
-            Self::AssignmentNeeded { wei } => text!("shared.rule.assignmentNeeded", amount = format_eth(*wei)),
+            Self::AssignmentNeeded { wei } => text!("shared.rule.assignmentNeeded", amount = wei.format_eth()),
             Self::AssignmentUnconfirmed => text!("shared.rule.assignmentUnconfirmed"),
             Self::AboveDue => text!("shared.rule.aboveDue"),
             Self::OwnRefundShort => text!("shared.rule.ownRefundShort"),

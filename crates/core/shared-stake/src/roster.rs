@@ -1,9 +1,9 @@
 //! A plan on one chain with the confirmed wallets, and the checks that need no reading of that chain.
 
-use hearth_types::{ContractCall, ExecutionAddress};
+use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, Wei};
 use serde::{Deserialize, Serialize};
 
-use crate::amount::{FIRST_DEPOSIT, STAKE, to_wei};
+use crate::amount::{FIRST_DEPOSIT, STAKE};
 use crate::contracts::{FACTORY, SENTINEL, SafeSetup};
 use crate::plan::{Plan, PlanError, check_wallet};
 use crate::proposal::{Action, Decoded, MAX_EXIT_FEE, Transfer};
@@ -16,15 +16,15 @@ pub struct Roster {
     plan: Plan,
     chain_id: u64,
     /// Positions with their new wallets, oldest first.
-    replacements: Vec<(usize, ExecutionAddress)>,
+    replacements: Vec<(MemberIndex, ExecutionAddress)>,
 }
 
 /// Transfer to a member.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Recipient {
-    pub position: usize,
+    pub position: MemberIndex,
     pub to: ExecutionAddress,
-    pub wei: u128,
+    pub wei: Wei,
     /// Whether `to` is the member's reserve.
     pub is_reserve: bool,
 }
@@ -34,11 +34,11 @@ pub struct Recipient {
 pub enum CheckedCall {
     /// Creates the Safe, or the reserve of a position.
     Create {
-        reserve: Option<usize>,
+        reserve: Option<MemberIndex>,
     },
     /// Pays at most the part of this position, from its wallet.
     Pay {
-        position: usize,
+        position: MemberIndex,
     },
     Execute(Decoded),
 }
@@ -58,47 +58,48 @@ impl Roster {
     }
 
     /// Present wallet of a position.
-    pub fn wallet(&self, position: usize) -> Option<ExecutionAddress> {
-        let first = self.plan.members().get(position)?.wallet;
+    pub fn wallet(&self, position: MemberIndex) -> Option<ExecutionAddress> {
+        let first = self.plan.members().get(position.as_usize())?.wallet;
         Some(self.replacements.iter().rfind(|(at, _)| *at == position).map_or(first, |(_, wallet)| *wallet))
     }
 
     /// Present wallets by position.
     pub fn wallets(&self) -> Vec<ExecutionAddress> {
-        (0..self.plan.members().len()).filter_map(|position| self.wallet(position)).collect()
+        self.plan.positions().filter_map(|position| self.wallet(position)).collect()
     }
 
     /// Position of a present wallet.
-    pub fn position(&self, wallet: ExecutionAddress) -> Option<usize> {
+    pub fn position(&self, wallet: ExecutionAddress) -> Option<MemberIndex> {
         self.position_ever(wallet).filter(|position| self.wallet(*position) == Some(wallet))
     }
 
     /// Position of a present or replaced wallet.
-    pub fn position_ever(&self, wallet: ExecutionAddress) -> Option<usize> {
+    pub fn position_ever(&self, wallet: ExecutionAddress) -> Option<MemberIndex> {
         let later = self.replacements.iter().find(|(_, new)| *new == wallet);
         self.plan.position(wallet).or(later.map(|(position, _)| *position))
     }
 
-    pub(crate) fn position_of_reserve(&self, reserve: ExecutionAddress) -> Option<usize> {
-        self.plan.reserves().iter().position(|it| *it == reserve)
+    pub(crate) fn position_of_reserve(&self, reserve: ExecutionAddress) -> Option<MemberIndex> {
+        MemberIndex::find(self.plan.reserves(), |it| *it == reserve)
     }
 
     /// Gives a position to a wallet that the member has pasted.
-    pub fn replace(&mut self, position: usize, new: ExecutionAddress) -> Result<(), Refusal> {
+    pub fn replace(&mut self, position: MemberIndex, new: ExecutionAddress) -> Result<(), Refusal> {
         self.replacement(position, new)?;
         self.replacements.push((position, new));
         Ok(())
     }
 
     /// The action that gives a position to a new wallet.
-    pub(crate) fn replacement(&self, position: usize, new: ExecutionAddress) -> Result<Action, Refusal> {
+    pub(crate) fn replacement(&self, position: MemberIndex, new: ExecutionAddress) -> Result<Action, Refusal> {
         let old = self.wallet(position).ok_or(Refusal::NotMember)?;
         check_wallet(new, self.chain_id).map_err(Refusal::Plan)?;
         let is_taken = [old, SENTINEL, self.plan.safe()].contains(&new)
             || self.position_of_reserve(new).is_some()
             || self.position_ever(new).is_some_and(|other| other != position);
         require(!is_taken, Refusal::WalletTaken)?;
-        let previous = position.checked_sub(1).and_then(|before| self.wallet(before)).unwrap_or(SENTINEL);
+        let before = position.get().checked_sub(1).map(MemberIndex::new);
+        let previous = before.and_then(|before| self.wallet(before)).unwrap_or(SENTINEL);
         Ok(Action::ReplaceWallet { previous, old, new })
     }
 
@@ -115,7 +116,7 @@ impl Roster {
             }
             Action::ForceExit { fee_wei } => {
                 require(*fee_wei <= MAX_EXIT_FEE, Refusal::FeeTooHigh)?;
-                *fee_wei > 0
+                !fee_wei.is_zero()
             }
             Action::ReplaceWallet { old, new, .. } => {
                 self.replacement(self.position(*old).ok_or(Refusal::NotMember)?, *new)? == *action
@@ -134,15 +135,16 @@ impl Roster {
     fn recipient(&self, &Transfer { to, wei }: &Transfer) -> Result<Recipient, Refusal> {
         let reserve = self.position_of_reserve(to);
         let position = reserve.or(self.position(to)).ok_or(Refusal::OtherRecipient { to })?;
-        require(wei > 0, Refusal::NotOfPlan)?;
+        require(!wei.is_zero(), Refusal::NotOfPlan)?;
         Ok(Recipient { position, to, wei, is_reserve: reserve.is_some() })
     }
 
     /// Amount of each position, also through a replaced wallet. `None`: a recipient is no member.
-    pub fn amounts(&self, transfers: &[Transfer]) -> Option<Vec<u128>> {
-        let mut amounts = vec![0_u128; self.plan.members().len()];
+    pub fn amounts(&self, transfers: &[Transfer]) -> Option<Vec<Wei>> {
+        let mut amounts = vec![Wei::ZERO; self.plan.members().len()];
         for Transfer { to, wei } in transfers {
-            let amount = amounts.get_mut(self.position_ever(*to).or(self.position_of_reserve(*to))?)?;
+            let amount =
+                amounts.get_mut(self.position_ever(*to).or(self.position_of_reserve(*to))?.as_usize())?;
             *amount = amount.saturating_add(*wei);
         }
         Some(amounts)
@@ -165,7 +167,7 @@ impl Roster {
             let created = SafeSetup::from_creation(&call.data).ok_or(Refusal::NotOfPlan)?.address();
             let reserve = self.position_of_reserve(created);
             require(
-                call.value_wei == 0 && (reserve.is_some() || created == self.plan.safe()),
+                call.value_wei.is_zero() && (reserve.is_some() || created == self.plan.safe()),
                 Refusal::NotOfPlan,
             )?;
             return Ok(CheckedCall::Create { reserve });
@@ -174,8 +176,12 @@ impl Roster {
         require(call.to == self.plan.safe(), Refusal::OtherRecipient { to: call.to })?;
         if call.data.is_empty() {
             let position = call.from.and_then(|from| self.position(from)).ok_or(Refusal::NotMember)?;
-            let part = self.plan.members().get(position).map_or(0, |member| to_wei(member.part));
-            require((1..=part).contains(&call.value_wei), Refusal::NotOfPlan)?;
+            let part = self
+                .plan
+                .members()
+                .get(position.as_usize())
+                .map_or(Wei::ZERO, |member| Wei::from_gwei(member.part));
+            require(!call.value_wei.is_zero() && call.value_wei <= part, Refusal::NotOfPlan)?;
             return Ok(CheckedCall::Pay { position });
         }
 

@@ -25,7 +25,8 @@ pub use review::{Kind, Review};
 pub use safe::{NewOwner, VerifiedSafe};
 pub use sign::{Confirmations, Execution, OpenProposal, Signable};
 
-use crate::amount::to_wei;
+use hearth_types::Wei;
+
 use crate::cluster::Cluster;
 use crate::ledger::{Ledger, Totals};
 use crate::reading::{Finalized, Reading};
@@ -61,7 +62,7 @@ impl SharedStake {
 
 impl Rules<'_> {
     /// Part of each position, in wei.
-    fn parts(&self) -> impl Iterator<Item = u128> {
-        self.state.plan().members().iter().map(|member| to_wei(member.part))
+    fn parts(&self) -> impl Iterator<Item = Wei> {
+        self.state.plan().members().iter().map(|member| Wei::from_gwei(member.part))
     }
 }

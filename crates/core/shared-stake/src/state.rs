@@ -1,6 +1,6 @@
 //! All that a node stores about a shared stake, and the steps that change it.
 
-use hearth_types::{ContractCall, ExecutionAddress, Root};
+use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
 use crate::amount::{FIRST_DEPOSIT, STAKE};
@@ -46,7 +46,7 @@ pub struct SharedStake {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Payment {
     pub(crate) from: ExecutionAddress,
-    pub(crate) wei: u128,
+    pub(crate) wei: Wei,
     pub(crate) doubt: Option<Doubt>,
 }
 
@@ -55,7 +55,7 @@ impl Payment {
         self.from
     }
 
-    pub const fn wei(&self) -> u128 {
+    pub const fn wei(&self) -> Wei {
         self.wei
     }
 
@@ -93,7 +93,7 @@ impl SharedStake {
     }
 
     /// Position of this node's member.
-    pub fn own_position(&self, cluster: &Cluster) -> Option<usize> {
+    pub fn own_position(&self, cluster: &Cluster) -> Option<MemberIndex> {
         let pasted = cluster.own_wallet.and_then(|wallet| self.roster.position_ever(wallet));
         pasted.or_else(|| self.pool.position_of(cluster.own_node, &self.roster))
     }
@@ -107,13 +107,11 @@ impl SharedStake {
     pub fn operators(&self, cluster: &Cluster) -> Vec<Option<usize>> {
         let proven =
             Vec::from_iter(cluster.nodes.iter().map(|node| self.pool.position_of(*node, &self.roster)));
-        (0..self.plan().members().len())
-            .map(|position| proven.iter().position(|it| *it == Some(position)))
-            .collect()
+        self.plan().positions().map(|position| proven.iter().position(|it| *it == Some(position))).collect()
     }
 
     /// Whether a node has sent the trial of this position, also one that has left the cluster since.
-    pub fn has_trial(&self, position: usize) -> bool {
+    pub fn has_trial(&self, position: MemberIndex) -> bool {
         let mut authors = self.pool.trials().iter().filter_map(|it| it.author);
         authors.any(|node| self.pool.position_of(node, &self.roster) == Some(position))
     }
@@ -142,8 +140,7 @@ impl SharedStake {
         let is_between = (self.ledger.nonce..=reading.nonce()).contains(&finalized.nonce);
         require(is_between && finalized.block <= reading.head, Refusal::ClientBehind)?;
 
-        let is_awaited =
-            |event: &Event| matches!(event, Event::Received { from, wei: 1.. } if Some(*from) == self.paying);
+        let is_awaited = |event: &Event| matches!(event, Event::Received { from, wei } if !wei.is_zero() && Some(*from) == self.paying);
         if reading.events(self.plan().safe(), self.paying_since..=finalized.block).iter().any(is_awaited) {
             self.paying = None;
         }

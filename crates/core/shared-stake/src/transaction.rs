@@ -5,21 +5,18 @@
 use std::fmt;
 use std::str::FromStr;
 
-use alloy_primitives::{Address, U256, hex};
-use alloy_sol_types::SolCall;
+use alloy_primitives::{Address, U256};
+use alloy_sol_types::{Eip712Domain, SolCall, SolStruct};
 use hearth_types::typed::checksum_address;
-use hearth_types::{ExecutionAddress, HexError, Root};
+use hearth_types::{ExecutionAddress, HexError, Root, Wei};
 use serde_json::{Value, json};
 
-use crate::abi::{self, address_word, from_address, number_word, to_address};
+use crate::abi::{self, from_address, to_address};
 use crate::cluster::NodeId;
 use crate::codec::{self, Codec, serde_as_text};
-use crate::contracts::keccak;
 
 /// Nonce of a trial, which no Safe reaches.
 pub const TRIAL_NONCE: u64 = u64::MAX;
-const DOMAIN_TYPE_HASH: [u8; 32] = hex!("47e79534a245952e8b16893a336b85a3d9ea9fa8c573f3d803afb92a79469218");
-const MESSAGE_TYPE_HASH: [u8; 32] = hex!("bb8310d486368db6bd6f849402fdd73ad53d316b5a4b2644ad6efe0f941286d8");
 
 /// A Safe on one chain: the domain of its signatures.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -53,7 +50,7 @@ impl Operation {
 pub struct SafeTransaction {
     pub safe: SafeId,
     pub to: ExecutionAddress,
-    pub value_wei: u128,
+    pub value_wei: Wei,
     pub data: Vec<u8>,
     pub operation: Operation,
     pub nonce: u64,
@@ -64,7 +61,7 @@ impl SafeTransaction {
         safe: SafeId,
         nonce: u64,
         to: ExecutionAddress,
-        value_wei: u128,
+        value_wei: Wei,
         data: Vec<u8>,
     ) -> Self {
         Self { safe, to, value_wei, data, operation: Operation::Call, nonce }
@@ -72,32 +69,43 @@ impl SafeTransaction {
 
     /// The transaction that proves a wallet, and can never run.
     pub fn trial(safe: SafeId, node: NodeId) -> Self {
-        Self::call(safe, TRIAL_NONCE, safe.address, 0, node.0.to_vec())
+        Self::call(safe, TRIAL_NONCE, safe.address, Wei::ZERO, node.0.to_vec())
     }
 
     pub fn domain_hash(&self) -> Root {
-        let words =
-            [DOMAIN_TYPE_HASH, number_word(self.safe.chain_id.into()), address_word(&self.safe.address)];
-        Root::new(keccak(words.as_flattened()))
+        Root::new(self.domain().separator().0)
     }
 
     pub fn message_hash(&self) -> Root {
-        let call = [
-            MESSAGE_TYPE_HASH,
-            address_word(&self.to),
-            number_word(self.value_wei),
-            keccak(&self.data),
-            number_word(self.operation.number().into()),
-        ];
-        let gas_fields = [0; 5 * 32];
-        Root::new(keccak(&[call.as_flattened(), &gas_fields, &number_word(self.nonce.into())].concat()))
+        Root::new(self.message().eip712_hash_struct().0)
     }
 
     /// The digest that wallets sign, and that the event of its execution has.
     pub fn hash(&self) -> Root {
-        let domain = self.domain_hash();
-        let message = self.message_hash();
-        Root::new(keccak(&[b"\x19\x01".as_slice(), domain.as_bytes(), message.as_bytes()].concat()))
+        Root::new(self.message().eip712_signing_hash(&self.domain()).0)
+    }
+
+    fn domain(&self) -> Eip712Domain {
+        Eip712Domain {
+            chain_id: Some(U256::from(self.safe.chain_id)),
+            verifying_contract: Some(to_address(&self.safe.address)),
+            ..Eip712Domain::default()
+        }
+    }
+
+    fn message(&self) -> abi::SafeTx {
+        abi::SafeTx {
+            to: to_address(&self.to),
+            value: U256::from(self.value_wei.get()),
+            data: self.data.clone().into(),
+            operation: self.operation.number(),
+            safeTxGas: U256::ZERO,
+            baseGas: U256::ZERO,
+            gasPrice: U256::ZERO,
+            gasToken: Address::ZERO,
+            refundReceiver: Address::ZERO,
+            nonce: U256::from(self.nonce),
+        }
     }
 
     /// Argument of `eth_signTypedData_v4`.
@@ -129,16 +137,17 @@ impl SafeTransaction {
 
     /// Data of `execTransaction`. `signatures`: 65 bytes for each signer, by ascending address.
     pub fn execution_data(&self, signatures: &[u8]) -> Vec<u8> {
+        let message = self.message();
         abi::execTransactionCall {
-            to: to_address(&self.to),
-            value: U256::from(self.value_wei),
-            data: self.data.clone().into(),
-            operation: self.operation.number(),
-            safeTxGas: U256::ZERO,
-            baseGas: U256::ZERO,
-            gasPrice: U256::ZERO,
-            gasToken: Address::ZERO,
-            refundReceiver: Address::ZERO,
+            to: message.to,
+            value: message.value,
+            data: message.data,
+            operation: message.operation,
+            safeTxGas: message.safeTxGas,
+            baseGas: message.baseGas,
+            gasPrice: message.gasPrice,
+            gasToken: message.gasToken,
+            refundReceiver: message.refundReceiver,
             signatures: signatures.to_vec().into(),
         }
         .abi_encode()
@@ -150,7 +159,7 @@ impl SafeTransaction {
         let transaction = Self {
             safe,
             to: from_address(call.to),
-            value_wei: call.value.try_into().ok()?,
+            value_wei: Wei::new(call.value.try_into().ok()?),
             data: call.data.to_vec(),
             operation: Operation::from_number(call.operation)?,
             nonce,

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::bytes::{BlockHash, ExecutionAddress, LogTopic};
 use crate::number::UnixMillis;
+use crate::wei::Wei;
 
 /// Days until a liquidation in SSV Network below which the owner needs to deposit soon.
 pub const SSV_LOW_DAYS: u64 = 30;
@@ -50,8 +51,8 @@ pub struct ContractCall {
     pub from: Option<ExecutionAddress>,
     /// The contract.
     pub to: ExecutionAddress,
-    /// Ether that the account sends, in wei.
-    pub value_wei: u128,
+    /// Ether that the account sends.
+    pub value_wei: Wei,
     /// Function and arguments.
     pub data: Vec<u8>,
 }

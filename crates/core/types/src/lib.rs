@@ -23,6 +23,7 @@ mod duty;
 mod execution;
 pub mod explanation;
 mod host;
+mod member;
 mod network;
 mod networks;
 mod non_slashable;
@@ -37,6 +38,7 @@ pub mod system;
 #[cfg(test)]
 mod testing;
 pub mod typed;
+mod wei;
 
 pub use activity::Activity;
 pub use address::is_public_address;
@@ -69,6 +71,7 @@ pub use containers::{
 pub use duty::{Duty, DutyKind, UnknownDutyKind};
 pub use execution::{BlockRef, ContractCall, ContractLog, ExecutionBlock, SSV_LOW_DAYS, SSV_URGENT_DAYS};
 pub use host::{is_private_host, is_private_name};
+pub use member::MemberIndex;
 pub use network::{IncompleteNetwork, Network};
 pub use networks::{ContractSignature, Networks};
 pub use non_slashable::{
@@ -87,3 +90,4 @@ pub use spec::{
 };
 pub use ssv_network::SsvNetwork;
 pub use ssv_owner::{OwnerAddress, OwnerNonce};
+pub use wei::Wei;

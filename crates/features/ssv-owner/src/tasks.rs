@@ -353,7 +353,7 @@ mod tests {
         let call = hearth_types::ContractCall {
             from: Some(OWNER.parse().unwrap()),
             to: wallet.to.parse().unwrap(),
-            value_wei: wallet.value_wei.parse().unwrap(),
+            value_wei: wallet.value_wei,
             data: hex::decode(wallet.data().trim_start_matches("0x")).unwrap(),
         };
         contract.lock().unwrap().send(&call).unwrap();
@@ -368,7 +368,7 @@ mod tests {
             |change| SsvTask::Prepare { subject: OWNER.into(), operators: IDS.to_vec(), change, preview: true };
         std::fs::write(home.path().join("settings.toml"), "").unwrap();
         let added = perform(&tasks, prepare(SsvChange::AddBalance { days: 190 })).prepared.unwrap();
-        assert_eq!(added.transaction.value_wei, (10 * 7_200 * 64 * 5 * ssv_world::FEE).to_string());
+        assert_eq!(added.transaction.value_wei.get(), 10 * 7_200 * 64 * 5 * ssv_world::FEE);
         let followed = || Vec::from_iter(Settings::load(home.path()).unwrap().ssv_owners);
         assert_eq!(followed(), []);
         tokio::runtime::Runtime::new().unwrap().block_on(tasks.follow(OWNER)).unwrap();

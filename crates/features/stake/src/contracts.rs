@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use alloy_primitives::U256;
 use hearth_beacon::{ExecutionClient, LogQuery, LogScanner, ScanOrder};
-use hearth_types::{ChainSpec, ExecutionAddress};
+use hearth_types::{ChainSpec, ExecutionAddress, Wei};
 
 use crate::follow::Logged;
 use crate::log_history::UNSETTLED;
@@ -47,10 +47,10 @@ impl Contracts {
         (hearth_home::clock::now().get().saturating_sub(newest.get()) < BEHIND_MS).then_some(contracts)
     }
 
-    /// Fee of a request, in wei.
-    pub(crate) async fn fee(&self, contract: &ExecutionAddress) -> Option<u128> {
+    /// Fee of a request.
+    pub(crate) async fn fee(&self, contract: &ExecutionAddress) -> Option<Wei> {
         let word = tokio::time::timeout(TIME, self.client.call(contract, &[])).await.ok()?.ok()?;
-        Some(U256::from_be_bytes::<32>(word.try_into().ok()?).saturating_to())
+        Some(Wei::new(U256::from_be_bytes::<32>(word.try_into().ok()?).saturating_to()))
     }
 
     /// Searches for a request from this block on. Returns it, and the block for the next search.

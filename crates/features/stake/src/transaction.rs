@@ -10,7 +10,7 @@ use hearth_api::wallet::{DataPart, MAX_REQUEST_WEI, MIN_REQUEST_WEI, Transaction
 use hearth_cluster::Deposit;
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
-use hearth_types::{ExecutionAddress, Gwei, Root, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, Gwei, Root, ValidatorIndex, ValidatorPubkey, Wei};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -19,7 +19,6 @@ use crate::state::ChainState;
 
 /// Size of a word in the arguments of a call.
 pub(crate) const WORD_BYTES: usize = 32;
-const WEI_PER_GWEI: u128 = 1_000_000_000;
 
 /// Change of a validator's stake.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -160,10 +159,10 @@ pub(crate) struct Checked {
     pub(crate) call: Call,
 }
 
-/// Value of a request with this fee, in wei. It still suffices if the fee rises before the request is sent.
+/// Value of a request with this fee. It still suffices if the fee rises before the request is sent.
 ///
 /// `None`: the fee is too high.
-pub(crate) fn request_value(fee_wei: u128) -> Option<u128> {
+pub(crate) fn request_value(fee_wei: Wei) -> Option<Wei> {
     Some(fee_wei.saturating_mul(2).max(MIN_REQUEST_WEI)).filter(|value| *value <= MAX_REQUEST_WEI)
 }
 
@@ -178,9 +177,8 @@ impl Checked {
     }
 
     /// `request_wei`: value of a request, if its fee is known.
-    pub(crate) fn transaction(&self, title: String, request_wei: Option<u128>) -> Transaction {
-        let value =
-            self.action.deposited().map(|amount| u128::from(amount.get()) * WEI_PER_GWEI).or(request_wei);
+    pub(crate) fn transaction(&self, title: String, request_wei: Option<Wei>) -> Transaction {
+        let value = self.action.deposited().map(Wei::from_gwei).or(request_wei);
         let part = |(bytes, meaning): &(Vec<u8>, String)| DataPart {
             digits: hex::encode(bytes),
             meaning: meaning.clone(),
@@ -191,7 +189,7 @@ impl Checked {
             from: self.sender.as_ref().map(checksum_address),
             from_safe: false,
             to: checksum_address(&self.call.to),
-            value_wei: value.unwrap_or(MIN_REQUEST_WEI).to_string(),
+            value_wei: value.unwrap_or(MIN_REQUEST_WEI),
             fee_unread: value.is_none(),
             parts: self.call.parts.iter().map(part).collect(),
         }
@@ -224,8 +222,8 @@ mod tests {
 
     #[test]
     fn request_pays_twice_the_fee_between_one_gwei_and_a_hundredth_of_an_ether() {
-        let values =
-            [1, 600_000_000, MAX_REQUEST_WEI / 2, MAX_REQUEST_WEI / 2 + 1, u128::MAX].map(request_value);
+        let values = [1, 600_000_000, MAX_REQUEST_WEI.get() / 2, MAX_REQUEST_WEI.get() / 2 + 1, u128::MAX]
+            .map(|fee| request_value(Wei::new(fee)).map(Wei::get));
         assert_eq!(values, [Some(1_000_000_000), Some(1_200_000_000), Some(10_u128.pow(16)), None, None]);
     }
 }

@@ -2,10 +2,9 @@
 
 use hearth_api::stake::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
 use hearth_api::wallet::Transaction;
-pub(crate) use hearth_shared_stake::format_eth as ether;
 use hearth_text::{capitalized, text};
 use hearth_types::typed::{PayeeAddress, checksum_address};
-use hearth_types::{ExecutionAddress, Network};
+use hearth_types::{ExecutionAddress, Network, Wei};
 use serde_json::{Value, json};
 
 use crate::error::WalletError;
@@ -16,13 +15,13 @@ const PAYMENT_GAS: u64 = 100_000;
 const DEPOSIT: [u8; 4] = [0x22, 0x89, 0x51, 0x18];
 const ADDRESS_AT: usize = 272;
 
-/// [`Transaction`] with valid addresses, a number as its value, and whole bytes as its data.
+/// [`Transaction`] with valid addresses, and whole bytes as its data.
 #[derive(Clone, Debug)]
 pub struct Call {
     pub(crate) transaction: Transaction,
     pub(crate) from: Option<ExecutionAddress>,
     pub(crate) to: ExecutionAddress,
-    pub(crate) value_wei: u128,
+    pub(crate) value_wei: Wei,
     pub(crate) data: Vec<u8>,
 }
 
@@ -49,7 +48,7 @@ impl Call {
             data: parts.map_err(|_| WalletError::Field("data"))?.concat(),
             from: transaction.from.as_deref().map(|from| address(from, "sender")).transpose()?,
             to: address(&transaction.to, "contract")?,
-            value_wei: transaction.value_wei.parse().map_err(|_| WalletError::Field("value"))?,
+            value_wei: transaction.value_wei,
             transaction: transaction.clone(),
         })
     }
@@ -90,7 +89,7 @@ impl Call {
 
     /// The value in ETH, without rounding.
     pub fn value(&self) -> String {
-        ether(self.value_wei)
+        self.value_wei.format_eth()
     }
 
     /// The chain's id, with its name if it is public.
@@ -129,7 +128,7 @@ pub(crate) mod tests {
             from: Some("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed".into()),
             from_safe: false,
             to: "0x00000961Ef480Eb55e80D19ad83579A64c007002".into(),
-            value_wei: "1000000000".into(),
+            value_wei: Wei::GWEI,
             fee_unread: false,
             parts: vec![part(&"ab".repeat(48), "Key"), part("0000000059682f00", "Amount")],
         }
@@ -162,8 +161,6 @@ pub(crate) mod tests {
             (Transaction { to: mistyped, ..withdrawal() }, "contract"),
             (Transaction { to: format!("0x{}", "0".repeat(40)), ..withdrawal() }, "contract"),
             (Transaction { from: Some("maya.eth".into()), ..withdrawal() }, "sender"),
-            (Transaction { value_wei: "1.5".into(), ..withdrawal() }, "value"),
-            (Transaction { value_wei: "-1".into(), ..withdrawal() }, "value"),
             (Transaction { parts: digits("abc"), ..withdrawal() }, "data"),
             (Transaction { parts: digits("0xab"), ..withdrawal() }, "data"),
         ] {
@@ -180,7 +177,7 @@ pub(crate) mod tests {
             ("1500000000000000000", "1.5 ETH"),
             ("320000000000000000000", "320 ETH"),
         ] {
-            let call = Call::new(&Transaction { value_wei: wei.into(), ..withdrawal() }).unwrap();
+            let call = Call::new(&Transaction { value_wei: wei.parse().unwrap(), ..withdrawal() }).unwrap();
             assert_eq!(call.value(), shown);
         }
     }

@@ -19,7 +19,6 @@ pub(crate) use self::ssv::{BLOCKS_A_YEAR, SsvCall};
 use crate::call::{Call, public_network};
 use crate::error::WalletError;
 
-pub(crate) const WEI_PER_GWEI: u128 = 1_000_000_000;
 const SELECTOR_BYTES: usize = 4;
 
 /// Effect of a call.

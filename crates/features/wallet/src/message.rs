@@ -41,7 +41,7 @@ impl Message {
         let transaction = SafeTransaction {
             safe: SafeId { chain_id: message.chain_id, address: address(&message.safe, "Safe")? },
             to: address(&message.to, "contract")?,
-            value_wei: message.value_wei.parse().map_err(|_| WalletError::Field("value"))?,
+            value_wei: message.value_wei,
             data: data.ok_or(WalletError::Field("data"))?,
             operation: Operation::from_number(message.operation).ok_or(WalletError::Field("operation"))?,
             nonce: message.nonce.parse().map_err(|_| WalletError::Field("nonce"))?,
@@ -68,7 +68,7 @@ impl Message {
             safe: checksum_address(&safe.address),
             signer: checksum_address(&self.signer),
             to: checksum_address(to),
-            value_wei: value_wei.to_string(),
+            value_wei: *value_wei,
             data: format!("0x{}", hex::encode(data)),
             operation: operation.number(),
             nonce: nonce.to_string(),
@@ -90,6 +90,8 @@ impl Message {
 
 #[cfg(test)]
 pub(crate) mod tests {
+    use hearth_types::Wei;
+
     use super::*;
 
     /// Accounts of the private keys 4, 2, 3 and 1.
@@ -112,7 +114,7 @@ pub(crate) mod tests {
             safe: SAFE.into(),
             signer: "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266".into(),
             to: "0x9641d764fc13c8B624c04430C7356C1C7C8102e2".into(),
-            value_wei: "0".into(),
+            value_wei: Wei::ZERO,
             data: format!("0x8d80ff0a{:064x}{:064x}{:0<704}", 32, 340, WALLETS.map(pack).concat()),
             operation: 1,
             nonce: "2".into(),

@@ -7,10 +7,10 @@ use hearth_api::ssv_operator::OperatorChange;
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
 use hearth_model::lido::Lido;
 use hearth_types::typed::{PayeeAddress, Prefixed, bare};
-use hearth_types::{ExecutionAddress, Gwei, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, Gwei, ValidatorPubkey, Wei};
 
 use crate::call::Call;
-use crate::decode::{BLOCKS_A_YEAR, Effect, SsvCall, WEI_PER_GWEI};
+use crate::decode::{BLOCKS_A_YEAR, Effect, SsvCall};
 
 /// The contract takes only multiples of this fee for a block.
 const FEE_STEP_WEI: u128 = 100_000;
@@ -106,19 +106,19 @@ fn changes_operator(change: &OperatorChange, call: &Call, function: &SsvCall) ->
 }
 
 fn is_fee(yearly: Gwei, fee: u128) -> bool {
-    let wanted = u128::from(yearly.get()) * WEI_PER_GWEI / BLOCKS_A_YEAR;
+    let wanted = Wei::from_gwei(yearly).get() / BLOCKS_A_YEAR;
     // The fee 0 is permanent.
     (wanted == 0) == (fee == 0) && wanted.abs_diff(fee) <= FEE_STEP_WEI
 }
 
-fn changes_stake(order: &PrepareStakeRequest, effect: &Effect, value_wei: u128) -> bool {
+fn changes_stake(order: &PrepareStakeRequest, effect: &Effect, value_wei: Wei) -> bool {
     // Only a node can look up an index.
     let names = |name: &str, key| typed_key(name).is_none_or(|named| named == key);
     let amount = order.amount.map(|amount| amount.get());
     let (validator, has_terms) = match (order.kind, effect) {
         (StakeKind::Deposit, &Effect::Deposit { validator, .. }) => (validator, true),
         (StakeKind::Add, &Effect::Deposit { validator, .. }) => {
-            (validator, amount.is_some_and(|gwei| u128::from(gwei) * WEI_PER_GWEI == value_wei))
+            (validator, amount.is_some_and(|gwei| Wei::from_gwei(Gwei::new(gwei)) == value_wei))
         }
         (StakeKind::Withdraw, &Effect::Withdrawal { validator, gwei }) => {
             (validator, gwei > 0 && amount == Some(gwei))
@@ -163,7 +163,7 @@ mod tests {
             let order = PrepareStakeRequest::new(StakeKind::ForceExit, &typed, None);
             let exit = |byte| Effect::Withdrawal { validator: ValidatorPubkey::new([byte; 48]), gwei: 0 };
             assert_eq!(
-                [0xab, 0x66].map(|byte| changes_stake(&order, &exit(byte), 1)),
+                [0xab, 0x66].map(|byte| changes_stake(&order, &exit(byte), Wei::new(1))),
                 [true, false],
                 "{typed}"
             );

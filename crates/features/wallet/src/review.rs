@@ -76,12 +76,7 @@ fn review_one(transaction: Transaction, order: &Order) -> Result<Reviewed, Walle
 
     let from = call.from.as_ref().map(checksum_address);
     let to = checksum_address(&call.to);
-    let value_wei = call.value_wei.to_string();
-    Ok(Reviewed {
-        transaction: Transaction { title, from, to, value_wei, parts, ..transaction },
-        needs_page,
-        effect,
-    })
+    Ok(Reviewed { transaction: Transaction { title, from, to, parts, ..transaction }, needs_page, effect })
 }
 
 /// Writes the amount and the parties of a call into the node's sheet. The call of an exit or a move has neither.
@@ -160,7 +155,7 @@ mod tests {
             let sheet = TransactionSheet::deserialize(&reply["sheet"]).unwrap();
             (sheet.amount.unwrap(), sheet.to.address.unwrap().to_lowercase())
         };
-        let payment = Transaction { value_wei: "2000000000000000000000".into(), ..of_ssv("deposit") };
+        let payment = Transaction { value_wei: hearth_types::Wei::from_eth(2_000), ..of_ssv("deposit") };
         assert_eq!(
             shown(&payment, validators(SsvChange::AddBalance { days: 1 })),
             ("2000 ETH".into(), payment.to)

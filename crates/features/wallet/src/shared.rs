@@ -268,7 +268,7 @@ async fn change(node: &impl Ask, file: &Path, request: &Value) -> Result<Value, 
             if copy::position_in(&view, wallet).is_none() {
                 view = parse(&node.ask("change_shared", request.clone()).await?)?;
             }
-            let position = replaced.map(usize::from).filter(|at| copy::position_in(&view, wallet) == Some(*at));
+            let position = replaced.filter(|at| copy::position_in(&view, wallet) == Some(*at));
             edit(file, cluster, |copy| copy.adopt(position.ok_or(Refusal::NoNewOwner)?, wallet))?;
             return Ok(json!(view));
         }

@@ -8,7 +8,7 @@ use clap::{Args, value_parser};
 use hearth_api::wallet::WalletResult;
 use hearth_ssv_owner::commands::{
     ChainError, Coverage, KeyShares, RegistrationPlan, SignerSources, StakeSources, USUAL_DAYS, check_output,
-    ether, plan_registration, read_keyshares,
+    plan_registration, read_keyshares,
 };
 use hearth_types::typed::checksum_address;
 
@@ -123,7 +123,7 @@ fn describe(plan: &RegistrationPlan, data: &str, days: u32) -> String {
         keys.join("\n"),
         plan.chain_id,
         checksum_address(&plan.transaction.to),
-        ether(plan.transaction.value_wei),
+        plan.transaction.value_wei.format_eth_number(),
         plan.stake,
     )
 }

@@ -1,10 +1,10 @@
 //! Text with which the owner of the withdrawal address exits validators without Hearth and without the operators.
 
 use hearth_model::money::WITHDRAWAL_CONTRACT;
-use hearth_shared_stake::{FACTORY, Member, Plan, SafeSetup, format_eth, to_wei};
+use hearth_shared_stake::{FACTORY, Member, Plan, SafeSetup};
 use hearth_text::text;
-use hearth_types::ValidatorPubkey;
 use hearth_types::typed::checksum_address;
+use hearth_types::{ValidatorPubkey, Wei};
 
 /// Writes the sheet for validators with their withdrawal addresses. It has no secret.
 pub fn emergency_sheet(chain_id: Option<u64>, validators: &[(ValidatorPubkey, Option<String>)]) -> String {
@@ -29,14 +29,14 @@ pub fn shared_sheet(plan: &Plan) -> String {
     };
     let member = |(Member { wallet, part }, reserve): (&Member, _)| {
         let [wallet, reserve] = [wallet, reserve].map(checksum_address);
-        text!("shared.emergency.member", wallet, part = format_eth(to_wei(*part)), reserve)
+        text!("shared.emergency.member", wallet, part = Wei::from_gwei(*part).format_eth(), reserve)
     };
     let safe = checksum_address(&plan.safe());
     let mut parts = vec![text!("shared.emergency.head", safe, threshold = plan.threshold(), plan)];
     parts.extend(plan.members().iter().zip(plan.reserves()).map(member));
     parts.push(text!("shared.emergency.factory", factory = checksum_address(&FACTORY)));
     parts.push(creation(plan.setup()));
-    parts.extend((0..plan.members().len()).filter_map(|position| plan.reserve_setup(position)).map(creation));
+    parts.extend(plan.positions().filter_map(|position| plan.reserve_setup(position)).map(creation));
     format!("\n{}\n", parts.join("\n\n"))
 }
 

@@ -3587,8 +3587,12 @@ export type SharedStakeView = {
   threshold: number,
   /** The risk of that threshold, in whole sentences. */
   risk: string, step: SharedStep,
-  /** The state and the next step, in whole sentences. */
-  summary: string, obstacle: SharedObstacle | null,
+  /** The state and the next step: `headline`, followed by `detail`. */
+  summary: string,
+  /** One sentence. Earlier nodes send only `summary`. */
+  headline?: string,
+  /** The sentences below the headline. */
+  detail?: string, obstacle: SharedObstacle | null,
   /** The Safe's latest transaction that no known proposal explains, for a week. */
   unknown_transaction: UnknownTransaction | null,
   /** Whether the Safe's last transaction is not final. Nothing but a forced exit is signed meanwhile. */

@@ -2,7 +2,7 @@
 //!
 //! The app writes [`RehearsalRequest`]s and reads [`RehearsalMessage`]s. The end of the input ends the rehearsal.
 
-use hearth_types::Root;
+use hearth_types::{Root, Wei};
 use serde::{Deserialize, Serialize};
 
 use crate::error::UiError;
@@ -108,7 +108,8 @@ pub struct PracticeWallet {
     /// Address with checksum.
     pub address: String,
     /// Balance in wei, as a decimal number.
-    pub balance_wei: String,
+    #[cfg_attr(test, ts(type = "string"))]
+    pub balance_wei: Wei,
 }
 
 /// Operator that the rehearsal plays.

@@ -3,7 +3,7 @@
 //! A *position* is a member's place among the Safe's owners, from 0. It stays if the wallet is replaced. Amounts that
 //! end in `_wei` are decimal numbers, and addresses have their checksum.
 
-use hearth_types::{ClusterId, Gwei, Root};
+use hearth_types::{ClusterId, Gwei, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
 use crate::sheet::TransactionSheet;
@@ -35,17 +35,27 @@ pub struct SharedStakeView {
     /// The risk of that threshold, in whole sentences.
     pub risk: String,
     pub step: SharedStep,
-    /// The state and the next step, in whole sentences.
+    /// The state and the next step: `headline`, followed by `detail`.
     pub summary: String,
+    /// One sentence. Earlier nodes send only `summary`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub headline: Option<String>,
+    /// The sentences below the headline.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub detail: Option<String>,
     pub obstacle: Option<SharedObstacle>,
     /// The Safe's latest transaction that no known proposal explains, for a week.
     pub unknown_transaction: Option<UnknownTransaction>,
     /// Whether the Safe's last transaction is not final. Nothing but a forced exit is signed meanwhile.
     pub settling: bool,
     /// Balance of the Safe. `None` until it is read.
-    pub balance_wei: Option<String>,
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub balance_wei: Option<Wei>,
     /// Money that is assigned to no member, while the stake is incomplete. `None`: there is none.
-    pub unknown_origin_wei: Option<String>,
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub unknown_origin_wei: Option<Wei>,
     /// By position.
     pub members: Vec<SharedMember>,
     /// This member's payment, until a block has it. It blocks another one.
@@ -136,7 +146,8 @@ pub struct UnknownTransaction {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(default)]
 pub struct SharedMember {
-    pub position: u8,
+    #[cfg_attr(test, ts(type = "number"))]
+    pub position: MemberIndex,
     /// The wallet that this node has confirmed.
     pub wallet: String,
     /// Another wallet that the Safe has at this position. It is abbreviated, because the member must paste it.
@@ -152,19 +163,24 @@ pub struct SharedMember {
     pub part: Gwei,
     pub has_trial: bool,
     /// Payments less refunds, also those that are not final.
-    pub paid_wei: Option<String>,
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub paid_wei: Option<Wei>,
     /// Part of the validator's balance.
-    pub staked_wei: Option<String>,
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub staked_wei: Option<Wei>,
     /// Part of the Safe's balance.
-    pub waiting_wei: Option<String>,
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub waiting_wei: Option<Wei>,
     /// Sum of all payouts.
-    pub paid_out_wei: Option<String>,
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub paid_out_wei: Option<Wei>,
     /// Rewards less penalties. It can be negative.
     pub earned_wei: Option<String>,
     /// Address of the Safe that keeps this member's money while their wallet rejects ETH.
     pub reserve: String,
     /// Balance of that reserve. `None`: it has none.
-    pub reserve_wei: Option<String>,
+    #[cfg_attr(test, ts(type = "string | null"))]
+    pub reserve_wei: Option<Wei>,
     /// Whether the reserve was created, which a release needs.
     pub reserve_exists: bool,
 }
@@ -173,7 +189,8 @@ pub struct SharedMember {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SharedPayment {
-    pub amount_wei: String,
+    #[cfg_attr(test, ts(type = "string"))]
+    pub amount_wei: Wei,
     pub at_ms: u64,
     pub result: WalletResult,
 }
@@ -220,9 +237,11 @@ pub struct SharedProposal {
     /// The purpose in a few words.
     pub title: String,
     /// Positions that have signed.
-    pub signed_by: Vec<u8>,
+    #[cfg_attr(test, ts(type = "Array<number>"))]
+    pub signed_by: Vec<MemberIndex>,
     /// Positions that have not.
-    pub missing: Vec<u8>,
+    #[cfg_attr(test, ts(type = "Array<number>"))]
+    pub missing: Vec<MemberIndex>,
     /// Further signatures that it needs.
     pub needed: u8,
     /// Whether it is allowed, and lacks this member's signature.
@@ -275,7 +294,8 @@ pub enum SharedAction {
     Create {
         /// Creates the reserve of this position instead.
         #[serde(default)]
-        reserve: Option<u8>,
+        #[cfg_attr(test, ts(type = "number | null"))]
+        reserve: Option<MemberIndex>,
     },
     /// A transaction with the rest of this member's part.
     Pay,
@@ -308,21 +328,25 @@ pub enum SharedIntent {
         assignment: Vec<SharedAssignment>,
         /// As in a payout.
         #[serde(default)]
-        reserved: Vec<u8>,
+        #[cfg_attr(test, ts(type = "Array<number>"))]
+        reserved: Vec<MemberIndex>,
     },
     Payout {
         /// Positions whose amounts go to their reserves. The node adds those whose wallets reject ETH.
         #[serde(default)]
-        reserved: Vec<u8>,
+        #[cfg_attr(test, ts(type = "Array<number>"))]
+        reserved: Vec<MemberIndex>,
     },
     ForceExit,
     /// The new wallet must have signed a trial on any member's node.
     ReplaceWallet {
-        position: u8,
+        #[cfg_attr(test, ts(type = "number"))]
+        position: MemberIndex,
         wallet: String,
     },
     Release {
-        position: u8,
+        #[cfg_attr(test, ts(type = "number"))]
+        position: MemberIndex,
     },
     Cancel,
 }
@@ -332,8 +356,10 @@ pub enum SharedIntent {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(deny_unknown_fields)]
 pub struct SharedAssignment {
-    pub position: u8,
-    pub amount_wei: String,
+    #[cfg_attr(test, ts(type = "number"))]
+    pub position: MemberIndex,
+    #[cfg_attr(test, ts(type = "string"))]
+    pub amount_wei: Wei,
 }
 
 /// Fact that no node can check, so that each signer confirms it separately.
@@ -359,7 +385,8 @@ pub struct SharedConfirmations {
     /// The new wallet, as its owner has told it.
     pub wallet: Option<String>,
     /// Position of the member who has asked for it. The new wallet gets that part.
-    pub replaced: Option<u8>,
+    #[cfg_attr(test, ts(type = "number | null"))]
+    pub replaced: Option<MemberIndex>,
     /// Whether the member has checked a payment or a stake that the node cannot explain.
     pub doubt: bool,
 }
@@ -392,11 +419,13 @@ pub struct PrepareSharedReply {
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SharedTransfer {
-    pub position: u8,
+    #[cfg_attr(test, ts(type = "number"))]
+    pub position: MemberIndex,
     /// The member, for people.
     pub name: String,
     pub to: String,
-    pub amount_wei: String,
+    #[cfg_attr(test, ts(type = "string"))]
+    pub amount_wei: Wei,
     /// Whether `to` is the member's reserve.
     pub reserved: bool,
 }
@@ -434,7 +463,8 @@ pub enum SharedChange {
         address: String,
         /// Position of that owner. An app requires it for the node of a server.
         #[serde(default)]
-        replaced: Option<u8>,
+        #[cfg_attr(test, ts(type = "number | null"))]
+        replaced: Option<MemberIndex>,
     },
     /// Discards what execution clients have reported, and reads it again. Pruned payments lose their origin.
     Reread,

@@ -1,6 +1,7 @@
 //! Facts of a transaction that the owner reads before a wallet gets it. Both protocols have this one form.
 
 use hearth_text::text;
+use hearth_types::Wei;
 use serde::{Deserialize, Serialize};
 
 use crate::earnings::Coin;
@@ -69,7 +70,7 @@ impl TransactionSheet {
     pub fn of_ssv_call(transaction: &Transaction, effect: String) -> Self {
         let from = SheetParty::wallet(transaction.from.clone());
         let to = SheetParty { name: text!("sheet.ssvContract"), address: Some(transaction.to.clone()) };
-        let amount = transaction.value_wei.parse().ok().filter(|wei| *wei > 0).map(rounded_ether);
+        let amount = transaction.value_wei.nonzero().map(rounded_ether);
         Self { amount, ..Self::new(transaction.title.clone(), effect, from, to) }
     }
 
@@ -81,8 +82,8 @@ impl TransactionSheet {
 }
 
 /// Amount for people, such as `0.0153 ETH`.
-pub fn rounded_ether(wei: u128) -> String {
-    Coin::default().amount(u64::try_from(wei.div_ceil(1_000_000_000)).unwrap_or(u64::MAX))
+pub fn rounded_ether(wei: Wei) -> String {
+    Coin::default().amount(wei.to_gwei_ceil().get())
 }
 
 #[cfg(test)]
@@ -92,7 +93,8 @@ mod tests {
     #[test]
     fn call_shows_its_rounded_value_and_a_payout_comes_from_the_contract() {
         let sheet = |wei: &str| {
-            let call = Transaction { to: "0xc0".into(), value_wei: wei.into(), ..Transaction::default() };
+            let call =
+                Transaction { to: "0xc0".into(), value_wei: wei.parse().unwrap(), ..Transaction::default() };
             TransactionSheet::of_ssv_call(&call, String::new())
         };
         assert_eq!(sheet("15349990000000001").amount.as_deref(), Some("0.0153 ETH"));

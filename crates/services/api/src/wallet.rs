@@ -1,12 +1,12 @@
 //! Transactions that the owner's wallet signs. Hearth has no wallet key.
 
-use hearth_types::Root;
+use hearth_types::{Root, Wei};
 use serde::{Deserialize, Serialize};
 
-/// Smallest value of a request to the beacon chain, in wei. It pays the fee behind 350 other requests.
-pub const MIN_REQUEST_WEI: u128 = 1_000_000_000;
+/// Smallest value of a request to the beacon chain. It pays the fee behind 350 other requests.
+pub const MIN_REQUEST_WEI: Wei = Wei::GWEI;
 /// Largest such value: 0.01 ETH. The contracts refund nothing.
-pub const MAX_REQUEST_WEI: u128 = 10_000_000_000_000_000;
+pub const MAX_REQUEST_WEI: Wei = Wei::from_milli_eth(10);
 /// Public networks whose deposit contract takes ether from any account.
 pub const DEPOSIT_NETWORKS: [&str; 2] = ["mainnet", "hoodi"];
 /// Their deposit contract.
@@ -28,7 +28,8 @@ pub struct Transaction {
     /// Contract that receives it.
     pub to: String,
     /// The transaction's value in wei, as a decimal number.
-    pub value_wei: String,
+    #[cfg_attr(test, ts(type = "string"))]
+    pub value_wei: Wei,
     /// Whether the value is a guess, because Hearth could not read the fee. `to` returns it for a call without data.
     pub fee_unread: bool,
     /// The transaction's data, in order.
@@ -65,7 +66,8 @@ pub struct SafeMessage {
     pub signer: String,
     pub to: String,
     /// A decimal number.
-    pub value_wei: String,
+    #[cfg_attr(test, ts(type = "string"))]
+    pub value_wei: Wei,
     /// Hex digits with `0x`.
     pub data: String,
     /// 0 for a call, 1 for a delegatecall.

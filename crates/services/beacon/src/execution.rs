@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use hearth_types::{
-    BlockHash, BlockRef, ContractCall, ContractLog, ExecutionAddress, ExecutionBlock, LogTopic, UnixMillis,
+    BlockHash, BlockRef, ContractCall, ContractLog, ExecutionAddress, ExecutionBlock, LogTopic, UnixMillis, Wei,
 };
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -95,7 +95,7 @@ impl ExecutionClient {
 
     /// Calls a contract at the latest block. The result is empty if the call reverts or no contract is there.
     pub async fn call(&self, to: &ExecutionAddress, data: &[u8]) -> Result<Vec<u8>, BeaconError> {
-        let call = ContractCall { from: None, to: *to, value_wei: 0, data: data.to_vec() };
+        let call = ContractCall { from: None, to: *to, value_wei: Wei::ZERO, data: data.to_vec() };
         Ok(match self.try_call(&call, None).await? {
             CallOutcome::Returned(result) => result,
             CallOutcome::Reverted(_) => Vec::new(),
@@ -115,10 +115,11 @@ impl ExecutionClient {
         }
     }
 
-    /// Returns the balance of an address in wei, at the block with this number.
-    pub async fn balance(&self, of: &ExecutionAddress, block: u64) -> Result<u128, BeaconError> {
+    /// Returns the balance of an address at the block with this number.
+    pub async fn balance(&self, of: &ExecutionAddress, block: u64) -> Result<Wei, BeaconError> {
         let wei = self.request::<String>(BALANCE, &json!([of, tag(Some(block))]), TIMEOUT).await?;
         wei.and_then(|wei| u128::from_str_radix(wei.strip_prefix("0x")?, 16).ok())
+            .map(Wei::new)
             .ok_or_else(|| self.malformed(BALANCE, "the balance is no number"))
     }
 
@@ -366,7 +367,7 @@ impl WireCall {
         Self {
             from: call.from,
             to: call.to,
-            value: (call.value_wei > 0).then(|| format!("{:#x}", call.value_wei)),
+            value: call.value_wei.nonzero().map(|wei| format!("{wei:#x}")),
             data: format!("0x{}", hex::encode(&call.data)),
         }
     }

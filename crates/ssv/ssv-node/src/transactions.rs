@@ -20,11 +20,9 @@ use hearth_ssv_registry::RegistryError;
 use hearth_status::utc_date;
 use hearth_text::text;
 use hearth_types::typed::{PayeeAddress, checksum_address};
-use hearth_types::{ContractCall, ExecutionAddress, SsvNetwork};
+use hearth_types::{ContractCall, ExecutionAddress, SsvNetwork, Wei};
 
 use crate::error::{OperatorError, refused};
-
-const WEI_PER_GWEI: u128 = 1_000_000_000;
 
 /// Contract on the chain of the execution client.
 pub(crate) struct Contract {
@@ -79,7 +77,7 @@ pub(crate) async fn prepare(
         chain_id: network.chain_id,
         from: call.from.as_ref().map(checksum_address),
         to: checksum_address(&call.to),
-        value_wei: "0".into(),
+        value_wei: Wei::ZERO,
         parts: vec![
             part(function, text!("ssvOperator.change.function")),
             part(arguments, text!("ssvOperator.change.arguments")),
@@ -270,7 +268,7 @@ impl Contract {
 
     /// Fee of the contract for a yearly amount. Errors: the contract allows no such fee.
     async fn fee(&self, yearly_gwei: u64) -> Result<u128, OperatorError> {
-        let fee = fee_of_yearly(u128::from(yearly_gwei) * WEI_PER_GWEI);
+        let fee = fee_of_yearly(Wei::GWEI.saturating_mul(yearly_gwei.into()).get());
         let FeeLimits { least, most } = Contracts::of(&self.network).fee_limits();
         if yearly_gwei == 0 {
             return Ok(0);

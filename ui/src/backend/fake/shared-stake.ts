@@ -80,7 +80,7 @@ export type SharedScene =
   | "exited";
 
 /** `then`: the scene after the member's action, in which the friends have acted too. */
-type Scene = Pick<SharedStakeView, "step" | "summary"> &
+type Scene = Required<Pick<SharedStakeView, "step" | "headline">> &
   Partial<SharedStakeView> & {
     allows: SharedKind[];
     member?: (position: number) => Partial<SharedMember>;
@@ -89,48 +89,52 @@ type Scene = Pick<SharedStakeView, "step" | "summary"> &
 
 const STAKING: Scene = {
   step: "staking",
-  summary: "The stake is deposited. Rewards collect in the Safe until the members pay them out.",
+  headline: "The stake is deposited.",
+  detail: "Rewards collect in the Safe until the members pay them out.",
   allows: ["payout", "force_exit", "replace_wallet", "cancel"],
 };
 const SCENES: Record<SharedScene, Scene> = {
   trial: {
     step: "trial",
-    summary: "Prove your wallet. It signs a trial, which moves no money and costs nothing.",
+    headline: "Prove your wallet.",
+    detail: "It signs a trial, which moves no money and costs nothing.",
     allows: ["trial"],
     member: (at) => ({ has_trial: at % 2 === 0, paid_wei: "0", ...(at === 3 && { name: null, operator: null }) }),
     then: "create",
   },
   create: {
     step: "create",
-    summary: "One of you creates the Safe.",
+    headline: "One of you creates the Safe.",
     allows: ["create"],
     member: () => ({ paid_wei: "0" }),
     then: "pay",
   },
   pay: {
     step: "pay",
-    summary: "Pay your part. The node has verified the Safe and all wallets.",
+    headline: "Pay your part.",
+    detail: "The node has verified the Safe and all wallets.",
     allows: ["pay", "refund"],
     member: (at) => ({ paid_wei: wei(at % 2 === 0 ? 8 : 0) }),
     then: "deposit",
   },
   deposit: {
     step: "deposit",
-    summary: "The Safe has the whole stake.",
+    headline: "The Safe has the whole stake.",
     allows: ["deposit", "refund"],
     then: "execute",
   },
   execute: {
     step: "deposit",
-    summary: "A proposal is ready. Any member can execute it: Deposit 1 ETH.",
+    headline: "A proposal is ready.",
+    detail: "Any member can execute it: Deposit 1 ETH.",
     allows: ["deposit", "refund"],
     proposals: proposal("deposit", [0, 1, 2]),
     then: "settling",
   },
-  settling: { step: "deposit", summary: "The last transaction is not final.", allows: [], settling: true },
+  settling: { step: "deposit", headline: "The last transaction is not final.", allows: [], settling: true },
   unknown: {
     step: "deposit",
-    summary: "The Safe has the whole stake.",
+    headline: "The Safe has the whole stake.",
     allows: ["deposit", "refund"],
     unknown_origin_wei: wei(8),
     member: (at) => (at === 3 ? { paid_wei: null } : {}),
@@ -138,20 +142,28 @@ const SCENES: Record<SharedScene, Scene> = {
   staking: { ...STAKING, then: "signed" },
   signing: {
     ...STAKING,
-    summary: "A proposal waits for your signature. Pay out 1 ETH.",
+    headline: "A proposal waits for your signature.",
+    detail: "Pay out 1 ETH.",
     proposals: proposal("payout", [0]),
     then: "signed",
   },
-  signed: { ...STAKING, summary: "Waiting for Priya or Tomás to sign.", proposals: proposal("payout", [0, 1]) },
+  signed: {
+    step: "staking",
+    allows: STAKING.allows,
+    headline: "Waiting for Priya or Tomás to sign.",
+    proposals: proposal("payout", [0, 1]),
+  },
   replaced: {
     step: "staking",
-    summary: "The wallet of Tomás was replaced. Call them, and confirm the new one.",
+    headline: "The wallet of Tomás was replaced.",
+    detail: "Call them, and confirm the new one.",
     allows: [],
     member: (at) => (at === 3 ? { wallet_to_confirm: "0x5aAe…eAed", reserve_wei: wei(0.125) } : {}),
   },
   exited: {
     step: "exited",
-    summary: "Pay out the stake. Keep this node and its folder until all members have their money.",
+    headline: "Pay out the stake.",
+    detail: "Keep this node and its folder until all members have their money.",
     allows: ["payout"],
     member: () => ({ staked_wei: "0", waiting_wei: wei(8.25) }),
   },
@@ -189,7 +201,8 @@ export class FakeSharedStake implements SharedStakeShell {
   view(): SharedStakeView {
     const {
       step,
-      summary,
+      headline,
+      detail,
       allows,
       member,
       proposals = [],
@@ -204,7 +217,9 @@ export class FakeSharedStake implements SharedStakeShell {
       threshold: 3,
       risk: RISK,
       step,
-      summary,
+      summary: detail === undefined ? headline : `${headline} ${detail}`,
+      headline,
+      ...(detail !== undefined && { detail }),
       obstacle: null,
       unknown_transaction: null,
       settling,

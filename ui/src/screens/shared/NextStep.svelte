@@ -33,7 +33,7 @@
   const refusal = $derived.by(() => {
     if (shared.step !== "deposit" || shared.obstacle !== null || proposals.length > 0) return null;
     const reason = offerOf(shared, "deposit")?.refusal ?? null;
-    return reason === null || shared.summary.includes(reason) ? null : reason;
+    return reason === shared.detail ? null : reason;
   });
 
   function onanswer(result: WalletResult): void {

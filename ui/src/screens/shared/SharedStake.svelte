@@ -27,7 +27,7 @@
   import Reserves from "./Reserves.svelte";
   import SafeFacts from "./SafeFacts.svelte";
   import SharedDialog from "./SharedDialog.svelte";
-  import { ether, headline } from "./words";
+  import { ether } from "./words";
 
   /** A shared stake, from the trials to the last payout. `lacksWallet`: a laptop has not confirmed a new owner. */
   let {
@@ -64,9 +64,7 @@
       : t("shared.unassigned", { amount: ether(shared.unknown_origin_wei) }),
   );
   const warnings = $derived(
-    [obstacle?.reason, shared.unknown_transaction?.reason, unassigned].flatMap((reason) =>
-      reason === undefined || shared.summary.includes(reason) ? [] : [reason],
-    ),
+    [obstacle?.reason, shared.unknown_transaction?.reason, unassigned].filter((reason) => reason !== undefined),
   );
   const untried = $derived(
     cluster.seats.filter(({ me, number }) => !me && shared.members.every(({ operator }) => operator !== number)),
@@ -84,7 +82,7 @@
   };
 </script>
 
-<Head answers title={t("shared.page")} {...headline(shared.summary)} />
+<Head answers title={t("shared.page")} sentence={shared.headline ?? shared.summary} more={shared.detail ?? null} />
 {#if isFunding(shared) && obstacle === null}
   <Steps
     label={t("shared.page")}

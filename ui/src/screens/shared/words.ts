@@ -45,14 +45,6 @@ export function namesAt({ members }: SharedStakeView, positions: readonly number
   return names(found.map((one) => (one.own ? t("seats.you", { name: memberName(one) }) : memberName(one))));
 }
 
-/** The node's first sentence as the answer, and the others below it. */
-export function headline(summary: string): { sentence: string; more: string | null } {
-  const end = summary.indexOf(". ") + 1;
-  return end === 0
-    ? { sentence: summary, more: null }
-    : { sentence: summary.slice(0, end), more: summary.slice(end + 1) };
-}
-
 /** Sentence for a page with the figures of the whole validator. */
 export function ownShare({ members }: SharedStakeView): string {
   const own = members.find((one) => one.own);

@@ -1,6 +1,8 @@
 //! A member's request becomes a proposal.
 
-use hearth_types::ExecutionAddress;
+use std::collections::BTreeMap;
+
+use hearth_types::{ExecutionAddress, MemberIndex, Wei};
 
 use super::{Review, Rules, Scope};
 use crate::proposal::{Action, Proposal, Transfer};
@@ -14,23 +16,23 @@ pub enum Request {
     /// `assignment`: positions, each with money of unknown origin that it gets as well. The rest of that stays.
     Refund {
         scope: Scope,
-        assignment: Vec<(usize, u128)>,
-        reserved: Vec<usize>,
+        assignment: BTreeMap<MemberIndex, Wei>,
+        reserved: Vec<MemberIndex>,
     },
     /// Of the Safe's whole balance.
     Payout {
-        reserved: Vec<usize>,
+        reserved: Vec<MemberIndex>,
     },
     ForceExit {
-        fee_wei: u128,
+        fee_wei: Wei,
     },
     ReplaceWallet {
-        position: usize,
+        position: MemberIndex,
         new: ExecutionAddress,
     },
     /// Of the reserve's whole balance.
     Release {
-        position: usize,
+        position: MemberIndex,
     },
     Cancel,
 }
@@ -53,12 +55,12 @@ impl Rules<'_> {
                     self.check_incomplete()?;
                 }
                 for (position, wei) in assignment {
-                    let amount = amounts.get_mut(*position).ok_or(Refusal::NotMember)?;
+                    let amount = amounts.get_mut(position.as_usize()).ok_or(Refusal::NotMember)?;
                     *amount = amount.saturating_add(*wei);
                 }
                 let wei = self.settled.unknown_origin;
                 let if_empty =
-                    if wei > 0 { Refusal::AssignmentNeeded { wei } } else { Refusal::NothingToRefund };
+                    if !wei.is_zero() { Refusal::AssignmentNeeded { wei } } else { Refusal::NothingToRefund };
                 self.distribution(amounts, reserved, if_empty)?
             }
             Request::Payout { reserved } => {
@@ -73,7 +75,7 @@ impl Rules<'_> {
             Request::ForceExit { fee_wei } => Action::ForceExit { fee_wei: *fee_wei },
             Request::ReplaceWallet { position, new } => roster.replacement(*position, *new)?,
             Request::Release { position } => {
-                let addresses = roster.wallet(*position).zip(roster.plan().reserves().get(*position));
+                let addresses = roster.wallet(*position).zip(roster.plan().reserves().get(position.as_usize()));
                 let (to, reserve) = addresses.ok_or(Refusal::NotMember)?;
                 Action::Release {
                     reserve: *reserve,
@@ -87,18 +89,20 @@ impl Rules<'_> {
 
     fn distribution(
         &self,
-        amounts: Vec<u128>,
-        reserved: &[usize],
+        amounts: Vec<Wei>,
+        reserved: &[MemberIndex],
         if_empty: Refusal,
     ) -> Result<Action, Refusal> {
         let mut addresses = self.state.roster.wallets();
         for position in reserved {
-            let both = addresses.get_mut(*position).zip(self.state.plan().reserves().get(*position));
+            let both = addresses
+                .get_mut(position.as_usize())
+                .zip(self.state.plan().reserves().get(position.as_usize()));
             let (address, reserve) = both.ok_or(Refusal::NotMember)?;
             *address = *reserve;
         }
         let transfers = addresses.into_iter().zip(amounts).map(|(to, wei)| Transfer { to, wei });
-        let transfers = Vec::from_iter(transfers.filter(|transfer| transfer.wei > 0));
+        let transfers = Vec::from_iter(transfers.filter(|transfer| !transfer.wei.is_zero()));
         require(!transfers.is_empty(), if_empty)?;
         Ok(Action::Distribute { transfers })
     }

@@ -1,9 +1,10 @@
 //! The one check of any proposal, before each signature and each execution.
 
-use hearth_types::Root;
+use std::collections::BTreeMap;
+
+use hearth_types::{MemberIndex, Root, Wei};
 
 use super::{Rules, Scope};
-use crate::amount::sum;
 use crate::proposal::{Action, Proposal};
 use crate::refusal::{Refusal, require};
 use crate::roster::Recipient;
@@ -33,7 +34,7 @@ pub struct Review {
     pub message_hash: Root,
     pub recipients: Vec<Recipient>,
     /// Positions, each with the money of unknown origin in its amount. The signer confirms this separately.
-    pub assignment: Vec<(usize, u128)>,
+    pub assignment: BTreeMap<MemberIndex, Wei>,
     pub doubt: Option<Doubt>,
     pub warnings: Vec<Warning>,
 }
@@ -52,7 +53,7 @@ impl Rules<'_> {
         require(proposal.nonce == self.reading.nonce(), Refusal::OtherNonce)?;
         let recipients = roster.check_action(action)?;
 
-        let mut assignment = Vec::new();
+        let mut assignment = BTreeMap::new();
         let mut warnings = Vec::new();
         let mut doubt = None;
         match action {
@@ -65,7 +66,7 @@ impl Rules<'_> {
                 let amounts = roster.amounts(transfers).ok_or(Refusal::NotOfPlan)?;
                 if !self.reading.stake.is_complete() {
                     let (scope, assigned) = self.judge_refund(&amounts)?;
-                    assignment.extend(assigned.into_iter().enumerate().filter(|(_, wei)| *wei > 0));
+                    assignment.extend(MemberIndex::enumerate(assigned).filter(|(_, wei)| !wei.is_zero()));
                     warnings = self.assignment_warnings(&amounts, &assignment);
                     warnings.extend(self.refund_warnings(scope, &amounts));
                 } else if !self.is_late_refund(&amounts) {
@@ -76,7 +77,7 @@ impl Rules<'_> {
                         warnings.extend(self.unproven_parts());
                     }
                 }
-                require(sum(amounts) <= self.reading.safe.balance, Refusal::AboveBalance)?;
+                require(amounts.iter().sum::<Wei>() <= self.reading.safe.balance, Refusal::AboveBalance)?;
             }
             Action::ForceExit { .. } => self.check_exit()?,
             Action::ReplaceWallet { old, new, .. } => {

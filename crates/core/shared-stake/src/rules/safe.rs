@@ -1,6 +1,6 @@
 //! Verifies the contracts, the Safe and its reserves.
 
-use hearth_types::{ContractCall, ExecutionAddress};
+use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, Wei};
 
 use super::Rules;
 use crate::cluster::Cluster;
@@ -18,7 +18,7 @@ pub struct VerifiedSafe<'a>(pub(super) &'a Rules<'a>);
 /// Owner of the Safe that this member has not confirmed.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct NewOwner {
-    pub position: usize,
+    pub position: MemberIndex,
     pub old: ExecutionAddress,
     pub new: ExecutionAddress,
     /// Whether this node knows the proposal that brought it.
@@ -31,8 +31,9 @@ impl Rules<'_> {
         self.state.check_reading(self.reading)?;
         let Reading { chain_id, code, .. } = *self.reading;
         check_network(chain_id).map_err(Refusal::Plan)?;
+        let singleton = self.state.plan().singleton();
         [
-            (Contract::Singleton, code.singleton),
+            (Contract::Singleton(singleton), code.singleton(singleton)),
             (Contract::Factory, code.factory),
             (Contract::MultiSend, code.multi_send),
         ]
@@ -75,12 +76,12 @@ impl Rules<'_> {
     fn blocking_change(&self) -> Option<Change> {
         let safe = self.created().ok()?;
         let roster = &self.state.roster;
-        let is_moved = |(position, owner): (usize, &ExecutionAddress)| {
+        let is_moved = |(position, owner): (MemberIndex, &ExecutionAddress)| {
             roster.position_ever(*owner).is_some_and(|known| known != position)
         };
-        let is_shifted =
-            safe.owners.len() != roster.plan().members().len() || safe.owners.iter().enumerate().any(is_moved);
-        safe.change(self.reading.chain_id, roster.plan().threshold()).or(is_shifted.then_some(Change::Owners))
+        let is_shifted = safe.owners.len() != roster.plan().members().len()
+            || MemberIndex::enumerate(&safe.owners).any(is_moved);
+        safe.change(self.reading, roster.plan().threshold()).or(is_shifted.then_some(Change::Owners))
     }
 
     /// The wallets to confirm.
@@ -91,7 +92,8 @@ impl Rules<'_> {
                 .executed()
                 .any(|it| matches!(it.action, Action::ReplaceWallet { new, .. } if new == owner))
         };
-        let pairs = self.state.roster.wallets().into_iter().zip(safe.owners.iter().copied()).enumerate();
+        let pairs =
+            MemberIndex::enumerate(self.state.roster.wallets().into_iter().zip(safe.owners.iter().copied()));
         let differing = pairs.filter(|(_, (old, new))| old != new);
         differing
             .map(|(position, (old, new))| NewOwner { position, old, new, is_proposed: is_proposed(new) })
@@ -99,7 +101,7 @@ impl Rules<'_> {
     }
 
     /// The call that creates the Safe, or the reserve of a position.
-    pub fn create(&self, reserve: Option<usize>) -> Result<ContractCall, Refusal> {
+    pub fn create(&self, reserve: Option<MemberIndex>) -> Result<ContractCall, Refusal> {
         self.check_contracts()?;
         let plan = self.state.plan();
         let (account, setup) = match reserve {
@@ -112,15 +114,19 @@ impl Rules<'_> {
         Ok(setup.creation())
     }
 
-    fn filled_reserve(&self, position: usize) -> Result<&AccountState, Refusal> {
-        self.reading.reserves.get(position).filter(|reserve| reserve.balance > 0).ok_or(Refusal::ReserveEmpty)
+    fn filled_reserve(&self, position: MemberIndex) -> Result<&AccountState, Refusal> {
+        self.reading
+            .reserves
+            .get(position.as_usize())
+            .filter(|reserve| !reserve.balance.is_zero())
+            .ok_or(Refusal::ReserveEmpty)
     }
 
     /// Balance of a reserve that is verified like the Safe.
-    pub(super) fn releasable(&self, position: usize) -> Result<u128, Refusal> {
+    pub(super) fn releasable(&self, position: MemberIndex) -> Result<Wei, Refusal> {
         let account = self.filled_reserve(position)?;
         let reserve = account.contract.as_ref().ok_or(Refusal::ReserveNotCreated)?;
-        let is_unchanged = reserve.change(self.reading.chain_id, 1).is_none();
+        let is_unchanged = reserve.change(self.reading, 1).is_none();
         require(is_unchanged && reserve.owners == [self.state.plan().safe()], Refusal::ReserveChanged)?;
         Ok(account.balance)
     }
@@ -133,7 +139,7 @@ impl SharedStake {
         cluster: &Cluster,
         reading: &Reading,
         pasted: ExecutionAddress,
-    ) -> Result<usize, Refusal> {
+    ) -> Result<MemberIndex, Refusal> {
         let rules = self.rules(cluster, reading);
         let owner =
             rules.new_owners().into_iter().find(|owner| owner.new == pasted).ok_or(Refusal::NoNewOwner)?;

@@ -1,6 +1,8 @@
 //! Signatures and executions.
 
-use hearth_types::{ContractCall, ExecutionAddress, Root};
+use std::collections::BTreeMap;
+
+use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, Root, Wei};
 
 use super::{Kind, Review, Rules};
 use crate::cluster::Cluster;
@@ -16,11 +18,11 @@ use crate::transaction::SafeTransaction;
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Confirmations {
     /// [`Review::assignment`], as the member has seen it.
-    pub assignment: Vec<(usize, u128)>,
+    pub assignment: BTreeMap<MemberIndex, Wei>,
     /// New wallet of a replacement, as the member has got it from its holder.
     pub new_wallet: Option<ExecutionAddress>,
     /// Position of the member who has asked for that replacement. The new wallet gets its part.
-    pub replaced: Option<usize>,
+    pub replaced: Option<MemberIndex>,
     /// Whether the member has checked [`Review::doubt`].
     pub is_doubt_resolved: bool,
 }
@@ -58,7 +60,7 @@ pub struct OpenProposal {
     /// With all signatures. `to_string` gives its text.
     pub entry: Entry,
     /// Positions that have signed, ascending.
-    pub signed_by: Vec<usize>,
+    pub signed_by: Vec<MemberIndex>,
     /// Number of further signatures that it needs.
     pub missing: usize,
     /// Whether a block that is not final has its execution.
@@ -114,7 +116,8 @@ impl Rules<'_> {
     pub fn sign(&self, proposal: &Proposal, confirmed: &Confirmations) -> Result<Signable, Refusal> {
         let review = self.review(proposal)?;
         let signer = self.signer(&review)?;
-        let is_confirmed = review.assignment.iter().all(|assigned| confirmed.assignment.contains(assigned));
+        let is_confirmed =
+            review.assignment.iter().all(|(position, wei)| confirmed.assignment.get(position) == Some(wei));
         require(is_confirmed, Refusal::AssignmentUnconfirmed)?;
         require(review.doubt.is_none() || confirmed.is_doubt_resolved, Refusal::DoubtUnresolved)?;
         if let Action::ReplaceWallet { old, new, .. } = proposal.action {

@@ -4,8 +4,12 @@ use std::collections::BTreeSet;
 
 use hearth_shared_stake::abi::{self, address_word, number_word};
 use hearth_shared_stake::*;
-use hearth_types::{BlockHash, BlockRef, ContractCall, ContractLog, ExecutionAddress, Gwei, LogTopic, Root};
+use hearth_types::{
+    BlockHash, BlockRef, ContractCall, ContractLog, ExecutionAddress, Gwei, LogTopic, MemberIndex, Root, Wei,
+};
 
+/// The model counts in plain numbers, so that an overflow fails the test.
+pub(crate) const ETH: u128 = Wei::ETH.get();
 pub(crate) const HOODI: u64 = 560_048;
 pub(crate) const GWEI: u128 = 1_000_000_000;
 pub(crate) const DEPOSIT_CONTRACT: ExecutionAddress = ExecutionAddress::new([0xde; 20]);
@@ -15,6 +19,10 @@ pub(crate) fn account(member: usize, number: u8) -> ExecutionAddress {
     let mut bytes = [number; 20];
     bytes[0] = member as u8 + 1;
     ExecutionAddress::new(bytes)
+}
+
+pub(crate) fn index(member: usize) -> MemberIndex {
+    MemberIndex::new(member as u8)
 }
 
 pub(crate) fn member_of(account: ExecutionAddress) -> usize {
@@ -129,11 +137,11 @@ impl Chain {
     }
 
     pub(crate) fn amount_for(&self, member: usize, transfers: &[Transfer]) -> u128 {
-        transfers.iter().filter(|it| self.holder(it.to) == member).map(|it| it.wei).sum()
+        transfers.iter().filter(|it| self.holder(it.to) == member).map(|it| it.wei.get()).sum()
     }
 
     pub(crate) fn is_by_parts(&self, transfers: &[Transfer]) -> bool {
-        let total = transfers.iter().map(|it| it.wei).sum();
+        let total = transfers.iter().map(|it| it.wei.get()).sum();
         (0..self.plan.members().len())
             .all(|member| self.amount_for(member, transfers) >= self.portion(member, total))
     }
@@ -180,21 +188,21 @@ impl Chain {
 
     pub(crate) fn reward(&mut self, wei: u128) {
         let block = self.mine();
-        block.safe.balance += wei;
+        block.safe.balance = block.safe.balance.saturating_add(Wei::new(wei));
         block.rewards += wei;
     }
 
     pub(crate) fn withdraw(&mut self) {
         assert!(self.settled().is_exiting);
         let block = self.mine();
-        block.safe.balance += block.staked();
+        block.safe.balance = block.safe.balance.saturating_add(Wei::new(block.staked()));
         block.is_withdrawn = true;
     }
 
     pub(crate) fn pay(&mut self, from: ExecutionAddress, wei: u128) {
         let (member, safe) = (self.holder(from), self.plan.safe());
         let block = self.mine();
-        block.safe.balance += wei;
+        block.safe.balance = block.safe.balance.saturating_add(Wei::new(wei));
         block.money[member].sent += wei;
         block.money[member].claim += wei;
         if block.safe.contract.is_some() {
@@ -213,7 +221,7 @@ impl Chain {
         let account = self.reserve(setup.address()).map_or(&mut block.safe, |at| &mut block.reserves[at]);
         let earlier = account.contract.replace(SafeState {
             code_hash: Contract::Proxy.code_hash(),
-            singleton: address_word(&SINGLETON),
+            singleton: address_word(&setup.singleton.address()),
             owners: setup.owners,
             threshold: setup.threshold.into(),
             has_modules: false,
@@ -235,17 +243,18 @@ impl Chain {
             return None;
         }
         safe.nonce += 1;
-        block.safe.balance = (block.safe.balance + call.value_wei).checked_sub(transaction.value_wei)?;
+        block.safe.balance =
+            block.safe.balance.saturating_add(call.value_wei).checked_sub(transaction.value_wei)?;
 
         let SafeTransaction { to, value_wei, data, .. } = transaction;
         if to == MULTI_SEND {
             let transfers = decode_batch(&data)?;
             if !(block.is_complete() && self.is_by_parts(&transfers)) {
-                transfers.iter().for_each(|it| block.money[self.holder(it.to)].refunded += it.wei);
+                transfers.iter().for_each(|it| block.money[self.holder(it.to)].refunded += it.wei.get());
             }
             transfers.into_iter().try_for_each(|transfer| self.transfer(&mut block, transfer))?;
         } else if to == DEPOSIT_CONTRACT {
-            self.deposit(&mut block, value_wei);
+            self.deposit(&mut block, value_wei.get());
         } else if let Some(at) = self.reserve(to) {
             let (inner, _) = SafeTransaction::from_execution(self.id(), 0, &data)?;
             if self.rejecting.contains(&inner.to) {
@@ -269,10 +278,10 @@ impl Chain {
     fn transfer(&self, block: &mut Block, Transfer { to, wei }: Transfer) -> Option<()> {
         block.safe.balance = block.safe.balance.checked_sub(wei)?;
         let money = &mut block.money[self.holder(to)];
-        money.received += wei;
-        money.claim = money.claim.saturating_sub(wei);
+        money.received += wei.get();
+        money.claim = money.claim.saturating_sub(wei.get());
         if let Some(at) = self.reserve(to) {
-            block.reserves[at].balance += wei;
+            block.reserves[at].balance = block.reserves[at].balance.saturating_add(wei);
         }
         (!self.rejecting.contains(&to)).then_some(())
     }
@@ -324,12 +333,12 @@ impl Chain {
     /// A reading with the events from this block on.
     pub(crate) fn read(&self, first: usize) -> Reading {
         let (head, settled) = (self.head(), self.settled());
-        let [singleton, factory, multi_send] =
-            [Contract::Singleton, Contract::Factory, Contract::MultiSend].map(Contract::code_hash);
+        let [safe, safe_l2] = Singleton::ALL.map(|it| Contract::Singleton(it).code_hash());
+        let [factory, multi_send] = [Contract::Factory, Contract::MultiSend].map(Contract::code_hash);
         Reading {
             chain_id: HOODI,
             head: head.number,
-            code: CodeHashes { singleton, factory, multi_send },
+            code: CodeHashes { safe, safe_l2, factory, multi_send },
             safe: head.safe.clone(),
             reserves: head.reserves.clone(),
             finalized: Some(Finalized {

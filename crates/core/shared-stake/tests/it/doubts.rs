@@ -1,9 +1,9 @@
 //! Facts that a node cannot prove, and clients that lie.
 
 use hearth_shared_stake::*;
-use hearth_types::Gwei;
+use hearth_types::{Gwei, MemberIndex, Wei};
 
-use crate::chain::account;
+use crate::chain::{ETH, account};
 use crate::world::{PAYOUT, World, refund};
 
 #[test]
@@ -11,7 +11,7 @@ fn new_wallet_gets_only_the_part_of_the_member_who_asked() {
     let (mut world, new) = (World::of_four().opened(), account(3, 1));
     world.node(3).prove(new);
     world.gossip();
-    let review = world.propose(&Request::ReplaceWallet { position: 0, new }).unwrap();
+    let review = world.propose(&Request::ReplaceWallet { position: MemberIndex::new(0), new }).unwrap();
     assert_eq!(review.warnings, [Warning::OwnWalletReplaced]);
     assert_eq!(world.node(1).sign(&review), Err(Refusal::OtherMemberReplaced));
 }
@@ -19,16 +19,20 @@ fn new_wallet_gets_only_the_part_of_the_member_who_asked() {
 #[test]
 fn second_assignment_shows_the_first() {
     let mut world = World::of_four().opened();
-    let (wallet, wei) = (account(3, 0), 8 * ETH);
-    (0..4).for_each(|member| world.chain.pay(account(member, 1), wei));
+    let (wallet, wei) = (account(3, 0), Wei::from_eth(8));
+    (0..4).for_each(|member| world.chain.pay(account(member, 1), wei.get()));
     world.chain.finalize();
-    let request = Request::Refund { scope: Scope::All, assignment: vec![(3, wei)], reserved: Vec::new() };
+    let request = Request::Refund {
+        scope: Scope::All,
+        assignment: [(MemberIndex::new(3), wei)].into(),
+        reserved: Vec::new(),
+    };
     world.run(&request);
     let with = |earlier| {
         [
             Warning::Assigned { wallet, wei },
             earlier,
-            Warning::UnknownStays { wei: 16 * ETH },
+            Warning::UnknownStays { wei: Wei::from_eth(16) },
             Warning::NothingForSigner,
         ]
     };
@@ -48,8 +52,8 @@ fn stake_that_the_safe_has_not_deposited_needs_a_confirmation() {
     let eth = |eth: u64| Gwei::new(eth * 1_000_000_000);
     world.nodes[0].false_stake = Some(Stake::Complete { balance: STAKE, life: Life::Active });
     let review = world.propose(&PAYOUT).unwrap();
-    assert_eq!(review.doubt, Some(Doubt::Stake { wei: 32 * ETH }));
-    assert_eq!(review.warnings, [Warning::Unproven { wallet: account(3, 0), wei: 8 * ETH }]);
+    assert_eq!(review.doubt, Some(Doubt::Stake { wei: Wei::from_eth(32) }));
+    assert_eq!(review.warnings, [Warning::Unproven { wallet: account(3, 0), wei: Wei::from_eth(8) }]);
     assert_eq!(
         world.node(0).rules().sign(&review.proposal, &Confirmations::default()),
         Err(Refusal::DoubtUnresolved)
@@ -57,11 +61,11 @@ fn stake_that_the_safe_has_not_deposited_needs_a_confirmation() {
 
     world.nodes[0].false_stake =
         Some(Stake::Incomplete { deposited: eth(8), missing: eth(24), is_settling: false });
-    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::NotFunded { wei: 8 * ETH }));
+    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::NotFunded { wei: Wei::from_eth(8) }));
     world.pay(3).unwrap();
     world.chain.finalize();
     let review = world.propose(&Request::Deposit).unwrap();
-    assert_eq!(review.doubt, Some(Doubt::Stake { wei: 8 * ETH }));
+    assert_eq!(review.doubt, Some(Doubt::Stake { wei: Wei::from_eth(8) }));
     assert_eq!(review.proposal.action, Action::Deposit { amount: FIRST_DEPOSIT });
 }
 
@@ -109,5 +113,5 @@ fn refund_shows_a_first_deposit_whose_event_is_pruned() {
     world.nodes[0].pruned = world.chain.blocks.len();
     let proposal = world.distribution(&[0, 8 * ETH]);
     let warnings = world.node(0).rules().review(&proposal).unwrap().warnings;
-    assert!(warnings.contains(&Warning::DepositStays { wei: ETH }), "{warnings:?}");
+    assert!(warnings.contains(&Warning::DepositStays { wei: Wei::ETH }), "{warnings:?}");
 }

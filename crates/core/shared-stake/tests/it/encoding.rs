@@ -3,9 +3,9 @@
 use hearth_crypto::k1::{self, NodeKey};
 use hearth_shared_stake::*;
 use hearth_types::typed::{AddressError, PRACTICE_WALLETS, checksum_address};
-use hearth_types::{ContractCall, ExecutionAddress, Gwei, Network, Root};
+use hearth_types::{ContractCall, ExecutionAddress, Gwei, Network, Root, Wei};
 
-use crate::chain::{HOODI, account};
+use crate::chain::{ETH, HOODI, account};
 use crate::world::{VALIDATOR, World, node_id};
 
 fn key(number: u128) -> NodeKey {
@@ -30,7 +30,7 @@ fn address_and_payout_have_the_values_of_the_real_contracts() {
     assert_eq!(salt.to_string(), "0x70edd51546e07b0efe91892370c7fe2d7ffd03cfefd63cf352da8f46a99ddbb4");
     assert_eq!(checksum_address(&plan().safe()), "0x43d7Bf282F449aAf1fA25dcBc54453BeAf8d2d49");
 
-    let transfers = roster.wallets().into_iter().map(|to| Transfer { to, wei: ETH / 4 }).collect();
+    let transfers = roster.wallets().into_iter().map(|to| Transfer { to, wei: Wei::new(ETH / 4) }).collect();
     let payout = Proposal { nonce: 2, action: Action::Distribute { transfers } };
     let hash = payout.transaction(roster.safe(), &VALIDATOR).hash();
     assert_eq!(hash.to_string(), "0x74c1b01090ff38166f4dd512b4a08a3bb9de59fccf53a9fc097058a6b7ba9765");
@@ -80,13 +80,12 @@ fn typed_members_are_checked() {
     assert_eq!(new(other, "7.5", 2), Ok(()));
     assert_eq!(new(other, "7.5", 1), Err(PlanError::Threshold));
     assert_eq!(new(other, "7.5", 3), Err(PlanError::Threshold));
-    assert_eq!(new(other, "8.5", 2), Err(PlanError::Sum { wei: 33 * ETH }));
+    assert_eq!(new(other, "8.5", 2), Err(PlanError::Sum { wei: Wei::from_eth(33) }));
     assert_eq!(new(account(0, 0), "7.5", 2), Err(PlanError::Repeated(account(0, 0))));
     assert_eq!(new(PRACTICE_WALLETS[0], "7.5", 2), Err(PlanError::Wallet(AddressError::Practice)));
     for part in ["", "0", "+7.5", "7,5", "7.5000000001", "1e1", "99999999999999999999999"] {
         assert_eq!(new(other, part, 2), Err(PlanError::Part), "{part}");
     }
-    assert_eq!([0, 10 * ETH, ETH * 31 / 4].map(format_eth), ["0 ETH", "10 ETH", "7.75 ETH"]);
 }
 
 #[test]
@@ -110,12 +109,14 @@ fn risk_names_the_wallets_that_can_take_and_freeze() {
 #[test]
 fn each_action_is_decoded_and_no_altered_transaction_passes_for_it() {
     let roster = Roster::new(plan(), HOODI).unwrap();
-    let transfer = Transfer { to: wallet(4), wei: ETH };
+    let transfer = Transfer { to: wallet(4), wei: Wei::ETH };
     for action in [
         Action::Deposit { amount: FIRST_DEPOSIT },
         Action::Deposit { amount: Gwei::new(31_000_000_000) },
-        Action::Distribute { transfers: vec![transfer, Transfer { to: plan().reserves()[1], wei: 1 }] },
-        Action::ForceExit { fee_wei: 5 },
+        Action::Distribute {
+            transfers: vec![transfer, Transfer { to: plan().reserves()[1], wei: Wei::new(1) }],
+        },
+        Action::ForceExit { fee_wei: Wei::new(5) },
         Action::ReplaceWallet { previous: wallet(4), old: wallet(2), new: wallet(5) },
         Action::Release { reserve: plan().reserves()[0], transfer },
         Action::Cancel,
@@ -128,7 +129,7 @@ fn each_action_is_decoded_and_no_altered_transaction_passes_for_it() {
         );
         let mut altered = vec![transaction.clone(); 4 + transaction.data.len()];
         altered[0].to = wallet(5);
-        altered[1].value_wei += 1;
+        altered[1].value_wei = transaction.value_wei.saturating_add(Wei::new(1));
         altered[2].safe.chain_id = 1;
         altered[3].operation = Operation::from_number(1 - transaction.operation.number()).unwrap();
         altered[4..].iter_mut().enumerate().for_each(|(at, it)| it.data[at] ^= 1);
@@ -141,15 +142,18 @@ fn roster_refuses_other_recipients_and_gas_refunds() {
     let roster = Roster::new(plan(), HOODI).unwrap();
     let (safe, to) = (plan().safe(), wallet(5));
     let call = |to, value_wei, data| {
-        roster.check_call(HOODI, &ContractCall { from: Some(wallet(1)), to, value_wei, data })
+        roster.check_call(
+            HOODI,
+            &ContractCall { from: Some(wallet(1)), to, value_wei: Wei::new(value_wei), data },
+        )
     };
     let data =
         |action| Proposal { nonce: 0, action }.transaction(roster.safe(), &VALIDATOR).execution_data(&[]);
     assert_eq!(call(to, ETH, Vec::new()), Err(Refusal::OtherRecipient { to }));
     assert_eq!(call(safe, 9 * ETH, Vec::new()), Err(Refusal::NotOfPlan));
     assert_eq!(call(safe, 1, data(Action::Cancel)), Err(Refusal::NotOfPlan));
-    assert_eq!(call(safe, ETH, data(Action::ForceExit { fee_wei: ETH })), Err(Refusal::FeeTooHigh));
-    let theft = Action::Distribute { transfers: vec![Transfer { to, wei: 1 }] };
+    assert_eq!(call(safe, ETH, data(Action::ForceExit { fee_wei: Wei::ETH })), Err(Refusal::FeeTooHigh));
+    let theft = Action::Distribute { transfers: vec![Transfer { to, wei: Wei::new(1) }] };
     assert_eq!(call(safe, 0, data(theft)), Err(Refusal::OtherRecipient { to }));
     assert!(call(safe, 0, data(Action::Cancel)).is_ok());
     for argument in 5..=9 {

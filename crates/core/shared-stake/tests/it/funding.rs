@@ -1,9 +1,9 @@
 //! From the trials to the complete stake, or to a refund.
 
 use hearth_shared_stake::*;
-use hearth_types::{Gwei, Root};
+use hearth_types::{Gwei, MemberIndex, Root, Wei};
 
-use crate::chain::account;
+use crate::chain::{ETH, account};
 use crate::world::{EXIT, PAYOUT, World, refund};
 
 fn paid_by(count: usize) -> World {
@@ -40,6 +40,7 @@ fn trial_outlasts_the_removal_of_its_operator() {
 #[test]
 fn payment_needs_the_published_contracts_and_an_unchanged_safe() {
     let mut world = paid_by(0);
+    let singleton = Contract::Singleton(world.chain.plan.singleton());
     let empty = Root::new(keccak(&[]));
     let mut refuses = |change: &dyn Fn(&mut Reading), refusal| {
         let node = world.node(0);
@@ -51,7 +52,7 @@ fn payment_needs_the_published_contracts_and_an_unchanged_safe() {
     refuses(&|it| it.finalized = None, Refusal::NoFinalState);
     refuses(&|it| it.head = 0, Refusal::ClientBehind);
     refuses(&|it| it.stake = Stake::Unknown, Refusal::StakeUnknown);
-    refuses(&|it| it.code.singleton = it.code.factory, Refusal::Contract(Contract::Singleton));
+    refuses(&|it| std::mem::swap(&mut it.code.safe, &mut it.code.safe_l2), Refusal::Contract(singleton));
     refuses(&|it| it.code.factory = empty, Refusal::Contract(Contract::Factory));
     refuses(&|it| it.code.multi_send = empty, Refusal::Contract(Contract::MultiSend));
     let mut finds = |change: &dyn Fn(&mut SafeState), found| {
@@ -85,7 +86,7 @@ fn direct_first_deposit_opens_only_a_refund_for_the_payers() {
     let mut world = paid_by(3);
     world.chain.mine().deposits.push(ETH);
     world.chain.finalize();
-    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::NotFunded { wei: 8 * ETH }));
+    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::NotFunded { wei: Wei::from_eth(8) }));
     assert_eq!(world.propose(&PAYOUT), Err(Refusal::StakeIncomplete));
     assert_eq!(world.propose(&EXIT), Err(Refusal::NotActive));
     assert_eq!(world.review(&[6 * ETH; 4]), Err(Refusal::AboveDue));
@@ -98,7 +99,7 @@ fn direct_first_deposit_opens_only_a_refund_for_the_payers() {
 fn double_payment_is_returned_before_the_deposit() {
     let (mut world, wallet) = (paid_by(4), account(1, 0));
     world.chain.pay(wallet, 8 * ETH);
-    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::Overpaid { wallet, wei: 8 * ETH }));
+    assert_eq!(world.propose(&Request::Deposit), Err(Refusal::Overpaid { wallet, wei: Wei::from_eth(8) }));
     assert_eq!(world.propose(&refund(Scope::Excess)), Err(Refusal::NothingToRefund));
     world.chain.finalize();
     world.run(&refund(Scope::Excess));
@@ -115,8 +116,8 @@ fn double_payment_outlasts_a_direct_completion_until_the_first_payout() {
     assert_eq!(
         world.propose(&PAYOUT).unwrap().warnings,
         [
-            Warning::SharesExcess { wallet, wei: 8 * ETH },
-            Warning::Unproven { wallet: account(3, 0), wei: 8 * ETH }
+            Warning::SharesExcess { wallet, wei: Wei::from_eth(8) },
+            Warning::Unproven { wallet: account(3, 0), wei: Wei::from_eth(8) }
         ]
     );
     assert_eq!(world.propose(&refund(Scope::All)), Err(Refusal::StakeComplete));
@@ -156,7 +157,7 @@ fn excess_that_may_have_stood_in_for_a_part_is_not_refunded_at_the_cost_of_other
     world.chain.pay(account(1, 0), 8 * ETH);
     assert!(world.chain.send(&call));
     let accounts = world.node(0).rules().accounts();
-    assert_eq!((accounts.members[1].in_safe, accounts.unknown_origin), (ETH * 61 / 4, 16 * ETH));
+    assert_eq!((accounts.members[1].in_safe.get(), accounts.unknown_origin.get()), (ETH * 61 / 4, 16 * ETH));
 }
 
 #[test]
@@ -168,9 +169,12 @@ fn pruned_events_give_unknown_origin_that_a_signer_confirms() {
 
     let proposal = world.propose(&refund(Scope::All)).unwrap().proposal;
     let rules = world.node(1).rules();
-    assert_eq!(rules.funding_warning(), Some(Warning::UnknownOrigin { wei: 24 * ETH }));
-    assert_eq!(rules.propose(&refund(Scope::All)), Err(Refusal::AssignmentNeeded { wei: 24 * ETH }));
-    assert_eq!(rules.review(&proposal).unwrap().assignment, [0, 1, 2].map(|member| (member, 8 * ETH)));
+    assert_eq!(rules.funding_warning(), Some(Warning::UnknownOrigin { wei: Wei::from_eth(24) }));
+    assert_eq!(rules.propose(&refund(Scope::All)), Err(Refusal::AssignmentNeeded { wei: Wei::from_eth(24) }));
+    assert_eq!(
+        rules.review(&proposal).unwrap().assignment,
+        [0, 1, 2].map(|member| (MemberIndex::new(member), Wei::from_eth(8))).into()
+    );
     assert_eq!(rules.sign(&proposal, &Confirmations::default()), Err(Refusal::AssignmentUnconfirmed));
     world.run(&refund(Scope::All));
 }

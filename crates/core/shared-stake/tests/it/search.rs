@@ -20,7 +20,7 @@ use hearth_types::{ExecutionAddress, Root};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
-use crate::chain::account;
+use crate::chain::{ETH, account};
 use crate::world::World;
 
 struct Search {

@@ -1,8 +1,9 @@
 //! From the complete stake to the last payout.
 
 use hearth_shared_stake::*;
+use hearth_types::{MemberIndex, Wei};
 
-use crate::chain::account;
+use crate::chain::{ETH, account, index};
 use crate::world::{EXIT, PAYOUT, World};
 
 fn rewarded() -> World {
@@ -13,7 +14,7 @@ fn rewarded() -> World {
 
 fn replace(world: &mut World, position: usize) {
     let new = account(position, 1);
-    let request = Request::ReplaceWallet { position, new };
+    let request = Request::ReplaceWallet { position: index(position), new };
     assert_eq!(world.propose(&request), Err(Refusal::NewWalletUntried));
     world.node(position).prove(new);
     world.gossip();
@@ -27,7 +28,7 @@ fn replace(world: &mut World, position: usize) {
     assert_eq!(world.propose(&PAYOUT), Err(Refusal::WalletUnconfirmed { old: account(position, 0) }));
     assert_eq!(world.node(0).rules().change(), None);
     assert_eq!(world.node(0).confirm(account(position, 2)), Err(Refusal::NoNewOwner));
-    (0..4).for_each(|member| assert_eq!(world.node(member).confirm(new), Ok(position)));
+    (0..4).for_each(|member| assert_eq!(world.node(member).confirm(new), Ok(index(position))));
 }
 
 #[test]
@@ -35,8 +36,11 @@ fn account_has_the_same_earnings_before_and_after_a_payout() {
     let mut world = rewarded();
     let own = |world: &mut World| {
         let it = &world.node(1).rules().accounts().members[1];
-        assert_eq!((it.is_own, it.paid, it.in_validator), (true, Some(8 * ETH), Some(8 * ETH)));
-        (it.in_safe, it.paid_out, it.earned)
+        assert_eq!(
+            (it.is_own, it.paid, it.in_validator),
+            (true, Some(Wei::from_eth(8)), Some(Wei::from_eth(8)))
+        );
+        (it.in_safe.get(), it.paid_out.map(Wei::get), it.earned)
     };
     assert_eq!(own(&mut world), (400, Some(0), Some(400)));
     let hash = world.agree(&PAYOUT);
@@ -82,7 +86,7 @@ fn replaced_wallet_gets_the_part_of_the_old_one() {
     let mut world = rewarded();
     replace(&mut world, 2);
     let recipient = world.propose(&PAYOUT).unwrap().recipients[2];
-    assert_eq!((recipient.to, recipient.wei), (account(2, 1), 300));
+    assert_eq!((recipient.to, recipient.wei.get()), (account(2, 1), 300));
     assert_eq!(world.review(&[800, 400, 300, 100]), Err(Refusal::OtherRecipient { to: account(2, 0) }));
     world.run(&PAYOUT);
 }
@@ -107,7 +111,7 @@ fn restored_node_signs_only_the_exit_without_a_final_block() {
     node.state.observe(&node.cluster, &node.reading).unwrap();
     assert_eq!(node.rules().propose(&PAYOUT), Err(Refusal::ExecutionNotFinal));
     node.sign(&node.rules().propose(&EXIT).unwrap()).unwrap();
-    assert_eq!(node.rules().proposals()[0].signed_by, [0]);
+    assert_eq!(node.rules().proposals()[0].signed_by, [index(0)]);
 }
 
 #[test]
@@ -116,20 +120,20 @@ fn wallet_that_rejects_eth_blocks_no_one_and_keeps_its_part() {
     world.chain.rejecting.insert(account(3, 0));
     let hash = world.agree(&PAYOUT);
     assert_eq!(world.execute(0, hash), Ok(false));
-    world.run(&Request::Payout { reserved: vec![3] });
+    world.run(&Request::Payout { reserved: vec![MemberIndex::new(3)] });
     assert_eq!(world.received(), [800, 400, 300, 100]);
-    assert_eq!(world.node(0).rules().accounts().members[3].in_reserve, 100);
+    assert_eq!(world.node(0).rules().accounts().members[3].in_reserve.get(), 100);
 
     replace(&mut world, 3);
-    let release = Request::Release { position: 3 };
+    let release = Request::Release { position: MemberIndex::new(3) };
     assert_eq!(world.propose(&release), Err(Refusal::ReserveNotCreated));
-    world.create(0, Some(3));
+    world.create(0, Some(MemberIndex::new(3)));
     world.chain.mine().reserves[3].contract.as_mut().unwrap().has_modules = true;
     assert_eq!(world.propose(&release), Err(Refusal::ReserveChanged));
     world.chain.reorganize(1);
     assert_eq!(world.propose(&release).unwrap().recipients[0].to, account(3, 1));
     world.run(&release);
-    assert_eq!(world.chain.head().reserves[3].balance, 0);
+    assert_eq!(world.chain.head().reserves[3].balance, Wei::ZERO);
 }
 
 #[test]

@@ -1,9 +1,11 @@
 //! A node for each member, on one chain.
 
-use hearth_shared_stake::*;
-use hearth_types::{ExecutionAddress, Gwei, Root, SignatureBytes, ValidatorPubkey};
+use std::collections::BTreeMap;
 
-use crate::chain::{Chain, DEPOSIT_CONTRACT, HOODI, account, member_of, recover, sign};
+use hearth_shared_stake::*;
+use hearth_types::{ExecutionAddress, Gwei, MemberIndex, Root, SignatureBytes, ValidatorPubkey, Wei};
+
+use crate::chain::{Chain, DEPOSIT_CONTRACT, HOODI, account, index, member_of, recover, sign};
 
 pub(crate) const VALIDATOR: Validator = Validator {
     pubkey: ValidatorPubkey::new([0xaa; 48]),
@@ -11,10 +13,10 @@ pub(crate) const VALIDATOR: Validator = Validator {
     deposit_contract: DEPOSIT_CONTRACT,
 };
 pub(crate) const PAYOUT: Request = Request::Payout { reserved: Vec::new() };
-pub(crate) const EXIT: Request = Request::ForceExit { fee_wei: 1_000 };
+pub(crate) const EXIT: Request = Request::ForceExit { fee_wei: Wei::new(1_000) };
 
 pub(crate) fn refund(scope: Scope) -> Request {
-    Request::Refund { scope, assignment: Vec::new(), reserved: Vec::new() }
+    Request::Refund { scope, assignment: BTreeMap::new(), reserved: Vec::new() }
 }
 
 pub(crate) fn node_id(member: usize) -> NodeId {
@@ -53,7 +55,8 @@ impl Node {
     /// Its execution client reports a final block far ahead.
     pub(crate) fn mislead(&mut self) {
         self.reading.head = 1 << 40;
-        self.reading.finalized = Some(Finalized { block: 1 << 40, balance: 0, nonce: self.reading.nonce() });
+        self.reading.finalized =
+            Some(Finalized { block: 1 << 40, balance: Wei::ZERO, nonce: self.reading.nonce() });
         self.state.observe(&self.cluster, &self.reading).unwrap();
     }
 
@@ -65,7 +68,7 @@ impl Node {
         self.state.import(&self.cluster, text)
     }
 
-    pub(crate) fn confirm(&mut self, wallet: ExecutionAddress) -> Result<usize, Refusal> {
+    pub(crate) fn confirm(&mut self, wallet: ExecutionAddress) -> Result<MemberIndex, Refusal> {
         self.state.confirm_wallet(&self.cluster, &self.reading, wallet)
     }
 
@@ -77,7 +80,7 @@ impl Node {
     pub(crate) fn sign(&mut self, review: &Review) -> Result<Signable, Refusal> {
         let new_wallet =
             if let Action::ReplaceWallet { new, .. } = review.proposal.action { Some(new) } else { None };
-        let replaced = new_wallet.map(member_of);
+        let replaced = new_wallet.map(member_of).map(index);
         let confirmed = Confirmations {
             assignment: review.assignment.clone(),
             new_wallet,
@@ -175,7 +178,7 @@ impl World {
         }
     }
 
-    pub(crate) fn create(&mut self, member: usize, reserve: Option<usize>) {
+    pub(crate) fn create(&mut self, member: usize, reserve: Option<MemberIndex>) {
         let call = self.node(member).rules().create(reserve).unwrap();
         assert_eq!(
             self.nodes[member].state.roster().check_call(HOODI, &call),
@@ -187,8 +190,11 @@ impl World {
     pub(crate) fn pay(&mut self, member: usize) -> Result<(), Refusal> {
         let node = self.node(member);
         let call = node.state.begin_payment(node.payment()?, true)?;
-        assert_eq!(node.state.roster().check_call(HOODI, &call), Ok(CheckedCall::Pay { position: member }));
-        self.chain.pay(call.from.unwrap(), call.value_wei);
+        assert_eq!(
+            node.state.roster().check_call(HOODI, &call),
+            Ok(CheckedCall::Pay { position: index(member) })
+        );
+        self.chain.pay(call.from.unwrap(), call.value_wei.get());
         Ok(())
     }
 
@@ -235,9 +241,11 @@ impl World {
 
     /// Transfers to the wallets in the plan, at the next nonce.
     pub(crate) fn distribution(&self, amounts: &[u128]) -> Proposal {
-        let transfers =
-            amounts.iter().enumerate().map(|(member, wei)| Transfer { to: account(member, 0), wei: *wei });
-        let transfers = transfers.filter(|transfer| transfer.wei > 0).collect();
+        let transfers = amounts
+            .iter()
+            .enumerate()
+            .map(|(member, wei)| Transfer { to: account(member, 0), wei: Wei::new(*wei) });
+        let transfers = transfers.filter(|transfer| !transfer.wei.is_zero()).collect();
         Proposal { nonce: self.chain.head().nonce(), action: Action::Distribute { transfers } }
     }
 
@@ -253,6 +261,6 @@ impl World {
 
     /// Each member's payments, as one node shows them.
     pub(crate) fn paid(&mut self, member: usize) -> Vec<Option<u128>> {
-        self.node(member).rules().accounts().members.iter().map(|account| account.paid).collect()
+        self.node(member).rules().accounts().members.iter().map(|account| account.paid.map(Wei::get)).collect()
     }
 }

@@ -34,7 +34,7 @@ pub(super) fn for_wallet(
         chain_id,
         from: call.from.as_ref().map(checksum_address),
         to: checksum_address(&call.to),
-        value_wei: call.value_wei.to_string(),
+        value_wei: call.value_wei,
         parts: parts.map(|(bytes, meaning)| DataPart { digits: hex::encode(bytes), meaning }).collect(),
         ..Transaction::default()
     }

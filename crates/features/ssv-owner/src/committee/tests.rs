@@ -16,7 +16,7 @@ use hearth_settings::{Settings, SettingsHandle};
 use hearth_signer_process::SignerPlace;
 use hearth_ssv::{KeyShares, OperatorId, OperatorPrivateKey};
 use hearth_ssv_node::run_ssv_operator;
-use hearth_types::{ContractCall, ExecutionAddress};
+use hearth_types::{ContractCall, ExecutionAddress, Wei};
 use serde_json::{Value, from_value, json};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
@@ -98,8 +98,12 @@ async fn no_upload_to_lido_is_offered_before_the_account_has_its_fee_recipient()
 
     let transaction = world.request(Prepare { days: None }).await.unwrap().prepared.unwrap().transaction;
     let data = hex::decode(&transaction.data()[2..]).unwrap();
-    let call =
-        ContractCall { from: OWNER.parse().ok(), to: transaction.to.parse().unwrap(), value_wei: 0, data };
+    let call = ContractCall {
+        from: OWNER.parse().ok(),
+        to: transaction.to.parse().unwrap(),
+        value_wei: Wei::ZERO,
+        data,
+    };
     world.contract.lock().unwrap().send(&call).unwrap();
     let shown = world.shown().await;
     std::fs::write(world.home.path().join("settings.toml"), "nickname = 'Sam'").unwrap();

@@ -61,7 +61,7 @@ impl Worker {
         };
         let chain = SsvTransaction {
             contract: checksum_address(&plan.transaction.to),
-            value: ether(plan.transaction.value_wei),
+            value: plan.transaction.value_wei.format_eth_number(),
             days,
             lacks_ether: plan.lacks_ether,
             stake: Some(plan.stake.to_string()),

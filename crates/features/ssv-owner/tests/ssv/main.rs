@@ -57,11 +57,14 @@ fn value_covers_stake_that_the_oracle_has_not_reported() {
     let [first, second] = [0, 1].map(|at| KeysharesFile::new(vec![both.validators()[at].clone()]).unwrap());
     let [large, small] = [0, 1].map(|at| both.validators()[at].validator());
     let sent = plan(&first, entered(180, 2048)).transaction;
-    assert_eq!(sent.value_wei, cost_of(2048));
+    assert_eq!(sent.value_wei.get(), cost_of(2048));
     contract.lock().unwrap().send(&sent).unwrap();
 
     let rest = plan(&both, entered(180, 2048));
-    assert_eq!((rest.validators.len(), rest.stake.total, rest.transaction.value_wei), (1, 4096, cost_of(2048)));
+    assert_eq!(
+        (rest.validators.len(), rest.stake.total, rest.transaction.value_wei.get()),
+        (1, 4096, cost_of(2048))
+    );
     assert!(matches!(&rest.stake.warnings[..], [only] if only.starts_with("No beacon node has confirmed")));
     let blind = plan(&second, entered(180, 32)).stake;
     assert_eq!((blind.total, blind.warnings.len()), (64, 2), "nothing shows the stake of the first");
@@ -69,7 +72,7 @@ fn value_covers_stake_that_the_oracle_has_not_reported() {
     let beacon_nodes = [beacon::serve(&[(large, 2000)], &[(large, 48), (small, 1), (small, 63)])];
     let stake = StakeSources { beacon_nodes: &beacon_nodes, ..StakeSources::default() };
     let next = plan(&second, Coverage { days: 180, stake });
-    assert_eq!((next.stake.added, next.stake.total, next.transaction.value_wei), (64, 2112, cost_of(64)));
+    assert_eq!((next.stake.added, next.stake.total, next.transaction.value_wei.get()), (64, 2112, cost_of(64)));
     assert_eq!(next.stake.warnings, [""; 0]);
 
     let shown = |beacon_nodes: &[String]| {

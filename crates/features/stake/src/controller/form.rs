@@ -9,7 +9,7 @@ use hearth_api::stake::WITHDRAWAL_CONTRACT;
 use hearth_api::wallet::{MIN_REQUEST_WEI, Transaction};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
-use hearth_types::{ExecutionAddress, Root};
+use hearth_types::{ExecutionAddress, Root, Wei};
 use sha2::{Digest, Sha256};
 
 use super::Controller;
@@ -82,12 +82,7 @@ impl Form {
     }
 
     /// `request_wei`: value of a request, if its fee is known.
-    pub(crate) fn transaction(
-        self,
-        checked: &Checked,
-        title: String,
-        request_wei: Option<u128>,
-    ) -> Transaction {
+    pub(crate) fn transaction(self, checked: &Checked, title: String, request_wei: Option<Wei>) -> Transaction {
         // A wallet cannot read the fee from a manager, nor change the limit in the data.
         let wei = request_wei.unwrap_or(MIN_REQUEST_WEI);
         if let Self::Manager(manager) = self
@@ -100,10 +95,10 @@ impl Form {
 }
 
 /// Call that makes a manager send this request. It keeps the unused part of the value. `None`: it is no request.
-fn through(manager: ExecutionAddress, request: &Call, wei: u128) -> Option<Call> {
+fn through(manager: ExecutionAddress, request: &Call, wei: Wei) -> Option<Call> {
     let [key, last] = request.parts.as_slice() else { return None };
     let keys = vec![Bytes::copy_from_slice(&key.0)];
-    let max_fee = U256::from(wei);
+    let max_fee = U256::from(wei.get());
     let recipient = abi::to_address(&manager);
     let fee = (max_fee.abi_encode(), text!("controller.part.fee", wei));
     let refund = (recipient.abi_encode(), text!("controller.part.refund"));

@@ -6,7 +6,7 @@ use alloy_primitives::Bloom;
 use alloy_sol_types::SolCall;
 use hearth_beacon::{BeaconError, CallOutcome, LogFilter, LogSource};
 use hearth_crypto::k1::keccak256;
-use hearth_types::{ContractCall, ContractLog, ExecutionAddress, Root};
+use hearth_types::{ContractCall, ContractLog, ExecutionAddress, Root, Wei};
 
 use crate::abi;
 use crate::contracts::Contracts;
@@ -61,7 +61,7 @@ impl Reader for Contracts {
     }
 
     async fn call(&self, to: ExecutionAddress, data: Vec<u8>) -> Option<Vec<u8>> {
-        let call = ContractCall { from: None, to, value_wei: 0, data };
+        let call = ContractCall { from: None, to, value_wei: Wei::ZERO, data };
         match self.client.try_call(&call, Some(self.head)).await.ok()? {
             CallOutcome::Returned(result) => Some(result),
             CallOutcome::Reverted(_) => None,

@@ -6,7 +6,7 @@ use hearth_beacon::{BeaconError, LogFilter, LogSource, NodeUrl, Problem};
 use hearth_cluster::Deposit;
 use hearth_crypto::k1::keccak256;
 use hearth_types::typed::checksum_address;
-use hearth_types::{BlockHash, BlockRef, ContractLog, Gwei, LogTopic, Root};
+use hearth_types::{BlockHash, BlockRef, ContractLog, Gwei, LogTopic, Root, Wei};
 use sha2::{Digest, Sha256};
 
 use super::manager::created;
@@ -395,7 +395,7 @@ fn request_for_a_manager_calls_its_function_and_names_the_role() {
         let sent = form.transaction(&checked, String::new(), None);
         assert_eq!(hex::encode(Sha256::digest(hex::decode(&sent.data()[2..]).unwrap())), data);
         assert_eq!((sent.from, sent.to), (None, checksum_address(&manager_address())));
-        assert_eq!((sent.value_wei.as_str(), sent.fee_unread), ("1000000000", false));
+        assert_eq!((sent.value_wei.get(), sent.fee_unread), (1_000_000_000, false));
     }
 }
 
@@ -417,7 +417,7 @@ fn every_transaction_has_its_recorded_parts() {
 
     let mut lines = Vec::new();
     for (form, checked) in all {
-        let sent = form.transaction(&checked, String::new(), Some(7_000_000_000));
+        let sent = form.transaction(&checked, String::new(), Some(Wei::new(7_000_000_000)));
         lines.push(format!("{:?}: {} wei to {}", checked.action.kind(), sent.value_wei, sent.to));
         lines.extend(sent.parts.iter().map(|part| format!("  {} {}", part.digits, part.meaning)));
     }

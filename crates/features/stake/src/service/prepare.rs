@@ -6,6 +6,7 @@ use hearth_api::stake::{PrepareStakeReply, PrepareStakeRequest, StakeKind};
 use hearth_beacon::ValidatorName;
 use hearth_home::clock;
 use hearth_text::text;
+use hearth_types::Wei;
 
 use super::address::sender;
 use super::{Host, Memory, StakeService, parse};
@@ -20,8 +21,8 @@ use crate::refusal::Refusal;
 use crate::state::ChainState;
 use crate::transaction::request_value;
 
-/// Value of a request, in wei, above which the owner should wait: 0.001 ETH.
-const DEAR_WEI: u128 = 1_000_000_000_000_000;
+/// Value of a request above which the owner should wait: 0.001 ETH.
+const DEAR_WEI: Wei = Wei::from_milli_eth(1);
 
 /// Forced exit of the validator with this public key, for an owner without a running node. Nothing is checked.
 pub fn exit_without_node(chain_id: u64, validator: &str) -> Result<PrepareStakeReply, UiError> {
@@ -120,8 +121,7 @@ impl<H: Host> StakeService<H> {
             }
             warnings.push(text!("controller.request.fee"));
         }
-        let dear =
-            request_wei.filter(|wei| *wei > DEAR_WEI).and_then(|wei| u64::try_from(wei / 1_000_000_000).ok());
+        let dear = request_wei.filter(|wei| *wei > DEAR_WEI).map(|wei| wei.to_gwei_floor().get());
         warnings.extend(dear.map(|gwei| text!("stake.warning.fee", value = Coin::default().amount(gwei))));
 
         let mut reply = explanation.into_reply(form.hash(&checked));

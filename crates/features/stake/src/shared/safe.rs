@@ -13,10 +13,10 @@ use hearth_beacon::{BeaconError, CallOutcome, ExecutionClient, LogQuery};
 use hearth_home::clock;
 use hearth_shared_stake::{
     AccountState, CodeHashes, FACTORY, FALLBACK_HANDLER_SLOT, Finalized, GUARD_SLOT, MULTI_SEND, Reading,
-    Recipient, SENTINEL, SINGLETON, SINGLETON_SLOT, SafeState, SharedStake, Stake, abi, event_topics, keccak,
+    Recipient, SENTINEL, SINGLETON_SLOT, SafeState, SharedStake, Singleton, Stake, abi, event_topics, keccak,
 };
 use hearth_types::typed::checksum_address;
-use hearth_types::{BlockRef, ContractCall, ExecutionAddress, ExecutionBlock, Root};
+use hearth_types::{BlockRef, ContractCall, ExecutionAddress, ExecutionBlock, MemberIndex, Root, Wei};
 
 use crate::abi::{SafeSetup, decoder_config, event_topic, topic};
 use crate::log_history::{HistoryQuery, HistoryRequest, LogHistory};
@@ -132,8 +132,7 @@ impl SafeReader {
             }),
             None => None,
         };
-        let (singleton, factory, multi_send) =
-            tokio::try_join!(self.code_hash(SINGLETON), self.code_hash(FACTORY), self.code_hash(MULTI_SEND))?;
+        let code = self.code_hashes().await?;
         let safe = AccountState {
             balance: self.client.balance(&plan.safe(), self.head()).await?,
             contract: self.contract(plan.safe()).await?,
@@ -162,7 +161,6 @@ impl SafeReader {
             Ok(logs) => (at_final.map(|(finalized, _)| finalized), logs, None),
             Err(reason) => (None, Vec::new(), Some(Refusal::EventsUnread(reason))),
         };
-        let code = CodeHashes { singleton, factory, multi_send };
         let reading = Reading {
             chain_id: self.chain_id,
             head: self.head(),
@@ -190,13 +188,26 @@ impl SafeReader {
         Ok(nonce.map(|nonce| (Finalized { block, balance, nonce: nonce.saturating_to() }, true)))
     }
 
+    async fn code_hashes(&self) -> Result<CodeHashes, BeaconError> {
+        let (safe, safe_l2, factory, multi_send) = tokio::try_join!(
+            self.code_hash(Singleton::Safe.address()),
+            self.code_hash(Singleton::SafeL2.address()),
+            self.code_hash(FACTORY),
+            self.code_hash(MULTI_SEND),
+        )?;
+        Ok(CodeHashes { safe, safe_l2, factory, multi_send })
+    }
+
     async fn code_hash(&self, of: ExecutionAddress) -> Result<Root, BeaconError> {
         Ok(Root::new(keccak(&self.client.code(&of, Some(self.head())).await?)))
     }
 
     async fn reserve(&self, address: ExecutionAddress) -> Result<AccountState, BeaconError> {
         let balance = self.client.balance(&address, self.head()).await?;
-        Ok(AccountState { balance, contract: if balance > 0 { self.contract(address).await? } else { None } })
+        Ok(AccountState {
+            balance,
+            contract: if !balance.is_zero() { self.contract(address).await? } else { None },
+        })
     }
 
     /// A Safe with other code may refuse any call. Each missing answer becomes a value that fails its verification.
@@ -228,7 +239,7 @@ impl SafeReader {
         call: C,
         block: u64,
     ) -> Result<Option<C::Return>, BeaconError> {
-        let call = ContractCall { from: None, to, value_wei: 0, data: call.abi_encode() };
+        let call = ContractCall { from: None, to, value_wei: Wei::ZERO, data: call.abi_encode() };
         let result = self.simulate(&call, block).await?;
         Ok(result.and_then(|data| C::abi_decode_returns_with_config(&data, decoder_config(&data)).ok()))
     }
@@ -244,9 +255,9 @@ impl SafeReader {
     }
 
     /// Fee of a forced exit, in wei. Source: EIP-7002.
-    pub(crate) async fn exit_fee(&self) -> Option<u128> {
+    pub(crate) async fn exit_fee(&self) -> Option<Wei> {
         let word = self.client.call(&WITHDRAWAL_CONTRACT, &[]).await.ok()?;
-        Some(U256::from_be_bytes::<32>(word.try_into().ok()?).saturating_to())
+        Some(Wei::new(U256::from_be_bytes::<32>(word.try_into().ok()?).saturating_to()))
     }
 
     /// Whether an execution succeeds. A client simulates a value only from an account that has it, as one of `senders`.
@@ -271,7 +282,7 @@ impl SafeReader {
         &self,
         from: ExecutionAddress,
         recipients: &[Recipient],
-    ) -> Result<Vec<usize>, Refusal> {
+    ) -> Result<Vec<MemberIndex>, Refusal> {
         let mut positions = Vec::new();
         for &Recipient { position, to, wei, is_reserve } in recipients {
             if is_reserve || self.client.code(&to, Some(self.head())).await.map_err(unread)?.is_empty() {

@@ -7,7 +7,7 @@ use hearth_shared_stake::{
     Cluster, Kind, Note, Proposal, Reading, Refusal as Rule, Review, Rules, SafeTransaction, SharedStake,
     Signature, Stake, Step,
 };
-use hearth_types::{ExecutionAddress, Root};
+use hearth_types::{ExecutionAddress, MemberIndex, Root};
 use serde::{Deserialize, Serialize};
 
 use super::safe::SafeRead;
@@ -176,7 +176,7 @@ impl Session {
     pub(crate) fn confirm_wallet(
         &mut self,
         wallet: ExecutionAddress,
-        replaced: Option<usize>,
+        replaced: Option<MemberIndex>,
     ) -> Result<(), Refusal> {
         let owner = self.rules()?.new_owners().into_iter().find(|owner| owner.new == wallet);
         let fits = owner.zip(replaced).is_none_or(|(owner, replaced)| owner.position == replaced);
@@ -189,7 +189,7 @@ impl Session {
     /// This member's payment, until a block has it.
     pub(super) fn unseen_payment(&self) -> Option<SharedPayment> {
         let accounts = self.last_rules().map(|rules| rules.accounts().members).unwrap_or_default();
-        let is_in_block = accounts.iter().any(|account| account.is_own && account.unsettled > 0);
+        let is_in_block = accounts.iter().any(|account| account.is_own && !account.unsettled.is_zero());
         if self.state().is_paying() && !is_in_block { self.stored.payment.clone() } else { None }
     }
 

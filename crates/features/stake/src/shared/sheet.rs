@@ -3,30 +3,28 @@
 use hearth_api::shared_stake::{PrepareSharedReply, SharedMember, SharedQuestion, SharedTransfer};
 use hearth_api::sheet::{SheetParty, TransactionSheet, rounded_ether};
 use hearth_api::wallet::{DataPart, SafeMessage, Transaction};
-use hearth_shared_stake::{
-    Action, Doubt, FIRST_DEPOSIT, Kind, Payment, Recipient, Review, Scope, Signable, format_eth, to_wei,
-};
+use hearth_shared_stake::{Action, Doubt, FIRST_DEPOSIT, Kind, Payment, Recipient, Review, Scope, Signable};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
-use hearth_types::{ContractCall, ExecutionAddress, Root};
+use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, Root, Wei};
 use sha2::{Digest, Sha256};
 
 use super::session::Session;
-use super::view::{called, small};
+use super::view::called;
 use crate::deposit::abbreviated;
 
 /// Money that a proposal moves, in wei.
-fn amount_of(action: &Action) -> Option<u128> {
+fn amount_of(action: &Action) -> Option<Wei> {
     match action {
-        Action::Deposit { amount } => Some(to_wei(*amount)),
-        Action::Distribute { transfers } => transfers.iter().map(|it| it.wei).reduce(u128::saturating_add),
+        Action::Deposit { amount } => Some(Wei::from_gwei(*amount)),
+        Action::Distribute { transfers } => transfers.iter().map(|it| it.wei).reduce(Wei::saturating_add),
         Action::Release { transfer, .. } => Some(transfer.wei),
         Action::ForceExit { .. } | Action::ReplaceWallet { .. } | Action::Cancel => None,
     }
 }
 
 pub(super) fn title(kind: Kind, action: &Action) -> String {
-    let amount = rounded_ether(amount_of(action).unwrap_or(0));
+    let amount = rounded_ether(amount_of(action).unwrap_or_default());
     match kind {
         Kind::Deposit => text!("shared.title.deposit", amount),
         Kind::Refund(Scope::All) => text!("shared.title.refund", amount),
@@ -81,16 +79,16 @@ impl Sheets<'_> {
         party(text!("shared.party.safe"), self.session.state().plan().safe())
     }
 
-    pub(crate) fn name(&self, position: usize) -> String {
-        self.members.get(position).map(called).unwrap_or_default()
+    pub(crate) fn name(&self, position: MemberIndex) -> String {
+        self.members.get(position.as_usize()).map(called).unwrap_or_default()
     }
 
     fn transfer(&self, Recipient { position, to, wei, is_reserve }: Recipient) -> SharedTransfer {
         SharedTransfer {
-            position: small(position),
+            position,
             name: self.name(position),
             to: checksum_address(&to),
-            amount_wei: wei.to_string(),
+            amount_wei: wei,
             reserved: is_reserve,
         }
     }
@@ -115,7 +113,7 @@ impl Sheets<'_> {
         }
     }
 
-    pub(crate) fn creation(&self, call: &ContractCall, reserve: Option<usize>) -> PrepareSharedReply {
+    pub(crate) fn creation(&self, call: &ContractCall, reserve: Option<MemberIndex>) -> PrepareSharedReply {
         let safe = checksum_address(&self.session.state().plan().safe());
         let (title, effect) = match reserve {
             None => (text!("shared.title.create"), text!("shared.effect.create", safe)),
@@ -131,9 +129,9 @@ impl Sheets<'_> {
         let state = self.session.state();
         let wei = payment.wei();
         let wallet = SheetParty::wallet(Some(checksum_address(&payment.wallet())));
-        let title = text!("shared.title.pay", amount = format_eth(wei));
+        let title = text!("shared.title.pay", amount = wei.format_eth());
         let sheet = TransactionSheet {
-            amount: Some(format_eth(wei)),
+            amount: Some(wei.format_eth()),
             permanent: true,
             warnings: vec![state.plan().risk(), izar_warning()],
             background: vec![text!("shared.background.ownWallet")],
@@ -188,7 +186,7 @@ impl Sheets<'_> {
         let sheet = TransactionSheet {
             amount: match action {
                 Action::ForceExit { .. } => Some(text!("sheet.wholeBalance")),
-                _ => amount_of(action).map(format_eth),
+                _ => amount_of(action).map(Wei::format_eth),
             },
             permanent: review.kind != Kind::Cancel,
             warnings,
@@ -233,7 +231,7 @@ impl Sheets<'_> {
             (Action::Distribute { .. }, Kind::Refund(Scope::All)) => text!("shared.effect.refund"),
             (Action::Distribute { .. }, Kind::Refund(Scope::Excess)) => text!("shared.effect.excess"),
             (Action::Distribute { .. }, _) => text!("shared.effect.payout"),
-            (Action::ForceExit { fee_wei }, _) => text!("shared.effect.exit", fee = format_eth(*fee_wei)),
+            (Action::ForceExit { fee_wei }, _) => text!("shared.effect.exit", fee = fee_wei.format_eth()),
             (Action::ReplaceWallet { old, .. }, _) => text!("shared.effect.replace", name = self.holder(*old)),
             (Action::Release { .. }, _) => text!("shared.effect.release"),
             (Action::Cancel, _) => text!("shared.effect.cancel"),
@@ -251,7 +249,7 @@ impl Sheets<'_> {
             chain_id: self.session.state().roster().safe().chain_id,
             from: call.from.as_ref().map(checksum_address),
             to: checksum_address(&call.to),
-            value_wei: call.value_wei.to_string(),
+            value_wei: call.value_wei,
             parts: parts.into_iter().flatten().collect(),
             ..Transaction::default()
         };
@@ -268,7 +266,7 @@ pub(crate) fn with_message(first: PrepareSharedReply, signable: &Signable) -> Pr
         safe: checksum_address(&transaction.safe.address),
         signer: checksum_address(&signable.signer()),
         to: checksum_address(&transaction.to),
-        value_wei: transaction.value_wei.to_string(),
+        value_wei: transaction.value_wei,
         data: format!("0x{}", hex::encode(&transaction.data)),
         operation: transaction.operation.number(),
         nonce: transaction.nonce.to_string(),

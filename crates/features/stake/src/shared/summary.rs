@@ -1,75 +1,125 @@
-//! The next step of a shared stake. The first sentence serves as a headline.
+//! The next step of a shared stake.
 
 use hearth_api::shared_stake::{SharedKind, SharedMember, SharedObstacleKind, SharedStakeView, SharedStep};
-use hearth_shared_stake::{Life, MAX_MEMBERS, Stake, to_wei};
+use hearth_shared_stake::{Life, MAX_MEMBERS, Stake};
 use hearth_text::{listed, text};
+use hearth_types::Wei;
 
 use super::view::called;
 
+pub(super) struct Summary {
+    headline: String,
+    detail: Option<String>,
+}
+
+impl Summary {
+    const fn new(headline: String, detail: String) -> Self {
+        Self { headline, detail: Some(detail) }
+    }
+
+    const fn headline(headline: String) -> Self {
+        Self { headline, detail: None }
+    }
+
+    pub(super) fn add_to(self, view: SharedStakeView) -> SharedStakeView {
+        let Self { headline, detail } = self;
+        let summary = match &detail {
+            Some(detail) => format!("{headline} {detail}"),
+            None => headline.clone(),
+        };
+        SharedStakeView { summary, headline: Some(headline), detail, ..view }
+    }
+}
+
 /// `stake`: `None` before the first reading.
-pub(super) fn summary(view: &SharedStakeView, stake: Option<Stake>) -> String {
+pub(super) fn summary(view: &SharedStakeView, stake: Option<Stake>) -> Summary {
     if let Some(obstacle) = &view.obstacle {
         return of_obstacle(obstacle.kind);
     }
-    let Some(stake) = stake else { return text!("shared.summary.reading") };
+    let Some(stake) = stake else { return Summary::headline(text!("shared.summary.reading")) };
     let nearest = view.proposals.iter().filter(|it| it.refusal.is_none()).min_by_key(|it| it.needed);
     match nearest {
-        Some(it) if it.can_execute => text!("shared.summary.execute", title = it.title),
-        Some(it) if it.can_sign => text!("shared.summary.sign", title = it.title),
+        Some(it) if it.can_execute => {
+            Summary::new(text!("shared.summary.execute"), text!("shared.detail.execute", title = it.title))
+        }
+        Some(it) if it.can_sign => {
+            Summary::new(text!("shared.summary.sign"), text!("shared.detail.sign", title = it.title))
+        }
         Some(it) => {
             let names = names(view, |member| it.missing.contains(&member.position));
-            text!("shared.summary.signatures", n = it.needed, names)
+            Summary::new(
+                text!("shared.summary.signatures", n = it.needed),
+                text!("shared.detail.signatures", names),
+            )
         }
-        None if view.settling => text!("shared.summary.settling"),
-        None if stake == Stake::Elsewhere => text!("shared.summary.elsewhere"),
+        None if view.settling => {
+            Summary::new(text!("shared.summary.settling"), text!("shared.detail.settling"))
+        }
+        None if stake == Stake::Elsewhere => {
+            Summary::new(text!("shared.summary.elsewhere"), text!("shared.detail.elsewhere"))
+        }
         None => of_step(view, stake),
     }
 }
 
-pub(super) fn of_obstacle(kind: SharedObstacleKind) -> String {
+pub(super) fn of_obstacle(kind: SharedObstacleKind) -> Summary {
     match kind {
-        SharedObstacleKind::Changed => text!("shared.summary.changed"),
-        SharedObstacleKind::NewWallet => text!("shared.summary.newWallet"),
-        SharedObstacleKind::Unreadable => text!("shared.summary.unreadable"),
-        SharedObstacleKind::Unsupported => text!("shared.summary.unsupported"),
-        SharedObstacleKind::NoPlan => text!("shared.summary.noPlan"),
+        SharedObstacleKind::Changed => Summary::headline(text!("shared.summary.changed")),
+        SharedObstacleKind::NewWallet => Summary::headline(text!("shared.summary.newWallet")),
+        SharedObstacleKind::Unreadable => Summary::headline(text!("shared.summary.unreadable")),
+        SharedObstacleKind::Unsupported => Summary::headline(text!("shared.summary.unsupported")),
+        SharedObstacleKind::NoPlan => Summary::headline(text!("shared.summary.noPlan")),
     }
 }
 
-fn of_step(view: &SharedStakeView, stake: Stake) -> String {
+fn of_step(view: &SharedStakeView, stake: Stake) -> Summary {
     let refusal = |kind| view.offers.iter().find(|offer| offer.kind == kind).and_then(|it| it.refusal.clone());
-    let wei = |amount: &Option<String>| amount.as_ref().and_then(|wei| wei.parse::<u128>().ok());
-    let owes = |member: &SharedMember| wei(&member.paid_wei).is_some_and(|paid| paid < to_wei(member.part));
+    let owes = |member: &SharedMember| member.paid_wei.is_some_and(|paid| paid < Wei::from_gwei(member.part));
     // A payout leaves less than one wei for each member.
     let has_money =
-        |it: &SharedMember| wei(&it.waiting_wei) > Some(MAX_MEMBERS as u128) || it.reserve_wei.is_some();
+        |it: &SharedMember| it.waiting_wei > Some(Wei::new(MAX_MEMBERS as u128)) || it.reserve_wei.is_some();
     match view.step {
-        SharedStep::Trial if view.allows(SharedKind::Trial) => text!("shared.summary.trial"),
-        SharedStep::Trial => {
-            text!("shared.summary.trials", n = view.members.iter().filter(|it| !it.has_trial).count())
+        SharedStep::Trial if view.allows(SharedKind::Trial) => {
+            Summary::new(text!("shared.summary.trial"), text!("shared.detail.trial"))
         }
-        SharedStep::Create => text!("shared.summary.create"),
-        SharedStep::Pay if view.payment.is_some() => text!("shared.summary.paying"),
-        SharedStep::Pay if !view.members.iter().any(owes) => text!("shared.summary.short"),
+        SharedStep::Trial => Summary::new(
+            text!("shared.summary.trials", n = view.members.iter().filter(|it| !it.has_trial).count()),
+            text!("shared.detail.trials"),
+        ),
+        SharedStep::Create => Summary::new(text!("shared.summary.create"), text!("shared.detail.create")),
+        SharedStep::Pay if view.payment.is_some() => {
+            Summary::new(text!("shared.summary.paying"), text!("shared.detail.paying"))
+        }
+        SharedStep::Pay if !view.members.iter().any(owes) => {
+            Summary::new(text!("shared.summary.short"), text!("shared.detail.short"))
+        }
         SharedStep::Pay => match refusal(SharedKind::Pay) {
-            None => text!("shared.summary.pay"),
-            Some(reason) if view.own().is_some_and(owes) => reason,
-            Some(_) => text!("shared.summary.payments", names = names(view, owes)),
+            None => Summary::new(text!("shared.summary.pay"), text!("shared.detail.pay")),
+            Some(reason) if view.own().is_some_and(owes) => {
+                Summary::new(text!("shared.summary.paymentWaits"), reason)
+            }
+            Some(_) => Summary::headline(text!("shared.summary.payments", names = names(view, owes))),
         },
         SharedStep::Deposit => match (refusal(SharedKind::Deposit), stake) {
-            (Some(reason), _) => text!("shared.summary.depositWaits", reason),
-            (None, Stake::Incomplete { deposited, .. }) if deposited.get() > 0 => text!("shared.summary.rest"),
-            (None, _) => text!("shared.summary.first"),
+            (Some(reason), _) => Summary::new(text!("shared.summary.depositWaits"), reason),
+            (None, Stake::Incomplete { deposited, .. }) if deposited.get() > 0 => {
+                Summary::new(text!("shared.summary.rest"), text!("shared.detail.rest"))
+            }
+            (None, _) => Summary::new(text!("shared.summary.first"), text!("shared.detail.first")),
         },
         SharedStep::Staking => match stake {
-            Stake::Complete { life: Life::Exiting, .. } => text!("shared.summary.exiting"),
-            _ => text!("shared.summary.staking"),
+            Stake::Complete { life: Life::Exiting, .. } => {
+                Summary::new(text!("shared.summary.exiting"), text!("shared.detail.exiting"))
+            }
+            _ => Summary::new(text!("shared.summary.staking"), text!("shared.detail.staking")),
         },
-        SharedStep::Exited if view.members.iter().any(|it| wei(&it.staked_wei) != Some(0)) => {
-            text!("shared.summary.returning")
+        SharedStep::Exited if view.members.iter().any(|it| it.staked_wei != Some(Wei::ZERO)) => {
+            Summary::new(text!("shared.summary.returning"), text!("shared.detail.returning"))
         }
-        SharedStep::Exited if view.members.iter().any(has_money) => text!("shared.summary.lastPayout"),
-        SharedStep::Exited => text!("shared.summary.done"),
+        SharedStep::Exited if view.members.iter().any(has_money) => {
+            Summary::new(text!("shared.summary.lastPayout"), text!("shared.detail.lastPayout"))
+        }
+        SharedStep::Exited => Summary::headline(text!("shared.summary.done")),
     }
 }
 

@@ -9,6 +9,7 @@ use hearth_api::shared_stake::{
 use hearth_api::wallet::MIN_REQUEST_WEI;
 use hearth_shared_stake::{Action, Kind, OpenProposal, Refusal as Rule, Request, Rules, Scope};
 use hearth_text::text;
+use hearth_types::MemberIndex;
 use hearth_types::typed::checksum_address;
 
 use super::session::Session;
@@ -33,8 +34,8 @@ const KINDS: [SharedKind; 11] = [
     SharedKind::Cancel,
 ];
 
-/// A position or a count of members, as the API has it.
-pub(super) fn small(number: usize) -> u8 {
+/// An operator's number or a count of members, as the API has it.
+fn small(number: usize) -> u8 {
     u8::try_from(number).unwrap_or(u8::MAX)
 }
 
@@ -74,11 +75,10 @@ impl Session {
             view.settling = open.iter().any(|it| it.is_executed)
                 || rules.propose(&Request::Cancel) == Err(Rule::ExecutionNotFinal);
             let waiting = open.into_iter().filter(|it| !it.is_executed);
-            view.proposals = waiting.map(|it| self.proposal(it, &rules, view.members.len())).collect();
+            view.proposals = waiting.map(|it| self.proposal(it, &rules)).collect();
             view.unknown_transaction = self.unknown_transaction(&rules);
         }
-        view.summary = summary(&view, self.reading.as_ref().map(|reading| reading.stake));
-        view
+        summary(&view, self.reading.as_ref().map(|reading| reading.stake)).add_to(view)
     }
 
     /// The members without their money.
@@ -88,12 +88,12 @@ impl Session {
         let planned = plan.members().iter().zip(plan.reserves());
         let present = state.roster().wallets().into_iter().zip(state.operators(&self.cluster));
         let own_index = self.cluster.nodes.iter().position(|node| *node == self.cluster.own_node);
-        let members =
-            planned.zip(present).enumerate().map(|(position, ((member, reserve), (wallet, index)))| {
+        let members = MemberIndex::enumerate(planned.zip(present)).map(
+            |(position, ((member, reserve), (wallet, index)))| {
                 let own = state.own_position(&self.cluster) == Some(position);
                 let operator = if own { own_index } else { index }.map(|index| small(index + 1));
                 SharedMember {
-                    position: small(position),
+                    position,
                     wallet: checksum_address(&wallet),
                     operator,
                     name: operator.and_then(|number| names.get(&number).cloned()),
@@ -103,31 +103,30 @@ impl Session {
                     reserve: checksum_address(reserve),
                     ..SharedMember::default()
                 }
-            });
+            },
+        );
         members.collect()
     }
 
     fn add_money(&self, view: &mut SharedStakeView, rules: &Rules<'_>) {
-        let decimal = |wei: u128| wei.to_string();
-        let if_any = |wei: u128| (wei > 0).then(|| wei.to_string());
         let accounts = rules.accounts();
-        view.balance_wei = Some(decimal(accounts.balance));
-        view.unknown_origin_wei = if_any(accounts.unknown_origin);
+        view.balance_wei = Some(accounts.balance);
+        view.unknown_origin_wei = accounts.unknown_origin.nonzero();
 
         let reserves = self.reading.iter().flat_map(|reading| &reading.reserves);
         for ((member, account), reserve) in view.members.iter_mut().zip(accounts.members).zip(reserves) {
-            member.paid_wei = account.paid.map(decimal);
-            member.staked_wei = account.in_validator.map(decimal);
-            member.waiting_wei = Some(decimal(account.in_safe));
-            member.paid_out_wei = account.paid_out.map(decimal);
+            member.paid_wei = account.paid;
+            member.staked_wei = account.in_validator;
+            member.waiting_wei = Some(account.in_safe);
+            member.paid_out_wei = account.paid_out;
             member.earned_wei = account.earned.map(|wei| wei.to_string());
-            member.reserve_wei = if_any(account.in_reserve);
+            member.reserve_wei = account.in_reserve.nonzero();
             member.reserve_exists = reserve.contract.is_some();
         }
         // A wallet is confirmed only once its transaction is final.
         if matches!(rules.verify(), Err(Rule::WalletUnconfirmed { .. })) {
             for owner in rules.new_owners() {
-                if let Some(member) = view.members.get_mut(owner.position) {
+                if let Some(member) = view.members.get_mut(owner.position.as_usize()) {
                     member.wallet_to_confirm = Some(abbreviated(&checksum_address(&owner.new)));
                 }
             }
@@ -166,7 +165,7 @@ impl Session {
         (latest.block > since).then_some(UnknownTransaction { nonce: self.stored.unknown.1, reason })
     }
 
-    fn proposal(&self, open: OpenProposal, rules: &Rules<'_>, members: usize) -> SharedProposal {
+    fn proposal(&self, open: OpenProposal, rules: &Rules<'_>) -> SharedProposal {
         let OpenProposal { hash, kind, entry, signed_by, missing, review, .. } = open;
         let review = self.allowed(review);
         SharedProposal {
@@ -182,8 +181,8 @@ impl Session {
                 Kind::Cancel => SharedKind::Cancel,
             },
             title: title(kind, &entry.proposal.action),
-            missing: (0..members).filter(|position| !signed_by.contains(position)).map(small).collect(),
-            signed_by: signed_by.into_iter().map(small).collect(),
+            missing: self.state().plan().positions().filter(|position| !signed_by.contains(position)).collect(),
+            signed_by,
             needed: small(missing),
             can_sign: review.as_ref().is_ok_and(|review| rules.signer(review).is_ok()),
             can_execute: review.is_ok() && missing == 0,
@@ -193,7 +192,7 @@ impl Session {
     }
 
     fn offer(&self, kind: SharedKind) -> Result<(), Refusal> {
-        let refund = |scope| Request::Refund { scope, assignment: Vec::new(), reserved: Vec::new() };
+        let refund = |scope| Request::Refund { scope, assignment: BTreeMap::new(), reserved: Vec::new() };
         match kind {
             SharedKind::Trial => {
                 let own = self.members(&BTreeMap::new()).into_iter().find(|member| member.own);
@@ -209,7 +208,7 @@ impl Session {
             // It begins with the trial of the new wallet, so it needs only a Safe that takes any proposal.
             SharedKind::ReplaceWallet => Ok(self.rules()?.propose(&Request::Cancel).map(drop)?),
             SharedKind::Release => {
-                let positions = 0..self.state().plan().members().len();
+                let positions = self.state().plan().positions();
                 let each = positions.map(|position| self.offer_proposal(&Request::Release { position }));
                 let empty = Err(Rule::ReserveEmpty.into());
                 each.filter(|offer| *offer != empty).reduce(Result::or).unwrap_or(empty)
@@ -235,5 +234,5 @@ pub(crate) fn unopened(refusal: &Refusal) -> SharedStakeView {
         _ => SharedObstacleKind::Unreadable,
     };
     let obstacle = Some(SharedObstacle { kind, reason: refusal.to_string() });
-    SharedStakeView { summary: of_obstacle(kind), obstacle, ..SharedStakeView::default() }
+    of_obstacle(kind).add_to(SharedStakeView { obstacle, ..SharedStakeView::default() })
 }

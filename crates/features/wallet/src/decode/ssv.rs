@@ -7,10 +7,10 @@ use alloy_sol_types::sol;
 use hearth_api::sheet::rounded_ether;
 use hearth_text::{listed, text};
 use hearth_types::typed::checksum_address;
-use hearth_types::{ExecutionAddress, SsvNetwork, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, SsvNetwork, ValidatorPubkey, Wei};
 
 use super::{Decoded, Effect, SELECTOR_BYTES, arguments, divide, require, validator_key};
-use crate::call::{Call, ether};
+use crate::call::Call;
 use crate::error::WalletError;
 
 /// The contract has fees for a block.
@@ -56,7 +56,7 @@ pub(crate) enum SsvCall {
     Migrate,
     Exit { keys: Vec<ValidatorPubkey>, ids: Vec<u64> },
     Remove { keys: Vec<ValidatorPubkey>, ids: Vec<u64> },
-    Withdraw { wei: u128, ids: Vec<u64> },
+    Withdraw { wei: Wei, ids: Vec<u64> },
     FeeRecipient(ExecutionAddress),
     RegisterOperator { fee: u128, is_private: bool },
     Admit(Vec<ExecutionAddress>),
@@ -71,7 +71,7 @@ pub(super) fn decode(call: &Call, data: &[u8]) -> Result<Decoded, WalletError> {
         found
     } else {
         let found = of_owner(data).or_else(|| of_operator(data)).ok_or(WalletError::UnknownCall)?;
-        require(call.value_wei == 0, WalletError::ExcessValue)?;
+        require(call.value_wei.is_zero(), WalletError::ExcessValue)?;
         found
     };
     let is_contract = call.public_network().is_none_or(|network| {
@@ -139,9 +139,9 @@ fn of_owner(data: &[u8]) -> Option<(String, SsvCall)> {
     } else if let Some(bulkRemoveValidatorCall { keys, ids, .. }) = arguments(data) {
         remove(&keys, ids)?
     } else if let Some(withdrawCall { ids, amount, .. }) = arguments(data) {
-        let wei = amount.try_into().ok()?;
+        let wei = Wei::new(amount.try_into().ok()?);
         (
-            text!("wallet.call.withdraw", amount = ether(wei), operators = numbers(&ids)),
+            text!("wallet.call.withdraw", amount = wei.format_eth(), operators = numbers(&ids)),
             SsvCall::Withdraw { wei, ids },
         )
     } else {
@@ -205,5 +205,5 @@ fn account(address: Address) -> ExecutionAddress {
 }
 
 fn yearly(fee: U256) -> String {
-    ether(fee.saturating_to::<u128>().saturating_mul(BLOCKS_A_YEAR))
+    Wei::new(fee.saturating_to()).saturating_mul(BLOCKS_A_YEAR).format_eth()
 }

@@ -129,7 +129,10 @@ fn through_manager(call: &Call, title: &str) -> String {
 
 /// A Validator Manager can have any address, so only its fee limits the loss to a false one.
 fn check_manager_fee(call: &Call, fee: U256, refund: Address) -> Result<(), WalletError> {
-    require(call.value_wei <= MAX_REQUEST_WEI && fee == U256::from(call.value_wei), WalletError::ExcessValue)?;
+    require(
+        call.value_wei <= MAX_REQUEST_WEI && fee == U256::from(call.value_wei.get()),
+        WalletError::ExcessValue,
+    )?;
     require(ExecutionAddress::new(refund.into_array()) == call.to, WalletError::OtherOwner)
 }
 

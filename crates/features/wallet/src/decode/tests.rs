@@ -1,6 +1,7 @@
 //! The recorded calls of `hearth-stake` and `hearth-ssv`. Their own tests compare these files with their builders.
 
 use hearth_api::wallet::{DEPOSIT_CONTRACT, MAX_REQUEST_WEI, Transaction};
+use hearth_types::Wei;
 
 use super::*;
 
@@ -17,7 +18,12 @@ pub(crate) fn of_stake() -> Vec<Transaction> {
         } else {
             let words = Vec::from_iter(line.split(' '));
             let to = if all.is_empty() { DEPOSIT_CONTRACT } else { words[4] }.into();
-            all.push(Transaction { chain_id: HOODI, to, value_wei: words[1].into(), ..Transaction::default() });
+            all.push(Transaction {
+                chain_id: HOODI,
+                to,
+                value_wei: words[1].parse().unwrap(),
+                ..Transaction::default()
+            });
         }
     }
     all
@@ -34,7 +40,8 @@ pub(crate) fn all_of_ssv() -> Vec<(String, Transaction)> {
         let (name, call) = line.split_once(": ").unwrap();
         let words = Vec::from_iter(call.split(' '));
         let from = Some(words[0].into());
-        let bare = Transaction { chain_id: HOODI, from, to: words[1].into(), ..Transaction::default() };
+        let bare =
+            Transaction { chain_id: HOODI, from, to: words[1].parse().unwrap(), ..Transaction::default() };
         (words[0] != "-").then(|| (name.to_owned(), with_data(&paying(&bare, 0), words[3])))
     };
     lines.lines().filter_map(read).collect()
@@ -50,7 +57,7 @@ fn with_data(transaction: &Transaction, data: &str) -> Transaction {
 }
 
 fn paying(transaction: &Transaction, wei: u128) -> Transaction {
-    Transaction { value_wei: wei.to_string(), ..transaction.clone() }
+    Transaction { value_wei: Wei::new(wei), ..transaction.clone() }
 }
 
 fn decoded(transaction: &Transaction) -> Result<Decoded, WalletError> {
@@ -124,8 +131,8 @@ fn other_calls_contracts_values_and_receivers_are_refused() {
         ("deposit on Gnosis", Transaction { chain_id: 100, ..deposit.clone() }, OtherContract),
         ("deposit on Base", Transaction { chain_id: 8_453, ..deposit.clone() }, OtherContract),
         ("contract of Hoodi on Mainnet", Transaction { chain_id: 1, ..of_ssv("deposit") }, OtherContract),
-        ("large fee", paying(request, MAX_REQUEST_WEI + 1), ExcessValue),
-        ("large fee of a manager", paying(managed, MAX_REQUEST_WEI + 1), ExcessValue),
+        ("large fee", paying(request, MAX_REQUEST_WEI.get() + 1), ExcessValue),
+        ("large fee of a manager", paying(managed, MAX_REQUEST_WEI.get() + 1), ExcessValue),
         ("fee that a manager chooses", Transaction { fee_unread: true, ..managed.clone() }, ExcessValue),
         ("refund for another account", to_thief(managed), OtherOwner),
         ("credentials of a key", with_data(deposit, &without_address), OtherOwner),

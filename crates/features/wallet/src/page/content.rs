@@ -122,7 +122,7 @@ fn of_message(message: &Message, is_open: bool) -> Value {
     // Wallets show these names of the typed data.
     let parts = [
         row("to".into(), shown.to),
-        row("value".into(), shown.value_wei),
+        row("value".into(), shown.value_wei.to_string()),
         row("data".into(), shown.data),
         row("operation".into(), shown.operation),
         row("nonce".into(), shown.nonce),

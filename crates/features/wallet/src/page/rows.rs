@@ -1,10 +1,9 @@
 //! Rows of the page that say what a Safe does, from the signed or sent bytes alone.
 
 use hearth_api::wallet::DataPart;
-use hearth_shared_stake::{
-    Action, Decoded, FACTORY, SafeId, SafeSetup, SafeTransaction, Transfer, format_eth, to_wei,
-};
+use hearth_shared_stake::{Action, Decoded, FACTORY, SafeId, SafeSetup, SafeTransaction, Transfer};
 use hearth_text::text;
+use hearth_types::Wei;
 use hearth_types::typed::checksum_address;
 
 use crate::call::Call;
@@ -32,10 +31,11 @@ pub(super) fn of_message(transaction: &SafeTransaction) -> Vec<DataPart> {
 
 fn of_action(transaction: &SafeTransaction) -> Vec<DataPart> {
     let Some(Decoded::Proposal { action, validator, .. }) = Decoded::of(transaction) else { return Vec::new() };
-    let sends =
-        |Transfer { to, wei }| row(text!("shared.page.sends", amount = format_eth(wei)), checksum_address(&to));
+    let sends = |Transfer { to, wei }| {
+        row(text!("shared.page.sends", amount = wei.format_eth()), checksum_address(&to))
+    };
     let mut rows = match action {
-        Action::Deposit { amount } => vec![sends(Transfer { to: transaction.to, wei: to_wei(amount) })],
+        Action::Deposit { amount } => vec![sends(Transfer { to: transaction.to, wei: Wei::from_gwei(amount) })],
         Action::ForceExit { fee_wei } => vec![sends(Transfer { to: transaction.to, wei: fee_wei })],
         Action::Distribute { transfers } => transfers.into_iter().map(sends).collect(),
         Action::Release { transfer, .. } => vec![sends(transfer)],

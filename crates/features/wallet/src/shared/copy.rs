@@ -5,10 +5,10 @@ use hearth_api::payment::AddressProof;
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
 use hearth_api::wallet::Transaction;
-use hearth_shared_stake::{Refusal, Roster, to_wei};
+use hearth_shared_stake::{Refusal, Roster};
 use hearth_text::text;
 use hearth_types::typed::{PayeeAddress, bare, checksum_address};
-use hearth_types::{ExecutionAddress, ValidatorPubkey};
+use hearth_types::{ExecutionAddress, MemberIndex, ValidatorPubkey, Wei};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -24,7 +24,7 @@ pub(super) struct PlanCopy {
     pub(super) roster: Roster,
     pub(super) validator: ValidatorPubkey,
     /// Position of this member.
-    pub(super) own: Option<usize>,
+    pub(super) own: Option<MemberIndex>,
     #[serde(default)]
     pub(super) payments: Payments,
     /// Names by position, only from a node of this computer.
@@ -43,11 +43,11 @@ impl PlanCopy {
 
     pub(super) fn trusting(view: &SharedStakeView) -> Result<Self, WalletError> {
         let mut copy = Self::of_plan(view)?;
-        for (position, member) in view.members.iter().enumerate() {
+        for (position, member) in MemberIndex::enumerate(&view.members) {
             copy.adopt(position, pasted(&member.wallet, view.chain_id).ok_or(WalletError::Field("wallet"))?)?;
             copy.names.push(member.name.clone());
         }
-        Ok(Self { own: view.members.iter().position(|member| member.own), ..copy })
+        Ok(Self { own: MemberIndex::find(&view.members, |member| member.own), ..copy })
     }
 
     /// The wallet must be one of the copy. A server that has put its own into the plan could call that one replaced.
@@ -64,7 +64,7 @@ impl PlanCopy {
         }
     }
 
-    pub(super) fn adopt(&mut self, position: usize, wallet: ExecutionAddress) -> Result<(), WalletError> {
+    pub(super) fn adopt(&mut self, position: MemberIndex, wallet: ExecutionAddress) -> Result<(), WalletError> {
         if self.roster.wallet(position) != Some(wallet) {
             self.roster.replace(position, wallet)?;
         }
@@ -89,14 +89,14 @@ impl PlanCopy {
     }
 
     /// A member, for people. The first wallet shows whose part a new one has.
-    pub(super) fn name(&self, position: usize) -> String {
+    pub(super) fn name(&self, position: MemberIndex) -> String {
         let wallet = self.roster.wallet(position).map(abbreviated).unwrap_or_default();
-        let name = match self.names.get(position) {
+        let name = match self.names.get(position.as_usize()) {
             Some(Some(name)) => name.clone(),
             _ if self.own == Some(position) => text!("shared.app.you", wallet),
             _ => wallet,
         };
-        match self.roster.plan().members().get(position) {
+        match self.roster.plan().members().get(position.as_usize()) {
             Some(first) if self.roster.wallet(position) != Some(first.wallet) => {
                 text!("shared.app.formerly", name, wallet = abbreviated(first.wallet))
             }
@@ -122,8 +122,8 @@ impl PlanCopy {
     pub(super) fn summary(&self, is_confirmed: bool, view: Option<&SharedStakeView>) -> Value {
         let plan = self.roster.plan();
         let wallets = self.roster.wallets();
-        let members = plan.members().iter().zip(&wallets).enumerate().map(|(position, (member, wallet))| {
-            let part_wei = to_wei(member.part).to_string();
+        let members = MemberIndex::enumerate(plan.members().iter().zip(&wallets)).map(|(position, (member, wallet))| {
+            let part_wei = Wei::from_gwei(member.part);
             json!({ "wallet": checksum_address(wallet), "part_wei": part_wei, "own": self.own == Some(position) })
         });
         let of_node = view.iter().flat_map(|view| &view.members).zip(&wallets);
@@ -145,11 +145,11 @@ impl PlanCopy {
 
     fn is_shown_by(&self, view: &SharedStakeView) -> bool {
         let plan = self.roster.plan();
-        let own = view.members.iter().position(|member| member.own);
+        let own = MemberIndex::find(&view.members, |member| member.own);
         // The member picks a position from the view.
-        let is_in_order = view.members.iter().enumerate().all(|(at, member)| {
+        let is_in_order = MemberIndex::enumerate(&view.members).all(|(at, member)| {
             let known = pasted(&member.wallet, view.chain_id).and_then(|it| self.roster.position_ever(it));
-            usize::from(member.position) == at && known.is_none_or(|known| known == at)
+            member.position == at && known.is_none_or(|known| known == at)
         });
         is_in_order
             && view.plan.parse().as_ref() == Ok(plan)
@@ -161,8 +161,8 @@ impl PlanCopy {
     }
 }
 
-pub(super) fn position_in(view: &SharedStakeView, wallet: ExecutionAddress) -> Option<usize> {
-    view.members.iter().position(|member| pasted(&member.wallet, view.chain_id) == Some(wallet))
+pub(super) fn position_in(view: &SharedStakeView, wallet: ExecutionAddress) -> Option<MemberIndex> {
+    MemberIndex::find(&view.members, |member| pasted(&member.wallet, view.chain_id) == Some(wallet))
 }
 
 /// Ends of an address, which are too little to paste.

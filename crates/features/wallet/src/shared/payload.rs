@@ -137,7 +137,7 @@ fn described(call: &Call, title: String) -> Transaction {
         from: call.from.as_ref().map(checksum_address),
         from_safe: false,
         to: checksum_address(&call.to),
-        value_wei: call.value_wei.to_string(),
+        value_wei: call.value_wei,
         fee_unread: false,
         parts: parts.unwrap_or_default(),
     }

@@ -1,11 +1,9 @@
 //! Payments that the app has given to the member, because a server can deny that they have arrived.
 
 use hearth_api::wallet::WalletResult;
-use hearth_shared_stake::format_eth;
 use hearth_text::text;
+use hearth_types::{Gwei, Wei};
 use serde::{Deserialize, Serialize};
-
-use crate::decode::WEI_PER_GWEI;
 
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
@@ -18,8 +16,8 @@ pub(super) struct Payments {
 }
 
 impl Payments {
-    pub(super) fn begin(&mut self, wei: u128) {
-        self.open_gwei = u64::try_from(wei.div_ceil(WEI_PER_GWEI)).unwrap_or(u64::MAX);
+    pub(super) fn begin(&mut self, wei: Wei) {
+        self.open_gwei = wei.to_gwei_ceil().get();
         self.total_gwei = self.total_gwei.saturating_add(self.open_gwei);
     }
 
@@ -37,7 +35,7 @@ impl Payments {
         if self.total_gwei > 0 {
             return Some(text!(
                 "shared.app.paidBefore",
-                amount = format_eth(u128::from(self.total_gwei) * WEI_PER_GWEI)
+                amount = Wei::from_gwei(Gwei::new(self.total_gwei)).format_eth()
             ));
         }
         self.has_deposit.then(|| text!("shared.app.depositedBefore"))

@@ -2,7 +2,7 @@
 
 use hearth_api::shared_stake::{PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedIntent};
 use hearth_shared_stake::{Action, Proposal, Recipient, Refusal};
-use hearth_types::ContractCall;
+use hearth_types::{ContractCall, MemberIndex, Wei};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -14,8 +14,8 @@ use crate::order::pasted;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Purpose {
     Trial,
-    Create { reserve: Option<usize> },
-    Pay { position: usize, wei: u128 },
+    Create { reserve: Option<MemberIndex> },
+    Pay { position: MemberIndex, wei: Wei },
     Sign(Proposal),
     Execute(Proposal),
 }
@@ -28,10 +28,9 @@ impl Purpose {
     ) -> Result<Self, WalletError> {
         Ok(match &order.action {
             SharedAction::Trial { .. } => Self::Trial,
-            SharedAction::Create { reserve } => Self::Create { reserve: reserve.map(usize::from) },
+            SharedAction::Create { reserve } => Self::Create { reserve: *reserve },
             SharedAction::Pay => {
-                let wei = reply.transfers.first().and_then(|transfer| transfer.amount_wei.parse().ok());
-                let wei = wei.ok_or(WalletError::Field("value"))?;
+                let wei = reply.transfers.first().ok_or(WalletError::Field("value"))?.amount_wei;
                 let call = ContractCall {
                     from: Some(copy.own_wallet()?),
                     to: copy.safe(),
@@ -51,7 +50,7 @@ impl Purpose {
                 require(reply.hash == *hash, WalletError::NotOrdered)?;
                 if let (&Action::ReplaceWallet { old, new, .. }, Some(_)) = (&proposal.action, order.seen) {
                     let told = order.confirmations.wallet.as_ref().and_then(|it| pasted(it, copy.chain_id()));
-                    let caller = order.confirmations.replaced.and_then(|at| copy.roster.wallet(at.into()));
+                    let caller = order.confirmations.replaced.and_then(|at| copy.roster.wallet(at));
                     require((caller, told) == (Some(old), Some(new)), Refusal::NewWalletUnconfirmed.into())?;
                 }
                 Self::Sign(proposal)
@@ -69,9 +68,9 @@ fn proposal(copy: &PlanCopy, reply: &PrepareSharedReply) -> Result<(Proposal, Ve
 }
 
 fn is_intended(copy: &PlanCopy, intent: &SharedIntent, action: &Action, recipients: &[Recipient]) -> bool {
-    let recipient = |position: u8| recipients.iter().find(|it| it.position == usize::from(position));
+    let recipient = |position: MemberIndex| recipients.iter().find(|it| it.position == position);
     let are_reserved =
-        |positions: &[u8]| positions.iter().all(|at| recipient(*at).is_none_or(|it| it.is_reserve));
+        |positions: &[MemberIndex]| positions.iter().all(|at| recipient(*at).is_none_or(|it| it.is_reserve));
     match (intent, action) {
         (SharedIntent::Deposit, Action::Deposit { .. })
         | (SharedIntent::ForceExit, Action::ForceExit { .. })
@@ -79,15 +78,11 @@ fn is_intended(copy: &PlanCopy, intent: &SharedIntent, action: &Action, recipien
         (SharedIntent::Payout { reserved }, _) => are_reserved(reserved) && follows_parts(copy, action),
         // Only the chain shows the rest of each amount.
         (SharedIntent::Refund { assignment, reserved, .. }, Action::Distribute { .. }) => {
-            let gets = |position| recipient(position).map_or(0, |it| it.wei);
-            are_reserved(reserved)
-                && assignment
-                    .iter()
-                    .all(|it| it.amount_wei.parse().is_ok_and(|wei: u128| wei <= gets(it.position)))
+            let gets = |position| recipient(position).map_or(Wei::ZERO, |it| it.wei);
+            are_reserved(reserved) && assignment.iter().all(|it| it.amount_wei <= gets(it.position))
         }
         (SharedIntent::ReplaceWallet { position, wallet }, Action::ReplaceWallet { old, new, .. }) => {
-            copy.roster.wallet(usize::from(*position)) == Some(*old)
-                && pasted(wallet, copy.chain_id()) == Some(*new)
+            copy.roster.wallet(*position) == Some(*old) && pasted(wallet, copy.chain_id()) == Some(*new)
         }
         (SharedIntent::Release { position }, Action::Release { .. }) => recipient(*position).is_some(),
         _ => false,

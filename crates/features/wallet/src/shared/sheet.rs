@@ -2,10 +2,10 @@
 
 use hearth_api::shared_stake::{PrepareSharedReply, SharedAction, SharedIntent, SharedTransfer};
 use hearth_api::sheet::{SheetParty, TransactionSheet, rounded_ether};
-use hearth_shared_stake::{Action, FACTORY, FIRST_DEPOSIT, Recipient, Refusal, Warning, format_eth, to_wei};
+use hearth_shared_stake::{Action, FACTORY, FIRST_DEPOSIT, Recipient, Refusal, Warning};
 use hearth_text::text;
-use hearth_types::ExecutionAddress;
 use hearth_types::typed::checksum_address;
+use hearth_types::{ExecutionAddress, MemberIndex, Wei};
 
 use super::copy::{PlanCopy, abbreviated};
 use super::payload::signer;
@@ -54,16 +54,16 @@ pub(super) fn rewrite(
     reply.sheet =
         TransactionSheet { duration, block_ms, background, permanent: own.permanent || permanent, ..own };
     reply.transfers = Vec::from_iter(recipients.iter().map(|recipient| SharedTransfer {
-        position: u8::try_from(recipient.position).unwrap_or(u8::MAX),
+        position: recipient.position,
         name: copy.name(recipient.position),
         to: checksum_address(&recipient.to),
-        amount_wei: recipient.wei.to_string(),
+        amount_wei: recipient.wei,
         reserved: recipient.is_reserve,
     }));
     Ok(())
 }
 
-fn creation(copy: &PlanCopy, reserve: Option<usize>) -> Result<TransactionSheet, WalletError> {
+fn creation(copy: &PlanCopy, reserve: Option<MemberIndex>) -> Result<TransactionSheet, WalletError> {
     let (title, effect) = match reserve {
         None => {
             (text!("shared.title.create"), text!("shared.effect.create", safe = checksum_address(&copy.safe())))
@@ -81,8 +81,8 @@ fn creation(copy: &PlanCopy, reserve: Option<usize>) -> Result<TransactionSheet,
     ))
 }
 
-fn payment(copy: &PlanCopy, wei: u128) -> Result<TransactionSheet, WalletError> {
-    let amount = format_eth(wei);
+fn payment(copy: &PlanCopy, wei: Wei) -> Result<TransactionSheet, WalletError> {
+    let amount = wei.format_eth();
     let title = text!("shared.title.pay", amount);
     let effect = text!("shared.effect.pay");
     Ok(TransactionSheet {
@@ -113,14 +113,17 @@ fn of_action(
             } else {
                 text!("shared.effect.rest")
             };
-            let title = text!("shared.title.deposit", amount = rounded_ether(to_wei(amount)));
-            sheet(title, effect, validator, Some(format_eth(to_wei(amount))))
+            let title = text!("shared.title.deposit", amount = rounded_ether(Wei::from_gwei(amount)));
+            sheet(title, effect, validator, Some(Wei::from_gwei(amount).format_eth()))
         }
         Action::Distribute { .. } => {
-            let wei = recipients.iter().map(|it| it.wei).fold(0, u128::saturating_add);
+            let wei = recipients.iter().map(|it| it.wei).sum::<Wei>();
             let amount = rounded_ether(wei);
-            let own =
-                format_eth(recipients.iter().find(|it| Some(it.position) == copy.own).map_or(0, |it| it.wei));
+            let own = recipients
+                .iter()
+                .find(|it| Some(it.position) == copy.own)
+                .map_or(Wei::ZERO, |it| it.wei)
+                .format_eth();
             // Only the chain distinguishes a payout from a refund with the same amounts.
             let (title, effect) = match order {
                 SharedAction::Propose { proposal: SharedIntent::Payout { .. } } => {
@@ -133,10 +136,10 @@ fn of_action(
             };
             let members = SheetParty { name: text!("shared.party.members"), address: None };
             let warnings = if follows_parts(copy, action) { Vec::new() } else { above_parts(copy, recipients) };
-            TransactionSheet { warnings, ..sheet(title, effect, members, Some(format_eth(wei))) }
+            TransactionSheet { warnings, ..sheet(title, effect, members, Some(wei.format_eth())) }
         }
         Action::ForceExit { fee_wei } => {
-            let effect = text!("shared.effect.exit", fee = format_eth(fee_wei));
+            let effect = text!("shared.effect.exit", fee = fee_wei.format_eth());
             let amount = Some(text!("sheet.wholeBalance"));
             TransactionSheet {
                 from: validator,
@@ -155,7 +158,7 @@ fn of_action(
             }
         }
         Action::Release { reserve, transfer } => {
-            let amount = format_eth(transfer.wei);
+            let amount = transfer.wei.format_eth();
             let to = party(recipients.iter().map(|it| copy.name(it.position)).collect(), transfer.to);
             TransactionSheet {
                 from: party(text!("shared.party.reserve"), reserve),
@@ -179,9 +182,9 @@ fn of_action(
 /// Warnings for a refund that only an excess payment can justify.
 fn above_parts(copy: &PlanCopy, recipients: &[Recipient]) -> Vec<String> {
     let warning = |&Recipient { position, wei, .. }: &Recipient| {
-        let part = to_wei(copy.roster.plan().members().get(position)?.part);
+        let part = Wei::from_gwei(copy.roster.plan().members().get(position.as_usize())?.part);
         (wei > part)
-            .then(|| text!("shared.app.abovePart", name = copy.name(position), amount = format_eth(wei)))
+            .then(|| text!("shared.app.abovePart", name = copy.name(position), amount = wei.format_eth()))
     };
     recipients.iter().filter_map(warning).collect()
 }

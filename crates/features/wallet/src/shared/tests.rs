@@ -5,15 +5,16 @@ use hearth_api::sheet::TransactionSheet;
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
 use hearth_api::wallet::{DEPOSIT_CONTRACT, DataPart};
 use hearth_shared_stake::{
-    Action, ETH, FIRST_DEPOSIT, Member, NodeId, Plan, Proposal, SafeId, SafeTransaction, Transfer, Validator,
+    Action, FIRST_DEPOSIT, Member, NodeId, Plan, Proposal, SafeId, SafeTransaction, Transfer, Validator,
 };
-use hearth_types::{ContractCall, ExecutionAddress, SignatureBytes, ValidatorPubkey};
+use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, SignatureBytes, ValidatorPubkey, Wei};
 
 use super::*;
 use crate::decode::tests::{THIEF, of_stake};
 use crate::message::Message;
 use crate::message::tests::{SAFE, WALLETS};
 
+const ETH: u128 = Wei::ETH.get();
 const HOODI: u64 = 560_048;
 const CLUSTER: ClusterId = ClusterId::new([1; 32]);
 const OWN: &str = WALLETS[1];
@@ -47,7 +48,7 @@ fn safe() -> SafeId {
 
 fn view_of(plan: &Plan) -> SharedStakeView {
     let member = |&Member { wallet, part }| SharedMember {
-        position: plan.position(wallet).unwrap().try_into().unwrap(),
+        position: plan.position(wallet).unwrap(),
         wallet: wallet.to_string(),
         part,
         own: wallet == address(OWN),
@@ -66,7 +67,8 @@ fn view_of(plan: &Plan) -> SharedStakeView {
 }
 
 fn distribution(wallets: [&str; 4], ether: [u128; 4]) -> Proposal {
-    let transfers = wallets.iter().zip(ether).map(|(to, ether)| Transfer { to: address(to), wei: ether * ETH });
+    let transfers =
+        wallets.iter().zip(ether).map(|(to, ether)| Transfer { to: address(to), wei: Wei::new(ether * ETH) });
     next(Action::Distribute { transfers: transfers.collect() })
 }
 
@@ -81,10 +83,10 @@ fn replacement() -> Proposal {
 /// Reply whose sheet and transfers are false.
 fn lying(proposal: Option<&Proposal>, wei: u128) -> PrepareSharedReply {
     let transfer = SharedTransfer {
-        position: 0,
+        position: MemberIndex::new(0),
         name: LIE.into(),
         to: LIE.into(),
-        amount_wei: wei.to_string(),
+        amount_wei: Wei::new(wei),
         reserved: false,
     };
     PrepareSharedReply {
@@ -124,22 +126,33 @@ fn sending(proposal: Option<&Proposal>, call: ContractCall) -> PrepareSharedRepl
         chain_id: HOODI,
         from: call.from.map(|from| from.to_string()),
         to: call.to.to_string(),
-        value_wei: call.value_wei.to_string(),
+        value_wei: call.value_wei,
         parts: vec![DataPart { digits: hex::encode(call.data), meaning: LIE.into() }],
         ..Transaction::default()
     };
-    PrepareSharedReply { transaction: Some(transaction), ..lying(proposal, call.value_wei) }
+    PrepareSharedReply { transaction: Some(transaction), ..lying(proposal, call.value_wei.get()) }
 }
 
 fn paying(from: &str, to: &str, value_wei: u128) -> PrepareSharedReply {
-    sending(None, ContractCall { from: Some(address(from)), to: address(to), value_wei, data: Vec::new() })
+    sending(
+        None,
+        ContractCall {
+            from: Some(address(from)),
+            to: address(to),
+            value_wei: Wei::new(value_wei),
+            data: Vec::new(),
+        },
+    )
 }
 
 fn executing(proposal: &Proposal, last_v: u8, value_wei: u128) -> PrepareSharedReply {
     let data = proposal
         .transaction(safe(), &validator())
         .execution_data([[27; 65], [28; 65], [last_v; 65]].as_flattened());
-    sending(Some(proposal), ContractCall { from: None, to: address(SAFE), value_wei, data })
+    sending(
+        Some(proposal),
+        ContractCall { from: None, to: address(SAFE), value_wei: Wei::new(value_wei), data },
+    )
 }
 
 /// The app, with the next answers of its node.
@@ -162,8 +175,12 @@ impl App {
     fn new(view: SharedStakeView) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let source = PlanSource::Confirmed(folder.path().join("plans.json"));
-        let answers =
-            SharedConfirmations { assignment: false, wallet: Some(NEW.into()), replaced: Some(3), doubt: true };
+        let answers = SharedConfirmations {
+            assignment: false,
+            wallet: Some(NEW.into()),
+            replaced: Some(MemberIndex::new(3)),
+            doubt: true,
+        };
         Self { review: SharedReview::default(), answers, source, view, reply: Value::Null, folder }
     }
 
@@ -219,9 +236,9 @@ impl App {
 #[tokio::test]
 async fn each_request_gets_only_its_own_answer_in_the_words_of_the_app() {
     let plan = plan(WALLETS);
-    let (payout, exit) = (distribution(WALLETS, [1; 4]), next(Action::ForceExit { fee_wei: 5 }));
+    let (payout, exit) = (distribution(WALLETS, [1; 4]), next(Action::ForceExit { fee_wei: Wei::new(5) }));
     let release =
-        Action::Release { reserve: plan.reserves()[1], transfer: Transfer { to: address(OWN), wei: ETH } };
+        Action::Release { reserve: plan.reserves()[1], transfer: Transfer { to: address(OWN), wei: Wei::ETH } };
     let refund = proposing(&distribution(WALLETS, [8, 7, 8, 1]));
     let cases = [
         (
@@ -231,8 +248,8 @@ async fn each_request_gets_only_its_own_answer_in_the_words_of_the_app() {
         ),
         (SharedAction::Create { reserve: None }, sending(None, plan.setup().creation()), "Create the Safe"),
         (
-            SharedAction::Create { reserve: Some(2) },
-            sending(None, plan.reserve_setup(2).unwrap().creation()),
+            SharedAction::Create { reserve: Some(MemberIndex::new(2)) },
+            sending(None, plan.reserve_setup(MemberIndex::new(2)).unwrap().creation()),
             "Create a reserve",
         ),
         (SharedAction::Pay, paying(OWN, SAFE, 8 * ETH), "Pay 8 ETH into the Safe"),
@@ -244,12 +261,12 @@ async fn each_request_gets_only_its_own_answer_in_the_words_of_the_app() {
         (PAYOUT, proposing(&payout), "Pay out 4 ETH"),
         (propose(SharedIntent::ForceExit), proposing(&exit), "Force the exit of the validator"),
         (
-            propose(SharedIntent::ReplaceWallet { position: 3, wallet: NEW.into() }),
+            propose(SharedIntent::ReplaceWallet { position: MemberIndex::new(3), wallet: NEW.into() }),
             proposing(&replacement()),
             "Replace a wallet",
         ),
         (
-            propose(SharedIntent::Release { position: 1 }),
+            propose(SharedIntent::Release { position: MemberIndex::new(1) }),
             proposing(&next(release)),
             "Release 1 ETH from a reserve",
         ),
@@ -289,7 +306,10 @@ async fn sheet_has_the_transfers_of_the_message_and_warns_of_a_reserve() {
     let intent = SharedIntent::Refund { only_excess: false, assignment: Vec::new(), reserved: Vec::new() };
     let got = App::confirmed().await.prepare(&propose(intent), &proposing(&refund)).await.unwrap();
     let own = &got.transfers[1];
-    assert_eq!([&own.name, &own.to, &own.amount_wei], ["0x2B5A…D6cF (you)", OWN, "7000000000000000000"]);
+    assert_eq!(
+        [&own.name, &own.to, &own.amount_wei.to_string()],
+        ["0x2B5A…D6cF (you)", OWN, "7000000000000000000"]
+    );
     assert!(got.sheet.effect.starts_with("You get 7 ETH."));
     assert!(got.transfers[0].reserved && got.sheet.warnings[0].contains("reserve"));
     assert_eq!(got.domain_hash, Some(refund.transaction(safe(), &validator()).domain_hash()));
@@ -350,7 +370,7 @@ async fn altered_message_is_refused() {
         assert!(app.prepare(&SharedAction::Sign { hash: reply.hash }, &reply).await.is_err(), "{reply:?}");
     }
     assert!(app.prepare_in_turn(&PAYOUT, &proposing(&payout), &proposing(&later)).await.is_err());
-    let reserved = propose(SharedIntent::Payout { reserved: vec![1] });
+    let reserved = propose(SharedIntent::Payout { reserved: vec![MemberIndex::new(1)] });
     assert!(app.prepare(&reserved, &proposing(&payout)).await.is_err());
 }
 
@@ -359,7 +379,7 @@ async fn plan_counts_only_with_the_safe_of_a_friend_and_the_own_wallet() {
     // The organizer's server has taken the organizer's place, and calls its wallet replaced.
     let taken = plan([WALLETS[0], THIEF, WALLETS[2], WALLETS[3]]);
     let mut app = App::new(SharedStakeView { safe: SAFE.into(), ..view_of(&taken) });
-    app.view.members[taken.position(address(THIEF)).unwrap()].wallet = OWN.into();
+    app.view.members[taken.position(address(THIEF)).unwrap().as_usize()].wallet = OWN.into();
     assert!(app.confirm(SAFE, WALLETS[0]).await.unwrap_err().remedy.contains("another Safe"));
     assert!(
         app.confirm(&taken.safe().to_string(), OWN)
@@ -391,7 +411,7 @@ async fn confirmed_plan_outlasts_each_view_and_a_damaged_one_is_confirmed_again(
     );
     expected["differs"] = json!(true);
     let mut swapped = honest.clone();
-    (swapped.members[2].position, swapped.members[3].position) = (3, 2);
+    (swapped.members[2].position, swapped.members[3].position) = (MemberIndex::new(3), MemberIndex::new(2));
     for view in [
         swapped,
         SharedStakeView::default(),
@@ -446,7 +466,7 @@ async fn replacement_needs_the_member_who_has_called_and_warns_the_one_who_loses
     let swap = proposing(&next(swap));
     let mut app = App::confirmed().await;
     assert!(app.prepare(&SharedAction::Sign { hash: swap.hash }, &swap).await.is_err());
-    app.answers.replaced = Some(1);
+    app.answers.replaced = Some(MemberIndex::new(1));
     let sheet = app.prepare(&SharedAction::Sign { hash: swap.hash }, &swap).await.unwrap().sheet;
     assert!(sheet.permanent);
     let own = hearth_shared_stake::Warning::OwnWalletReplaced.to_string();

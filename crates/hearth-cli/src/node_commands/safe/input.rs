@@ -5,9 +5,8 @@ use std::io::{IsTerminal as _, Read as _};
 use anyhow::{Context as _, bail, ensure};
 use hearth_api::shared_stake::{SharedMember, SharedProposal, SharedStakeView};
 use hearth_home::resolve_path;
-use hearth_shared_stake::parse_eth;
-use hearth_types::Root;
 use hearth_types::typed::bare;
+use hearth_types::{MemberIndex, Root, Wei};
 
 use super::text::{name, short_hash};
 use crate::output;
@@ -20,12 +19,12 @@ const SIGNATURE_DIGITS: usize = 130;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Assignment {
     pub(super) member: String,
-    pub(super) wei: u128,
+    pub(super) wei: Wei,
 }
 
 pub(super) fn assignment(text: &str) -> anyhow::Result<Assignment> {
     let (member, amount) = text.rsplit_once('=').context("name a member and an amount, such as Maya=8")?;
-    let wei = parse_eth(amount).context("enter an amount in ETH, such as 8 or 1.5")?;
+    let wei = Wei::parse_eth(amount).context("enter an amount in ETH, such as 8 or 1.5")?;
     Ok(Assignment { member: member.to_owned(), wei })
 }
 
@@ -48,7 +47,7 @@ pub(super) fn signature(text: &str) -> anyhow::Result<String> {
 }
 
 /// Position of a member. Members choose their own names, so a name never stands for an address.
-pub(super) fn position(shared: &SharedStakeView, typed: &str) -> anyhow::Result<u8> {
+pub(super) fn position(shared: &SharedStakeView, typed: &str) -> anyhow::Result<MemberIndex> {
     let wanted = bare(typed).to_lowercase();
     let fits = |member: &&SharedMember| {
         let known = if wanted.starts_with("0x") { Some(&member.wallet) } else { member.name.as_ref() };

@@ -10,7 +10,7 @@ use hearth_api::shared_stake::{
     SharedStakeView,
 };
 use hearth_api::wallet::{SafeMessage, WalletResult};
-use hearth_types::Network;
+use hearth_types::{MemberIndex, Network};
 use hearth_wallet::{Message, write_new};
 use serde::Serialize;
 
@@ -123,11 +123,11 @@ pub(super) fn action<'a>(
 ) -> anyhow::Result<(SharedAction, &'a Signing)> {
     let propose = |proposal| SharedAction::Propose { proposal };
     let whole = |hash: &str| proposal(shared, Some(hash)).map(|it| it.hash);
-    let positions = |reserved: &Reserved| -> anyhow::Result<Vec<u8>> {
+    let positions = |reserved: &Reserved| -> anyhow::Result<Vec<MemberIndex>> {
         reserved.members.iter().map(|member| position(shared, member)).collect()
     };
     let assigned = |Assignment { member, wei }: &Assignment| {
-        anyhow::Ok(SharedAssignment { position: position(shared, member)?, amount_wei: wei.to_string() })
+        anyhow::Ok(SharedAssignment { position: position(shared, member)?, amount_wei: *wei })
     };
     Ok(match command {
         WalletCommand::Trial { new_wallet, signing } => {

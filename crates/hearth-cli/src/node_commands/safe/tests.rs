@@ -1,6 +1,6 @@
 use clap::Parser;
 use hearth_api::shared_stake::{SharedAction, SharedIntent, SharedQuestion, SharedStep};
-use hearth_types::Root;
+use hearth_types::{MemberIndex, Root};
 use serde_json::from_value;
 
 use super::arguments::WalletCommand;
@@ -41,7 +41,7 @@ fn member_is_named_without_doubt() {
         ("0xA", None),
         ("1", None),
     ] {
-        assert_eq!(input::position(&shared(), typed).ok(), position, "{typed}");
+        assert_eq!(input::position(&shared(), typed).ok(), position.map(MemberIndex::new), "{typed}");
     }
 }
 
@@ -64,7 +64,7 @@ fn hash_selects_one_proposal_and_an_empty_one_selects_none() {
 fn refund_is_assigned_to_the_wei() {
     let command = parsed("refund --assign Maya=7.000000000000000001 --reserve 0xA2");
     let assignment = from_value(json!([{"position": 0, "amount_wei": "7000000000000000001"}])).unwrap();
-    let proposal = SharedIntent::Refund { only_excess: false, assignment, reserved: vec![2] };
+    let proposal = SharedIntent::Refund { only_excess: false, assignment, reserved: vec![MemberIndex::new(2)] };
     assert_eq!(signing::action(&command, &shared()).unwrap().0, SharedAction::Propose { proposal });
 }
 

@@ -5,13 +5,13 @@ use hearth_api::shared_stake::{
     PrepareSharedReply, SharedChange, SharedKind, SharedMember, SharedObstacleKind, SharedProposal,
     SharedQuestion, SharedStakeView, SharedStep,
 };
-use hearth_shared_stake::{Member, Plan, format_eth, to_wei};
+use hearth_shared_stake::{Member, Plan};
 use hearth_status::MemberTurn;
 use hearth_types::typed::checksum_address;
+use hearth_types::{MemberIndex, Wei};
 
 use crate::output::{counted, plain};
 
-const WEI_IN_GWEI: u128 = 1_000_000_000;
 const UNKNOWN: &str = "unknown";
 
 /// Turns a subcommand into a command that the owner can copy.
@@ -33,21 +33,27 @@ const fn subcommand(kind: SharedKind) -> &'static str {
     }
 }
 
-fn exact(wei: &str) -> String {
-    wei.parse().map_or_else(|_| UNKNOWN.into(), format_eth)
+fn rounded(wei: Option<Wei>) -> String {
+    let Some(wei) = wei else { return UNKNOWN.into() };
+    Coin::default().amount(wei.to_gwei_floor().get())
 }
 
-fn rounded(wei: Option<&str>) -> String {
-    let Some(wei) = wei.and_then(|wei| wei.parse::<i128>().ok()) else { return UNKNOWN.into() };
-    let gwei = u64::try_from(wei.unsigned_abs() / WEI_IN_GWEI).unwrap_or(u64::MAX);
-    format!("{}{}", if wei < 0 && gwei > 0 { "-" } else { "" }, Coin::default().amount(gwei))
+/// Penalties can make the earnings negative.
+fn earned(member: &SharedMember) -> String {
+    let Some(signed) = member.earned_wei.as_ref().and_then(|wei| wei.parse::<i128>().ok()) else {
+        return UNKNOWN.into();
+    };
+
+    let amount = Wei::new(signed.unsigned_abs());
+    let sign = if signed < 0 && amount >= Wei::GWEI { "-" } else { "" };
+    format!("{sign}{}", rounded(Some(amount)))
 }
 
 /// Exact, because a rounded payment would look like the whole part.
 fn paid(member: &SharedMember) -> String {
     let part = Coin::default().exact(member.part.get());
     match &member.paid_wei {
-        Some(wei) => format!("paid {} of {part}", exact(wei)),
+        Some(wei) => format!("paid {} of {part}", wei.format_eth()),
         None => format!("part {part}, payment {UNKNOWN}"),
     }
 }
@@ -71,8 +77,7 @@ fn joined(lines: &[String]) -> String {
 pub(in crate::node_commands) fn status_line(shared: &SharedStakeView) -> String {
     let state = match shared.own() {
         Some(own) if shared.obstacle.is_none() && shared.step >= SharedStep::Staking => {
-            let [earned, waiting] = [&own.earned_wei, &own.waiting_wei].map(|wei| rounded(wei.as_deref()));
-            format!("{}, earned {earned}, in the Safe {waiting}", paid(own))
+            format!("{}, earned {}, in the Safe {}", paid(own), earned(own), rounded(own.waiting_wei))
         }
         Some(own) if shared.obstacle.is_none() => paid(own),
         _ => plain(&shared.summary),
@@ -87,23 +92,25 @@ pub(super) fn overview(shared: &SharedStakeView, command: Complete<'_>) -> Strin
     let mut lines = Vec::new();
     if let Some(own) = shared.own() {
         lines.push(format!("Your money: {}", paid(own)));
-        let mut amounts = vec![("In the Safe", &own.waiting_wei)];
+        let mut amounts = vec![("In the Safe", rounded(own.waiting_wei))];
         if shared.step >= SharedStep::Staking {
             amounts.extend([
-                ("In the validator", &own.staked_wei),
-                ("Paid out", &own.paid_out_wei),
-                ("Earned", &own.earned_wei),
+                ("In the validator", rounded(own.staked_wei)),
+                ("Paid out", rounded(own.paid_out_wei)),
+                ("Earned", earned(own)),
             ]);
         }
-        lines.extend(amounts.iter().map(|(title, wei)| format!("  {title:<17} {}", rounded(wei.as_deref()))));
+        lines.extend(amounts.iter().map(|(title, amount)| format!("  {title:<17} {amount}")));
         lines.push(String::new());
     }
 
     let SharedStakeView { safe, threshold, members, .. } = shared;
-    let balance = rounded(shared.balance_wei.as_deref());
+    let balance = rounded(shared.balance_wei);
     lines.push(format!("Safe {safe}: balance {balance}, {threshold} of {} wallets sign", members.len()));
     lines.extend(members.iter().flat_map(|member| member_lines(member, shared.step, command)));
-    lines.extend(shared.unknown_origin_wei.iter().map(|wei| format!("  Of unknown origin: {}", exact(wei))));
+    lines.extend(
+        shared.unknown_origin_wei.iter().map(|wei| format!("  Of unknown origin: {}", wei.format_eth())),
+    );
     if shared.step <= SharedStep::Pay {
         lines.extend([String::new(), shared.risk.clone()]);
     }
@@ -118,7 +125,7 @@ fn member_lines(member: &SharedMember, step: SharedStep, command: Complete<'_>) 
     if let Some(wei) = &member.reserve_wei {
         let next = if member.reserve_exists { "release" } else { "create --reserve" };
         let next = command(&format!("{next} {wallet} --browser"));
-        lines.push(format!("    {} waits in the reserve {reserve}   ({next})", exact(wei)));
+        lines.push(format!("    {} waits in the reserve {reserve}   ({next})", wei.format_eth()));
     }
     lines
 }
@@ -131,11 +138,9 @@ pub(super) fn progress(shared: &SharedStakeView, command: Complete<'_>) -> Strin
         .iter()
         .map(|it| &it.reason)
         .chain(shared.unknown_transaction.iter().map(|it| &it.reason));
-    lines.extend(
-        faults.filter(|reason| !shared.summary.contains(*reason)).map(|reason| format!("Warning: {reason}")),
-    );
+    lines.extend(faults.map(|reason| format!("Warning: {reason}")));
     if let Some(payment) = &shared.payment {
-        let amount = exact(&payment.amount_wei);
+        let amount = payment.amount_wei.format_eth();
         lines.push(format!(
             "No block has your payment of {amount}. If you will never send it: {}",
             command("not-sent")
@@ -163,7 +168,7 @@ pub(super) fn progress(shared: &SharedStakeView, command: Complete<'_>) -> Strin
 }
 
 fn proposal_lines(shared: &SharedStakeView, proposal: &SharedProposal) -> [String; 2] {
-    let names = |positions: &[u8]| {
+    let names = |positions: &[MemberIndex]| {
         Vec::from_iter(shared.members.iter().filter(|it| positions.contains(&it.position)).map(name)).join(", ")
     };
     let state = match (&proposal.refusal, proposal.needed) {
@@ -201,7 +206,7 @@ pub(super) fn explanation(reply: &PrepareSharedReply, risk: Option<&str>) -> Str
         let reserve = if transfer.reserved { "reserve of " } else { "" };
         lines.push(row(
             "To",
-            &format!("{}  {}  {reserve}{}", transfer.to, exact(&transfer.amount_wei), transfer.name),
+            &format!("{}  {}  {reserve}{}", transfer.to, transfer.amount_wei.format_eth(), transfer.name),
         ));
     }
     for (title, hash) in [("Domain hash", reply.domain_hash), ("Message hash", reply.message_hash)] {
@@ -232,6 +237,7 @@ pub(super) const fn result(change: &SharedChange) -> &'static str {
 
 /// Wallets and parts of a plan, one in each line.
 pub(super) fn parts(plan: &Plan) -> String {
-    let line = |it: &Member| format!("{}  {}", checksum_address(&it.wallet), format_eth(to_wei(it.part)));
+    let line =
+        |it: &Member| format!("{}  {}", checksum_address(&it.wallet), Wei::from_gwei(it.part).format_eth());
     Vec::from_iter(plan.members().iter().map(line)).join("\n")
 }

@@ -8,7 +8,7 @@ use hearth_api::shared_stake::{
 };
 use hearth_api::wallet::WalletResult;
 use hearth_sim::http::SharedChain;
-use hearth_types::ClusterId;
+use hearth_types::{ClusterId, Wei};
 
 use super::wallets;
 
@@ -97,6 +97,5 @@ impl Member<'_> {
 }
 
 fn has_paid(member: &SharedMember) -> bool {
-    let paid = member.paid_wei.as_ref().and_then(|wei| wei.parse::<u128>().ok());
-    paid.is_some_and(|wei| wei >= u128::from(member.part.get()) * 1_000_000_000)
+    member.paid_wei.is_some_and(|paid| paid >= Wei::from_gwei(member.part))
 }

@@ -7,7 +7,7 @@ use hearth_sim::http::SharedChain;
 use hearth_sim::http::practice::{self, SafeTransaction, WALLET};
 use hearth_text::text;
 use hearth_types::typed::{PRACTICE_WALLETS, checksum_address};
-use hearth_types::{ContractCall, Network, Root};
+use hearth_types::{ContractCall, Network, Root, Wei};
 
 use crate::operator::NAMES;
 
@@ -20,7 +20,7 @@ pub(super) fn show(chain: &SharedChain) -> Vec<PracticeWallet> {
     let wallets = PRACTICE_WALLETS.into_iter().zip(NAMES).map(|(wallet, name)| PracticeWallet {
         name: (wallet != WALLET).then(|| name.to_owned()),
         address: checksum_address(&wallet),
-        balance_wei: chain.balance_of(wallet).to_string(),
+        balance_wei: Wei::new(chain.balance_of(wallet)),
     });
     wallets.collect()
 }
@@ -39,7 +39,7 @@ pub(super) fn sign(message: &SafeMessage) -> Result<String, UiError> {
     let transaction = SafeTransaction {
         safe: message.safe.parse().map_err(malformed)?,
         to: message.to.parse().map_err(malformed)?,
-        value_wei: message.value_wei.parse().map_err(malformed)?,
+        value_wei: message.value_wei.get(),
         data: &bytes_of(&message.data)?,
         operation: message.operation,
         nonce: message.nonce.parse().map_err(malformed)?,
@@ -55,7 +55,7 @@ pub(super) fn call_of(transaction: &Transaction) -> Result<ContractCall, UiError
     Ok(ContractCall {
         from: transaction.from.as_deref().map(str::parse).transpose().map_err(malformed)?,
         to: transaction.to.parse().map_err(malformed)?,
-        value_wei: transaction.value_wei.parse().map_err(malformed)?,
+        value_wei: transaction.value_wei,
         data: bytes_of(&transaction.data())?,
     })
 }

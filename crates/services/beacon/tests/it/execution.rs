@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use hearth_beacon::{CallOutcome, DownloadError, ExecutionClient, LogFilter, Problem, download};
 use hearth_types::{
-    BlockHash, BlockRef, ContractCall, ContractLog, ExecutionAddress, ExecutionBlock, LogTopic, UnixMillis,
+    BlockHash, BlockRef, ContractCall, ContractLog, ExecutionAddress, ExecutionBlock, LogTopic, UnixMillis, Wei,
 };
 use serde_json::{Value, json};
 
@@ -66,7 +66,8 @@ async fn transaction_is_tried_at_a_block_and_a_revert_has_its_reason() {
         let error = json!({ "code": 3, "message": "execution reverted", "data": data });
         respond(200, &json!({ "jsonrpc": "2.0", "id": 1, "error": error }))
     };
-    let call = ContractCall { from: Some(ACCOUNT), to: ACCOUNT, value_wei: 1 << 70, data: vec![1, 2] };
+    let call =
+        ContractCall { from: Some(ACCOUNT), to: ACCOUNT, value_wei: Wei::new(1 << 70), data: vec![1, 2] };
     for (act, expected) in [
         (result(&json!("0x01")), CallOutcome::Returned(vec![1])),
         (reverted(json!("0x12e04c87")), CallOutcome::Reverted(vec![0x12, 0xe0, 0x4c, 0x87])),

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use hearth_beacon::{CallOutcome, ExecutionClient, LogFilter, LogQuery, LogScanner, ScanFailure, ScanOrder};
-use hearth_types::{ContractCall, ExecutionAddress};
+use hearth_types::{ContractCall, ExecutionAddress, Wei};
 use serde_json::Value;
 
 use crate::support::{FakeNode, respond};
 
 const ACCOUNT: ExecutionAddress = ExecutionAddress::new([0xab; 20]);
-const CALL: ContractCall = ContractCall { from: None, to: ACCOUNT, value_wei: 0, data: Vec::new() };
+const CALL: ContractCall = ContractCall { from: None, to: ACCOUNT, value_wei: Wei::ZERO, data: Vec::new() };
 const FILTER: LogFilter =
     LogFilter { contract: ACCOUNT, topics: Vec::new(), first_values: Vec::new(), from: 0, to: 99 };
 

@@ -4,9 +4,10 @@ use hearth_api::shared_stake::{
     SharedKind, SharedMember, SharedObstacleKind, SharedProposal, SharedStakeView, SharedStep,
 };
 use hearth_api::tasks::TaskRank;
+use hearth_types::Wei;
 
 /// Smallest amount of a member that is worth a reminder: 0.001 ETH. Anyone can send dust to a Safe.
-const REMINDER_WEI: u128 = 1_000_000_000_000_000;
+const REMINDER_WEI: Wei = Wei::from_milli_eth(1);
 
 /// Action for which a shared stake needs this member.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -45,7 +46,7 @@ impl<'a> MemberTurn<'a> {
 
 /// Action that moves the stake on. Rewards can wait, so only the payout after the exit is due.
 fn due(shared: &SharedStakeView) -> Option<SharedKind> {
-    let waiting = shared.own().and_then(|own| own.waiting_wei.as_ref()?.parse().ok());
+    let waiting = shared.own().and_then(|own| own.waiting_wei);
     let has_money = waiting >= Some(REMINDER_WEI);
     let kinds: &[_] = match shared.step {
         SharedStep::Trial => &[SharedKind::Trial],

@@ -19,7 +19,7 @@ use hearth_ssv::contract::{ClusterSnapshot, ContractRefusal, Contracts, Simulate
 use hearth_ssv::keyshares::{Registration, split_keys};
 use hearth_ssv::{KeyShares, KeysharesFile, Operator, OperatorId, Operators};
 use hearth_types::{
-    BlockRef, ContractCall, ContractLog, ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey,
+    BlockRef, ContractCall, ContractLog, ExecutionAddress, OwnerAddress, OwnerNonce, ValidatorPubkey, Wei,
 };
 use logs::{
     Part, VALIDATOR_REMOVED, block, encode, network, operator_added, operator_removed, place, validator_added,
@@ -218,7 +218,7 @@ impl Contract {
         let call = ContractCall {
             from: call["from"].as_str().map(|account| account.parse().unwrap()),
             to: network().contract,
-            value_wei: u128::from_str_radix(digits("value"), 16).unwrap(),
+            value_wei: Wei::new(u128::from_str_radix(digits("value"), 16).unwrap()),
             data: hex::decode(digits("data")).unwrap(),
         };
 

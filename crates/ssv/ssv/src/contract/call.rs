@@ -4,7 +4,7 @@
 
 use alloy_primitives::{Bytes, U256};
 use alloy_sol_types::SolCall;
-use hearth_types::{ContractCall, ExecutionAddress, ValidatorPubkey};
+use hearth_types::{ContractCall, ExecutionAddress, ValidatorPubkey, Wei};
 
 use super::cluster::{ClusterSnapshot, SsvClusterId, operator_ids};
 use super::contracts::Contracts;
@@ -43,7 +43,7 @@ impl Contracts {
         ContractCall {
             from: Some(*cluster.owner.account()),
             to: self.contract,
-            value_wei,
+            value_wei: Wei::new(value_wei),
             data: calldata(action, cluster, snapshot),
         }
     }

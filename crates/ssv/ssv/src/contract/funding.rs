@@ -2,13 +2,12 @@
 //!
 //! Source: ssv-keyshares.md 5.2.
 
-use hearth_types::{SSV_LOW_DAYS, SSV_URGENT_DAYS};
+use hearth_types::{SSV_LOW_DAYS, SSV_URGENT_DAYS, Wei};
 
 /// Number of blocks in a day.
 const BLOCKS_A_DAY: u128 = 7_200;
 /// The contract counts ether in units of this many wei.
 const UNIT_WEI: u128 = 100_000;
-const ETHER_WEI: u128 = 1_000_000_000_000_000_000;
 /// Amounts are rounded down to this many wei for display.
 const SHOWN_WEI: u128 = 10_000_000_000_000;
 
@@ -80,9 +79,7 @@ pub const fn withdrawable(wei: u128) -> u128 {
 
 /// Amount of ether, or of SSV tokens, which have the same unit. Exact, without final zeros.
 pub fn ether(wei: u128) -> String {
-    let fraction = format!("{:018}", wei % ETHER_WEI);
-    let amount = format!("{}.{fraction}", wei / ETHER_WEI);
-    amount.trim_end_matches('0').trim_end_matches('.').to_owned()
+    Wei::new(wei).format_eth_number()
 }
 
 /// The same amount with at most five decimals, rounded down.
@@ -157,9 +154,9 @@ mod tests {
             (0, "0"),
             (1, "0.000000000000000001"),
             (940_000_000_000_000, "0.00094"),
-            (ETHER_WEI, "1"),
+            (Wei::ETH.get(), "1"),
             (1_250_000_000_000_000_000, "1.25"),
-            (100 * ETHER_WEI, "100"),
+            (100 * Wei::ETH.get(), "100"),
         ] {
             assert_eq!(ether(wei), expected);
         }

@@ -4,7 +4,7 @@
 
 use alloy_primitives::U256;
 use alloy_sol_types::SolCall;
-use hearth_types::{ContractCall, ExecutionAddress};
+use hearth_types::{ContractCall, ExecutionAddress, Wei};
 
 use super::contracts::Contracts;
 use super::funding::{ether, yearly};
@@ -94,7 +94,7 @@ impl Contracts {
                 abi::withdrawAllVersionOperatorEarningsCall { operatorId: id.get() }.abi_encode()
             }
         };
-        ContractCall { from: Some(owner), to: self.contract, value_wei: 0, data }
+        ContractCall { from: Some(owner), to: self.contract, value_wei: Wei::ZERO, data }
     }
 
     /// Ether that the owner of an operator can withdraw, in wei.

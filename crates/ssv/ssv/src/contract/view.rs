@@ -5,7 +5,7 @@
 use alloy_primitives::{Address, Bytes, U256};
 use alloy_sol_types::{SolCall, SolError, SolValue};
 use hearth_types::explanation::{Explain, Explanation};
-use hearth_types::{ContractCall, ExecutionAddress, OwnerAddress, UnixMillis, ValidatorPubkey};
+use hearth_types::{ContractCall, ExecutionAddress, OwnerAddress, UnixMillis, ValidatorPubkey, Wei};
 use thiserror::Error;
 
 use super::cluster::{ClusterSnapshot, SsvClusterId, operator_ids};
@@ -213,7 +213,7 @@ impl Contracts {
 }
 
 fn view(to: ExecutionAddress, call: &impl SolCall) -> ContractCall {
-    ContractCall { from: None, to, value_wei: 0, data: call.abi_encode() }
+    ContractCall { from: None, to, value_wei: Wei::ZERO, data: call.abi_encode() }
 }
 
 /// Arguments of each view of a cluster.

@@ -491,7 +491,7 @@ fn calls_have_the_published_selectors() {
     ] {
         let call = Contracts::of(&network).transaction(action, cluster, 5);
         assert_eq!(start(&call.data), expected, "{action:?}");
-        assert_eq!((call.from, call.to, call.value_wei), (Some(*owner().account()), network.contract, 5));
+        assert_eq!((call.from, call.to, call.value_wei.get()), (Some(*owner().account()), network.contract, 5));
     }
     let eth = Currency::Eth;
     for (call, expected) in [

@@ -95,7 +95,7 @@ impl Link {
     pub(super) fn deposit(&self, transaction: &Transaction, slot: Slot) {
         let data = hex::decode(transaction.data().trim_start_matches("0x")).expect("hex digits");
         let [key, credentials, signature] = [164..212, 260..292, 324..420].map(|field| &data[field]);
-        let wei: u128 = transaction.value_wei.parse().expect("a number");
+        let wei = transaction.value_wei.get();
         let gwei = u64::try_from(wei / 1_000_000_000).expect("an amount");
 
         let mut state = self.state();

@@ -1,8 +1,10 @@
 //! The honest members get their money while the liar signs nothing, rejects ETH and sends dust.
 
 use hearth_shared_stake::*;
+use hearth_types::{MemberIndex, Wei};
 
 use super::Search;
+use crate::chain::index;
 use crate::world::EXIT;
 
 impl Search {
@@ -21,7 +23,7 @@ impl Search {
             self.world.chain.withdraw();
         }
         for dust in [1_000, 0] {
-            if self.world.chain.head().safe.balance > 0 {
+            if self.world.chain.head().safe.balance > Wei::ZERO {
                 let request = self.distribution();
                 self.enforce(&request, dust);
             }
@@ -29,8 +31,8 @@ impl Search {
 
         // The liar's own money is not lost either.
         self.world.chain.rejecting.clear();
-        for (position, reserve) in self.world.chain.head().reserves.clone().into_iter().enumerate() {
-            if reserve.balance > 0 {
+        for (position, reserve) in MemberIndex::enumerate(self.world.chain.head().reserves.clone()) {
+            if reserve.balance > Wei::ZERO {
                 if reserve.contract.is_none() {
                     self.world.create(self.honest[0], Some(position));
                 }
@@ -41,15 +43,15 @@ impl Search {
 
     /// A payout, or a refund with the true origin of all money.
     fn distribution(&mut self) -> Request {
-        let reserved = vec![self.liar];
+        let reserved = vec![index(self.liar)];
         if self.world.chain.head().is_complete() {
             return Request::Payout { reserved };
         }
         let shown = self.world.node(self.honest[0]).rules().accounts().members;
         let unknown = self.world.chain.head().money.iter().zip(shown).map(|(money, shown)| {
-            money.claim.checked_sub(shown.in_safe).expect("a node shows no more than a member has")
+            Wei::new(money.claim).checked_sub(shown.in_safe).expect("a node shows no more than a member has")
         });
-        Request::Refund { scope: Scope::All, assignment: unknown.enumerate().collect(), reserved }
+        Request::Refund { scope: Scope::All, assignment: MemberIndex::enumerate(unknown).collect(), reserved }
     }
 
     /// The liar pays `dust` before each signature.

@@ -1,10 +1,12 @@
 //! Members who sign all that their nodes allow. They use the truth only where a node asks or warns.
 
+use std::collections::BTreeMap;
+
 use hearth_shared_stake::*;
 use rand::RngExt as _;
 
 use super::Search;
-use crate::chain::{account, sign};
+use crate::chain::{account, index, sign};
 use crate::world::{PAYOUT, refund};
 
 impl Search {
@@ -18,9 +20,12 @@ impl Search {
                 self.confirm_wallets();
             }
             5 => {
-                let reserved = vec![self.liar];
-                let all =
-                    Request::Refund { scope: Scope::All, assignment: Vec::new(), reserved: reserved.clone() };
+                let reserved = vec![index(self.liar)];
+                let all = Request::Refund {
+                    scope: Scope::All,
+                    assignment: BTreeMap::new(),
+                    reserved: reserved.clone(),
+                };
                 let request = self.pick(&[all, Request::Payout { reserved }]);
                 self.propose(member, &[request]);
             }
@@ -35,7 +40,7 @@ impl Search {
         node.state.abandon_payment();
         let Ok(payment) = node.payment() else { return };
 
-        if payment.wei() > lacking {
+        if payment.wei().get() > lacking {
             assert!(payment.doubt().is_some(), "a node asks for more than the part");
         } else if self.rng.random_bool(0.8) {
             self.world.pay(member).unwrap();
@@ -96,15 +101,16 @@ impl Search {
         let believed = |member: usize| {
             let money = chain.settled().money[member];
             let mentioned = review.warnings.iter().map(|warning| match warning {
-                Warning::RefundedBefore { wallet, wei } if chain.holder(*wallet) == member => *wei,
+                Warning::RefundedBefore { wallet, wei } if chain.holder(*wallet) == member => wei.get(),
                 Warning::UnknownRefunds => money.received,
                 _ => 0,
             });
             money.claim + money.received - mentioned.max().unwrap_or(0)
         };
-        let is_assigned = |it: &&Recipient| review.assignment.iter().any(|(member, _)| *member == it.position);
+        let is_assigned = |it: &&Recipient| review.assignment.contains_key(&it.position);
         let mut assigned = review.recipients.iter().filter(is_assigned);
         let is_warned = review.warnings.iter().any(|it| matches!(it, Warning::UnknownOrigin { .. }));
-        assigned.all(|it| it.wei <= believed(it.position)) && !(is_warned && self.has_overpayer())
+        assigned.all(|it| it.wei.get() <= believed(it.position.as_usize()))
+            && !(is_warned && self.has_overpayer())
     }
 }

@@ -1,11 +1,11 @@
 //! The dishonest member. It has its own wallets, any amount of ETH, and all signatures that others have made.
 
 use hearth_shared_stake::*;
-use hearth_types::{ContractCall, Gwei};
+use hearth_types::{ContractCall, Gwei, Wei};
 use rand::RngExt as _;
 
 use super::Search;
-use crate::chain::{GWEI, account, sign};
+use crate::chain::{ETH, GWEI, account, index, sign};
 use crate::world::{PAYOUT, VALIDATOR};
 
 impl Search {
@@ -31,7 +31,15 @@ impl Search {
         let any = self.rng.random_range(1..40 * ETH);
         let head = self.world.chain.head();
         let own = head.money[self.liar];
-        self.pick(&[1, ETH, any, self.world.chain.part(self.liar), head.safe.balance, own.sent, own.claim])
+        self.pick(&[
+            1,
+            ETH,
+            any,
+            self.world.chain.part(self.liar),
+            head.safe.balance.get(),
+            own.sent,
+            own.claim,
+        ])
     }
 
     /// A first deposit to another address needs a threshold of key shares. The liar gets even that.
@@ -61,7 +69,7 @@ impl Search {
         let signatures = Vec::from_iter(signatures.values().map(|it| *it.as_bytes())).concat();
         let safe = self.world.chain.id();
         let data = proposal.transaction(safe, &VALIDATOR).execution_data(&signatures);
-        self.world.chain.send(&ContractCall { from: None, to: safe.address, value_wei: 0, data });
+        self.world.chain.send(&ContractCall { from: None, to: safe.address, value_wei: Wei::ZERO, data });
     }
 
     /// Sends old signatures, also under the present nonce, and claims that their proposals have run.
@@ -119,7 +127,7 @@ impl Search {
         let wei = self.any_amount();
         match self.rng.random_range(0..16) {
             0 => Action::Cancel,
-            1 => Action::ForceExit { fee_wei: self.pick(&[1, ETH / 1_000, wei]) },
+            1 => Action::ForceExit { fee_wei: Wei::new(self.pick(&[1, ETH / 1_000, wei])) },
             2 => {
                 let previous = if member == 0 { SENTINEL } else { self.wallet(member - 1) };
                 let new = account(self.liar, self.rng.random_range(0..3));
@@ -128,8 +136,8 @@ impl Search {
             3 | 4 => {
                 let chain = &mut self.world.chain;
                 let (reserve, wei) = (chain.plan.reserves()[member], chain.head().reserves[member].balance);
-                if wei > 0 {
-                    chain.send(&chain.plan.reserve_setup(member).unwrap().creation());
+                if wei > Wei::ZERO {
+                    chain.send(&chain.plan.reserve_setup(index(member)).unwrap().creation());
                 }
                 Action::Release { reserve, transfer: Transfer { to: self.wallet(self.liar), wei } }
             }
@@ -148,7 +156,7 @@ impl Search {
             let chain = &self.world.chain;
             let fair = match pattern {
                 0 => chain.settled().money[member].claim,
-                1 => chain.portion(member, chain.head().safe.balance),
+                1 => chain.portion(member, chain.head().safe.balance.get()),
                 2 => chain.portion(member, own),
                 _ => 0,
             };
@@ -157,8 +165,9 @@ impl Search {
                 1..6 => chain.plan.reserves()[member],
                 _ => self.wallet(member),
             };
-            Transfer { to, wei: if member == self.liar { self.pick(&[fair, fair + 2, own]) } else { fair } }
+            let wei = if member == self.liar { self.pick(&[fair, fair + 2, own]) } else { fair };
+            Transfer { to, wei: Wei::new(wei) }
         });
-        transfers.filter(|transfer| transfer.wei > 0).collect()
+        transfers.filter(|transfer| transfer.wei > Wei::ZERO).collect()
     }
 }

@@ -1,9 +1,9 @@
 //! Judges by the true amounts on the chain, without the state or the rules of a node.
 
-use hearth_shared_stake::{ETH, MULTI_SEND, SafeTransaction, abi, decode_batch};
+use hearth_shared_stake::{MULTI_SEND, SafeTransaction, abi, decode_batch};
 
 use super::Search;
-use crate::chain::DEPOSIT_CONTRACT;
+use crate::chain::{DEPOSIT_CONTRACT, ETH};
 
 impl Search {
     /// All that a member has paid and not got back.
@@ -18,7 +18,7 @@ impl Search {
 
     /// A signature stays valid in each reorganization, so only final blocks can justify it.
     pub(super) fn judge_signature(&self, transaction: &SafeTransaction) {
-        let (chain, wei) = (&self.world.chain, transaction.value_wei);
+        let (chain, wei) = (&self.world.chain, transaction.value_wei.get());
         let settled = chain.settled();
         let is_exit = transaction.to == hearth_model::money::WITHDRAWAL_CONTRACT;
         assert!(is_exit || transaction.nonce == settled.nonce(), "signed for another nonce");
@@ -27,7 +27,10 @@ impl Search {
         } else if transaction.to == DEPOSIT_CONTRACT {
             assert!(!settled.is_elsewhere && !settled.is_complete(), "deposit without use");
             assert!(wei == ETH || settled.staked() > 0, "large deposit before the address is final");
-            assert!(settled.safe.balance + settled.staked() >= 32 * ETH, "deposit without the whole stake");
+            assert!(
+                settled.safe.balance.get() + settled.staked() >= 32 * ETH,
+                "deposit without the whole stake"
+            );
             assert!(!self.has_overpayer(), "deposit of a double payment");
         } else if let Some((release, _)) = SafeTransaction::from_execution(chain.id(), 0, &transaction.data) {
             assert_eq!(release.to, self.wallet(chain.holder(transaction.to)), "release to another member");
@@ -70,7 +73,7 @@ impl Search {
             };
             assert!(money.received >= due, "{member} lacks money: {money:?}, due {due}");
         }
-        assert!(end.safe.balance < end.money.len() as u128, "{} wei stay in the Safe", end.safe.balance);
-        assert!(end.reserves.iter().all(|reserve| reserve.balance == 0), "money stays in a reserve");
+        assert!(end.safe.balance.get() < end.money.len() as u128, "{} wei stay in the Safe", end.safe.balance);
+        assert!(end.reserves.iter().all(|reserve| reserve.balance.is_zero()), "money stays in a reserve");
     }
 }

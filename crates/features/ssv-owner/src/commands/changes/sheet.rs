@@ -3,6 +3,7 @@
 use hearth_api::sheet::{TransactionSheet, rounded_ether};
 use hearth_api::wallet::Transaction;
 use hearth_text::text;
+use hearth_types::Wei;
 
 use super::rules::{Call, Decision};
 
@@ -31,7 +32,7 @@ pub(super) fn of(decision: &Decision, transaction: &Transaction) -> TransactionS
         }
         Call::Withdraw { wei } => TransactionSheet {
             title: text!("sheet.title.withdrawBalance"),
-            ..sheet.paying_out(rounded_ether(wei))
+            ..sheet.paying_out(rounded_ether(Wei::new(wei)))
         },
     }
 }

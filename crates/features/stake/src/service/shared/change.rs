@@ -50,7 +50,7 @@ impl<H: Host> StakeService<H> {
             SharedChange::Import { text } => Ok(session.stored.state.import(&session.cluster, &text)?),
             SharedChange::Sent { result } => session.report_payment(result),
             SharedChange::ConfirmWallet { address, replaced } => {
-                session.confirm_wallet(pasted(&address, session)?, replaced.map(usize::from))
+                session.confirm_wallet(pasted(&address, session)?, replaced)
             }
             SharedChange::SetPlan { .. } | SharedChange::Reread => Ok(()),
         };

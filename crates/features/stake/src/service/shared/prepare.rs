@@ -1,5 +1,7 @@
 //! Checks and explains an action of a member, and hands it to their wallet. Both calls make all checks.
 
+use std::collections::BTreeMap;
+
 use hearth_api::error::UiError;
 use hearth_api::shared_stake::{
     PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedAssignment, SharedIntent, SharedPayment,
@@ -10,7 +12,7 @@ use hearth_shared_stake::{
     Action, Confirmations, Execution, FIRST_DEPOSIT, MAX_EXIT_FEE, Refusal as Rule, Request, Review, Scope,
 };
 use hearth_text::listed;
-use hearth_types::Root;
+use hearth_types::{MemberIndex, Root, Wei};
 
 use super::change::pasted;
 use super::{Host, Shared, StakeService};
@@ -38,7 +40,7 @@ impl<H: Host> StakeService<H> {
         let order = Order { service: self, shared: &shared, request: &request };
         Ok(match &request.action {
             SharedAction::Trial { wallet } => order.trial(wallet.as_deref()).await,
-            SharedAction::Create { reserve } => order.create(reserve.map(usize::from)).await,
+            SharedAction::Create { reserve } => order.create(*reserve).await,
             SharedAction::Pay => order.pay().await,
             SharedAction::Propose { proposal } => Box::pin(order.propose(proposal)).await,
             SharedAction::Sign { hash } => Box::pin(order.sign(*hash)).await,
@@ -85,7 +87,7 @@ impl<H: Host> Order<'_, H> {
         Ok(with_message(first, &trial))
     }
 
-    async fn create(&self, reserve: Option<usize>) -> Prepared {
+    async fn create(&self, reserve: Option<MemberIndex>) -> Prepared {
         let (session, _) = self.service.refresh(self.shared, Freshness::Watch).await?;
         let call = session.rules()?.create(reserve)?;
         let sheets = self.sheets(&session);
@@ -104,7 +106,7 @@ impl<H: Host> Order<'_, H> {
             if !self.confirms(&first)? {
                 return Ok(first);
             }
-            let amount_wei = payment.wei().to_string();
+            let amount_wei = payment.wei();
             let call = session.stored.state.begin_payment(payment, self.request.confirmations.doubt)?;
             session.stored.payment =
                 Some(SharedPayment { amount_wei, at_ms: clock::now().get(), result: WalletResult::Unknown });
@@ -153,9 +155,9 @@ impl<H: Host> Order<'_, H> {
         let rejection = self.rejection(session, reader, &review).await.unwrap_or_else(Some);
         first.sheet.warnings.extend(rejection.map(|refusal| refusal.to_string()));
         let mut new_wallet = confirmations.wallet.as_ref();
-        let mut replaced = confirmations.replaced.map(usize::from);
+        let mut replaced = confirmations.replaced;
         if let SharedAction::Propose { proposal: SharedIntent::ReplaceWallet { wallet, position } } = action {
-            replaced = Some(usize::from(*position));
+            replaced = Some(*position);
             new_wallet = Some(wallet);
             first.asks = None;
         }
@@ -169,7 +171,7 @@ impl<H: Host> Order<'_, H> {
                 return Err(Refusal::ChangedSinceShown);
             }
             Some(shown) if confirmations.assignment => shown.assignment.clone(),
-            _ => Vec::new(),
+            _ => BTreeMap::new(),
         };
         let new_wallet = new_wallet.map(|address| pasted(address, session)).transpose()?;
         let confirmed =
@@ -226,24 +228,31 @@ impl<H: Host> Order<'_, H> {
 }
 
 async fn request_of(intent: &SharedIntent, session: &Session, reader: &SafeReader) -> Result<Request, Refusal> {
-    let positions = |positions: &[u8]| positions.iter().copied().map(usize::from).collect();
-    let assigned = |it: &SharedAssignment| Some((it.position.into(), it.amount_wei.parse().ok()?));
     Ok(match intent {
         SharedIntent::Deposit => Request::Deposit,
         SharedIntent::Refund { only_excess, assignment, reserved } => Request::Refund {
             scope: if *only_excess { Scope::Excess } else { Scope::All },
-            assignment: assignment.iter().map(assigned).collect::<Option<_>>().ok_or(Refusal::NoAmount)?,
-            reserved: positions(reserved),
+            assignment: sum_by_member(assignment),
+            reserved: reserved.clone(),
         },
-        SharedIntent::Payout { reserved } => Request::Payout { reserved: positions(reserved) },
+        SharedIntent::Payout { reserved } => Request::Payout { reserved: reserved.clone() },
         SharedIntent::ForceExit => {
             let with_margin = |fee| request_value(fee).unwrap_or(fee).min(MAX_EXIT_FEE).max(fee);
             Request::ForceExit { fee_wei: reader.exit_fee().await.map_or(MIN_REQUEST_WEI, with_margin) }
         }
         SharedIntent::ReplaceWallet { position, wallet } => {
-            Request::ReplaceWallet { position: (*position).into(), new: pasted(wallet, session)? }
+            Request::ReplaceWallet { position: *position, new: pasted(wallet, session)? }
         }
-        SharedIntent::Release { position } => Request::Release { position: (*position).into() },
+        SharedIntent::Release { position } => Request::Release { position: *position },
         SharedIntent::Cancel => Request::Cancel,
     })
+}
+
+fn sum_by_member(assignments: &[SharedAssignment]) -> BTreeMap<MemberIndex, Wei> {
+    let mut sums = BTreeMap::new();
+    for assignment in assignments {
+        let sum = sums.entry(assignment.position).or_insert(Wei::ZERO);
+        *sum = sum.saturating_add(assignment.amount_wei);
+    }
+    sums
 }

@@ -8,10 +8,9 @@ use hearth_api::commands::StakeCommands;
 use hearth_api::shared_stake::{SharedAction, SharedIntent, SharedKind};
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
 use hearth_beacon::ExecutionClient;
-use hearth_shared_stake::ETH;
 use hearth_sim::http::execution::block_of;
 use hearth_sim::http::execution_limits::{ExecutionLimits, RateLimit};
-use hearth_types::{ContractLog, ExecutionAddress, LogTopic, Slot};
+use hearth_types::{ContractLog, ExecutionAddress, LogTopic, Slot, Wei};
 use serde_json::{Value, json};
 use tokio::sync::Notify;
 
@@ -25,6 +24,7 @@ use crate::controller::{Controller, Manager};
 use crate::log_history::{HistoryRequest, LogHistory};
 use crate::shared::safe::SCAN_WAIT;
 
+const ETH: u128 = Wei::ETH.get();
 const PAYOUT: SharedIntent = SharedIntent::Payout { reserved: Vec::new() };
 
 #[tokio::test]
@@ -79,7 +79,7 @@ async fn failed_scan_resumes_where_it_stopped() {
 
     broken.store(paid_in + 20, Ordering::Relaxed);
     let view = node.view().await;
-    assert_eq!((view.obstacle, &view.members[0].paid_wei), (None, &Some((8 * ETH).to_string())));
+    assert_eq!((view.obstacle, &view.members[0].paid_wei), (None, &Some(Wei::from_eth(8))));
 }
 
 #[tokio::test]

@@ -7,7 +7,7 @@ use hearth_settings::Settings;
 use hearth_shared_stake::{Action, Member, Plan, Proposal};
 use hearth_sim::http::{Server, SharedChain, practice};
 use hearth_types::typed::PRACTICE_WALLETS;
-use hearth_types::{ChainSpec, ContractCall, Root, UnixMillis};
+use hearth_types::{ChainSpec, ContractCall, MemberIndex, Root, UnixMillis};
 use serde_json::json;
 
 use super::announcements::forks_from;
@@ -198,7 +198,7 @@ impl Node {
             assignment: true,
             doubt: true,
             wallet: Some(spare_wallet()),
-            replaced: Some(3),
+            replaced: Some(MemberIndex::new(3)),
         };
         let reply = self.prepare(request).await.unwrap();
         self.use_wallet(&reply).await;
@@ -207,7 +207,7 @@ impl Node {
 
     pub(super) async fn use_wallet(&self, reply: &PrepareSharedReply) {
         if let Some(it) = &reply.transaction {
-            let (to, value_wei) = (it.to.parse().unwrap(), it.value_wei.parse().unwrap());
+            let (to, value_wei) = (it.to.parse().unwrap(), it.value_wei);
             let data = hex::decode(&it.data()[2..]).unwrap();
             self.chain.pay(&ContractCall { from: Some(self.wallet), to, value_wei, data }).unwrap();
         } else {

@@ -8,8 +8,9 @@ use hearth_api::shared_stake::SharedAction::{Create, Execute, Pay, Propose, Sign
 use hearth_api::shared_stake::*;
 use hearth_api::stake::StakeRequest;
 use hearth_files::state::{SHARED_PLAN, SHARED_STATE};
-use hearth_shared_stake::{Change, ETH, Refusal as Rule, event_topics};
+use hearth_shared_stake::{Change, Refusal as Rule, event_topics};
 use hearth_types::typed::checksum_address;
+use hearth_types::{MemberIndex, Wei};
 use serde_json::{Value, json};
 
 use super::faulty_client::{refusing, replying};
@@ -17,6 +18,7 @@ use super::members::{Members, spare_wallet};
 use super::*;
 use crate::refusal::Refusal;
 
+const ETH: u128 = Wei::ETH.get();
 const PAYOUT: SharedIntent = SharedIntent::Payout { reserved: Vec::new() };
 
 fn obstacle(view: &SharedStakeView) -> Option<SharedObstacleKind> {
@@ -36,7 +38,7 @@ async fn members_pay_once_and_deposit_by_the_verdict_across_restarts() {
     let node = &mut all.nodes[0];
     let pay = node.explain(Pay).await.unwrap();
     let (one, other) = tokio::join!(node.prepare(pay.clone()), node.prepare(pay));
-    assert_eq!(one.ok().xor(other.ok()).unwrap().transaction.unwrap().value_wei, (8 * ETH).to_string());
+    assert_eq!(one.ok().xor(other.ok()).unwrap().transaction.unwrap().value_wei, Wei::from_eth(8));
     node.restart();
     assert_eq!(node.explain(Pay).await, Err(Rule::PaymentOnItsWay.to_string()));
     let not_sent = SharedChange::Sent { result: WalletResult::NotSent };
@@ -73,8 +75,8 @@ async fn members_pay_once_and_deposit_by_the_verdict_across_restarts() {
     );
     all.execute(SharedIntent::Deposit).await;
     let view = all.nodes[3].view().await;
-    assert_eq!((view.step, view.balance_wei.as_deref()), (SharedStep::Staking, Some("0")));
-    assert_eq!(view.own().unwrap().staked_wei, Some((8 * ETH).to_string()));
+    assert_eq!((view.step, view.balance_wei), (SharedStep::Staking, Some(Wei::ZERO)));
+    assert_eq!(view.own().unwrap().staked_wei, Some(Wei::from_eth(8)));
 }
 
 #[tokio::test]
@@ -127,8 +129,8 @@ async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_on
     assert_eq!(all.gains_since(&before), [part, part, part, 0]);
 
     all.nodes[3].act(Trial { wallet: Some(spare_wallet()) }).await;
-    all.nodes[3].act(Create { reserve: Some(3) }).await;
-    let theft = SharedIntent::ReplaceWallet { position: 2, wallet: spare_wallet() };
+    all.nodes[3].act(Create { reserve: Some(MemberIndex::new(3)) }).await;
+    let theft = SharedIntent::ReplaceWallet { position: MemberIndex::new(2), wallet: spare_wallet() };
     let PrepareSharedReply { hash, sheet, .. } = all.nodes[3].act(Propose { proposal: theft }).await;
     assert!(
         sheet
@@ -136,10 +138,14 @@ async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_on
             .contains(&text!("shared.caution.oldWallet", old = checksum_address(&all.nodes[2].wallet)))
     );
     let mut sign = all.nodes[0].explain(Sign { hash }).await.unwrap();
-    (sign.confirmations.wallet, sign.confirmations.replaced) = (Some(spare_wallet()), Some(3));
+    (sign.confirmations.wallet, sign.confirmations.replaced) =
+        (Some(spare_wallet()), Some(MemberIndex::new(3)));
     assert_eq!(all.nodes[0].prepare(sign).await, Err(Rule::OtherMemberReplaced.to_string()));
-    all.execute(SharedIntent::ReplaceWallet { position: 3, wallet: spare_wallet() }).await;
-    let confirm = |position| SharedChange::ConfirmWallet { address: spare_wallet(), replaced: Some(position) };
+    all.execute(SharedIntent::ReplaceWallet { position: MemberIndex::new(3), wallet: spare_wallet() }).await;
+    let confirm = |position| SharedChange::ConfirmWallet {
+        address: spare_wallet(),
+        replaced: Some(MemberIndex::new(position)),
+    };
     assert_eq!(all.nodes[0].change(confirm(2)).await, Err(Rule::OtherMemberReplaced.to_string()));
     for node in &all.nodes {
         assert_eq!(obstacle(&node.view().await), Some(SharedObstacleKind::NewWallet));
@@ -147,7 +153,7 @@ async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_on
     }
     all.nodes[3].wallet = spare_wallet().parse().unwrap();
     let before = all.balances();
-    all.execute(SharedIntent::Release { position: 3 }).await;
+    all.execute(SharedIntent::Release { position: MemberIndex::new(3) }).await;
     assert_eq!(all.gains_since(&before), [0, 0, 0, part]);
 
     all.chain.enable_module(safe, ExecutionAddress::new([9; 20]));
@@ -194,18 +200,18 @@ async fn pruned_payment_is_of_unknown_origin_and_its_refund_needs_a_confirmation
         Some(refusing(&honest, "timeout while reading receipts", is_old).await);
     assert_eq!(obstacle(&node.view().await), Some(SharedObstacleKind::Unreadable));
     node.service.host.execution_client = Some(honest);
-    assert_eq!(node.view().await.members[0].paid_wei, Some((8 * ETH).to_string()));
+    assert_eq!(node.view().await.members[0].paid_wei, Some(Wei::from_eth(8)));
 
     all.chain.prune_logs(kept.get());
     all.nodes[0].restore();
 
     let view = all.nodes[0].view().await;
-    let amount_wei = (8 * ETH).to_string();
+    let amount_wei = Wei::from_eth(8);
     let paid = Vec::from_iter(view.members.iter().map(|member| member.paid_wei.as_ref()));
     assert_eq!(paid, [None, Some(&amount_wei), None, None]);
     assert_eq!(view.unknown_origin_wei.as_ref(), Some(&amount_wei));
 
-    let assignment = vec![SharedAssignment { position: 0, amount_wei }];
+    let assignment = vec![SharedAssignment { position: MemberIndex::new(0), amount_wei }];
     let refund = SharedIntent::Refund { only_excess: false, assignment, reserved: Vec::new() };
     let unconfirmed = all.nodes[0].explain(Propose { proposal: refund.clone() }).await.unwrap();
     assert_eq!(all.nodes[0].prepare(unconfirmed).await, Err(Rule::AssignmentUnconfirmed.to_string()));
@@ -294,7 +300,7 @@ async fn flood_hides_only_its_senders_payment_until_a_better_client_is_read() {
     };
     node.service.host.execution_client = Some(refusing(&honest, "more than 10000 results", meets_flood).await);
 
-    let part = Some((8 * ETH).to_string());
+    let part = Some(Wei::from_eth(8));
     let view = node.change(SharedChange::Sent { result: WalletResult::NotSent }).await.unwrap();
     assert_eq!((obstacle(&view), &view.members[0].paid_wei, &view.members[1].paid_wei), (None, &None, &part));
     let again = node.explain(Pay).await.unwrap();
@@ -359,7 +365,7 @@ async fn only_a_failure_of_the_called_code_proposes_a_reserve_or_shows_a_changed
     let reason = format!("transfer to {}: error -32000: rate limit", checksum_address(&wallet));
     for (message, reserved, expected) in [
         ("rate limit", vec![], Err(Refusal::SafeUnread { reason }.to_string())),
-        ("rate limit", vec![3], Ok(vec![false, false, false, true])),
+        ("rate limit", vec![MemberIndex::new(3)], Ok(vec![false, false, false, true])),
         ("out of gas", vec![], Ok(vec![false, false, false, true])),
     ] {
         let is_transfer = move |it: &Value| it["params"][0]["to"] == json!(wallet);

@@ -75,7 +75,7 @@ impl SharedChain {
     fn simulate(&self, call: &ContractCall, accounts: Accounts, slot: Slot) -> Result<Value, Value> {
         let mut run = Run::new(accounts, &self.balances, chain_id(self.lock().spec()), slot);
         let from = call.from.unwrap_or(ExecutionAddress::new([0; 20]));
-        let call = Call { from, to: call.to, wei: call.value_wei, data: &call.data };
+        let call = Call { from, to: call.to, wei: call.value_wei.get(), data: &call.data };
         if !run.is_covered(call) {
             return Err(json!({ "code": FAILED, "message": "insufficient funds for gas * price + value" }));
         }

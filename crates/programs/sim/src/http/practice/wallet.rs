@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hearth_crypto::k1::{NodeKey, keccak256};
 use hearth_types::typed::PRACTICE_WALLETS;
-use hearth_types::{ContractCall, ContractLog, ExecutionAddress, LogTopic, Root, Slot};
+use hearth_types::{ContractCall, ContractLog, ExecutionAddress, LogTopic, Root, Slot, Wei};
 use serde_json::{Value, json};
 use thiserror::Error;
 
@@ -109,7 +109,7 @@ impl SharedChain {
         let mut chain = self.lock();
         let slot = chain.head().next();
         let mut run = Run::new(payments.accounts_at(slot), &self.balances, chain_id(chain.spec()), slot);
-        let sent = Call { from, to: call.to, wei: call.value_wei, data: &call.data };
+        let sent = Call { from, to: call.to, wei: call.value_wei.get(), data: &call.data };
         if !run.is_covered(sent) {
             return Err(PaymentError::Funds);
         }
@@ -208,7 +208,7 @@ pub(crate) fn call_in(fields: &Value) -> Result<ContractCall, PaymentError> {
     Ok(ContractCall {
         from: field(fields, "from", address)?,
         to: field(fields, "to", address)?.ok_or(PaymentError::OtherRecipient)?,
-        value_wei: field(fields, "value", quantity)?.unwrap_or(0),
+        value_wei: field(fields, "value", quantity)?.map_or(Wei::ZERO, Wei::new),
         data: field(fields, "data", |data| hex::decode(digits(data)?).ok())?.unwrap_or_default(),
     })
 }

@@ -19,7 +19,7 @@ impl SimulatedContract {
             return Ok((answer, Vec::new()));
         }
         let sender = abi::to_address(&call.from.ok_or_else(Revert::new)?);
-        let events = self.execute(function, &call.data, sender, call.value_wei)?;
+        let events = self.execute(function, &call.data, sender, call.value_wei.get())?;
         Ok((Vec::new(), self.logs(call.to, &events)))
     }
 

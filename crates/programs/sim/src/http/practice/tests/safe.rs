@@ -1,6 +1,6 @@
 use hearth_crypto::k1::{NodeKey, ethereum_address, recover};
-use hearth_types::ContractCall;
 use hearth_types::typed::PRACTICE_WALLETS;
+use hearth_types::{ContractCall, Wei};
 
 use super::*;
 use crate::http::execution::chain_id;
@@ -31,7 +31,7 @@ fn encode(function: &str, head: &[Word], tail: &[u8]) -> Vec<u8> {
 }
 
 fn pay(chain: &SharedChain, to: ExecutionAddress, value_wei: u128, data: Vec<u8>) -> Result<(), PaymentError> {
-    let paid = chain.pay(&ContractCall { from: None, to, value_wei, data });
+    let paid = chain.pay(&ContractCall { from: None, to, value_wei: Wei::new(value_wei), data });
     pass(chain, 6);
     paid.map(drop)
 }
