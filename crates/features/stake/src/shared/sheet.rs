@@ -153,6 +153,9 @@ impl Sheets<'_> {
         reply.sheet.duration = text!("shared.duration.signed", threshold);
         reply.sheet.background =
             vec![text!("shared.background.signature"), text!("shared.background.hardware")];
+        if matches!(review.proposal.action, Action::Distribute { .. }) {
+            reply.sheet.background.push(text!("shared.background.delegatecall"));
+        }
         reply.domain_hash = Some(review.domain_hash);
         reply.message_hash = Some(review.message_hash);
         reply.asks = review.doubt.map(question);

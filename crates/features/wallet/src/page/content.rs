@@ -103,7 +103,7 @@ fn of_message(message: &Message, is_open: bool) -> Value {
         "withdrawal": null,
         "data-label": text!("wallet.page.data"),
         "compare": text!("shared.page.compare"),
-        "ledger-label": text!("wallet.page.ledger"),
+        "ledger-label": text!("shared.page.hardware"),
         "ledger-needs": text!("shared.page.ledger.messageNeeds"),
         "ledger-shows": text!("shared.page.ledger.messageShows"),
     });
