@@ -22,6 +22,7 @@ fn money_follows_the_rules_with_the_bytecode_of_safe() {
         Err(reason) => return hearth_testkit::missing(format!("the npm packages of Anvil and Safe: {reason}")),
     };
     anvil.undoing(|| published::hashes_and_addresses_are_those_of_the_contracts(&anvil));
+    anvil.undoing(|| published::earlier_safe_keeps_working_after_a_migration_to_safe_l2(&anvil));
     anvil.undoing(|| published::wallet_signs_the_same_hash_from_typed_data(&anvil));
     published::each_change_of_the_safe_is_found(&anvil);
     for case in cases::ALL {

@@ -712,7 +712,7 @@ async fn invitation_works_once_can_be_revoked_and_survives_a_restart() {
         let refused = lobby.all[1].window.read_invite(preview(wrong)).await.expect_err(wrong);
         assert_eq!(refused.code, ErrorCode::ValueRefused, "{wrong}");
     }
-    let newer = lobby.all[1].window.read_invite(preview("hearth://join/7/abc")).await.expect_err("newer");
+    let newer = lobby.all[1].window.read_invite(preview("hearth://join/9/abc")).await.expect_err("newer");
     assert!(newer.remedy.contains("update"), "{newer:?}");
 
     let path = lobby.place.path().join("seat-2.hearthinvite");

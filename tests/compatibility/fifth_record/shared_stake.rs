@@ -55,6 +55,9 @@ fn recorded_stake_is_shown_and_written_with_its_payments_and_signatures() {
     for field in ["plan", "safe", "validator", "threshold", "step"] {
         assert_eq!(shown[field], old[field], "{shown}");
     }
+    for member in 0..4 {
+        assert_eq!(shown["members"][member]["reserve"], old["members"][member]["reserve"].as_str().unwrap());
+    }
     assert_eq!(lost(&read_json(&cluster_folder(), STATE), &read_json(work.path(), STATE), "state"), None);
 }
 

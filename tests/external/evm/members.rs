@@ -4,7 +4,7 @@ use hearth_crypto::k1::{NodeKey, ethereum_address, recover};
 use hearth_shared_stake::abi::number_word;
 use hearth_shared_stake::{
     Cluster, Confirmations, Life, Member, NodeId, Plan, Reading, Refusal, Request, Rules, STAKE, SharedStake,
-    Signable, Signature, Stake, Validator,
+    Signable, Signature, Singleton, Stake, Validator,
 };
 use hearth_sim::http::execution::DEPOSIT_CONTRACT;
 use hearth_stake::read_safe;
@@ -67,8 +67,13 @@ pub(super) struct Members<'a> {
 impl<'a> Members<'a> {
     /// Members after their key ceremony.
     pub(super) fn on(chain: &'a dyn Chain) -> Self {
+        Self::with_singleton(chain, Singleton::SafeL2)
+    }
+
+    pub(super) fn with_singleton(chain: &'a dyn Chain, singleton: Singleton) -> Self {
         let member = |holder| Member { wallet: wallet(holder), part: Gwei::new(8 * GWEI_PER_ETH) };
-        let plan = Plan::new((0..4).rev().map(member).collect(), 3, [0; 16]).expect("a plan");
+        let plan =
+            Plan::with_singleton(singleton, (0..4).rev().map(member).collect(), 3, [0; 16]).expect("a plan");
         let validator = Validator {
             pubkey: ValidatorPubkey::new([7; 48]),
             first_signature: SignatureBytes::new([8; 96]),

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 // Canonical addresses of Safe 1.4.1. Source: safe-deployments.
 pub(crate) const SINGLETON: &str = "0x41675C099F32341bf84BFc5382aF534df5C7461a";
+pub(crate) const SINGLETON_L2: &str = "0x29fcB43b46531BcA003ddC8FCB67FFE91900C762";
 pub(crate) const FACTORY: &str = "0x4e1DCf7AD4e460CfD30791CCC4F9c8a4f820ec67";
 pub(crate) const BATCH: &str = "0x9641d764fc13c8B624c04430C7356C1C7C8102e2";
 
@@ -49,8 +50,13 @@ impl Packages {
     }
 
     /// Address and code of each contract that a shared stake needs.
-    pub(crate) fn contracts(&self) -> [(&'static str, Value); 3] {
-        [(SINGLETON, "Safe"), (FACTORY, "proxies/SafeProxyFactory"), (BATCH, "libraries/MultiSendCallOnly")]
-            .map(|(address, path)| (address, self.artifact(path)["deployedBytecode"].take()))
+    pub(crate) fn contracts(&self) -> [(&'static str, Value); 4] {
+        [
+            (SINGLETON, "Safe"),
+            (SINGLETON_L2, "SafeL2"),
+            (FACTORY, "proxies/SafeProxyFactory"),
+            (BATCH, "libraries/MultiSendCallOnly"),
+        ]
+        .map(|(address, path)| (address, self.artifact(path)["deployedBytecode"].take()))
     }
 }

@@ -15,7 +15,6 @@ pub const MAX_MEMBERS: usize = 16;
 /// Chains with real money and without validators of Ethereum, which must not pass as private ones: OP, BNB, Unichain,
 /// Polygon, zkSync, Base, Arbitrum, Avalanche, Linea, Blast and Scroll. Source: ethereum-lists/chains.
 pub const FOREIGN_CHAINS: [u64; 11] = [10, 56, 130, 137, 324, 8_453, 42_161, 43_114, 59_144, 81_457, 534_352];
-const VERSION: u8 = 1;
 const MARK: &str = "hearth-plan:";
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -40,6 +39,7 @@ impl Member {
 /// Its text is for people, files and JSON. A plan from outside is authentic if [`Self::safe`] is the withdrawal address.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Plan {
+    singleton: Singleton,
     members: Vec<Member>,
     threshold: u8,
     random: [u8; 16],
@@ -50,7 +50,17 @@ serde_as_text!(Plan, MARK);
 
 impl Plan {
     /// Takes the members in any order, and the cluster's threshold.
-    pub fn new(mut members: Vec<Member>, threshold: u8, random: [u8; 16]) -> Result<Self, PlanError> {
+    pub fn new(members: Vec<Member>, threshold: u8, random: [u8; 16]) -> Result<Self, PlanError> {
+        Self::with_singleton(Singleton::SafeL2, members, threshold, random)
+    }
+
+    /// Plans from earlier versions keep [`Singleton::Safe`], because their addresses depend on it (ADR 58).
+    pub fn with_singleton(
+        singleton: Singleton,
+        mut members: Vec<Member>,
+        threshold: u8,
+        random: [u8; 16],
+    ) -> Result<Self, PlanError> {
         members.sort_by_key(|member| member.wallet);
         let count = members.len();
         if !(2..=MAX_MEMBERS).contains(&count) {
@@ -74,11 +84,11 @@ impl Plan {
             return Err(PlanError::Sum { wei });
         }
 
-        let safe = shared_setup(&members, threshold, &random).address();
+        let safe = shared_setup(singleton, &members, threshold, &random).address();
         let reserves = MemberIndex::enumerate(&members)
-            .map(|(position, _)| reserve_setup(safe, position).address())
+            .map(|(position, _)| reserve_setup(singleton, safe, position).address())
             .collect();
-        Ok(Self { members, threshold, random, safe, reserves })
+        Ok(Self { singleton, members, threshold, random, safe, reserves })
     }
 
     /// Checks that this chain allows a shared stake, and these wallets.
@@ -96,8 +106,9 @@ impl Plan {
         MemberIndex::enumerate(&self.members).map(|(position, _)| position)
     }
 
+    /// The singleton with which the Safe and its reserves are created.
     pub const fn singleton(&self) -> Singleton {
-        Singleton::Safe
+        self.singleton
     }
 
     pub fn position(&self, wallet: ExecutionAddress) -> Option<MemberIndex> {
@@ -118,7 +129,7 @@ impl Plan {
     }
 
     pub fn setup(&self) -> SafeSetup {
-        shared_setup(&self.members, self.threshold, &self.random)
+        shared_setup(self.singleton, &self.members, self.threshold, &self.random)
     }
 
     /// Reserve of each position: a Safe whose only owner is the shared one.
@@ -127,7 +138,7 @@ impl Plan {
     }
 
     pub fn reserve_setup(&self, position: MemberIndex) -> Option<SafeSetup> {
-        (position.as_usize() < self.members.len()).then(|| reserve_setup(self.safe, position))
+        (position.as_usize() < self.members.len()).then(|| reserve_setup(self.singleton, self.safe, position))
     }
 
     /// Amount of each position in a payout of `total`.
@@ -155,34 +166,44 @@ impl Plan {
     }
 }
 
-fn shared_setup(members: &[Member], threshold: u8, random: &[u8; 16]) -> SafeSetup {
+fn shared_setup(singleton: Singleton, members: &[Member], threshold: u8, random: &[u8; 16]) -> SafeSetup {
     let mut salted = [b"hearth: shared stake\n1\n".as_slice(), random].concat();
     members.iter().for_each(|member| member.write(&mut salted));
     SafeSetup {
-        singleton: Singleton::Safe,
+        singleton,
         owners: members.iter().map(|it| it.wallet).collect(),
         threshold,
         salt_nonce: keccak(&salted),
     }
 }
 
-fn reserve_setup(safe: ExecutionAddress, position: MemberIndex) -> SafeSetup {
+fn reserve_setup(singleton: Singleton, safe: ExecutionAddress, position: MemberIndex) -> SafeSetup {
     let salted = [b"hearth: reserve\n1\n".as_slice(), &u64::from(position.get()).to_be_bytes()].concat();
-    SafeSetup { singleton: Singleton::Safe, owners: vec![safe], threshold: 1, salt_nonce: keccak(&salted) }
+    SafeSetup { singleton, owners: vec![safe], threshold: 1, salt_nonce: keccak(&salted) }
+}
+
+const fn format_version(singleton: Singleton) -> u8 {
+    match singleton {
+        Singleton::Safe => 1,
+        Singleton::SafeL2 => 2,
+    }
 }
 
 impl Codec for Plan {
     fn write(&self, bytes: &mut Vec<u8>) {
-        [VERSION, self.threshold].write(bytes);
+        [format_version(self.singleton), self.threshold].write(bytes);
         self.random.write(bytes);
         self.members.write(bytes);
     }
 
     fn read(bytes: &mut &[u8]) -> Option<Self> {
-        let [VERSION, threshold] = <[u8; 2]>::read(bytes)? else { return None };
+        let [version, threshold] = <[u8; 2]>::read(bytes)?;
+        let singleton = Singleton::ALL.into_iter().find(|it| format_version(*it) == version)?;
         let random = Codec::read(bytes)?;
         let members = Vec::<Member>::read(bytes)?;
-        Self::new(members.clone(), threshold, random).ok().filter(|plan| plan.members == members)
+        Self::with_singleton(singleton, members.clone(), threshold, random)
+            .ok()
+            .filter(|plan| plan.members == members)
     }
 }
 

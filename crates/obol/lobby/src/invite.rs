@@ -8,6 +8,7 @@ use std::fmt;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hearth_crypto::k1::{NodeKey, NodePublicKey, verify_compact};
+use hearth_shared_stake::Singleton;
 use hearth_text::text;
 use hearth_types::typed::Message;
 use hearth_types::{LockHash, Root, UnixMillis};
@@ -31,6 +32,9 @@ const SPLIT_LINK: &str = "hearth://join/3/";
 const SHARED_LINK: &str = "hearth://join/5/";
 /// Prefix of invitations to a change of such a cluster.
 const SHARED_CHANGE_LINK: &str = "hearth://join/6/";
+/// The same two prefixes for a plan with `SafeL2`. Earlier versions would report the invitation as damaged.
+const SAFE_L2_LINK: &str = "hearth://join/7/";
+const SAFE_L2_CHANGE_LINK: &str = "hearth://join/8/";
 /// Prefix of all links.
 const ANY_LINK: &str = "hearth://join/";
 /// Longest text that is searched for an invitation, in bytes. Invitations are much shorter.
@@ -167,10 +171,17 @@ impl Invite {
         self.change.map(LockHash::new)
     }
 
-    const fn prefix(&self) -> &'static str {
+    fn prefix(&self) -> &'static str {
+        if let Some(plan) = self.terms.shared_plan() {
+            return match (plan.singleton(), self.change) {
+                (Singleton::Safe, None) => SHARED_LINK,
+                (Singleton::Safe, Some(_)) => SHARED_CHANGE_LINK,
+                (Singleton::SafeL2, None) => SAFE_L2_LINK,
+                (Singleton::SafeL2, Some(_)) => SAFE_L2_CHANGE_LINK,
+            };
+        }
+
         match (&self.change, &self.terms.split) {
-            (Some(_), _) if self.terms.shared.is_some() => SHARED_CHANGE_LINK,
-            (None, _) if self.terms.shared.is_some() => SHARED_LINK,
             (Some(_), _) => CHANGE_LINK,
             (None, Some(_)) => SPLIT_LINK,
             (None, None) => LINK,
@@ -221,7 +232,9 @@ impl Invite {
             Ok(4) => return Err(InviteError::Committee),
             Ok(5) => SHARED_LINK,
             Ok(6) => SHARED_CHANGE_LINK,
-            Ok(7..) => return Err(InviteError::Newer),
+            Ok(7) => SAFE_L2_LINK,
+            Ok(8) => SAFE_L2_CHANGE_LINK,
+            Ok(9..) => return Err(InviteError::Newer),
             _ => return Err(InviteError::Foreign),
         };
         let invite = verified(SIGNED, data, Self::organizer)?;

@@ -220,7 +220,7 @@ fn foreign_damaged_and_newer_invitations_are_told_apart() {
         ("hearth://join/1/", InviteError::Damaged),
         ("hearth://join/1/@@@", InviteError::Damaged),
         ("hearth://join/4/abcd", InviteError::Committee),
-        ("hearth://join/7/abcd", InviteError::Newer),
+        ("hearth://join/9/abcd", InviteError::Newer),
         (&link[..link.len() - 20], InviteError::Damaged),
         (&changed, InviteError::Damaged),
         (&other_key, InviteError::Damaged),

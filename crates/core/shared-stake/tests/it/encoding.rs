@@ -3,7 +3,7 @@
 use hearth_crypto::k1::{self, NodeKey};
 use hearth_shared_stake::*;
 use hearth_types::typed::{AddressError, PRACTICE_WALLETS, checksum_address};
-use hearth_types::{ContractCall, ExecutionAddress, Gwei, Network, Root, Wei};
+use hearth_types::{ContractCall, ExecutionAddress, Gwei, MemberIndex, Network, Root, Wei};
 
 use crate::chain::{ETH, HOODI, account};
 use crate::world::{VALIDATOR, World, node_id};
@@ -18,7 +18,7 @@ fn wallet(number: u128) -> ExecutionAddress {
 
 fn plan() -> Plan {
     let members = (1..=4).map(|number| Member { wallet: wallet(number), part: Gwei::new(8_000_000_000) });
-    Plan::new(members.collect(), 3, [0; 16]).unwrap()
+    Plan::with_singleton(Singleton::Safe, members.collect(), 3, [0; 16]).unwrap()
 }
 
 /// The values are from Safe 1.4.1 on Anvil.
@@ -51,6 +51,18 @@ fn real_signature_is_normalized_and_counts_only_on_its_chain() {
 }
 
 #[test]
+fn new_plan_uses_safe_l2_and_an_earlier_one_keeps_its_singleton() {
+    let new = Plan::new(plan().members().to_vec(), 3, [0; 16]).unwrap();
+    for (plan, version, singleton) in [(plan(), 1, Singleton::Safe), (new, 2, Singleton::SafeL2)] {
+        assert_eq!(plan.to_bytes()[0], version);
+        assert_eq!(Plan::from_bytes(&plan.to_bytes()).as_ref(), Ok(&plan));
+
+        let reserve = plan.reserve_setup(MemberIndex::new(3)).unwrap();
+        assert_eq!([plan.setup().singleton, reserve.singleton], [singleton; 2]);
+    }
+}
+
+#[test]
 fn any_change_of_a_plan_changes_its_address() {
     let plan = plan();
     for at in 0..plan.to_bytes().len() {
@@ -60,7 +72,7 @@ fn any_change_of_a_plan_changes_its_address() {
     }
     let mut members = plan.members().to_vec();
     (members[0].part, members[1].part) = (Gwei::new(7_999_999_999), Gwei::new(8_000_000_001));
-    assert_ne!(Plan::new(members, 3, [0; 16]).unwrap().safe(), plan.safe());
+    assert_ne!(Plan::with_singleton(plan.singleton(), members, 3, [0; 16]).unwrap().safe(), plan.safe());
 }
 
 #[test]

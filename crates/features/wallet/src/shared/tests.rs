@@ -5,7 +5,8 @@ use hearth_api::sheet::TransactionSheet;
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
 use hearth_api::wallet::{DEPOSIT_CONTRACT, DataPart};
 use hearth_shared_stake::{
-    Action, FIRST_DEPOSIT, Member, NodeId, Plan, Proposal, SafeId, SafeTransaction, Transfer, Validator,
+    Action, FIRST_DEPOSIT, Member, NodeId, Plan, Proposal, SafeId, SafeTransaction, Singleton, Transfer,
+    Validator,
 };
 use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, SignatureBytes, ValidatorPubkey, Wei};
 
@@ -31,7 +32,13 @@ fn address(text: &str) -> ExecutionAddress {
 }
 
 fn plan(wallets: [&str; 4]) -> Plan {
-    Plan::new(wallets.map(|wallet| Member::parse(wallet, "8", HOODI).unwrap()).into(), 3, [0; 16]).unwrap()
+    Plan::with_singleton(
+        Singleton::Safe,
+        wallets.map(|wallet| Member::parse(wallet, "8", HOODI).unwrap()).into(),
+        3,
+        [0; 16],
+    )
+    .unwrap()
 }
 
 fn validator() -> Validator {

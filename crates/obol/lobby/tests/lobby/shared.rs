@@ -1,6 +1,6 @@
 //! A shared stake, with an organizer who signs any invitation and sends any draft.
 
-use hearth_shared_stake::{Member, Plan};
+use hearth_shared_stake::{Member, Plan, Singleton};
 use hearth_types::ExecutionAddress;
 
 use super::*;
@@ -10,11 +10,15 @@ const OTHER_WALLET: [(u8, u64); 4] = [(1, 8), (2, 8), (3, 8), (5, 8)];
 const OTHER_PART: [(u8, u64); 4] = [(1, 9), (2, 8), (3, 8), (4, 7)];
 
 fn shared(members: [(u8, u64); 4]) -> ClusterTerms {
+    with_singleton(Singleton::SafeL2, members)
+}
+
+fn with_singleton(singleton: Singleton, members: [(u8, u64); 4]) -> ClusterTerms {
     let member = |(byte, eth): (u8, u64)| Member {
         wallet: ExecutionAddress::new([byte; 20]),
         part: Gwei::new(eth * 1_000_000_000),
     };
-    let plan = Plan::new(members.map(member).to_vec(), 3, [0; 16]).expect("a valid plan");
+    let plan = Plan::with_singleton(singleton, members.map(member).to_vec(), 3, [0; 16]).expect("a valid plan");
     let safe = *plan.safe().as_bytes();
     ClusterTerms { validators: 1, withdrawal: safe, fee_recipient: safe, shared: Some(plan.into()), ..terms() }
 }
@@ -25,12 +29,20 @@ fn invite(terms: ClusterTerms) -> Invite {
 
 #[test]
 fn only_a_shared_stake_has_the_later_versions() {
-    let grown = ClusterTerms { operators: 5, threshold: 4, ..shared(EQUAL) };
-    let change = invite(grown).for_change_of(LockHash::new([7; 32]));
-    for (invite, own) in [(invite(terms()), 1), (invite(shared(EQUAL)), 5), (change, 6)] {
+    let earlier = || with_singleton(Singleton::Safe, EQUAL);
+    let change = |terms| {
+        invite(ClusterTerms { operators: 5, threshold: 4, ..terms }).for_change_of(LockHash::new([7; 32]))
+    };
+    for (invite, own) in [
+        (invite(terms()), 1),
+        (invite(earlier()), 5),
+        (change(earlier()), 6),
+        (invite(shared(EQUAL)), 7),
+        (change(shared(EQUAL)), 8),
+    ] {
         let link = invite.link(&key(1));
         let data = link.strip_prefix(&format!("hearth://join/{own}/")).unwrap();
-        for version in [1, 2, 3, 5, 6] {
+        for version in [1, 2, 3, 5, 6, 7, 8] {
             let expected = if version == own { Ok(invite.clone()) } else { Err(InviteError::Damaged) };
             assert_eq!(Invite::read(&format!("hearth://join/{version}/{data}")), expected);
         }

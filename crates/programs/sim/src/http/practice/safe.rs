@@ -1,6 +1,7 @@
 //! Model of the calls of Safe 1.4.1 that a shared stake uses, with their events and error codes.
 //!
-//! Each other call reverts, as do gas refunds and the signatures of contracts.
+//! Each other call reverts, as do gas refunds and the signatures of contracts. `SafeL2` behaves like `Safe`, without
+//! its additional events.
 
 use hearth_crypto::k1::{ethereum_address, keccak256, recover};
 use hearth_types::ExecutionAddress;
@@ -10,11 +11,14 @@ use super::accounts::{Call, Run};
 
 pub(super) const SINGLETON: ExecutionAddress =
     ExecutionAddress::new(*b"\x41\x67\x5c\x09\x9f\x32\x34\x1b\xf8\x4b\xfc\x53\x82\xaf\x53\x4d\xf5\xc7\x46\x1a");
+const SINGLETON_L2: ExecutionAddress =
+    ExecutionAddress::new(*b"\x29\xfc\xb4\x3b\x46\x53\x1b\xca\x00\x3d\xdc\x8f\xcb\x67\xff\xe9\x19\x00\xc7\x62");
 pub(super) const FACTORY: ExecutionAddress =
     ExecutionAddress::new(*b"\x4e\x1d\xcf\x7a\xd4\xe4\x60\xcf\xd3\x07\x91\xcc\xc4\xf9\xc8\xa4\xf8\x20\xec\x67");
 pub(super) const BATCH: ExecutionAddress =
     ExecutionAddress::new(*b"\x96\x41\xd7\x64\xfc\x13\xc8\xb6\x24\xc0\x44\x30\xc7\x35\x6c\x1c\x7c\x81\x02\xe2");
 const INIT_CODE_HASH: &str = "76733d705f71b79841c0ee960a0ca880f779cde7ef446c989e6d23efc0a4adfb";
+const INIT_CODE_HASH_L2: &str = "e298282cefe913ab5d282047161268a8222e4bd4ed106300c547894bbefd31ee";
 /// Start and end of the lists of owners and modules.
 pub(super) const SENTINEL: ExecutionAddress =
     ExecutionAddress::new([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1]);
@@ -33,6 +37,7 @@ pub(super) const NOT_MODELED: Revert = "the simulated Safe has no such call";
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Contract {
     Singleton,
+    SingletonL2,
     Factory,
     Batch,
     Proxy,
@@ -43,6 +48,7 @@ impl Contract {
     pub(super) fn at(address: ExecutionAddress) -> Option<Self> {
         match address {
             SINGLETON => Some(Self::Singleton),
+            SINGLETON_L2 => Some(Self::SingletonL2),
             FACTORY => Some(Self::Factory),
             BATCH => Some(Self::Batch),
             _ => None,
@@ -53,6 +59,7 @@ impl Contract {
     pub(super) fn code(self) -> Vec<u8> {
         let name = match self {
             Self::Singleton => "Safe",
+            Self::SingletonL2 => "SafeL2",
             Self::Factory => "SafeProxyFactory",
             Self::Batch => "MultiSendCallOnly",
             Self::Proxy => "SafeProxy",
@@ -63,8 +70,6 @@ impl Contract {
     pub(super) fn run(self, run: &mut Run<'_>, call: Call<'_>) -> Result<Vec<u8>, Revert> {
         match self {
             Self::Factory if call.wei == 0 => create(run, Arguments::of(CREATE, call.data).ok_or(NOT_MODELED)?),
-            // A delegatecall to an address without code succeeds.
-            Self::Proxy if run.accounts.contract(SINGLETON).is_none() => Ok(Vec::new()),
             Self::Proxy => call_safe(run, call),
             _ => Err(NOT_MODELED),
         }
@@ -74,6 +79,7 @@ impl Contract {
 /// Storage of a proxy.
 #[derive(Clone, Debug)]
 pub(super) struct Safe {
+    singleton: ExecutionAddress,
     owners: Vec<ExecutionAddress>,
     threshold: usize,
     nonce: u64,
@@ -85,7 +91,7 @@ impl Safe {
     /// Value of a slot outside of the mappings. Guard and fallback handler are always zero.
     pub(super) fn storage(&self, slot: u128) -> Word {
         match slot {
-            0 => address_word(SINGLETON),
+            0 => address_word(self.singleton),
             3 => number_word(self.owners.len() as u128),
             4 => number_word(self.threshold as u128),
             5 => number_word(self.nonce.into()),
@@ -164,11 +170,17 @@ impl SafeTransaction<'_> {
 }
 
 fn create(run: &mut Run<'_>, arguments: Arguments<'_>) -> Result<Vec<u8>, Revert> {
-    let singleton = run.accounts.contract(arguments.address(0)?).ok_or("Singleton contract not deployed")?;
-    require(singleton == Contract::Singleton, NOT_MODELED)?;
+    let singleton = arguments.address(0)?;
+    let init_code_hash = match run.accounts.contract(singleton) {
+        Some(Contract::Singleton) => INIT_CODE_HASH,
+        Some(Contract::SingletonL2) => INIT_CODE_HASH_L2,
+        Some(_) => return Err(NOT_MODELED),
+        None => return Err("Singleton contract not deployed"),
+    };
+
     let initializer = arguments.bytes(1)?;
     let salt = keccak256(&[keccak256(initializer), arguments.word(2)?].concat());
-    let code_hash = hex::decode(INIT_CODE_HASH).map_err(|_| MALFORMED)?;
+    let code_hash = hex::decode(init_code_hash).map_err(|_| MALFORMED)?;
     let address = address_in(&keccak256(&[&[0xff][..], FACTORY.as_bytes(), &salt, &code_hash].concat()));
     require(!run.accounts.safes.contains_key(&address), "Create2 call failed")?;
 
@@ -176,7 +188,8 @@ fn create(run: &mut Run<'_>, arguments: Arguments<'_>) -> Result<Vec<u8>, Revert
     // A first call, a fallback handler, and a payment.
     require_zero(setup, [2, 4, 6])?;
     let owners = setup.addresses(0)?;
-    let mut safe = Safe { owners: Vec::new(), threshold: setup.number(1)?, nonce: 0, modules: Vec::new() };
+    let mut safe =
+        Safe { singleton, owners: Vec::new(), threshold: setup.number(1)?, nonce: 0, modules: Vec::new() };
     require(safe.threshold <= owners.len(), "GS201")?;
     require(safe.threshold > 0, "GS202")?;
     for owner in owners {
@@ -186,12 +199,18 @@ fn create(run: &mut Run<'_>, arguments: Arguments<'_>) -> Result<Vec<u8>, Revert
 
     let values = list_and(&safe.owners, &[setup.word(1)?, [0; 32], [0; 32]]);
     run.emit(address, "SafeSetup(address,address[],uint256,address,address)", address_word(FACTORY), &values);
-    run.emit(FACTORY, "ProxyCreation(address,address)", address_word(address), &address_word(SINGLETON));
+    run.emit(FACTORY, "ProxyCreation(address,address)", address_word(address), &address_word(singleton));
     run.accounts.safes.insert(address, safe);
     Ok(address_word(address).into())
 }
 
 fn call_safe(run: &mut Run<'_>, call: Call<'_>) -> Result<Vec<u8>, Revert> {
+    // A delegatecall to an address without code succeeds.
+    let singleton = safe_at(run, call.to)?.singleton;
+    if run.accounts.contract(singleton).is_none() {
+        return Ok(Vec::new());
+    }
+
     if call.data.is_empty() {
         run.emit(call.to, "SafeReceived(address,uint256)", address_word(call.from), &number_word(call.wei));
         return Ok(Vec::new());
