@@ -11,7 +11,7 @@ mod deposit;
 mod discovery;
 mod diverse;
 mod duties;
-mod genesis;
+pub(crate) mod genesis;
 mod guards;
 #[cfg(target_os = "linux")]
 mod homes;
@@ -30,4 +30,4 @@ mod shared;
 mod stake;
 mod stalled;
 mod unjustified;
-mod wallet;
+pub(crate) mod wallet;

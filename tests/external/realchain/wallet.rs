@@ -4,6 +4,7 @@ use std::time::Instant;
 
 use hearth_crypto::k1::{NodeKey, keccak256};
 use hearth_tests::{PAUSE, TIMEOUT};
+use hearth_types::ContractCall;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
@@ -73,15 +74,26 @@ fn send_as(key: &NodeKey, nonce: u128, to: &str, wei: u128, data: &[u8], blobs: 
         let hash = [&[1], &Sha256::digest(&infinity)[1..]].concat();
         fields.extend([amount(GWEI), list(&vec![text(&hash); blobs])]);
     }
-    let signature = key.sign(&keccak256(&[vec![kind], list(&fields)].concat()));
-    fields.extend([&signature[64..], &signature[..32], &signature[32..64]].map(|part| text(trimmed(part))));
-    let mut signed = list(&fields);
+    let mut signed = sign_fields(key, kind, fields);
     if blobs > 0 {
         let points = |count| list(&vec![text(&infinity); count]);
         let content = list(&vec![text(&vec![0; 1 << 17]); blobs]);
         signed = list(&[signed, amount(1), content, points(blobs), points(128 * blobs)]);
     }
     call(EXECUTION, "eth_sendRawTransaction", &json!([format!("0x{kind:02x}{}", hex::encode(signed))]))
+}
+
+/// Signs a call for `eth_sendRawTransaction`.
+pub(crate) fn sign_call(key: &NodeKey, chain_id: u64, nonce: u128, gas: u128, call: &ContractCall) -> String {
+    let mut fields = [chain_id.into(), nonce, GWEI, 100 * GWEI, gas].map(amount).to_vec();
+    fields.extend([text(call.to.as_bytes()), amount(call.value_wei.get()), text(&call.data), list(&[])]);
+    format!("0x02{}", hex::encode(sign_fields(key, 2, fields)))
+}
+
+fn sign_fields(key: &NodeKey, kind: u8, mut fields: Vec<Vec<u8>>) -> Vec<u8> {
+    let signature = key.sign(&keccak256(&[vec![kind], list(&fields)].concat()));
+    fields.extend([&signature[64..], &signature[..32], &signature[32..64]].map(|part| text(trimmed(part))));
+    list(&fields)
 }
 
 fn pay(to: &str, wei: u128, data: &[u8]) {

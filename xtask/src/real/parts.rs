@@ -182,6 +182,8 @@ fn external(finder: &Finder) -> Vec<Part> {
     }));
     let committee = Part::external("lodestar-committee", "devnet::committee");
     parts.push(committee.variable("HEARTH_DEVNET_SSV", "1").only_if(&node));
+    let amsterdam = Part::external("amsterdam", "evm::amsterdam::").only_if(&node);
+    parts.push(amsterdam.needs_in("HEARTH_GETH_AMSTERDAM", finder, "geth-amsterdam"));
     parts.extend(INTEROP.map(|(name, tests, variable, program)| {
         Part::external(name, &format!("interop::{tests}")).needs_in(variable, finder, program)
     }));

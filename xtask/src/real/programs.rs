@@ -10,7 +10,8 @@ use xtask::prepare::find_program;
 use xtask::steps::output_of;
 
 /// Programs and folders that a variable can name.
-const VARIABLES: [(&str, &str); 6] = [
+const VARIABLES: [(&str, &str); 7] = [
+    ("geth-amsterdam", "HEARTH_GETH_AMSTERDAM"),
     ("charon", "HEARTH_CHARON"),
     ("ssvnode", "HEARTH_SSV_NODE"),
     ("ssv-dkg", "HEARTH_SSV_DKG"),
