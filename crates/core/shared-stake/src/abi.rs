@@ -31,6 +31,7 @@ sol! {
     ) returns (bool);
     function multiSend(bytes transactions);
     function swapOwner(address prevOwner, address oldOwner, address newOwner);
+    function enableModule(address module);
     function nonce() returns (uint256);
     function getOwners() returns (address[]);
     function getThreshold() returns (uint256);
@@ -48,8 +49,13 @@ sol! {
 
 /// Decodes a call, only from the bytes that its encoder writes.
 pub fn decode<C: SolCall>(data: &[u8]) -> Option<C> {
+    decode_prefix::<C>(data).filter(|call| call.abi_encode() == data)
+}
+
+/// Decodes a call, and ignores any bytes after it, as a contract does.
+pub(crate) fn decode_prefix<C: SolCall>(data: &[u8]) -> Option<C> {
     let config = AbiDecoderConfig::new().validate(true).memory_limit(data.len());
-    C::abi_decode_with_config(data, config).ok().filter(|call| call.abi_encode() == data)
+    C::abi_decode_with_config(data, config).ok()
 }
 
 pub const fn to_address(account: &ExecutionAddress) -> Address {

@@ -7,7 +7,7 @@ pub const STAKE: Gwei = Gwei::new(32_000_000_000);
 /// The deposit that sets the withdrawal address. The deposit contract accepts no smaller one.
 pub const FIRST_DEPOSIT: Gwei = Gwei::new(1_000_000_000);
 /// Anyone can afford to send less than this, so it puts no member's payment in doubt.
-pub(crate) const DUST: Wei = Wei::from_milli_eth(1);
+pub const DUST: Wei = Wei::from_milli_eth(1);
 
 /// ⌊total × part / 32 ETH⌋.
 pub const fn portion(total: Wei, part: Gwei) -> Wei {
@@ -15,4 +15,13 @@ pub const fn portion(total: Wei, part: Gwei) -> Wei {
     let part = part.get() as u128;
     let stake = STAKE.get() as u128;
     Wei::new((total / stake).saturating_mul(part).saturating_add(total % stake * part / stake))
+}
+
+/// The portions of all members add up to at least `total`.
+pub(crate) const fn portion_rounded_up(total: Wei, part: Gwei) -> Wei {
+    total.saturating_sub(portion(total, STAKE.saturating_sub(part.get())))
+}
+
+pub(crate) fn without_dust(wei: Wei) -> Wei {
+    if wei < DUST { Wei::ZERO } else { wei }
 }

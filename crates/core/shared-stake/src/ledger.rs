@@ -1,97 +1,123 @@
-//! Payments of members and executions of the Safe, in the order of the chain.
+//! Payments to the Safe and its executions, in the order of the chain.
 //!
-//! Totals are computed from the whole list, because a peer can name an execution long after its event.
+//! The ledger stores only facts. [`Totals`](crate::totals::Totals) replays the whole list, because an execution can be
+//! explained long after its log.
 
-use hearth_types::{MemberIndex, Root, Wei};
+use hearth_types::{ExecutionAddress, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
-use crate::plan::Plan;
+use crate::cluster::Validator;
+use crate::outflow::{Outflow, decode_outflows, find_execution};
 use crate::proposal::{Action, Proposal};
 use crate::reading::{Event, Finalized, Reading};
 use crate::roster::Roster;
+use crate::stake::Phase;
 
-/// Grows only with executions, which need a threshold of wallets.
+/// Payments are summed, so it grows only when money leaves the Safe or logs are missing.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub(crate) struct Ledger {
     /// Last block in it, with the Safe's balance and nonce there.
     pub(crate) block: Option<u64>,
     pub(crate) balance: Wei,
     pub(crate) nonce: u64,
+    /// As of that block. A ledger in the first format has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    phase: Option<Phase>,
     records: Vec<Record>,
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
-enum Record {
-    /// Payments of each position between two executions.
+pub(crate) enum Record {
+    /// Payments from each member's wallets.
     Received(Vec<Wei>),
-    Executed {
-        hash: Root,
-        block: u64,
-        proposal: Option<Proposal>,
-    },
-    /// The nonce shows executions up to this block whose events are missing.
+    /// Payments from all other senders.
+    ReceivedFromOthers(Wei),
+    Executed(Executed),
+    /// The nonce shows executions up to this block whose logs are missing.
     Gap {
         block: u64,
     },
+    /// Payments may be missing between here and the next balance.
+    MissingLogs,
+    /// Withdrawals and block fees have no log, so the balance is recorded before and after any outflow.
+    Balance {
+        wei: Wei,
+        phase: Phase,
+    },
 }
 
-/// Execution for which this node knows no proposal.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct Executed {
+    pub(crate) hash: Root,
+    pub(crate) block: u64,
+    pub(crate) proposal: Option<Proposal>,
+    /// Whether this node's member has signed it, and so confirmed any assignment in it.
+    #[serde(default)]
+    pub(crate) is_approved: bool,
+    /// Read from its block, if no proposal is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) decoded: Option<Vec<Outflow>>,
+}
+
+impl Executed {
+    pub(crate) fn outflows(&self) -> Option<Vec<Outflow>> {
+        match &self.proposal {
+            Some(proposal) => Some(proposal.action.outflows()),
+            None => self.decoded.clone(),
+        }
+    }
+}
+
+/// Execution for which this node knows no valid proposal.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct UnknownExecution {
-    /// `None`: its event is missing, and `block` is the latest possible one.
+    /// `None`: its log is missing, and `block` is the latest possible one.
     pub hash: Option<Root>,
     pub block: u64,
 }
 
-/// Amounts that the events prove for one member. The true ones may be larger.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Proven {
-    /// Payments less refunds.
-    pub(crate) paid: Wei,
-    /// The amount of them that is still in the Safe.
-    pub(crate) held: Wei,
-    pub(crate) paid_out: Wei,
-    /// Includes money of unknown origin.
-    pub(crate) refunded: Wei,
-}
-
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Totals {
-    pub(crate) members: Vec<Proven>,
-    /// Sum of the Safe's known deposits.
-    pub(crate) deposited: Wei,
-    /// Balance that no member's `held` explains.
-    pub(crate) unknown_origin: Wei,
-    pub(crate) unknown_executions: Vec<UnknownExecution>,
-}
-
 impl Ledger {
-    fn events_until(&self, block: u64, roster: &Roster, reading: &Reading) -> Vec<Event> {
-        reading.events(roster.plan().safe(), self.block.map_or(0, |last| last.saturating_add(1))..=block)
+    pub(crate) fn records(&self) -> &[Record] {
+        &self.records
     }
 
-    /// Adds the events up to a block. `name` finds the proposal with a hash, given its likely nonce.
+    /// The first format recorded neither other senders nor pruned logs, so its payments count as incomplete.
+    pub(crate) fn migrate(&mut self) {
+        if self.block.is_none() || self.phase.is_some() {
+            return;
+        }
+        self.records.insert(0, Record::MissingLogs);
+        self.phase = Some(Phase::Unclear);
+        self.record_balance();
+    }
+
+    /// Adds the logs up to a block. `identify` gets the hash, block and likely nonce of each execution.
     pub(crate) fn extend(
         &mut self,
         until: Finalized,
         roster: &Roster,
         reading: &Reading,
-        name: impl Fn(Root, u64) -> Option<Proposal>,
+        identify: impl Fn(Root, u64, u64) -> Executed,
     ) {
-        // A new owner may pay before this member confirms it. With the same nonce, the owners are those of `until`.
-        let owners = if reading.nonce() == until.nonce { reading.owners() } else { &[] };
-        for event in self.events_until(until.block, roster, reading) {
+        let first = self.block.map_or(0, |last| last.saturating_add(1));
+        let events = reading.events(roster.plan().safe(), first..=until.block);
+        let received: Wei = events.iter().map(Event::received).sum();
+        let lacks_logs = first <= until.block && !reading.coverage.includes(first);
+        let has_outflow = self.nonce != until.nonce || until.balance < self.balance.saturating_add(received);
+
+        if has_outflow || lacks_logs {
+            self.record_balance();
+        }
+        if lacks_logs {
+            self.records.push(Record::MissingLogs);
+        }
+
+        for event in events {
             match event {
-                Event::Received { from, wei } => {
-                    if let Some(position) =
-                        roster.position_ever(from).or(MemberIndex::find(owners, |it| *it == from))
-                    {
-                        self.add_payment(position, wei, roster.plan().members().len());
-                    }
-                }
+                Event::Received { from, wei } => self.add_payment(from, wei, roster),
                 Event::Executed { hash, block } => {
-                    self.records.push(Record::Executed { hash, block, proposal: name(hash, self.nonce) });
+                    self.records.push(Record::Executed(identify(hash, block, self.nonce)));
                     self.nonce = self.nonce.saturating_add(1);
                 }
             }
@@ -99,130 +125,139 @@ impl Ledger {
         if self.nonce != until.nonce {
             self.records.push(Record::Gap { block: until.block });
         }
+
+        let phase = reading.stake.phase();
         self.block = Some(until.block);
         self.balance = until.balance;
         self.nonce = until.nonce;
+        self.phase = Some(phase);
+
+        // A beacon node's earlier word that the stake was complete must not outlive its correction.
+        let corrects_phase = phase == Phase::Funding && self.last_recorded_phase() != Some(phase);
+        if has_outflow || lacks_logs || corrects_phase {
+            self.record_balance();
+        }
     }
 
-    fn add_payment(&mut self, position: MemberIndex, wei: Wei, members: usize) {
-        if !matches!(self.records.last(), Some(Record::Received(_))) {
-            self.records.push(Record::Received(vec![Wei::ZERO; members]));
+    fn record_balance(&mut self) {
+        let Some(phase) = self.phase else { return };
+        let record = Record::Balance { wei: self.balance, phase };
+        if self.records.last() != Some(&record) {
+            self.records.push(record);
         }
-        if let Some(Record::Received(amounts)) = self.records.last_mut()
-            && let Some(amount) = amounts.get_mut(position.as_usize())
+    }
+
+    fn last_recorded_phase(&self) -> Option<Phase> {
+        self.records.iter().rev().find_map(|record| match record {
+            Record::Balance { phase, .. } => Some(*phase),
+            _ => None,
+        })
+    }
+
+    fn add_payment(&mut self, from: ExecutionAddress, wei: Wei, roster: &Roster) {
+        if wei.is_zero() {
+            return;
+        }
+        let payer = self.member_with(from, roster);
+
+        if !matches!(self.records.last(), Some(Record::ReceivedFromOthers(_))) {
+            self.records.push(Record::Received(vec![Wei::ZERO; roster.plan().members().len()]));
+            self.records.push(Record::ReceivedFromOthers(Wei::ZERO));
+        }
+        if let [.., Record::Received(members), Record::ReceivedFromOthers(others)] = self.records.as_mut_slice()
         {
-            *amount = amount.saturating_add(wei);
+            let sum = payer.and_then(|payer| members.get_mut(payer.as_usize())).unwrap_or(others);
+            *sum = sum.saturating_add(wei);
         }
+    }
+
+    /// A new wallet may pay before this node's member has confirmed it, so an executed replacement counts too.
+    fn member_with(&self, wallet: ExecutionAddress, roster: &Roster) -> Option<MemberIndex> {
+        roster.position_ever(wallet).or_else(|| self.replaced_by(wallet, roster))
+    }
+
+    /// The member whose place a wallet has taken through known proposals.
+    pub(crate) fn replaced_by(&self, mut wallet: ExecutionAddress, roster: &Roster) -> Option<MemberIndex> {
+        for proposal in self.executed() {
+            let Action::ReplaceWallet { old, new, .. } = proposal.action else { continue };
+            if new != wallet {
+                continue;
+            }
+            if let Some(member) = roster.position_ever(old) {
+                return Some(member);
+            }
+            wallet = old;
+        }
+        None
+    }
+
+    pub(crate) fn executions(&self) -> impl DoubleEndedIterator<Item = &Executed> {
+        self.records.iter().filter_map(|record| match record {
+            Record::Executed(executed) => Some(executed),
+            _ => None,
+        })
+    }
+
+    fn executions_mut(&mut self) -> impl DoubleEndedIterator<Item = &mut Executed> {
+        self.records.iter_mut().filter_map(|record| match record {
+            Record::Executed(executed) => Some(executed),
+            _ => None,
+        })
     }
 
     pub(crate) fn has_unnamed(&self) -> bool {
-        self.records.iter().any(|record| matches!(record, Record::Executed { proposal: None, .. }))
+        self.executions().any(|executed| executed.proposal.is_none())
     }
 
     /// Names the execution with the hash of this proposal. Returns whether there is one.
-    pub(crate) fn name(&mut self, wanted: Root, named: &Proposal) -> bool {
-        let found = self.records.iter_mut().find_map(|record| match record {
-            Record::Executed { hash, proposal, .. } if *hash == wanted => Some(proposal),
-            _ => None,
-        });
-        let Some(proposal) = found else { return false };
-        *proposal = Some(named.clone());
+    pub(crate) fn name(&mut self, hash: Root, proposal: &Proposal) -> bool {
+        let Some(executed) = self.executions_mut().find(|executed| executed.hash == hash) else { return false };
+        executed.proposal = Some(proposal.clone());
         true
     }
 
     /// The named executions, newest first.
     pub(crate) fn executed(&self) -> impl Iterator<Item = &Proposal> {
-        self.records.iter().rev().filter_map(|record| match record {
-            Record::Executed { proposal, .. } => proposal.as_ref(),
-            _ => None,
-        })
+        self.executions().rev().filter_map(|executed| executed.proposal.as_ref())
     }
 
-    pub(crate) fn totals(&self, roster: &Roster, is_complete: bool) -> Totals {
-        let members = vec![Proven::default(); roster.plan().members().len()];
-        let mut totals = Totals { members, ..Totals::default() };
-        for record in &self.records {
-            match record {
-                Record::Received(amounts) => {
-                    for (member, wei) in totals.members.iter_mut().zip(amounts) {
-                        member.paid = member.paid.saturating_add(*wei);
-                        member.held = member.held.saturating_add(*wei);
-                    }
-                }
-                Record::Executed { hash, block, proposal } => {
-                    if proposal.as_ref().and_then(|it| totals.apply(&it.action, roster, is_complete)).is_none()
-                    {
-                        totals.forget(UnknownExecution { hash: Some(*hash), block: *block });
-                    }
-                }
-                Record::Gap { block } => totals.forget(UnknownExecution { hash: None, block: *block }),
+    /// Decodes the executions without a proposal from the transactions in their blocks.
+    pub(crate) fn decode_executions(&mut self, roster: &Roster, validator: &Validator, reading: &Reading) {
+        // Pruning removes the oldest logs, so nonces are counted from the newest execution.
+        for (nonce, executed) in (0..self.nonce).rev().zip(self.executions_mut().rev()) {
+            if executed.outflows().is_some() {
+                continue;
+            }
+            let mut inputs = reading.inputs.get(&executed.hash).into_iter().flatten();
+            if let Some(found) =
+                inputs.find_map(|input| find_execution(input, roster.safe(), nonce, executed.hash))
+            {
+                executed.decoded = decode_outflows(&found, roster, validator);
             }
         }
+    }
 
-        let unexplained =
-            self.balance.checked_sub(totals.members.iter().map(|member| member.held).sum::<Wei>());
-        if unexplained.is_none() && !is_complete {
-            // The Safe cannot cover all claims, so the first refund would be at the cost of the others.
-            totals.members.iter_mut().for_each(|member| member.held = Wei::ZERO);
-        }
-        totals.unknown_origin = unexplained.unwrap_or(self.balance);
-        totals
+    /// Oldest first.
+    pub(crate) fn unknown_executions(&self, roster: &Roster) -> Vec<UnknownExecution> {
+        let unknown = self.records.iter().filter_map(|record| match record {
+            Record::Executed(Executed { proposal: Some(it), .. }) if pays_only_members(&it.action, roster) => {
+                None
+            }
+            Record::Executed(it) => Some(UnknownExecution { hash: Some(it.hash), block: it.block }),
+            Record::Gap { block } => Some(UnknownExecution { hash: None, block: *block }),
+            _ => None,
+        });
+        unknown.collect()
     }
 }
 
-impl Totals {
-    /// An amount above a member's `held` comes from money of unknown origin. `None`: a recipient is no member.
-    fn apply(&mut self, action: &Action, roster: &Roster, is_complete: bool) -> Option<()> {
-        match action {
-            Action::Deposit { amount } => self.deposit(Wei::from_gwei(*amount), roster.plan()),
-            Action::Distribute { transfers } => {
-                let amounts = roster.amounts(transfers)?;
-                let is_payout = is_complete && roster.plan().is_payout(&amounts);
-                for (member, wei) in self.members.iter_mut().zip(amounts) {
-                    let returned = wei.min(member.held);
-                    member.held = member.held.saturating_sub(returned);
-                    if is_payout {
-                        member.paid_out = member.paid_out.saturating_add(wei);
-                    } else {
-                        member.paid = member.paid.saturating_sub(returned);
-                        member.refunded = member.refunded.saturating_add(wei);
-                    }
-                }
-            }
-            Action::Release { reserve, transfer }
-                if roster.position_of_reserve(*reserve)? != roster.position_ever(transfer.to)? =>
-            {
-                return None;
-            }
-            Action::ForceExit { .. } => _ = roster.check_action(action).ok()?,
-            Action::Release { .. } | Action::ReplaceWallet { .. } | Action::Cancel => {}
+/// A peer can name any execution, including one that no node would have signed.
+fn pays_only_members(action: &Action, roster: &Roster) -> bool {
+    action.outflows().into_iter().all(|outflow| match outflow {
+        Outflow::Transfer { to, .. } => roster.beneficiary(to).is_some(),
+        Outflow::FromReserve { reserve, to, .. } => {
+            roster.position_of_reserve(reserve).is_some_and(|member| roster.position_ever(to) == Some(member))
         }
-        Some(())
-    }
-
-    fn deposit(&mut self, wei: Wei, plan: &Plan) {
-        self.deposited = self.deposited.saturating_add(wei);
-        let portions = plan.divide(wei);
-        let uncovered = self
-            .members
-            .iter()
-            .zip(&portions)
-            .map(|(it, portion)| portion.saturating_sub(it.held))
-            .sum::<Wei>();
-        for ((member, portion), planned) in self.members.iter_mut().zip(portions).zip(plan.members()) {
-            // Transfers before a deposit were refunds, even in the proportion of a payout.
-            member.paid = member.paid.saturating_sub(std::mem::take(&mut member.paid_out));
-            // Any excess may have stood in for the portions of members without a proven payment.
-            let excess = member.paid.saturating_sub(Wei::from_gwei(planned.part));
-            member.held = member.held.saturating_sub(portion).saturating_sub(excess.min(uncovered));
-        }
-    }
-
-    /// An unknown execution may have returned any earlier payment.
-    fn forget(&mut self, execution: UnknownExecution) {
-        for member in &mut self.members {
-            *member = Proven { refunded: member.refunded, ..Proven::default() };
-        }
-        self.unknown_executions.push(execution);
-    }
+        Outflow::Deposit(_) | Outflow::ExitFee(_) => true,
+    })
 }

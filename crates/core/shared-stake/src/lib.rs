@@ -7,6 +7,7 @@
 //!                   abi           their functions and events
 //!                   transaction   a Safe transaction: hashes, typed data, execution
 //!                   proposal      what members can propose, and its transaction
+//!                   outflow       where any Safe transaction sends money
 //!                   roster        the confirmed wallets; checks a transaction against them
 //!                   entry, codec  signatures, trials and notes, as bytes and as text
 //! input             cluster       facts of the lock and of this node
@@ -15,7 +16,8 @@
 //! stored            state         all that a node stores, and the steps that change it
 //!                   ledger        final payments and executions
 //!                   pool          trials, and proposals with their signatures
-//! verdicts          rules         what may be created, paid, signed and executed, and each member's account
+//! verdicts          totals        whose money is in the Safe, from the ledger
+//!                   rules         what may be created, paid, signed and executed, and each member's account
 //!                   refusal       reasons against it, and their sentences
 //!                   warning       what a member must see or check first
 //! ```
@@ -24,14 +26,15 @@
 //! [`SharedStake::receive`]. It stores the state, sends [`SharedStake::note`], and asks [`SharedStake::rules`]. The app
 //! needs only a [`Roster`].
 //!
-//! A *position* is a member's `MemberIndex`: their place in the plan and in `getOwners()`.
+//! A *position* is a member's `MemberIndex`: their place in the plan.
 //!
 //! Invariants:
 //!
 //! - Only a verified Safe gives a [`Payment`], and only the rules give a [`Signable`] or an [`Execution`].
 //! - A transaction has exactly one [`Proposal`], so its signatures cover all that a peer sends about it.
 //! - Money counts for a member only once it is final, and only while each later execution is known.
-//! - A member's money goes to the confirmed wallet of that position, or to its reserve (ADR 57).
+//! - A payout never takes a member's own money, and a deposit takes only their contribution.
+//! - A member's money goes to their confirmed wallet while that is an owner, or to their reserve (ADR 57).
 
 pub mod abi;
 mod amount;
@@ -40,6 +43,7 @@ mod codec;
 mod contracts;
 mod entry;
 mod ledger;
+mod outflow;
 mod plan;
 mod pool;
 mod proposal;
@@ -49,10 +53,11 @@ mod roster;
 mod rules;
 mod stake;
 mod state;
+mod totals;
 mod transaction;
 mod warning;
 
-pub use amount::{FIRST_DEPOSIT, STAKE, portion};
+pub use amount::{DUST, FIRST_DEPOSIT, STAKE, portion};
 pub use cluster::{Cluster, NodeId, Recover, Validator};
 pub use contracts::{
     Contract, FACTORY, FALLBACK_HANDLER_SLOT, GUARD_SLOT, MULTI_SEND, SENTINEL, SINGLETON_SLOT, SafeSetup,
@@ -63,12 +68,12 @@ pub use ledger::UnknownExecution;
 pub use plan::{FOREIGN_CHAINS, MAX_MEMBERS, Member, Plan, PlanError, check_network, risk};
 pub use pool::MAX_SIGNED;
 pub use proposal::{Action, Decoded, MAX_EXIT_FEE, Proposal, Transfer, decode_batch};
-pub use reading::{AccountState, CodeHashes, Finalized, Reading, SafeState, event_topics};
+pub use reading::{AccountState, CodeHashes, Event, Finalized, LogCoverage, Reading, SafeState, event_topics};
 pub use refusal::{Change, Refusal};
 pub use roster::{CheckedCall, Recipient, Roster};
 pub use rules::{
     Account, Accounts, Confirmations, Execution, Kind, NewOwner, OpenProposal, Request, Review, Rules, Scope,
-    Signable, Step, VerifiedSafe,
+    Shortfall, Signable, Step, VerifiedSafe,
 };
 pub use stake::{BeaconReading, Life, QueuedDeposit, Stake, ValidatorState};
 pub use state::{Payment, SharedStake};

@@ -152,6 +152,14 @@ impl Plan {
         (0..self.members.len() as u128).any(|left| self.divide(paid.saturating_add(Wei::new(left))) == amounts)
     }
 
+    /// The largest payout that gives no member more than their amount here.
+    pub(crate) fn largest_payout_within(&self, amounts: &[Wei]) -> Vec<Wei> {
+        let totals = self.members.iter().zip(amounts).filter_map(|(member, wei)| {
+            wei.get().saturating_mul(STAKE.get().into()).checked_div(member.part.get().into())
+        });
+        self.divide(Wei::new(totals.min().unwrap_or(0)))
+    }
+
     pub fn risk(&self) -> String {
         risk(self.members.len(), self.threshold.into())
     }

@@ -24,10 +24,32 @@ pub struct Reading {
     pub reserves: Vec<AccountState>,
     /// Read before `head` and `logs`. `None`: the client lacks that block or its state, so the last one applies.
     pub finalized: Option<Finalized>,
-    /// The Safe's events with [`event_topics`], from `SharedStake::next_block` to `head`. Events that are left out, as
-    /// those of pruned blocks, make money of unknown origin permanently. So a request that fails must fail the reading.
+    /// The Safe's logs with [`event_topics`], from `SharedStake::next_block` to `head`, except for builders' payments.
     pub logs: Vec<ContractLog>,
+    pub coverage: LogCoverage,
+    /// For each of `SharedStake::unexplained_executions`, the inputs of the transactions that may contain it.
+    pub inputs: BTreeMap<Root, Vec<Vec<u8>>>,
     pub stake: Stake,
+}
+
+/// The blocks whose logs a reading has.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum LogCoverage {
+    Complete,
+    /// The senders of earlier payments stay unknown for good.
+    PrunedBefore(u64),
+    /// The scan has failed or is still running, so nothing of this reading enters the ledger.
+    Unread,
+}
+
+impl LogCoverage {
+    pub(crate) const fn includes(self, block: u64) -> bool {
+        match self {
+            Self::Complete => true,
+            Self::PrunedBefore(first) => block >= first,
+            Self::Unread => false,
+        }
+    }
 }
 
 /// Keccak-256 of the code at the addresses of Safe's contracts, also of empty code.
@@ -113,7 +135,7 @@ pub const fn event_topics() -> [LogTopic; 3] {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Event {
+pub enum Event {
     Received {
         from: ExecutionAddress,
         wei: Wei,
@@ -126,7 +148,11 @@ pub(crate) enum Event {
 }
 
 impl Event {
-    fn of(log: &ContractLog) -> Option<Self> {
+    pub(crate) const fn received(&self) -> Wei {
+        if let Self::Received { wei, .. } = self { *wei } else { Wei::ZERO }
+    }
+
+    pub fn decode(log: &ContractLog) -> Option<Self> {
         let [received, executed @ ..] = event_topics();
         let [kind, subject] = log.topics.as_slice() else { return None };
         if *kind == received {
@@ -144,7 +170,12 @@ impl Reading {
     pub(crate) fn events(&self, safe: ExecutionAddress, blocks: RangeInclusive<u64>) -> Vec<Event> {
         let logs = self.logs.iter().filter(|log| log.contract == safe && blocks.contains(&log.block.number));
         let sorted = BTreeMap::from_iter(logs.map(|log| ((log.block.number, log.index), log)));
-        sorted.into_values().filter_map(Event::of).collect()
+        sorted.into_values().filter_map(Event::decode).collect()
+    }
+
+    /// The finalized block, if the ledger can advance to it.
+    pub fn finalized_with_logs(&self) -> Option<Finalized> {
+        if self.coverage == LogCoverage::Unread { None } else { self.finalized }
     }
 
     /// The Safe's nonce at the head.

@@ -47,12 +47,7 @@ pub enum Refusal {
     AlreadyPaid,
     PaymentOnItsWay,
     PaymentNotFinal,
-    AlreadyFunded,
     NotFunded {
-        wei: Wei,
-    },
-    Overpaid {
-        wallet: ExecutionAddress,
         wei: Wei,
     },
     OtherDeposit,
@@ -65,9 +60,6 @@ pub enum Refusal {
     },
     AssignmentUnconfirmed,
     AboveDue,
-    OwnRefundShort,
-    NotByParts,
-    AboveBalance,
     OtherRecipient {
         to: ExecutionAddress,
     },
@@ -144,20 +136,13 @@ impl fmt::Display for Refusal {
             Self::AlreadyPaid => text!("shared.rule.alreadyPaid"),
             Self::PaymentOnItsWay => text!("shared.rule.paymentOnItsWay"),
             Self::PaymentNotFinal => text!("shared.rule.paymentNotFinal"),
-            Self::AlreadyFunded => text!("shared.rule.alreadyFunded"),
             Self::NotFunded { wei } => text!("shared.rule.notFunded", amount = wei.format_eth()),
-            Self::Overpaid { wallet, wei } => {
-                text!("shared.rule.overpaid", wallet = checksum_address(wallet), amount = wei.format_eth())
-            }
             Self::OtherDeposit => text!("shared.rule.otherDeposit"),
             Self::NothingToRefund => text!("shared.rule.nothingToRefund"),
             Self::NothingToPayOut => text!("shared.rule.nothingToPayOut"),
             Self::AssignmentNeeded { wei } => text!("shared.rule.assignmentNeeded", amount = wei.format_eth()),
             Self::AssignmentUnconfirmed => text!("shared.rule.assignmentUnconfirmed"),
             Self::AboveDue => text!("shared.rule.aboveDue"),
-            Self::OwnRefundShort => text!("shared.rule.ownRefundShort"),
-            Self::NotByParts => text!("shared.rule.notByParts"),
-            Self::AboveBalance => text!("shared.rule.aboveBalance"),
             Self::OtherRecipient { to } => text!("shared.rule.otherRecipient", to = checksum_address(to)),
             Self::ReserveEmpty => text!("shared.rule.reserveEmpty"),
             Self::ReserveNotCreated => text!("shared.rule.reserveNotCreated"),

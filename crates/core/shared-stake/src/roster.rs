@@ -83,24 +83,31 @@ impl Roster {
         MemberIndex::find(self.plan.reserves(), |it| *it == reserve)
     }
 
+    /// The member whose wallet, former wallet or reserve this is.
+    pub(crate) fn beneficiary(&self, address: ExecutionAddress) -> Option<MemberIndex> {
+        self.position_ever(address).or(self.position_of_reserve(address))
+    }
+
     /// Gives a position to a wallet that the member has pasted.
     pub fn replace(&mut self, position: MemberIndex, new: ExecutionAddress) -> Result<(), Refusal> {
-        self.replacement(position, new)?;
+        self.check_replacement(position, new)?;
         self.replacements.push((position, new));
         Ok(())
     }
 
-    /// The action that gives a position to a new wallet.
-    pub(crate) fn replacement(&self, position: MemberIndex, new: ExecutionAddress) -> Result<Action, Refusal> {
+    /// Checks that a new wallet may take a position, and returns the old one.
+    pub(crate) fn check_replacement(
+        &self,
+        position: MemberIndex,
+        new: ExecutionAddress,
+    ) -> Result<ExecutionAddress, Refusal> {
         let old = self.wallet(position).ok_or(Refusal::NotMember)?;
         check_wallet(new, self.chain_id).map_err(Refusal::Plan)?;
         let is_taken = [old, SENTINEL, self.plan.safe()].contains(&new)
             || self.position_of_reserve(new).is_some()
             || self.position_ever(new).is_some_and(|other| other != position);
         require(!is_taken, Refusal::WalletTaken)?;
-        let before = position.get().checked_sub(1).map(MemberIndex::new);
-        let previous = before.and_then(|before| self.wallet(before)).unwrap_or(SENTINEL);
-        Ok(Action::ReplaceWallet { previous, old, new })
+        Ok(old)
     }
 
     /// Checks the addresses and limits of an action, and returns its transfers to members.
@@ -119,7 +126,8 @@ impl Roster {
                 !fee_wei.is_zero()
             }
             Action::ReplaceWallet { old, new, .. } => {
-                self.replacement(self.position(*old).ok_or(Refusal::NotMember)?, *new)? == *action
+                self.check_replacement(self.position(*old).ok_or(Refusal::NotMember)?, *new)?;
+                true
             }
             Action::Release { reserve, transfer } => {
                 let recipient = self.recipient(transfer)?;
@@ -143,8 +151,7 @@ impl Roster {
     pub fn amounts(&self, transfers: &[Transfer]) -> Option<Vec<Wei>> {
         let mut amounts = vec![Wei::ZERO; self.plan.members().len()];
         for Transfer { to, wei } in transfers {
-            let amount =
-                amounts.get_mut(self.position_ever(*to).or(self.position_of_reserve(*to))?.as_usize())?;
+            let amount = amounts.get_mut(self.beneficiary(*to)?.as_usize())?;
             *amount = amount.saturating_add(*wei);
         }
         Some(amounts)

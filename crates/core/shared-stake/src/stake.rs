@@ -4,6 +4,7 @@
 //! The chain adds only final deposits to a validator, so its balance at the head counts as final.
 
 use hearth_types::{ExecutionAddress, Gwei, Root};
+use serde::{Deserialize, Serialize};
 
 use crate::abi::address_in;
 use crate::amount::{FIRST_DEPOSIT, STAKE};
@@ -63,6 +64,15 @@ pub enum Stake {
     Complete { balance: Gwei, life: Life },
 }
 
+/// Whether the validator can have earned anything yet.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Phase {
+    Funding,
+    Unclear,
+    Staking,
+}
+
 impl Stake {
     /// The state on which all beacon nodes agree. `None` stands for one that has not answered.
     pub fn agreed(safe: ExecutionAddress, readings: &[Option<BeaconReading>]) -> Self {
@@ -73,6 +83,14 @@ impl Stake {
 
     pub const fn is_complete(self) -> bool {
         matches!(self, Self::Complete { .. })
+    }
+
+    pub(crate) const fn phase(self) -> Phase {
+        match self {
+            Self::Incomplete { .. } | Self::Elsewhere => Phase::Funding,
+            Self::Unknown => Phase::Unclear,
+            Self::Complete { .. } => Phase::Staking,
+        }
     }
 
     fn common(self, other: Self) -> Self {

@@ -7,13 +7,15 @@ use crate::amount::{FIRST_DEPOSIT, STAKE};
 use crate::cluster::{Cluster, NodeId};
 use crate::codec::find_all;
 use crate::entry::{ENTRY_MARK, Entry, MAX_NOTE_BYTES, Note, TRIAL_MARK, Trial};
-use crate::ledger::Ledger;
+use crate::ledger::{Executed, Ledger};
+use crate::outflow::Outflow;
 use crate::plan::{Plan, PlanError};
 use crate::pool::{Pool, Signed};
 use crate::proposal::{Action, Decoded, Proposal};
 use crate::reading::{Event, Finalized, Reading};
 use crate::refusal::{Refusal, require};
 use crate::roster::Roster;
+use crate::rules::{Claim, ShortfallAlert};
 use crate::stake::Stake;
 use crate::transaction::{SafeTransaction, Signature};
 use crate::warning::Doubt;
@@ -40,6 +42,10 @@ pub struct SharedStake {
     /// Executed proposals of ledgers that were discarded.
     #[serde(default)]
     executed_earlier: Vec<Proposal>,
+    #[serde(default)]
+    pub(crate) claim: Option<Claim>,
+    #[serde(default)]
+    pub(crate) shortfall: ShortfallAlert,
 }
 
 /// Payment to a verified Safe. Only [`SharedStake::begin_payment`] turns it into a call.
@@ -76,6 +82,8 @@ impl SharedStake {
             was_complete: false,
             head_nonce: 0,
             executed_earlier: Vec::new(),
+            claim: None,
+            shortfall: ShortfallAlert::default(),
         })
     }
 
@@ -134,7 +142,11 @@ impl SharedStake {
         if reading.stake != Stake::Unknown {
             self.was_complete = reading.stake.is_complete();
         }
-        let Some(finalized) = reading.finalized.filter(|it| Some(it.block) > self.ledger.block) else {
+        self.ledger.migrate();
+        self.ledger.decode_executions(&self.roster, &cluster.validator, reading);
+
+        let Some(finalized) = reading.finalized_with_logs().filter(|it| Some(it.block) > self.ledger.block)
+        else {
             return Ok(());
         };
         let is_between = (self.ledger.nonce..=reading.nonce()).contains(&finalized.nonce);
@@ -177,10 +189,40 @@ impl SharedStake {
                 .find(|it| self.hash_of(it, cluster) == hash)
         };
         let mut ledger = self.ledger.clone();
-        ledger.extend(until, &self.roster, reading, |hash, nonce| {
-            self.pool.proposals.get(&hash).map(|signed| signed.proposal.clone()).or_else(|| guess(hash, nonce))
+        ledger.extend(until, &self.roster, reading, |hash, block, nonce| {
+            let signed = self.pool.proposals.get(&hash);
+            let proposal = signed.map(|signed| signed.proposal.clone()).or_else(|| guess(hash, nonce));
+            let is_approved = signed
+                .zip(self.own_wallet(cluster))
+                .is_some_and(|(signed, own)| signed.signatures.contains_key(&own));
+            Executed { hash, block, proposal, is_approved, decoded: None }
         });
+        ledger.decode_executions(&self.roster, &cluster.validator, reading);
         ledger
+    }
+
+    /// Hash and block of the executions whose effect only their transactions can show, newest first.
+    pub fn unexplained_executions(&self, reading: &Reading) -> Vec<(Root, u64)> {
+        let stored = self.ledger.executions().filter(|executed| executed.outflows().is_none());
+        let mut unexplained = Vec::from_iter(stored.map(|executed| (executed.hash, executed.block)));
+
+        for event in reading.events(self.plan().safe(), self.next_block().unwrap_or(0)..=reading.head) {
+            if let Event::Executed { hash, block } = event
+                && !self.pool.proposals.contains_key(&hash)
+            {
+                unexplained.push((hash, block));
+            }
+        }
+        unexplained.reverse();
+        unexplained
+    }
+
+    /// Whether the Safe's own finalized deposits reach 32 ETH. Payouts then need no beacon node.
+    pub fn is_fully_deposited(&self) -> bool {
+        let outflows = self.ledger.executions().filter_map(Executed::outflows).flatten();
+        let deposited: Wei =
+            outflows.map(|it| if let Outflow::Deposit(wei) = it { wei } else { Wei::ZERO }).sum();
+        deposited >= Wei::from_gwei(STAKE)
     }
 
     fn hash_of(&self, proposal: &Proposal, cluster: &Cluster) -> Root {

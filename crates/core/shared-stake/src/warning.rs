@@ -6,6 +6,8 @@ use hearth_text::text;
 use hearth_types::typed::checksum_address;
 use hearth_types::{ExecutionAddress, Wei};
 
+use crate::refusal::Change;
+
 /// It displays as sentences for people.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Warning {
@@ -14,13 +16,15 @@ pub enum Warning {
     Reserved { wallet: ExecutionAddress, wei: Wei },
     LeftInSafe { wallet: ExecutionAddress, wei: Wei },
     DepositStays { wei: Wei },
-    Unproven { wallet: ExecutionAddress, wei: Wei },
     RefundedBefore { wallet: ExecutionAddress, wei: Wei },
     UnknownRefunds,
     UnknownStays { wei: Wei },
     NothingForSigner,
     OwnWalletReplaced,
-    SharesExcess { wallet: ExecutionAddress, wei: Wei },
+    MayShareOverpayment { wei: Wei },
+    PaidAhead { wallet: ExecutionAddress, wei: Wei },
+    Removed { wallet: ExecutionAddress },
+    ExitIntoChangedSafe(Change),
 }
 
 impl fmt::Display for Warning {
@@ -36,14 +40,14 @@ impl fmt::Display for Warning {
             Self::LeftInSafe { wallet, wei } => {
                 text!("shared.caution.leftInSafe", wallet = checksum_address(wallet), amount = wei.format_eth())
             }
-            Self::SharesExcess { wallet, wei } => text!(
-                "shared.caution.sharesExcess",
-                wallet = checksum_address(wallet),
-                amount = wei.format_eth()
-            ),
-            Self::Unproven { wallet, wei } => {
-                text!("shared.caution.unproven", wallet = checksum_address(wallet), amount = wei.format_eth())
+            Self::MayShareOverpayment { wei } => {
+                text!("shared.caution.mayShareOverpayment", amount = wei.format_eth())
             }
+            Self::PaidAhead { wallet, wei } => {
+                text!("shared.caution.paidAhead", wallet = checksum_address(wallet), amount = wei.format_eth())
+            }
+            Self::Removed { wallet } => text!("shared.caution.removed", wallet = checksum_address(wallet)),
+            Self::ExitIntoChangedSafe(change) => text!("shared.caution.exitIntoChangedSafe", change),
             Self::RefundedBefore { wallet, wei } => text!(
                 "shared.caution.refundedBefore",
                 wallet = checksum_address(wallet),
@@ -65,12 +69,18 @@ pub enum Doubt {
     OwnPayment,
     /// Only the beacon nodes show this much of the stake, and no known deposit of the Safe.
     Stake { wei: Wei },
+    /// Neither the ledger nor a beacon node shows whether the stake was deposited.
+    History,
+    /// A payout includes a large amount that may be one member's.
+    Overpayment,
 }
 
 impl fmt::Display for Doubt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&match self {
             Self::OwnPayment => text!("shared.doubt.ownPayment"),
+            Self::History => text!("shared.doubt.history"),
+            Self::Overpayment => text!("shared.doubt.overpayment"),
             Self::Stake { wei } => text!("shared.doubt.stake", amount = wei.format_eth()),
         })
     }

@@ -143,6 +143,7 @@ impl LogHistory {
         self.extra_wait = elapsed.min(MAX_EXTRA_WAIT);
         self.found.logs.extend(search.found.logs);
         self.found.has_gaps |= search.found.has_gaps;
+        self.found.pruned_before = self.found.pruned_before.max(search.found.pruned_before);
         self.state = State::Finished;
         Ok(())
     }

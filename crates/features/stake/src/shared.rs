@@ -10,6 +10,7 @@
 //!         sheet       the explanation of an action, and its form for a wallet
 //! ```
 
+mod blocks;
 pub(crate) mod folder;
 pub(crate) mod safe;
 pub(crate) mod session;

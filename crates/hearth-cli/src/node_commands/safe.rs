@@ -108,6 +108,11 @@ async fn perform(command: &NodeCommand, target: &Target<'_>) -> anyhow::Result<(
             let replaced = Some(input::position(&target.read().await?, member)?);
             SharedChange::ConfirmWallet { address: address.clone(), replaced }
         }
+        NodeCommand::Claim { amount } => SharedChange::Claim { amount_wei: *amount },
+        NodeCommand::Acknowledge => {
+            target.read().await?.shortfall.context("this node reports no missing or unverified money")?;
+            SharedChange::Acknowledge
+        }
         NodeCommand::Reread { yes } => {
             output::stderr_line(
                 "Payments that your execution client has pruned become money of unknown origin.",

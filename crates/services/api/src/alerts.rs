@@ -353,6 +353,13 @@ pub enum AlertKind {
         /// The transaction, in whole sentences.
         reason: String,
     },
+    /// Money has left the Safe of a shared stake without provably reaching its owners.
+    SafeShortfall {
+        /// The amounts, in whole sentences.
+        reason: String,
+        /// Whether this member's money is certainly missing.
+        certain: bool,
+    },
     /// The node cannot read the Safe of a shared stake, so it would not notice a change.
     SafeUnreadable {
         /// The cause, in whole sentences.

@@ -10,7 +10,7 @@ use crate::alerts::AlertKind;
 
 /// API level of this version. It increases with new variants that the node sends. A program sends its level in its
 /// hello.
-pub(crate) const LEVEL: u32 = 23;
+pub(crate) const LEVEL: u32 = 24;
 
 /// Variant that came after level 0.
 struct Variant {

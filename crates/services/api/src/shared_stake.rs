@@ -1,11 +1,12 @@
 //! A stake that the operators of a cluster share through a Safe.
 //!
-//! A *position* is a member's place among the Safe's owners, from 0. It stays if the wallet is replaced. Amounts that
+//! A *position* is a member's place in the plan, from 0. It stays if the wallet is replaced. Amounts that
 //! end in `_wei` are decimal numbers, and addresses have their checksum.
 
 use hearth_types::{ClusterId, Gwei, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
+use crate::alerts::Severity;
 use crate::sheet::TransactionSheet;
 use crate::wallet::{SafeMessage, Transaction, WalletResult};
 
@@ -53,9 +54,24 @@ pub struct SharedStakeView {
     /// Balance of the Safe. `None` until it is read.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub balance_wei: Option<Wei>,
-    /// Money that is assigned to no member, while the stake is incomplete. `None`: there is none.
+    /// Money that may be a member's, if the signers confirm it. `None`: there is none.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub unknown_origin_wei: Option<Wei>,
+    /// Whether this member should say how much of that money they sent, with [`SharedChange::Claim`].
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[cfg_attr(test, ts(optional, as = "Option<bool>"))]
+    pub asks_for_claim: bool,
+    /// Their answer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional, as = "Option<String>"))]
+    pub claimed_wei: Option<Wei>,
+    /// Whether all payments were refunded before the stake was complete.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[cfg_attr(test, ts(optional, as = "Option<bool>"))]
+    pub refunded: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub shortfall: Option<SharedShortfall>,
     /// By position.
     pub members: Vec<SharedMember>,
     /// This member's payment, until a block has it. It blocks another one.
@@ -141,6 +157,23 @@ pub struct UnknownTransaction {
     pub reason: String,
 }
 
+/// Money that has left the Safe without provably reaching its owners.
+#[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(default)]
+pub struct SharedShortfall {
+    /// What this member is due, but the Safe no longer covers.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub missing_wei: Wei,
+    /// Money of all members for which this node can't tell.
+    #[cfg_attr(test, ts(type = "string"))]
+    pub unverified_wei: Wei,
+    /// In whole sentences.
+    pub reason: String,
+    /// Severity of its alert. `None` after [`SharedChange::Acknowledge`].
+    pub alert: Option<Severity>,
+}
+
 /// A member and their money. An amount that is `None` is unknown.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
@@ -165,6 +198,10 @@ pub struct SharedMember {
     /// Payments less refunds, also those that are not final.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub paid_wei: Option<Wei>,
+    /// Payments above the contribution. They stay in the Safe until they are refunded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional, as = "Option<String>"))]
+    pub overpaid_wei: Option<Wei>,
     /// Part of the validator's balance.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub staked_wei: Option<Wei>,
@@ -466,6 +503,13 @@ pub enum SharedChange {
         #[cfg_attr(test, ts(type = "number | null"))]
         replaced: Option<MemberIndex>,
     },
+    /// How much of the money of unknown origin this member sent. Zero: none. The node then asks only for the rest.
+    Claim {
+        #[cfg_attr(test, ts(type = "string"))]
+        amount_wei: Wei,
+    },
+    /// Ends the alert about [`SharedStakeView::shortfall`], until that grows.
+    Acknowledge,
     /// Discards what execution clients have reported, and reads it again. Pruned payments lose their origin.
     Reread,
     /// The plan as text, if this node has lost it. The Safe's address authenticates it.

@@ -25,6 +25,7 @@ const CODE: Route = Route { name: "eth_getCode", limit_bytes: 256 << 10 };
 const STORAGE: Route = Route { name: "eth_getStorageAt", limit_bytes: 64 << 10 };
 /// A block lists the hashes of its transactions.
 const BLOCK: Route = Route { name: "eth_getBlockByNumber", limit_bytes: 4 << 20 };
+const FULL_BLOCK: Route = Route { name: "eth_getBlockByNumber", limit_bytes: 32 << 20 };
 const LOGS: Route = Route { name: "eth_getLogs", limit_bytes: 32 << 20 };
 /// Time limit of one request.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -201,6 +202,28 @@ impl ExecutionClient {
             .ok_or_else(|| self.malformed(BLOCK, "the Bloom filter of the block is missing"))
     }
 
+    /// Returns the fee recipient in the header of a block. A builder puts its own address there.
+    pub async fn fee_recipient(&self, block: u64) -> Result<Option<ExecutionAddress>, BeaconError> {
+        let header = self.request::<Value>(BLOCK, &json!([tag(Some(block)), false]), TIMEOUT).await?;
+        Ok(header.and_then(|header| header.get("miner")?.as_str()?.parse().ok()))
+    }
+
+    /// Returns the inputs of the transactions in a block that call a contract, and then of those that mention it.
+    pub async fn inputs_for(
+        &self,
+        contract: &ExecutionAddress,
+        block: u64,
+    ) -> Result<Vec<Vec<u8>>, BeaconError> {
+        let body = self.request::<WireBody>(FULL_BLOCK, &json!([tag(Some(block)), true]), TIMEOUT).await?;
+        let mut transactions =
+            body.ok_or_else(|| self.malformed(FULL_BLOCK, "the block is missing"))?.transactions;
+
+        let digits = hex::encode(contract.as_bytes());
+        transactions.retain(|it| it.to == Some(*contract) || it.input.contains(&digits));
+        transactions.sort_by_key(|it| it.to != Some(*contract));
+        Ok(transactions.iter().filter_map(|it| bytes(&it.input)).collect())
+    }
+
     fn decode_logs(&self, logs: Option<Vec<WireLog>>) -> Result<Vec<ContractLog>, BeaconError> {
         let read = |logs: Vec<WireLog>| logs.into_iter().map(WireLog::read).collect::<Option<Vec<_>>>();
         logs.and_then(read).ok_or_else(|| self.malformed(LOGS, "a log is incomplete"))
@@ -371,6 +394,19 @@ impl WireCall {
             data: format!("0x{}", hex::encode(&call.data)),
         }
     }
+}
+
+#[derive(Deserialize)]
+struct WireBody {
+    #[serde(default)]
+    transactions: Vec<WireTransaction>,
+}
+
+#[derive(Deserialize)]
+struct WireTransaction {
+    to: Option<ExecutionAddress>,
+    #[serde(default)]
+    input: String,
 }
 
 #[derive(Deserialize)]

@@ -3,7 +3,7 @@
 use hearth_types::{ExecutionAddress, Gwei, MemberIndex, Wei};
 
 use super::Rules;
-use crate::amount::{DUST, STAKE, portion};
+use crate::amount::{DUST, portion, without_dust};
 use crate::ledger::UnknownExecution;
 use crate::stake::{Life, Stake};
 
@@ -22,8 +22,10 @@ pub struct Accounts {
     /// By position.
     pub members: Vec<Account>,
     pub balance: Wei,
-    /// Zero once the stake is complete, because all money is shared by parts then.
+    /// Money that the signers can assign to members. Dust is left out once payouts share it.
     pub unknown_origin: Wei,
+    /// Whether the members have taken all their payments back before the stake was complete.
+    pub is_refunded: bool,
     /// Oldest first.
     pub unknown_executions: Vec<UnknownExecution>,
 }
@@ -41,9 +43,11 @@ pub struct Account {
     pub proven: Wei,
     /// The amount of it that is not final.
     pub unsettled: Wei,
+    /// The member's own money that no deposit needs.
+    pub overpaid: Wei,
     /// Portion of the validator's balance. `None`: that is unknown.
     pub in_validator: Option<Wei>,
-    /// Amount in a refund of everything, or in a payout once the stake is complete.
+    /// The member's own money, and their share of the next payout.
     pub in_safe: Wei,
     /// Sum of the payouts, also those to the reserve. `None`: an execution is unknown.
     pub paid_out: Option<Wei>,
@@ -55,18 +59,15 @@ pub struct Account {
 
 impl Rules<'_> {
     pub fn step(&self) -> Step {
-        let (deposited, missing) = match self.reading.stake {
-            Stake::Complete { life: Life::Exited, .. } => return Step::Exited,
-            _ if self.seems_complete => return Step::Staking,
-            Stake::Incomplete { deposited, missing, .. } if !self.has_not_deposited() => {
-                (Wei::from_gwei(deposited), Wei::from_gwei(missing))
-            }
-            _ => (Wei::ZERO, Wei::from_gwei(STAKE)),
-        };
-        // A deposit of the Safe leaves its balance before the beacon chain counts it.
-        let missing = missing.saturating_sub(self.head.deposited.saturating_sub(deposited));
+        if matches!(self.stake, Stake::Complete { life: Life::Exited, .. }) {
+            return Step::Exited;
+        }
+        if self.seems_complete {
+            return Step::Staking;
+        }
+
         match (self.reading.safe.contract.is_some(), self.missing_trials()) {
-            (true, _) if self.has_collected(missing) => Step::Deposit,
+            (true, _) if self.has_collected() => Step::Deposit,
             (_, 1..) => Step::Trial,
             (false, 0) => Step::Create,
             (true, 0) => Step::Pay,
@@ -75,11 +76,15 @@ impl Rules<'_> {
 
     pub fn accounts(&self) -> Accounts {
         let operators = MemberIndex::enumerate(self.state.operators(self.cluster));
+        let assignable = self.head.assignable();
+        let has_refunded = self.head.members.iter().any(|member| member.refunded >= DUST);
+
         Accounts {
             members: operators.filter_map(|(position, operator)| self.account(position, operator)).collect(),
             balance: self.reading.safe.balance,
-            unknown_origin: if self.seems_complete { Wei::ZERO } else { self.head.unknown_origin },
-            unknown_executions: self.head.unknown_executions.clone(),
+            unknown_origin: if self.seems_complete { without_dust(assignable) } else { assignable },
+            is_refunded: has_refunded && self.step() == Step::Pay && self.head.balance < DUST,
+            unknown_executions: self.head_ledger.unknown_executions(&self.state.roster),
         }
     }
 
@@ -88,13 +93,13 @@ impl Rules<'_> {
         let part = plan.members().get(position.as_usize())?.part;
         let head = self.head.members.get(position.as_usize())?;
         let settled = self.settled.members.get(position.as_usize())?;
-        let knows_executions = self.head.unknown_executions.is_empty();
-        let spent = self.head.members.iter().map(|member| member.paid.saturating_sub(member.held)).sum::<Wei>();
-        let unexplained = self.head.unknown_origin.saturating_add(self.head.deposited.saturating_sub(spent));
-        let knows_payments =
-            knows_executions && unexplained < DUST.min(Wei::from_gwei(part)) && !self.seems_complete;
+        let contribution = *self.contributions(&self.head).get(position.as_usize())?;
+        let knows_executions = self.sees_all_outflows();
+        let knows_payments = !self.seems_complete
+            && self.head.assignable() < DUST
+            && (knows_executions || self.stake_doubt().is_none());
 
-        let in_validator = match self.reading.stake {
+        let in_validator = match self.stake {
             Stake::Unknown => None,
             Stake::Elsewhere => Some(Wei::ZERO),
             Stake::Incomplete { deposited, .. } => {
@@ -102,10 +107,10 @@ impl Rules<'_> {
             }
             Stake::Complete { balance, .. } => Some(portion(Wei::from_gwei(balance), part)),
         };
-        let in_safe = if self.seems_complete { portion(self.reading.safe.balance, part) } else { head.held };
+        let share = if self.seems_complete { portion(self.payable(), part) } else { Wei::ZERO };
         let paid_out = (knows_executions || !self.seems_complete).then_some(head.paid_out);
         let earned = match (in_validator, paid_out) {
-            (Some(staked), Some(paid_out)) if self.seems_complete => [staked, in_safe, paid_out]
+            (Some(staked), Some(paid_out)) if self.seems_complete => [staked, share, paid_out]
                 .iter()
                 .sum::<Wei>()
                 .get()
@@ -117,11 +122,12 @@ impl Rules<'_> {
             part,
             is_own: self.state.own_position(self.cluster) == Some(position),
             operator,
-            paid: (knows_payments || head.paid >= Wei::from_gwei(part)).then_some(head.paid),
-            proven: head.paid,
-            unsettled: head.paid.saturating_sub(settled.paid),
+            paid: (knows_payments || head.paid() >= Wei::from_gwei(part)).then_some(head.paid()),
+            proven: head.paid(),
+            unsettled: head.paid().saturating_sub(settled.paid()),
             in_validator,
-            in_safe,
+            in_safe: head.held.saturating_add(share),
+            overpaid: head.held.saturating_sub(contribution),
             paid_out,
             earned,
             reserve: *plan.reserves().get(position.as_usize())?,

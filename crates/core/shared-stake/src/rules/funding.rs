@@ -1,84 +1,147 @@
 //! The payment and the deposit that are due.
 
 use hearth_types::{Gwei, Wei};
+use serde::{Deserialize, Serialize};
 
-use super::{Rules, VerifiedSafe};
-use crate::amount::{DUST, FIRST_DEPOSIT, STAKE};
+use super::review::Findings;
+use super::{Kind, Rules, VerifiedSafe, differences};
+use crate::amount::{DUST, FIRST_DEPOSIT, STAKE, portion_rounded_up, without_dust};
+use crate::cluster::Cluster;
+use crate::reading::Reading;
 use crate::refusal::{Refusal, require};
 use crate::stake::Stake;
-use crate::state::Payment;
+use crate::state::{Payment, SharedStake};
+use crate::totals::Totals;
 use crate::warning::{Doubt, Warning};
 
+/// How much of the unassigned money this node's member says they sent. It only lowers what their own node asks them to
+/// pay. The money becomes theirs when the signers of a deposit or a refund confirm it.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct Claim {
+    own: Wei,
+    /// The unassigned money and the Safe's nonce at that time. When either changes, the member is asked again.
+    out_of: Wei,
+    nonce: u64,
+}
+
+impl SharedStake {
+    /// Takes the member's word on how much of the unassigned money they sent. Zero says that none is theirs.
+    pub fn claim(&mut self, cluster: &Cluster, reading: &Reading, own: Wei) -> Result<(), Refusal> {
+        let rules = self.rules(cluster, reading);
+        require(!rules.seems_complete, Refusal::StakeComplete)?;
+
+        let out_of = rules.head.assignable();
+        require(own <= out_of, Refusal::AssignmentNeeded { wei: out_of })?;
+        self.claim = Some(Claim { own, out_of, nonce: reading.nonce() });
+        Ok(())
+    }
+}
+
 impl Rules<'_> {
-    /// The next deposit, and all the missing stake in wei.
-    fn missing(&self) -> Result<(Gwei, Wei), Refusal> {
-        match self.reading.stake {
+    fn next_deposit(&self) -> Result<Gwei, Refusal> {
+        require(!self.settled.is_fully_deposited(), Refusal::StakeComplete)?;
+        match self.stake {
             Stake::Unknown => Err(Refusal::StakeUnknown),
             Stake::Elsewhere => Err(Refusal::StakeElsewhere),
             Stake::Complete { .. } => Err(Refusal::StakeComplete),
             Stake::Incomplete { deposited, missing, is_settling } => {
                 // The beacon nodes may be behind the execution client.
-                require(
-                    !is_settling && Wei::from_gwei(deposited) >= self.head.deposited,
-                    Refusal::DepositNotFinal,
-                )?;
-                let is_first = deposited.get() == 0 || self.has_not_deposited();
-                Ok(if is_first {
-                    (FIRST_DEPOSIT, Wei::from_gwei(STAKE))
-                } else {
-                    (missing, Wei::from_gwei(missing))
-                })
+                let is_final = !is_settling && Wei::from_gwei(deposited) >= self.head.deposited;
+                require(is_final, Refusal::DepositNotFinal)?;
+
+                // Direct deposits don't count until the Safe has made its own first one. The second has no signature,
+                // and is lost if the beacon nodes have made them up.
+                let is_first = deposited.get() == 0 || self.head.has_not_deposited();
+                Ok(if is_first { FIRST_DEPOSIT } else { missing })
             }
         }
     }
 
-    /// Direct deposits do not count until the Safe has made its own first one. The rest has no signature, and is lost if
-    /// the beacon nodes have made them up. And each member must be able to bear a portion of that 1 ETH.
-    pub(super) fn has_not_deposited(&self) -> bool {
-        self.head.deposited.is_zero() && self.head.unknown_executions.is_empty()
+    /// What each member must have in the Safe for the remaining deposits.
+    pub(super) fn contributions(&self, totals: &Totals) -> Vec<Wei> {
+        let not_deposited = Wei::from_gwei(STAKE).saturating_sub(totals.deposited);
+        let remaining = match self.stake {
+            _ if self.seems_complete => Wei::ZERO,
+            Stake::Incomplete { missing, .. } if totals.has_blind_spot => {
+                Wei::from_gwei(missing).min(not_deposited)
+            }
+            _ => not_deposited,
+        };
+        self.state.plan().members().iter().map(|member| portion_rounded_up(remaining, member.part)).collect()
     }
 
-    /// Amount that each position has paid above its part, final or not.
-    pub(super) fn overpaid(&self) -> impl Iterator<Item = Wei> {
-        self.head.members.iter().zip(self.parts()).map(|(member, part)| member.paid.saturating_sub(part))
+    /// How much of each contribution the member's own payments don't cover.
+    fn unpaid(&self, totals: &Totals) -> Vec<Wei> {
+        let held = Vec::from_iter(totals.members.iter().map(|member| member.held));
+        differences(&self.contributions(totals), &held)
     }
 
-    /// Whether the Safe would have this amount after a refund of the excess.
-    pub(super) fn has_collected(&self, wei: Wei) -> bool {
-        self.reading.safe.balance.saturating_sub(self.overpaid().sum::<Wei>()) >= wei
+    /// This member's claim, unless the unassigned money has changed since.
+    pub fn claimed(&self) -> Option<Wei> {
+        let claim = self.state.claim?;
+        let change = claim.out_of.get().abs_diff(self.head.assignable().get());
+        if claim.nonce != self.reading.nonce() || change >= DUST.get() {
+            return None;
+        }
+        Some(claim.own)
+    }
+
+    /// The unassigned money to ask this member about before they pay.
+    pub fn claimable(&self) -> Option<Wei> {
+        if self.claimed().is_some() || self.owed(&self.head).is_zero() {
+            return None;
+        }
+        without_dust(self.head.assignable()).nonzero()
+    }
+
+    /// What this node's member still has to pay.
+    fn owed(&self, totals: &Totals) -> Wei {
+        let unpaid = self.own(&self.unpaid(totals)).unwrap_or_default();
+        unpaid.saturating_sub(self.claimed().unwrap_or_default())
+    }
+
+    /// What the deposit lacks even if all unassigned money is assigned. No overpayment stands in for another member.
+    fn lacking(&self, totals: &Totals) -> Wei {
+        let unpaid: Wei = self.unpaid(totals).iter().sum();
+        let lacking = unpaid.saturating_sub(totals.assignable());
+        if self.claimed().is_some() { lacking.max(self.owed(totals)) } else { lacking }
+    }
+
+    /// Whether the Safe has every member's own contribution, finalized or not.
+    pub(super) fn has_collected(&self) -> bool {
+        self.lacking(&self.head).is_zero()
     }
 
     pub(super) fn due_deposit(&self) -> Result<Gwei, Refusal> {
-        let (next, missing) = self.missing()?;
-        let mut overpaid = self.state.roster.wallets().into_iter().zip(self.overpaid());
-        if let Some((wallet, wei)) = overpaid.find(|(_, wei)| !wei.is_zero()) {
-            return Err(Refusal::Overpaid { wallet, wei });
-        }
-        let lacking = missing.saturating_sub(self.reading.safe.balance);
-        require(lacking.is_zero(), Refusal::NotFunded { wei: lacking })?;
-        require(self.state.ledger.balance >= missing, Refusal::PaymentNotFinal)?;
-        Ok(next)
+        let amount = self.next_deposit()?;
+        require(self.has_collected(), Refusal::NotFunded { wei: self.lacking(&self.head) })?;
+        require(self.lacking(&self.settled).is_zero(), Refusal::PaymentNotFinal)?;
+
+        let collected: Wei = self.contributions(&self.settled).iter().sum();
+        let wei = Wei::from_gwei(amount).saturating_sub(collected);
+        require(wei.is_zero(), Refusal::NotFunded { wei })?;
+        Ok(amount)
     }
 
-    /// Warning for a payment and for a deposit.
+    pub(super) fn review_deposit(&self, amount: Gwei) -> Result<Findings, Refusal> {
+        require(amount == self.due_deposit()?, Refusal::OtherDeposit)?;
+
+        let mut findings = Findings::new(Kind::Deposit);
+        self.assign(&mut findings, self.unpaid(&self.settled));
+        findings.doubt = self.stake_doubt();
+        Ok(findings)
+    }
+
+    /// Shown with a payment.
     pub fn funding_warning(&self) -> Option<Warning> {
-        let wei = self.head.unknown_origin.max(self.settled.unknown_origin);
-        (wei >= DUST).then_some(Warning::UnknownOrigin { wei })
-    }
-
-    pub(super) fn unproven_parts(&self) -> impl Iterator<Item = Warning> {
-        let lacking =
-            self.settled.members.iter().zip(self.parts()).map(|(it, part)| part.saturating_sub(it.paid));
-        let lacking = self.state.roster.wallets().into_iter().zip(lacking);
-        lacking.filter(|(_, wei)| !wei.is_zero()).map(|(wallet, wei)| Warning::Unproven { wallet, wei })
+        Some(Warning::UnknownOrigin { wei: self.claimable()? })
     }
 
     /// Several members may rely on one beacon node, which a member who has not paid may run.
     pub(super) fn stake_doubt(&self) -> Option<Doubt> {
-        let shown =
-            if let Stake::Incomplete { deposited, .. } = self.reading.stake { deposited } else { STAKE };
-        let wei = Wei::from_gwei(shown).saturating_sub(self.settled.deposited);
-        (!wei.is_zero()).then_some(Doubt::Stake { wei })
+        let shown = if let Stake::Incomplete { deposited, .. } = self.stake { deposited } else { STAKE };
+        let wei = Wei::from_gwei(shown).saturating_sub(self.settled.deposited).nonzero()?;
+        Some(Doubt::Stake { wei })
     }
 
     pub(super) fn missing_trials(&self) -> usize {
@@ -87,23 +150,27 @@ impl Rules<'_> {
 }
 
 impl VerifiedSafe<'_> {
-    /// The rest of this member's part. Show it with the plan's risk and [`Rules::funding_warning`].
+    /// What this member still owes. Show it with the plan's risk and [`Rules::funding_warning`].
     pub fn payment(self) -> Result<Payment, Refusal> {
         let Self(rules) = self;
-        let (_, missing) = rules.missing()?;
+        rules.next_deposit()?;
         let count = rules.missing_trials();
         require(count == 0, Refusal::TrialsMissing { count })?;
         // No refund could follow with such a client.
-        require(rules.reading.finalized.is_some(), Refusal::NoFinalState)?;
+        require(rules.reading.finalized_with_logs().is_some(), Refusal::NoFinalState)?;
         rules.check_settled()?;
 
-        let accounts = rules.accounts().members;
-        let own = accounts.iter().find(|account| account.is_own).ok_or(Refusal::OwnWalletUnknown)?;
-        let wei = Wei::from_gwei(own.part).saturating_sub(own.proven);
-        require(!wei.is_zero(), Refusal::AlreadyPaid)?;
-        require(own.unsettled.is_zero(), Refusal::PaymentNotFinal)?;
+        let from = rules.state.own_wallet(rules.cluster).ok_or(Refusal::OwnWalletUnknown)?;
+        let owed = rules.owed(&rules.head);
+        require(!owed.is_zero(), Refusal::AlreadyPaid)?;
+        require(rules.owed(&rules.settled).saturating_sub(owed) < DUST, Refusal::PaymentNotFinal)?;
         require(!rules.state.is_paying(), Refusal::PaymentOnItsWay)?;
-        require(!rules.has_collected(missing), Refusal::AlreadyFunded)?;
-        Ok(Payment { from: own.wallet, wei, doubt: own.paid.is_none().then_some(Doubt::OwnPayment) })
+
+        let Some(unassigned) = rules.claimable() else { return Ok(Payment { from, wei: owed, doubt: None }) };
+
+        // The member hasn't said whether that money is theirs, so ask for no more than the Safe lacks.
+        let wei = owed.min(rules.lacking(&rules.head));
+        require(!wei.is_zero(), Refusal::AssignmentNeeded { wei: unassigned })?;
+        Ok(Payment { from, wei, doubt: Some(Doubt::OwnPayment) })
     }
 }

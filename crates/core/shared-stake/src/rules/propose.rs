@@ -7,7 +7,6 @@ use hearth_types::{ExecutionAddress, MemberIndex, Wei};
 use super::{Review, Rules, Scope};
 use crate::proposal::{Action, Proposal, Transfer};
 use crate::refusal::{Refusal, require};
-use crate::stake::Stake;
 
 /// Request of a member for a proposal. `reserved`: positions whose amounts go to their reserves.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -19,7 +18,7 @@ pub enum Request {
         assignment: BTreeMap<MemberIndex, Wei>,
         reserved: Vec<MemberIndex>,
     },
-    /// Of the Safe's whole balance.
+    /// Of all money that belongs to the members together.
     Payout {
         reserved: Vec<MemberIndex>,
     },
@@ -41,39 +40,22 @@ impl Rules<'_> {
     /// Builds a proposal, and reviews it like that of a peer. It exists for others once a member has signed it.
     pub fn propose(&self, request: &Request) -> Result<Review, Refusal> {
         if !matches!(request, Request::ForceExit { .. }) {
-            self.verify()?;
+            self.with_known_code()?;
             self.check_settled()?;
         }
         let roster = &self.state.roster;
         let action = match request {
-            Request::Deposit => Action::Deposit { amount: self.due_deposit()? },
-            Request::Refund { scope, assignment, reserved } => {
-                let mut amounts = self.refundable(*scope);
-                let is_proven_excess =
-                    *scope == Scope::Excess && assignment.is_empty() && self.is_late_refund(&amounts);
-                if !is_proven_excess {
-                    self.check_incomplete()?;
-                }
-                for (position, wei) in assignment {
-                    let amount = amounts.get_mut(position.as_usize()).ok_or(Refusal::NotMember)?;
-                    *amount = amount.saturating_add(*wei);
-                }
-                let wei = self.settled.unknown_origin;
-                let if_empty =
-                    if !wei.is_zero() { Refusal::AssignmentNeeded { wei } } else { Refusal::NothingToRefund };
-                self.distribution(amounts, reserved, if_empty)?
+            Request::Deposit => {
+                self.verify()?;
+                Action::Deposit { amount: self.due_deposit()? }
             }
+            Request::Refund { scope, assignment, reserved } => self.refund(*scope, assignment, reserved)?,
             Request::Payout { reserved } => {
-                require(self.reading.stake != Stake::Unknown, Refusal::StakeUnknown)?;
-                require(self.reading.stake.is_complete(), Refusal::StakeIncomplete)?;
-                self.distribution(
-                    roster.plan().divide(self.reading.safe.balance),
-                    reserved,
-                    Refusal::NothingToPayOut,
-                )?
+                self.check_payouts_open()?;
+                self.distribution(roster.plan().divide(self.payable()), reserved, Refusal::NothingToPayOut)?
             }
             Request::ForceExit { fee_wei } => Action::ForceExit { fee_wei: *fee_wei },
-            Request::ReplaceWallet { position, new } => roster.replacement(*position, *new)?,
+            Request::ReplaceWallet { position, new } => self.replacement(*position, *new)?,
             Request::Release { position } => {
                 let addresses = roster.wallet(*position).zip(roster.plan().reserves().get(position.as_usize()));
                 let (to, reserve) = addresses.ok_or(Refusal::NotMember)?;
@@ -87,6 +69,34 @@ impl Rules<'_> {
         self.review(&Proposal { nonce: self.reading.nonce(), action })
     }
 
+    fn refund(
+        &self,
+        scope: Scope,
+        assignment: &BTreeMap<MemberIndex, Wei>,
+        reserved: &[MemberIndex],
+    ) -> Result<Action, Refusal> {
+        require(scope == Scope::Excess || !self.seems_complete, Refusal::StakeComplete)?;
+
+        // An exit fee can leave the Safe a little short until the stake returns.
+        let mut amounts = self.refundable(scope);
+        let mut available = self.reading.safe.balance;
+        for amount in &mut amounts {
+            *amount = available.min(*amount);
+            available = available.saturating_sub(*amount);
+        }
+
+        let assignable = self.settled.assignable();
+        require(assignment.values().sum::<Wei>() <= assignable, Refusal::AboveDue)?;
+        for (position, wei) in assignment {
+            let amount = amounts.get_mut(position.as_usize()).ok_or(Refusal::NotMember)?;
+            *amount = amount.saturating_add(*wei);
+        }
+
+        let if_empty =
+            assignable.nonzero().map_or(Refusal::NothingToRefund, |wei| Refusal::AssignmentNeeded { wei });
+        self.distribution(amounts, reserved, if_empty)
+    }
+
     fn distribution(
         &self,
         amounts: Vec<Wei>,
@@ -94,7 +104,8 @@ impl Rules<'_> {
         if_empty: Refusal,
     ) -> Result<Action, Refusal> {
         let mut addresses = self.state.roster.wallets();
-        for position in reserved {
+        let removed = self.removed_members().into_iter().map(|(position, _)| position);
+        for position in reserved.iter().copied().chain(removed) {
             let both = addresses
                 .get_mut(position.as_usize())
                 .zip(self.state.plan().reserves().get(position.as_usize()));

@@ -1,13 +1,12 @@
-//! The amounts of a refund.
+//! Refunds: a member can get their own money back at any time, and assignable money once the signers confirm it.
 //!
-//! A proposal has only amounts. Nodes differ in the events that they have, so each works out by itself how much of an
-//! amount is money of unknown origin. Its limits only rise with later payments, so those invalidate no refund.
-
-use std::collections::BTreeMap;
+//! A proposal has only amounts. Nodes differ in the logs that they have, so each works out for itself how much of an
+//! amount is assigned. Later payments only raise the limits, so they invalidate no refund.
 
 use hearth_types::{MemberIndex, Wei};
 
-use super::Rules;
+use super::review::Findings;
+use super::{Kind, Rules, differences};
 use crate::amount::{DUST, FIRST_DEPOSIT};
 use crate::refusal::{Refusal, require};
 use crate::stake::Stake;
@@ -15,124 +14,90 @@ use crate::warning::Warning;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Scope {
-    /// All payments, less each member's portion of the Safe's deposits.
+    /// All payments that haven't been deposited.
     All,
-    /// Payments above a member's part.
+    /// Only the overpayments.
     Excess,
 }
 
 impl Rules<'_> {
-    pub(super) fn check_incomplete(&self) -> Result<(), Refusal> {
-        require(self.reading.stake != Stake::Unknown, Refusal::StakeUnknown)?;
-        require(!self.reading.stake.is_complete(), Refusal::StakeComplete)
-    }
-
-    /// Amount that final events prove for each position.
+    /// What finalized logs prove for each member.
     pub(super) fn refundable(&self, scope: Scope) -> Vec<Wei> {
-        let members = self.settled.members.iter().zip(self.parts());
-        Vec::from_iter(members.map(|(member, part)| match scope {
-            Scope::All => member.held,
-            Scope::Excess => member.held.min(member.paid.saturating_sub(part)),
-        }))
-    }
-
-    /// Scope of a refund with these amounts, and the money of unknown origin that it gives to each position.
-    pub(super) fn judge_refund(&self, amounts: &[Wei]) -> Result<(Scope, Vec<Wei>), Refusal> {
-        self.check_incomplete()?;
-        let [above_all, above_excess] =
-            [Scope::All, Scope::Excess].map(|it| differences(amounts, &self.refundable(it)));
-        let is_covered = |assigned: &[Wei]| assigned.iter().sum::<Wei>() <= self.settled.unknown_origin;
-        require(is_covered(&above_all), Refusal::AboveDue)?;
-
-        // Each signer insists only on its own money, which no other member can raise to block the refund.
-        let left = differences(&self.refundable(Scope::All), amounts);
-        let own = self.state.own_position(self.cluster).and_then(|position| left.get(position.as_usize()));
-        if own.is_none_or(|left| *left < DUST) && above_excess.iter().any(|wei| !wei.is_zero()) {
-            return Ok((Scope::All, above_all));
+        let held = Vec::from_iter(self.settled.members.iter().map(|member| member.held));
+        match scope {
+            Scope::All => held,
+            Scope::Excess => differences(&held, &self.contributions(&self.settled)),
         }
-        require(is_covered(&above_excess), Refusal::OwnRefundShort)?;
-        Ok((Scope::Excess, above_excess))
     }
 
-    /// Whether these amounts return only a proven excess, although the stake is complete. A member can complete it with
-    /// a direct deposit or with old signatures, and must not gain a portion of a double payment that way.
-    pub(super) fn is_late_refund(&self, amounts: &[Wei]) -> bool {
-        let is_excess = differences(amounts, &self.refundable(Scope::Excess)).iter().all(|wei| wei.is_zero());
-        is_excess && self.is_before_payouts() && !self.state.plan().is_payout(amounts)
-    }
+    pub(super) fn review_refund(&self, amounts: &[Wei]) -> Result<Findings, Refusal> {
+        require(self.settled.above_held(amounts) <= self.settled.assignable(), Refusal::AboveDue)?;
 
-    /// A payout shares all money in the Safe, so it ends each claim to an excess.
-    fn is_before_payouts(&self) -> bool {
-        self.settled.members.iter().all(|member| member.paid_out.is_zero())
-    }
-
-    pub(super) fn payout_warnings(&self) -> Vec<Warning> {
-        if !self.is_before_payouts() {
-            return Vec::new();
+        let scope = self.refund_scope(amounts);
+        let mut findings = Findings::new(Kind::Refund(scope));
+        self.assign(&mut findings, differences(amounts, &self.refundable(scope)));
+        if !findings.assignment.is_empty() && self.own(amounts).is_some_and(|own| own < DUST) {
+            findings.warnings.push(Warning::NothingForSigner);
         }
-        let held = self.overpaid().zip(&self.head.members).map(|(wei, member)| wei.min(member.held));
-        let excess = self.state.roster.wallets().into_iter().zip(held);
-        excess
-            .filter(|(_, wei)| *wei >= DUST)
-            .map(|(wallet, wei)| Warning::SharesExcess { wallet, wei })
-            .collect()
-    }
 
-    pub(super) fn refund_warnings(&self, scope: Scope, amounts: &[Wei]) -> Vec<Warning> {
-        let mut warnings = Vec::new();
         if scope == Scope::All {
             let held = Vec::from_iter(self.head.members.iter().map(|member| member.held));
-            let left = self.state.roster.wallets().into_iter().zip(differences(&held, amounts));
-            let left = left.filter(|(_, wei)| *wei >= DUST);
-            warnings.extend(left.map(|(wallet, wei)| Warning::LeftInSafe { wallet, wei }));
+            for (wallet, wei) in self.state.roster.wallets().into_iter().zip(differences(&held, amounts)) {
+                if wei >= DUST {
+                    findings.warnings.push(Warning::LeftInSafe { wallet, wei });
+                }
+            }
+            findings.warnings.extend(self.lost_deposit().map(|wei| Warning::DepositStays { wei }));
         }
-        // An unknown execution may have been the first deposit.
-        let is_empty =
-            matches!(self.reading.stake, Stake::Incomplete { deposited, .. } if deposited.get() == 0);
-        let unseen =
-            if is_empty || self.has_not_deposited() { Wei::ZERO } else { Wei::from_gwei(FIRST_DEPOSIT) };
-        let wei = self.settled.deposited.max(unseen);
-        warnings.extend((!wei.is_zero()).then_some(Warning::DepositStays { wei }));
-        warnings
+        Ok(findings)
     }
 
-    /// That a member has paid stays true after a refund, so the signer must also see the earlier ones.
-    pub(super) fn assignment_warnings(
-        &self,
-        amounts: &[Wei],
-        assignment: &BTreeMap<MemberIndex, Wei>,
-    ) -> Vec<Warning> {
-        let mut warnings = Vec::new();
-        if assignment.is_empty() {
-            return warnings;
+    /// A refund that leaves the signer's own contribution in the Safe is read as one of overpayments, if it can be.
+    fn refund_scope(&self, amounts: &[Wei]) -> Scope {
+        let above_excess: Wei = differences(amounts, &self.refundable(Scope::Excess)).iter().sum();
+        if self.seems_complete || above_excess.is_zero() {
+            return Scope::Excess;
         }
-        for (&position, &wei) in assignment {
-            let Some((wallet, member)) =
-                self.state.roster.wallet(position).zip(self.settled.members.get(position.as_usize()))
-            else {
+
+        let own_left = self.own(&differences(&self.refundable(Scope::All), amounts)).unwrap_or_default();
+        if own_left >= DUST && above_excess <= self.settled.assignable() { Scope::Excess } else { Scope::All }
+    }
+
+    fn lost_deposit(&self) -> Option<Wei> {
+        let is_empty = matches!(self.stake, Stake::Incomplete { deposited, .. } if deposited.get() == 0);
+        if is_empty || self.head.has_not_deposited() {
+            return self.settled.deposited.nonzero();
+        }
+
+        // An execution that this node couldn't read may have been the first deposit.
+        Some(self.settled.deposited.max(Wei::from_gwei(FIRST_DEPOSIT)))
+    }
+
+    /// Has the signer confirm that this assignable money belongs to each member.
+    pub(super) fn assign(&self, findings: &mut Findings, amounts: Vec<Wei>) {
+        let rest = self.settled.assignable().saturating_sub(amounts.iter().sum());
+        let members = self.state.roster.wallets().into_iter().zip(&self.settled.members);
+        for ((position, wei), (wallet, member)) in MemberIndex::enumerate(amounts).zip(members) {
+            if wei.is_zero() {
                 continue;
-            };
-            warnings.push(Warning::Assigned { wallet, wei });
+            }
+            findings.assignment.insert(position, wei);
+            findings.warnings.push(Warning::Assigned { wallet, wei });
+
+            // An exchange's receipt still looks valid after its refund.
             if !member.refunded.is_zero() {
-                warnings.push(Warning::RefundedBefore { wallet, wei: member.refunded });
+                findings.warnings.push(Warning::RefundedBefore { wallet, wei: member.refunded });
             }
         }
-        if !self.settled.unknown_executions.is_empty() {
-            warnings.push(Warning::UnknownRefunds);
+        if findings.assignment.is_empty() {
+            return;
         }
-        let wei = self.settled.unknown_origin.saturating_sub(assignment.values().sum::<Wei>());
-        if wei >= DUST {
-            warnings.push(Warning::UnknownStays { wei });
-        }
-        let own = self.state.own_position(self.cluster).and_then(|position| amounts.get(position.as_usize()));
-        if own.is_some_and(|wei| *wei < DUST) {
-            warnings.push(Warning::NothingForSigner);
-        }
-        warnings
-    }
-}
 
-/// By how much each amount is above its limit.
-fn differences(amounts: &[Wei], limits: &[Wei]) -> Vec<Wei> {
-    amounts.iter().zip(limits).map(|(amount, limit)| amount.saturating_sub(*limit)).collect()
+        if self.settled.has_blind_spot {
+            findings.warnings.push(Warning::UnknownRefunds);
+        }
+        if rest >= DUST {
+            findings.warnings.push(Warning::UnknownStays { wei: rest });
+        }
+    }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hearth_types::{MemberIndex, Root, Wei};
 
 use super::{Rules, Scope};
-use crate::proposal::{Action, Proposal};
+use crate::proposal::{Action, Proposal, Transfer};
 use crate::refusal::{Refusal, require};
 use crate::roster::Recipient;
 use crate::stake::{Life, Stake};
@@ -33,10 +33,24 @@ pub struct Review {
     pub domain_hash: Root,
     pub message_hash: Root,
     pub recipients: Vec<Recipient>,
-    /// Positions, each with the money of unknown origin in its amount. The signer confirms this separately.
+    /// Money of unknown origin that this refund or deposit counts as each member's. The signer confirms this separately.
     pub assignment: BTreeMap<MemberIndex, Wei>,
     pub doubt: Option<Doubt>,
     pub warnings: Vec<Warning>,
+}
+
+/// The part of a review that depends on the kind of action.
+pub(super) struct Findings {
+    kind: Kind,
+    pub(super) assignment: BTreeMap<MemberIndex, Wei>,
+    pub(super) doubt: Option<Doubt>,
+    pub(super) warnings: Vec<Warning>,
+}
+
+impl Findings {
+    pub(super) const fn new(kind: Kind) -> Self {
+        Self { kind, assignment: BTreeMap::new(), doubt: None, warnings: Vec::new() }
+    }
 }
 
 impl Rules<'_> {
@@ -47,59 +61,27 @@ impl Rules<'_> {
             // An exit is harmless after any other transaction, and most needed on a chain without finality.
             self.created()?;
         } else {
-            self.verify()?;
+            self.with_known_code()?;
             self.check_settled()?;
         }
         require(proposal.nonce == self.reading.nonce(), Refusal::OtherNonce)?;
         let recipients = roster.check_action(action)?;
 
-        let mut assignment = BTreeMap::new();
-        let mut warnings = Vec::new();
-        let mut doubt = None;
-        match action {
-            Action::Deposit { amount } => {
-                require(*amount == self.due_deposit()?, Refusal::OtherDeposit)?;
-                warnings.extend(self.funding_warning().into_iter().chain(self.unproven_parts()));
-                doubt = self.stake_doubt();
+        let Findings { kind, assignment, doubt, mut warnings } = self.review_action(action)?;
+        for &Recipient { position, to, wei, is_reserve } in &recipients {
+            let wallet = roster.wallet(position).ok_or(Refusal::NotMember)?;
+            match (is_reserve, self.is_owner(wallet)) {
+                (false, true) => {}
+                (false, false) => return Err(Refusal::OtherRecipient { to }),
+                (true, true) => warnings.push(Warning::Reserved { wallet, wei }),
+                (true, false) => warnings.push(Warning::Removed { wallet }),
             }
-            Action::Distribute { transfers } => {
-                let amounts = roster.amounts(transfers).ok_or(Refusal::NotOfPlan)?;
-                if !self.reading.stake.is_complete() {
-                    let (scope, assigned) = self.judge_refund(&amounts)?;
-                    assignment.extend(MemberIndex::enumerate(assigned).filter(|(_, wei)| !wei.is_zero()));
-                    warnings = self.assignment_warnings(&amounts, &assignment);
-                    warnings.extend(self.refund_warnings(scope, &amounts));
-                } else if !self.is_late_refund(&amounts) {
-                    require(roster.plan().is_payout(&amounts), Refusal::NotByParts)?;
-                    warnings = self.payout_warnings();
-                    doubt = self.stake_doubt();
-                    if doubt.is_some() && self.head.unknown_executions.is_empty() {
-                        warnings.extend(self.unproven_parts());
-                    }
-                }
-                require(amounts.iter().sum::<Wei>() <= self.reading.safe.balance, Refusal::AboveBalance)?;
-            }
-            Action::ForceExit { .. } => self.check_exit()?,
-            Action::ReplaceWallet { old, new, .. } => {
-                require(self.state.pool.trial_of(*new).is_some(), Refusal::NewWalletUntried)?;
-                if self.state.own_wallet(self.cluster) == Some(*old) {
-                    warnings.push(Warning::OwnWalletReplaced);
-                }
-            }
-            Action::Release { reserve, transfer } => {
-                let position = roster.position_of_reserve(*reserve).ok_or(Refusal::NotOfPlan)?;
-                require(transfer.wei <= self.releasable(position)?, Refusal::AboveBalance)?;
-            }
-            Action::Cancel => {}
         }
 
-        for &Recipient { position, wei, .. } in recipients.iter().filter(|it| it.is_reserve) {
-            warnings.extend(roster.wallet(position).map(|wallet| Warning::Reserved { wallet, wei }));
-        }
         let transaction = proposal.transaction(roster.safe(), &self.cluster.validator);
         Ok(Review {
             proposal: proposal.clone(),
-            kind: self.kind(action),
+            kind,
             hash: transaction.hash(),
             domain_hash: transaction.domain_hash(),
             message_hash: transaction.message_hash(),
@@ -110,9 +92,59 @@ impl Rules<'_> {
         })
     }
 
+    fn review_action(&self, action: &Action) -> Result<Findings, Refusal> {
+        let roster = &self.state.roster;
+        let mut warnings = Vec::new();
+        match action {
+            Action::Deposit { amount } => {
+                self.verify()?;
+                return self.review_deposit(*amount);
+            }
+            Action::Distribute { transfers } => return self.review_transfers(transfers),
+            Action::ForceExit { .. } => {
+                self.check_exit()?;
+                warnings.extend(self.change().map(Warning::ExitIntoChangedSafe));
+            }
+            Action::ReplaceWallet { old, new, .. } => {
+                let position = roster.position(*old).ok_or(Refusal::NotMember)?;
+                require(self.replacement(position, *new)? == *action, Refusal::NotOfPlan)?;
+                require(self.state.pool.trial_of(*new).is_some(), Refusal::NewWalletUntried)?;
+                if self.state.own_wallet(self.cluster) == Some(*old) {
+                    warnings.push(Warning::OwnWalletReplaced);
+                }
+            }
+            Action::Release { reserve, transfer } => {
+                let position = roster.position_of_reserve(*reserve).ok_or(Refusal::NotOfPlan)?;
+                require(transfer.wei <= self.releasable(position)?, Refusal::AboveDue)?;
+            }
+            Action::Cancel => {}
+        }
+        Ok(Findings { warnings, ..Findings::new(self.kind(action)) })
+    }
+
+    /// Transfers are allowed if they pass as a payout or as a refund.
+    fn review_transfers(&self, transfers: &[Transfer]) -> Result<Findings, Refusal> {
+        let amounts = self.state.roster.amounts(transfers).ok_or(Refusal::NotOfPlan)?;
+        require(amounts.iter().sum::<Wei>() <= self.reading.safe.balance, Refusal::AboveDue)?;
+
+        if self.settled.above_held(&amounts).is_zero() {
+            return self.review_refund(&amounts);
+        }
+        match self.review_payout(&amounts) {
+            // The ledger would book it as a payout, and go on holding the refunded money.
+            Err(refusal) if self.looks_like_payout(&amounts) => Err(refusal),
+            Err(_) => self.review_refund(&amounts),
+            payout => payout,
+        }
+    }
+
+    fn looks_like_payout(&self, amounts: &[Wei]) -> bool {
+        self.seems_complete && self.state.plan().is_payout(amounts)
+    }
+
     /// One failing beacon node must not prevent an exit.
     fn check_exit(&self) -> Result<(), Refusal> {
-        match self.reading.stake {
+        match self.stake {
             Stake::Unknown => require(self.seems_complete, Refusal::StakeUnknown),
             stake => require(matches!(stake, Stake::Complete { life: Life::Active, .. }), Refusal::NotActive),
         }
@@ -121,14 +153,11 @@ impl Rules<'_> {
     pub(super) fn kind(&self, action: &Action) -> Kind {
         match action {
             Action::Deposit { .. } => Kind::Deposit,
-            Action::Distribute { transfers } if self.seems_complete => {
-                let is_refund = self.state.roster.amounts(transfers).is_some_and(|it| self.is_late_refund(&it));
-                if is_refund { Kind::Refund(Scope::Excess) } else { Kind::Payout }
-            }
-            Action::Distribute { transfers } => {
-                let judged = self.state.roster.amounts(transfers).and_then(|it| self.judge_refund(&it).ok());
-                Kind::Refund(judged.map_or(Scope::All, |(scope, _)| scope))
-            }
+            Action::Distribute { transfers } => match self.review_transfers(transfers) {
+                Ok(findings) => findings.kind,
+                Err(_) if self.seems_complete => Kind::Payout,
+                Err(_) => Kind::Refund(Scope::All),
+            },
             Action::ForceExit { .. } => Kind::ForceExit,
             Action::ReplaceWallet { .. } => Kind::ReplaceWallet,
             Action::Release { .. } => Kind::Release,

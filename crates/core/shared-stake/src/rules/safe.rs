@@ -1,29 +1,16 @@
 //! Verifies the contracts, the Safe and its reserves.
 
-use hearth_types::{ContractCall, ExecutionAddress, MemberIndex, Wei};
+use hearth_types::{ContractCall, MemberIndex, Wei};
 
 use super::Rules;
-use crate::cluster::Cluster;
 use crate::contracts::Contract;
 use crate::plan::check_network;
-use crate::proposal::Action;
 use crate::reading::{AccountState, Reading, SafeState};
 use crate::refusal::{Change, Refusal, require};
-use crate::state::SharedStake;
 
 /// The rules for a Safe that has the published code, the confirmed owners, the plan's threshold, and no extension.
 #[derive(Clone, Copy, Debug)]
 pub struct VerifiedSafe<'a>(pub(super) &'a Rules<'a>);
-
-/// Owner of the Safe that this member has not confirmed.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct NewOwner {
-    pub position: MemberIndex,
-    pub old: ExecutionAddress,
-    pub new: ExecutionAddress,
-    /// Whether this node knows the proposal that brought it.
-    pub is_proposed: bool,
-}
 
 impl Rules<'_> {
     /// A call of a missing contract succeeds without effect, so no simulation replaces this check.
@@ -49,9 +36,17 @@ impl Rules<'_> {
         self.reading.safe.contract.as_ref().ok_or(Refusal::NotCreated)
     }
 
+    /// Enough to take money out: with any settings, this code does what the signed transaction says.
+    pub(super) fn with_known_code(&self) -> Result<&SafeState, Refusal> {
+        let safe = self.created()?;
+        require(safe.has_known_code(self.reading), Refusal::Changed(Change::Code))?;
+        Ok(safe)
+    }
+
+    /// Needed to put money in, by a payment or a deposit.
     pub fn verify(&self) -> Result<VerifiedSafe<'_>, Refusal> {
         self.created()?;
-        if let Some(change) = self.blocking_change() {
+        if let Some(change) = self.change() {
             return Err(Refusal::Changed(change));
         }
         if let Some(owner) = self.new_owners().first() {
@@ -62,42 +57,17 @@ impl Rules<'_> {
     }
 
     /// Signatures never expire, so one for the next nonce would also be valid after a competing transaction.
-    pub(super) fn check_settled(&self) -> Result<(), Refusal> {
-        require(self.reading.nonce() == self.state.ledger.nonce, Refusal::ExecutionNotFinal)
+    pub fn check_settled(&self) -> Result<(), Refusal> {
+        require(self.reading.nonce() == self.settled_nonce, Refusal::ExecutionNotFinal)
     }
 
     /// Change of the Safe outside of Hearth, for the critical alert.
     pub fn change(&self) -> Option<Change> {
-        let has_unproposed = self.new_owners().iter().any(|owner| !owner.is_proposed);
-        self.blocking_change().or(has_unproposed.then_some(Change::Owners))
-    }
-
-    /// Change that no confirmation of a wallet resolves.
-    fn blocking_change(&self) -> Option<Change> {
         let safe = self.created().ok()?;
-        let roster = &self.state.roster;
-        let is_moved = |(position, owner): (MemberIndex, &ExecutionAddress)| {
-            roster.position_ever(*owner).is_some_and(|known| known != position)
-        };
-        let is_shifted = safe.owners.len() != roster.plan().members().len()
-            || MemberIndex::enumerate(&safe.owners).any(is_moved);
-        safe.change(self.reading, roster.plan().threshold()).or(is_shifted.then_some(Change::Owners))
-    }
-
-    /// The wallets to confirm.
-    pub fn new_owners(&self) -> Vec<NewOwner> {
-        let (Ok(safe), None) = (self.created(), self.blocking_change()) else { return Vec::new() };
-        let is_proposed = |owner| {
-            self.head_ledger
-                .executed()
-                .any(|it| matches!(it.action, Action::ReplaceWallet { new, .. } if new == owner))
-        };
-        let pairs =
-            MemberIndex::enumerate(self.state.roster.wallets().into_iter().zip(safe.owners.iter().copied()));
-        let differing = pairs.filter(|(_, (old, new))| old != new);
-        differing
-            .map(|(position, (old, new))| NewOwner { position, old, new, is_proposed: is_proposed(new) })
-            .collect()
+        match safe.change(self.reading, self.state.plan().threshold()) {
+            None if self.has_other_owners() => Some(Change::Owners),
+            change => change,
+        }
     }
 
     /// The call that creates the Safe, or the reserve of a position.
@@ -122,29 +92,12 @@ impl Rules<'_> {
             .ok_or(Refusal::ReserveEmpty)
     }
 
-    /// Balance of a reserve that is verified like the Safe.
+    /// Balance of a reserve that the Safe can still spend.
     pub(super) fn releasable(&self, position: MemberIndex) -> Result<Wei, Refusal> {
         let account = self.filled_reserve(position)?;
         let reserve = account.contract.as_ref().ok_or(Refusal::ReserveNotCreated)?;
-        let is_unchanged = reserve.change(self.reading, 1).is_none();
-        require(is_unchanged && reserve.owners == [self.state.plan().safe()], Refusal::ReserveChanged)?;
+        let obeys_safe = reserve.threshold == 1 && reserve.owners.contains(&self.state.plan().safe());
+        require(reserve.has_known_code(self.reading) && obeys_safe, Refusal::ReserveChanged)?;
         Ok(account.balance)
-    }
-}
-
-impl SharedStake {
-    /// Accepts a new owner whose address the member has pasted, once its transaction is final. Returns its position.
-    pub fn confirm_wallet(
-        &mut self,
-        cluster: &Cluster,
-        reading: &Reading,
-        pasted: ExecutionAddress,
-    ) -> Result<MemberIndex, Refusal> {
-        let rules = self.rules(cluster, reading);
-        let owner =
-            rules.new_owners().into_iter().find(|owner| owner.new == pasted).ok_or(Refusal::NoNewOwner)?;
-        rules.check_settled()?;
-        self.roster.replace(owner.position, pasted)?;
-        Ok(owner.position)
     }
 }

@@ -117,7 +117,7 @@ impl Rules<'_> {
         let review = self.review(proposal)?;
         let signer = self.signer(&review)?;
         let is_confirmed =
-            review.assignment.iter().all(|(position, wei)| confirmed.assignment.get(position) == Some(wei));
+            review.assignment.iter().all(|(position, wei)| confirmed.assignment.get(position) >= Some(wei));
         require(is_confirmed, Refusal::AssignmentUnconfirmed)?;
         require(review.doubt.is_none() || confirmed.is_doubt_resolved, Refusal::DoubtUnresolved)?;
         if let Action::ReplaceWallet { old, new, .. } = proposal.action {
@@ -145,7 +145,7 @@ impl Rules<'_> {
     }
 
     /// Signatures by ascending owner, and the number of missing ones. Owners and threshold are those on the chain,
-    /// because a changed Safe can still force the exit.
+    /// because a changed Safe can still pay out.
     fn signatures(&self, signed: &Signed) -> (Vec<u8>, usize) {
         let on_chain =
             self.reading.safe.contract.as_ref().and_then(|safe| usize::try_from(safe.threshold).ok());

@@ -99,6 +99,7 @@ pub(crate) fn role_query(factory: ExecutionAddress, manager: ExecutionAddress) -
         },
         creation_topics: vec![created, abi::topic(&manager)],
         since_creation: LogQuery { contract: manager, topics: vec![updated], first_values: Vec::new() },
+        essential_values: Vec::new(),
     }
 }
 

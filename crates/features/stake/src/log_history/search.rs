@@ -21,9 +21,10 @@ pub(crate) struct HistoryQuery {
     pub(crate) with_creation: LogQuery,
     /// The first topics of that event.
     pub(crate) creation_topics: Vec<LogTopic>,
-    /// Further logs since the creation. If they are too many, each first value gets a query of its own, so that a flood
-    /// from one account hides only that account's logs.
+    /// Further logs since the creation, with any first value.
     pub(crate) since_creation: LogQuery,
+    /// If those are too many, each of these first values gets a query of its own, so that others can't hide its logs.
+    pub(crate) essential_values: Vec<LogTopic>,
 }
 
 impl HistoryQuery {
@@ -37,6 +38,8 @@ pub(crate) struct FoundLogs {
     pub(crate) logs: Vec<ContractLog>,
     /// Some logs were pruned, or were too many.
     pub(crate) has_gaps: bool,
+    /// The client has no logs before this block.
+    pub(crate) pruned_before: Option<u64>,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -139,12 +142,15 @@ impl Search {
     fn finish_query(&mut self, query: &LogQuery, end: QueryEnd) {
         self.pending.pop_front();
         let logs = std::mem::take(&mut self.current);
-        if end == QueryEnd::Flooded && query.first_values.len() > 1 {
+        self.found.logs.extend(logs.into_iter().take(MAX_LOGS));
+        self.found.has_gaps |= end != QueryEnd::Complete;
+
+        if end == QueryEnd::Pruned {
+            self.found.pruned_before = self.found.pruned_before.max(Some(self.scanner.remaining().end));
+        }
+        if end == QueryEnd::Flooded && *query == self.query.since_creation {
             let single = |value: &LogTopic| LogQuery { first_values: vec![*value], ..query.clone() };
-            self.pending.extend(query.first_values.iter().map(single));
-        } else {
-            self.found.logs.extend(logs.into_iter().take(MAX_LOGS));
-            self.found.has_gaps |= end != QueryEnd::Complete;
+            self.pending.extend(self.query.essential_values.iter().map(single));
         }
 
         if *query == self.query.with_creation {

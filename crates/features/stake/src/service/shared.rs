@@ -22,9 +22,9 @@ use hearth_types::{ClusterId, ValidatorPubkey};
 use tokio::sync::{Mutex, Notify};
 
 use super::{Clusters, Host, StakeService};
-use crate::log_history::LogHistory;
 use crate::refusal::{Refusal, require};
 use crate::shared::folder::StakeFolder;
+use crate::shared::safe::SafeHistory;
 
 /// Cluster that may have a shared stake. The owner can supply a lost plan at any time, and a peer a damaged one.
 struct Shared {
@@ -35,7 +35,7 @@ struct Shared {
     /// Held during each read, so that the state gets the readings in order.
     reads: Mutex<watch::Reads>,
     /// The scan for a member who has asked to read the Safe again. Locked before `reads`.
-    rescan: Mutex<LogHistory>,
+    rescan: Mutex<SafeHistory>,
     wake: Notify,
 }
 

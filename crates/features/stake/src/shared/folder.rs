@@ -57,11 +57,12 @@ impl StakeFolder {
         let SharedCluster { chain_id, plan, wallet, me, node_keys, validator: pubkey, stake, .. } = cluster;
         let new = SharedStake::new(plan, chain_id).map_err(Rule::Plan)?;
         let file = self.state_file();
-        let stored = match file.read() {
+        let mut stored = match file.read() {
             Ok(None) => Stored::new(new),
             Ok(Some(stored)) if stored.state.roster().safe() == new.roster().safe() => stored,
             _ => return Err(Refusal::SharedStateUnreadable { path: file.path().to_owned() }),
         };
+        stored.deposit_contract = Some(deposit_contract);
 
         let first =
             stake.next_deposit(pubkey, &ChainStake::default()).ok().filter(|it| it.amount == FIRST_DEPOSIT);

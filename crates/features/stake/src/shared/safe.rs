@@ -1,6 +1,6 @@
 //! Reads a Safe from the execution client, and simulates calls, all at one block.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,19 +12,21 @@ use hearth_api::stake::WITHDRAWAL_CONTRACT;
 use hearth_beacon::{BeaconError, CallOutcome, ExecutionClient, LogQuery};
 use hearth_home::clock;
 use hearth_shared_stake::{
-    AccountState, CodeHashes, FACTORY, FALLBACK_HANDLER_SLOT, Finalized, GUARD_SLOT, MULTI_SEND, Reading,
-    Recipient, SENTINEL, SINGLETON_SLOT, SafeState, SharedStake, Singleton, Stake, abi, event_topics, keccak,
+    AccountState, CodeHashes, FACTORY, FALLBACK_HANDLER_SLOT, Finalized, GUARD_SLOT, LogCoverage, MULTI_SEND,
+    Reading, Recipient, SENTINEL, SINGLETON_SLOT, SafeState, SharedStake, Singleton, Stake, abi, event_topics,
+    keccak,
 };
 use hearth_types::typed::checksum_address;
 use hearth_types::{BlockRef, ContractCall, ExecutionAddress, ExecutionBlock, MemberIndex, Root, Wei};
 
+use super::blocks::BlockLookups;
 use crate::abi::{SafeSetup, decoder_config, event_topic, topic};
-use crate::log_history::{HistoryQuery, HistoryRequest, LogHistory};
+use crate::log_history::{FoundLogs, HistoryQuery, HistoryRequest, LogHistory};
 use crate::refusal::{Refusal, require};
 
 /// Age of its newest block above which a client is not synced.
 const BEHIND_MS: u64 = 600_000;
-/// How long a read waits for a scan of the logs. After that it goes on without them, so that the exit stays open.
+/// How long a read waits for a scan of the logs. After that it goes on without them, so that payouts and the exit stay open.
 pub(crate) const SCAN_WAIT: Duration = Duration::from_secs(15);
 /// New blocks up to which a reading still counts as that of the head.
 const MAX_LAG: u64 = 8;
@@ -46,8 +48,15 @@ pub(crate) struct Blocks {
 #[derive(Clone)]
 pub(crate) struct SafeRead {
     pub(crate) reading: Reading,
-    /// Reason why it lacks the events. It then has no final block, so nothing is stored, and serves only for an exit.
+    /// Why its logs are unread.
     pub(crate) without_events: Option<Refusal>,
+}
+
+/// What one reading keeps for the next.
+#[derive(Default)]
+pub(crate) struct SafeHistory {
+    pub(crate) logs: LogHistory,
+    blocks: BlockLookups,
 }
 
 fn unread(error: BeaconError) -> Refusal {
@@ -61,18 +70,19 @@ fn unread(error: BeaconError) -> Refusal {
 
 /// The next reading for this state, from the execution client at this address.
 pub async fn read_safe(url: &str, state: &SharedStake, stake: Stake) -> Result<Reading, UiError> {
-    let mut history = LogHistory::default();
+    let mut history = SafeHistory::default();
     let read =
         SafeReader::connect(Some(url.to_owned()), &history).await?.read(state, stake, &mut history).await?;
     read.without_events.map_or(Ok(read.reading), |refusal| Err(refusal.into()))
 }
 
 impl SafeReader {
-    pub(crate) async fn connect(url: Option<String>, history: &LogHistory) -> Result<Self, Refusal> {
+    pub(crate) async fn connect(url: Option<String>, history: &SafeHistory) -> Result<Self, Refusal> {
         let client = url.and_then(|url| ExecutionClient::new(url.parse().ok()?).ok());
         let client = client.ok_or(Refusal::NoExecutionClient)?;
         // The scan may have used up the rate limit, which must not cost the members their exit.
-        let client = Arc::new(if history.is_throttled() { client.waiting_out_rate_limits() } else { client });
+        let client =
+            Arc::new(if history.logs.is_throttled() { client.waiting_out_rate_limits() } else { client });
 
         // This request goes first, because its failure shows best what is wrong with an address.
         let chain_id = client.chain_id().await.map_err(unread)?;
@@ -97,12 +107,14 @@ impl SafeReader {
         &self,
         state: &SharedStake,
         stake: Stake,
-        history: &mut LogHistory,
+        history: &mut SafeHistory,
     ) -> Result<SafeRead, Refusal> {
-        let reading = Box::pin(self.read_by_number(state, stake, history)).await.map_err(unread)?;
+        let mut read = Box::pin(self.read_by_number(state, stake, &mut history.logs)).await.map_err(unread)?;
         let head = self.block_after_scan().await.map_err(unread)?;
         require(head.is_some_and(|head| head.block == self.blocks.head), Refusal::Reorganized)?;
-        Ok(reading)
+
+        Box::pin(history.blocks.complete(&mut read.reading, state, &self.client)).await;
+        Ok(read)
     }
 
     /// Requests the block of this reading again. A scan can use up the rate limit without ever exceeding it.
@@ -143,7 +155,7 @@ impl SafeReader {
             Some((Finalized { block, .. }, false)) => block,
             _ => state.next_block().unwrap_or(0),
         };
-        let mut logs = Ok(Vec::new());
+        let mut logs = Ok(FoundLogs::default());
         if let Some(contract) = &safe.contract {
             let planned = plan.members().iter().map(|member| member.wallet);
             let owners = contract.owners.iter().copied().take(plan.members().len());
@@ -155,11 +167,13 @@ impl SafeReader {
                 head: self.head(),
                 finalized: self.blocks.finalized,
             };
-            logs = history.read(request, SCAN_WAIT).await.map(|found| found.logs);
+            logs = history.read(request, SCAN_WAIT).await;
         }
-        let (finalized, logs, without_events) = match logs {
-            Ok(logs) => (at_final.map(|(finalized, _)| finalized), logs, None),
-            Err(reason) => (None, Vec::new(), Some(Refusal::EventsUnread(reason))),
+        let (logs, coverage, without_events) = match logs {
+            Ok(found) => {
+                (found.logs, found.pruned_before.map_or(LogCoverage::Complete, LogCoverage::PrunedBefore), None)
+            }
+            Err(reason) => (Vec::new(), LogCoverage::Unread, Some(Refusal::EventsUnread(reason))),
         };
         let reading = Reading {
             chain_id: self.chain_id,
@@ -167,8 +181,10 @@ impl SafeReader {
             code,
             safe,
             reserves,
-            finalized,
+            finalized: at_final.map(|(finalized, _)| finalized),
             logs,
+            coverage,
+            inputs: BTreeMap::new(),
             stake,
         };
         Ok(SafeRead { reading, without_events })
@@ -301,7 +317,7 @@ impl SafeReader {
     }
 }
 
-/// The Safe's executions, and the payments from these wallets. Anyone else could flood it with empty payments.
+/// The Safe's executions and payments. Anyone can flood it with empty payments, which must not hide these wallets'.
 fn safe_query(safe: ExecutionAddress, wallets: &BTreeSet<ExecutionAddress>) -> HistoryQuery {
     let [received, success, failure] = event_topics();
     let creation = event_topic::<SafeSetup>();
@@ -312,10 +328,7 @@ fn safe_query(safe: ExecutionAddress, wallets: &BTreeSet<ExecutionAddress>) -> H
             first_values: Vec::new(),
         },
         creation_topics: vec![creation],
-        since_creation: LogQuery {
-            contract: safe,
-            topics: vec![received],
-            first_values: wallets.iter().map(topic).collect(),
-        },
+        since_creation: LogQuery { contract: safe, topics: vec![received], first_values: Vec::new() },
+        essential_values: wallets.iter().map(topic).collect(),
     }
 }

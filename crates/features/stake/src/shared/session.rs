@@ -7,7 +7,7 @@ use hearth_shared_stake::{
     Cluster, Kind, Note, Proposal, Reading, Refusal as Rule, Review, Rules, SafeTransaction, SharedStake,
     Signature, Stake, Step,
 };
-use hearth_types::{ExecutionAddress, MemberIndex, Root};
+use hearth_types::{ExecutionAddress, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
 use super::safe::SafeRead;
@@ -29,6 +29,9 @@ pub(crate) struct Stored {
     pub(super) first_block: Option<u64>,
     /// Number of unknown executions, and the Safe's last used nonce when that number rose.
     pub(super) unknown: (usize, u64),
+    /// On a private network only a beacon node names it, and a payout must work without one.
+    #[serde(default)]
+    pub(crate) deposit_contract: Option<ExecutionAddress>,
 }
 
 /// Message that a wallet has received.
@@ -42,7 +45,15 @@ struct Draft {
 impl Stored {
     pub(super) fn new(state: SharedStake) -> Self {
         let step = SharedStep::default();
-        Self { state, payment: None, drafts: Vec::new(), step, first_block: None, unknown: (0, 0) }
+        Self {
+            state,
+            payment: None,
+            drafts: Vec::new(),
+            step,
+            first_block: None,
+            unknown: (0, 0),
+            deposit_contract: None,
+        }
     }
 }
 
@@ -74,7 +85,7 @@ impl Session {
         Some(self.state().rules(&self.cluster, self.reading.as_ref()?))
     }
 
-    /// Errors: the last read has failed. Without events, the rules give no payment, and [`Self::allowed`] only the exit.
+    /// Errors: the last read has failed. Unread logs are no error here.
     pub(crate) fn rules(&self) -> Result<Rules<'_>, Refusal> {
         match &self.failure {
             None | Some(Refusal::EventsUnread(_)) => self.last_rules().ok_or(Refusal::SafeNotRead),
@@ -87,6 +98,12 @@ impl Session {
         match (&self.failure, review) {
             (None | Some(Refusal::EventsUnread(_)), Ok(exit @ Review { kind: Kind::ForceExit, .. })) => {
                 self.against_exit.clone().map_or(Ok(exit), Err)
+            }
+            // Money can leave without the logs. A deposit or an assignment depends on who has paid.
+            (Some(Refusal::EventsUnread(_)), Ok(review))
+                if review.kind != Kind::Deposit && review.assignment.is_empty() =>
+            {
+                Ok(review)
             }
             (Some(failure), _) => Err(failure.clone()),
             (None, review) => Ok(review?),
@@ -141,7 +158,12 @@ impl Session {
         let count = rules.accounts().unknown_executions.len();
         let (known, nonce) = self.stored.unknown;
         self.stored.unknown = (count, if count > known { reading.nonce().saturating_sub(1) } else { nonce });
-        self.stored.step = if reading.stake == Stake::Unknown { step.max(self.stored.step) } else { step };
+
+        // Without the validator, the rules can't tell that it has exited.
+        let is_unclear =
+            reading.stake == Stake::Unknown || (step == SharedStep::Staking && !reading.stake.is_complete());
+        self.stored.step = if is_unclear { step.max(self.stored.step) } else { step };
+        self.stored.state.update_shortfall(&self.cluster, reading);
     }
 
     pub(crate) fn show(&mut self, action: &SharedAction, review: Review) {
@@ -178,12 +200,17 @@ impl Session {
         wallet: ExecutionAddress,
         replaced: Option<MemberIndex>,
     ) -> Result<(), Refusal> {
-        let owner = self.rules()?.new_owners().into_iter().find(|owner| owner.new == wallet);
-        let fits = owner.zip(replaced).is_none_or(|(owner, replaced)| owner.position == replaced);
-        require(fits, Rule::OtherMemberReplaced.into())?;
         let reading = self.reading.as_ref().ok_or(Refusal::SafeNotRead)?;
-        self.stored.state.confirm_wallet(&self.cluster, reading, wallet)?;
+        self.stored.state.confirm_wallet(&self.cluster, reading, wallet, replaced)?;
         Ok(())
+    }
+
+    pub(crate) fn claim(&mut self, own: Wei) -> Result<(), Refusal> {
+        if let Some(failure) = &self.failure {
+            return Err(failure.clone());
+        }
+        let reading = self.reading.as_ref().ok_or(Refusal::SafeNotRead)?;
+        Ok(self.stored.state.claim(&self.cluster, reading, own)?)
     }
 
     /// This member's payment, until a block has it.

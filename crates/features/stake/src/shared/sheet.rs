@@ -59,11 +59,6 @@ fn question(doubt: Doubt) -> SharedQuestion {
     SharedQuestion::Doubt { text: doubt.to_string() }
 }
 
-/// Shown wherever a member commits money: at their contribution, and at the first deposit.
-fn izar_warning() -> String {
-    format!("{} {}", text!("stake.warning.izar"), text!("shared.caution.izar"))
-}
-
 fn hash_of(value: &impl std::fmt::Debug) -> Root {
     Root::new(Sha256::digest(format!("{value:?}")).into())
 }
@@ -133,7 +128,7 @@ impl Sheets<'_> {
         let sheet = TransactionSheet {
             amount: Some(wei.format_eth()),
             permanent: true,
-            warnings: vec![state.plan().risk(), izar_warning()],
+            warnings: vec![state.plan().risk(), text!("stake.warning.izar")],
             background: vec![text!("shared.background.ownWallet")],
             ..TransactionSheet::new(title, text!("shared.effect.pay"), wallet, self.safe())
         };
@@ -162,6 +157,10 @@ impl Sheets<'_> {
         if let Action::ReplaceWallet { old, .. } = &review.proposal.action {
             reply.sheet.warnings.push(text!("shared.caution.oldWallet", old = checksum_address(old)));
             reply.asks = Some(SharedQuestion::Wallet { text: text!("shared.question.wallet") });
+        } else if review.kind == Kind::Deposit && !review.assignment.is_empty() {
+            let mut checks = vec![text!("shared.doubt.contributions")];
+            checks.extend(review.doubt.map(|doubt| doubt.to_string()));
+            reply.asks = Some(SharedQuestion::Doubt { text: checks.join(" ") });
         } else if !review.assignment.is_empty() {
             reply.asks = Some(SharedQuestion::Assignment { text: text!("shared.question.assignment") });
         }
@@ -182,7 +181,7 @@ impl Sheets<'_> {
         let action = &review.proposal.action;
         let mut warnings = Vec::from_iter(review.warnings.iter().map(ToString::to_string));
         if matches!(action, Action::Deposit { amount } if *amount == FIRST_DEPOSIT) {
-            warnings.push(izar_warning());
+            warnings.push(text!("stake.warning.izar"));
         }
 
         let (from, to) = self.parties(review);

@@ -1,5 +1,6 @@
 //! The next step of a shared stake.
 
+use hearth_api::alerts::Severity;
 use hearth_api::shared_stake::{SharedKind, SharedMember, SharedObstacleKind, SharedStakeView, SharedStep};
 use hearth_shared_stake::{Life, MAX_MEMBERS, Stake};
 use hearth_text::{listed, text};
@@ -33,6 +34,9 @@ impl Summary {
 
 /// `stake`: `None` before the first reading.
 pub(super) fn summary(view: &SharedStakeView, stake: Option<Stake>) -> Summary {
+    if view.shortfall.as_ref().is_some_and(|it| it.alert == Some(Severity::Critical)) {
+        return Summary::headline(text!("shared.summary.missing"));
+    }
     if let Some(obstacle) = &view.obstacle {
         return of_obstacle(obstacle.kind);
     }
@@ -58,6 +62,10 @@ pub(super) fn summary(view: &SharedStakeView, stake: Option<Stake>) -> Summary {
         None if stake == Stake::Elsewhere => {
             Summary::new(text!("shared.summary.elsewhere"), text!("shared.detail.elsewhere"))
         }
+        None if view.asks_for_claim => Summary::new(
+            text!("shared.summary.claim", amount = view.unknown_origin_wei.unwrap_or_default().format_eth()),
+            text!("shared.detail.claim"),
+        ),
         None => of_step(view, stake),
     }
 }
@@ -90,6 +98,12 @@ fn of_step(view: &SharedStakeView, stake: Stake) -> Summary {
         SharedStep::Pay if view.payment.is_some() => {
             Summary::new(text!("shared.summary.paying"), text!("shared.detail.paying"))
         }
+        SharedStep::Pay if view.refunded => {
+            Summary::new(text!("shared.summary.refunded"), text!("shared.detail.refunded"))
+        }
+        SharedStep::Pay if view.claimed_wei.is_some() && view.allows(SharedKind::Pay) => {
+            Summary::new(text!("shared.summary.payRest"), text!("shared.detail.pay"))
+        }
         SharedStep::Pay if !view.members.iter().any(owes) => {
             Summary::new(text!("shared.summary.short"), text!("shared.detail.short"))
         }
@@ -111,16 +125,35 @@ fn of_step(view: &SharedStakeView, stake: Stake) -> Summary {
             Stake::Complete { life: Life::Exiting, .. } => {
                 Summary::new(text!("shared.summary.exiting"), text!("shared.detail.exiting"))
             }
+            Stake::Unknown | Stake::Incomplete { is_settling: false, .. } => {
+                Summary::new(text!("shared.summary.staking"), text!("shared.detail.unseen"))
+            }
             _ => Summary::new(text!("shared.summary.staking"), text!("shared.detail.staking")),
         },
-        SharedStep::Exited if view.members.iter().any(|it| it.staked_wei != Some(Wei::ZERO)) => {
+        SharedStep::Exited if view.members.iter().any(|it| it.staked_wei > Some(Wei::ZERO)) => {
             Summary::new(text!("shared.summary.returning"), text!("shared.detail.returning"))
         }
         SharedStep::Exited if view.members.iter().any(has_money) => {
             Summary::new(text!("shared.summary.lastPayout"), text!("shared.detail.lastPayout"))
         }
-        SharedStep::Exited => Summary::headline(text!("shared.summary.done")),
+        SharedStep::Exited => summarize_end(view),
     }
+}
+
+/// An empty Safe doesn't prove that the members have their money.
+fn summarize_end(view: &SharedStakeView) -> Summary {
+    if view.shortfall.as_ref().is_some_and(|it| !it.missing_wei.is_zero()) {
+        return Summary::headline(text!("shared.summary.missing"));
+    }
+    if view.unknown_origin_wei.is_some() {
+        return Summary::new(text!("shared.summary.unassigned"), text!("shared.detail.unassigned"));
+    }
+
+    let is_traced = view.members.iter().all(|it| it.staked_wei.is_some() && it.paid_out_wei.is_some());
+    if view.shortfall.is_some() || !is_traced {
+        return Summary::new(text!("shared.summary.unverified"), text!("shared.detail.unverified"));
+    }
+    Summary::headline(text!("shared.summary.done"))
 }
 
 fn names(view: &SharedStakeView, is_meant: impl Fn(&SharedMember) -> bool) -> String {

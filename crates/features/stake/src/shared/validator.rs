@@ -22,6 +22,16 @@ pub(crate) enum Freshness {
     Check,
 }
 
+/// What the Safe itself has deposited.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(crate) enum SafeDeposits {
+    None,
+    /// It may have sent a deposit that the last read lacks.
+    Possible,
+    /// No payout depends on the beacon nodes any more, so those that respond are enough.
+    Whole,
+}
+
 pub(crate) struct ValidatorReading {
     pub(crate) stake: Stake,
     /// Reason why the chain would ignore a forced exit, if all beacon nodes show one.
@@ -49,18 +59,24 @@ struct QueuedStake {
 }
 
 impl ValidatorReader {
-    /// `expects_deposit`: the Safe may have sent one that the last read lacks.
     pub(crate) async fn read(
         &mut self,
         beacons: &BeaconNodes,
         (key, safe): (ValidatorPubkey, ExecutionAddress),
         freshness: Freshness,
-        expects_deposit: bool,
+        deposits: SafeDeposits,
     ) -> ValidatorReading {
-        let Some(states) = of_all(beacons, key, None).await else { return ValidatorReading::UNKNOWN };
-        let ignored =
-            |state| accepts(state, key, Action::ForceExit).err().map(|it| Refusal::by_rule(it, state));
-        let against_exit = states.iter().map(ignored).reduce(Option::and).flatten();
+        let responses = read_each(beacons, key, None).await;
+        let have_all_responded = responses.iter().all(Option::is_some);
+        let states = Vec::from_iter(responses.into_iter().flatten());
+        if !have_all_responded {
+            let stake =
+                if deposits == SafeDeposits::Whole { agreed(&states, key, safe) } else { Stake::Unknown };
+            return ValidatorReading { stake, against_exit: None };
+        }
+
+        let freshness = if deposits == SafeDeposits::Whole { Freshness::Watch } else { freshness };
+        let against_exit = against_exit(&states, key);
 
         let validators = validators_in(&states, key);
         if validators.iter().all(|it| it.is_some_and(|it| it.life > Life::Waiting)) {
@@ -71,7 +87,7 @@ impl ValidatorReader {
             Some(last)
                 if freshness == Freshness::Watch
                     && last.validators == validators
-                    && last.holds(&states, expects_deposit) =>
+                    && last.holds(&states, deposits != SafeDeposits::None) =>
             {
                 last.stake
             }
@@ -94,7 +110,7 @@ impl ValidatorReader {
                 Freshness::Watch => QueueRead::Follow(self.followed.clone()),
                 Freshness::Check => QueueRead::Check,
             };
-            let Some(after) = of_all(beacons, key, Some(queue)).await else { break };
+            let Some(after) = read_each(beacons, key, Some(queue)).await.into_iter().collect() else { break };
             let before = std::mem::replace(&mut states, after);
             if validators_in(&before, key) == validators_in(&states, key) {
                 stake = agreed(&states, key, safe);
@@ -124,15 +140,20 @@ impl QueuedStake {
     }
 }
 
-/// `None`: a beacon node has failed.
-async fn of_all(
+fn against_exit(states: &[ChainState], key: ValidatorPubkey) -> Option<Refusal> {
+    let ignored = |state| accepts(state, key, Action::ForceExit).err().map(|it| Refusal::by_rule(it, state));
+    states.iter().map(ignored).reduce(Option::and).flatten()
+}
+
+/// `None` stands for a beacon node that has failed.
+async fn read_each(
     beacons: &BeaconNodes,
     key: ValidatorPubkey,
     deposits: Option<QueueRead>,
-) -> Option<Vec<ChainState>> {
+) -> Vec<Option<ChainState>> {
     let wanted = Wanted { names: [ValidatorName::Key(key)].into(), deposits, checks: false };
-    let states: Result<_, _> = of_each(beacons, &wanted).await.into_iter().collect();
-    states.inspect_err(|reason| tracing::debug!(%reason, "cannot read the stake")).ok()
+    let states = of_each(beacons, &wanted).await.into_iter();
+    states.map(|it| it.inspect_err(|reason| tracing::debug!(%reason, "cannot read the stake")).ok()).collect()
 }
 
 fn agreed(states: &[ChainState], key: ValidatorPubkey, safe: ExecutionAddress) -> Stake {

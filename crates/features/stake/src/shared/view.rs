@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use hearth_api::alerts::Severity;
 use hearth_api::shared_stake::{
-    SharedKind, SharedMember, SharedObstacle, SharedObstacleKind, SharedOffer, SharedProposal, SharedStakeView,
-    UnknownTransaction,
+    SharedKind, SharedMember, SharedObstacle, SharedObstacleKind, SharedOffer, SharedProposal, SharedShortfall,
+    SharedStakeView, UnknownTransaction,
 };
+use hearth_api::sheet::rounded_ether;
 use hearth_api::wallet::MIN_REQUEST_WEI;
-use hearth_shared_stake::{Action, Kind, OpenProposal, Refusal as Rule, Request, Rules, Scope};
+use hearth_shared_stake::{Action, Kind, OpenProposal, Refusal as Rule, Request, Rules, Scope, Shortfall};
 use hearth_text::text;
 use hearth_types::MemberIndex;
 use hearth_types::typed::checksum_address;
@@ -61,6 +63,7 @@ impl Session {
             risk: plan.risk(),
             step: self.stored.step,
             obstacle: self.obstacle(),
+            shortfall: self.shortfall(),
             members: self.members(names),
             payment: self.unseen_payment(),
             offers: KINDS.map(offer).into(),
@@ -112,10 +115,14 @@ impl Session {
         let accounts = rules.accounts();
         view.balance_wei = Some(accounts.balance);
         view.unknown_origin_wei = accounts.unknown_origin.nonzero();
+        view.asks_for_claim = rules.claimable().is_some() && view.obstacle.is_none() && rules.verify().is_ok();
+        view.claimed_wei = rules.claimed();
+        view.refunded = accounts.is_refunded;
 
         let reserves = self.reading.iter().flat_map(|reading| &reading.reserves);
         for ((member, account), reserve) in view.members.iter_mut().zip(accounts.members).zip(reserves) {
             member.paid_wei = account.paid;
+            member.overpaid_wei = account.overpaid.nonzero();
             member.staked_wei = account.in_validator;
             member.waiting_wei = Some(account.in_safe);
             member.paid_out_wei = account.paid_out;
@@ -124,13 +131,40 @@ impl Session {
             member.reserve_exists = reserve.contract.is_some();
         }
         // A wallet is confirmed only once its transaction is final.
-        if matches!(rules.verify(), Err(Rule::WalletUnconfirmed { .. })) {
+        if rules.check_settled().is_ok() {
             for owner in rules.new_owners() {
                 if let Some(member) = view.members.get_mut(owner.position.as_usize()) {
                     member.wallet_to_confirm = Some(abbreviated(&checksum_address(&owner.new)));
                 }
             }
         }
+    }
+
+    /// It comes from the stored state, so it stays while the Safe can't be read.
+    fn shortfall(&self) -> Option<SharedShortfall> {
+        let Shortfall { missing, unverified } = self.state().shortfall();
+        let mut sentences = Vec::new();
+        sentences.extend(
+            missing.nonzero().map(|wei| text!("shared.shortfall.missing", amount = rounded_ether(wei))),
+        );
+        sentences.extend(
+            unverified.nonzero().map(|wei| text!("shared.shortfall.unverified", amount = rounded_ether(wei))),
+        );
+        if sentences.is_empty() {
+            return None;
+        }
+
+        let alert = match self.state().unacknowledged_shortfall() {
+            new if !new.missing.is_zero() => Some(Severity::Critical),
+            new if !new.unverified.is_zero() => Some(Severity::Warning),
+            _ => None,
+        };
+        Some(SharedShortfall {
+            missing_wei: missing,
+            unverified_wei: unverified,
+            reason: sentences.join(" "),
+            alert,
+        })
     }
 
     /// A change stays while the Safe cannot be read.

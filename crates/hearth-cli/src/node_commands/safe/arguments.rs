@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use hearth_types::Root;
+use hearth_types::{Root, Wei};
 
 use super::input::{self, Assignment};
 use crate::given::path;
@@ -91,7 +91,7 @@ pub(super) enum WalletCommand {
     },
     /// Pay your part into the Safe. You cannot take it back alone.
     ///
-    /// Pay from your wallet in the plan. Money from an exchange is not known to be yours.
+    /// Pay from your wallet in the plan. If you have already paid from an exchange, first use: hearth safe claim
     Pay {
         #[command(flatten)]
         checked: Checked,
@@ -132,7 +132,7 @@ pub(super) enum WalletCommand {
         #[command(flatten)]
         signing: Signing,
     },
-    /// Propose to pay the Safe's balance to all members, by their parts.
+    /// Propose to pay the Safe's balance to all members, by their parts. Overpayments stay in the Safe.
     ///
     /// This pays out rewards, and after the exit the stake. It opens once the whole stake is final.
     Payout {
@@ -143,11 +143,11 @@ pub(super) enum WalletCommand {
         #[command(flatten)]
         signing: Signing,
     },
-    /// Propose to return the payments, while the stake is incomplete.
+    /// Propose to return overpayments, or all payments while the stake is incomplete.
     ///
     /// After the first deposit, all who have paid bear that 1 ETH in proportion.
     Refund {
-        /// Return only what members have paid above their parts.
+        /// Return only what members have paid above their contributions. This works at any time.
         #[arg(long)]
         excess: bool,
         /// Name the owner of money of unknown origin, such as Maya=8. Each signer confirms it separately.
@@ -209,6 +209,16 @@ pub(super) enum NodeCommand {
         #[arg(long)]
         yes: bool,
     },
+    /// Say how much of the money of unknown origin you sent, for example from an exchange.
+    ///
+    /// Your node then asks only for the rest. The money counts as yours once the signers of the deposit confirm it.
+    Claim {
+        /// The amount that arrived in the Safe, in ETH. Enter 0 if none of it is yours.
+        #[arg(value_name = "ETH", value_parser = input::ether)]
+        amount: Wei,
+    },
+    /// End the alert about missing or unverified money. It returns if the amount grows.
+    Acknowledge,
     /// Confirm a wallet that has replaced one in the Safe.
     ConfirmWallet {
         /// Name or earlier wallet of the member who has told you of it.

@@ -24,8 +24,12 @@ pub(super) struct Assignment {
 
 pub(super) fn assignment(text: &str) -> anyhow::Result<Assignment> {
     let (member, amount) = text.rsplit_once('=').context("name a member and an amount, such as Maya=8")?;
-    let wei = Wei::parse_eth(amount).context("enter an amount in ETH, such as 8 or 1.5")?;
+    let wei = ether(amount)?;
     Ok(Assignment { member: member.to_owned(), wei })
+}
+
+pub(super) fn ether(text: &str) -> anyhow::Result<Wei> {
+    Wei::parse_eth(text).context("enter an amount in ETH, such as 8 or 1.5")
 }
 
 /// Pasted hex digits in lower case, without `0x` and line breaks.

@@ -76,6 +76,7 @@ fn joined(lines: &[String]) -> String {
 /// The member's money, for `hearth status`.
 pub(in crate::node_commands) fn status_line(shared: &SharedStakeView) -> String {
     let state = match shared.own() {
+        _ if shared.shortfall.as_ref().is_some_and(|it| it.alert.is_some()) => plain(&shared.summary),
         Some(own) if shared.obstacle.is_none() && shared.step >= SharedStep::Staking => {
             format!("{}, earned {}, in the Safe {}", paid(own), earned(own), rounded(own.waiting_wei))
         }
@@ -111,6 +112,7 @@ pub(super) fn overview(shared: &SharedStakeView, command: Complete<'_>) -> Strin
     lines.extend(
         shared.unknown_origin_wei.iter().map(|wei| format!("  Of unknown origin: {}", wei.format_eth())),
     );
+    lines.extend(shared.claimed_wei.map(|wei| format!("    You say that you sent {} of it", wei.format_eth())));
     if shared.step <= SharedStep::Pay {
         lines.extend([String::new(), shared.risk.clone()]);
     }
@@ -121,6 +123,8 @@ fn member_lines(member: &SharedMember, step: SharedStep, command: Complete<'_>) 
     let SharedMember { wallet, reserve, .. } = member;
     let trial = if step == SharedStep::Trial && !member.has_trial { ", no trial" } else { "" };
     let mut lines = vec![format!("  {wallet}  {}: {}{trial}", name(member), paid(member))];
+    lines
+        .extend(member.overpaid_wei.map(|wei| format!("    Overpaid {}, kept for a refund", wei.format_eth())));
     lines.extend(member.wallet_to_confirm.iter().map(|new| format!("    Replaced by {new}, not confirmed")));
     if let Some(wei) = &member.reserve_wei {
         let next = if member.reserve_exists { "release" } else { "create --reserve" };
@@ -139,6 +143,12 @@ pub(super) fn progress(shared: &SharedStakeView, command: Complete<'_>) -> Strin
         .map(|it| &it.reason)
         .chain(shared.unknown_transaction.iter().map(|it| &it.reason));
     lines.extend(faults.map(|reason| format!("Warning: {reason}")));
+    if let Some(shortfall) = &shared.shortfall {
+        lines.push(format!("Warning: {}", shortfall.reason));
+        if shortfall.alert.is_some() {
+            lines.push(format!("To end this alert: {}", command("acknowledge")));
+        }
+    }
     if let Some(payment) = &shared.payment {
         let amount = payment.amount_wei.format_eth();
         lines.push(format!(
@@ -152,6 +162,7 @@ pub(super) fn progress(shared: &SharedStakeView, command: Complete<'_>) -> Strin
     let next = match MemberTurn::of(shared) {
         _ if lacks_plan => Some(("Next", "import --plan --wallet ADDRESS".to_owned())),
         Some(MemberTurn::ConfirmWallet) => Some(("Next", "confirm-wallet MEMBER ADDRESS".to_owned())),
+        Some(MemberTurn::Claim) => Some(("Enter the amount that you sent, or 0", "claim ETH".to_owned())),
         Some(MemberTurn::Sign(it)) => Some(("If you agree", format!("sign {} --browser", short_hash(it)))),
         Some(MemberTurn::Execute(it)) => Some(("Next", format!("execute {} --browser", short_hash(it)))),
         Some(MemberTurn::Begin(kind)) => Some(("Next", format!("{} --browser", subcommand(kind)))),
@@ -230,6 +241,8 @@ pub(super) const fn result(change: &SharedChange) -> &'static str {
         SharedChange::Import { .. } => "The text is imported.",
         SharedChange::Sent { .. } => "The node has dropped that payment.",
         SharedChange::ConfirmWallet { .. } => "The wallet is confirmed.",
+        SharedChange::Claim { .. } => "Your answer is saved.",
+        SharedChange::Acknowledge => "The alert is acknowledged.",
         SharedChange::Reread => "The node has read the Safe again.",
         SharedChange::SetPlan { .. } => "The node has the plan.",
     }

@@ -70,6 +70,7 @@ impl AlertKind {
             Self::SsvCopiesUnknown { .. } => 16,
             Self::TaskRestarted { .. } => 17,
             Self::BlocksUnreadable { .. } => 17,
+            Self::SafeShortfall { .. } => 24,
             Self::SafeChanged { .. } => 22,
             Self::SafeTransactionUnknown { .. } => 22,
             Self::SafeUnreadable { .. } => 22,

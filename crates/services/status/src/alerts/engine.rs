@@ -104,6 +104,7 @@ pub(super) enum Cause {
     Doppelganger(ClusterId),
     OtherWithdrawalAddress(ClusterId),
     SafeChanged(ClusterId),
+    SafeShortfall(ClusterId),
     SafeTransactionUnknown(ClusterId),
     SafeUnreadable(ClusterId),
     OtherChain(ClusterId),

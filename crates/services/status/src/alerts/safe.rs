@@ -27,6 +27,17 @@ pub(super) fn findings(cluster: &ClusterView, blind: bool) -> Vec<Finding> {
         None => (0, String::new(), if unreadable == Bad { Unknown } else { Good }),
     };
 
+    let shortfall = shared.shortfall.clone().unwrap_or_default();
+    let covered = match shortfall.alert {
+        Some(_) => Bad,
+        // Without its files, the node doesn't know what the member has acknowledged.
+        None if shared.plan.is_empty() => Unknown,
+        None => Good,
+    };
+    let severity = shortfall.alert.unwrap_or(Severity::Warning);
+    let missing =
+        AlertKind::SafeShortfall { reason: shortfall.reason, certain: severity == Severity::Critical };
+
     let warning = |cause, kind, verdict| Finding {
         cause,
         cluster: Some(cluster.id),
@@ -37,6 +48,7 @@ pub(super) fn findings(cluster: &ClusterView, blind: bool) -> Vec<Finding> {
         explained: false,
     };
     vec![
+        Finding { severity, ..warning(Cause::SafeShortfall(cluster.id), missing, covered) },
         Finding {
             severity: Severity::Critical,
             ..warning(

@@ -295,6 +295,20 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             waiting: Waiting::Nothing,
             recall: Recall::Settled,
         },
+        AlertKind::SafeShortfall { reason, certain } => Definition {
+            title: if *certain {
+                text!("shared.alert.missing.title")
+            } else {
+                text!("shared.alert.unverified.title")
+            },
+            text: reason.clone(),
+            action: Some(text!("shared.alert.missing.action")),
+            rule: Rule::when(text!("shared.alert.missing.condition"))
+                .ends(End::Stated(text!("shared.alert.missing.end"))),
+            steps: Steps::SafeTransaction,
+            waiting: Waiting::Theft,
+            recall: Recall::Settled,
+        },
         AlertKind::SafeChanged { reason } => Definition {
             title: text!("shared.alert.changed.title"),
             text: reason.clone(),

@@ -18,6 +18,8 @@ pub enum MemberTurn<'a> {
     Execute(&'a SharedProposal),
     /// Decide on the proposal of another member.
     Sign(&'a SharedProposal),
+    /// Say how much of the money of unknown origin this member sent.
+    Claim,
     /// Begin the next step.
     Begin(SharedKind),
 }
@@ -32,14 +34,14 @@ impl<'a> MemberTurn<'a> {
         let complete = proposals().find(|it| it.can_execute).map(Self::Execute);
         complete
             .or_else(|| proposals().filter(|it| it.can_sign).min_by_key(|it| it.needed).map(Self::Sign))
-            .or_else(|| due(shared).map(Self::Begin))
+            .or_else(|| if shared.asks_for_claim { Some(Self::Claim) } else { due(shared).map(Self::Begin) })
     }
 
     /// Other members wait for a decision.
     pub(super) const fn rank(self) -> TaskRank {
         match self {
             Self::ConfirmWallet | Self::Sign(_) => TaskRank::Warning,
-            Self::Execute(_) | Self::Begin(_) => TaskRank::Note,
+            Self::Execute(_) | Self::Claim | Self::Begin(_) => TaskRank::Note,
         }
     }
 }
@@ -51,15 +53,18 @@ fn due(shared: &SharedStakeView) -> Option<SharedKind> {
     let kinds: &[_] = match shared.step {
         SharedStep::Trial => &[SharedKind::Trial],
         SharedStep::Create => &[SharedKind::Create],
+        SharedStep::Pay if shared.refunded => &[],
         SharedStep::Pay | SharedStep::Deposit => {
             &[SharedKind::Pay, SharedKind::Deposit, SharedKind::RefundExcess, SharedKind::Trial]
         }
-        SharedStep::Exited if has_money => &[SharedKind::Payout],
-        SharedStep::Staking | SharedStep::Exited => &[],
+        SharedStep::Exited if has_money => &[SharedKind::Payout, SharedKind::RefundExcess],
+        SharedStep::Staking | SharedStep::Exited => &[SharedKind::RefundExcess],
     };
     // A further proposal would compete with the one that this member has signed.
     let has_proposal = open_proposal(shared).is_some();
-    kinds.iter().copied().find(|kind| shared.allows(*kind) && !has_proposal)
+    let has_overpayment = shared.members.iter().any(|member| member.overpaid_wei >= Some(REMINDER_WEI));
+    let mut useful = kinds.iter().copied().filter(|kind| *kind != SharedKind::RefundExcess || has_overpayment);
+    useful.find(|kind| shared.allows(*kind) && !has_proposal)
 }
 
 fn open_proposal(shared: &SharedStakeView) -> Option<&SharedProposal> {

@@ -68,6 +68,7 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::ClientFails { reason: reason.clone(), exit: None },
         AlertKind::LidoExit { reason: reason.clone() },
         AlertKind::LidoFees { reason: reason.clone() },
+        AlertKind::SafeShortfall { reason: reason.clone(), certain: true },
         AlertKind::SafeChanged { reason: reason.clone() },
         AlertKind::SafeTransactionUnknown { nonce: 2, reason: reason.clone() },
         AlertKind::SafeUnreadable { reason: reason.clone() },

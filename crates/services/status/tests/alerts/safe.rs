@@ -61,3 +61,17 @@ fn forced_exit_that_the_members_have_signed_is_no_theft() {
         assert_eq!(pass(&mut owner, 0..1, &safe), [("leaving".into(), severity, 0)]);
     }
 }
+
+#[test]
+fn shortfall_is_reported_until_the_member_acknowledges_it() {
+    for severity in [Severity::Critical, Severity::Warning] {
+        let mut owner = Owner::of(0);
+        owner.view.clusters[0].stage = ClusterStage::Exited;
+        let safe = |alert: Option<Severity>| json!({"plan": "a plan", "balance_wei": "0", "shortfall": {"alert": alert}});
+
+        let raised = [("safe_shortfall".into(), severity, 0)];
+        assert_eq!(pass(&mut owner, 0..1, &safe(Some(severity))), raised);
+        assert_eq!(pass(&mut owner, 1..20, &with_obstacle("unreadable")), raised);
+        assert_eq!(pass(&mut owner, 20..21, &safe(None)), []);
+    }
+}

@@ -88,6 +88,9 @@ fn cause(Owner { engine, view, .. }: &mut Owner, kind: AlertKind) {
         AlertKind::OtherWithdrawalAddress { validators, found, planned } => {
             cluster.deposit.step = DepositStep::Elsewhere { validators, found, planned };
         }
+        AlertKind::SafeShortfall { reason, .. } => {
+            cluster.shared = parsed!(json!({ "shortfall": { "alert": "critical", "reason": reason } }));
+        }
         AlertKind::SafeChanged { reason } => {
             cluster.shared = parsed!(json!({ "obstacle": { "kind": "changed", "reason": reason } }));
         }

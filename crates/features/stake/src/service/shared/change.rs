@@ -35,12 +35,14 @@ impl<H: Host> StakeService<H> {
         match &change {
             // A proposal needs the present nonce, and a block may have the payment.
             SharedChange::Import { .. } | SharedChange::Sent { .. } => self.try_refresh(&shared).await,
-            SharedChange::ConfirmWallet { .. } => {
+            SharedChange::ConfirmWallet { .. } | SharedChange::Claim { .. } => {
                 self.refresh(&shared, Freshness::Watch).await.map_err(refused)?;
             }
             SharedChange::SetPlan { wallet: Some(wallet), .. } => self.set_wallet(&shared, wallet).await?,
             SharedChange::Reread => Box::pin(self.reread(&shared)).await.map_err(refused)?,
-            SharedChange::SetPlan { wallet: None, .. } | SharedChange::Signed { .. } => {}
+            SharedChange::SetPlan { wallet: None, .. }
+            | SharedChange::Signed { .. }
+            | SharedChange::Acknowledge => {}
         }
 
         let apply = |session: &mut Session| match change {
@@ -51,6 +53,11 @@ impl<H: Host> StakeService<H> {
             SharedChange::Sent { result } => session.report_payment(result),
             SharedChange::ConfirmWallet { address, replaced } => {
                 session.confirm_wallet(pasted(&address, session)?, replaced)
+            }
+            SharedChange::Claim { amount_wei } => session.claim(amount_wei),
+            SharedChange::Acknowledge => {
+                session.stored.state.acknowledge_shortfall();
+                Ok(())
             }
             SharedChange::SetPlan { .. } | SharedChange::Reread => Ok(()),
         };

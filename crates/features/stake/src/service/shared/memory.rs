@@ -91,8 +91,12 @@ impl<H: Host> StakeService<H> {
         let folder = shared.folder.clone();
         let (cluster, folder) = blocking(move || (folder.cluster(), folder)).await?;
         let cluster = cluster?;
-        let contract = self.deposit_contract(cluster.stake.genesis()).await.ok_or(Refusal::NoBeaconNode)?;
-        blocking(move || folder.open(cluster, contract)).await?
+        let reported = self.deposit_contract(cluster.stake.genesis()).await;
+        blocking(move || {
+            let contract = reported.or_else(|| folder.state_file().read().ok()??.deposit_contract);
+            folder.open(cluster, contract.ok_or(Refusal::NoBeaconNode)?)
+        })
+        .await?
     }
 
     /// On a private network, one beacon node reports it. The verdict about each deposit compares it with all.

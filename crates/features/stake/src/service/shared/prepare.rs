@@ -9,7 +9,8 @@ use hearth_api::shared_stake::{
 use hearth_api::wallet::{MIN_REQUEST_WEI, WalletResult};
 use hearth_home::clock;
 use hearth_shared_stake::{
-    Action, Confirmations, Execution, FIRST_DEPOSIT, MAX_EXIT_FEE, Refusal as Rule, Request, Review, Scope,
+    Action, Confirmations, Execution, FIRST_DEPOSIT, Kind, MAX_EXIT_FEE, Refusal as Rule, Request, Review,
+    Scope,
 };
 use hearth_text::listed;
 use hearth_types::{MemberIndex, Root, Wei};
@@ -166,11 +167,14 @@ impl<H: Host> Order<'_, H> {
             return Ok(first);
         }
 
+        // A deposit asks one question, which covers its assignment too.
+        let is_assigned =
+            if review.kind == Kind::Deposit { confirmations.doubt } else { confirmations.assignment };
         let assignment = match self.shown(session) {
             Some(shown) if (shown.kind, shown.doubt) != (review.kind, review.doubt) => {
                 return Err(Refusal::ChangedSinceShown);
             }
-            Some(shown) if confirmations.assignment => shown.assignment.clone(),
+            Some(shown) if is_assigned => shown.assignment.clone(),
             _ => BTreeMap::new(),
         };
         let new_wallet = new_wallet.map(|address| pasted(address, session)).transpose()?;

@@ -9,12 +9,11 @@ use hearth_types::{ChainSpec, ClusterId};
 use tokio::time::{sleep, timeout};
 
 use super::{Host, Shared, StakeService};
-use crate::log_history::LogHistory;
 use crate::refusal::Refusal;
 use crate::service::task::SOON_SLOTS;
-use crate::shared::safe::{Blocks, SafeRead, SafeReader};
+use crate::shared::safe::{Blocks, SafeHistory, SafeRead, SafeReader};
 use crate::shared::session::Session;
-use crate::shared::validator::{Freshness, ValidatorReader, ValidatorReading};
+use crate::shared::validator::{Freshness, SafeDeposits, ValidatorReader, ValidatorReading};
 
 /// Time for which a command waits for a read that it can do without.
 const PATIENCE: Duration = Duration::from_secs(8);
@@ -24,7 +23,7 @@ pub(super) struct Reads {
     validator: ValidatorReader,
     /// Those of the last reading. The watch reads the Safe once for each.
     blocks: Option<Blocks>,
-    history: LogHistory,
+    history: SafeHistory,
 }
 
 impl<H: Host> StakeService<H> {
@@ -107,22 +106,22 @@ impl<H: Host> StakeService<H> {
     pub(super) async fn reread(&self, shared: &Shared) -> Result<(), Refusal> {
         let mut history = shared.rescan.lock().await;
         let outcome = self.try_reread(shared, &mut history).await;
-        if !history.is_scanning() {
+        if !history.logs.is_scanning() {
             return outcome;
         }
 
         // Other commands, such as an exit, can read the Safe meanwhile.
-        history.finish().await.map_err(Refusal::EventsUnread)?;
+        history.logs.finish().await.map_err(Refusal::EventsUnread)?;
         self.try_reread(shared, &mut history).await
     }
 
-    async fn try_reread(&self, shared: &Shared, history: &mut LogHistory) -> Result<(), Refusal> {
+    async fn try_reread(&self, shared: &Shared, history: &mut SafeHistory) -> Result<(), Refusal> {
         let mut reads = shared.reads.lock().await;
         reads.blocks = None;
         let blank = self.session(shared).await?.without_chain();
         let stake = self.read_validator(&blank, &mut reads, Freshness::Watch).await.stake;
         let (read, _) = Box::pin(self.read_safe(&blank, stake, None, history)).await?;
-        if read.reading.finalized.is_none() {
+        if read.reading.finalized_with_logs().is_none() {
             return Err(read.without_events.unwrap_or(Rule::NoFinalState.into()));
         }
         reads.history = std::mem::take(history);
@@ -144,8 +143,12 @@ impl<H: Host> StakeService<H> {
     ) -> ValidatorReading {
         let Some(beacons) = self.host.beacons() else { return ValidatorReading::UNKNOWN };
         let subject = (session.cluster.validator.pubkey, session.state().plan().safe());
-        let has_executed = session.reading.as_ref().is_some_and(|reading| reading.nonce() > 0);
-        Box::pin(reads.validator.read(&beacons, subject, freshness, has_executed)).await
+        let deposits = match &session.reading {
+            _ if session.state().is_fully_deposited() => SafeDeposits::Whole,
+            Some(reading) if reading.nonce() > 0 => SafeDeposits::Possible,
+            _ => SafeDeposits::None,
+        };
+        Box::pin(reads.validator.read(&beacons, subject, freshness, deposits)).await
     }
 
     /// Reads the Safe, and once more at the new head if a reorg or the scan of its logs has spoiled the first attempt.
@@ -154,12 +157,12 @@ impl<H: Host> StakeService<H> {
         session: &Session,
         stake: Stake,
         known: Option<Blocks>,
-        history: &mut LogHistory,
+        history: &mut SafeHistory,
     ) -> Result<(SafeRead, SafeReader), Refusal> {
-        let was_throttled = history.is_throttled();
+        let was_throttled = history.logs.is_throttled();
         let read = self.read_safe_once(session, stake, known, history).await;
         let must_repeat = match &read {
-            _ if history.is_throttled() && !was_throttled => true,
+            _ if history.logs.is_throttled() && !was_throttled => true,
             Ok((_, reader)) => reader.lags().await,
             Err(refusal) => *refusal == Refusal::Reorganized,
         };
@@ -175,11 +178,11 @@ impl<H: Host> StakeService<H> {
         session: &Session,
         stake: Stake,
         known: Option<Blocks>,
-        history: &mut LogHistory,
+        history: &mut SafeHistory,
     ) -> Result<(SafeRead, SafeReader), Refusal> {
         let reader = Box::pin(SafeReader::connect(self.host.execution_client(), history)).await?;
         let reading = match &session.reading {
-            Some(last) if known == Some(reader.blocks) && last.finalized.is_some() => {
+            Some(last) if known == Some(reader.blocks) && last.finalized_with_logs().is_some() => {
                 SafeRead { reading: Reading { stake, ..last.clone() }, without_events: None }
             }
             _ => reader.read(session.state(), stake, history).await?,

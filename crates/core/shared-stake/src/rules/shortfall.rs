@@ -1,0 +1,101 @@
+//! Money that this node's member should have and doesn't.
+
+use hearth_types::Wei;
+use serde::{Deserialize, Serialize};
+
+use super::Rules;
+use crate::amount::{DUST, STAKE, without_dust};
+use crate::cluster::Cluster;
+use crate::reading::{LogCoverage, Reading};
+use crate::stake::Stake;
+use crate::state::SharedStake;
+
+/// Amounts below dust are zero.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub struct Shortfall {
+    /// What this member is due, but the Safe no longer covers.
+    pub missing: Wei,
+    /// Money of all members that has left the Safe, where this node can't tell whether it reached its owners.
+    pub unverified: Wei,
+}
+
+/// Stored, so that neither a restart nor a later reward ends an alert.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) struct ShortfallAlert {
+    reported: Shortfall,
+    acknowledged: Shortfall,
+}
+
+impl ShortfallAlert {
+    fn has_new_loss(&self) -> bool {
+        self.reported.missing.saturating_sub(self.acknowledged.missing) >= DUST
+    }
+}
+
+impl Rules<'_> {
+    /// As of the finalized block.
+    fn shortfall(&self) -> Shortfall {
+        let unverified = self.settled.unverified.max(self.untraced_stake());
+        let own = self.own(&self.settled.members).map_or(Wei::ZERO, |own| own.missing);
+
+        // The member may have received their money in a transfer that this node couldn't read.
+        let maybe_received = if self.settled.has_blind_spot { own.min(unverified) } else { Wei::ZERO };
+        Shortfall {
+            missing: without_dust(own.saturating_sub(maybe_received)),
+            unverified: without_dust(unverified),
+        }
+    }
+
+    /// The stake can arrive and leave between two readings without changing the balance.
+    fn untraced_stake(&self) -> Wei {
+        let has_left_validator = match self.stake {
+            Stake::Complete { balance, .. } => balance.get() == 0,
+            _ => false,
+        };
+        if !has_left_validator || self.sees_all_outflows() {
+            return Wei::ZERO;
+        }
+        Wei::from_gwei(STAKE).saturating_sub(self.head.income())
+    }
+
+    /// Whether this node knows where all money that left the Safe has gone.
+    pub(super) fn sees_all_outflows(&self) -> bool {
+        let has_modules = self.reading.safe.contract.as_ref().is_some_and(|safe| safe.has_modules);
+        !self.head.has_blind_spot && !has_modules
+    }
+}
+
+impl SharedStake {
+    /// Call this after each reading, once the peers' notes have had their chance to explain an execution.
+    pub fn update_shortfall(&mut self, cluster: &Cluster, reading: &Reading) {
+        if reading.coverage == LogCoverage::Unread {
+            return;
+        }
+
+        let mut current = self.rules(cluster, reading).shortfall();
+        if self.shortfall.has_new_loss() {
+            current.missing = current.missing.max(self.shortfall.reported.missing);
+        }
+        self.shortfall.reported = current;
+    }
+
+    pub const fn shortfall(&self) -> Shortfall {
+        self.shortfall.reported
+    }
+
+    /// The amounts that have grown since the member last acknowledged them. The others are zero.
+    pub fn unacknowledged_shortfall(&self) -> Shortfall {
+        let ShortfallAlert { mut reported, acknowledged } = self.shortfall;
+        if !self.shortfall.has_new_loss() {
+            reported.missing = Wei::ZERO;
+        }
+        if reported.unverified.saturating_sub(acknowledged.unverified) < DUST {
+            reported.unverified = Wei::ZERO;
+        }
+        reported
+    }
+
+    pub const fn acknowledge_shortfall(&mut self) {
+        self.shortfall.acknowledged = self.shortfall.reported;
+    }
+}

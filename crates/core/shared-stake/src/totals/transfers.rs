@@ -1,0 +1,91 @@
+//! Books executed transfers as refunds or payouts. The transaction itself doesn't say which it is.
+
+use hearth_types::{ExecutionAddress, Wei};
+
+use super::{Replay, Totals, add, take};
+use crate::proposal::Transfer;
+use crate::stake::Phase;
+
+impl Totals {
+    /// How much of these amounts isn't covered by each member's own money.
+    pub(crate) fn above_held(&self, amounts: &[Wei]) -> Wei {
+        self.members.iter().zip(amounts).map(|(member, wei)| wei.saturating_sub(member.held)).sum()
+    }
+}
+
+impl Replay<'_> {
+    pub(super) fn apply_transfers(&mut self, transfers: &[Transfer], is_approved: bool) {
+        let mut amounts = vec![Wei::ZERO; self.totals.members.len()];
+        let mut to_outsiders = Wei::ZERO;
+        for &Transfer { to, wei } in transfers.iter().filter(|it| it.to != self.roster.plan().safe()) {
+            let of_member = self.roster.beneficiary(to).and_then(|member| amounts.get_mut(member.as_usize()));
+            add(of_member.unwrap_or(&mut to_outsiders), wei);
+            take(&mut self.totals.balance, wei);
+        }
+
+        let payout = self.payout_within(&amounts);
+        for ((member, amount), share) in self.totals.members.iter_mut().zip(&mut amounts).zip(payout) {
+            add(&mut member.paid_out, take(amount, share));
+            if self.phase == Phase::Unclear {
+                // It may have been a refund with the same proportions.
+                add(&mut self.totals.doubtful, take(&mut member.held, share));
+            }
+        }
+
+        let mut members = std::mem::take(&mut self.totals.members);
+        for (member, amount) in members.iter_mut().zip(amounts) {
+            // Own money goes first. Otherwise a member's refund could be booked against a friend's exchange payment.
+            let own = take(&mut member.held, amount);
+            let common = self.spend_unowned(amount.saturating_sub(own), is_approved);
+            add(&mut member.refunded, amount.saturating_sub(common));
+            add(&mut member.paid_out, common);
+        }
+        self.totals.members = members;
+
+        let common = self.spend_unowned(to_outsiders, false);
+        add(&mut self.totals.sent_to_outsiders, common);
+    }
+
+    /// Each member's amount that counts as a payout. Another tool may round, or add a refund to the same batch.
+    fn payout_within(&self, amounts: &[Wei]) -> Vec<Wei> {
+        let plan = self.roster.plan();
+        let above_held = self.totals.above_held(amounts);
+        if self.phase == Phase::Funding || above_held.is_zero() {
+            return Vec::new();
+        }
+        if plan.is_payout(amounts) {
+            return amounts.to_vec();
+        }
+        if above_held <= self.totals.assignable() {
+            return Vec::new();
+        }
+        plan.largest_payout_within(amounts)
+    }
+
+    /// Books money that wasn't held for its recipient. Returns how much of it was certainly common money.
+    fn spend_unowned(&mut self, wei: Wei, is_approved: bool) -> Wei {
+        let assigned = self.totals.take_assignable(wei);
+        let rest = wei.saturating_sub(assigned);
+        if !is_approved {
+            add(&mut self.totals.unverified, assigned);
+        }
+
+        match self.phase {
+            Phase::Staking => return rest,
+            Phase::Unclear if !is_approved => add(&mut self.totals.unverified, rest),
+            // Either a payment has no log, or the balance no longer covers what is held for the others.
+            Phase::Unclear | Phase::Funding => {}
+        }
+        Wei::ZERO
+    }
+
+    pub(super) fn apply_release(&mut self, reserve: ExecutionAddress, Transfer { to, wei }: Transfer) {
+        let Some(owner) = self.roster.position_of_reserve(reserve) else { return };
+        if self.roster.beneficiary(to) == Some(owner) {
+            return;
+        }
+        if let Some(member) = self.totals.members.get_mut(owner.as_usize()) {
+            add(&mut member.missing, wei);
+        }
+    }
+}
