@@ -21,7 +21,7 @@ pub(super) const ALL: [fn(&mut Members); 12] = [
     payment_before_the_creation_is_of_unknown_origin,
     reserve_keeps_the_part_of_a_wallet_that_rejects_ether,
     new_wallet_gets_the_part_and_the_reserve_of_the_old_one,
-    module_blocks_all_but_the_exit,
+    module_blocks_neither_a_payout_nor_the_exit,
     one_of_competing_proposals_runs_once,
     safe_needs_sorted_signatures_of_three_owners_for_its_chain,
 ];
@@ -106,10 +106,7 @@ fn excess_returns_before_the_deposit_and_all_bear_a_lost_one(members: &mut Membe
     members.collect(4);
     members.transfer(2, 8 * ETH);
     members.settle();
-    assert_eq!(
-        members.refusal(&Request::Deposit),
-        Refusal::Overpaid { wallet: wallet(2), wei: Wei::from_eth(8) }
-    );
+    assert_eq!(members.rules(0).accounts().members[2].overpaid, Wei::from_eth(8));
     members.decide(&refund(Scope::Excess));
     assert_eq!(members.balances(), [REST; 4]);
 
@@ -170,7 +167,9 @@ fn new_wallet_gets_the_part_and_the_reserve_of_the_old_one(members: &mut Members
     members.prove(2, NEW_WALLET);
     members.decide(&Request::ReplaceWallet { position: MemberIndex::new(2), new: wallet(NEW_WALLET) });
     members.receive(8 * ETH);
-    assert_eq!(members.refusal(&PAYOUT), Refusal::WalletUnconfirmed { old: wallet(2) });
+    assert_eq!(members.rules(0).verify().err(), Some(Refusal::WalletUnconfirmed { old: wallet(2) }));
+    let unconfirmed = members.rules(0).propose(&PAYOUT).expect("payouts stay open");
+    assert_eq!(unconfirmed.recipients[2].to, members.plan.reserves()[2]);
     assert_eq!(members.rules(0).change(), None);
 
     members.confirm_new_wallet();
@@ -181,11 +180,13 @@ fn new_wallet_gets_the_part_and_the_reserve_of_the_old_one(members: &mut Members
     assert_eq!(members.chain.balance(wallet(NEW_WALLET)), SAVINGS + 3 * ETH);
 }
 
-fn module_blocks_all_but_the_exit(members: &mut Members) {
+fn module_blocks_neither_a_payout_nor_the_exit(members: &mut Members) {
     members.earn(ETH);
     members.chain.enable_module(members.plan.safe(), wallet(OUTSIDER));
     members.read();
-    assert_eq!(members.refusal(&PAYOUT), Refusal::Changed(Change::Module));
+    assert_eq!(members.rules(0).verify().err(), Some(Refusal::Changed(Change::Module)));
+    members.decide(&PAYOUT);
+    assert_eq!(members.balances(), [REST + ETH / 4; 4]);
     members.decide(&EXIT);
 }
 

@@ -146,7 +146,7 @@ impl<'a> Members<'a> {
     pub(super) fn confirm_new_wallet(&mut self) {
         let reading = self.reading().clone();
         for Node { cluster, state } in &mut self.nodes {
-            state.confirm_wallet(cluster, &reading, wallet(NEW_WALLET)).expect("it is an owner");
+            state.confirm_wallet(cluster, &reading, wallet(NEW_WALLET), None).expect("it is an owner");
         }
     }
 
