@@ -138,6 +138,7 @@ export function fixOf(kind: AlertKind): Fix {
     case "change_requested":
       return "request";
     case "safe_changed":
+    case "safe_shortfall":
     case "safe_transaction_unknown":
     case "safe_unreadable":
       return "shared";

@@ -1,7 +1,7 @@
 // Made from crates/services/api; do not edit. To refresh: UPDATE=1 cargo test -p hearth-api typescript
 
 export const PROTOCOL = 1;
-export const LEVEL = 23;
+export const LEVEL = 24;
 export const HEARTBEAT_MS = 5000;
 export const STALE_MS = 15000;
 export const MAX_PRACTICE_OPERATORS = 7;
@@ -342,7 +342,11 @@ export type AlertKind = { "code": "not_signing",
   /** Nonce of the latest such transaction. */
   nonce: number,
   /** The transaction, in whole sentences. */
-  reason: string, } | { "code": "safe_unreadable",
+  reason: string, } | { "code": "safe_shortfall",
+  /** The amounts, in whole sentences. */
+  reason: string,
+  /** Whether this member's money is certainly missing. */
+  certain: boolean, } | { "code": "safe_unreadable",
   /** The cause, in whole sentences. */
   reason: string, } | { "code": "fees_wanted",
   /** The proposed address. */
@@ -3474,7 +3478,7 @@ export type SharedChange = { "kind": "signed",
   /** 65 bytes in hex. */
   signature: string, } | { "kind": "import", text: string, } | { "kind": "sent", result: WalletResult, } | { "kind": "confirm_wallet", address: string,
   /** Position of that owner. An app requires it for the node of a server. */
-  replaced: number | null, } | { "kind": "reread" } | { "kind": "set_plan", text: string,
+  replaced: number | null, } | { "kind": "claim", amount_wei: string, } | { "kind": "acknowledge" } | { "kind": "reread" } | { "kind": "set_plan", text: string,
   /** This member's wallet. */
   wallet: string | null, };
 
@@ -3515,6 +3519,8 @@ export type SharedMember = { position: number,
   part: string, has_trial: boolean,
   /** Payments less refunds, also those that are not final. */
   paid_wei: string | null,
+  /** Payments above the contribution. They stay in the Safe until they are refunded. */
+  overpaid_wei?: string,
   /** Part of the validator's balance. */
   staked_wei: string | null,
   /** Part of the Safe's balance. */
@@ -3574,6 +3580,16 @@ export type SharedRisk = { on: Dependency,
   /** The effect in a sentence. */
   sentence: string, };
 
+export type SharedShortfall = {
+  /** What this member is due, but the Safe no longer covers. */
+  missing_wei: string,
+  /** Money of all members for which this node can't tell. */
+  unverified_wei: string,
+  /** In whole sentences. */
+  reason: string,
+  /** Severity of its alert. `None` after [`SharedChange::Acknowledge`]. */
+  alert: Severity | null, };
+
 export type SharedStakeRequest = { cluster: string | null, };
 
 export type SharedStakeView = {
@@ -3599,8 +3615,14 @@ export type SharedStakeView = {
   settling: boolean,
   /** Balance of the Safe. `None` until it is read. */
   balance_wei: string | null,
-  /** Money that is assigned to no member, while the stake is incomplete. `None`: there is none. */
+  /** Money that may be a member's, if the signers confirm it. `None`: there is none. */
   unknown_origin_wei: string | null,
+  /** Whether this member should say how much of that money they sent, with [`SharedChange::Claim`]. */
+  asks_for_claim?: boolean,
+  /** Their answer. */
+  claimed_wei?: string,
+  /** Whether all payments were refunded before the stake was complete. */
+  refunded?: boolean, shortfall?: SharedShortfall,
   /** By position. */
   members: Array<SharedMember>,
   /** This member's payment, until a block has it. It blocks another one. */
