@@ -86,6 +86,8 @@ pub struct Agreement {
     unheard: BTreeSet<OperatorIndex>,
     /// Whether this operator has a value, or another one has sent a message.
     is_wanted: bool,
+    /// The latest ROUND-CHANGE of an aggregation that isn't wanted yet.
+    held_back: Option<Output<Digest, Proof>>,
 }
 
 impl Agreement {
@@ -100,6 +102,7 @@ impl Agreement {
             detector: EquivocationDetector::default(),
             unheard,
             is_wanted: false,
+            held_back: None,
         };
         let mut steps = agreement.step(Input::Start);
         for (via, message) in messages {
@@ -166,7 +169,15 @@ impl Agreement {
     }
 
     fn step(&mut self, input: Input<Digest, Proof>) -> Vec<Step> {
-        let outputs = self.instance.step(input);
+        let mut outputs = Vec::from_iter(self.held_back.take());
+        outputs.extend(self.instance.step(input));
+
+        // Charon begins such an instance only with its data, and logs an error for each message until then. The
+        // message must follow later: an offline leader's round ends before any operator has the data.
+        if is_aggregation(self.duty.kind) && !self.is_wanted {
+            self.held_back = outputs.extract_if(.., |output| matches!(output, Output::Broadcast(_))).last();
+        }
+
         let steps = outputs.into_iter().filter_map(|output| self.carry(output)).collect();
         if let Some((_, decided)) = self.instance.decided() {
             self.values.retain_only(decided);
@@ -178,8 +189,6 @@ impl Agreement {
     /// values.
     fn carry(&self, output: Output<Digest, Proof>) -> Option<Step> {
         match output {
-            // Charon begins such an instance only with its data, and logs an error for each message until then.
-            Output::Broadcast(_) if is_aggregation(self.duty.kind) && !self.is_wanted => None,
             Output::Broadcast(draft) => {
                 let votes = std::iter::once(&draft.vote).chain(draft.justification.iter().map(|s| &s.vote));
                 let named = digests_of(votes);

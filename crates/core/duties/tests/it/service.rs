@@ -515,7 +515,8 @@ fn aggregate_has_round_changes_only_with_an_own_value_or_a_message_of_a_peer() {
             |round| Alarm::RoundEnd(duty, Timer { round: Round::new(round).unwrap(), arming: Arming::First });
         assert_eq!(support::sent_kinds(&operator.fire(end_of(1))), [], "{name}");
 
-        let _outputs = input.map(|input| operator.step(input));
+        let outputs = input.map(|input| operator.step(input)).unwrap_or_default();
+        assert_eq!(support::sent_kinds(&outputs), expected, "{name}: the one that was held back");
         assert_eq!(support::sent_kinds(&operator.fire(end_of(2))), expected, "{name}");
     }
 }
