@@ -79,11 +79,17 @@ impl Schedule {
         }
         if spec.ends_epoch(slot) {
             queries.extend(self.missing(spec, epoch.next(), &Part::ALL));
-        } else if spec.is_gloas(spec.first_slot(epoch.next())) {
-            // Proposers publish their preferences one epoch ahead.
-            queries.extend(self.missing(spec, epoch.next(), &[Part::Proposers]));
         }
+        queries.extend(self.missing_next_proposers(spec, epoch));
         queries
+    }
+
+    /// From Gloas on, proposers publish their preferences one epoch ahead.
+    fn missing_next_proposers(&mut self, spec: &ChainSpec, epoch: Epoch) -> Vec<BeaconRequest> {
+        if !spec.is_gloas(spec.first_slot(epoch.next())) {
+            return Vec::new();
+        }
+        self.missing(spec, epoch.next(), &[Part::Proposers])
     }
 
     /// Updates our validators from the chain. Returns requests that are possible with the new indexes. A
@@ -119,7 +125,10 @@ impl Schedule {
         let active = ours().filter(|record| record.active && !record.slashed);
         self.active = active.map(|record| (record.pubkey, record.leaves)).collect();
         self.records_of = Some(epoch);
-        self.missing(spec, epoch, &Part::ALL)
+
+        let mut queries = self.missing(spec, epoch, &Part::ALL);
+        queries.extend(self.missing_next_proposers(spec, epoch));
+        queries
     }
 
     /// Stores the duties in a response of the beacon nodes, if it has any.

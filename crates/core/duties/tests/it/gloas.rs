@@ -104,6 +104,17 @@ fn published(outputs: &[Output]) -> Vec<ProposerPreferences> {
 }
 
 #[test]
+fn node_that_starts_in_the_last_slot_of_an_epoch_requests_the_next_proposers() {
+    let workflow = Workflow::new(cluster(1), spec(), Plain);
+    let mut operator = Operator { all_outputs: true, workflow, ..Operator::new(cluster(1)) };
+    let epoch = Epoch::new(3);
+    let _asked = operator.start_slot(spec().first_slot(epoch).get() - 1);
+
+    let outputs = operator.receive(BeaconResponse::Validators(Ok(vec![record(0)])));
+    assert!(queries(&outputs).contains(&BeaconRequest::ProposerDuties { epoch }));
+}
+
+#[test]
 fn gas_limit_is_the_setting_or_that_of_charon_or_the_schedule_or_the_registration() {
     for (gas_limit, has_charon, scheduled, expected) in [
         (Some(90_000_000), true, Some(150_000_000), 90_000_000),
