@@ -103,7 +103,7 @@ impl BeaconNodes {
                 BeaconResponse::Contributions { slot, contributions }
             }
             BeaconRequest::Announce(announcement) => {
-                let is_gloas = spec.slot_at(now).is_some_and(|slot| spec.is_gloas(slot));
+                let is_gloas = spec.is_gloas(spec.slot_at(now).unwrap_or_default());
                 BeaconResponse::Announced(self.announce(deadline, &announcement, is_gloas).await)
             }
             BeaconRequest::SyncDuties { epoch, validators } => {

@@ -282,6 +282,24 @@ async fn gloas_node_may_lack_the_route_for_fee_recipients() {
 }
 
 #[tokio::test]
+async fn retired_endpoint_is_no_error_before_the_genesis_of_a_gloas_chain() {
+    let node = node_of_gloas().await;
+    node.change(SPEC, |body| {
+        for fork in ["ALTAIR", "BELLATRIX", "CAPELLA", "DENEB", "ELECTRA", "FULU", "GLOAS"] {
+            body["data"][format!("{fork}_FORK_EPOCH")] = json!("0");
+        }
+    });
+    node.script("/eth/v1/validator/prepare_beacon_proposer", [respond(410, &json!({ "message": "gone" }))]);
+    let (nodes, spec) = connected(&[node.url()], Timeouts::default()).await;
+
+    let paid = vec![(ValidatorIndex::new(1), ExecutionAddress::new([1; 20]))];
+    let query = BeaconRequest::Announce(Announcement::FeeRecipients(paid));
+    let now = spec.genesis_time.saturating_sub(1);
+    let response = nodes.answer(Deadlined { query, until: now.saturating_add(PLENTY_MS) }, now).await;
+    assert_eq!(response, BeaconResponse::Announced(Ok(())));
+}
+
+#[tokio::test]
 async fn optimistic_payload_status_and_duties_are_rejected() {
     let node = FakeNode::healthy().await;
     let asked = BeaconNode::new(node.url(), Timeouts::default()).unwrap();
