@@ -11,10 +11,10 @@ use std::process::ExitCode;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::Context;
-use clap::Args;
+use clap::{Args, ValueEnum};
 use hearth_demo::{Absence, Attack, Demo, DemoVerdict, Options};
 use hearth_sim::chain::DutyCounts;
-use hearth_types::{BeaconClients, Slot, UnixMillis, client_name};
+use hearth_types::{BeaconClients, ForkName, Slot, UnixMillis, client_name};
 
 use crate::output;
 use crate::signals::stop_requested;
@@ -28,7 +28,7 @@ pub(crate) struct Arguments {
     /// Rehearse from the invitation to the exit, with practice operators and a practice wallet.
     #[arg(long, conflicts_with_all = [
         "slots", "json", "operators", "clients", "validators", "dkg", "ssv", "slot_ms", "slots_per_epoch", "kill",
-        "chaos", "tell", "flood", "ask", "stolen", "all_duties", "program", "keep",
+        "chaos", "tell", "flood", "ask", "stolen", "all_duties", "program", "keep", "fork",
     ])]
     rehearse: bool,
     /// Run this many slots without the live view, and print a line for each. Default without a terminal: 12
@@ -60,6 +60,9 @@ pub(crate) struct Arguments {
     /// Run a committee of SSV Network instead of a cluster of Obol's protocol. Its operators wait two epochs after a start.
     #[arg(long, conflicts_with_all = ["dkg", "tell", "flood", "ask"])]
     ssv: bool,
+    /// Fork that the chain runs from genesis. Default: gloas, or fulu with --program
+    #[arg(long, value_enum)]
+    fork: Option<Fork>,
     /// Length of a slot in milliseconds. Mainnet has 12000.
     #[arg(long, default_value_t = 3000, value_parser = clap::value_parser!(u64).range(500..=60_000))]
     slot_ms: u64,
@@ -84,7 +87,7 @@ pub(crate) struct Arguments {
     /// Slot from which another program votes with the full key of the first validator.
     #[arg(long, value_name = "SLOT")]
     stolen: Option<u64>,
-    /// Give the validators all duties: attestations, blocks, aggregation and the sync committee.
+    /// Give the validators all duties: attestations, blocks, aggregation, the sync committee and payload attestations.
     #[arg(long)]
     all_duties: bool,
     /// Let another program control the demo: print the operators' folder, and run until standard input ends.
@@ -98,6 +101,23 @@ pub(crate) struct Arguments {
     /// Folder for the operators' folders and logs. Default: a temporary folder
     #[arg(long, value_name = "DIR")]
     keep: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum Fork {
+    Fulu,
+    Gloas,
+}
+
+impl Arguments {
+    const fn fork(&self) -> ForkName {
+        match self.fork {
+            Some(Fork::Fulu) => ForkName::Fulu,
+            // An earlier release may not support Gloas.
+            None if !self.program.is_empty() => ForkName::Fulu,
+            Some(Fork::Gloas) | None => ForkName::Gloas,
+        }
+    }
 }
 
 /// Operator that is replaced by an attacker, and what that one does.
@@ -146,6 +166,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     };
     let options = Options {
         program: std::env::current_exe().context("cannot find the hearth program itself")?,
+        fork: arguments.fork(),
         other_programs: arguments.program.into_iter().collect(),
         folder,
         is_temporary: temporary.is_some(),
@@ -235,4 +256,24 @@ fn conclude(verdict: &DemoVerdict) {
 fn now() -> UnixMillis {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     UnixMillis::new(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{Command, FromArgMatches};
+
+    use super::*;
+
+    #[test]
+    fn fork_defaults_to_gloas_unless_an_operator_runs_another_binary() {
+        for (line, expected) in [
+            ("demo", ForkName::Gloas),
+            ("demo --fork fulu", ForkName::Fulu),
+            ("demo --program 1=old", ForkName::Fulu),
+            ("demo --program 1=old --fork gloas", ForkName::Gloas),
+        ] {
+            let matches = Arguments::augment_args(Command::new("demo")).get_matches_from(line.split(' '));
+            assert_eq!(Arguments::from_arg_matches(&matches).unwrap().fork(), expected, "{line}");
+        }
+    }
 }

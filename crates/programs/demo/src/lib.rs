@@ -41,6 +41,8 @@ pub use view::{OperatorView, SlotView, State, View};
 
 /// Fork version of the demo's chain, on no real network.
 const FORK_VERSION: [u8; 4] = [0x00, 0xde, 0x30, 0x01];
+/// Gas limit in the chain's schedule from Gloas on, as on Hoodi.
+const GAS_LIMIT: u64 = 200_000_000;
 /// Slots at the start in which the operators are still connecting. Misses in them are excused.
 pub const WARM_UP_SLOTS: u64 = 1;
 /// Slots after the last one in which its attestations can still be included.
@@ -70,6 +72,8 @@ pub struct Options {
     pub ceremony: bool,
     /// Whether the operators form a committee of SSV Network.
     pub ssv: bool,
+    /// Fork that the chain runs from genesis.
+    pub fork: ForkName,
     /// Length of a slot in milliseconds.
     pub slot_ms: u64,
     /// Slots per epoch. Each validator attests once per epoch.
@@ -80,7 +84,7 @@ pub struct Options {
     pub absences: Vec<Absence>,
     /// Seed for killing and restarting operators at random.
     pub chaos: Option<u64>,
-    /// Whether validators also propose, aggregate and sit in the sync committee.
+    /// Whether validators also propose, aggregate, sit in the sync committee and attest to payloads.
     pub all_duties: bool,
     /// Whether the operators' nodes tell each other everything about themselves.
     pub tells: bool,
@@ -177,10 +181,11 @@ impl Demo {
         progress("Starting the chain and the operators");
         // A whole second, as the beacon API needs it, and late enough for all operators to start.
         let genesis = UnixMillis::new(now().get().div_ceil(1_000).saturating_add(2) * 1_000);
-        let spec = chain_spec(FORK_VERSION, genesis, options.slot_ms, options.slots_per_epoch)?;
+        let spec = chain_spec(options.fork, FORK_VERSION, genesis, options.slot_ms, options.slots_per_epoch)?;
         let mut chain = Chain::new(spec, group_keys);
         chain.logs = logs;
         let chain = if options.all_duties { chain.with_all_duties() } else { chain };
+        let chain = if options.fork >= ForkName::Gloas { chain.with_gas_limit(GAS_LIMIT) } else { chain };
         let chain = chain.with_mainnet_amounts();
         let chain = match options.stolen_from {
             Some(slot) => chain.with_stolen_key(ValidatorIndex::new(0), slot),
@@ -382,6 +387,7 @@ async fn serve(chain: &SharedChain, options: &Options) -> Result<Vec<Server>, De
 }
 
 fn chain_spec(
+    latest: ForkName,
     fork_version: [u8; 4],
     genesis: UnixMillis,
     slot_ms: u64,
@@ -395,8 +401,7 @@ fn chain_spec(
         ForkVersion::new(bytes)
     };
     let fork = |name: ForkName| ScheduledFork { name, epoch: Epoch::new(0), version: version(name.number()) };
-    // From Gloas on, there are payloads and votes on them, which this chain cannot judge.
-    let forks = ForkName::ALL.into_iter().filter(|name| *name <= ForkName::Fulu).map(fork).collect();
+    let forks = ForkName::ALL.into_iter().filter(|name| *name <= latest).map(fork).collect();
     let schedule = ForkSchedule::new(forks, Epoch::FAR_FUTURE)?;
     ChainSpec::new(genesis, Root::new([0xde; 32]), slot_ms, slots_per_epoch, schedule)
 }

@@ -29,7 +29,7 @@ use hearth_sim::http::practice::{SLOT_MS, SLOTS_PER_EPOCH, WALLET};
 use hearth_sim::http::{Server, SharedChain, now};
 use hearth_text::text;
 use hearth_types::typed::checksum_address;
-use hearth_types::{BeaconClients, ExecutionAddress, Network, Root, UnixMillis, client_name};
+use hearth_types::{BeaconClients, ExecutionAddress, ForkName, Network, Root, UnixMillis, client_name};
 use member::Member;
 use professionals::{Directory, ID_OFFSET};
 use tokio::sync::watch;
@@ -107,7 +107,8 @@ impl Rehearsal {
     pub async fn start(program: PathBuf, folder: PathBuf) -> Result<Self, UiError> {
         // A whole second, as the beacon API needs it.
         let genesis = UnixMillis::new(now().get() / 1_000 * 1_000);
-        let spec = chain_spec(*Network::practice().fork_version.as_bytes(), genesis, SLOT_MS, SLOTS_PER_EPOCH);
+        let fork_version = *Network::practice().fork_version.as_bytes();
+        let spec = chain_spec(ForkName::Gloas, fork_version, genesis, SLOT_MS, SLOTS_PER_EPOCH);
         let chain = SharedChain::practice(spec.map_err(failed)?).with_contract(WITH_RULES);
         let world = World { program, folder, chain };
         std::fs::create_dir(world.files()).map_err(failed)?;

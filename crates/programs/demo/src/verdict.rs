@@ -110,19 +110,10 @@ impl DemoVerdict {
                 slot: *slot,
                 validators: seen.duties - seen.included,
                 why: why(seen, view.threshold),
-                excused: too_few(seen, view.threshold).is_some() || slot.get() < WARM_UP_SLOTS,
+                excused: !could_sign(view, *slot),
             })
             .collect();
-        let fair = |(slot, seen): &&(Slot, &SlotView)| {
-            too_few(seen, view.threshold).is_none() && slot.get() >= WARM_UP_SLOTS
-        };
-        let mut served = BTreeMap::<&'static str, DutyCounts>::new();
-        for (what, of_slot) in judged.iter().filter(fair).flat_map(|(_, seen)| &seen.served) {
-            let sum = served.entry(what).or_default();
-            sum.due += of_slot.due;
-            sum.done += of_slot.done;
-        }
-        served.retain(|_, served| served.due > 0);
+        let served = count_served(chain, view, last);
         let pairs = chain.slashable_pairs().to_vec();
         let prompt = |seen: &SlotView| if seen.distance == Some(1) { seen.included } else { 0 };
         let first = view.first_included.map(|block| view.slot_start(block).millis_since(began));
@@ -156,6 +147,38 @@ impl DemoVerdict {
             }),
         }
     }
+}
+
+/// Sums the duties other than attestations that the operators could have done, up to `last`.
+fn count_served(chain: &Chain, view: &View, last: Slot) -> BTreeMap<&'static str, DutyCounts> {
+    let mut served = BTreeMap::<&'static str, DutyCounts>::new();
+    for (slot, seen) in view.slots.range(..=last) {
+        if !could_sign(view, *slot) {
+            continue;
+        }
+
+        // From Gloas on, a proposal needs preferences, which the chain only accepts before its slot.
+        let lacks_preferences = chain.spec().is_gloas(*slot) && chain.preferences(*slot).is_none();
+        let is_proposal_excused = lacks_preferences && !could_sign(view, slot.saturating_sub(1));
+
+        for (name, counts) in &seen.served {
+            if is_proposal_excused && DutyCounts::PROPOSAL.contains(name) {
+                continue;
+            }
+            let sum = served.entry(name).or_default();
+            sum.due += counts.due;
+            sum.done += counts.done;
+        }
+    }
+
+    served.retain(|_, counts| counts.due > 0);
+    served
+}
+
+/// Whether the cluster had finished starting in `slot`, and enough operators were online.
+fn could_sign(view: &View, slot: Slot) -> bool {
+    let has_enough = view.slots.get(&slot).is_some_and(|seen| too_few(seen, view.threshold).is_none());
+    has_enough && slot.get() >= WARM_UP_SLOTS
 }
 
 fn why(seen: &SlotView, threshold: usize) -> String {

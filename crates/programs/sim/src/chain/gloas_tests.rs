@@ -95,6 +95,9 @@ fn block_pays_only_with_its_own_envelope_signed_by_the_proposer() {
     assert_eq!(submit_envelope(&mut chain, &block, PROPOSER), Ok(()));
     assert_eq!(chain.paid_in(SLOT), Some(RECIPIENT));
     assert!(chain.payload_status(SLOT).unwrap().payload_present);
+
+    chain.advance(SLOT.next());
+    assert_eq!(submit_envelope(&mut chain, &block, PROPOSER), Err(Rejection::OutOfTime(SLOT)));
 }
 
 #[test]
@@ -172,6 +175,6 @@ fn produce(chain: &Chain, node: BeaconNodeId) -> Proposal {
 
 fn submit_envelope(chain: &mut Chain, block: &Proposal, signer: ValidatorIndex) -> Result<(), Rejection> {
     let message = NonSlashableMessage::Payload { slot: SLOT, root: block.payload.unwrap().root };
-    let signature = sign(chain, message, signer);
-    chain.submit_envelope(block.block_and_envelope().1.unwrap(), &signature)
+    let envelope = block.signed_payload(&sign(chain, message, signer)).unwrap();
+    chain.submit_envelope(&envelope.bytes, envelope.with_blobs)
 }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hearth_types::{
     CommitteeIndex, Epoch, ExecutionAddress, ForkName, NonSlashableMessage, PayloadAttestationMessage,
-    PayloadStatus, Proposal, PtcDuty, Shape, SignatureBytes, Slot, ValidatorIndex,
+    PayloadStatus, Proposal, PtcDuty, Shape, SignedExecutionPayloadEnvelope, Slot, ValidatorIndex,
 };
 
 use super::{Chain, DutyCounts, Rejection};
@@ -26,32 +26,30 @@ pub(super) struct Payloads {
 }
 
 impl Chain {
-    /// Accepts an envelope in SSZ, or returns why it was rejected. The first one of a block counts.
-    pub fn submit_envelope(&mut self, envelope: &[u8], signature: &SignatureBytes) -> Result<(), Rejection> {
-        let slot = self.head;
+    /// Accepts a `SignedExecutionPayloadEnvelope` in SSZ, or returns why it was rejected. The first one counts.
+    pub fn submit_envelope(&mut self, bytes: &[u8], with_blobs: bool) -> Result<(), Rejection> {
+        let preset = &self.spec.preset;
+        let (slot, root, signature) = SignedExecutionPayloadEnvelope::read(preset, bytes, with_blobs)?;
+        if slot != self.head {
+            return Err(Rejection::OutOfTime(slot));
+        }
+
+        let signed = if with_blobs { without_blobs(bytes).unwrap_or_default() } else { bytes };
+        let envelope = Shape::signed_envelope().part(preset, signed, "message")?.bytes();
         let block = self.payloads.blocks.get(&slot).ok_or(Rejection::Elsewhere("envelope's block"))?;
 
         // Reading both together checks the envelope against the block's root and its bid.
         let contents = Proposal::with_payload(block, envelope);
         let proposal = Proposal::read(&self.spec, ForkName::Gloas, false, contents.into())
             .map_err(|_| Rejection::Elsewhere("payload"))?;
-        let root = proposal.payload.ok_or(Rejection::Elsewhere("payload"))?.root;
         self.check_non_slashable(
             proposal.header.proposer_index,
             NonSlashableMessage::Payload { slot, root },
-            signature,
+            &signature,
         )?;
 
         self.payloads.paid.entry(slot).or_insert(proposal.fee_recipient);
         Ok(())
-    }
-
-    /// The same for a `SignedExecutionPayloadEnvelope` in SSZ.
-    pub(crate) fn submit_signed_envelope(&mut self, signed: &[u8]) -> Result<(), Rejection> {
-        let part = |name| Shape::signed_envelope().part(&self.spec.preset, signed, name);
-        let envelope = part("message")?.bytes();
-        let signature = SignatureBytes::new(part("signature")?.array()?);
-        self.submit_envelope(envelope, &signature)
     }
 
     /// Whom the accepted block in `slot` paid. From Gloas on, it pays nobody until its envelope is accepted.
@@ -134,4 +132,10 @@ impl Chain {
         let is_due = self.payload_attester(slot).is_some() && self.has_block(slot);
         DutyCounts::single(is_due, self.payloads.attested.contains(&slot))
     }
+}
+
+/// The first field of `SignedExecutionPayloadEnvelopeContents`, which lies between the first two SSZ offsets.
+fn without_blobs(contents: &[u8]) -> Option<&[u8]> {
+    let [start, end, ..] = contents.as_chunks::<4>().0 else { return None };
+    contents.get(u32::from_le_bytes(*start) as usize..u32::from_le_bytes(*end) as usize)
 }

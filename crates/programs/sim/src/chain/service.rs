@@ -30,6 +30,10 @@ const PUBLIC_COMMITTEE: u64 = 512;
 /// consensus-specs, `MAX_SEED_LOOKAHEAD`.
 const EXIT_DELAY: u64 = 5;
 
+const PREFERENCES: &str = "proposer preference";
+const BLOCK: &str = "block";
+const ENVELOPE: &str = "payload envelope";
+
 /// State of these duties.
 #[derive(Debug, Default)]
 pub(super) struct Service {
@@ -66,6 +70,9 @@ pub struct DutyCounts {
 }
 
 impl DutyCounts {
+    /// Names in [`Chain::served`] of the duties that make up a proposal.
+    pub const PROPOSAL: [&str; 3] = [PREFERENCES, BLOCK, ENVELOPE];
+
     /// Counts of a duty that a slot has at most once.
     pub(super) fn single(is_due: bool, is_done: bool) -> Self {
         Self { due: usize::from(is_due), done: usize::from(is_due && is_done) }
@@ -138,12 +145,12 @@ impl Chain {
         let proposes_on_gloas = proposes && self.spec.is_gloas(slot);
 
         [
-            ("block", DutyCounts::single(proposes, self.has_proposal(slot))),
+            (BLOCK, DutyCounts::single(proposes, self.has_proposal(slot))),
             ("aggregate", DutyCounts { due: aggregators, done: aggregates }),
             ("sync vote", DutyCounts { due: members.len(), done: self.sync_votes(slot).len() }),
             ("sync contribution", DutyCounts { due: subcommittees * members.len(), done: contributed }),
-            ("proposer preference", DutyCounts::single(proposes_on_gloas, self.preferences(slot).is_some())),
-            ("payload envelope", DutyCounts::single(proposes_on_gloas, self.paid_in(slot).is_some())),
+            (PREFERENCES, DutyCounts::single(proposes_on_gloas, self.preferences(slot).is_some())),
+            (ENVELOPE, DutyCounts::single(proposes_on_gloas, self.paid_in(slot).is_some())),
             ("payload attestation", self.payload_attestation_counts(slot)),
         ]
     }
@@ -474,8 +481,8 @@ impl Chain {
             SignedDuty::Contributions(all) => all.iter().map(|one| self.submit_contribution(one)).collect(),
             SignedDuty::Exits(all) => all.iter().map(|one| self.submit_exit(one)).collect(),
             SignedDuty::Payload(proposal, signature) => {
-                let (_, envelope) = proposal.block_and_envelope();
-                vec![self.submit_envelope(envelope.unwrap_or_default(), &signature)]
+                let envelope = proposal.signed_payload(&signature).ok_or(Rejection::Elsewhere("payload"))?;
+                vec![self.submit_envelope(&envelope.bytes, envelope.with_blobs)]
             }
             SignedDuty::PayloadAttestations(all) => {
                 all.iter().map(|one| self.submit_payload_attestation(one)).collect()

@@ -73,21 +73,10 @@ async fn produce(
 
 async fn publish_envelope(State(chain): State<SharedChain>, headers: HeaderMap, body: Bytes) -> Response {
     let has_blobs = headers.get("eth-blob-data-included").is_some_and(|value| value == "true");
-    let signed = if has_blobs { without_blobs(&body) } else { Some(&*body) };
-    let Some(signed) = signed else {
-        return refuse(StatusCode::BAD_REQUEST, "the body is not an envelope with blobs");
-    };
-
-    match chain.lock().submit_signed_envelope(signed) {
+    match chain.lock().submit_envelope(&body, has_blobs) {
         Ok(()) => StatusCode::OK.into_response(),
         Err(rejection) => refuse(StatusCode::BAD_REQUEST, &rejection.to_string()),
     }
-}
-
-/// The first field of `SignedExecutionPayloadEnvelopeContents`, which lies between the first two SSZ offsets.
-fn without_blobs(contents: &[u8]) -> Option<&[u8]> {
-    let [start, end, ..] = contents.as_chunks::<4>().0 else { return None };
-    contents.get(u32::from_le_bytes(*start) as usize..u32::from_le_bytes(*end) as usize)
 }
 
 async fn payload_duties(

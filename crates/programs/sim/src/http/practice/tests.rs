@@ -18,7 +18,7 @@ use crate::requests::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
 const FIRST: ValidatorIndex = ValidatorIndex::new(0);
 
 fn spec() -> ChainSpec {
-    let forks = chain_spec(ForkName::Fulu, SLOTS_PER_EPOCH).forks;
+    let forks = chain_spec(ForkName::Gloas, SLOTS_PER_EPOCH).forks;
     ChainSpec::new(UnixMillis::new(0), Root::new([7; 32]), SLOT_MS, SLOTS_PER_EPOCH, forks).unwrap()
 }
 
