@@ -61,7 +61,11 @@ fn committee_of_ssv_network_performs_all_duties_also_without_one_operator() {
         "3@7",
     ];
     let verdict = passed(&mut demo(SLOT_MS, &arguments));
-    assert!(verdict["served"]["block"]["done"].as_u64() >= Some(3), "{LATE} {verdict:#}");
+    for (duty, least) in
+        [("block", 3), ("proposer preference", 3), ("payload envelope", 3), ("payload attestation", 1)]
+    {
+        assert!(verdict["served"][duty]["done"].as_u64() >= Some(least), "{LATE} {duty}: {verdict:#}");
+    }
 }
 
 #[test]

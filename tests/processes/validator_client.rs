@@ -7,29 +7,29 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Instant;
 
-use hearth_sim::chain::Chain;
 use hearth_sim::http::now;
 use hearth_testkit::LATE;
 use hearth_tests::signing_client::{ValidatorClient, get, post, take_shares};
-use hearth_tests::{GENESIS_FORK_VERSION, TIMEOUT, TestCluster, create_cluster, free_ports, hearth};
-use hearth_types::{AttestationData, ValidatorIndex, ValidatorPubkey, unsigned_attestation};
+use hearth_tests::{
+    BURN_ADDRESS, GENESIS_FORK_VERSION, TIMEOUT, TestCluster, create_cluster, duties_signed_by, free_ports,
+    hearth,
+};
+use hearth_types::{
+    AttestationData, ForkName, ProposerPreferences, ValidatorIndex, ValidatorPubkey, unsigned_attestation,
+};
 use serde_json::{Value, json};
 
-/// Kinds of duties with a signature of operator 1, from the log of another operator.
-fn signed_by_first(log: &str) -> BTreeSet<String> {
-    let events = log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-    let finished = events.filter(|event| event["event"] == "finished");
-    let signed = finished.filter(|event| {
-        event["failure"].is_null()
-            && event["signers"].as_array().is_some_and(|signers| signers.contains(&json!(1)))
-    });
-    signed.filter_map(|event| event["duty"]["kind"].as_str().map(str::to_owned)).collect()
-}
+const GAS_LIMIT: u64 = 200_000_000;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn validator_client_signs_every_kind_of_duty() {
-    let plan = TestCluster::of(3).validators(1).slot_ms(2_000).slots_per_epoch(1);
-    let mut cluster = plan.chain(Chain::with_all_duties).create().await;
+    // Each fork has its own endpoints for blocks.
+    tokio::join!(sign_every_kind_of_duty(ForkName::Fulu), sign_every_kind_of_duty(ForkName::Gloas));
+}
+
+async fn sign_every_kind_of_duty(fork: ForkName) {
+    let plan = TestCluster::of(3).fork(fork).validators(1).slot_ms(2_000).slots_per_epoch(1);
+    let mut cluster = plan.chain(|chain| chain.with_all_duties().with_gas_limit(GAS_LIMIT)).create().await;
     let share = take_shares(&cluster.home(1)).remove(0);
     let port = free_ports(1)[0];
     cluster.start_with(|number, command| {
@@ -50,12 +50,15 @@ async fn validator_client_signs_every_kind_of_duty() {
     let ours = [index];
     let client = Arc::new(ValidatorClient::new(port, spec, vec![share]));
 
-    let all = ["aggregator", "attester", "proposer", "sync_contribution", "sync_message"].map(str::to_owned);
+    let mut all = BTreeSet::from(["aggregator", "attester", "proposer", "sync_contribution", "sync_message"]);
+    if fork == ForkName::Gloas {
+        all.extend(["payload", "payload_vote", "proposer_preferences"]);
+    }
     let deadline = Instant::now() + TIMEOUT;
     let mut refusals = Vec::new();
     loop {
-        let signed = signed_by_first(&cluster.log(3));
-        if signed == BTreeSet::from(all.clone()) {
+        let signed = duties_signed_by(1, &cluster.log(3));
+        if signed.iter().eq(&all) {
             break;
         }
         assert!(Instant::now() < deadline, "{LATE} only {signed:?}: {refusals:#?}\n{}", cluster.log(1));
@@ -63,9 +66,27 @@ async fn validator_client_signs_every_kind_of_duty() {
         let until = client.spec.slot_start(slot).millis_since(now());
         tokio::time::sleep(std::time::Duration::from_millis(until)).await;
         let members = cluster.chain.lock().sync_duties(&ours);
-        let (proposed, attested, served) =
-            tokio::join!(client.propose(slot, index), client.attest(slot, &ours), client.serve(slot, &members));
-        refusals.extend([proposed, attested, served].into_iter().filter_map(Result::err));
+        let preferences = ProposerPreferences {
+            dependent_root: cluster.chain.lock().dependent_root(client.spec.epoch_of(slot.next())),
+            proposal_slot: slot.next(),
+            validator_index: index,
+            fee_recipient: BURN_ADDRESS.parse().expect("an address"),
+            target_gas_limit: GAS_LIMIT,
+        };
+        let of_fork = async {
+            if fork == ForkName::Fulu {
+                return client.propose(slot, index).await;
+            }
+            let (preferred, proposed, attested) = tokio::join!(
+                client.submit_preferences(preferences),
+                client.propose_with_envelope(slot, index),
+                client.attest_to_payload(slot, index),
+            );
+            preferred.and(proposed).and(attested)
+        };
+        let results: [_; 3] =
+            tokio::join!(of_fork, client.attest(slot, &ours), client.serve(slot, &members)).into();
+        refusals.extend(results.into_iter().filter_map(Result::err));
     }
     assert_eq!(cluster.chain.lock().slashable_pairs(), []);
 

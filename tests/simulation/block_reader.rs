@@ -67,7 +67,7 @@ impl Reader {
     fn with_size(reach: Reach, slots_per_epoch: u64, validators: usize) -> Self {
         let last = u8::try_from(2 * slots_per_epoch).unwrap();
         let keys = (1..=last).map(|byte| SecretKey::from_bytes(&[byte; 32]).unwrap().public_key());
-        let chain = Chain::new(chain_spec(ForkName::Fulu, slots_per_epoch), keys.collect());
+        let chain = Chain::new(chain_spec(ForkName::Gloas, slots_per_epoch), keys.collect());
         Self {
             validators: Arc::new(
                 chain.validators().take(validators).filter_map(|index| chain.pubkey_of(index)).collect(),

@@ -9,8 +9,8 @@ use hearth_beacon::{BeaconNodes, Reach, Timeouts, VoteQuery, VoteRequest, connec
 use hearth_crypto::SecretKey;
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Behavior, Server, SharedChain};
-use hearth_tests::new_chain;
-use hearth_types::{Activity, Epoch, Slot, UnixMillis, ValidatorIndex};
+use hearth_tests::new_chain_on;
+use hearth_types::{Activity, Epoch, ForkName, Slot, UnixMillis, ValidatorIndex};
 
 /// Third slot of epoch 10.
 const NOW: Slot = Slot::new(42);
@@ -24,7 +24,8 @@ const ATTESTING: ValidatorIndex = ValidatorIndex::new(0);
 /// Chain whose clock stays in [`NOW`], and one beacon node.
 async fn beacon_node(behaviors: &[Behavior]) -> (SharedChain, Server, BeaconNodes) {
     let keys = (1..=8).map(|byte| SecretKey::from_bytes(&[byte; 32]).unwrap().public_key());
-    let mut spec = new_chain(60_000, 4);
+    // The imitated client versions don't support Gloas.
+    let mut spec = new_chain_on(ForkName::Fulu, 60_000, 4);
     spec.genesis_time = UnixMillis::new(1_000_000);
     let mut chain = Chain::new(spec, keys.collect()).with_stolen_key(ATTESTING, Slot::new(0));
     chain.advance(NOW);

@@ -52,7 +52,7 @@ struct Node {
 }
 
 impl TestCluster {
-    /// Plans a cluster with one validator per operator, on a chain with epochs of four slots of a second.
+    /// Plans a cluster with one validator per operator, on a Gloas chain with epochs of four slots of a second.
     pub fn of(operators: usize) -> ClusterPlan {
         ClusterPlan::new(operators)
     }

@@ -17,6 +17,7 @@ pub mod signing_client;
 mod slashing_watch;
 mod webhook;
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -119,9 +120,14 @@ pub fn free_ports(count: usize) -> Vec<u16> {
     hearth_p2p::free_ports(count).expect("ports are free")
 }
 
-/// Chain that starts now, with all forks up to Fulu active from genesis, as in the demo. No public network has
+/// Chain that starts now, with all forks up to Gloas active from genesis, as in the demo. No public network has
 /// its [`GENESIS_FORK_VERSION`].
 pub fn new_chain(slot_ms: u64, slots_per_epoch: u64) -> ChainSpec {
+    new_chain_on(ForkName::Gloas, slot_ms, slots_per_epoch)
+}
+
+/// The same with the forks up to `latest`.
+pub fn new_chain_on(latest: ForkName, slot_ms: u64, slots_per_epoch: u64) -> ChainSpec {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("a clock after 1970");
     // Beacon nodes report the genesis time in seconds.
     let genesis = UnixMillis::new(now.as_secs() * 1_000);
@@ -130,7 +136,7 @@ pub fn new_chain(slot_ms: u64, slots_per_epoch: u64) -> ChainSpec {
         version: ForkVersion::new([u8::try_from(name.number()).expect("few forks"), 0, 0, 0x42]),
         epoch: Epoch::new(0),
     };
-    let forks = ForkName::ALL.into_iter().filter(|name| *name <= ForkName::Fulu).map(fork).collect();
+    let forks = ForkName::ALL.into_iter().filter(|name| *name <= latest).map(fork).collect();
     let schedule = ForkSchedule::new(forks, Epoch::FAR_FUTURE).expect("in order");
     ChainSpec::new(genesis, Root::new([7; 32]), slot_ms, slots_per_epoch, schedule).expect("a chain")
 }
@@ -181,6 +187,20 @@ pub fn copy(command: &Command) -> Command {
         copy.env(name, value.expect("no variable is removed"));
     }
     copy
+}
+
+/// Kinds of the successful duties in a node's log that have a signature of this operator.
+pub fn duties_signed_by(operator: u8, log: &str) -> BTreeSet<String> {
+    let kind_if_signed = |line: &str| {
+        let event: serde_json::Value = serde_json::from_str(line).ok()?;
+        let has_failed = event.get("failure").is_some_and(|failure| !failure.is_null());
+        let has_signed = event.get("signers")?.as_array()?.contains(&operator.into());
+        if event.get("event")? != "finished" || has_failed || !has_signed {
+            return None;
+        }
+        Some(event.pointer("/duty/kind")?.as_str()?.to_owned())
+    };
+    log.lines().filter_map(kind_if_signed).collect()
 }
 
 /// Child process that ends with its test.

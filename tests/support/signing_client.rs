@@ -4,6 +4,7 @@
 #![allow(clippy::indexing_slicing, reason = "helpers of a test fail as tests do")]
 
 mod duties;
+mod gloas;
 
 use std::path::Path;
 
@@ -18,7 +19,7 @@ use tokio::net::TcpStream;
 
 pub use duties::ValidatorClient;
 
-/// Fork of every chain with such a client.
+/// Fork of the chains on which such a client signs next to Charon.
 pub const FORK: ForkName = ForkName::Fulu;
 /// Media type of JSON.
 pub const JSON: &str = "application/json";
@@ -29,11 +30,16 @@ pub const SSZ: &str = "application/octet-stream";
 pub type Answer = Result<Vec<u8>, String>;
 
 /// Sends a request by HTTP/1.0, so that the response ends with the connection.
-pub async fn exchange(port: u16, line: &str, (kind, body): (&str, &[u8])) -> Answer {
+pub async fn exchange(port: u16, line: &str, content: (&str, &[u8])) -> Answer {
+    exchange_on(FORK, port, line, content).await
+}
+
+/// The same with this fork in the header, which Hearth reads for blocks.
+async fn exchange_on(fork: ForkName, port: u16, line: &str, (kind, body): (&str, &[u8])) -> Answer {
     let mut stream = TcpStream::connect(("127.0.0.1", port)).await.map_err(|error| error.to_string())?;
     let head = format!(
         "{line} HTTP/1.0\r\naccept: {kind}\r\ncontent-type: {kind}\r\neth-consensus-version: {}\r\ncontent-length: {}\r\n\r\n",
-        FORK.as_str(),
+        fork.as_str(),
         body.len()
     );
     let mut answer = Vec::new();

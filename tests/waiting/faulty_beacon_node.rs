@@ -46,7 +46,8 @@ const BLOCK: &str = "/validator/blocks/";
 /// Faults by a part of the request path.
 const FAULTS: [(&str, Fault); 19] = [
     (VOTE, Fault::Number("slot", |slot| slot.saturating_sub(1))),
-    (VOTE, Fault::Number("index", |committee| committee + 1)),
+    // From Gloas on, both 0 and 1 are valid.
+    (VOTE, Fault::Number("index", |index| index + 2)),
     (VOTE, Fault::Number("epoch", |epoch| epoch + 1)),
     (VOTE, Fault::Truncated),
     (VOTE, Fault::Endless),
@@ -59,10 +60,10 @@ const FAULTS: [(&str, Fault); 19] = [
     (DUTIES, Fault::Number("committee_index", |committee| committee + 1)),
     (DUTIES, Fault::Truncated),
     ("/states/head/validators", Fault::Number("index", |validator| validator ^ 1)),
-    (BLOCK, Fault::Text("eth-consensus-version: fulu", "eth-consensus-version: electra")),
+    (BLOCK, Fault::Text("eth-consensus-version: gloas", "eth-consensus-version: fulu")),
     (BLOCK, Fault::Truncated),
     // Another fork version. Signatures for it would be for another chain.
-    ("/config/", Fault::Text("0x06000042", "0x06000043")),
+    ("/config/", Fault::Text("0x07000042", "0x07000043")),
     ("/", Fault::Truncated),
     ("/", Fault::Endless),
     ("/", Fault::NoResponse),
@@ -257,7 +258,8 @@ impl FaultyProxy {
         let line = request.split(|byte| *byte == b'\r').next().unwrap_or_default();
         let line = String::from_utf8_lossy(line);
         // Signed messages always reach the chain.
-        let asks = line.starts_with("GET") || line.contains(DUTIES) || line.contains("/states/");
+        let asks =
+            line.starts_with("GET") || [DUTIES, BLOCK, "/states/"].iter().any(|part| line.contains(part));
         let (fault, number) = {
             let state = self.state();
             (
@@ -293,7 +295,8 @@ impl FaultyProxy {
         }
         let mut answer = Vec::new();
         far.read_to_end(&mut answer).await?;
-        if !asks {
+        // The retired endpoint takes no signed message.
+        if !asks && !line.contains("/prepare_beacon_proposer") {
             self.record_rejections(&line, &answer);
         }
         if let Some(changed) = fault.and_then(|fault| changed(&answer, fault)) {

@@ -13,7 +13,7 @@ use hearth_testkit::LATE;
 use hearth_tests::signing_client::read_shares;
 use hearth_tests::{BURN_ADDRESS, GENESIS_FORK_VERSION, TIMEOUT, TestCluster, pubkeys};
 use hearth_types::{
-    ExecutionAddress, ForkVersion, ShareIndex, SignedObject, Slot, ValidatorIndex, ValidatorPubkey,
+    ExecutionAddress, ForkName, ForkVersion, ShareIndex, SignedObject, Slot, ValidatorIndex, ValidatorPubkey,
     ValidatorRegistration,
 };
 
@@ -116,8 +116,8 @@ fn file_of_charon(cluster: &TestCluster, fee_recipient: ExecutionAddress) -> Vec
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn fee_recipient_follows_the_file_of_charon_while_nodes_run() {
-    let mut cluster =
-        TestCluster::of(4).slot_ms(2_000).slots_per_epoch(2).chain(Chain::with_all_duties).create().await;
+    let plan = TestCluster::of(4).fork(ForkName::Fulu).slot_ms(2_000).slots_per_epoch(2);
+    let mut cluster = plan.chain(Chain::with_all_duties).create().await;
     let agreed: ExecutionAddress = BURN_ADDRESS.parse().expect("an address");
     let wanted: ExecutionAddress = WANTED.parse().expect("an address");
     let file = file_of_charon(&cluster, wanted);
@@ -143,7 +143,8 @@ async fn builder_blocks_are_proposed_if_enough_operators_accept_them() {
     // First all three operators accept builder blocks, then one. The others would not sign its blocks, so it
     // proposes none.
     for (takers, paid) in [(3, builder), (1, agreed)] {
-        let plan = TestCluster::of(3).validators(1).slot_ms(2_000);
+        // Blinded blocks and registrations end with Fulu.
+        let plan = TestCluster::of(3).fork(ForkName::Fulu).validators(1).slot_ms(2_000);
         let mut cluster = plan.chain(move |chain| chain.with_all_duties().with_builder(builder)).create().await;
         cluster.start_with(|number, command| {
             if number <= takers {

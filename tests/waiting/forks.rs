@@ -21,9 +21,9 @@ const FORK: Epoch = Epoch::new(30);
 /// Epochs between the announcement of a fork and its start, so that every operator knows its date before.
 const NOTICE: u64 = 20;
 
-/// Cluster with an attestation in each slot.
+/// Cluster on Fulu with an attestation in each slot.
 fn plan() -> ClusterPlan {
-    TestCluster::of(OPERATORS.len()).validators(1).slots_per_epoch(1)
+    TestCluster::of(OPERATORS.len()).fork(ForkName::Fulu).validators(1).slots_per_epoch(1)
 }
 
 fn change_forks(chain: &mut Chain, change: impl FnOnce(&mut Vec<ScheduledFork>)) {
@@ -40,11 +40,7 @@ fn fork(name: ForkName, epoch: Epoch) -> ScheduledFork {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn nodes_sign_after_a_fork_that_was_scheduled_while_they_ran() {
-    let without_fulu = |mut chain| {
-        change_forks(&mut chain, |forks| forks.retain(|fork| fork.name < ForkName::Fulu));
-        chain
-    };
-    let mut cluster = plan().chain(without_fulu).create().await;
+    let mut cluster = plan().create().await;
     cluster.start_with(|_, command| {
         // Operators attest as soon as a block arrives, which is not the default.
         command.arg("--early-votes");
@@ -61,7 +57,7 @@ async fn nodes_sign_after_a_fork_that_was_scheduled_while_they_ran() {
 
     // An epoch has one slot.
     let epoch = Epoch::new(cluster.head().get() + NOTICE);
-    change_forks(&mut cluster.chain.lock(), |forks| forks.push(fork(ForkName::Fulu, epoch)));
+    change_forks(&mut cluster.chain.lock(), |forks| forks.push(fork(ForkName::Gloas, epoch)));
     let view = wait_for_view(&mut window, "a duty that is done after the fork", done(epoch)).await;
     assert_eq!(view.network.and_then(|network| network.unknown_from_ms), None, "no update is needed");
     for log in OPERATORS.map(|number| cluster.log(number)) {

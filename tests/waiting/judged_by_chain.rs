@@ -9,7 +9,7 @@ use hearth_api::message::Role;
 use hearth_sim::http::{Behavior, Server};
 use hearth_testkit::LATE;
 use hearth_tests::{TestCluster, sign_exit};
-use hearth_types::{Slot, ValidatorIndex};
+use hearth_types::{ForkName, Slot, ValidatorIndex};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
@@ -35,8 +35,9 @@ async fn stalled_beacon_node_of_one_operator_costs_no_block_and_no_head_vote() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
 async fn reorg_and_requests_of_the_withdrawal_address_are_shown() {
-    let mut cluster =
-        TestCluster::of(4).slot_ms(1_500).chain(|chain| chain.with_blocks_every(1)).create().await;
+    // These versions of Lighthouse and Grandine don't support Gloas.
+    let plan = TestCluster::of(4).fork(ForkName::Fulu).slot_ms(1_500);
+    let mut cluster = plan.chain(|chain| chain.with_blocks_every(1)).create().await;
     let lighthouse =
         Server::start_like(cluster.chain.clone(), &Behavior::LIGHTHOUSE).await.expect("a port is free");
     let grandine =

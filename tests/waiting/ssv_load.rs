@@ -22,8 +22,8 @@ use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain, now};
 use hearth_ssv_duties::CommitteeId;
 use hearth_ssv_gossip::{MessageVerdict, Subnets};
-use hearth_tests::{Running, free_ports, hearth, new_chain, open_window};
-use hearth_types::{Slot, ValidatorIndex};
+use hearth_tests::{Running, free_ports, hearth, new_chain_on, open_window};
+use hearth_types::{ForkName, Slot, ValidatorIndex};
 
 use crate::ssv_operator::{new_key, set, unknown_peer};
 
@@ -64,7 +64,8 @@ async fn operator_misses_no_duty_in_a_network_of_the_real_size() {
     let own_events = registry.events.logs.clone();
     let crowd = Crowd::register(&mut registry.events, operators, &subnets, &mut validators);
 
-    let mut spec = new_chain(SLOT_MS, 32);
+    // The generated traffic has the messages and times of Fulu.
+    let mut spec = new_chain_on(ForkName::Fulu, SLOT_MS, 32);
     spec.genesis_time = spec.genesis_time.saturating_sub((HISTORY_BLOCKS + 20) * SLOT_MS);
     let mut chains = Vec::new();
     let mut servers = Vec::new();

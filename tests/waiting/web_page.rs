@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use hearth_testkit::{LATE, missing};
 use hearth_tests::{Running, TIMEOUT, TestCluster, free_ports};
+use hearth_types::ForkName;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
@@ -151,7 +152,9 @@ async fn web_page_can_neither_read_nor_change_a_node() {
         missing("a web page needs Chromium, on the PATH or in CHROMIUM");
         return;
     }
-    let mut cluster = TestCluster::of(3).slot_ms(1_500).slots_per_epoch(2).create().await;
+    // From Gloas on, no GET request takes a signature.
+    let plan = TestCluster::of(3).fork(ForkName::Fulu);
+    let mut cluster = plan.slot_ms(1_500).slots_per_epoch(2).create().await;
     let ports = free_ports(2);
     cluster.start_with(|number, command| {
         if number == 1 {

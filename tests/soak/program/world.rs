@@ -234,7 +234,6 @@ fn fork_version(name: ForkName) -> ForkVersion {
 
 fn chain_spec() -> Result<ChainSpec> {
     let fork = |name| ScheduledFork { name, version: fork_version(name), epoch: Epoch::new(0) };
-    // The simulated chain creates no blocks of later forks.
     let forks = ForkName::ALL.into_iter().filter(|name| *name <= ForkName::Fulu).map(fork).collect();
     let schedule = ForkSchedule::new(forks, Epoch::FAR_FUTURE)?;
     Ok(ChainSpec::new(UnixMillis::new(GENESIS_MS), Root::new([7; 32]), SLOT_MS, SLOTS_PER_EPOCH, schedule)?)

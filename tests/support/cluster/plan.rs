@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use hearth_crypto::{PublicKey, SecretKey};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::SharedChain;
-use hearth_types::ValidatorPubkey;
+use hearth_types::{ForkName, ValidatorPubkey};
 use tempfile::TempDir;
 
 use super::TestCluster;
-use crate::{GENESIS_FORK_VERSION, SlashingWatch, TIMEOUT, create_cluster, free_ports, new_chain, pubkeys};
+use crate::{GENESIS_FORK_VERSION, SlashingWatch, TIMEOUT, create_cluster, free_ports, new_chain_on, pubkeys};
 
 /// Cluster that does not exist yet. [`TestCluster::of`] has the defaults.
 #[must_use]
@@ -19,6 +19,7 @@ pub struct ClusterPlan {
     validators: usize,
     other_validators: u8,
     is_compounding: bool,
+    fork: ForkName,
     slot_ms: u64,
     slots_per_epoch: u64,
     change_chain: Box<dyn FnOnce(Chain) -> Chain>,
@@ -40,6 +41,7 @@ impl ClusterPlan {
             validators: operators,
             other_validators: 0,
             is_compounding: false,
+            fork: ForkName::Gloas,
             slot_ms: 1_000,
             slots_per_epoch: 4,
             change_chain: Box::new(|chain| chain),
@@ -60,6 +62,11 @@ impl ClusterPlan {
 
     pub fn compounding(self) -> Self {
         Self { is_compounding: true, ..self }
+    }
+
+    /// Starts the chain on this fork, with no later one scheduled.
+    pub fn fork(self, fork: ForkName) -> Self {
+        Self { fork, ..self }
     }
 
     pub fn slot_ms(self, slot_ms: u64) -> Self {
@@ -118,7 +125,7 @@ impl ClusterPlan {
         validators.extend((1..=self.other_validators).map(other_validator));
 
         let keys = validators.iter().map(|key| PublicKey::from_bytes(key.as_bytes()).expect("a key")).collect();
-        let chain = Chain::new(new_chain(self.slot_ms, self.slots_per_epoch), keys);
+        let chain = Chain::new(new_chain_on(self.fork, self.slot_ms, self.slots_per_epoch), keys);
         let chain = SharedChain::new((self.change_chain)(chain));
 
         let mut ports = free_ports(self.operators + 1);

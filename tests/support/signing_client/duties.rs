@@ -49,6 +49,12 @@ impl ValidatorClient {
         self.shares.get(&validator).expect("a validator of the cluster").sign(&root).to_bytes()
     }
 
+    pub(super) fn sign_block(&self, block: &Proposal) -> SignatureBytes {
+        let root = block.header.signing_root(&self.spec).expect("the chain has the fork");
+        let share = self.shares.get(&block.header.proposer_index).expect("a validator of the cluster");
+        share.sign(&root).to_bytes()
+    }
+
     /// Request for the block of a slot.
     pub fn block_request(&self, slot: Slot, proposer: ValidatorIndex) -> String {
         let randao = self.sign(proposer, NonSlashableMessage::Randao { epoch: self.spec.epoch_of(slot) });
@@ -63,9 +69,7 @@ impl ValidatorClient {
         let block = exchange(self.port, &self.block_request(slot, proposer), (SSZ, &[])).await?;
         let block = Proposal::read(&self.spec, FORK, false, block.into());
         let block = block.map_err(|error| error.to_string())?;
-        let root = block.header.signing_root(&self.spec).expect("the chain has the fork");
-        let share = self.shares.get(&proposer).expect("a validator of the cluster");
-        let signed = block.signed(&share.sign(&root).to_bytes());
+        let signed = block.signed(&self.sign_block(&block));
         exchange(self.port, "POST /eth/v2/beacon/blocks", (SSZ, &signed)).await.map(drop)
     }
 

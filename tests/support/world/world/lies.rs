@@ -76,9 +76,12 @@ impl Lie {
             AgreedValue::Block(validator, proposal) if lie == Self::NextSlot => {
                 let Proposal { header, fork, fee_recipient, .. } = *proposal;
                 let header = BlockHeader { slot: header.slot.next(), ..header };
-                let bytes = Proposal::least(spec, &header, fee_recipient, false);
-                let later = Proposal::read(spec, fork, false, bytes).ok()?;
-                Some(AgreedValue::Block(validator, Arc::new(later)))
+                let later = if spec.is_gloas(header.slot) {
+                    Proposal::min_of_gloas(spec, &header, fee_recipient)
+                } else {
+                    Proposal::read(spec, fork, false, Proposal::least(spec, &header, fee_recipient, false))
+                };
+                Some(AgreedValue::Block(validator, Arc::new(later.ok()?)))
             }
             AgreedValue::Aggregates(mut aggregates) if lie == Self::NextSlot => {
                 aggregates.values_mut().for_each(|one| one.data.slot = one.data.slot.next());

@@ -31,6 +31,7 @@ pub struct Builder {
     behaviours: BTreeMap<u8, Behaviour>,
     duplicates: Vec<u8>,
     successors: Vec<(u8, u64)>,
+    fork: ForkName,
     slots_per_epoch: u64,
     remembering: bool,
     all_duties: bool,
@@ -62,10 +63,17 @@ impl Builder {
         self
     }
 
-    /// Lets an operator (from 1) run Charon instead of Hearth.
+    /// Sets the fork that the chain runs from genesis. Default: Gloas
+    #[must_use]
+    pub const fn fork(mut self, fork: ForkName) -> Self {
+        self.fork = fork;
+        self
+    }
+
+    /// Lets an operator (from 1) run Charon 1 instead of Hearth. The chain then runs Fulu.
     #[must_use]
     pub fn charon(self, number: u8) -> Self {
-        self.byzantine(number, Behaviour::Charon)
+        self.fork(ForkName::Fulu).byzantine(number, Behaviour::Charon)
     }
 
     /// Lets an operator (from 1) also run Hearth with the same keys from this slot on, while its Charon keeps
@@ -122,11 +130,11 @@ impl Builder {
     }
 
     /// Lets the operators decide on one contribution per validator, as with an operator that runs an older
-    /// version.
+    /// version. The chain then runs Fulu.
     #[must_use]
     pub const fn with_older_version(mut self) -> Self {
         self.protocol = ObolProtocol { several_contributions: false };
-        self
+        self.fork(ForkName::Fulu)
     }
 
     /// Creates the keys, and starts all programs at genesis.
@@ -165,6 +173,7 @@ impl World {
             behaviours: BTreeMap::new(),
             duplicates: Vec::new(),
             successors: Vec::new(),
+            fork: ForkName::Gloas,
             slots_per_epoch: SLOTS_PER_EPOCH,
             remembering: false,
             all_duties: false,
@@ -178,7 +187,7 @@ impl World {
     fn new(plan: &Builder) -> Self {
         let mut rng = ChaCha20Rng::seed_from_u64(plan.seed);
         let threshold = Threshold::default_for(plan.operators);
-        let spec = spec(plan.slots_per_epoch);
+        let spec = spec(plan.fork, plan.slots_per_epoch);
         let mut validators = BTreeMap::new();
         let mut shares: Vec<Vec<(ValidatorPubkey, SecretKey)>> =
             (0..plan.operators).map(|_| Vec::new()).collect();
@@ -261,10 +270,10 @@ impl World {
     }
 }
 
-fn spec(slots_per_epoch: u64) -> ChainSpec {
+fn spec(fork: ForkName, slots_per_epoch: u64) -> ChainSpec {
     let version = ForkVersion::new([6, 0, 0, 1]);
     // Exits always use the fork version of Capella.
-    let forks = [(ForkName::Capella, ForkVersion::new([3, 0, 0, 1])), (ForkName::Fulu, version)];
+    let forks = [(ForkName::Capella, ForkVersion::new([3, 0, 0, 1])), (fork, version)];
     let forks = forks.map(|(name, version)| ScheduledFork { name, epoch: Epoch::new(0), version });
     let forks = ForkSchedule::new(forks.into(), Epoch::FAR_FUTURE).expect("forks at genesis are a schedule");
     let genesis = UnixMillis::new(1_800_000_000_000);

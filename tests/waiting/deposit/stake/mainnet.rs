@@ -12,6 +12,7 @@ use committees::Committees;
 use hearth_api::deposit::{DepositRequest, DepositStep};
 use hearth_api::stake::StakeRequest;
 use hearth_demo::process::memory_kib;
+use hearth_types::ForkName;
 use link::{Conditions, Link};
 
 use super::*;
@@ -190,6 +191,8 @@ fn staker(validators: usize, slot_ms: u64, slots_per_epoch: u64) -> Option<Stake
     }
     let plan =
         TestCluster::of(OPERATORS).validators(validators).slot_ms(slot_ms).slots_per_epoch(slots_per_epoch);
+    // The link serves blocks in the formats of Fulu.
+    let plan = plan.fork(ForkName::Fulu);
     Some(Staker { cluster: plan.chain(|chain| chain.with_network(MEMBERS, 0)).without_beacon_node() })
 }
 

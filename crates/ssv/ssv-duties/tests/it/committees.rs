@@ -48,12 +48,12 @@ fn assert_all_done(world: &World, slots: Range<u64>) {
 
 #[test]
 fn every_role_succeeds_under_every_leader_also_without_one_operator() {
-    let mut world = world(ForkName::Fulu, 4, 4, Chain::with_all_duties);
+    let mut world = world(ForkName::Gloas, 4, 4, Chain::with_all_duties);
     world.run_to(FIRST + 4);
     world.stop(2);
     world.run_to(FIRST + 8);
     assert_all_done(&world, FIRST..FIRST + 8);
-    assert_eq!(world.chain.paid_in(Slot::new(FIRST)), Some(RECIPIENT));
+    assert_eq!(world.chain.paid_in(Slot::new(FIRST + 1)), Some(RECIPIENT));
     let decided = |report: &DutyEvent| match report {
         DutyEvent::Decided { duty, round, leader, .. } => Some((duty.kind, round.get(), *leader)),
         _ => None,
@@ -69,7 +69,7 @@ fn every_role_succeeds_under_every_leader_also_without_one_operator() {
 #[test]
 fn larger_committees_work_with_a_bare_quorum_and_not_with_less() {
     for operators in [7, 10, 13] {
-        let mut world = world(ForkName::Fulu, operators, 1, |chain| chain);
+        let mut world = world(ForkName::Gloas, operators, 1, |chain| chain);
         let faulty = operators / 3;
         // The validator attests in the slots 10 and 15. The first leader of slot 10 is among the stopped ones.
         (0..faulty).for_each(|step| world.stop((10 + 2 * step) % operators));
@@ -98,7 +98,7 @@ fn owner_gets_an_exit_and_a_registration() {
 
 #[test]
 fn validator_that_comes_or_goes_stops_no_other() {
-    let mut world = world(ForkName::Fulu, 4, 2, |chain| chain);
+    let mut world = world(ForkName::Gloas, 4, 2, |chain| chain);
     let read = |world: &mut World| (0..4).for_each(|program| world.read_registry(program));
     world.run_to(12);
     world.remove(1);
@@ -113,7 +113,7 @@ fn validator_that_comes_or_goes_stops_no_other() {
 
 #[test]
 fn slashed_validator_stops_no_other() {
-    let mut world = world(ForkName::Fulu, 4, 2, |chain| chain);
+    let mut world = world(ForkName::Gloas, 4, 2, |chain| chain);
     world.run_to(10);
     world.chain.slash(ValidatorIndex::new(0));
     world.run_to(21);
@@ -122,7 +122,7 @@ fn slashed_validator_stops_no_other() {
 
 #[test]
 fn leader_with_a_false_target_loses_its_round() {
-    let mut world = world(ForkName::Fulu, 4, 1, |chain| chain);
+    let mut world = world(ForkName::Gloas, 4, 1, |chain| chain);
     world.run_to(10);
     // The validator attests in slot 10, which the third operator leads.
     world.chain.reorg(3, true);
@@ -133,7 +133,7 @@ fn leader_with_a_false_target_loses_its_round() {
 
 #[test]
 fn operator_that_has_lost_its_data_signs_again_two_epochs_later() {
-    let mut world = world(ForkName::Fulu, 4, 1, |chain| chain);
+    let mut world = world(ForkName::Gloas, 4, 1, |chain| chain);
     world.stop(0);
     world.run_to(13);
     world.lose_data(1);
@@ -144,7 +144,7 @@ fn operator_that_has_lost_its_data_signs_again_two_epochs_later() {
 
 /// Epochs from 2 to 6 with an attestation, if an operator that is needed has a fault from slot 12 until before `end`.
 fn attested_with(end: u64, fault: impl Fn(&mut Program, bool)) -> [bool; 5] {
-    let mut world = world(ForkName::Fulu, 4, 1, |chain| chain);
+    let mut world = world(ForkName::Gloas, 4, 1, |chain| chain);
     world.stop(0);
     for (slot, is_faulty) in [(12, true), (end, false)] {
         world.run_to(slot);
@@ -193,7 +193,7 @@ fn time_without_peers_counts_as_a_pause() {
 
 #[test]
 fn operator_that_has_moved_in_listens_for_a_whole_epoch_however_long_it_reads_the_registry() {
-    let mut world = world(ForkName::Fulu, 4, 1, |chain| chain);
+    let mut world = world(ForkName::Gloas, 4, 1, |chain| chain);
     world.stop(0);
     world.run_to(9);
     world.lose_data(1);
@@ -207,7 +207,7 @@ fn operator_that_has_moved_in_listens_for_a_whole_epoch_however_long_it_reads_th
 
 #[test]
 fn validator_of_another_runner_signs_nothing_until_a_whole_epoch_after_that_one_has_gone() {
-    let mut world = world(ForkName::Fulu, 4, 2, |chain| chain);
+    let mut world = world(ForkName::Gloas, 4, 2, |chain| chain);
     world.contest(Some(1));
     world.run_to(15);
     world.contest(None);
@@ -218,7 +218,7 @@ fn validator_of_another_runner_signs_nothing_until_a_whole_epoch_after_that_one_
 
 #[test]
 fn two_programs_with_one_key_notice_each_other() {
-    let mut world = world(ForkName::Fulu, 4, 1, |chain| chain.with_blocks_every(FIRST + 1));
+    let mut world = world(ForkName::Gloas, 4, 1, |chain| chain.with_blocks_every(FIRST + 1));
     world.add_program(1);
     world.run_to(FIRST + 4);
     assert!(!world.copies.is_empty() && world.copies.is_subset(&[1, 4].into()), "{:?}", world.copies);

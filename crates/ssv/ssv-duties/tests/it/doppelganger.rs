@@ -120,7 +120,7 @@ fn restarts_during_two_successive_duties_of_a_validator_lose_the_second() {
 
 /// Four operators that have signed for these validators until the end of epoch 3.
 fn running_committee(seed: u64, validators: &[usize]) -> World {
-    let mut world = World::empty(seed, chain_spec(ForkName::Fulu, 4), 4, 5, |chain| chain);
+    let mut world = World::empty(seed, chain_spec(ForkName::Gloas, 4), 4, 5, |chain| chain);
     validators.iter().for_each(|validator| world.register(*validator));
     (0..4).for_each(|position| world.add_program(position));
     world.run_to(16);

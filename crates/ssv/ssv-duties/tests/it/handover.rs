@@ -21,7 +21,7 @@ const REGISTERED: u64 = 4;
 
 /// Committee with one running validator. Its first `others` operators run a program without this wait.
 fn committee(others: usize, duties: fn(Chain) -> Chain) -> World {
-    let mut world = World::empty(1, chain_spec(ForkName::Fulu, 4), 4, 5, duties);
+    let mut world = World::empty(1, chain_spec(ForkName::Gloas, 4), 4, 5, duties);
     world.fails_at_once = false;
     world.secret_signers = 0;
     world.register(0);

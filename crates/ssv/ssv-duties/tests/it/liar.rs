@@ -105,7 +105,7 @@ fn disturb(world: &mut World) {
 fn dishonest_operator_gets_no_slashable_pair_and_does_not_stop_the_others() {
     for seed in seeds(3) {
         let mut world =
-            World::new(seed, chain_spec(ForkName::Fulu, 4), 4, 2, |chain| chain.with_blocks_every(3));
+            World::new(seed, chain_spec(ForkName::Gloas, 4), 4, 2, |chain| chain.with_blocks_every(3));
         let liar = world.rng.random_range(0..4);
         world.add_program(liar);
         world.programs[liar].is_honest = false;

@@ -24,17 +24,17 @@ fn first_proof_ms(world: &mut World) -> Option<u64> {
 
 #[test]
 fn slot_without_a_block_begins_with_the_proofs() {
-    let mut world = World::new(1, chain_spec(ForkName::Fulu, 4), 4, 4, |chain| chain);
+    let mut world = World::new(1, chain_spec(ForkName::Gloas, 4), 4, 4, |chain| chain);
     assert_eq!(first_proof_ms(&mut world), Some(0));
 }
 
 #[test]
 fn proofs_follow_the_block_and_the_vote_and_delay_no_aggregate() {
-    let mut world = World::new(1, chain_spec(ForkName::Fulu, 4), 4, 4, Chain::with_all_duties);
-    assert_eq!(first_proof_ms(&mut world), Some(6_500));
+    let mut world = World::new(1, chain_spec(ForkName::Gloas, 4), 4, 4, Chain::with_all_duties);
+    assert_eq!(first_proof_ms(&mut world), Some(4_500));
 
     // The four hops of a duty take at most 400 ms.
-    world.run_until(world.spec.slot_start(SLOT).saturating_add(8_400));
+    world.run_until(world.spec.slot_start(SLOT).saturating_add(6_400));
     for kind in [DutyKind::Aggregator, DutyKind::SyncContribution] {
         let wanted = Duty { slot: SLOT, kind };
         let is_submitted = |report| matches!(report, &DutyEvent::Submitted { duty, .. } if duty == wanted);

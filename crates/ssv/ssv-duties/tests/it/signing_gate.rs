@@ -19,7 +19,7 @@ use crate::world::World;
 
 /// Committee at the end of epoch 3, on a chain whose last justified epoch stays 2.
 fn stalled(validators: usize) -> World {
-    let mut world = World::new(1, chain_spec(ForkName::Fulu, 4), 4, validators, |chain| chain);
+    let mut world = World::new(1, chain_spec(ForkName::Gloas, 4), 4, validators, |chain| chain);
     world.chain.leave_unjustified(3..99);
     world.run_to(16);
     world
@@ -196,7 +196,8 @@ fn source_in_the_watermark_is_shown_and_cannot_be_resumed() {
 #[test]
 fn waiting_operator_records_decisions_without_blocks_and_blocks_without_peers() {
     for has_peers in [true, false] {
-        let mut world = World::new(1, chain_spec(ForkName::Fulu, 4), 4, 1, |chain| chain.with_blocks_every(17));
+        let mut world =
+            World::new(1, chain_spec(ForkName::Gloas, 4), 4, 1, |chain| chain.with_blocks_every(17));
         world.run_to(13);
         world.lose_data(0);
         world.programs[0].lacks_blocks = has_peers;
@@ -213,7 +214,7 @@ fn waiting_operator_records_decisions_without_blocks_and_blocks_without_peers() 
 fn decision(world: &World, vote: &AttestationData) -> SignedSsvMessage {
     let executor = Executor::Committee(world.seats.id());
     let address = MessageId { domain: CONFIG.domain, role: RunnerRole::Committee, executor }.to_bytes();
-    let value = (vote.beacon_block_root, vote.source, vote.target).as_ssz_bytes();
+    let value = (vote.beacon_block_root, vote.source, vote.target, vote.index).as_ssz_bytes();
     let commit = QbftMessage {
         kind: 2,
         slot: vote.slot,

@@ -16,13 +16,13 @@ use crate::world::{FIRST, World};
 const STEP_MS: u64 = 100;
 /// Usual arrival of a block, after the start of its slot.
 const BLOCK_MS: u64 = 1_000;
-/// Ends of a vote's rounds on an SSV node.
-const FIRST_END_MS: u64 = 6_000;
-const SECOND_END_MS: u64 = 8_000;
+/// Ends of a vote's rounds on an SSV node: two and four seconds after it is due.
+const FIRST_END_MS: u64 = 5_000;
+const SECOND_END_MS: u64 = 7_000;
 
 /// With four validators, each slot has a vote.
 fn world(seed: u64, operators: usize, validators: usize) -> World {
-    let mut world = World::new(seed, chain_spec(ForkName::Fulu, 4), operators, validators, |chain| chain);
+    let mut world = World::new(seed, chain_spec(ForkName::Gloas, 4), operators, validators, |chain| chain);
     world.delay_ms = 10;
     world
 }
@@ -87,11 +87,11 @@ fn committee_with_one_validator_remembers_the_vote_of_the_last_epoch() {
 
 #[test]
 fn aggregates_leave_the_round_early_and_blocks_keep_their_timer() {
-    let mut world = World::new(1, chain_spec(ForkName::Fulu, 4), 4, 4, Chain::with_all_duties);
+    let mut world = World::new(1, chain_spec(ForkName::Gloas, 4), 4, 4, Chain::with_all_duties);
     world.stop(1);
     run_into(&mut world, 9, 1_500);
     assert_eq!(decided_round(&world.reports, 9, DutyKind::Proposer), None);
-    run_into(&mut world, 9, 9_000);
+    run_into(&mut world, 9, 7_000);
     for kind in [DutyKind::Proposer, DutyKind::Aggregator, DutyKind::SyncContribution] {
         assert_eq!(decided_round(&world.reports, 9, kind), Some(2), "{kind:?}");
     }
@@ -188,7 +188,7 @@ fn operator_that_chooses_its_listeners_costs_no_round_but_its_own() {
             }
         };
         for slot in FIRST..FIRST + 12 {
-            let blocks_ms = [(); 4].map(|()| STEP_MS * world.rng.random_range(0..40_u64));
+            let blocks_ms = [(); 4].map(|()| STEP_MS * world.rng.random_range(0..30_u64));
             let (round, after_ms) = vote_with(&mut world, slot, &blocks_ms, choose_listeners);
             let (last_round, latest_ms) = if slot % 4 == faulty as u64 {
                 (2, FIRST_END_MS)

@@ -12,7 +12,7 @@ use crate::world::{FIRST, World};
 #[test]
 fn status_promises_only_duties_that_the_committee_performs() {
     for seed in seeds(FAULT_PAIRS) {
-        let world = World::new(seed, chain_spec(ForkName::Fulu, 4), 4, 1, |chain| chain);
+        let world = World::new(seed, chain_spec(ForkName::Gloas, 4), 4, 1, |chain| chain);
         judge_status(world, FIRST, seed);
     }
 }

@@ -32,7 +32,7 @@ impl Committee {
     pub(super) fn before(day: &BadDay) -> Self {
         let duties: fn(Chain) -> Chain =
             if day.has_blocks { |chain| chain.with_blocks_every(5) } else { |chain| chain };
-        let spec = chain_spec(ForkName::Fulu, SLOTS_PER_EPOCH);
+        let spec = chain_spec(ForkName::Gloas, SLOTS_PER_EPOCH);
         let mut world = World::empty(day.seed, spec, OPERATORS, THIEF + 1, duties);
         world.fails_at_once = false;
         world.secret_signers = day.liar.iter().count();
