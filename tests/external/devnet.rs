@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::path::Path;
+use std::process::Command;
 use std::time::Duration;
 
 use hearth_api::client::Client;
@@ -20,8 +21,8 @@ use hearth_tests::inclusion::{InclusionCheck, InclusionResult};
 use hearth_tests::lodestar::{BUILDER, FORK_VERSION, Lodestar, OTHERS, Plan, TIMEOUTS, packages};
 use hearth_tests::proxy::{Proxy, ProxyMode};
 use hearth_tests::{
-    BURN_ADDRESS, Running, create_cluster, form_cluster, free_ports, hearth, node_commands, open_window,
-    pubkeys, sign_exit,
+    BURN_ADDRESS, Running, copy, create_cluster, duties_signed_by, form_cluster, free_ports, hearth,
+    node_commands, open_window, pubkeys, sign_exit,
 };
 use hearth_types::{ChainSpec, Epoch, Slot, ValidatorIndex, ValidatorPubkey};
 use tokio::time::{Instant, sleep_until};
@@ -42,6 +43,8 @@ const FIRST_EPOCH: u64 = 1;
 const EPOCHS: u64 = 2;
 /// Builders of `tests/external/devnet/bids.mjs`. The second one never responds.
 const BUILDER_URLS: [&str; 2] = ["https://Builder.test:8443/", "https://silent.test/"];
+/// Slots after which a new node replaces a killed one on Gloas. By then, each duty has lacked its leader once.
+const REPLACEMENT_SLOTS: u64 = 4;
 /// Largest accepted inclusion delay.
 const INCLUSION_BLOCKS: u64 = 3;
 
@@ -49,7 +52,7 @@ const INCLUSION_BLOCKS: u64 = 3;
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Fault {
     Nothing,
-    /// A node is killed.
+    /// A node is killed. On Gloas, a node that has never run takes its place later.
     Operator,
     /// The only beacon node of an operator stops.
     BeaconNode,
@@ -157,7 +160,7 @@ async fn committee_of_ssv_network_has_all_duties_on_a_real_chain_before_and_afte
     }
     committee::connect(folder.path(), &clients, &free_ports(4)).expect("the folder is ours");
     let start = |number| {
-        let mut command = std::process::Command::new(hearth());
+        let mut command = Command::new(hearth());
         command.args([
             "run",
             "--time-servers",
@@ -297,6 +300,7 @@ async fn attest(
             .expect("the folder is ours");
     }
     let commands = node_commands(cluster, 4, |operator| if operator == 1 { &proxy.url } else { url });
+    let newcomer = prepare_newcomer(cluster, &commands[3]);
     let mut nodes: Vec<Running> = commands
         .into_iter()
         .enumerate()
@@ -313,6 +317,7 @@ async fn attest(
     let half = spec.first_slot(first.saturating_add(epochs / 2));
     let last = spec.first_slot(first.saturating_add(epochs)).saturating_sub(1);
     let first = spec.first_slot(first);
+    let has_newcomer = fault == Fault::Operator && spec.is_gloas(half);
 
     let mut watch = Watch::new(url, beacon, spec, pubkeys).await;
     for slot in (first.get()..=last.get() + INCLUSION_BLOCKS).map(Slot::new) {
@@ -328,6 +333,10 @@ async fn attest(
             }
             // The exit takes effect only after the last slot of the test.
             exit_validator(cluster, &mut nodes, pubkeys[0]).await;
+        }
+        if has_newcomer && slot == half.saturating_add(REPLACEMENT_SLOTS) {
+            println!("slot {slot}: first start of a new node for operator 4");
+            nodes[3] = Running::start(copy(&newcomer), &cluster.join("newcomer.log"));
         }
         if slot.get() == half.get() + 2 && fault == Fault::FrozenBeaconNode {
             proxy.set(ProxyMode::Open);
@@ -389,7 +398,15 @@ async fn attest(
     assert!(may_miss || missed.is_empty(), "{LATE} missed: {missed:?}");
     balances.check(&mut window, spec, last).await;
 
-    let running = if fault == Fault::Operator { 3 } else { 4 };
+    if has_newcomer {
+        let signed = duties_signed_by(4, &nodes[3].log());
+        println!("  signed by the new node: {signed:?}");
+        for kind in ["attester", "payload_vote", "sync_message"] {
+            assert!(signed.contains(kind), "{LATE} the new node signed no {kind}:\n{}", nodes[3].log());
+        }
+    }
+
+    let running = if fault == Fault::Operator && !has_newcomer { 3 } else { 4 };
     for node in nodes.iter_mut().take(running) {
         assert!(node.is_running(), "a node ended by itself:\n{}", node.log());
         node.terminate();
@@ -399,6 +416,18 @@ async fn attest(
     let sync = format!("{had}/{due}");
     let line = format!(" {all:>10}  {blocks:>6}  {sync:>10}  on chain");
     Verdict { line, at_once, votes: votes.len(), sync_votes: due }
+}
+
+/// Copies operator 4's folder before its first start. Returns the command for a node in that copy.
+fn prepare_newcomer(cluster: &Path, original: &Command) -> Command {
+    let [from, to] = ["node3", "newcomer"].map(|name| cluster.join(name));
+    let copied = Command::new("cp").arg("-a").args([&from, &to]).status();
+    assert!(copied.expect("cp starts").success());
+
+    let mut command = Command::new(original.get_program());
+    command.args(original.get_args().map(|argument| if argument == from { to.as_os_str() } else { argument }));
+    command.arg("--builders").env("HEARTH_STATE_DIR", cluster.join("newcomer-state"));
+    command
 }
 
 /// Prints the log lines of all operators about a slot.
