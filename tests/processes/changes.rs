@@ -172,7 +172,7 @@ async fn start() -> RunningCluster {
         })
         .await;
         // Each node reads its own deposit file.
-        let request = DepositRequest { cluster: Some(formed.cluster) };
+        let request = DepositRequest { cluster: Some(formed.cluster), overrides: Vec::new() };
         files.push(owner.window.deposit(request).await.expect("the deposits are valid").files);
     }
     assert_eq!(files[0][0].deposits[0].withdrawal_address, BURN_ADDRESS);

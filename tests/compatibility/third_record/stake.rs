@@ -66,6 +66,18 @@ impl Host for Alone {
         Vec::new()
     }
 
+    fn operators(&self, _cluster: LockHash) -> Option<hearth_stake::Operators> {
+        None
+    }
+
+    async fn has_tested_backup(&self, _cluster: LockHash) -> bool {
+        false
+    }
+
+    fn ssv_validators(&self) -> Vec<ValidatorPubkey> {
+        Vec::new()
+    }
+
     fn plan(&self, _cluster: LockHash) -> Option<StakePlan> {
         None
     }

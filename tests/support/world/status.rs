@@ -328,6 +328,7 @@ impl Node {
             slots_per_epoch: spec.slots_per_epoch(),
             coin: Default::default(),
             unknown_from_ms: None,
+            gloas_from_ms: None,
         };
         let clusters = vec![ClusterView { seats: seats.into(), ..cluster_view() }];
         let mut view = NodeView { network: Some(network), clusters, ..NodeView::default() };

@@ -490,7 +490,7 @@ async fn deposit_in_ssv_network_needs_the_registration_and_an_address_pasted_in_
 
     let verdict = known_verdict(&mut window, folder).await;
     assert!(
-        matches!(&verdict, DepositVerdict::Refuse { reason } if reason.contains("Register")),
+        matches!(&verdict, DepositVerdict::Refuse { reason, .. } if reason.contains("Register")),
         "{verdict:?}"
     );
     contract.lock().expect("no panic").add_funded(&shares);
@@ -537,7 +537,7 @@ fn write_ceremony(folder: &Path) -> KeyShares {
 /// Verdict about the key ceremony in this folder, once the node has read SSV Network.
 async fn known_verdict(window: &mut Client, folder: &Path) -> DepositVerdict {
     let keyshares = Some(folder.join("keyshares.json").display().to_string());
-    let request = CheckDepositRequest { cluster: None, keyshares };
+    let request = CheckDepositRequest { cluster: None, keyshares, overrides: Vec::new() };
     let deadline = Instant::now() + TIMEOUT;
     loop {
         match window.check_deposit(request.clone()).await.expect("the node responds") {

@@ -3,6 +3,27 @@ import { describe, expect, test } from "vitest";
 import { within } from "./window";
 
 describe("the payer of a deposit", () => {
+  test("overrides the fork check only after accepting its risk, and is warned again", () =>
+    within({ scenario: "deposit-fork", at: "/deposit" }, async ({ page }) => {
+      await page.click("summary:has-text('Override this check')");
+      const accept = page.getByRole("button", { name: "Accept the risk" });
+      expect(await accept.getAttribute("aria-disabled")).toBe("true");
+      await page.click("text=the validator may never work");
+      await accept.click();
+      await page.getByRole("button", { name: "Deposit with your wallet" }).click();
+      await page.getByRole("dialog").getByText("Izar").waitFor();
+      await page.getByRole("dialog").getByText("Too few operators support it").waitFor();
+    }));
+
+  test("overrides the checklist of a shared stake", () =>
+    within({ scenario: "shared-checklist", at: "/deposit" }, async ({ page }) => {
+      await page.getByRole("button", { name: "Propose the deposit" }).click();
+      await page.click("summary:has-text('Override this check')");
+      await page.click("text=not every operator is ready");
+      await page.getByRole("button", { name: "Accept the risk" }).click();
+      await page.getByRole("dialog").getByText("Izar").waitFor();
+    }));
+
   test("can deposit only after a backup test and address check", () =>
     within({ scenario: "queued" }, async (window) => {
       const { page } = window;

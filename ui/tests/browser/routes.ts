@@ -246,6 +246,7 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "deposit-too-early", at: `/clusters/${CLUSTER}/deposit`, scenario: "deposit-too-early" },
   { name: "deposit-rest", at: `/clusters/${CLUSTER}/deposit`, scenario: "deposit-rest" },
   { name: "deposit-elsewhere", at: `/clusters/${CLUSTER}/deposit`, scenario: "deposit-elsewhere" },
+  { name: "deposit-vanished", at: "/deposit", scenario: "deposit-vanished" },
   { name: "deposit-made", at: `/clusters/${CLUSTER}/deposit` },
   { name: "shared-join", at: "/join/5/seat2", scenario: "new" },
   { name: "shared-words", at: "/forming", scenario: "shared-words" },

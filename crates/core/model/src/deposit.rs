@@ -17,6 +17,21 @@ pub struct DepositRequest {
     /// Cluster, by the hash of its lock. Default: the node's only one.
     #[cfg_attr(feature = "typescript", ts(type = "string | null"))]
     pub cluster: Option<ClusterId>,
+    /// Checks of a first deposit that should only warn.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "typescript", ts(as = "Option<Vec<DepositCheck>>", optional))]
+    pub overrides: Vec<DepositCheck>,
+}
+
+/// Check that refuses a first deposit until the payer overrides it by name.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum DepositCheck {
+    /// Enough operators support each fork that comes before the validator's activation.
+    Fork,
+    /// Each operator of a shared stake has a tested backup, has proven its key share, and follows the chain.
+    Checklist,
 }
 
 /// Deposit files of a cluster. Each was read and checked again: roots, signatures, validators and withdrawal
@@ -39,6 +54,14 @@ pub struct DepositReply {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]
     pub withheld: Option<String>,
+    /// The check that withholds them, if the owner can override it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "typescript", ts(optional))]
+    pub overridable: Option<DepositCheck>,
+    /// Warnings to read before the upload to Lido, which has no confirmation dialog.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "typescript", ts(as = "Option<Vec<String>>", optional))]
+    pub warnings: Vec<String>,
     /// The files. There are none if they were not kept, for example on a restored node.
     pub files: Vec<DepositFile>,
 }
@@ -137,6 +160,8 @@ pub enum DepositStep {
     },
     /// The validators have the planned stake.
     Complete,
+    /// The beacon node no longer finds a validator that the chain has had. No deposit is due.
+    Vanished,
     /// The chain has another withdrawal address than the plan. All deposits go there.
     Elsewhere {
         /// Number of affected validators.

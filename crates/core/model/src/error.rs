@@ -3,6 +3,8 @@
 use hearth_text::text;
 use serde::{Deserialize, Serialize};
 
+use crate::deposit::DepositCheck;
+
 /// Code that a program can react to. The codes cover every error of a command.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
@@ -65,6 +67,10 @@ pub struct UiError {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]
     pub field: Option<InputField>,
+    /// The check that has refused a deposit, if the owner can override it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "typescript", ts(optional))]
+    pub overridable: Option<DepositCheck>,
 }
 
 /// Field of a request that a refusal concerns.
@@ -86,7 +92,7 @@ impl UiError {
     /// Error with the usual texts of its code.
     pub fn new(code: ErrorCode, details: Option<String>) -> Self {
         let (message, stake, remedy) = lines(code);
-        Self { code, message, stake, remedy, details, field: None }
+        Self { code, message, stake, remedy, details, field: None, overridable: None }
     }
 
     /// Error for an invalid value. `remedy` describes valid ones and does not repeat the owner's input.

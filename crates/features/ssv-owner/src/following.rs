@@ -45,6 +45,8 @@ pub struct SsvFollow {
     pub runway: SsvRunway,
     /// Receives their validators with Lido's stake.
     pub lido: watch::Sender<Vec<LidoValidator>>,
+    /// Receives their running validators.
+    pub running: watch::Sender<Vec<ValidatorPubkey>>,
     /// Signals that the owner prepares a transaction, whose effect should be shown soon.
     pub expects_change: Arc<Notify>,
 }
@@ -77,6 +79,7 @@ impl SsvFollow {
         self.events.send(StatusEvent::FollowedAccounts(owners.iter().map(|owner| *owner.account()).collect()));
         if owners.is_empty() {
             self.lido.send_replace(Vec::new());
+            self.running.send_replace(Vec::new());
             return SsvStatus::default();
         }
         let Some(execution_client) = execution_client else {
@@ -91,6 +94,7 @@ impl SsvFollow {
         };
         match read_chain(read).await {
             Ok((misses, accounts)) => {
+                self.running.send_replace(accounts.running.keys().copied().collect());
                 self.lido.send_modify(|validators| {
                     let known =
                         BTreeSet::from_iter(validators.iter().filter(|it| it.has_vault).map(|it| it.pubkey));

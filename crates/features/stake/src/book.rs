@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::follow::{InFile, Request};
 use crate::lido::ExitRequests;
 use crate::refusal::{Refusal, require};
+use crate::state::ChainState;
 
 /// Time for which an ended request is shown.
 const KEPT_MS: u64 = 30 * 86_400_000;
@@ -37,6 +38,9 @@ pub(crate) struct Book {
     /// Stake in the last announcement to each cluster, until the node has ended it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) announced: BTreeMap<ClusterId, Gwei>,
+    /// Validators that the chain has had. It creates one only from a finalized deposit, so this never ends.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) funded: BTreeSet<ValidatorPubkey>,
 }
 
 /// The chain does not tell when a validator has switched to compounding.
@@ -56,6 +60,25 @@ pub(crate) struct OpenDeposits {
 }
 
 impl Book {
+    /// Remembers the validators that each of these responses has.
+    pub(crate) fn note_funded(&mut self, states: &[&ChainState]) {
+        let each = states.iter().map(|state| BTreeSet::from_iter(state.validators.iter().map(|it| it.pubkey)));
+        self.funded.extend(each.reduce(|all, next| &all & &next).unwrap_or_default());
+    }
+
+    /// Whether a response about this validator lacks it, although the chain has had it.
+    pub(crate) fn has_vanished(&self, key: ValidatorPubkey, state: &ChainState) -> bool {
+        self.funded.contains(&key) && state.validator(key).is_none()
+    }
+
+    pub(crate) fn check_none_vanished(
+        &self,
+        keys: &[ValidatorPubkey],
+        state: &ChainState,
+    ) -> Result<(), Refusal> {
+        require(!keys.iter().any(|key| self.has_vanished(*key, state)), Refusal::ValidatorVanished)
+    }
+
     /// Checks that no earlier transaction can still have the same effect.
     pub(crate) fn allows(&self, validator: ValidatorPubkey, kind: StakeKind) -> Result<(), Refusal> {
         let needed = self.requests.iter().filter(|request| is_needed(request));

@@ -11,6 +11,7 @@ use hearth_api::lido::LidoValidator;
 use hearth_api::payment::Objection;
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{StakeAnnouncement, StakeView};
+use hearth_api::view::OperatorStatus;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::StakePlan;
 use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey};
@@ -22,6 +23,10 @@ use crate::shared::folder::StakeFolder;
 pub struct NodeFacts {
     /// Name of the network, once a beacon node has reported it.
     pub network: Option<String>,
+    /// Start of Gloas, if it is scheduled.
+    pub gloas_ms: Option<u64>,
+    /// Start of the first scheduled fork that this version doesn't know.
+    pub unknown_fork_ms: Option<u64>,
     pub beacon_urls: Vec<String>,
     /// Whether Hearth runs the Ethereum clients.
     pub manages_clients: bool,
@@ -35,6 +40,16 @@ pub struct ClusterFacts {
     pub effectiveness: Option<u16>,
     /// By the numbers of the operators, for the start of a sentence.
     pub operator_names: BTreeMap<u8, String>,
+}
+
+/// Operators of a cluster or committee, as this node sees them.
+#[derive(Clone, Debug)]
+pub struct Operators {
+    pub seats: Vec<OperatorStatus>,
+    /// How many it takes to perform a duty.
+    pub needed: usize,
+    /// Numbers of those that support Gloas, but can't agree on its blocks with Hearth.
+    pub other_blocks: Vec<u8>,
 }
 
 /// The node, as the stake needs it.
@@ -62,6 +77,12 @@ pub trait Host: Send + Sync + 'static {
     fn test_network(&self) -> Option<Network>;
     /// Details of its clusters.
     fn clusters(&self) -> impl Future<Output = Vec<ClusterReply>> + Send;
+    /// `None`: this node doesn't run the cluster.
+    fn operators(&self, cluster: ClusterId) -> Option<Operators>;
+    /// Whether the owner has tested a backup of the cluster's key shares.
+    fn has_tested_backup(&self, cluster: ClusterId) -> impl Future<Output = bool> + Send;
+    /// Running validators of the SSV accounts that it follows.
+    fn ssv_validators(&self) -> Vec<ValidatorPubkey>;
     /// Planned stake of a running cluster.
     fn plan(&self, cluster: ClusterId) -> Option<StakePlan>;
     /// Checked deposit files of a cluster.

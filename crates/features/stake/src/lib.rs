@@ -58,7 +58,7 @@ mod testing;
 mod transaction;
 mod watch;
 
-pub use host::{ClusterFacts, Host, NodeFacts};
+pub use host::{ClusterFacts, Host, NodeFacts, Operators};
 pub use service::{DepositWatch, StakeService, StartedCluster, exit_without_node};
 pub use shared::folder::StakeFolder;
 pub use shared::safe::read_safe;

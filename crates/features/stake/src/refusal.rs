@@ -1,14 +1,17 @@
 //! Reasons against a transaction. The rules return them as values, and only `words` has their sentences.
 
+mod concern_words;
 mod words;
 
 use std::path::PathBuf;
 
+use hearth_api::deposit::DepositCheck;
 use hearth_api::earnings::Coin;
 use hearth_api::lido::Lido;
 use hearth_types::typed::AddressError;
 use hearth_types::{ExecutionAddress, Gwei};
 
+use crate::deposit::Concern;
 use crate::log_history::HistoryUnread;
 use crate::rules::Rule;
 use crate::state::ChainState;
@@ -67,6 +70,8 @@ pub(crate) enum Refusal {
 
     // The deposits of a plan.
     StakeComplete,
+    ValidatorVanished,
+    Overridable(Concern),
     NotInPlan,
     OtherValidatorsFirst,
     AllOnTheirWay,
@@ -196,6 +201,13 @@ impl From<hearth_shared_stake::Refusal> for Refusal {
 }
 
 impl Refusal {
+    pub(crate) const fn overridable(&self) -> Option<DepositCheck> {
+        match self {
+            Self::Overridable(concern) => Some(concern.check()),
+            _ => None,
+        }
+    }
+
     pub(crate) fn by_rule(rule: Rule, state: &ChainState) -> Self {
         let limits = RuleLimits {
             coin: state.coin(),

@@ -5,6 +5,7 @@ mod announce;
 mod commands;
 mod deposit_watch;
 mod files;
+mod funded;
 mod pay;
 mod prepare;
 mod shared;

@@ -1,5 +1,6 @@
 //! `hearth deposit`.
 
+pub(super) mod overrides;
 pub(super) mod payer;
 pub(super) mod start;
 mod state;
@@ -13,14 +14,15 @@ use hearth_api::alerts::AlertKind;
 use hearth_api::client::Client;
 use hearth_api::commands::StatusRequest;
 use hearth_api::deposit::{
-    AnnounceDepositRequest, ConfirmOperatorRequest, DepositFile, DepositProgress, DepositReply, DepositRequest,
-    DepositStep, FetchDepositsRequest, PlanDepositsRequest, SignDepositsRequest,
+    AnnounceDepositRequest, ConfirmOperatorRequest, DepositCheck, DepositFile, DepositProgress, DepositReply,
+    DepositRequest, DepositStep, FetchDepositsRequest, PlanDepositsRequest, SignDepositsRequest,
 };
 use hearth_api::keys::KeysRequest;
 use hearth_api::payment::{CheckDepositRequest, DepositVerdict};
 use hearth_api::view::ClusterView;
 use hearth_types::typed::items;
 use hearth_types::{Gwei, ValidatorPubkey};
+use overrides::ForkOverride;
 use serde_json::{Value, json};
 use start::StartArguments;
 use state::{fetched, obstacles, own, signed, step, text};
@@ -39,6 +41,8 @@ pub(crate) struct Arguments {
     node: NodeArguments,
     #[command(flatten)]
     which: ClusterArguments,
+    #[command(flatten)]
+    fork: ForkOverride,
 }
 
 /// Subcommands of `hearth deposit`. Without one, the command shows the state and the next step.
@@ -120,7 +124,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         };
 
         warn_of_upgrade(&mut node).await?;
-        let (answer, text) = perform(command, &arguments.which, &mut node).await?;
+        let (answer, text) = perform(command, arguments, &mut node).await?;
         if arguments.node.json {
             print_json(&answer);
         } else {
@@ -130,10 +134,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     })
 }
 
-/// Tells of a network upgrade that this version does not support. A new validator may be activated after it.
+/// Tells of a network upgrade that this version or other operators don't support. A new validator may be activated after it.
 async fn warn_of_upgrade(node: &mut Client) -> anyhow::Result<()> {
     let view = node.status(StatusRequest {}).await?;
-    for alert in view.alerts.iter().filter(|alert| matches!(alert.kind, AlertKind::NewRules { .. })) {
+    for alert in view
+        .alerts
+        .iter()
+        .filter(|alert| matches!(alert.kind, AlertKind::NewRules { .. } | AlertKind::OperatorsNotReady { .. }))
+    {
         output::stderr_line(super::status::alert_lines(&view, alert, now_ms()));
     }
     Ok(())
@@ -142,7 +150,7 @@ async fn warn_of_upgrade(node: &mut Client) -> anyhow::Result<()> {
 /// Performs a subcommand. Returns the result as JSON and as text.
 async fn perform(
     command: Option<&ClusterCommand>,
-    which: &ClusterArguments,
+    Arguments { which, fork, .. }: &Arguments,
     node: &mut Client,
 ) -> anyhow::Result<(Value, String)> {
     let id = which.of(node).await?;
@@ -152,9 +160,9 @@ async fn perform(
     let announce = |progress| AnnounceDepositRequest { cluster: id, progress };
     Ok(match command {
         None => {
-            let verdict = verdict(shown, node).await;
+            let verdict = verdict(shown, node, fork.checks()).await;
             // The files come last, so they lack each validator that the verdict has seen as paid.
-            let known = ask(node, which).await?;
+            let known = ask(node, which, fork.checks()).await?;
             let verdict = if is_due(&known.cluster) && known.reply.lido.is_none() { verdict } else { None };
             (state_json(&known, verdict.as_ref()), text(&known, verdict.as_ref(), now_ms()))
         }
@@ -215,9 +223,14 @@ const fn is_due(cluster: &ClusterView) -> bool {
 }
 
 /// `None`: no deposit is due.
-async fn verdict(cluster: Option<&ClusterView>, node: &mut Client) -> Option<DepositVerdict> {
+async fn verdict(
+    cluster: Option<&ClusterView>,
+    node: &mut Client,
+    overrides: Vec<DepositCheck>,
+) -> Option<DepositVerdict> {
     let cluster = cluster.filter(|cluster| is_due(cluster))?;
-    let verdict = node.check_deposit(CheckDepositRequest { cluster: Some(cluster.id), keyshares: None }).await;
+    let verdict =
+        node.check_deposit(CheckDepositRequest { cluster: Some(cluster.id), keyshares: None, overrides }).await;
     Some(verdict.unwrap_or_else(|error| DepositVerdict::Unknown {
         reason: format!("{} {}", error.message, error.remedy),
     }))
@@ -234,7 +247,7 @@ fn withheld(known: &Known, verdict: Option<&DepositVerdict>) -> Option<String> {
         }
         Some(
             DepositVerdict::Manager { reason, .. }
-            | DepositVerdict::Refuse { reason }
+            | DepositVerdict::Refuse { reason, .. }
             | DepositVerdict::Unknown { reason },
         ) => Some(reason.clone()),
         // The node has applied the verdict to Lido's files.
@@ -273,13 +286,18 @@ fn state_json(known: &Known, verdict: Option<&DepositVerdict>) -> Value {
         "backups": cluster.seats.iter().filter(|seat| !seat.me).map(|seat| (seat.number, seat.backup)).collect::<Vec<_>>(),
         "files": files,
         "withheld": withheld,
+        "warnings": reply.warnings,
         "verdict": verdict,
     })
 }
 
-async fn ask(node: &mut Client, which: &ClusterArguments) -> anyhow::Result<Known> {
+async fn ask(
+    node: &mut Client,
+    which: &ClusterArguments,
+    overrides: Vec<DepositCheck>,
+) -> anyhow::Result<Known> {
     let cluster = which.of(node).await?;
-    let reply = node.deposit(DepositRequest { cluster }).await?;
+    let reply = node.deposit(DepositRequest { cluster, overrides }).await?;
     let keys = node.keys(KeysRequest { cluster }).await?;
     let view = node.status(StatusRequest {}).await?;
     let found = view.cluster(cluster)?.cloned();

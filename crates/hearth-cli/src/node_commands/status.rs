@@ -261,6 +261,7 @@ fn absence_lines(cluster: &ClusterView, now_ms: u64) -> Vec<String> {
 fn deposit_line(step: &DepositStep) -> Option<String> {
     let state = match step {
         DepositStep::Unknown | DepositStep::Complete => return None,
+        DepositStep::Vanished => "made, but the beacon node no longer finds the validator",
         DepositStep::First { .. } => "not made",
         DepositStep::Settling { .. } => "made, not final yet",
         DepositStep::Rest { .. } => "the rest of the stake is missing",

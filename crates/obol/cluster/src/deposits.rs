@@ -128,6 +128,8 @@ fn with_pages(files: Vec<DepositFile>, network: &Network, lido: Option<Lido>) ->
         top_up: launchpad.and_then(|launchpad| launchpad.top_up).map(str::to_owned),
         lido: lido.map(|lido| lido.page.to_owned()),
         withheld: None,
+        overridable: None,
+        warnings: Vec::new(),
         files,
     }
 }

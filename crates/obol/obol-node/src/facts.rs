@@ -37,6 +37,7 @@ pub(crate) fn program(info: PeerInfo, clock_offset_ms: i64, ours: LockHash) -> P
         misfit: misfit(&info, ours),
         chain: info.chain.map(chain_check),
         gloas,
+        latest_fork: info.latest_supported_fork(),
         nickname: info.nickname,
         client: info.client,
     }

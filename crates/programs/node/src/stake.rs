@@ -8,6 +8,7 @@ use hearth_api::cluster::ClusterReply;
 use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::feature::Feature;
+use hearth_api::forks::built_in_gloas_ms;
 use hearth_api::lido::LidoValidator;
 use hearth_api::payment::Objection;
 use hearth_api::shared_stake::SharedStakeView;
@@ -19,9 +20,9 @@ use hearth_monitor::status::{Question, StatusEvent, StatusSender, ViewPart};
 use hearth_runtime::Mailbox;
 use hearth_settings::SettingsHandle;
 use hearth_ssv_owner::{CopyWatch, RegistrationCheck};
-use hearth_stake::{ClusterFacts, Host, NodeFacts, StakeFolder};
+use hearth_stake::{ClusterFacts, Host, NodeFacts, Operators, StakeFolder};
 use hearth_status::Publisher;
-use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey};
+use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey, operators_needed};
 use tokio::sync::watch;
 
 use crate::cluster_handles::ClusterHandles;
@@ -37,6 +38,7 @@ pub(crate) struct StakeHost {
     pub(crate) copies: Arc<CopyWatch>,
     pub(crate) registration: RegistrationCheck,
     pub(crate) lido_in_ssv_network: watch::Sender<Vec<LidoValidator>>,
+    pub(crate) ssv_validators: watch::Receiver<Vec<ValidatorPubkey>>,
     pub(crate) test_network: Option<Network>,
     /// They end with the clusters, or with the wait for one.
     pub(crate) beacons: watch::Receiver<Weak<BeaconNodes>>,
@@ -56,7 +58,12 @@ impl Host for StakeHost {
             effectiveness: cluster.effectiveness.day,
             operator_names: cluster.seats.iter().map(|seat| (seat.number, seat.called_first())).collect(),
         };
+
+        // All operators of a practice run are simulated, so their versions need no warning.
+        let network = if view.node.practice { None } else { view.network.as_ref() };
         NodeFacts {
+            gloas_ms: network.and_then(|network| network.gloas_from_ms.or_else(|| built_in_gloas_ms(network))),
+            unknown_fork_ms: network.and_then(|network| network.unknown_from_ms),
             network: view.network_name(),
             beacon_urls: view.beacons.iter().map(|beacon| beacon.url.clone()).collect(),
             manages_clients: view.node.clients.is_some(),
@@ -120,6 +127,26 @@ impl Host for StakeHost {
             );
         }
         all
+    }
+
+    fn operators(&self, cluster: ClusterId) -> Option<Operators> {
+        self.of_cluster(cluster, |cluster| {
+            let count = u8::try_from(cluster.seats.len()).unwrap_or(u8::MAX);
+            Operators {
+                seats: cluster.seats.clone(),
+                needed: operators_needed(count, cluster.threshold).into(),
+                other_blocks: cluster.gloas.other_blocks.clone(),
+            }
+        })
+    }
+
+    async fn has_tested_backup(&self, cluster: ClusterId) -> bool {
+        let Ok(keys) = self.clusters.keys(Some(cluster), Feature::Deposits) else { return false };
+        keys.show().await.is_ok_and(|keys| keys.tested_ms.is_some())
+    }
+
+    fn ssv_validators(&self) -> Vec<ValidatorPubkey> {
+        self.ssv_validators.borrow().clone()
     }
 
     fn plan(&self, cluster: ClusterId) -> Option<StakePlan> {

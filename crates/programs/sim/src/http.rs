@@ -386,6 +386,9 @@ async fn spec(State(chain): State<SharedChain>) -> Response {
         entries.insert(format!("{name}_FORK_VERSION"), json!(fork.version));
         entries.insert(format!("{name}_FORK_EPOCH"), json!(fork.epoch));
     }
+    if spec.forks.horizon() != Epoch::FAR_FUTURE {
+        entries.insert("UNKNOWN_FORK_EPOCH".to_owned(), json!(spec.forks.horizon()));
+    }
     data(Value::Object(entries))
 }
 

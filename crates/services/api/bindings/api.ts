@@ -24,6 +24,8 @@ export const LIDO = [
   { network: "hoodi", vault: "0x4473dCDDbf77679A643BdB654dbd86D67F8d32f2", feeRecipient: "0x9b108015fe433F173696Af3Aa0CF7CDb3E104258" },
 ];
 
+export const GLOAS_NETWORKS = ["mainnet", "hoodi", "sepolia"];
+
 export const TYPED_FACTS: readonly NodeFact[] = ["provider", "country", "connection", "wake"];
 export const CONDITION_FACTS: readonly NodeFact[] = ["program", "alerts", "checks", "beacon_nodes", "disk", "backup", "unseen"];
 export const JUDGED_PARTS: readonly Dependency[] = ["execution_client", "consensus_client", "provider", "connection"];
@@ -802,7 +804,9 @@ export type CheckDepositRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
   cluster: string | null,
   /** Instead of a cluster: the path of `keyshares.json` from a key ceremony in SSV Network. */
-  keyshares: string | null, };
+  keyshares: string | null,
+  /** Checks of a first deposit that should only warn. */
+  overrides?: Array<DepositCheck>, };
 
 export type ChecksReply = {
   /** The list, in display order. */
@@ -1302,6 +1306,8 @@ export type Dependency = "execution_client" | "consensus_client" | "provider" | 
 
 export type DependencySource = "measured" | "reported" | "owner";
 
+export type DepositCheck = "fork" | "checklist";
+
 export type DepositDetail = {
   /** Key of the validator. */
   pubkey: string,
@@ -1339,12 +1345,18 @@ export type DepositReply = {
   lido: string | null,
   /** Reason why the files are left out, in whole sentences. */
   withheld?: string,
+  /** The check that withholds them, if the owner can override it. */
+  overridable?: DepositCheck,
+  /** Warnings to read before the upload to Lido, which has no confirmation dialog. */
+  warnings?: Array<string>,
   /** The files. There are none if they were not kept, for example on a restored node. */
   files: Array<DepositFile>, };
 
 export type DepositRequest = {
   /** Cluster, by the hash of its lock. Default: the node's only one. */
-  cluster: string | null, };
+  cluster: string | null,
+  /** Checks of a first deposit that should only warn. */
+  overrides?: Array<DepositCheck>, };
 
 export type DepositStep = { "kind": "unknown" } | { "kind": "first",
   /** Validators without a deposit. */
@@ -1362,7 +1374,7 @@ export type DepositStep = { "kind": "unknown" } | { "kind": "first",
   /** Signed deposit for each, in Gwei. */
   amount: string,
   /** Largest missing stake of a validator, in Gwei. */
-  missing: string, } | { "kind": "complete" } | { "kind": "elsewhere",
+  missing: string, } | { "kind": "complete" } | { "kind": "vanished" } | { "kind": "elsewhere",
   /** Number of affected validators. */
   validators: number,
   /** Address on the chain, or credentials without an address. */
@@ -1370,7 +1382,11 @@ export type DepositStep = { "kind": "unknown" } | { "kind": "first",
   /** Address in the plan. */
   planned: string, };
 
-export type DepositVerdict = { "kind": "pay", next: NextDeposit, } | { "kind": "manager", next: NextDeposit, reason: string, } | { "kind": "lido", reason: string, } | { "kind": "refuse", reason: string, } | { "kind": "unknown", reason: string, };
+export type DepositVerdict = { "kind": "pay", next: NextDeposit, } | { "kind": "manager", next: NextDeposit, reason: string, } | { "kind": "lido", reason: string,
+  /** The warnings that `reason` includes. */
+  warnings?: Array<string>, } | { "kind": "refuse", reason: string,
+  /** The check that refuses, if the payer can override it. */
+  overridable?: DepositCheck, } | { "kind": "unknown", reason: string, };
 
 export type DepositView = {
   /** Next step, according to the chain. */
@@ -2346,7 +2362,9 @@ export type NetworkView = { name: string,
   coin: Coin,
   /** Start of a network upgrade that this version does not support, if the beacon nodes report one. Nothing
  * is signed from then on. */
-  unknown_from_ms: number | null, };
+  unknown_from_ms: number | null,
+  /** Start of Gloas, if the beacon nodes have scheduled it. */
+  gloas_from_ms?: number, };
 
 export type NetworkVotes = {
   /** Validators whose attestation is in the first block after the slot. */
@@ -2710,6 +2728,8 @@ export type OperatorStatus = {
   last_seen_ms: number | null,
   /** The operator's program. */
   client: string | null,
+  /** Number of the newest fork that another operator supports, by its own word. `None`: unknown. */
+  latest_fork?: number,
   /** Version of its program. */
   version: string | null,
   /** The operator's clock minus the local one. */
@@ -3014,7 +3034,9 @@ export type PrepareSharedRequest = { cluster: string | null, action: SharedActio
   /** Hash from the first reply. */
   seen: string | null,
   /** Answers to [`PrepareSharedReply::asks`], in the second call. */
-  confirmations: SharedConfirmations, };
+  confirmations: SharedConfirmations,
+  /** Checks of a first deposit that should only warn. */
+  overrides?: Array<DepositCheck>, };
 
 export type PrepareStakeReply = {
   /** The request's purpose in a few words. */
@@ -3050,7 +3072,9 @@ export type PrepareStakeRequest = { kind: StakeKind,
   /** For a deposit or a top-up. Without it, the withdrawal address must send the transaction. */
   proof?: AddressProof,
   /** Asks for a deposit file instead of a transaction. It has all validators that need the same deposit. */
-  file_for?: FileReceiver, };
+  file_for?: FileReceiver,
+  /** Checks of a first deposit that should only warn. */
+  overrides?: Array<DepositCheck>, };
 
 export type PreparedFile = {
   /** The file, with only the validators that need it. */
@@ -4368,7 +4392,9 @@ export type UiError = {
   /** Technical details. */
   details: string | null,
   /** Input that the owner must correct, if it is a single one. */
-  field?: InputField, };
+  field?: InputField,
+  /** The check that has refused a deposit, if the owner can override it. */
+  overridable?: DepositCheck, };
 
 export type UnannouncedRequest = {
   /** Critical if stake leaves the cluster. */

@@ -87,6 +87,7 @@ pub mod explain;
 pub mod feature;
 pub mod fee_recipient;
 pub mod follow;
+pub mod forks;
 pub mod forming;
 pub mod frame;
 pub mod health;

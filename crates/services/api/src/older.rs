@@ -39,6 +39,7 @@ const VARIANTS: &[Variant] = &[
     Variant { level: 21, field: "field", name: "old_history", closest: "validators" },
     Variant { level: 22, field: "kind", name: "shared_stake", closest: "unknown" },
     Variant { level: 23, field: "state", name: "unexpected_response", closest: "silent" },
+    Variant { level: 24, field: "kind", name: "vanished", closest: "unknown" },
 ];
 
 /// Checks that came after level 0, with their levels. Programs below that level do not receive the check.

@@ -4,7 +4,8 @@ use hearth_types::{ClusterId, Gwei, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
 use crate::controller::StakeAddressReply;
-use crate::deposit::{DepositFile, DepositReply};
+use crate::deposit::{DepositCheck, DepositFile, DepositReply};
+use crate::view::OperatorStatus;
 
 /// Requests the verdict about the next deposit.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -16,6 +17,10 @@ pub struct CheckDepositRequest {
     pub cluster: Option<ClusterId>,
     /// Instead of a cluster: the path of `keyshares.json` from a key ceremony in SSV Network.
     pub keyshares: Option<String>,
+    /// Checks of a first deposit that should only warn.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(as = "Option<Vec<DepositCheck>>", optional))]
+    pub overrides: Vec<DepositCheck>,
 }
 
 /// Verdict about the next deposit, for every way to pay it. Reasons are whole sentences.
@@ -28,21 +33,72 @@ pub enum DepositVerdict {
     /// The data goes to an Obol Validator Manager. No one may pay directly.
     Manager { next: NextDeposit, reason: String },
     /// The data goes to Lido. No one may pay directly.
-    Lido { reason: String },
+    Lido {
+        reason: String,
+        /// The warnings that `reason` includes.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        #[cfg_attr(test, ts(as = "Option<Vec<String>>", optional))]
+        warnings: Vec<String>,
+    },
     /// No one may pay.
-    Refuse { reason: String },
+    Refuse {
+        reason: String,
+        /// The check that refuses, if the payer can override it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, ts(optional))]
+        overridable: Option<DepositCheck>,
+    },
     /// An answer is missing or late. No one may pay until it is there.
     Unknown { reason: String },
 }
 
 impl DepositVerdict {
-    /// Takes the files out of a reply if no one may use them.
+    /// Takes the files out of a reply if no one may use them. Lido's files get the warnings otherwise.
     pub fn withhold(self, reply: &mut DepositReply) {
-        if let Self::Refuse { reason } | Self::Unknown { reason } = self {
-            reply.files.clear();
-            reply.withheld = Some(reason);
-        }
+        let (reason, overridable) = match self {
+            Self::Pay { .. } | Self::Manager { .. } => return,
+            Self::Lido { warnings, .. } => return reply.warnings.extend(warnings),
+            Self::Refuse { reason, overridable } => (reason, overridable),
+            Self::Unknown { reason } => (reason, None),
+        };
+
+        reply.files.clear();
+        reply.withheld = Some(reason);
+        reply.overridable = overridable;
     }
+}
+
+/// Item of the checklist that a cluster completes before a deposit.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub enum ChecklistItem {
+    /// This node has a tested backup.
+    OwnBackup,
+    /// Another operator has the same cluster lock, and its key share.
+    KeyShare,
+    /// Another operator has a tested backup.
+    Backup,
+    /// An operator is online and follows the chain.
+    Chain,
+}
+
+/// Lists the open items, each with the operator that it waits for.
+pub fn open_checklist_items(
+    seats: &[OperatorStatus],
+    has_tested_backup: bool,
+) -> Vec<(ChecklistItem, &OperatorStatus)> {
+    use ChecklistItem::{Backup, Chain, KeyShare, OwnBackup};
+
+    let mut open = Vec::new();
+    for item in [OwnBackup, KeyShare, Backup, Chain] {
+        let awaited = seats.iter().filter(|seat| match item {
+            OwnBackup => seat.me && !has_tested_backup,
+            KeyShare => !seat.me && !seat.lock.is_same(),
+            Backup => !seat.me && !seat.backup.is_done(),
+            Chain => seat.chain.prevents_deposit(),
+        });
+        open.extend(awaited.map(|seat| (item, seat)));
+    }
+    open
 }
 
 /// Deposit that is due. It lacks the withdrawal address, which the payer must take from a wallet.

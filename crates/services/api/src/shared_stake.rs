@@ -7,6 +7,7 @@ use hearth_types::{ClusterId, Gwei, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
 use crate::alerts::Severity;
+use crate::deposit::DepositCheck;
 use crate::sheet::TransactionSheet;
 use crate::wallet::{SafeMessage, Transaction, WalletResult};
 
@@ -307,12 +308,22 @@ pub struct PrepareSharedRequest {
     /// Answers to [`PrepareSharedReply::asks`], in the second call.
     #[serde(default)]
     pub confirmations: SharedConfirmations,
+    /// Checks of a first deposit that should only warn.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(as = "Option<Vec<DepositCheck>>", optional))]
+    pub overrides: Vec<DepositCheck>,
 }
 
 impl PrepareSharedRequest {
     /// The first call.
     pub fn new(cluster: Option<ClusterId>, action: SharedAction) -> Self {
-        Self { cluster, action, seen: None, confirmations: SharedConfirmations::default() }
+        Self {
+            cluster,
+            action,
+            seen: None,
+            confirmations: SharedConfirmations::default(),
+            overrides: Vec::new(),
+        }
     }
 }
 

@@ -4,6 +4,7 @@ pub use hearth_model::money::{CONSOLIDATION_CONTRACT, WITHDRAWAL_CONTRACT};
 use hearth_types::{Gwei, Root, ValidatorIndex, ValidatorPubkey};
 use serde::{Deserialize, Serialize};
 
+use crate::deposit::DepositCheck;
 use crate::payment::{AddressProof, FileReceiver, PreparedFile};
 use crate::severity::Severity;
 use crate::sheet::TransactionSheet;
@@ -124,6 +125,10 @@ pub struct PrepareStakeRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub file_for: Option<FileReceiver>,
+    /// Checks of a first deposit that should only warn.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(as = "Option<Vec<DepositCheck>>", optional))]
+    pub overrides: Vec<DepositCheck>,
 }
 
 impl PrepareStakeRequest {
@@ -140,6 +145,7 @@ impl PrepareStakeRequest {
             keyshares: None,
             proof: None,
             file_for: None,
+            overrides: Vec::new(),
         }
     }
 }

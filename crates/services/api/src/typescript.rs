@@ -14,6 +14,7 @@ use crate::commands::{TypeScriptList, for_typescript};
 use crate::disclosure::NodeFact;
 use crate::diversity::Dependency;
 use crate::earnings::REAL_MONEY_WARNING;
+use crate::forks::GLOAS_EPOCHS;
 use crate::lido::{LIDO, Lido};
 use crate::message::{ClientMessage, PROTOCOL, ServerMessage};
 use crate::older::LEVEL;
@@ -97,6 +98,7 @@ fn bindings() -> String {
         format!("  {{ network: \"{network}\", vault: \"{vault}\", feeRecipient: \"{fee_recipient}\" }},\n")
     });
     writeln!(text, "export const LIDO = [\n{}];\n", lido.concat()).unwrap();
+    writeln!(text, "export const GLOAS_NETWORKS = {:?};\n", GLOAS_EPOCHS.map(|(network, _)| network)).unwrap();
     let facts = |is_wanted: fn(NodeFact) -> bool| {
         NodeFact::ALL.into_iter().filter(|fact| is_wanted(*fact)).map(NodeFact::name).collect::<Vec<_>>()
     };

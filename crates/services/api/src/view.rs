@@ -209,6 +209,10 @@ pub struct NetworkView {
     /// is signed from then on.
     #[serde(default)]
     pub unknown_from_ms: Option<u64>,
+    /// Start of Gloas, if the beacon nodes have scheduled it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub gloas_from_ms: Option<u64>,
 }
 
 /// Cluster in the node's folder that does not run.
@@ -501,6 +505,10 @@ pub struct OperatorStatus {
     pub last_seen_ms: Option<u64>,
     /// The operator's program.
     pub client: Option<String>,
+    /// Number of the newest fork that another operator supports, by its own word. `None`: unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub latest_fork: Option<u64>,
     /// Version of its program.
     pub version: Option<String>,
     /// The operator's clock minus the local one.

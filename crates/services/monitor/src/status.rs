@@ -642,6 +642,7 @@ pub fn network_view(spec: &ChainSpec) -> NetworkView {
         slots_per_epoch: spec.slots_per_epoch(),
         coin,
         unknown_from_ms: None,
+        gloas_from_ms: gloas_from(spec),
     }
 }
 

@@ -193,6 +193,7 @@ mod tests {
             slots_per_epoch: 32,
             coin: Default::default(),
             unknown_from_ms: None,
+            gloas_from_ms: None,
         };
         let mut view = NodeView { at_ms, network: Some(network), clusters, ..NodeView::default() };
         view.node.state = NodeState::Running;

@@ -326,7 +326,7 @@ export class FakeBackend implements Backend {
     slashing_import: (request) => this.#signingHistory(request.cluster).add(request),
     exit: (request) => this.#exits.exit(this.#find(request.cluster), request),
     stake: ({ validator }) => this.#stake.show(validator),
-    check_deposit: () => this.#stake.check(),
+    check_deposit: (request) => this.#stake.check(request),
     prepare_stake: (request) => this.#stake.prepare(request),
     report_stake: (request) => this.#stake.report(request),
     shared_stake: ({ cluster }) => this.#shared(cluster).view(),

@@ -7,6 +7,7 @@ import type {
   DepositView,
 } from "$api";
 
+import texts from "../../../messages/en.node.json";
 import type { FakeCluster } from "./world";
 
 export const FOLDER = "/home/sam/.local/share/hearth/clusters/5f3a9c1e";
@@ -55,6 +56,7 @@ export function depositFiles({ validators }: ClusterReply, hasLido: boolean): De
       launchpad: null,
       top_up: null,
       lido: "https://csm.testnet.fi",
+      warnings: [texts["stake.warning.izar"]],
       files: files.slice(1),
     };
   return { network: "hoodi", real_money: false, launchpad, top_up: `${launchpad}/en/top-up`, lido: null, files };

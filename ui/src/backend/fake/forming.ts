@@ -25,6 +25,7 @@ import { sharing, WALLETS } from "./shared-stake";
 
 /** State in which a fake lobby starts. */
 export type FormingStart = {
+  network?: string;
   organizer: boolean;
   stage: FormingStage;
   /** Whether the other operators do nothing. */
@@ -146,6 +147,7 @@ export class FakeForming {
   ) {
     this.#next = now();
     if (start !== null) this.#start(start);
+    if (start?.network !== undefined) this.#plan = { ...PLAN, network: start.network };
     if (start?.shares === true) this.#plan = sharing(PLAN, { own_wallet: WALLETS[1] });
   }
 

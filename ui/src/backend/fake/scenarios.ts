@@ -12,7 +12,7 @@ import { created, operatorsOf, registrationOf, watchedFor } from "./ssv";
 import { committee, ssvOperator } from "./ssv-operator";
 import { advanceRequests, followed, SOLO } from "./stake";
 import { INSTALLED, RELEASE } from "./updates";
-import { beacon, friends, guild, MAINNET, pubkeyOf, type World } from "./world";
+import { beacon, friends, guild, HOODI, MAINNET, pubkeyOf, type World } from "./world";
 
 const MINUTE = 60_000;
 
@@ -239,6 +239,13 @@ export const SCENARIOS = {
   inviting: (world: World) => {
     forms(world, { organizer: true, stage: "inviting", held: true });
   },
+  "empty-before-gloas": (world: World) => {
+    world.clusters = [];
+    world.network = { ...HOODI, name: "chiado" };
+  },
+  "inviting-before-gloas": (world: World) => {
+    forms(world, { organizer: true, stage: "inviting", held: true, network: "chiado" });
+  },
   unreachable: (world: World) => {
     forms(world, { organizer: true, stage: "inviting", held: true, unreachable: true });
   },
@@ -420,6 +427,17 @@ export const SCENARIOS = {
     queued(world, { kind: "first", validators: 2, amount: "1000000000", whole: false, blind: false });
     for (const cluster of world.clusters)
       cluster.seats = cluster.seats.map((seat) => ({ ...seat, lock: "proven", backup: "tested" }));
+  },
+  "deposit-fork": (world: World) => {
+    SCENARIOS["deposit-ready"](world);
+    world.failsForkCheck = true;
+  },
+  "deposit-vanished": (world: World) => {
+    queued(world, { kind: "vanished" });
+  },
+  "shared-checklist": (world: World) => {
+    shares("deposit")(world);
+    for (const { shared } of world.clusters) if (shared !== undefined) shared.hasOpenChecklist = true;
   },
   "shared-trial": shares("trial"),
   "shared-pay": shares("pay"),

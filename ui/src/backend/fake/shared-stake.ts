@@ -12,6 +12,7 @@ import type {
   StakeToShare,
 } from "$api";
 
+import texts from "../../../messages/en.node.json";
 import { Failure } from "../backend";
 import { ownError } from "../errors";
 import type { AppPlan, SharedStakeShell } from "../shared-stake";
@@ -193,6 +194,8 @@ export class FakeSharedStake implements SharedStakeShell {
   #payment: SharedStakeView["payment"] = null;
   #confirmed = false;
 
+  hasOpenChecklist = false;
+
   constructor(
     public scene: SharedScene,
     readonly validator: string,
@@ -253,8 +256,18 @@ export class FakeSharedStake implements SharedStakeShell {
     };
   }
 
-  prepare({ action, seen, confirmations }: PrepareSharedRequest): PrepareSharedReply {
+  prepare({ action, seen, confirmations, overrides = [] }: PrepareSharedRequest): PrepareSharedReply {
     const kind = this.#kindOf(action);
+    if (kind === "deposit" && this.hasOpenChecklist && !overrides.includes("checklist")) {
+      const remedy = texts["payment.checklist.open"].replace("{items}", "No tested backup: Maya.");
+      throw new Failure({
+        ...refusal(texts["stake.refusal.message"]).error,
+        stake: texts["stake.refusal.stake"],
+        remedy,
+        overridable: "checklist",
+      });
+    }
+
     const isMessage = ["trial", "propose", "sign"].includes(action.kind);
     const asks = kind === "refund" && this.scene === "unknown";
     if (seen !== null && asks && !confirmations.assignment) throw refusal("Confirm the assignment.");
@@ -273,7 +286,7 @@ export class FakeSharedStake implements SharedStakeShell {
         duration: "About a minute",
         block_ms: 60_000,
         permanent: true,
-        warnings: [],
+        warnings: kind === "pay" || kind === "deposit" ? [texts["stake.warning.izar"]] : [],
         background: isMessage ? ["A Ledger needs Blind signing."] : [],
       },
       transfers:

@@ -1,4 +1,5 @@
 import type {
+  CheckDepositRequest,
   DepositVerdict,
   FollowedRequest,
   PendingChange,
@@ -15,6 +16,7 @@ import type {
   WalletResult,
 } from "$api";
 
+import texts from "../../../messages/en.node.json";
 import type { Clock } from "../../lib/clock";
 import { amountIn } from "../../model/currency";
 import { blocksAnother } from "../../model/stake";
@@ -34,6 +36,9 @@ const [DEPOSITS, WITHDRAWALS, CONSOLIDATIONS] = [
 ];
 const ETH = "1000000000";
 const HOUR_MS = 3_600_000;
+const FORK_RISK = texts["payment.fork.tooFewForGloas"]
+  .replace("{schedule}", "The Gloas network upgrade is already active.")
+  .replace("{names}", "Maya and Tomás");
 const STAGES: RequestStage[] = ["prepared", "sent", "in_block", "accepted", "queued", "done"];
 const STAGE_TEXTS: Record<RequestStage, string> = {
   prepared: "Hearth has not seen it on the chain. Send it once, or cancel it.",
@@ -83,7 +88,10 @@ export class FakeStake {
     };
   }
 
-  check(): DepositVerdict {
+  check({ overrides = [] }: CheckDepositRequest): DepositVerdict {
+    if (this.world.failsForkCheck && !overrides.includes("fork"))
+      return { kind: "refuse", reason: FORK_RISK, overridable: "fork" };
+
     const [index] = this.#unpaid();
     if (index === undefined)
       return { kind: "refuse", reason: "Wait for the deposits that are on their way. Another one would pay twice." };
@@ -109,6 +117,11 @@ export class FakeStake {
       throw refused(
         "Do not deposit. The stake would go to another address than the one that you pasted. If yours is right, the plan or the validator is wrong.",
       );
+    if (order.kind === "deposit" && cluster?.depositStep?.kind !== "rest") {
+      if (this.world.failsForkCheck && order.overrides?.includes("fork") !== true) throw refused(FORK_RISK);
+      if (this.world.failsForkCheck) warnings.push(FORK_RISK);
+      warnings.push(texts["stake.warning.izar"]);
+    }
     const reply = {
       title: titleOf(order),
       effects: effectsOf(order),

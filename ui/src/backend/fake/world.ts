@@ -181,6 +181,8 @@ export class World {
   hasSafe = false;
   /** Whether Lido brings the stake. */
   hasLido = false;
+  /** Whether too few operators support an active fork. */
+  failsForkCheck = false;
   alerts: Alert[] = [];
   past: Alert[] = [];
   connected = true;

@@ -24,6 +24,7 @@ export function activation(cluster: ClusterView, known: Known): Activation {
   const { view, validators, nowMs } = known;
   const { step, queue } = cluster.deposit;
   if (step.kind === "elsewhere") return { state: "elsewhere", text: t("activation.elsewhere") };
+  if (step.kind === "vanished") return { state: "unknown", text: t("deposit.vanishedText") };
   if (step.kind === "unknown") return { state: "unknown", text: t("activation.unknown") };
   if (step.kind === "settling") {
     if (view.node.lacks_finality) return { state: "sent", text: t("activation.noFinality") };

@@ -148,11 +148,7 @@
     <Card>
       <div class="stack">
         {#if deposits.length === 0}<Figure label={t("deposit.each")} amount="{committee.terms.amount_eth} ETH" />{/if}
-        <Payment
-          {keyshares}
-          pending={deposits}
-          onchoose={(validator, way) => (order = { validator, way, keyshares })}
-        />
+        <Payment {keyshares} pending={deposits} onchoose={(chosen) => (order = { ...chosen, keyshares })} />
       </div>
     </Card>
   {:else if due === null}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { ClusterView, DepositStep } from "$api";
+  import type { ClusterView, DepositCheck, DepositStep } from "$api";
 
   import Button from "../../components/Button.svelte";
   import Card from "../../components/Card.svelte";
@@ -22,11 +22,12 @@
   import Wait from "../stake/Wait.svelte";
   import ValidatorName from "../validators/ValidatorName.svelte";
   import Conditions from "./Conditions.svelte";
-  import { areSent, fileFor, hasBackup, isSame, neededDeposits, pendingDeposits, totalOf } from "./deposit";
+  import { areSent, fileFor, hasBackup, isSame, neededDeposits, overriding, pendingDeposits, totalOf } from "./deposit";
   import Deposited from "./Deposited.svelte";
   import LidoDeposit from "./LidoDeposit.svelte";
   import MakeDeposit from "./MakeDeposit.svelte";
   import MoreDeposits from "./MoreDeposits.svelte";
+  import OverrideCheck from "./OverrideCheck.svelte";
   import { preventsDeposit } from "./progress";
   import QueueProgress from "./QueueProgress.svelte";
 
@@ -41,14 +42,18 @@
   const deposit = new Query(app.backend, "deposit");
   const keys = new Query(app.backend, "keys");
   const facts = new Query(app.backend, "cluster");
+  /** For the files that go to Lido. */
+  let overrides = $state.raw<DepositCheck[]>([]);
 
   function ask(): void {
-    void deposit.ask({ cluster: id });
+    void deposit.ask({ cluster: id, ...overriding(overrides) });
     void keys.ask({ cluster: id });
     void facts.ask({ cluster: id });
   }
-  /** The file depends on the validators that need the deposit. */
-  const due = $derived(JSON.stringify([cluster.deposit.step, cluster.deposit.validators]));
+  /** The file depends on the validators that need the deposit, and on the forks that the operators support. */
+  const due = $derived(
+    JSON.stringify([cluster.deposit.step, cluster.deposit.validators, cluster.seats.map((seat) => seat.latest_fork)]),
+  );
   $effect(() => {
     if (due !== "" && !node.stale) ask();
   });
@@ -90,7 +95,9 @@
 
 {#snippet conditions()}<Conditions {cluster} {backup} words={facts.latest?.cluster_words ?? []} />{/snippet}
 
-{#if step.kind !== "complete"}
+{#if step.kind === "vanished"}
+  <Head title={t("deposit.vanished")} />
+{:else if step.kind !== "complete"}
   <Head title={lido !== null ? t("lido.heading") : isSent ? t("deposit.onItsWay") : t("deposit.title")} {sentence} />
 {/if}
 <div class="stack gap-4 deposit">
@@ -112,6 +119,8 @@
         <p>{t("deposit.elsewhereWhy")}</p>
       </div>
     </Card>
+  {:else if step.kind === "vanished"}
+    <Card><p role="alert">{t("deposit.vanishedText")}</p></Card>
   {:else if step.kind === "complete"}
     <Deposited figure={deposited}>
       {#if cluster.deposit.queue !== null}<div><QueueProgress queue={cluster.deposit.queue} /></div>{/if}
@@ -132,13 +141,14 @@
         {#if isPending}<Requests requests={pending} />{/if}
         <p role="alert">{reply.withheld}</p>
         <div><Button onclick={ask}>{t("error.retry")}</Button></div>
+        <OverrideCheck check={reply.overridable} onoverride={(check) => (overrides = [...overrides, check])} />
       </div>
     </Card>
   {:else if file === null}
     <Card><p>{t("deposit.noFile")}</p></Card>
   {:else}
     {#if lido !== null}
-      <LidoDeposit page={lido} {file} {ready} />
+      <LidoDeposit page={lido} {file} {ready} warnings={reply.warnings ?? []} />
     {:else}
       <Card>
         <div class="stack">

@@ -5,9 +5,11 @@
   import ShowFile from "../../components/ShowFile.svelte";
   import WebLink from "../../components/WebLink.svelte";
   import { t } from "../../lib/messages";
+  import Warnings from "../stake/Warnings.svelte";
 
   /** Deposit data for Lido, which makes the deposit itself. */
-  let { page, file, ready }: { page: string; file: DepositFile; ready: boolean } = $props();
+  let { page, file, ready, warnings }: { page: string; file: DepositFile; ready: boolean; warnings: string[] } =
+    $props();
 </script>
 
 <Card title={t("lido.title")}>
@@ -15,6 +17,7 @@
     {#if ready}
       <p>{t("lido.upload")}</p>
       <p><span class="number">{file.path}</span> <ShowFile path={file.path} /></p>
+      <Warnings {warnings} />
       <WebLink url={page} label={t("lido.open", { host: new URL(page).host })} />
     {:else}
       <p role="status">{t("deposit.locked")}</p>

@@ -53,8 +53,8 @@
         cluster={cluster.id}
         {pending}
         disabled={isAnnounced && !confirmed}
-        onchoose={(validator, way) => {
-          onorder({ validator, way, anyway: isAnnounced });
+        onchoose={(chosen) => {
+          onorder({ ...chosen, anyway: isAnnounced });
         }}
       />
     {/key}

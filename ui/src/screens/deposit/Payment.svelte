@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { FollowedRequest } from "$api";
+  import type { DepositCheck, FollowedRequest } from "$api";
 
   import Button from "../../components/Button.svelte";
   import ErrorCard from "../../components/ErrorCard.svelte";
@@ -7,9 +7,10 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { Query } from "../../model/query.svelte";
-  import type { PaymentWay } from "../stake/order.svelte";
+  import type { DepositOrder } from "../stake/order.svelte";
   import Requests from "../stake/Requests.svelte";
-  import { waysOf } from "./deposit";
+  import { overriding, waysOf } from "./deposit";
+  import OverrideCheck from "./OverrideCheck.svelte";
 
   /** The node's verdict about the next deposit, and the ways to pay that it allows. It never shows the withdrawal address. */
   let {
@@ -25,7 +26,7 @@
     /** Earlier deposits that are not final. */
     pending: readonly FollowedRequest[];
     disabled?: boolean;
-    onchoose: (validator: string, way: PaymentWay) => void;
+    onchoose: (order: DepositOrder) => void;
   } = $props();
   const { backend, practice } = useApp();
   const check = new Query(backend, "check_deposit");
@@ -33,12 +34,13 @@
   const id = $derived(cluster);
   const file = $derived(keyshares);
   const waiting = $derived(pending.length);
-  const ask = (): void => void check.ask({ cluster: id, keyshares: file });
+  let overrides = $state.raw<DepositCheck[]>([]);
+  const ask = (): void => void check.ask({ cluster: id, keyshares: file, ...overriding(overrides) });
   $effect(() => {
     if (waiting >= 0) ask();
   });
   const verdict = $derived(check.answer.kind === "done" ? check.answer.reply : null);
-  const isWaiting = $derived(verdict?.kind === "refuse" && waiting > 0);
+  const isWaiting = $derived(verdict?.kind === "refuse" && verdict.overridable === undefined && waiting > 0);
 </script>
 
 <div class="stack">
@@ -60,7 +62,7 @@
               small={position > 0}
               {disabled}
               onclick={() => {
-                onchoose(validator, way);
+                onchoose({ validator, way, overrides });
               }}
             >
               {way === "sender" && waiting > 0 ? t("deposit.next") : t(`pay.way.${way}`)}
@@ -76,6 +78,9 @@
       {#if isWaiting}<p class="small muted" role="status">{verdict.reason}</p>{/if}
       <Button kind={isWaiting ? "quiet" : "plain"} small onclick={ask}>{t("pay.checkAgain")}</Button>
     </div>
+  {/if}
+  {#if verdict?.kind === "refuse"}
+    <OverrideCheck check={verdict.overridable} onoverride={(check) => (overrides = [...overrides, check])} />
   {/if}
 </div>
 

@@ -1,6 +1,7 @@
 import type {
   BackupCheck,
   ClusterView,
+  DepositCheck,
   DepositDetail,
   DepositFile,
   DepositStep,
@@ -59,6 +60,11 @@ export function pendingDeposits(
 /** Whether a wallet has sent a deposit for each of so many validators. */
 export function areSent(pending: readonly Pick<FollowedRequest, "stage">[], validators: number): boolean {
   return validators > 0 && pending.filter(({ stage }) => stage !== "prepared").length >= validators;
+}
+
+/** The overrides as a part of a request. Earlier nodes reject the field, so it is left out while it's empty. */
+export function overriding(overrides: DepositCheck[]): { overrides?: DepositCheck[] } {
+  return overrides.length === 0 ? {} : { overrides };
 }
 
 /** Ways to pay that a verdict allows, the best one first. */

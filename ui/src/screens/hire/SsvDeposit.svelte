@@ -17,7 +17,7 @@
   <Payment
     {keyshares}
     pending={pendingDeposits(node.view, validators.all, null)}
-    onchoose={(validator, way) => (order = { validator, way, keyshares })}
+    onchoose={(chosen) => (order = { ...chosen, keyshares })}
   />
 </Card>
 {#if order !== null}<StakeDialog kind="deposit" {...order} onclose={() => (order = null)} />{/if}

@@ -87,7 +87,7 @@
   title={page === "keys" ? t("nav.keys") : t("keys.title")}
   sentence={page === "keys" ? sentence : t("keys.rule")}
 >
-  {#if shown?.stage === "queued" && shown.deposit.step.kind !== "complete" && !ofOperator && stored === "tested"}
+  {#if shown?.stage === "queued" && !["complete", "vanished"].includes(shown.deposit.step.kind) && !ofOperator && stored === "tested"}
     <Button
       kind="first"
       onclick={() => {

@@ -7,6 +7,7 @@
   import ErrorCard from "../../components/ErrorCard.svelte";
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
+  import OverrideCheck from "../deposit/OverrideCheck.svelte";
   import { focused } from "../stake/focus";
   import { FRESH_MS } from "../stake/order.svelte";
   import SignTransaction from "../stake/SignTransaction.svelte";
@@ -126,6 +127,13 @@
           <ErrorCard error={order.error} onretry={restart} />
         {/if}
       </div>
+      <OverrideCheck
+        check={order.error.overridable}
+        onoverride={(check) => {
+          order.overrides.push(check);
+          restart();
+        }}
+      />
     {/if}
   </div>
 </Dialog>

@@ -1,4 +1,5 @@
 import type {
+  DepositCheck,
   PrepareSharedReply,
   SafeMessage,
   SharedAction,
@@ -11,6 +12,7 @@ import type {
 import { Failure } from "../../backend/backend";
 import { asUiError } from "../../backend/errors";
 import type { App } from "../../model/app.svelte";
+import { overriding } from "../deposit/deposit";
 import { notAsConfirmed } from "../stake/sheet";
 
 type Explained = { action: SharedAction; reply: PrepareSharedReply };
@@ -26,6 +28,7 @@ export class SharedOrder {
   step = $state.raw<OrderStep>({ kind: "asking" });
   busy = $state(false);
   error = $state.raw<UiError | null>(null);
+  readonly overrides: DepositCheck[] = [];
   #hasLeft = false;
   #closed = false;
 
@@ -116,7 +119,13 @@ export class SharedOrder {
   }
 
   #prepare(action: SharedAction, seen: string | null, confirmations: SharedConfirmations): Promise<PrepareSharedReply> {
-    return this.app.backend.call("prepare_shared", { cluster: this.cluster, action, seen, confirmations });
+    return this.app.backend.call("prepare_shared", {
+      cluster: this.cluster,
+      action,
+      seen,
+      confirmations,
+      ...overriding([...this.overrides]),
+    });
   }
 
   async #reportPayment({ kind }: SharedAction, result: WalletResult): Promise<void> {

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { StakeKind, WalletResult } from "$api";
+  import type { DepositCheck, StakeKind, WalletResult } from "$api";
   import { onDestroy, onMount } from "svelte";
 
   import Button from "../../components/Button.svelte";
@@ -14,6 +14,7 @@
   import { useApp } from "../../model/app.svelte";
   import { amountIn, gweiIn, unitOf } from "../../model/currency";
   import { stakeOf } from "../../model/stake";
+  import { overriding } from "../deposit/deposit";
   import { addressIn } from "../forming/plan";
   import { firstFieldFocused, focused } from "./focus";
   import { FRESH_MS, StakeOrder, type OrderRequest, type PaymentWay } from "./order.svelte";
@@ -30,6 +31,7 @@
     most = null,
     targets = [],
     anyway = false,
+    overrides = [],
     way = "sender",
     keyshares,
     onclose,
@@ -43,6 +45,7 @@
     targets?: readonly string[];
     /** Whether the owner has called the operator who announced this deposit. */
     anyway?: boolean;
+    overrides?: DepositCheck[];
     way?: PaymentWay;
     /** File of the key ceremony, for a deposit in SSV Network. */
     keyshares?: string;
@@ -84,7 +87,7 @@
   });
 
   function explain(): void {
-    const request: OrderRequest = { kind, validator, amount, target, anyway };
+    const request: OrderRequest = { kind, validator, amount, target, anyway, ...overriding(overrides) };
     if (pays) request.proof = needsAddress ? { kind: "pasted", address: addressIn(pasted) ?? "" } : { kind: "sender" };
     if (fileFor !== null) request.file_for = fileFor;
     if (keyshares !== undefined) request.keyshares = keyshares;

@@ -1,4 +1,5 @@
 import type {
+  DepositCheck,
   FileReceiver,
   PreparedFile,
   PrepareStakeReply,
@@ -18,7 +19,13 @@ export const FRESH_MS = 300_000;
 /** Way to pay. `sender`: from the withdrawal address, in the browser. All others need that address pasted. */
 export type PaymentWay = "sender" | "pasted" | FileReceiver;
 /** Deposit that the owner has chosen. */
-export type DepositOrder = { validator: string; way: PaymentWay; anyway?: boolean; keyshares?: string };
+export type DepositOrder = {
+  validator: string;
+  way: PaymentWay;
+  overrides: DepositCheck[];
+  anyway?: boolean;
+  keyshares?: string;
+};
 
 export type OrderRequest = Omit<PrepareStakeRequest, "seen">;
 type Explained = { request: OrderRequest; reply: PrepareStakeReply };

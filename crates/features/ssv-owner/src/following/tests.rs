@@ -17,6 +17,7 @@ const HOUR_MS: u64 = 3_600_000;
 fn following(folder: &Path, execution_client: Option<String>) -> SsvFollow {
     let settings = Settings { execution_client, ..Settings::default() };
     SsvFollow {
+        running: watch::Sender::default(),
         folder: folder.to_owned(),
         settings: SettingsHandle::new(folder, settings),
         events: StatusSender::new().0,

@@ -33,6 +33,12 @@ pub(crate) struct Due {
     pub(super) batch: Option<Batch>,
 }
 
+impl Due {
+    pub(crate) fn is_first_deposit(&self) -> bool {
+        self.batch.as_ref().is_some_and(|batch| batch.rest.is_none())
+    }
+}
+
 /// Validators with the same withdrawal address that need the same deposit.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Batch {
@@ -69,6 +75,7 @@ pub(crate) fn next_of_plan(
     state: &ChainState,
 ) -> Result<Due, Refusal> {
     let chain = chain_stake(plan, state)?;
+    book.check_none_vanished(&plan.validators(), state)?;
     let StakeState { step, validators: needing, .. } = plan.judge(&chain);
     amounts_of(step, state)?;
 
@@ -102,6 +109,7 @@ pub(crate) fn unpaid(
     state: &ChainState,
 ) -> Result<Vec<ValidatorPubkey>, Refusal> {
     let chain = chain_stake(plan, state)?;
+    book.check_none_vanished(&plan.validators(), state)?;
     let StakeState { step, validators, .. } = plan.judge(&chain);
     amounts_of(step, state)?;
 
@@ -144,6 +152,7 @@ fn amounts_of(step: DepositStep, state: &ChainState) -> Result<(Gwei, Option<Gwe
         DepositStep::Settling { .. } => Err(Refusal::DepositWithoutFinality),
         DepositStep::Complete => Err(Refusal::StakeComplete),
         DepositStep::Elsewhere { found, .. } => Err(Refusal::OtherAddressOnChain { found }),
+        DepositStep::Vanished => Err(Refusal::ValidatorVanished),
         DepositStep::Unknown => Err(Refusal::NotInPlan),
     }
 }

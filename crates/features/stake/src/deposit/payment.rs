@@ -127,8 +127,7 @@ impl Payment {
         }
         explanation.warnings.extend(self.warnings.iter().cloned());
 
-        let is_first_deposit = self.due.batch.as_ref().is_some_and(|batch| batch.rest.is_none());
-        if is_first_deposit {
+        if self.due.is_first_deposit() {
             explanation.warnings.push(text!("stake.warning.izar"));
         }
 

@@ -1,3 +1,4 @@
+mod forks;
 mod slow_check;
 mod terms;
 

@@ -33,7 +33,8 @@ pub(crate) struct Cleared {
 }
 
 impl PaymentVerdict {
-    /// A refusal outweighs a missing answer, and that outweighs all else.
+    /// A refusal outweighs a missing answer, and that outweighs all else. A refusal that the payer can override comes
+    /// last, so that no one accepts a risk only to meet another obstacle.
     pub(crate) fn of(due: Result<(Due, Controller), Objection>, findings: &[Finding]) -> Self {
         let warnings = findings.iter().flatten().flatten().cloned().collect();
         let verdict = match due {
@@ -41,11 +42,18 @@ impl PaymentVerdict {
             Err(objection) => Self::Objection(objection),
         };
 
-        let objections = || findings.iter().filter_map(|finding| finding.clone().err());
-        match objections().find(|objection| matches!(objection, Objection::Refuse(_))) {
-            Some(refusal) => Self::Objection(refusal),
-            None if matches!(verdict, Self::Objection(_)) => verdict,
-            None => objections().next().map_or(verdict, Self::Objection),
+        let mut objections = Vec::from_iter(findings.iter().filter_map(|finding| finding.clone().err()));
+        objections.sort_by_key(|objection| match objection {
+            Objection::Refuse(Refusal::Overridable(_)) => 2,
+            Objection::Unknown(_) => 1,
+            Objection::Refuse(_) => 0,
+        });
+        match objections.into_iter().next() {
+            Some(Objection::Refuse(refusal)) if refusal.overridable().is_none() => {
+                Self::Objection(Objection::Refuse(refusal))
+            }
+            Some(objection) if !matches!(verdict, Self::Objection(_)) => Self::Objection(objection),
+            _ => verdict,
         }
     }
 
@@ -112,10 +120,14 @@ impl PaymentVerdict {
                 DepositVerdict::Manager { next: next(cleared), reason: Refusal::NeedsManager.to_string() }
             }
             // No payment follows, which would show the warnings.
-            Self::ToLido(page, warnings) => DepositVerdict::Lido {
-                reason: [vec![text!("payment.lido", page)], warnings].concat().join(" "),
-            },
-            Self::Objection(Objection::Refuse(reason)) => DepositVerdict::Refuse { reason: reason.to_string() },
+            Self::ToLido(page, mut warnings) => {
+                warnings.push(text!("stake.warning.izar"));
+                let reason = format!("{} {}", text!("payment.lido", page), warnings.join(" "));
+                DepositVerdict::Lido { reason, warnings }
+            }
+            Self::Objection(Objection::Refuse(reason)) => {
+                DepositVerdict::Refuse { reason: reason.to_string(), overridable: reason.overridable() }
+            }
             Self::Objection(Objection::Unknown(reason)) => {
                 DepositVerdict::Unknown { reason: reason.to_string() }
             }

@@ -17,6 +17,7 @@ impl From<Refusal> for UiError {
         Self {
             message: text!("stake.refusal.message"),
             stake: text!("stake.refusal.stake"),
+            overridable: refusal.overridable(),
             ..Self::value_refused(refusal.to_string())
         }
     }
@@ -58,6 +59,8 @@ impl fmt::Display for Refusal {
             }
             Self::TargetTooNew { wait_ms } => text!("stake.refusal.probation", wait = about(*wait_ms)),
 
+            Self::ValidatorVanished => text!("payment.vanished"),
+            Self::Overridable(concern) => concern.to_string(),
             Self::StakeComplete => text!("stake.refusal.complete"),
             Self::NotInPlan => text!("payment.notInPlan"),
             Self::OtherValidatorsFirst => text!("payment.othersFirst"),

@@ -112,7 +112,7 @@ impl<H: Host> StakeService<H> {
     async fn correct_stake(&self, cluster: ClusterId, word: OpenDeposits, book: &Book) -> Result<(), UiError> {
         let Some(plan) = self.host.plan(cluster) else { return Ok(()) };
         let source = Source::Cluster(cluster, plan.clone());
-        let states = self.judge(&source, None, &self.clusters().await, book).await.states;
+        let states = self.judge(&source, None, &self.clusters().await, book, &[]).await.states;
         let stake_before = stake_before_outside(&plan, &states, word.stake_before);
 
         let mut memory = self.memory.lock().await;
@@ -154,11 +154,18 @@ impl<H: Host> StakeService<H> {
 
     /// A program of an earlier version shows the deposit file once it has announced the deposit.
     async fn require_payable(&self, cluster: ClusterId) -> Result<(), UiError> {
-        match self.check_deposit(CheckDepositRequest { cluster: Some(cluster), keyshares: None }).await? {
+        match self
+            .check_deposit(CheckDepositRequest {
+                cluster: Some(cluster),
+                keyshares: None,
+                overrides: Vec::new(),
+            })
+            .await?
+        {
             DepositVerdict::Pay { .. } => Ok(()),
             DepositVerdict::Manager { reason, .. }
-            | DepositVerdict::Lido { reason }
-            | DepositVerdict::Refuse { reason }
+            | DepositVerdict::Lido { reason, .. }
+            | DepositVerdict::Refuse { reason, .. }
             | DepositVerdict::Unknown { reason } => Err(Refusal::Quoted(reason).into()),
         }
     }

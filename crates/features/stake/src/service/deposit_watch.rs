@@ -13,6 +13,7 @@ use hearth_types::{ChainSpec, ClusterId, Epoch, Gwei, UnixMillis, ValidatorPubke
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 
+use super::funded::lacks_any;
 use super::watched::{DepositNotes, DepositOnChain, WatchedDeposit};
 use super::{Host, StakeService};
 use crate::limits::ETH;
@@ -25,6 +26,14 @@ const LONGEST_WAIT_MS: u64 = 10 * 365 * 86_400_000;
 
 /// Most validators that are named for the next deposit, as many as the app shows.
 const MAX_NAMED: usize = 10;
+
+const VANISHED: StakeState = StakeState {
+    step: DepositStep::Vanished,
+    least: Gwei::new(0),
+    is_final: false,
+    validators: Vec::new(),
+    start: None,
+};
 
 /// Cluster that starts, as the watch of its deposit needs it.
 pub struct StartedCluster {
@@ -130,7 +139,12 @@ impl<H: Host> DepositWatch<H> {
         followed: &mut Option<FollowedQueue>,
     ) -> Result<StakeState, BeaconFailure> {
         let validators = self.plan.validators();
+        let funded = self.service.funded_in(&self.plan).await;
         let stakes = self.beacon.stakes(&validators).await?;
+        if lacks_any(&stakes, &funded) {
+            return Ok(VANISHED);
+        }
+
         if let Some(state) = self.plan.judge_without_pending(&stakes) {
             *followed = None;
             return Ok(state);
@@ -149,6 +163,10 @@ impl<H: Host> DepositWatch<H> {
         let pause = followed.as_ref().map(|followed| followed.pause_epochs(&self.spec));
         // In this order, a deposit that leaves the queue meanwhile counts twice. It is never missed.
         let stakes = self.beacon.stakes(&validators).await?;
+        if lacks_any(&stakes, &funded) {
+            return Ok(VANISHED);
+        }
+
         let finalized = self.beacon.finalized_slot().await;
         let (pending, amounts) =
             pending.map(|PendingDeposits { requested, amounts }| (requested, amounts)).unzip();
@@ -217,6 +235,7 @@ fn log(step: &DepositStep) {
             tracing::info!(validators, "withdrawal address confirmed, stake incomplete");
         }
         DepositStep::Complete => tracing::debug!("planned stake deposited"),
+        DepositStep::Vanished => tracing::warn!("funded validator not found"),
         DepositStep::Unknown => {}
     }
 }

@@ -11,6 +11,7 @@ use hearth_types::{ClusterId, ValidatorPubkey};
 use super::verdict::Source;
 use super::{Host, StakeService};
 use crate::deposit::{by_all, unpaid};
+use crate::refusal::Refusal;
 
 impl<H: Host> StakeService<H> {
     /// Reduces the files to the validators that need a deposit, by a new read from all beacon nodes. Withholds them if
@@ -23,6 +24,10 @@ impl<H: Host> StakeService<H> {
     ) -> Result<DepositReply, UiError> {
         // The owner is about to pay, and should see the newest step.
         self.deposits.refresh(cluster);
+        if Box::pin(self.has_vanished_validator(cluster, plan)).await {
+            return Ok(withhold(reply, &Refusal::ValidatorVanished));
+        }
+
         // Scripts read the keys and paths of a funded cluster here.
         let is_funded = self.deposits.of(cluster).step == DepositStep::Complete;
         // With one validator there is none to leave out, and the verdict alone decides.
@@ -37,11 +42,13 @@ impl<H: Host> StakeService<H> {
         let book = self.book(&mut *self.memory.lock().await).await?;
         match status.and_then(|_| by_all(&states, |state| unpaid(plan, &book, state))) {
             Ok(keys) => run_blocking(move || keep_only(reply, &BTreeSet::from_iter(keys))).await,
-            Err(objection) => {
-                Ok(DepositReply { files: Vec::new(), withheld: Some(objection.reason().to_string()), ..reply })
-            }
+            Err(objection) => Ok(withhold(reply, &objection.reason())),
         }
     }
+}
+
+fn withhold(reply: DepositReply, reason: &Refusal) -> DepositReply {
+    DepositReply { files: Vec::new(), withheld: Some(reason.to_string()), ..reply }
 }
 
 /// It covers the files of all amounts, because a script may choose one by a step that is out of date.

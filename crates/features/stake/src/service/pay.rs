@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use hearth_api::deposit::DepositFile;
 use hearth_api::error::UiError;
-use hearth_api::payment::{CheckDepositRequest, PreparedFile};
+use hearth_api::payment::PreparedFile;
 use hearth_api::stake::{PrepareStakeReply, PrepareStakeRequest, StakeKind};
 use hearth_beacon::ValidatorName;
 use hearth_cluster::leave_out_funded;
@@ -21,8 +21,18 @@ use crate::state::ChainState;
 impl<H: Host> StakeService<H> {
     /// [`Self::prepare`] for a deposit or a top-up.
     pub(super) async fn pay(&self, request: PrepareStakeRequest) -> Result<PrepareStakeReply, UiError> {
-        let PrepareStakeRequest { kind, validator, amount, anyway, seen, keyshares, proof, file_for, .. } =
-            request;
+        let PrepareStakeRequest {
+            kind,
+            validator,
+            amount,
+            anyway,
+            seen,
+            keyshares,
+            proof,
+            file_for,
+            overrides,
+            ..
+        } = request;
         let clusters = self.clusters().await;
         let name = parse(&validator)?;
         let key = clusters.key(name);
@@ -33,12 +43,12 @@ impl<H: Host> StakeService<H> {
             Source::TopUp(name, amount.ok_or(Refusal::NoAmount)?)
         } else {
             let key = key.ok_or(Refusal::NotInCluster)?;
-            let request = CheckDepositRequest { cluster: clusters.of(key).map(|it| it.cluster), keyshares };
-            self.source(request).await.map_err(Objection::reason)?
+            self.source(clusters.of(key).map(|it| it.cluster), keyshares).await.map_err(Objection::reason)?
         };
 
         let judged = self.book(&mut *self.memory.lock().await).await?;
-        let Judgment { verdict, states, watched } = self.judge(&source, key, &clusters, &judged).await;
+        let Judgment { verdict, states, watched } =
+            self.judge(&source, key, &clusters, &judged, &overrides).await;
         let payment = Payment::new(verdict, file_for, proof.as_ref())?;
         // The node may not have known the index.
         self.require_unshared(&clusters, payment.due().subject.validator)?;

@@ -88,9 +88,17 @@ impl<H: Host> StakeService<H> {
             None => None,
         };
         let check = |state: &ChainState| check(&order, state, &clusters.validators);
-        let (checked, state, doubt) = match by_all(&states, kind, check) {
+        let has_vanished = judged
+            .as_ref()
+            .zip(key)
+            .is_some_and(|(book, key)| states.iter().flatten().any(|state| book.has_vanished(key, state)));
+        let outcome = match by_all(&states, kind, check) {
+            Err(_) if has_vanished => Err(Refusal::ValidatorVanished),
+            outcome => outcome,
+        };
+        let (checked, state, doubt) = match outcome {
             Ok((checked, state)) => (checked, Some(state), None),
-            Err(refusal) if is_exit && !all_refuse(&states, check) => {
+            Err(refusal) if is_exit && (has_vanished || !all_refuse(&states, check)) => {
                 let doubt = states.iter().any(Result::is_ok).then_some(refusal);
                 let known = self.chain_id(cluster).zip(key);
                 let checked = known.and_then(|(chain_id, key)| blind_exit(chain_id, key, clusters.named(name)));

@@ -57,7 +57,13 @@ impl<H: Host> StakeService<H> {
         }
     }
 
-    async fn look(&self, beacons: &BeaconNodes, book: &Book, exits: &mut ExitWatch, queue: &mut QueueSchedule) {
+    pub(super) async fn look(
+        &self,
+        beacons: &BeaconNodes,
+        book: &Book,
+        exits: &mut ExitWatch,
+        queue: &mut QueueSchedule,
+    ) {
         let clusters = self.clusters().await;
         let announced = self.announce(&clusters, book).await;
         let own = clusters.validators.iter().filter(|own| own.index.is_some()).map(|own| own.pubkey);
@@ -75,6 +81,7 @@ impl<H: Host> StakeService<H> {
                 .chain(of_lido.iter().map(|it| it.pubkey))
                 .chain(book.open().map(|it| it.validator))
                 .chain(targets)
+                .chain(self.host.ssv_validators().into_iter().filter(|key| !book.funded.contains(key)))
                 .map(ValidatorName::Key)
                 .collect(),
             deposits: reads_queue.then(|| QueueRead::Follow(queue.followed.clone())),
@@ -93,6 +100,13 @@ impl<H: Host> StakeService<H> {
         };
         if reads_queue {
             queue.note_read(&states, epoch);
+        }
+
+        // The watch of a funded cluster reads the chain rarely.
+        for cluster in &clusters.details {
+            if cluster.validators.iter().any(|it| it.index.is_some() && book.has_vanished(it.pubkey, state)) {
+                self.deposits.refresh(cluster.cluster);
+            }
         }
 
         let needs_contracts = book.open().any(|it| it.stage.blocks_another());
@@ -123,6 +137,7 @@ impl<H: Host> StakeService<H> {
             }
         }
         book.forget(now_ms);
+        book.note_funded(&states);
         book.lido.clone_from(&exits.found);
         note_switches(&mut book.kinds, state, &clusters.validators, now_ms);
         if let Some(theirs) = announced {
@@ -187,7 +202,7 @@ impl<H: Host> StakeService<H> {
 
 /// Decides which looks read the deposit queue.
 #[derive(Default)]
-struct QueueSchedule {
+pub(super) struct QueueSchedule {
     /// Epochs in which no final deposit can leave it.
     unchanged: Range<Epoch>,
     followed: FollowedQueues,

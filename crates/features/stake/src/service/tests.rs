@@ -1,5 +1,6 @@
 mod announcements;
 mod faulty_client;
+mod forks;
 mod log_scans;
 mod members;
 mod shared;
@@ -7,19 +8,22 @@ mod shared;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use hearth_api::deposit::{DepositProgress, DepositReply, DepositView};
+use hearth_api::deposit::{
+    BackupCheck, ChainCheck, DepositCheck, DepositProgress, DepositReply, DepositView, LockCheck,
+};
 use hearth_api::payment::Objection;
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{PrepareStakeRequest, RequestStage, StakeAnnouncement};
+use hearth_api::view::OperatorStatus;
 use hearth_api::wallet::WalletResult;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::{StakePlan, single_deposit_file};
-use hearth_types::Gwei;
+use hearth_types::{ForkName, Gwei};
 
 use super::*;
 use crate::StakeFolder;
 use crate::deposit::tests::{create, network};
-use crate::host::NodeFacts;
+use crate::host::{NodeFacts, Operators};
 use crate::limits::ETH;
 use crate::testing::key;
 
@@ -80,11 +84,36 @@ struct SlowHost {
     me: u8,
     notes: Arc<std::sync::Mutex<BTreeMap<u8, Vec<u8>>>>,
     left: Vec<StakeFolder>,
+    unknown_fork_ms: Option<u64>,
+    /// Whether its backup is untested, and the operators are offline.
+    has_open_checklist: bool,
+    ssv_validators: Vec<ValidatorPubkey>,
 }
 
 impl Host for SlowHost {
     fn facts(&self) -> NodeFacts {
-        NodeFacts::default()
+        NodeFacts { unknown_fork_ms: self.unknown_fork_ms, ..NodeFacts::default() }
+    }
+
+    fn operators(&self, _cluster: ClusterId) -> Option<Operators> {
+        let seat = |number| OperatorStatus {
+            number,
+            me: number == self.me,
+            lock: LockCheck::Proven,
+            backup: BackupCheck::Tested,
+            chain: if self.has_open_checklist { ChainCheck::Offline } else { ChainCheck::Following },
+            latest_fork: Some(ForkName::LATEST.number()),
+            ..OperatorStatus::default()
+        };
+        Some(Operators { seats: (1..=4).map(seat).collect(), needed: 3, other_blocks: Vec::new() })
+    }
+
+    async fn has_tested_backup(&self, _cluster: ClusterId) -> bool {
+        !self.has_open_checklist
+    }
+
+    fn ssv_validators(&self) -> Vec<ValidatorPubkey> {
+        self.ssv_validators.clone()
     }
 
     fn show_deposit(&self, _cluster: ClusterId, _deposit: DepositView) {}

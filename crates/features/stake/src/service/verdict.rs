@@ -3,12 +3,13 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use hearth_api::deposit::{DepositReply, DepositView};
+use hearth_api::deposit::{DepositCheck, DepositReply, DepositView};
 use hearth_api::error::UiError;
 use hearth_api::payment::{CheckDepositRequest, DepositVerdict};
 use hearth_api::stake::StakeKind;
 use hearth_beacon::ValidatorName;
 use hearth_cluster::{StakePlan, single_deposit_file};
+use hearth_home::clock;
 use hearth_runtime::{absolute, run_blocking};
 use hearth_text::text;
 use hearth_types::{ClusterId, Gwei, Network, ValidatorPubkey};
@@ -16,7 +17,10 @@ use tokio::time::timeout;
 
 use super::{Clusters, Host, StakeService};
 use crate::book::Book;
-use crate::deposit::{Due, Finding, PaymentVerdict, by_all, check_terms, compare_status, next_of_plan, top_up};
+use crate::deposit::{
+    Concern, Due, Finding, ForkTimes, PaymentVerdict, by_all, check_terms, compare_status,
+    estimate_activation_ms, fork_risks, next_of_plan, top_up,
+};
 use crate::read::{QueueRead, Wanted, of_each};
 use crate::refusal::{Objection, Refusal};
 use crate::rules::Rule;
@@ -47,22 +51,25 @@ impl<H: Host> StakeService<H> {
     ///
     /// Errors: the earlier transactions cannot be read.
     pub async fn check_deposit(&self, request: CheckDepositRequest) -> Result<DepositVerdict, UiError> {
-        let source = match self.source(request).await {
+        let source = match self.source(request.cluster, request.keyshares).await {
             Ok(source) => source,
             Err(objection) => return Ok(PaymentVerdict::Objection(objection).shown()),
         };
         let clusters = self.clusters().await;
         let book = self.book(&mut *self.memory.lock().await).await?;
-        let verdict = self.judge(&source, None, &clusters, &book).await.verdict.shown();
+        let verdict = self.judge(&source, None, &clusters, &book, &request.overrides).await.verdict.shown();
         Ok(match (verdict, source) {
-            (DepositVerdict::Lido { reason }, Source::Ssv { keyshares, plan, .. }) => {
+            (DepositVerdict::Lido { reason, warnings }, Source::Ssv { keyshares, plan, .. }) => {
                 let mut memory = self.memory.lock().await;
                 let mut book = self.book(&mut memory).await?;
                 book.offered_to_lido.extend(plan.validators());
                 self.store(&mut memory, book).await?;
 
                 let file = keyshares.with_file_name(SSV_DEPOSITS);
-                DepositVerdict::Lido { reason: text!("payment.lidoFile", reason, path = file.display()) }
+                DepositVerdict::Lido {
+                    reason: text!("payment.lidoFile", reason, path = file.display()),
+                    warnings,
+                }
             }
             (verdict, _) => verdict,
         })
@@ -79,12 +86,16 @@ impl<H: Host> StakeService<H> {
             .map_err(|objection| Refusal::Quoted(objection.reason()).into())
     }
 
-    pub(super) async fn source(&self, request: CheckDepositRequest) -> Result<Source, Objection> {
-        if request.cluster.is_some_and(|id| self.shared.has(id)) {
+    pub(super) async fn source(
+        &self,
+        cluster: Option<ClusterId>,
+        keyshares: Option<String>,
+    ) -> Result<Source, Objection> {
+        if cluster.is_some_and(|id| self.shared.has(id)) {
             return Err(Objection::Refuse(Refusal::OnlyTheSafePays));
         }
-        let Some(keyshares) = request.keyshares else {
-            let source = request.cluster.and_then(|id| Some(Source::Cluster(id, self.host.plan(id)?)));
+        let Some(keyshares) = keyshares else {
+            let source = cluster.and_then(|id| Some(Source::Cluster(id, self.host.plan(id)?)));
             return source.ok_or(Objection::Unknown(Refusal::NotInCluster));
         };
 
@@ -114,9 +125,12 @@ impl<H: Host> StakeService<H> {
         wanted: Option<ValidatorPubkey>,
         clusters: &Clusters,
         book: &Book,
+        overrides: &[DepositCheck],
     ) -> Judgment {
         let before = self.watched(source);
         let states = Box::pin(self.states(source)).await;
+        self.remember_funded(&states).await;
+
         let others = async {
             let due = by_all(&states, |state| source.due(wanted, clusters, book, state));
             let keys = match source {
@@ -124,13 +138,14 @@ impl<H: Host> StakeService<H> {
                 Source::TopUp(..) => Vec::from_iter(due.iter().map(|due| due.subject.validator)),
             };
 
-            let with_controller = async {
+            let with_findings = async {
                 let due = due?;
                 let controller = self.controller(due.address, due.chain_id).await;
-                Ok((due, controller))
+                let concerns = self.concerns(source, &due, clusters, &states).await;
+                Ok((due, controller, concerns))
             };
             let are_own = keys.iter().all(|key| clusters.of(*key).is_some());
-            tokio::join!(with_controller, self.host.check_copies(&keys, are_own), self.terms(source, clusters))
+            tokio::join!(with_findings, self.host.check_copies(&keys, are_own), self.terms(source, clusters))
         };
         let others = timeout(TIME, Box::pin(others)).await;
 
@@ -138,7 +153,12 @@ impl<H: Host> StakeService<H> {
         let verdict = match others {
             Ok((due, copies, terms)) => {
                 let copies = copies.map_err(|objection| objection.map(Refusal::Quoted));
-                PaymentVerdict::of(due, &[vec![copies], terms, vec![source.status(&states, &watched)]].concat())
+                let mut findings = [vec![copies], terms, vec![source.status(&states, &watched)]].concat();
+                if let Ok((due, _, concerns)) = &due {
+                    let is_first = due.is_first_deposit();
+                    findings.extend(concerns.iter().map(|it| it.clone().into_finding(is_first, overrides)));
+                }
+                PaymentVerdict::of(due.map(|(due, controller, _)| (due, controller)), &findings)
             }
             Err(_) => PaymentVerdict::Objection(Objection::Unknown(Refusal::CheckTimedOut)),
         };
@@ -148,6 +168,56 @@ impl<H: Host> StakeService<H> {
             self.checked.record(*cluster, plan, &states);
         }
         Judgment { verdict, states: states.into_iter().flatten().collect(), watched }
+    }
+
+    /// Runs the checks that the payer can override.
+    async fn concerns(
+        &self,
+        source: &Source,
+        due: &Due,
+        clusters: &Clusters,
+        states: &[Result<ChainState, Refusal>],
+    ) -> Vec<Concern> {
+        let cluster = match source {
+            Source::Cluster(id, _) => Some(*id),
+            Source::Ssv { .. } | Source::TopUp(..) => clusters.of(due.subject.validator).map(|it| it.cluster),
+        };
+        let operators = cluster.and_then(|id| self.host.operators(id));
+
+        let risks = fork_risks(self.fork_times(source, due, states), operators.as_ref());
+        let mut concerns = Vec::from_iter(risks.into_iter().map(Concern::Fork));
+
+        // For other clusters, the app and the command line enforce the checklist.
+        if let Source::Cluster(id, _) = source
+            && self.shared.has(*id)
+        {
+            let has_tested_backup = self.host.has_tested_backup(*id).await;
+            concerns.extend(Concern::of_checklist(operators.as_ref(), has_tested_backup));
+        }
+        concerns
+    }
+
+    fn fork_times(&self, source: &Source, due: &Due, states: &[Result<ChainState, Refusal>]) -> ForkTimes {
+        let facts = self.host.facts();
+        let now_ms = clock::now().get();
+
+        // Right after a start, the node's view can still lack the fork.
+        let horizons = states.iter().flatten().filter_map(|state| state.start_ms(state.spec.forks.horizon()));
+        let unknown_ms = horizons.chain(facts.unknown_fork_ms).min();
+
+        // The owner of a running validator can see whether it has survived Gloas.
+        if matches!(source, Source::TopUp(..)) {
+            let gloas_ms = facts.gloas_ms.filter(|gloas_ms| *gloas_ms > now_ms);
+            return ForkTimes { now_ms, activation_ms: now_ms, gloas_ms, unknown_ms };
+        }
+
+        let activations = states.iter().flatten().map(|state| estimate_activation_ms(due, state));
+        ForkTimes {
+            now_ms,
+            activation_ms: activations.fold(now_ms, u64::max),
+            gloas_ms: facts.gloas_ms,
+            unknown_ms,
+        }
     }
 
     fn watched(&self, source: &Source) -> DepositView {
@@ -203,6 +273,9 @@ impl Source {
         match self {
             Self::Cluster(_, plan) | Self::Ssv { plan, .. } => next_of_plan(plan, wanted, book, state),
             Self::TopUp(name, amount) => {
+                if let ValidatorName::Key(key) = name {
+                    book.check_none_vanished(&[*key], state)?;
+                }
                 let validator = state.named(*name).ok_or_else(|| Refusal::by_rule(Rule::UnknownKey, state))?;
                 let due = top_up(validator, *amount, state, &clusters.validators)?;
                 book.allows(validator.pubkey, StakeKind::Add).map(|()| due)

@@ -95,14 +95,21 @@ async fn send(rehearsal: &mut Rehearsal) -> Result<(), UiError> {
 async fn deposit(rehearsal: &mut Rehearsal) -> Result<(), UiError> {
     let mut node = rehearsal.own_node().await?;
     let keyshares = unfinished_committee(&mut node).await?.and_then(|committee| committee.keyshares);
-    match node.check_deposit(CheckDepositRequest { cluster: None, keyshares: keyshares.clone() }).await? {
+    match node
+        .check_deposit(CheckDepositRequest {
+            cluster: None,
+            keyshares: keyshares.clone(),
+            overrides: Vec::new(),
+        })
+        .await?
+    {
         DepositVerdict::Pay { next } => {
             let request = PrepareStakeRequest::new(StakeKind::Deposit, &next.validator.to_string(), None);
             pay(rehearsal, PrepareStakeRequest { keyshares, ..request }).await
         }
         DepositVerdict::Manager { reason, .. }
-        | DepositVerdict::Lido { reason }
-        | DepositVerdict::Refuse { reason }
+        | DepositVerdict::Lido { reason, .. }
+        | DepositVerdict::Refuse { reason, .. }
         | DepositVerdict::Unknown { reason } => Err(UiError::value_refused(reason)),
     }
 }

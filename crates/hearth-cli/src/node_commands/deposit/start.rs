@@ -8,6 +8,7 @@ use hearth_api::client::Client;
 use hearth_api::payment::{CheckDepositRequest, DepositVerdict, FileReceiver, PreparedFile};
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
 
+use super::overrides::{ForkOverride, with_override_hint};
 use super::payer::PayerArguments;
 use super::state::{SHARED, obstacles, others};
 use super::{ask, warn_of_upgrade};
@@ -24,6 +25,8 @@ pub(in crate::node_commands) struct NextArguments {
     /// Continue even if another operator has announced this deposit.
     #[arg(long)]
     anyway: bool,
+    #[command(flatten)]
+    fork: ForkOverride,
     /// Deposit for validators in SSV Network: keyshares.json of their key ceremony.
     #[arg(long, value_name = "FILE", value_parser = path())]
     keyshares: Option<PathBuf>,
@@ -57,21 +60,31 @@ impl NextArguments {
         let keyshares = keyshares.map(|file| file.display().to_string());
         let cluster = if keyshares.is_some() { None } else { Some(self.ready_cluster(node, which).await?) };
 
-        let next =
-            match node.check_deposit(CheckDepositRequest { cluster, keyshares: keyshares.clone() }).await? {
-                DepositVerdict::Pay { next } => next,
-                DepositVerdict::Manager { next, .. } if file_for == Some(FileReceiver::Manager) => next,
-                DepositVerdict::Manager { reason, .. } => {
-                    bail!("{reason} For the data, use: hearth deposit start --manager")
-                }
-                DepositVerdict::Lido { reason }
-                | DepositVerdict::Refuse { reason }
-                | DepositVerdict::Unknown { reason } => {
-                    bail!("{reason}\nTo see earlier transactions: hearth stake")
-                }
-            };
+        let check =
+            CheckDepositRequest { cluster, keyshares: keyshares.clone(), overrides: self.fork.checks() };
+        let next = match node.check_deposit(check).await? {
+            DepositVerdict::Pay { next } => next,
+            DepositVerdict::Manager { next, .. } if file_for == Some(FileReceiver::Manager) => next,
+            DepositVerdict::Manager { reason, .. } => {
+                bail!("{reason} For the data, use: hearth deposit start --manager")
+            }
+            DepositVerdict::Refuse { reason, overridable: check @ Some(_) } => {
+                bail!(with_override_hint(&reason, check))
+            }
+            DepositVerdict::Lido { reason, .. }
+            | DepositVerdict::Refuse { reason, .. }
+            | DepositVerdict::Unknown { reason } => {
+                bail!("{reason}\nTo see earlier transactions: hearth stake")
+            }
+        };
         let request = PrepareStakeRequest::new(StakeKind::Deposit, &next.validator.to_string(), None);
-        Ok(PrepareStakeRequest { anyway: self.anyway, keyshares, file_for, ..request })
+        Ok(PrepareStakeRequest {
+            anyway: self.anyway,
+            keyshares,
+            file_for,
+            overrides: self.fork.checks(),
+            ..request
+        })
     }
 
     async fn ready_cluster(
@@ -79,7 +92,7 @@ impl NextArguments {
         node: &mut Client,
         which: &ClusterArguments,
     ) -> anyhow::Result<hearth_types::ClusterId> {
-        let known = ask(node, which).await?;
+        let known = ask(node, which, self.fork.checks()).await?;
         ensure!(known.cluster.shared.is_none(), SHARED);
         let open = obstacles(&known);
         ensure!(open.is_empty(), "not ready for a deposit:\n  {}", open.join("\n  "));

@@ -4,11 +4,12 @@ use hearth_api::deposit::{
     BackupCheck, ChainCheck, DepositStep, DepositWord, FetchDepositsReply, LockCheck, SignDepositsReply,
 };
 use hearth_api::earnings::Coin;
-use hearth_api::payment::DepositVerdict;
+use hearth_api::payment::{ChecklistItem, DepositVerdict, open_checklist_items};
 use hearth_api::view::{ClusterView, OperatorStatus};
 use hearth_types::Gwei;
 
 use super::Known;
+use super::overrides::with_override_hint;
 use crate::node_commands::stake::address::summary;
 use crate::node_commands::words::{deposit_queue, moment};
 use crate::output;
@@ -26,24 +27,21 @@ pub(super) const SHARED: &str =
 /// Missing steps before the next deposit, one sentence each.
 pub(super) fn obstacles(known: &Known) -> Vec<String> {
     let Known { cluster, backup_tested, .. } = known;
-    let mut open = Vec::new();
     match &cluster.deposit.step {
         DepositStep::First { .. } | DepositStep::Rest { .. } if known.reply.lido.is_none() => {}
         // The other steps do not matter then.
         _ => return vec![step(known)],
     }
-    if !backup_tested {
-        open.push(
-            "Your backup is not tested. Run: hearth backup create FILE, then hearth backup test FILE".into(),
-        );
-    }
-    let others = cluster.seats.iter().filter(|seat| !seat.me && !seat.lock.is_same());
-    open.extend(others.map(|seat| format!("{}: {}", seat.called_first(), lock(seat, cluster))));
-    let exposed = cluster.seats.iter().filter(|seat| !seat.me && !seat.backup.is_done());
-    open.extend(exposed.map(|seat| format!("{}: {}", seat.called_first(), backup(seat))));
-    let blind = cluster.seats.iter().filter(|seat| seat.chain.prevents_deposit());
-    open.extend(blind.map(|seat| format!("{}: {}", subject(seat), chain(seat))));
-    open
+
+    let open = open_checklist_items(&cluster.seats, *backup_tested).into_iter();
+    Vec::from_iter(open.map(|(item, seat)| match item {
+        ChecklistItem::OwnBackup => {
+            "Your backup is not tested. Run: hearth backup create FILE, then hearth backup test FILE".into()
+        }
+        ChecklistItem::KeyShare => format!("{}: {}", subject(seat), lock(seat, cluster)),
+        ChecklistItem::Backup => format!("{}: {}", subject(seat), backup(seat)),
+        ChecklistItem::Chain => format!("{}: {}", subject(seat), chain(seat)),
+    }))
 }
 
 /// Name of an operator at the start of a line.
@@ -150,6 +148,7 @@ pub(super) fn step(Known { cluster, reply, lacks_finality, .. }: &Known) -> Stri
     match &cluster.deposit.step {
         DepositStep::Unknown | DepositStep::First { .. } | DepositStep::Rest { .. } if reply.lido.is_some() => {
             if let Some(reason) = &reply.withheld {
+                let reason = with_override_hint(reason, reply.overridable);
                 return format!("Upload no deposit file to Lido. {}", reason.trim_end_matches('.'));
             }
             let page = reply.lido.as_deref().unwrap_or_default();
@@ -184,6 +183,7 @@ pub(super) fn step(Known { cluster, reply, lacks_finality, .. }: &Known) -> Stri
             format!("The chain has the withdrawal address of your plan. The rest is {}", money(missing))
         }
         DepositStep::Complete => "The planned stake is deposited. Do not deposit again".into(),
+        DepositStep::Vanished => hearth_text::text!("payment.vanished").trim_end_matches('.').into(),
         DepositStep::Elsewhere { found, planned, .. } => format!(
             "DO NOT DEPOSIT. The chain sends the stake to {found}, your plan says {planned}. Call the other operators"
         ),
@@ -198,11 +198,8 @@ fn checked_step(known: &Known, verdict: Option<&DepositVerdict>) -> String {
             format!("{}.\n  Address    {}", step(known), summary("", &next.controller))
         }
         Some(DepositVerdict::Manager { reason, .. }) => format!("{}.\n  Address    {reason}", step(known)),
-        Some(
-            DepositVerdict::Lido { reason }
-            | DepositVerdict::Refuse { reason }
-            | DepositVerdict::Unknown { reason },
-        ) => reason.clone(),
+        Some(DepositVerdict::Refuse { reason, overridable }) => with_override_hint(reason, *overridable),
+        Some(DepositVerdict::Lido { reason, .. } | DepositVerdict::Unknown { reason }) => reason.clone(),
     }
 }
 
@@ -225,6 +222,7 @@ pub(super) fn text(known: &Known, verdict: Option<&DepositVerdict>, now_ms: u64)
             }
         ),
     ];
+    lines.extend(reply.warnings.iter().map(|warning| format!("  Warning    {warning}")));
     if let Some(queue) = &cluster.deposit.queue {
         let note =
             if queue.active_ms.is_some() { " This is an estimate, and it changes with the queue." } else { "" };
@@ -435,7 +433,7 @@ mod tests {
 
         let reason = "The second beacon node differs.".to_owned();
         for verdict in [
-            DepositVerdict::Refuse { reason: reason.clone() },
+            DepositVerdict::Refuse { reason: reason.clone(), overridable: None },
             DepositVerdict::Unknown { reason: reason.clone() },
         ] {
             assert_eq!(super::super::state_json(&known, Some(&verdict))["files"], serde_json::json!([]));

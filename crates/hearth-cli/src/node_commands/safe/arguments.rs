@@ -8,6 +8,7 @@ use hearth_types::{Root, Wei};
 use super::input::{self, Assignment};
 use crate::given::path;
 use crate::node_commands::NodeArguments;
+use crate::node_commands::deposit::overrides::SharedOverrides;
 use crate::node_commands::which::ClusterArguments;
 use crate::wallet::WalletArguments;
 
@@ -104,6 +105,8 @@ pub(super) enum WalletCommand {
         checked: Checked,
         #[command(flatten)]
         signing: Signing,
+        #[command(flatten)]
+        overrides: SharedOverrides,
     },
     /// Sign the proposal of another member.
     ///
@@ -124,6 +127,8 @@ pub(super) enum WalletCommand {
         checked: Checked,
         #[command(flatten)]
         signing: Signing,
+        #[command(flatten)]
+        overrides: SharedOverrides,
     },
     /// Send a proposal that has enough signatures. One member does this, from any account.
     Execute {
@@ -131,6 +136,8 @@ pub(super) enum WalletCommand {
         hash: String,
         #[command(flatten)]
         signing: Signing,
+        #[command(flatten)]
+        overrides: SharedOverrides,
     },
     /// Propose to pay the Safe's balance to all members, by their parts. Overpayments stay in the Safe.
     ///

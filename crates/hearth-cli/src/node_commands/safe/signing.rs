@@ -18,6 +18,7 @@ use super::arguments::{Reserved, Signing, WalletCommand};
 use super::confirmations::confirmations;
 use super::input::{Assignment, position, proposal};
 use super::{Target, text};
+use crate::node_commands::deposit::overrides::add_override_hint;
 use crate::node_commands::{agreed, answer};
 use crate::output;
 use crate::wallet::{WalletArguments, exit_code, in_browser};
@@ -32,9 +33,15 @@ pub(super) async fn run(
     let wallet = signing.wallet();
     wallet.check()?;
     let is_payment = action == SharedAction::Pay;
-    let request = PrepareSharedRequest::new(target.cluster, action);
+    let mut request = PrepareSharedRequest::new(target.cluster, action);
+    if let WalletCommand::Deposit { overrides, .. }
+    | WalletCommand::Sign { overrides, .. }
+    | WalletCommand::Execute { overrides, .. } = command
+    {
+        request.overrides = overrides.checks();
+    }
 
-    let explained = client.prepare_shared(request.clone()).await?;
+    let explained = client.prepare_shared(request.clone()).await.map_err(add_override_hint)?;
     output::stderr_line(text::explanation(&explained, is_payment.then_some(&shared.risk)));
     ensure!(
         shared.chain_id != Network::practice().chain_id,
@@ -140,7 +147,7 @@ pub(super) fn action<'a>(
         WalletCommand::Pay { signing, .. } => (SharedAction::Pay, signing),
         WalletCommand::Deposit { signing, .. } => (propose(SharedIntent::Deposit), signing),
         WalletCommand::Sign { hash, signing, .. } => (SharedAction::Sign { hash: whole(hash)? }, signing),
-        WalletCommand::Execute { hash, signing } => (SharedAction::Execute { hash: whole(hash)? }, signing),
+        WalletCommand::Execute { hash, signing, .. } => (SharedAction::Execute { hash: whole(hash)? }, signing),
         WalletCommand::Payout { reserved, signing, .. } => {
             (propose(SharedIntent::Payout { reserved: positions(reserved)? }), signing)
         }

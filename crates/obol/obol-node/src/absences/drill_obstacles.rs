@@ -112,6 +112,7 @@ mod tests {
             slots_per_epoch: 32,
             coin: Default::default(),
             unknown_from_ms: None,
+            gloas_from_ms: None,
         };
         NodeView { at_ms: NOW, network: Some(network), clusters: vec![cluster], ..NodeView::default() }
     }

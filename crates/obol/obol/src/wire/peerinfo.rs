@@ -130,6 +130,20 @@ impl PeerInfo {
         }
     }
 
+    /// Number of the newest fork that the peer supports. `None`: its version doesn't tell.
+    pub fn latest_supported_fork(&self) -> Option<u64> {
+        let fulu = ForkName::Fulu.number();
+        if self.client == CLIENT {
+            // Versions before Gloas don't send the number.
+            return Some(self.latest_fork.max(fulu));
+        }
+
+        match release_of(&self.version)? {
+            (..2, _) => Some(fulu),
+            _ => None,
+        }
+    }
+
     /// Version of the program. For Hearth, this is the part after the announced Charon version.
     pub fn own_version(&self) -> &str {
         let own = self.version.split_once('-').and_then(|(_, own)| own.strip_prefix(CLIENT)?.strip_prefix('.'));

@@ -1,6 +1,7 @@
 //! Steps of a member of a shared stake, with a practice wallet and the local socket of its node.
 
 use hearth_api::client::Client;
+use hearth_api::deposit::DepositCheck;
 use hearth_api::error::UiError;
 use hearth_api::shared_stake::{
     ChangeSharedRequest, PrepareSharedReply, PrepareSharedRequest, SharedAction, SharedChange,
@@ -41,6 +42,11 @@ impl Member<'_> {
     /// Prepares an action, gives it to the wallet, and reports the result to the node.
     pub(super) async fn perform(&mut self, action: SharedAction) -> Result<(), UiError> {
         let mut request = PrepareSharedRequest::new(self.cluster, action);
+        // The owner's node has applied the checklist, and the friends go along with an override.
+        if matches!(request.action, SharedAction::Sign { .. }) {
+            request.overrides.push(DepositCheck::Checklist);
+        }
+
         let explained = self.node.prepare_shared(request.clone()).await?;
         request.seen = Some(explained.hash);
         let mut prepared = Err(wallets::other_wallet());

@@ -27,12 +27,13 @@ impl DepositCommands for DepositHandler {
         // Without a running cluster there is no chain to query, but the files can still be checked.
         let mut reply = self.clusters.keys(request.cluster, Feature::Deposits)?.deposit().await?;
         if let Some(reason) = self.clusters.id(request.cluster)?.and_then(|id| self.stake.withholds_files(id)) {
-            DepositVerdict::Refuse { reason }.withhold(&mut reply);
+            DepositVerdict::Refuse { reason, overridable: None }.withhold(&mut reply);
             return Ok(DepositReply { launchpad: None, top_up: None, ..reply });
         }
         // Lido's page takes the files without an announcement.
         if reply.lido.is_some() {
-            let check = CheckDepositRequest { cluster: request.cluster, keyshares: None };
+            let check =
+                CheckDepositRequest { cluster: request.cluster, keyshares: None, overrides: request.overrides };
             self.check_deposit(check).await?.withhold(&mut reply);
         }
         let Ok(handles) = self.clusters.running(request.cluster, Feature::Deposits) else { return Ok(reply) };

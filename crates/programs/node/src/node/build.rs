@@ -80,6 +80,7 @@ fn start_stake(
         copies: Arc::clone(&ssv.copies),
         registration: RegistrationCheck::new(base.settings.clone(), Arc::clone(&base.installation)),
         lido_in_ssv_network: ssv.lido.clone(),
+        ssv_validators: ssv.validators.clone(),
         test_network: base.test_network(),
         beacons,
     };

@@ -10,6 +10,7 @@ use hearth_ssv_owner::committee::{CommitteeHost, CommitteeService};
 use hearth_ssv_owner::link::LinkResources;
 use hearth_ssv_owner::{CopyWatch, SsvFollow, SsvNames};
 use hearth_ssv_registry::Registry;
+use hearth_types::ValidatorPubkey;
 use tokio::sync::{Notify, watch};
 
 use super::{Base, Monitor};
@@ -23,6 +24,8 @@ pub(crate) struct Ssv {
     pub(crate) runway: SsvRunway,
     /// Validators of Lido among the followed accounts.
     pub(crate) lido: watch::Sender<Vec<LidoValidator>>,
+    /// Running validators of those accounts.
+    pub(crate) validators: watch::Receiver<Vec<ValidatorPubkey>>,
     /// Wakes the watch of those accounts.
     pub(crate) expects_change: Arc<Notify>,
 }
@@ -51,6 +54,7 @@ impl Ssv {
         });
 
         let runway = SsvRunway::default();
+        let (running, validators) = watch::channel(Vec::new());
         let lido = watch::Sender::new(Vec::new());
         let expects_change = Arc::default();
         let following = SsvFollow {
@@ -59,6 +63,7 @@ impl Ssv {
             events: events.clone(),
             runway: runway.clone(),
             lido: lido.clone(),
+            running,
             expects_change: Arc::clone(&expects_change),
         };
         tasks.start("the watch of accounts in SSV Network", following, |following| Box::pin(following.run()));
@@ -69,6 +74,7 @@ impl Ssv {
             copies,
             runway,
             lido,
+            validators,
             expects_change,
         }
     }

@@ -107,6 +107,7 @@ impl Node {
             slots_per_epoch: EPOCH_SLOTS,
             coin: Default::default(),
             unknown_from_ms: None,
+            gloas_from_ms: None,
         };
         let mut view = NodeView {
             at_ms: now_ms,

@@ -217,6 +217,7 @@ mod tests {
             slots_per_epoch: 10,
             coin: Default::default(),
             unknown_from_ms: None,
+            gloas_from_ms: None,
         };
         for (name, network, first) in
             [("started within an epoch", Some(network), 250_000), ("unknown chain", None, 160_000)]

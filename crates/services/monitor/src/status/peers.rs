@@ -86,6 +86,8 @@ pub struct PeerProgram {
     pub chain: Option<ChainCheck>,
     /// The program's support for Gloas.
     pub gloas: GloasFit,
+    /// Number of the newest fork that it supports, if its version tells.
+    pub latest_fork: Option<u64>,
 }
 
 /// Support of another program for Gloas.
@@ -112,6 +114,7 @@ pub(super) fn describe(cluster: &mut ClusterView, operator: OperatorIndex, progr
     }
     if let Some(seat) = seat(cluster, operator) {
         seat.version = Some(program.version);
+        seat.latest_fork = program.latest_fork;
         seat.started_ms = Some(program.started_at.get());
         seat.misfit = program.misfit;
         if !program.nickname.is_empty() {

@@ -62,7 +62,7 @@ pub(super) fn withdrawal_finding(cluster: &ClusterView) -> Finding {
     };
     let verdict = match cluster.deposit.step {
         DepositStep::Elsewhere { .. } => AlertVerdict::Bad,
-        DepositStep::Unknown => AlertVerdict::Unknown,
+        DepositStep::Unknown | DepositStep::Vanished => AlertVerdict::Unknown,
         _ => AlertVerdict::Good,
     };
     Finding {

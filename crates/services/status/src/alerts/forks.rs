@@ -9,17 +9,12 @@ use std::collections::BTreeMap;
 
 use hearth_api::alerts::{AlertKind, Severity};
 use hearth_api::beacons::BeaconView;
-use hearth_api::view::{ClusterView, NetworkView, NodeView, OperatorStatus};
+use hearth_api::forks::{self, built_in_gloas_ms};
+use hearth_api::view::{ClusterView, NodeView, OperatorStatus};
 use hearth_text::{listed, text};
-use hearth_types::Network;
 
 use super::engine::{AlertVerdict, Cause, Delays, Finding, MINUTE};
 use super::upgrades::urgency;
-
-/// Epoch of the newest fork of public networks. It only warns: signatures follow the schedule of the beacon nodes.
-///
-/// Source: the epochs of Gloas in docs/protocol/ssv-network.md 1.
-const NEWEST_FORKS: [(&str, u64); 3] = [("mainnet", 505_600), ("hoodi", 143_616), ("sepolia", 353_024)];
 
 /// A report can change once a minute, and an operator's restart interrupts it.
 const DELAYS: Delays = Delays { raise_ms: 0, clear_ms: 5 * MINUTE };
@@ -95,7 +90,7 @@ pub(super) fn operators_text(names: &[String], unknown: &[String]) -> String {
 }
 
 fn claims(view: &NodeView) -> Vec<Claim<'_>> {
-    let built_in = view.network.as_ref().and_then(built_in_ms);
+    let built_in = view.network.as_ref().and_then(built_in_gloas_ms);
     let mut claims = Vec::from_iter(built_in.map(|from_ms| Claim { from_ms, source: Source::Hearth }));
     for beacon in &view.beacons {
         let source = Source::OwnBeaconNode(&beacon.url);
@@ -147,20 +142,8 @@ impl Claim<'_> {
     }
 }
 
-fn built_in_ms(network: &NetworkView) -> Option<u64> {
-    let is_it =
-        |public: Network| public.name == network.name && public.genesis_time_s * 1_000 == network.genesis_ms;
-    if !Network::public().any(is_it) {
-        return None;
-    }
-    let (_, epoch) = NEWEST_FORKS.iter().find(|(name, _)| *name == network.name)?;
-    let after_ms = epoch.checked_mul(network.slots_per_epoch)?.checked_mul(network.slot_ms)?;
-    network.genesis_ms.checked_add(after_ms)
-}
-
-/// Whether these are more operators than consensus tolerates as faulty, and more than one.
 fn includes_honest(cluster: &ClusterView, seats: &[&OperatorStatus]) -> bool {
-    seats.len() > 1 && 3 * seats.len() >= cluster.seats.len()
+    forks::includes_honest(seats.len(), cluster.seats.len())
 }
 
 fn others(cluster: &ClusterView) -> impl Iterator<Item = &OperatorStatus> {

@@ -14,6 +14,8 @@ pub(super) enum Activation<'a> {
     Shared(&'a SharedStakeView),
     /// The chain has another withdrawal address.
     Elsewhere,
+    /// The beacon node doesn't find a validator that is funded, or may be.
+    NotFound,
     /// The chain was not read.
     Unknown,
     /// No operator has begun the next deposit.
@@ -34,6 +36,11 @@ pub(super) fn activation<'a>(
 ) -> (Activation<'a>, String) {
     let (unpaid, due) = match cluster.deposit.step {
         DepositStep::Elsewhere { .. } => return (Activation::Elsewhere, text!("task.elsewhere")),
+        DepositStep::Vanished => return (Activation::NotFound, text!("task.vanished")),
+        // A restored node doesn't remember which validators the chain has had.
+        DepositStep::First { .. } if is_after_unknown_fork(view) => {
+            return (Activation::NotFound, text!("task.notFoundAfterFork"));
+        }
         DepositStep::Unknown => return (Activation::Unknown, text!("task.depositUnknown")),
         DepositStep::Settling { .. } if view.node.lacks_finality => {
             return (Activation::Sent, text!("task.noFinality"));
@@ -74,6 +81,11 @@ pub(super) fn activation<'a>(
     } else {
         (Activation::Announced(payers), sentences.join(" "))
     }
+}
+
+fn is_after_unknown_fork(view: &NodeView) -> bool {
+    let from_ms = view.network.as_ref().and_then(|network| network.unknown_from_ms);
+    from_ms.is_some_and(|from_ms| from_ms <= view.at_ms)
 }
 
 fn sent_deposits(view: &NodeView, cluster: &ClusterView, inputs: &GuideInputs) -> u32 {

@@ -1,6 +1,6 @@
 //! Steps from the plan of a cluster to its first duty, and the operators that they wait for.
 
-use hearth_api::deposit::BackupCheck;
+use hearth_api::deposit::{BackupCheck, DepositStep};
 use hearth_api::duty::Mark;
 use hearth_api::forming::{Forming, FormingSeat, FormingStage};
 use hearth_api::setup::SetupStepState::{Done, Later, Open, Running, Waiting};
@@ -69,7 +69,7 @@ pub(super) fn cluster_steps(
 pub(super) fn has_begun(cluster: &ClusterView) -> bool {
     match cluster.stage {
         ClusterStage::Active | ClusterStage::Exited => true,
-        ClusterStage::Queued => false,
+        ClusterStage::Queued => cluster.deposit.step == DepositStep::Vanished,
         ClusterStage::Unknown => !cluster.strip.is_empty() || cluster.effectiveness.month.is_some(),
     }
 }
@@ -154,7 +154,8 @@ fn backup(cluster: &ClusterView, inputs: &GuideInputs) -> Option<SetupStep> {
 fn on_chain(view: &NodeView, cluster: &ClusterView, inputs: &GuideInputs, is_backed_up: bool) -> SetupStep {
     if has_begun(cluster) {
         let has_signed = cluster.strip.iter().any(|duty| matches!(duty.mark, Mark::Done | Mark::Late));
-        return if has_signed || cluster.effectiveness.month.is_some_and(|share| share > 0) {
+        let has_vanished = cluster.deposit.step == DepositStep::Vanished;
+        return if has_signed || has_vanished || cluster.effectiveness.month.is_some_and(|share| share > 0) {
             step(Kind::FirstDuty, Done, String::new())
         } else {
             step(Kind::FirstDuty, Running, text!("step.firstDuty.running"))
@@ -163,7 +164,7 @@ fn on_chain(view: &NodeView, cluster: &ClusterView, inputs: &GuideInputs, is_bac
     match activation(view, cluster, inputs) {
         (Activation::Paid, text) => step(Kind::FirstDuty, Running, text),
         (Activation::Elsewhere, text) => step(Kind::Deposit, Open, text),
-        (Activation::Sent, text) => step(Kind::Deposit, Running, text),
+        (Activation::Sent | Activation::NotFound, text) => step(Kind::Deposit, Running, text),
         (Activation::Announced(names), text) => waiting(Kind::Deposit, text, names),
         (Activation::Unknown | Activation::Due | Activation::Shared(_), _) if !is_backed_up => {
             step(Kind::Deposit, Later, String::new())

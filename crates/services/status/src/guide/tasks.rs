@@ -372,6 +372,7 @@ fn deposit(
         (Activation::Shared(shared), _) if MemberTurn::of(shared).is_some() => return None,
         (Activation::Shared(_), text) => of_cluster(cluster, Note, Subject::SharedStake, text),
         (Activation::Elsewhere, text) => of_cluster(cluster, Critical, Subject::Activation, text),
+        (Activation::NotFound, text) => of_cluster(cluster, Warning, Subject::Activation, text),
         (Activation::Due, text) => {
             let text = if setup.cluster == Some(cluster.id) { with_awaited(text, setup) } else { text };
             of_cluster(cluster, Note, Subject::Deposit, text)

@@ -225,7 +225,9 @@ impl<H: Host> Order<'_, H> {
         let book = service.book(&mut *service.memory.lock().await).await;
         let book = book.map_err(|error| Refusal::Quoted(error.remedy))?;
         let source = Source::Cluster(self.shared.id, session.deposits.clone());
-        let verdict = Box::pin(service.judge(&source, None, &service.clusters().await, &book)).await.verdict;
+        let clusters = service.clusters().await;
+        let verdict =
+            Box::pin(service.judge(&source, None, &clusters, &book, &self.request.overrides)).await.verdict;
         let contract = session.cluster.validator.deposit_contract;
         verdict.through_safe(session.state().roster().safe(), contract, amount > FIRST_DEPOSIT)
     }

@@ -248,8 +248,11 @@ async fn no_damaged_or_lost_file_opens_another_way_to_pay() {
         let mut direct = PrepareStakeRequest::new(StakeKind::Deposit, &validator, None);
         direct.proof = Some(AddressProof::Waived);
         assert_eq!(node.service.prepare_stake(direct).await.unwrap_err().remedy, reason);
-        let check = CheckDepositRequest { cluster: Some(node.id), keyshares: None };
-        assert_eq!(Box::pin(node.service.check_deposit(check)).await, Ok(DepositVerdict::Refuse { reason }));
+        let check = CheckDepositRequest { cluster: Some(node.id), keyshares: None, overrides: Vec::new() };
+        assert_eq!(
+            Box::pin(node.service.check_deposit(check)).await,
+            Ok(DepositVerdict::Refuse { reason, overridable: None })
+        );
         assert_eq!(obstacle(&node.view().await), expected);
         assert_eq!(node.explain(Pay).await.is_ok(), expected.is_none());
     }

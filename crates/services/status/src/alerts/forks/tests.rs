@@ -1,5 +1,6 @@
 use hearth_api::alerts::Severity::{Critical, Info, Warning};
 use hearth_api::disclosure::NodeCondition;
+use hearth_api::view::NetworkView;
 use hearth_testkit::cluster_view;
 
 use super::*;
@@ -102,6 +103,7 @@ fn node_without_reports_is_warned_of_the_fork_that_hearth_knows() {
             slots_per_epoch: 32,
             coin: Default::default(),
             unknown_from_ms: None,
+            gloas_from_ms: None,
         });
         assert_eq!(
             severities(now_ms, &NodeView { network, ..view(&[own], &[None; 3]) }),
@@ -121,11 +123,12 @@ fn mainnet_has_a_date_for_gloas_but_a_simulated_mainnet_has_none() {
         slots_per_epoch: 32,
         coin: Default::default(),
         unknown_from_ms: None,
+        gloas_from_ms: None,
     };
 
     // `amsterdamTime` in Geth 1.17.12.
-    assert_eq!(built_in_ms(&mainnet), Some(1_800_974_423_000));
-    assert_eq!(built_in_ms(&NetworkView { genesis_ms: NOW, ..mainnet }), None);
+    assert_eq!(built_in_gloas_ms(&mainnet), Some(1_800_974_423_000));
+    assert_eq!(built_in_gloas_ms(&NetworkView { genesis_ms: NOW, ..mainnet }), None);
 }
 
 #[test]

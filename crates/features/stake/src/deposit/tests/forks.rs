@@ -1,0 +1,145 @@
+//! The fork check, the overrides, and validators whose key has left the state.
+
+use hearth_api::deposit::DepositCheck;
+use hearth_api::disclosure::NodeCondition;
+use hearth_api::payment::DepositVerdict;
+use hearth_api::view::OperatorStatus;
+use hearth_types::ForkName;
+
+use super::*;
+use crate::host::Operators;
+
+const ACTIVE: Option<u64> = Some(100);
+const BEFORE_ACTIVATION: Option<u64> = Some(200);
+const AFTER_ACTIVATION: Option<u64> = Some(201);
+
+// Shows: deposit-checks-forks
+#[test]
+fn first_deposit_is_refused_only_if_too_few_operators_survive_until_activation() {
+    for (peers, gloas_ms, unknown_ms, expected) in [
+        ("111", None, None, "pay"),
+        ("HHH", ACTIVE, None, "pay"),
+        ("HH1", ACTIVE, None, "pay"),
+        ("HH?", ACTIVE, None, "pay"),
+        ("222", ACTIVE, None, "pay"),
+        ("H11", ACTIVE, None, "refuse"),
+        ("?11", BEFORE_ACTIVATION, None, "refuse"),
+        ("H11", AFTER_ACTIVATION, None, "warn"),
+        ("H22", ACTIVE, None, "warn"),
+        ("H1?", ACTIVE, None, "warn"),
+        ("???", ACTIVE, None, "warn"),
+        // All three are needed, but the refusal would rest on one claim.
+        ("H1", ACTIVE, None, "warn"),
+        ("HHH", ACTIVE, BEFORE_ACTIVATION, "refuse"),
+        ("HHH", ACTIVE, AFTER_ACTIVATION, "warn"),
+        ("NNN", ACTIVE, BEFORE_ACTIVATION, "pay"),
+        ("NNH", ACTIVE, BEFORE_ACTIVATION, "warn"),
+        ("222", ACTIVE, BEFORE_ACTIVATION, "warn"),
+        ("NN", ACTIVE, BEFORE_ACTIVATION, "refuse"),
+        ("NNN", ACTIVE, ACTIVE, "refuse"),
+        // SSV operators only.
+        ("", None, None, "pay"),
+        ("", ACTIVE, None, "warn"),
+        ("", None, BEFORE_ACTIVATION, "warn"),
+        ("", None, ACTIVE, "refuse"),
+        // This node's beacon node lacks the fork.
+        ("RHH", ACTIVE, None, "warn"),
+        ("RRH", ACTIVE, None, "refuse"),
+        ("RRR", None, None, "warn"),
+    ] {
+        let times = ForkTimes { now_ms: 100, activation_ms: 200, gloas_ms, unknown_ms };
+        let risks = fork_risks(times, operators(peers).as_ref());
+        let case = format!("{peers} {times:?}");
+        assert_eq!(outcome(&risks, true, &[]), expected, "{case}");
+        assert_eq!(outcome(&risks, true, &[DepositCheck::Checklist]), expected, "{case}");
+
+        let softened = expected.replace("refuse", "warn");
+        assert_eq!(outcome(&risks, true, &[DepositCheck::Fork]), softened, "override: {case}");
+        assert_eq!(outcome(&risks, false, &[]), softened, "second deposit: {case}");
+    }
+}
+
+#[test]
+fn activation_waits_for_the_deposit_queue_even_if_its_speed_is_unknown() {
+    let due = due(&[Answer::Nothing], &Book::default()).unwrap();
+    let epochs = |state: &ChainState| {
+        (estimate_activation_ms(&due, state) - state.start_ms(NOW).unwrap()) / state.epoch_ms()
+    };
+
+    let mut state = hoodi();
+    assert_eq!(epochs(&state), 13);
+    state.deposits.amounts = vec![Gwei::new(32 * ETH); 800];
+    assert_eq!(epochs(&state), 111);
+    state.size = None;
+    assert_eq!(epochs(&state), 211);
+}
+
+#[test]
+fn override_is_offered_only_when_nothing_else_is_in_the_way() {
+    let offered = |answer, other: Finding| {
+        let due = due(&[answer], &Book::default()).map(|due| (due, Controller::Account));
+        let verdict = PaymentVerdict::of(due, &[Concern::ChecklistUnknown.into_finding(true, &[]), other]);
+        matches!(verdict.shown(), DepositVerdict::Refuse { overridable: Some(_), .. })
+    };
+
+    assert!(offered(Answer::Nothing, Ok(None)));
+    assert!(!offered(Answer::Nothing, copied()));
+    assert!(!offered(Answer::Nothing, Err(Objection::Unknown(Refusal::CheckTimedOut))));
+    assert!(!offered(Answer::OtherAddress, Ok(None)));
+}
+
+#[test]
+fn files_for_lido_come_with_the_warnings() {
+    let due = due(&[Answer::Nothing], &Book::default());
+    let mut reply = DepositReply::default();
+    verdict(due, Controller::Lido, Ok(Some("fork".into()))).shown().withhold(&mut reply);
+    assert_eq!(reply.warnings, ["fork".to_owned(), hearth_text::text!("stake.warning.izar")]);
+}
+
+// Shows: funded-stays-funded
+#[test]
+fn validator_that_all_beacon_nodes_have_shown_never_needs_a_first_deposit_again() {
+    let [with, without] = [Answer::FirstIsFinal, Answer::Nothing].map(|answer| state(answer).unwrap());
+    let mut book = Book::default();
+    book.note_funded(&[&with, &without]);
+    assert!(due(&[Answer::Nothing], &book).is_ok(), "one faulty beacon node leaves no mark");
+
+    book.note_funded(&[&with, &with]);
+    book.note_funded(&[&without]);
+    assert_eq!(due(&[Answer::Nothing], &book), Err(Objection::Refuse(Refusal::ValidatorVanished)));
+    assert_eq!(unpaid(&PLAN, &book, &without), Err(Refusal::ValidatorVanished));
+    assert!(due(&[Answer::FirstIsFinal], &book).is_ok(), "the rest is due once it is found again");
+}
+
+/// This node and its peers, of which three are needed. `H`: this Hearth. `R`: the same, and it reports a fork before
+/// the activation. `N`: a newer Hearth. `1`, `2`: Charon. `?`: unknown.
+fn operators(peers: &str) -> Option<Operators> {
+    if peers.is_empty() {
+        return None;
+    }
+
+    let mut seats = vec![OperatorStatus { number: 1, me: true, ..OperatorStatus::default() }];
+    let mut other_blocks = Vec::new();
+    for (number, kind) in (2..).zip(peers.chars()) {
+        let latest_fork = match kind {
+            'H' | 'R' => Some(ForkName::LATEST.number()),
+            'N' => Some(ForkName::LATEST.number() + 1),
+            '1' => Some(ForkName::Fulu.number()),
+            _ => None,
+        };
+        let newest_fork_ms = if kind == 'R' { BEFORE_ACTIVATION } else { ACTIVE };
+        let condition = Some(NodeCondition { newest_fork_ms, ..NodeCondition::default() });
+        seats.push(OperatorStatus { number, latest_fork, condition, ..OperatorStatus::default() });
+        if kind == '2' {
+            other_blocks.push(number);
+        }
+    }
+    Some(Operators { seats, needed: 3, other_blocks })
+}
+
+fn outcome(risks: &[ForkRisk], is_first: bool, overrides: &[DepositCheck]) -> &'static str {
+    if risks.iter().any(|risk| Concern::Fork(risk.clone()).into_finding(is_first, overrides).is_err()) {
+        return "refuse";
+    }
+    if risks.is_empty() { "pay" } else { "warn" }
+}

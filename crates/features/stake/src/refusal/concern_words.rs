@@ -1,0 +1,59 @@
+//! The sentences of each concern about a deposit. They serve as a refusal and as a warning.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use hearth_api::payment::ChecklistItem;
+use hearth_text::{listed, text};
+
+use crate::deposit::{Concern, Fork, ForkProblem, ForkRisk};
+use crate::state::about;
+
+impl fmt::Display for Concern {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&match self {
+            Self::Fork(risk) => describe_fork_risk(risk),
+            Self::Checklist(open) => describe_checklist(open),
+            Self::ChecklistUnknown => text!("payment.checklist.unknown"),
+        })
+    }
+}
+
+fn describe_fork_risk(risk: &ForkRisk) -> String {
+    let fork = match risk.fork {
+        Fork::Gloas => text!("payment.fork.gloas"),
+        Fork::Unknown => text!("payment.fork.unknown"),
+    };
+    let wait = about(risk.starts_in_ms);
+    let schedule = match risk.starts_in_ms {
+        0 => text!("payment.fork.active", fork),
+        _ if risk.precedes_activation => text!("payment.fork.beforeActivation", fork, wait),
+        _ => text!("payment.fork.later", fork, wait),
+    };
+
+    match &risk.problem {
+        ForkProblem::UnknownRules => text!("payment.fork.unknownRules", schedule),
+        ForkProblem::TooFewOperators(names) if risk.fork == Fork::Gloas => {
+            text!("payment.fork.tooFewForGloas", schedule, names = listed(names))
+        }
+        ForkProblem::TooFewOperators(names) => text!("payment.fork.tooFew", schedule, names = listed(names)),
+        ForkProblem::SupportUnconfirmed => text!("payment.fork.unconfirmed", schedule),
+        ForkProblem::NoBlocks => text!("payment.fork.noBlocks", schedule),
+        ForkProblem::DateUnconfirmed(names) => text!("payment.fork.reported", names = listed(names)),
+    }
+}
+
+fn describe_checklist(open: &[(ChecklistItem, String)]) -> String {
+    let mut by_item: BTreeMap<ChecklistItem, Vec<String>> = BTreeMap::new();
+    for (item, name) in open {
+        by_item.entry(*item).or_default().push(name.clone());
+    }
+
+    let sentences = by_item.into_iter().map(|(item, names)| match item {
+        ChecklistItem::OwnBackup => text!("payment.checklist.ownBackup"),
+        ChecklistItem::KeyShare => text!("payment.checklist.keyShare", names = listed(&names)),
+        ChecklistItem::Backup => text!("payment.checklist.backup", names = listed(&names)),
+        ChecklistItem::Chain => text!("payment.checklist.chain", names = listed(&names)),
+    });
+    text!("payment.checklist.open", items = Vec::from_iter(sentences).join(" "))
+}
