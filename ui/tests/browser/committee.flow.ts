@@ -198,8 +198,14 @@ describe("a plan by seats", () => {
       expect(await page.getByRole("link", { name: "Start a cluster" }).getAttribute("href")).toContain("/start");
     }));
 
-  test("refuses seats that no protocol has, and invites a professional who runs Charon with commands", () =>
+  test("offers Charon no seat where Gloas is scheduled", () =>
     within({ scenario: "empty", at: "/start/who" }, async ({ page }) => {
+      await page.getByText("Charon can't take a seat on hoodi").waitFor();
+      expect(await page.getByText("Professional with Charon").count()).toBe(0);
+    }));
+
+  test("refuses seats that no protocol has, and invites a professional who runs Charon with commands", () =>
+    within({ scenario: "empty-before-gloas", at: "/start/who" }, async ({ page }) => {
       await page.getByRole("radio", { name: "5", exact: true }).check();
       await give(page, 5, "Professional");
       await page.getByText("4, 7, 10 or 13").waitFor();

@@ -110,8 +110,17 @@ describe("an operator of a new cluster", () => {
       expect(await dialog.count()).toBe(0);
     }));
 
-  test("finds the input for an operator with Charon after closing the dialog", () =>
+  test("assigns a seat only to a Hearth server where Gloas is scheduled", () =>
     within({ scenario: "inviting", at: "/forming" }, async ({ page }) => {
+      await page.click("button:has-text('Invite') >> nth=0");
+      await page.click("summary:has-text('Other options')");
+      await page.click("button:has-text('Add a server')");
+      await page.getByText("Charon can't take a seat on hoodi").waitFor();
+      expect(await page.getByText("Version of Charon").count()).toBe(0);
+    }));
+
+  test("finds the input for an operator with Charon after closing the dialog", () =>
+    within({ scenario: "inviting-before-gloas", at: "/forming" }, async ({ page }) => {
       const [name, version] = [page.getByLabel("Name of the operator"), page.getByLabel("1.10", { exact: true })];
       const open = async (): Promise<void> => {
         await page.click("button:has-text('Invite') >> nth=0");

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use anyhow::{Context as _, bail};
 use clap::Args;
 use hearth_api::client::Client;
+use hearth_api::forks::GLOAS_EPOCHS;
 use hearth_api::forming::{AssignSeatRequest, Forming, FormingRequest};
 use hearth_cluster::DEFINITION;
 
@@ -51,6 +52,12 @@ impl CharonArguments {
             bail!("Charon needs a free seat in a cluster with new keys that you organize")
         };
 
+        if GLOAS_EPOCHS.iter().any(|(network, _)| *network == forming.plan.network) {
+            output::stderr_line(
+                "Warning: Charon 1 stops working at the Gloas upgrade, which is scheduled or already active on this \
+                 network. Ask this operator to run Hearth instead.",
+            );
+        }
         if node.json {
             print_json(chosen);
         } else if chosen.named {

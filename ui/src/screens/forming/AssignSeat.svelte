@@ -9,18 +9,22 @@
   import { useApp } from "../../model/app.svelte";
   import { keepDraft } from "../../model/draft.svelte";
   import type { FormingModel } from "../../model/forming.svelte";
+  import Warnings from "../stake/Warnings.svelte";
   import CharonMessage from "./CharonMessage.svelte";
 
   /** Assigns a seat to a node record, for an operator without an invitation link, such as an institution with Charon. */
   let {
     seat,
     message,
+    offersCharon,
     model,
     onclose,
   }: {
     seat: number;
     /** Request for the node record. */
     message: string | undefined;
+    /** Otherwise the seat is for a Hearth server that joins with files. */
+    offersCharon: boolean;
     model: FormingModel;
     onclose: () => void;
   } = $props();
@@ -42,34 +46,46 @@
 
   async function name(): Promise<void> {
     const request = { seat, record: record.trim(), nickname: nickname.trim(), address: address.trim() };
-    if (!(await model.act("name_seat", version === "1.10" ? { ...request, charon_1_10: true } : request))) return;
+    const isOlder = offersCharon && version === "1.10";
+    if (!(await model.act("name_seat", isOlder ? { ...request, charon_1_10: true } : request))) return;
     forget();
     onclose();
   }
 </script>
 
-<Dialog title={t("assignSeat.title", { seat })} {onclose}>
+<Dialog title={t(offersCharon ? "assignSeat.title" : "assignSeat.serverTitle", { seat })} {onclose}>
   <Form>
     <p>{t("assignSeat.text")}</p>
-    {#if message !== undefined}<CharonMessage {message} />{/if}
-    <TextField mono label={t("assignSeat.record")} hint={t("assignSeat.recordHint")} bind:value={record} />
+    {#if !offersCharon}
+      <Warnings warnings={[t("charon.noSeat", { network: model.forming?.plan.network ?? "" })]} />
+    {:else if message !== undefined}
+      <CharonMessage {message} />
+    {/if}
+    <TextField
+      mono
+      label={t("assignSeat.record")}
+      hint={t(offersCharon ? "assignSeat.recordHint" : "assignSeat.serverRecordHint")}
+      bind:value={record}
+    />
     <TextField label={t("assignSeat.nickname")} bind:value={nickname} />
     <TextField mono label={t("assignSeat.address")} hint={t("assignSeat.addressHint")} bind:value={address} />
-    <div class="field">
-      <span class="label">{t("assignSeat.version")}</span>
-      <Segmented
-        legend={t("assignSeat.version")}
-        options={[
-          { value: "1.11", label: t("assignSeat.newer") },
-          { value: "1.10", label: t("assignSeat.older") },
-        ]}
-        value={version}
-        onchange={(value) => {
-          version = value;
-        }}
-      />
-      <p class="small muted">{t("assignSeat.versionHint")}</p>
-    </div>
+    {#if offersCharon}
+      <div class="field">
+        <span class="label">{t("assignSeat.version")}</span>
+        <Segmented
+          legend={t("assignSeat.version")}
+          options={[
+            { value: "1.11", label: t("assignSeat.newer") },
+            { value: "1.10", label: t("assignSeat.older") },
+          ]}
+          value={version}
+          onchange={(value) => {
+            version = value;
+          }}
+        />
+        <p class="small muted">{t("assignSeat.versionHint")}</p>
+      </div>
+    {/if}
     <ErrorCard error={model.error} />
     <div class="stack gap-2 sticks">
       <SubmitButton

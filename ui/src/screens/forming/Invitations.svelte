@@ -4,6 +4,8 @@
   import Button from "../../components/Button.svelte";
   import ShowFile from "../../components/ShowFile.svelte";
   import { t } from "../../lib/messages";
+  import { useApp } from "../../model/app.svelte";
+  import { hasGloas } from "../../model/forks";
   import type { FormingModel } from "../../model/forming.svelte";
   import { changeIn } from "../../model/key-shares";
   import AssignSeat from "./AssignSeat.svelte";
@@ -25,6 +27,8 @@
     /** Seats that the plan has for operators who run Charon. */
     forCharon?: readonly number[];
   } = $props();
+  const { node } = useApp();
+  const offersCharon = $derived(!hasGloas(forming.plan.network, node.view));
   // The request contains the invitation, which needs a way to this node.
   const isUnsent = $derived(isOrganizer(forming) && ["none", "checking"].includes(reachOf(forming)?.way ?? ""));
   const asked = $derived(isUnsent ? t("seats.notAsked") : t("seats.asked"));
@@ -65,7 +69,7 @@
     {@const seat = forming.seats.find((one) => one.number === number && one.link !== null)}
     {#if seat !== undefined}
       {@const kind = seat === nextFree ? "first" : "plain"}
-      {@const isForCharon = changeIn(forming) === null && forCharon.includes(number)}
+      {@const isForCharon = offersCharon && changeIn(forming) === null && forCharon.includes(number)}
       {#if isStaying(seat) || isForCharon}
         <Button
           kind="quiet"
@@ -116,6 +120,7 @@
     link={invited.link}
     cluster={forming.plan.name}
     stays={isStaying(invited)}
+    {offersCharon}
     {model}
     onassign={() => {
       naming = inviting;
@@ -130,6 +135,7 @@
   <AssignSeat
     seat={naming}
     message={forming.seats.find(({ number }) => number === naming)?.charon_message}
+    {offersCharon}
     {model}
     onclose={() => {
       naming = null;

@@ -18,6 +18,7 @@
     link,
     cluster,
     stays,
+    offersCharon,
     model,
     onassign,
     onclose,
@@ -28,6 +29,7 @@
     cluster: string;
     /** Whether it is for an operator who stays in a changed cluster. */
     stays: boolean;
+    offersCharon: boolean;
     model: FormingModel;
     /** Gives the seat to a node record instead. */
     onassign: () => void;
@@ -62,8 +64,8 @@
         </Button>
       </div>
       {#if model.forming?.plan.shared === undefined}
-        <p>{t("invite.assignText")}</p>
-        <div><Button onclick={onassign}>{t("seats.assign")}</Button></div>
+        <p>{t(offersCharon ? "invite.assignText" : "invite.assignServerText")}</p>
+        <div><Button onclick={onassign}>{t(offersCharon ? "seats.assign" : "seats.assignServer")}</Button></div>
       {/if}
     </Disclosure>
   </div>

@@ -5,6 +5,7 @@
   import { t } from "../../lib/messages";
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
+  import { hasGloas } from "../../model/forks";
   import MemberFields from "../shared/MemberFields.svelte";
   import { rowsIn, stakeIn } from "../shared/planned";
   import Warnings from "../stake/Warnings.svelte";
@@ -16,8 +17,10 @@
   import ValidatorFields from "./ValidatorFields.svelte";
 
   /** Plan of a cluster for new validators. The organizer chooses their network and the source of their stake. */
-  const input = new PlanInput(useApp());
+  const app = useApp();
+  const input = new PlanInput(app);
   const network = $derived(input.network(input.draft.chosen));
+  const charon = $derived(hasGloas(network, app.node.view) ? "" : input.draft.charon);
   const lidoHere = $derived(LIDO.find((one) => one.network === network));
   const sources = $derived.by((): ("single" | "shared" | "safe" | "lido")[] => {
     if (input.isPractice) return ["single", "shared"];
@@ -28,7 +31,7 @@
   /** The node refuses these plans too, but only after all wallets are typed. */
   const obstacle = $derived.by(() => {
     if (network === "mainnet") return t("shared.planning.mainnet");
-    return input.draft.charon === "" ? null : t("shared.planning.charon");
+    return charon === "" ? null : t("shared.planning.charon");
   });
   const shared = $derived(
     obstacle === null ? stakeIn(rowsIn(input.draft, input.operators), network) : t("shared.planning.unavailable"),
@@ -39,7 +42,7 @@
     address: lido?.vault ?? addressIn(input.draft.withdrawal),
     compounding: input.draft.kind === "compounding",
     lido,
-    charon: input.draft.charon,
+    charon,
     shared: source === "shared" ? shared : undefined,
   });
 </script>
@@ -48,6 +51,7 @@
   {#snippet networkField()}
     {#if !input.isPractice}
       <NetworkChoice {network} followed={input.followed} onchange={(value) => (input.draft.chosen = value)} />
+      {#if charon !== input.draft.charon}<Warnings warnings={[t("charon.noSeat", { network })]} />{/if}
     {/if}
   {/snippet}
 

@@ -8,6 +8,7 @@
   import { href } from "../../lib/router";
   import { useApp } from "../../model/app.svelte";
   import { amendDraft, keepDraft } from "../../model/draft.svelte";
+  import { hasGloas } from "../../model/forks";
   import { Query } from "../../model/query.svelte";
   import Question from "./Question.svelte";
   import { kindsAt, seatsIn, SIZES, USUAL_SEATS } from "./seats";
@@ -25,9 +26,12 @@
     (draft) => ({ kinds } = draft),
   );
 
-  const seats = $derived(seatsIn(kinds));
-  app.frame.preview(() => seats.map((kind) => ({ kind })));
   const isPractice = $derived(node.view?.node.practice === true);
+  // The next page proposes the same network.
+  const network = $derived(node.view?.network?.name ?? "hoodi");
+  const offersCharon = $derived(!isPractice && !hasGloas(network, node.view));
+  const seats = $derived(seatsIn(kinds).map((kind) => (kind === "charon" && !offersCharon ? "friend" : kind)));
+  app.frame.preview(() => seats.map((kind) => ({ kind })));
   const sizes = $derived(SIZES.filter((size) => !isPractice || size <= MAX_PRACTICE_OPERATORS).map(String));
   $effect(() => {
     if (node.connected) void query.ask({ seats });
@@ -39,6 +43,7 @@
   });
 
   function next(): void {
+    amendDraft(app, "seats", { kinds: seats.join() });
     if (protocol === "ssv") {
       router.go({ name: "committee-plan" });
       return;
@@ -62,7 +67,7 @@
     </div>
     {#each seats as kind, position (position)}
       {@const legend = t("seatPlan.seat", { number: position + 1 })}
-      {@const offered = kindsAt(position).filter((one) => !isPractice || one !== "charon")}
+      {@const offered = kindsAt(position).filter((one) => offersCharon || one !== "charon")}
       <div class="row">
         <strong>{legend}</strong>
         <Segmented
@@ -73,7 +78,11 @@
         />
       </div>
     {/each}
-    {#if !isPractice}<p class="small muted">{t("seatPlan.professionals")}</p>{/if}
+    {#if !isPractice}<p class="small muted">
+        {offersCharon
+          ? t("seatPlan.professionals")
+          : `${t("seatPlan.ssvOperators")} ${t("charon.noSeat", { network })}`}
+      </p>{/if}
   </div>
   <div class="stack sticks">
     <div {id} class="stack gap-2" aria-live="polite">
