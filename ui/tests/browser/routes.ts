@@ -252,6 +252,8 @@ export const SCREENS: { name: string; at: string; scenario?: string; click?: str
   { name: "shared-words", at: "/forming", scenario: "shared-words" },
   { name: "shared-pay", at: "/setup/deposit", scenario: "shared-pay" },
   { name: "shared-stake", at: "/deposit", scenario: "shared-signing", answer: "tbody" },
+  { name: "shared-claim", at: "/setup/deposit", scenario: "shared-claim", answer: "text=None of it" },
+  { name: "shared-shortfall", at: "/", scenario: "shared-shortfall", answer: "text=Acknowledge" },
   { name: "shared-sheet", at: "/deposit", scenario: "shared-staking", click: "text=Propose a payout" },
   { name: "shared-home", at: "/", scenario: "shared-signing", answer: "text=Not signed" },
   { name: "shared-laptop", at: "/deposit", scenario: "server:shared-trial" },

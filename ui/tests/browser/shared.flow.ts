@@ -96,6 +96,56 @@ describe("a member of a shared stake", () => {
       await closes(window);
     }));
 
+  test("says how much they sent before paying, and corrects the answer", () =>
+    within({ scenario: "shared-claim", at: "/deposit" }, async (window) => {
+      const { page } = window;
+      const pay = page.getByRole("button", { name: /^Pay (my part|the rest)$/ });
+      await window.act("shared-step");
+      expect(await foldFaults(window, "text=Review and sign")).toEqual([]);
+      await press(page, "Another amount…");
+      expect(await pay.count()).toBe(0);
+      await page.getByLabel("ETH that arrived").fill("8");
+      await page.getByText("Only 7.998 ETH is of unknown origin.").waitFor();
+      await page.getByLabel("ETH that arrived").fill("4");
+
+      for (const [answer, shown] of [
+        ["Save my answer", "4 ETH"],
+        ["None of it", "none"],
+        ["All of it", "7.998 ETH"],
+      ] as const) {
+        await press(page, answer);
+        await window.advance(1_000);
+        await page.getByText(`You said that you sent ${shown}`).waitFor();
+        await pay.waitFor();
+        await press(page, "Change my answer");
+      }
+    }));
+
+  test("refunds an overpayment after the deposit, and isn't urged to pay after a full refund", () =>
+    within({ scenario: "shared-overpaid", at: "/deposit" }, async (window) => {
+      const { page } = window;
+      expect(await page.getByRole("row", { name: "Maya" }).innerText()).toContain("8 ETH overpaid");
+      await press(page, "Refund the overpayment");
+      await page.getByLabel("ETH from Tomás").fill("0.4");
+      await press(page, "Next");
+      await page.getByLabel("I have checked").check();
+      await press(page, SIGN);
+      await closes(window);
+
+      await window.open({ scenario: "shared-refunded", at: "/deposit" });
+      expect(await page.getByRole("button", { name: "Pay my part" }).getAttribute("class")).not.toContain("first");
+    }));
+
+  test("acknowledges missing money, still sees it, and pays out of a changed Safe", () =>
+    within({ scenario: "shared-shortfall", at: "/deposit" }, async (window) => {
+      const { page } = window;
+      await press(page, "Acknowledge");
+      await window.advance(1_000);
+      await page.getByRole("button", { name: "Acknowledge" }).waitFor({ state: "detached" });
+      await page.getByText("0.5 ETH of your money").waitFor();
+      await signs(window, "Propose a payout");
+    }));
+
   test("confirms the plan and a new wallet on a laptop, and signs a pasted proposal", () =>
     within({ scenario: "server:shared-replaced", at: "/stake/1284310" }, async (window) => {
       const { page } = window;

@@ -1,13 +1,16 @@
 import { readFileSync } from "node:fs";
 
+import type { SharedMember } from "$api";
 import texts from "$messages";
 import { assert, expect, test } from "vitest";
 
 import { FakeBackend } from "../../src/backend/fake/backend";
 import { HeldClock } from "../../src/backend/fake/clocks";
 import { SCENARIOS } from "../../src/backend/fake/scenarios";
+import { FakeSharedStake, type SharedScene } from "../../src/backend/fake/shared-stake";
 import { World } from "../../src/backend/fake/world";
 import { Toasts } from "../../src/model/toasts.svelte";
+import { nextActions, rareOffers } from "../../src/screens/shared/offers";
 import { SharedOrder } from "../../src/screens/shared/order.svelte";
 import { rowsIn } from "../../src/screens/shared/planned";
 import { weiIn } from "../../src/screens/shared/words";
@@ -23,6 +26,28 @@ test("parts begin equal, and again after the number of seats changes", () => {
 
 test("an assignment is exact to the wei", () => {
   expect(["8,000000000000000001", "", "-1", "1e3"].map(weiIn)).toEqual(["8000000000000000001", "0", null, null]);
+});
+
+const OVERPAID = { overpaid_wei: "1000000000000000" };
+
+test.each<[string, SharedScene, Partial<SharedMember>, string[]]>([
+  ["before the deposit", "deposit", OVERPAID, ["deposit", "refund_excess"]],
+  ["while staking", "staking", OVERPAID, ["refund_excess", "payout"]],
+  ["after the exit", "exited", OVERPAID, ["payout", "refund_excess"]],
+  ["in a changed Safe", "acknowledged", OVERPAID, ["refund_excess", "payout"]],
+  ["below 0.001 ETH", "staking", { overpaid_wei: "999999999999999" }, ["payout"]],
+  ["that is only possible", "unknown", {}, ["deposit"]],
+  ["and an open proposal", "signing", OVERPAID, []],
+  ["and an open question", "claim", OVERPAID, []],
+  ["on an older node", "settling", { paid_wei: "16000000000000000000" }, ["refund_excess"]],
+])("the next actions with an overpayment %s", (_, scene, money, expected) => {
+  const shared = new FakeSharedStake(scene, "").view();
+  const refund = { kind: "refund_excess", refusal: null } as const;
+  shared.offers.unshift(refund);
+  shared.members = shared.members.map((member) => (member.position === 0 ? { ...member, ...money } : member));
+
+  expect(nextActions(shared).map(({ kind }) => kind)).toEqual(expected);
+  expect(rareOffers(shared)).toContainEqual(refund);
 });
 
 test.each([

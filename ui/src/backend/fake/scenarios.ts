@@ -7,7 +7,7 @@ import { advanceClients, clientRelease, patchClient, runClients } from "./client
 import { START_MS } from "./clocks";
 import { signExit } from "./exits";
 import type { FormingStart } from "./forming";
-import { FakeSharedStake, type SharedScene } from "./shared-stake";
+import { FakeSharedStake, SHORTFALL, type SharedScene } from "./shared-stake";
 import { created, operatorsOf, registrationOf, watchedFor } from "./ssv";
 import { committee, ssvOperator } from "./ssv-operator";
 import { advanceRequests, followed, SOLO } from "./stake";
@@ -443,6 +443,14 @@ export const SCENARIOS = {
   "shared-pay": shares("pay"),
   "shared-execute": shares("execute"),
   "shared-unknown": shares("unknown"),
+  "shared-claim": shares("claim"),
+  "shared-refunded": shares("refunded"),
+  "shared-overpaid": shares("overpaid"),
+  "shared-shortfall": (world: World) => {
+    shares("shortfall")(world);
+    const kind = { code: "safe_shortfall", reason: SHORTFALL.reason, certain: true } as const;
+    for (const { id } of world.clusters) world.alerts.push(alert(kind, "critical", id, START_MS - MINUTE));
+  },
   "shared-staking": shares("staking"),
   "shared-signing": shares("signing"),
   "shared-replaced": shares("replaced"),

@@ -37,7 +37,7 @@ const TITLES: Record<SharedKind, string> = {
   pay: "Pay your part",
   deposit: "Deposit 1 ETH",
   refund: "Refund all payments",
-  refund_excess: "Refund the excess",
+  refund_excess: "Refund an overpayment",
   payout: "Pay out 1 ETH",
   force_exit: "Force the exit",
   replace_wallet: "Replace a wallet",
@@ -45,7 +45,7 @@ const TITLES: Record<SharedKind, string> = {
   cancel: "Cancel all proposals",
 };
 
-const wei = (ether: number): string => String(BigInt(ether * 1e4) * 10n ** 14n);
+const wei = (ether: number): string => String(BigInt(Math.round(ether * 1e4)) * 10n ** 14n);
 
 function proposal(kind: SharedKind, signers: number[]): SharedProposal[] {
   const needed = 3 - signers.length;
@@ -74,6 +74,13 @@ export type SharedScene =
   | "execute"
   | "settling"
   | "unknown"
+  | "claim"
+  | "claimAndProposal"
+  | "claimed"
+  | "refunded"
+  | "overpaid"
+  | "shortfall"
+  | "acknowledged"
   | "staking"
   | "signing"
   | "signed"
@@ -93,6 +100,26 @@ const STAKING: Scene = {
   headline: "The stake is deposited.",
   detail: "Rewards collect in the Safe until the members pay them out.",
   allows: ["payout", "force_exit", "replace_wallet", "cancel"],
+};
+const FROM_EXCHANGE = {
+  step: "pay",
+  allows: ["pay", "refund", "refund_excess"],
+  unknown_origin_wei: wei(7.998),
+  member: (at) => (at === OWN ? { paid_wei: null } : {}),
+} satisfies Partial<Scene>;
+export const SHORTFALL = {
+  missing_wei: wei(0.5),
+  unverified_wei: "0",
+  reason: "The Safe has paid out 0.5 ETH of your money to someone else.",
+};
+const CHANGED: Scene = {
+  step: "staking",
+  headline: "The Safe was changed.",
+  allows: STAKING.allows,
+  obstacle: {
+    kind: "changed",
+    reason: "The Safe was changed outside of Hearth. Payments and deposits are blocked. Call the other members now.",
+  },
 };
 const SCENES: Record<SharedScene, Scene> = {
   trial: {
@@ -140,6 +167,40 @@ const SCENES: Record<SharedScene, Scene> = {
     unknown_origin_wei: wei(8),
     member: (at) => (at === 3 ? { paid_wei: null } : {}),
   },
+  claim: {
+    ...FROM_EXCHANGE,
+    asks_for_claim: true,
+    then: "claimAndProposal",
+    headline: "Did you send the 7.998 ETH?",
+    detail: "This node can't tell whose money that is. Say how much of it is yours, and you only pay the rest.",
+  },
+  claimAndProposal: {
+    ...FROM_EXCHANGE,
+    asks_for_claim: true,
+    headline: "A proposal waits for your signature.",
+    proposals: proposal("refund", [0]),
+  },
+  claimed: { ...FROM_EXCHANGE, headline: "Pay what you still owe.", then: "deposit" },
+  refunded: {
+    step: "pay",
+    headline: "All payments were refunded.",
+    detail: "Pay again only if all members want to start over.",
+    allows: ["pay"],
+    member: () => ({ paid_wei: "0" }),
+  },
+  overpaid: {
+    ...STAKING,
+    allows: [...STAKING.allows, "refund_excess"],
+    unknown_origin_wei: wei(0.4),
+    member: (at) => (at === 0 ? { paid_wei: wei(16), overpaid_wei: wei(8), waiting_wei: wei(8.25) } : {}),
+  },
+  shortfall: {
+    ...CHANGED,
+    headline: "Your money is missing from the Safe.",
+    shortfall: { ...SHORTFALL, alert: "critical" },
+    then: "acknowledged",
+  },
+  acknowledged: { ...CHANGED, shortfall: { ...SHORTFALL, alert: null } },
   staking: { ...STAKING, then: "signed" },
   signing: {
     ...STAKING,
@@ -192,6 +253,7 @@ export function sharedTasks(cluster: string, { step, summary, proposals }: Share
 /** Shared stake that plays scenes, and the app's copy of its plan. */
 export class FakeSharedStake implements SharedStakeShell {
   #payment: SharedStakeView["payment"] = null;
+  #claimed = "0";
   #confirmed = false;
 
   hasOpenChecklist = false;
@@ -208,6 +270,9 @@ export class FakeSharedStake implements SharedStakeShell {
       detail,
       allows,
       member,
+      shortfall,
+      asks_for_claim: asksForClaim = false,
+      obstacle = null,
       proposals = [],
       settling = false,
       unknown_origin_wei: unknown = null,
@@ -223,7 +288,11 @@ export class FakeSharedStake implements SharedStakeShell {
       summary: detail === undefined ? headline : `${headline} ${detail}`,
       headline,
       ...(detail !== undefined && { detail }),
-      obstacle: null,
+      ...(shortfall !== undefined && { shortfall }),
+      ...(asksForClaim && { asks_for_claim: true }),
+      ...(this.scene === "claimed" && { claimed_wei: this.#claimed }),
+      ...(this.scene === "refunded" && { refunded: true }),
+      obstacle,
       unknown_transaction: null,
       settling,
       balance_wei: wei(1),
@@ -269,7 +338,7 @@ export class FakeSharedStake implements SharedStakeShell {
     }
 
     const isMessage = ["trial", "propose", "sign"].includes(action.kind);
-    const asks = kind === "refund" && this.scene === "unknown";
+    const asks = kind === "refund" && this.view().unknown_origin_wei !== null;
     if (seen !== null && asks && !confirmations.assignment) throw refusal("Confirm the assignment.");
     if (seen !== null && kind === "pay") this.#payment = { amount_wei: wei(8), at_ms: 0, result: { kind: "unknown" } };
 
@@ -314,7 +383,13 @@ export class FakeSharedStake implements SharedStakeShell {
   }
 
   change(change: SharedChange): SharedStakeView {
-    if (change.kind === "signed") this.advance();
+    if (change.kind === "claim") {
+      this.#claimed = change.amount_wei;
+      this.scene = "claimed";
+      return this.view();
+    }
+
+    if (change.kind === "signed" || change.kind === "acknowledge") this.advance();
     else if (change.kind === "sent")
       this.#payment =
         this.#payment === null || change.result.kind === "not_sent"

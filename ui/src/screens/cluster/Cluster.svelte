@@ -50,6 +50,10 @@
       ? null
       : milestoneOf(cluster, { coin: network.coin, nowMs: node.minuteMs, hasWaited: waitingForDuty.has(id) }),
   );
+  const showsOnlyMoney = $derived(
+    (cluster.shared?.shortfall?.alert ?? null) !== null ||
+      (cluster.stage !== "active" && cluster.shared?.step !== "trial"),
+  );
   const seenKey = $derived(`hearth.milestone.${id}`);
   let seen = $derived(storage.getItem(seenKey));
 
@@ -66,7 +70,7 @@
 <Banner fills cluster={id} {notice}>
   <div class="columns">
     <Card><div class="operators"><div><Ring {seating} /></div></div></Card>
-    {#if cluster.shared !== undefined && cluster.stage !== "active" && cluster.shared.step !== "trial"}
+    {#if cluster.shared !== undefined && showsOnlyMoney}
       <MyMoney cluster={id} shared={cluster.shared} />
     {:else if isQueued && cluster.deposit.step.kind === "complete" && due?.length === 1 && due[0]?.kind === "first_duty"}
       <Moment level={2} title={t("deposit.made")} sentence={t("firstDuty.byItself")} />

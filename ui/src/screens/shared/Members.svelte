@@ -1,5 +1,5 @@
 <script lang="ts">
-  import type { SharedStakeView } from "$api";
+  import type { SharedMember, SharedStakeView } from "$api";
 
   import Shape from "../../components/Shape.svelte";
   import Table from "../../components/Table.svelte";
@@ -19,6 +19,10 @@
   );
   const members = $derived(shared.members.toSorted((one, other) => Number(other.own) - Number(one.own)));
 </script>
+
+{#snippet overpayment({ overpaid_wei: wei }: SharedMember)}
+  {#if wei !== undefined}<p class="small muted">{t("shared.overpaid", { amount: ether(wei) })}</p>{/if}
+{/snippet}
 
 <Table label={t("shared.members")} columns={columns.map((column) => t(`shared.column.${column}`))}>
   {#each members as member (member.position)}
@@ -41,10 +45,11 @@
           <span class="state">
             <Shape shape={paidShape(member)} />{member.paid_wei === "0" ? t("shared.unpaid") : ether(member.paid_wei)}
           </span>
+          {@render overpayment(member)}
         </td>
       {:else}
         <td>{ether(member.staked_wei)}</td>
-        <td>{ether(member.waiting_wei)}</td>
+        <td>{ether(member.waiting_wei)}{@render overpayment(member)}</td>
         <td>{ether(member.paid_out_wei)}</td>
         <td>{etherChange(member.earned_wei)}</td>
       {/if}
@@ -53,6 +58,9 @@
 </Table>
 
 <style>
+  th {
+    vertical-align: top;
+  }
   td {
     white-space: nowrap;
   }

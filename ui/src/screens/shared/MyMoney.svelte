@@ -6,6 +6,7 @@
   import { href } from "../../lib/router";
   import Figure from "../stake/Figure.svelte";
   import { byProgress, isFunding } from "./offers";
+  import Shortfall from "./Shortfall.svelte";
   import { ether, etherChange, namesAt, partOf } from "./words";
 
   /** The own member's money on Home. An operator who has joined later has none. */
@@ -32,6 +33,7 @@
 
 <Card>
   <div class="stack mine">
+    {#if shared.shortfall !== undefined}<Shortfall {cluster} shortfall={shared.shortfall} />{/if}
     {#if main === undefined}
       <p><a href={page}>{t("shared.mine.none")}</a></p>
     {:else}

@@ -11,7 +11,8 @@
   import Figure from "../stake/Figure.svelte";
   import SentQuestion from "../stake/SentQuestion.svelte";
   import Wait from "../stake/Wait.svelte";
-  import { byProgress, nextAction, offerOf, type Choice } from "./offers";
+  import Claim from "./Claim.svelte";
+  import { byProgress, nextActions, offerOf, showsClaim, type Choice } from "./offers";
   import Proposal from "./Proposal.svelte";
   import Risk from "./Risk.svelte";
   import { ether } from "./words";
@@ -25,13 +26,17 @@
   }: { cluster: string; shared: SharedStakeView; leads: boolean; onchoose: (choice: Choice) => void } = $props();
   const change = new Query(useApp().backend, "change_shared");
   const { payment } = $derived(shared);
-  const next = $derived(nextAction(shared));
+  const actions = $derived(nextActions(shared));
   const proposals = $derived(byProgress(shared));
   const leading = $derived(proposals.find((one) => one.can_execute || one.can_sign));
+  const isNextDue = $derived(leads && shared.refunded !== true && proposals.every((one) => one.refusal !== null));
+  const hasClaimed = $derived((shared.claimed_wei ?? "0") !== "0");
   const own = $derived(shared.members.find((one) => one.own));
   /** Reason against a deposit, unless the page gives it already. */
   const refusal = $derived.by(() => {
     if (shared.step !== "deposit" || shared.obstacle !== null || proposals.length > 0) return null;
+    if (shared.asks_for_claim === true) return null;
+
     const reason = offerOf(shared, "deposit")?.refusal ?? null;
     return reason === shared.detail ? null : reason;
   });
@@ -41,9 +46,10 @@
   }
 </script>
 
-{#if payment !== null || next !== null || refusal !== null || proposals.length > 0}
+{#if showsClaim(shared) || payment !== null || actions.length > 0 || refusal !== null || proposals.length > 0}
   <Card>
     <div class="stack gap-4">
+      {#if showsClaim(shared)}<Claim {cluster} {shared} />{/if}
       {#each proposals as proposal (proposal.hash)}
         <Proposal {shared} {proposal} leads={leads && proposal === leading} {onchoose} />
       {/each}
@@ -54,24 +60,26 @@
       {:else if payment !== null}
         <p>{t("sign.stage.unknown")}</p>
         <SentQuestion {onanswer} />
-      {:else if next !== null}
-        <div class="stack">
-          {#if own !== undefined && next.kind === "payout"}
-            <Figure label={t("shared.mine.waitingLong")} amount={ether(own.waiting_wei)} />
-          {/if}
-          {#if next.kind === "pay"}<Risk risk={shared.risk} />{/if}
-          <div class="row">
-            <Button
-              kind={leads && proposals.every((one) => one.refusal !== null) ? "first" : "plain"}
-              onclick={() => {
-                onchoose(next.choice);
-              }}
-            >
-              {t(`shared.do.${next.kind}`)}
-            </Button>
-            <p class="why">{t(`shared.why.${next.kind}`, { threshold: shared.threshold })}</p>
+      {:else}
+        {#each actions as next, index (next.kind)}
+          <div class="stack">
+            {#if own !== undefined && next.kind === "payout" && index === 0}
+              <Figure label={t("shared.mine.waitingLong")} amount={ether(own.waiting_wei)} />
+            {/if}
+            {#if next.kind === "pay"}<Risk risk={shared.risk} />{/if}
+            <div class="row">
+              <Button
+                kind={isNextDue && index === 0 ? "first" : "plain"}
+                onclick={() => {
+                  onchoose(next.choice);
+                }}
+              >
+                {t(next.kind === "pay" && hasClaimed ? "shared.claim.payRest" : `shared.do.${next.kind}`)}
+              </Button>
+              <p class="why">{t(`shared.why.${next.kind}`, { threshold: shared.threshold })}</p>
+            </div>
           </div>
-        </div>
+        {/each}
       {/if}
       <ErrorCard error={change.error} />
     </div>

@@ -20,13 +20,14 @@
   import Members from "./Members.svelte";
   import MissingClient from "./MissingClient.svelte";
   import NextStep from "./NextStep.svelte";
-  import { choiceOf, isAwaited, isFunding, rareOffers, type Choice } from "./offers";
+  import { choiceOf, isAwaited, isFunding, rareOffers, showsClaim, type Choice } from "./offers";
   import OwnWallet from "./OwnWallet.svelte";
   import Paste from "./Paste.svelte";
   import Readiness from "./Readiness.svelte";
   import Reserves from "./Reserves.svelte";
   import SafeFacts from "./SafeFacts.svelte";
   import SharedDialog from "./SharedDialog.svelte";
+  import Shortfall from "./Shortfall.svelte";
   import { ether } from "./words";
 
   /** A shared stake, from the trials to the last payout. `lacksWallet`: a laptop has not confirmed a new owner. */
@@ -59,9 +60,9 @@
   );
   const isReplaced = $derived(shared.members.some((one) => one.wallet_to_confirm !== null));
   const unassigned = $derived(
-    shared.unknown_origin_wei === null
+    shared.unknown_origin_wei === null || showsClaim(shared)
       ? undefined
-      : t("shared.unassigned", { amount: ether(shared.unknown_origin_wei) }),
+      : t(isFunding(shared) ? "shared.unassigned" : "shared.unexplained", { amount: ether(shared.unknown_origin_wei) }),
   );
   const warnings = $derived(
     [obstacle?.reason, shared.unknown_transaction?.reason, unassigned].filter((reason) => reason !== undefined),
@@ -91,6 +92,7 @@
   />
 {/if}
 <div class="stack gap-4 page">
+  {#if shared.shortfall !== undefined}<Shortfall cluster={id} shortfall={shared.shortfall} />{/if}
   <Warnings {warnings} tone={obstacle?.kind === "changed" ? "error" : "warning"} />
   {#if obstacle?.kind === "unreadable"}<MissingClient />{/if}
   {#if obstacle?.kind === "no_plan"}
@@ -120,7 +122,7 @@
       <Card
         title={t("shared.fold.rare")}
         value={t(isFunding(shared) ? "shared.fold.rareFunding" : "shared.fold.rareStaking")}
-        opens={deposit.step.kind === "elsewhere"}
+        opens={deposit.step.kind === "elsewhere" || (isFunding(shared) && obstacle?.kind === "changed")}
       >
         <Actions offers={rare} />
       </Card>

@@ -7,8 +7,7 @@
   import SubmitButton from "../../components/SubmitButton.svelte";
   import TextField from "../../components/TextField.svelte";
   import { t } from "../../lib/messages";
-  import { valueOf } from "../stake/transaction";
-  import { namesAt, weiIn } from "./words";
+  import { assignmentError, exactEther, namesAt, weiIn } from "./words";
 
   /** Choices of a payout or a refund: the owners of money of unknown origin, and the members who are paid into reserves. */
   let {
@@ -25,13 +24,14 @@
   const { members, unknown_origin_wei: unknown } = $derived(shared);
   const typed = $state<Record<number, string>>({});
   const ticked = $state<Record<number, boolean>>({});
-  const isValid = $derived(Object.values(typed).every((text) => weiIn(text) !== null));
+  // The fields disappear if the node explains the money meanwhile.
+  const assigned: Record<number, string> = $derived(unknown === null ? {} : typed);
 
   function propose(): void {
     const positions = members.map(({ position }) => position);
     const reserved = positions.filter((position) => ticked[position]);
     const assignment = positions
-      .map((position) => ({ position, amount_wei: weiIn(typed[position] ?? "") ?? "0" }))
+      .map((position) => ({ position, amount_wei: weiIn(assigned[position] ?? "") ?? "0" }))
       .filter((one) => one.amount_wei !== "0");
     onready({
       kind: "propose",
@@ -46,7 +46,8 @@
 <Form>
   <p>{t(`shared.purpose.${kind}`)}</p>
   {#if kind !== "payout" && unknown !== null}
-    <p><strong>{t("shared.form.assign", valueOf({ value_wei: unknown, chain_id: shared.chain_id }))}</strong></p>
+    <p><strong>{t("shared.form.assign", { amount: exactEther(shared, unknown) })}</strong></p>
+    <p>{t(`shared.form.enter.${kind}`)}</p>
     <div class="amounts">
       {#each members as { position } (position)}
         <TextField
@@ -69,7 +70,7 @@
   <SubmitButton
     kind="first"
     {busy}
-    missing={isValid ? null : t("stake.needsAmount")}
+    missing={assignmentError(shared, Object.values(assigned))}
     next={t("shared.form.next")}
     onclick={propose}
   >

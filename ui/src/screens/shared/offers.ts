@@ -1,4 +1,17 @@
-import type { SharedAction, SharedKind, SharedOffer, SharedProposal, SharedStakeView, SharedStep } from "$api";
+import type {
+  SharedAction,
+  SharedKind,
+  SharedMember,
+  SharedOffer,
+  SharedProposal,
+  SharedStakeView,
+  SharedStep,
+} from "$api";
+
+import { WEI_IN_GWEI } from "./words";
+
+/** Smallest overpayment whose refund is a next step: 0.001 ETH. */
+const REMINDER_WEI = 10n ** 15n;
 
 /** Usual action of each step. The node decides whether it is allowed. */
 const USUAL = {
@@ -25,12 +38,30 @@ export function offerOf({ offers }: SharedStakeView, kind: SharedKind): SharedOf
   return offers.find((offer) => offer.kind === kind);
 }
 
-/** Action that advances the stake; `null` while this member waits, or a proposal has its place. */
-export function nextAction(
-  shared: SharedStakeView,
-): { kind: (typeof USUAL)[SharedStep] | "refund_excess"; choice: Choice } | null {
-  const kind = ([USUAL[shared.step], "refund_excess"] as const).find((one) => offerOf(shared, one)?.refusal === null);
-  if (kind === undefined || shared.proposals.some((one) => one.kind === kind && one.refusal === null)) return null;
+/** Whether the page shows the question about money of unknown origin, or this member's answer. */
+export function showsClaim(shared: SharedStakeView): boolean {
+  if (!isFunding(shared) || shared.unknown_origin_wei === null) return false;
+  return shared.asks_for_claim === true || shared.claimed_wei !== undefined;
+}
+
+type NextAction = { kind: (typeof USUAL)[SharedStep] | "refund_excess"; choice: Choice };
+
+/** What this member can do next, the most urgent first. Empty while they wait, or have a question to answer. */
+export function nextActions(shared: SharedStakeView): NextAction[] {
+  if (shared.asks_for_claim === true) return [];
+
+  const usual = usualAction(shared);
+  const refund = overpaymentRefund(shared);
+  // Rewards can wait.
+  const ordered = shared.step === "staking" ? [refund, usual] : [usual, refund];
+  return ordered.filter((action) => action !== null);
+}
+
+function usualAction(shared: SharedStakeView): NextAction | null {
+  const kind = USUAL[shared.step];
+  if (offerOf(shared, kind)?.refusal !== null) return null;
+  if (shared.proposals.some((one) => one.kind === kind && one.refusal === null)) return null;
+
   switch (kind) {
     case "trial":
       return shared.members.some((one) => one.own) ? { kind, choice: { kind, wallet: null } } : null;
@@ -42,14 +73,28 @@ export function nextAction(
       return { kind, choice: { kind: "propose", proposal: { kind } } };
     case "payout":
       return { kind, choice: { kind: "propose", proposal: { kind, reserved: [] } } };
-    case "refund_excess":
-      return { kind, choice: choiceOf(kind) };
   }
+}
+
+function overpaymentRefund(shared: SharedStakeView): NextAction | null {
+  const kind = "refund_excess";
+  if (offerOf(shared, kind)?.refusal !== null || !shared.members.some(needsRefund)) return null;
+
+  // Only one proposal can run, so it would compete with an open one.
+  if (shared.proposals.some((one) => one.refusal === null)) return null;
+  return { kind, choice: choiceOf(kind) };
+}
+
+function needsRefund({ overpaid_wei: overpaid, paid_wei: paid, part }: SharedMember): boolean {
+  if (overpaid !== undefined) return BigInt(overpaid) >= REMINDER_WEI;
+
+  // An older node doesn't report overpayments, but refuses the deposit until they are refunded.
+  return BigInt(paid ?? 0) > BigInt(part) * WEI_IN_GWEI;
 }
 
 /** Rare actions, without the refused ones of another stage of life. */
 export function rareOffers(shared: SharedStakeView): { kind: RareKind; refusal: string | null }[] {
-  const untimely: RareKind[] = isFunding(shared) ? ["payout", "force_exit"] : ["refund", "refund_excess"];
+  const untimely: RareKind[] = isFunding(shared) ? ["payout", "force_exit"] : ["refund"];
   return RARE.flatMap((kind) => {
     const refusal = offerOf(shared, kind)?.refusal;
     return refusal === undefined || (refusal !== null && untimely.includes(kind)) ? [] : [{ kind, refusal }];
