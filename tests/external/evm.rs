@@ -8,11 +8,15 @@ mod amsterdam;
 mod anvil;
 mod cases;
 mod chain;
+mod changed_safe;
 mod geth;
 mod members;
 mod model;
+mod other_tools;
+mod overpayments;
 pub(crate) mod packages;
 mod published;
+mod unavailable_clients;
 
 use anvil::Anvil;
 use members::Members;
@@ -20,10 +24,7 @@ use model::Model;
 
 #[test]
 fn money_follows_the_rules_with_the_bytecode_of_safe() {
-    let anvil = match Anvil::start() {
-        Ok(anvil) => anvil,
-        Err(reason) => return hearth_testkit::missing(format!("the npm packages of Anvil and Safe: {reason}")),
-    };
+    let Some(anvil) = Anvil::start() else { return };
     anvil.undoing(|| published::hashes_and_addresses_are_those_of_the_contracts(&anvil));
     anvil.undoing(|| published::earlier_safe_keeps_working_after_a_migration_to_safe_l2(&anvil));
     anvil.undoing(|| published::wallet_signs_the_same_hash_from_typed_data(&anvil));

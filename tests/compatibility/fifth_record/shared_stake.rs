@@ -6,17 +6,24 @@ use std::sync::Arc;
 
 use hearth_api::shared_stake::SharedStakeRequest;
 use hearth_beacon::Timeouts;
-use hearth_cluster::{GeneratedKeys, SharedCluster, VerifyOptions, check_key_files, restore};
+use hearth_cluster::{ChainStake, GeneratedKeys, SharedCluster, VerifyOptions, check_key_files, restore};
+use hearth_crypto::k1;
 use hearth_home::Installation;
 use hearth_obol::cluster::Lock;
 use hearth_obol::wire::notes::Notes;
 use hearth_obol::wire::shared_note::{PLAN_NOTE, SHARED_NOTE};
 use hearth_settings::Settings;
-use hearth_shared_stake::{Note, Plan};
-use hearth_sim::http::{Server, SharedChain, now};
-use hearth_stake::{StakeFolder, StakeService};
+use hearth_shared_stake::{
+    Action, Cluster, FIRST_DEPOSIT, NodeId, Note, Plan, Proposal, STAKE, SharedStake, Shortfall, Stake,
+    Validator,
+};
+use hearth_sim::http::execution::DEPOSIT_CONTRACT;
+use hearth_sim::http::{Server, SharedChain, now, practice};
+use hearth_stake::{StakeFolder, StakeService, read_safe};
 use hearth_testkit::chain_spec;
-use hearth_types::{Epoch, ForkName, ForkSchedule, Network, ScheduledFork, UnixMillis};
+use hearth_types::{
+    ContractCall, Epoch, ForkName, ForkSchedule, Network, ScheduledFork, SignatureBytes, UnixMillis, Wei,
+};
 use serde_json::{Value, json};
 
 use super::stake::Alone;
@@ -34,15 +41,7 @@ fn recorded_stake_is_shown_and_written_with_its_payments_and_signatures() {
 
     let shown = tokio::runtime::Runtime::new().unwrap().block_on(async {
         // The beacon node only names the deposit contract. Without an execution client, the Safe isn't read again.
-        let mut spec = chain_spec(ForkName::Phase0, 32);
-        let genesis = ScheduledFork {
-            name: ForkName::Phase0,
-            epoch: Epoch::new(0),
-            version: Network::practice().fork_version,
-        };
-        spec.forks = ForkSchedule::new(vec![genesis], Epoch::FAR_FUTURE).unwrap();
-        spec.genesis_time = now();
-        let beacon = Server::start(SharedChain::practice(spec)).await.unwrap();
+        let beacon = Server::start(practice_chain()).await.unwrap();
         let urls = [beacon.url().parse().unwrap()];
         let (nodes, _) = hearth_beacon::connect(&urls, Timeouts::default(), |_| {}).await.unwrap();
 
@@ -59,6 +58,43 @@ fn recorded_stake_is_shown_and_written_with_its_payments_and_signatures() {
         assert_eq!(shown["members"][member]["reserve"], old["members"][member]["reserve"].as_str().unwrap());
     }
     assert_eq!(lost(&read_json(&cluster_folder(), STATE), &read_json(work.path(), STATE), "state"), None);
+}
+
+#[tokio::test]
+async fn recorded_ledger_migrates_and_its_signed_deposit_still_executes() {
+    let cluster = recorded_cluster();
+    let mut state: SharedStake =
+        serde_json::from_value(read_json(&cluster_folder(), STATE)["state"].take()).unwrap();
+    let chain = practice_chain();
+    replay_funding(&chain, &state, &cluster.validator);
+    finalize(&chain);
+    let server = Server::start(chain.clone()).await.unwrap();
+
+    let missing = STAKE.saturating_sub(FIRST_DEPOSIT.get());
+    let stake = Stake::Incomplete { deposited: FIRST_DEPOSIT, missing, is_settling: false };
+    let reading = read_safe(&server.execution_url(), &state, stake).await.unwrap();
+    assert_eq!(reading.logs, [], "only the recorded ledger has the payments");
+    state.observe(&cluster, &reading).unwrap();
+    state = serde_json::from_value(json!(state)).unwrap();
+
+    let rules = state.rules(&cluster, &reading);
+    let execution = rules.execute(rules.proposals()[0].hash).unwrap();
+    assert_eq!((execution.review.doubt, execution.review.warnings), (None, Vec::new()));
+    chain.pay(&execution.call).unwrap();
+    chain.fund(state.plan().safe(), Wei::ETH.get());
+    finalize(&chain);
+
+    let reading = read_safe(&server.execution_url(), &state, Stake::Unknown).await.unwrap();
+    state.observe(&cluster, &reading).unwrap();
+    state.update_shortfall(&cluster, &reading);
+    assert!(state.is_fully_deposited());
+    assert_eq!(state.shortfall(), Shortfall::default());
+
+    let accounts = state.rules(&cluster, &reading).accounts();
+    assert_eq!(accounts.unknown_origin, Wei::ZERO);
+    for account in accounts.members {
+        assert_eq!(account.paid, Some(Wei::from_gwei(account.part)));
+    }
 }
 
 #[test]
@@ -104,6 +140,58 @@ fn recorded_key_share_of_the_member_opens() {
     copy(&recorded("shared/state"), &state);
     seal_for_this_computer(work.path(), &text_of("machine-id.txt"));
     check_key_files(&folder, &options(), &Installation::at(state)).unwrap();
+}
+
+fn practice_chain() -> SharedChain {
+    let mut spec = chain_spec(ForkName::Phase0, 1);
+    let genesis = ScheduledFork {
+        name: ForkName::Phase0,
+        epoch: Epoch::new(0),
+        version: Network::practice().fork_version,
+    };
+    spec.forks = ForkSchedule::new(vec![genesis], Epoch::FAR_FUTURE).unwrap();
+    spec.genesis_time = now();
+    SharedChain::practice(spec)
+}
+
+/// Repeats the recorded payments and the first deposit on a new chain.
+fn replay_funding(chain: &SharedChain, state: &SharedStake, validator: &Validator) {
+    let plan = state.plan();
+    let to_safe = |from, value_wei, data| ContractCall { from, to: plan.safe(), value_wei, data };
+    chain.pay(&plan.setup().creation()).unwrap();
+    for member in plan.members() {
+        chain.pay(&to_safe(Some(member.wallet), Wei::from_gwei(member.part), Vec::new())).unwrap();
+    }
+
+    let first = Proposal { nonce: 0, action: Action::Deposit { amount: FIRST_DEPOSIT } };
+    let first = first.transaction(state.roster().safe(), validator);
+    let signatures =
+        plan.members().iter().flat_map(|it| practice::sign(it.wallet, first.hash().as_bytes()).unwrap());
+    chain.pay(&to_safe(None, Wei::ZERO, first.execution_data(&Vec::from_iter(signatures)))).unwrap();
+}
+
+/// Moves the finalized block past the recorded one.
+fn finalize(chain: &SharedChain) {
+    for _ in 0..24 {
+        let next = chain.lock().head().next();
+        chain.advance_to(next);
+    }
+}
+
+fn recorded_cluster() -> Cluster {
+    let work = tempfile::tempdir().unwrap();
+    copy(&cluster_folder(), work.path());
+    let opened = SharedCluster::open(work.path(), &options()).unwrap().unwrap();
+    let first = opened.stake.next_deposit(opened.validator, &ChainStake::default()).unwrap();
+    let first_signature = SignatureBytes::new(first.signature.try_into().unwrap());
+
+    Cluster {
+        validator: Validator { pubkey: opened.validator, first_signature, deposit_contract: DEPOSIT_CONTRACT },
+        own_node: NodeId(opened.node_keys[usize::from(opened.me.share().get()) - 1]),
+        nodes: opened.node_keys.into_iter().map(NodeId).collect(),
+        own_wallet: opened.wallet,
+        recover: |digest, signature| k1::recover(digest, signature).ok().as_ref().map(k1::ethereum_address),
+    }
 }
 
 fn cluster_folder() -> PathBuf {

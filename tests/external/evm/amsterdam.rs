@@ -115,7 +115,7 @@ fn run_shared_stake(members: &mut Members) {
 
     members.prove(position.as_usize(), NEW_WALLET);
     members.decide(&Request::ReplaceWallet { position, new: wallet(NEW_WALLET) });
-    members.confirm_new_wallet();
+    members.confirm_new_wallet(None).expect("it is an owner");
     members.create(Some(position));
     members.decide(&Request::Release { position });
     members.decide(&Request::Cancel);

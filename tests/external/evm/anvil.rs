@@ -28,8 +28,13 @@ pub(super) fn encode(function: &str, words: &[[u8; 32]]) -> Vec<u8> {
 }
 
 impl Anvil {
-    /// Errors: the reason why its packages are missing.
-    pub(super) fn start() -> Result<Self, String> {
+    /// Reports missing packages, and returns `None` if the test may be skipped for that.
+    pub(super) fn start() -> Option<Self> {
+        let report = |reason| hearth_testkit::missing(format!("the npm packages of Anvil and Safe: {reason}"));
+        Self::try_start().map_err(report).ok()
+    }
+
+    fn try_start() -> Result<Self, String> {
         let packages = Packages::install()?;
         let folder = tempfile::tempdir().expect("a temporary folder");
         let port = free_ports(1)[0];

@@ -1,15 +1,15 @@
 //! Cases that hold on a real EVM and on the model. Each begins after the key ceremony.
 
-use std::collections::BTreeMap;
-
 use hearth_shared_stake::{
-    Change, Contract, FACTORY, Life, MULTI_SEND, NodeId, Refusal, Request, SafeId, SafeTransaction, Scope,
-    Stake,
+    Change, Contract, FACTORY, MULTI_SEND, NodeId, Refusal, Request, SafeId, SafeTransaction, Scope, Stake,
 };
 use hearth_sim::requests::WITHDRAWAL_CONTRACT;
-use hearth_types::{ContractCall, Gwei, MemberIndex, Wei};
+use hearth_types::{ContractCall, MemberIndex, Wei};
 
-use super::members::{ETH, Members, NEW_WALLET, OUTSIDER, PAYOUT, SAVINGS, deposited, signature, wallet};
+use super::members::{
+    ETH, EXIT, EXITED, Members, NEW_WALLET, OUTSIDER, PAYOUT, REST, SAVINGS, deposited, refund, signature,
+    wallet,
+};
 
 pub(super) const ALL: [fn(&mut Members); 12] = [
     whole_life_leaves_three_wei,
@@ -26,17 +26,10 @@ pub(super) const ALL: [fn(&mut Members); 12] = [
     safe_needs_sorted_signatures_of_three_owners_for_its_chain,
 ];
 
-/// Balance of a member after the payment.
-const REST: u128 = SAVINGS - 8 * ETH;
-const EXIT: Request = Request::ForceExit { fee_wei: Wei::new(1) };
 // Source: safe-smart-account 1.4.1, its list of error codes.
 const CALL_FAILED: &str = "GS013";
 const TOO_FEW_SIGNATURES: &str = "GS020";
 const INVALID_OWNER: &str = "GS026";
-
-const fn refund(scope: Scope) -> Request {
-    Request::Refund { scope, assignment: BTreeMap::new(), reserved: Vec::new() }
-}
 
 fn whole_life_leaves_three_wei(members: &mut Members) {
     members.earn(4 * ETH);
@@ -47,7 +40,7 @@ fn whole_life_leaves_three_wei(members: &mut Members) {
     // The Safe is empty, so the executor brings the fee.
     members.decide(&EXIT);
     assert_eq!([wallet(OUTSIDER), WITHDRAWAL_CONTRACT].map(|it| members.chain.balance(it)), [SAVINGS - 1, 1]);
-    members.stake = Stake::Complete { balance: Gwei::new(0), life: Life::Exited };
+    members.stake = EXITED;
     members.receive(32 * ETH + 7);
     members.decide(&PAYOUT);
     assert_eq!((members.balances(), members.reading().safe.balance.get()), ([SAVINGS + ETH + 1; 4], 3));
@@ -168,11 +161,10 @@ fn new_wallet_gets_the_part_and_the_reserve_of_the_old_one(members: &mut Members
     members.decide(&Request::ReplaceWallet { position: MemberIndex::new(2), new: wallet(NEW_WALLET) });
     members.receive(8 * ETH);
     assert_eq!(members.rules(0).verify().err(), Some(Refusal::WalletUnconfirmed { old: wallet(2) }));
-    let unconfirmed = members.rules(0).propose(&PAYOUT).expect("payouts stay open");
-    assert_eq!(unconfirmed.recipients[2].to, members.plan.reserves()[2]);
+    assert_eq!(members.review(&PAYOUT).recipients[2].to, members.plan.reserves()[2]);
     assert_eq!(members.rules(0).change(), None);
 
-    members.confirm_new_wallet();
+    assert_eq!(members.confirm_new_wallet(None), Ok(()));
     members.decide(&PAYOUT);
     members.create(Some(MemberIndex::new(2)));
     members.decide(&Request::Release { position: MemberIndex::new(2) });

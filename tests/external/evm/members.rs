@@ -1,10 +1,13 @@
 //! Four members with 8 ETH each: their wallets, and the states of their nodes.
 
+use std::collections::BTreeMap;
+
 use hearth_crypto::k1::{NodeKey, ethereum_address, recover};
 use hearth_shared_stake::abi::number_word;
 use hearth_shared_stake::{
-    Cluster, Confirmations, Life, Member, NodeId, Plan, Reading, Refusal, Request, Rules, STAKE, SharedStake,
-    Signable, Signature, Singleton, Stake, Validator,
+    Action, Cluster, Confirmations, Life, LogCoverage, Member, NodeId, Operation, Plan, Proposal, Reading,
+    Refusal, Request, Review, Rules, STAKE, SafeTransaction, Scope, SharedStake, Shortfall, Signable,
+    Signature, Singleton, Stake, Validator,
 };
 use hearth_sim::http::execution::DEPOSIT_CONTRACT;
 use hearth_stake::read_safe;
@@ -23,8 +26,16 @@ pub(super) const NEW_WALLET: usize = 4;
 pub(super) const OUTSIDER: usize = 5;
 /// Balance of each wallet at the start.
 pub(super) const SAVINGS: u128 = 20 * ETH;
+/// Balance of a member after the payment.
+pub(super) const REST: u128 = SAVINGS - 8 * ETH;
 pub(super) const PAYOUT: Request = Request::Payout { reserved: Vec::new() };
+pub(super) const EXIT: Request = Request::ForceExit { fee_wei: Wei::new(1) };
+pub(super) const EXITED: Stake = Stake::Complete { balance: Gwei::new(0), life: Life::Exited };
 const GWEI_PER_ETH: u64 = 1_000_000_000;
+
+pub(super) const fn refund(scope: Scope) -> Request {
+    Request::Refund { scope, assignment: BTreeMap::new(), reserved: Vec::new() }
+}
 
 fn key(holder: usize) -> NodeKey {
     NodeKey::from_bytes(&number_word(KEYS[holder])).expect("a key")
@@ -58,6 +69,8 @@ pub(super) struct Members<'a> {
     pub(super) plan: Plan,
     /// Answer of the beacon nodes in the next reading.
     pub(super) stake: Stake,
+    /// Whether the log scan of the next reading finishes.
+    pub(super) reads_logs: bool,
     nodes: [Node; 4],
     /// All nodes read at the same moments, so they share the result.
     reading: Option<Reading>,
@@ -92,7 +105,8 @@ impl<'a> Members<'a> {
         });
         (0..KEYS.len()).for_each(|holder| chain.fund(wallet(holder), SAVINGS));
         let runtime = Builder::new_current_thread().enable_all().build().expect("a runtime");
-        let mut members = Self { chain, plan, stake: deposited(0), nodes, reading: None, runtime };
+        let mut members =
+            Self { chain, plan, stake: deposited(0), reads_logs: true, nodes, reading: None, runtime };
         members.settle();
         members
     }
@@ -101,10 +115,17 @@ impl<'a> Members<'a> {
     pub(super) fn read(&mut self) {
         let url = self.chain.url();
         let reading = self.runtime.block_on(read_safe(&url, &self.nodes[0].state, self.stake));
-        let reading = reading.expect("the client responds");
+        let mut reading = reading.expect("the client responds");
+        if !self.reads_logs {
+            reading.logs.clear();
+            reading.inputs.clear();
+            reading.coverage = LogCoverage::Unread;
+        }
+
         for Node { cluster, state } in &mut self.nodes {
             *state = serde_json::from_slice(&serde_json::to_vec(state).expect("JSON")).expect("its own file");
             state.observe(cluster, &reading).expect("the client is right");
+            state.update_shortfall(cluster, &reading);
         }
         self.reading = Some(reading);
     }
@@ -143,11 +164,50 @@ impl<'a> Members<'a> {
         self.sign(member, &state.trial(cluster, wallet(holder)).expect("the wallet is allowed"));
     }
 
-    pub(super) fn confirm_new_wallet(&mut self) {
+    pub(super) fn confirm_new_wallet(&mut self, replaced: Option<MemberIndex>) -> Result<(), Refusal> {
         let reading = self.reading().clone();
         for Node { cluster, state } in &mut self.nodes {
-            state.confirm_wallet(cluster, &reading, wallet(NEW_WALLET), None).expect("it is an owner");
+            state.confirm_wallet(cluster, &reading, wallet(NEW_WALLET), replaced)?;
         }
+        Ok(())
+    }
+
+    pub(super) fn replace_wallet(&mut self, member: u8) {
+        self.prove(member.into(), NEW_WALLET);
+        self.decide(&Request::ReplaceWallet { position: MemberIndex::new(member), new: wallet(NEW_WALLET) });
+        self.confirm_new_wallet(None).expect("it is an owner");
+    }
+
+    pub(super) fn claim(&mut self, member: usize, wei: u128) -> Result<(), Refusal> {
+        let reading = self.reading().clone();
+        let Node { cluster, state } = &mut self.nodes[member];
+        state.claim(cluster, &reading, Wei::new(wei))
+    }
+
+    pub(super) fn shortfalls(&self) -> [Shortfall; 4] {
+        self.nodes.each_ref().map(|node| node.state.unacknowledged_shortfall())
+    }
+
+    /// The Safe's next transaction, as another tool builds it.
+    pub(super) fn next_call(&self, to: ExecutionAddress, wei: u128, data: Vec<u8>) -> SafeTransaction {
+        let safe = self.nodes[0].state.roster().safe();
+        let nonce = self.reading().nonce();
+        SafeTransaction { safe, to, value_wei: Wei::new(wei), data, operation: Operation::Call, nonce }
+    }
+
+    pub(super) fn next_action(&self, action: Action) -> SafeTransaction {
+        let Node { cluster, state } = &self.nodes[0];
+        Proposal { nonce: self.reading().nonce(), action }
+            .transaction(state.roster().safe(), &cluster.validator)
+    }
+
+    /// All members but the second sign and execute it without their nodes. Their tool appends `suffix` to the call.
+    pub(super) fn execute_elsewhere(&mut self, transaction: &SafeTransaction, suffix: &[u8]) {
+        let signatures = [0, 2, 3].map(|holder| *signature(holder, transaction.hash()).as_bytes());
+        let data = [&transaction.execution_data(signatures.as_flattened()), suffix].concat();
+        let call = ContractCall { from: None, to: self.plan.safe(), value_wei: Wei::ZERO, data };
+        self.send(&call).expect("the Safe executes it");
+        self.settle();
     }
 
     pub(super) fn send(&self, call: &ContractCall) -> Result<(), String> {
@@ -189,18 +249,28 @@ impl<'a> Members<'a> {
     /// Goes to an active validator, with this reward in the Safe.
     pub(super) fn earn(&mut self, wei: u128) {
         self.collect(4);
+        self.deposit();
+        self.receive(wei);
+    }
+
+    /// Makes both deposits.
+    pub(super) fn deposit(&mut self) {
         for stake in [deposited(1), Stake::Complete { balance: STAKE, life: Life::Active }] {
             assert_eq!(self.refusal(&PAYOUT), Refusal::StakeIncomplete);
             self.stake = stake;
             self.decide(&Request::Deposit);
         }
-        self.receive(wei);
     }
 
     /// The Safe gets a withdrawal.
     pub(super) fn receive(&mut self, wei: u128) {
         self.chain.fund(self.plan.safe(), wei);
         self.settle();
+    }
+
+    #[track_caller]
+    pub(super) fn review(&self, request: &Request) -> Review {
+        self.rules(0).propose(request).expect("the rules allow it")
     }
 
     #[track_caller]
@@ -230,10 +300,11 @@ impl<'a> Members<'a> {
     /// Agrees and executes. The nodes must recognize the event.
     #[track_caller]
     pub(super) fn decide(&mut self, request: &Request) {
+        let unknown = self.rules(1).accounts().unknown_executions;
         let call = self.agree(request);
         self.send(&call).expect("the Safe executes it");
         self.settle();
-        assert_eq!(self.rules(1).accounts().unknown_executions, []);
+        assert_eq!(self.rules(1).accounts().unknown_executions, unknown);
     }
 
     #[track_caller]

@@ -1,0 +1,71 @@
+//! Once the Safe has deposited the whole stake, a payout needs neither a beacon node nor the logs.
+
+use hearth_shared_stake::{Doubt, Life, Refusal, Request, STAKE, Scope, Shortfall, Stake, Warning};
+use hearth_types::Wei;
+
+use super::anvil::Anvil;
+use super::members::{ETH, Members, PAYOUT, REST, SAVINGS, deposited, refund};
+
+#[test]
+fn payout_needs_no_beacon_node_that_shows_the_validator() {
+    let Some(anvil) = Anvil::start() else { return };
+    let mut members = Members::on(&anvil);
+    members.earn(0);
+
+    // First no beacon node responds, and then none finds the validator by its key.
+    for stake in [Stake::Unknown, deposited(0)] {
+        members.stake = stake;
+        members.receive(16 * ETH);
+        assert_eq!(members.refusal(&Request::Deposit), Refusal::StakeComplete);
+        assert_eq!(members.pay(0), Err(Refusal::StakeComplete));
+
+        let review = members.review(&PAYOUT);
+        assert_eq!((review.doubt, review.warnings), (None, Vec::new()));
+        members.decide(&PAYOUT);
+    }
+    assert_eq!(members.balances(), [SAVINGS; 4]);
+}
+
+#[test]
+fn beacon_nodes_word_alone_does_not_open_payouts_for_good() {
+    let Some(anvil) = Anvil::start() else { return };
+    let mut members = Members::on(&anvil);
+    members.collect(3);
+    for stake in [Stake::Complete { balance: STAKE, life: Life::Active }, Stake::Unknown] {
+        members.stake = stake;
+        members.settle();
+    }
+    assert_eq!(members.refusal(&PAYOUT), Refusal::StakeUnknown);
+
+    members.stake = Stake::Elsewhere;
+    members.settle();
+    members.decide(&refund(Scope::All));
+    assert_eq!(members.balances(), [SAVINGS; 4]);
+}
+
+#[test]
+fn payouts_without_a_finished_log_scan_warn_and_leave_a_known_overpayment() {
+    let Some(anvil) = Anvil::start() else { return };
+    let mut members = Members::on(&anvil);
+    members.earn(0);
+    members.transfer(2, 8 * ETH);
+    members.settle();
+
+    members.reads_logs = false;
+    members.receive(4 * ETH);
+    let review = members.review(&PAYOUT);
+    assert_eq!(review.warnings, [Warning::MayShareOverpayment { wei: Wei::from_eth(4) }]);
+    assert_eq!(review.doubt, Some(Doubt::Overpayment));
+    let call = members.agree(&PAYOUT);
+    assert_eq!(members.send(&call), Ok(()));
+
+    // For all that a node can see, that transaction may have been the refund.
+    members.settle();
+    assert_eq!(members.review(&PAYOUT).warnings, [Warning::MayShareOverpayment { wei: Wei::from_eth(8) }]);
+
+    members.reads_logs = true;
+    members.settle();
+    members.decide(&refund(Scope::Excess));
+    assert_eq!(members.balances(), [REST + ETH; 4]);
+    assert_eq!(members.shortfalls(), [Shortfall::default(); 4]);
+}
