@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! IO      safe        reads the Safe from the execution client, and simulates calls
+//!         blocks      reads what its logs don't show from their blocks
 //!         validator   reads the stake from all beacon nodes
 //!         folder      the plan and the state in a cluster's folder
 //! pure    session     that state with the last reading

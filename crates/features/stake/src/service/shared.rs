@@ -25,6 +25,7 @@ use super::{Clusters, Host, StakeService};
 use crate::refusal::{Refusal, require};
 use crate::shared::folder::StakeFolder;
 use crate::shared::safe::SafeHistory;
+use crate::shared::validator::ValidatorReader;
 
 /// Cluster that may have a shared stake. The owner can supply a lost plan at any time, and a peer a damaged one.
 struct Shared {
@@ -32,7 +33,9 @@ struct Shared {
     folder: StakeFolder,
     /// `None`: the files are not open. Never held during a read of the Safe.
     memory: Arc<Mutex<Option<memory::Opened>>>,
-    /// Held during each read, so that the state gets the readings in order.
+    /// The deposit queue can take minutes, so this has its own lock.
+    validator: Mutex<ValidatorReader>,
+    /// Held during each read of the Safe, so that the state gets the readings in order.
     reads: Mutex<watch::Reads>,
     /// The scan for a member who has asked to read the Safe again. Locked before `reads`.
     rescan: Mutex<SafeHistory>,
@@ -45,6 +48,7 @@ impl Shared {
             id,
             folder,
             memory: Arc::default(),
+            validator: Mutex::default(),
             reads: Mutex::default(),
             rescan: Mutex::default(),
             wake: Notify::new(),

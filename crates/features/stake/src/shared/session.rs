@@ -105,6 +105,10 @@ impl Session {
             {
                 Ok(review)
             }
+            // The logs would change nothing about these reasons.
+            (Some(Refusal::EventsUnread(_)), Err(rule @ (Rule::ExecutionNotFinal | Rule::NothingToPayOut))) => {
+                Err(rule.into())
+            }
             (Some(failure), _) => Err(failure.clone()),
             (None, review) => Ok(review?),
         }

@@ -2,6 +2,8 @@
 //!
 //! Until the validator is active this needs the deposit queue, which has tens of megabytes.
 
+use std::time::Duration;
+
 use hearth_beacon::{BeaconNodes, PendingDeposit, ValidatorName};
 use hearth_cluster::Deposit;
 use hearth_shared_stake::{BeaconReading, Life, QueuedDeposit, Stake, ValidatorState};
@@ -12,6 +14,9 @@ use crate::refusal::Refusal;
 use crate::rules::accepts;
 use crate::state::ChainState;
 use crate::transaction::Action;
+
+/// How long a command waits for the beacon nodes once the Safe has deposited the whole stake.
+pub(crate) const BEACON_WAIT: Duration = Duration::from_secs(4);
 
 /// How new the deposit queue must be.
 #[derive(Clone, Copy, Eq, PartialEq)]

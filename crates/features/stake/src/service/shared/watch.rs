@@ -13,14 +13,13 @@ use crate::refusal::Refusal;
 use crate::service::task::SOON_SLOTS;
 use crate::shared::safe::{Blocks, SafeHistory, SafeRead, SafeReader};
 use crate::shared::session::Session;
-use crate::shared::validator::{Freshness, SafeDeposits, ValidatorReader, ValidatorReading};
+use crate::shared::validator::{BEACON_WAIT, Freshness, SafeDeposits, ValidatorReading};
 
 /// Time for which a command waits for a read that it can do without.
 const PATIENCE: Duration = Duration::from_secs(8);
 
 #[derive(Default)]
 pub(super) struct Reads {
-    validator: ValidatorReader,
     /// Those of the last reading. The watch reads the Safe once for each.
     blocks: Option<Blocks>,
     history: SafeHistory,
@@ -38,7 +37,10 @@ impl<H: Host> StakeService<H> {
         let epoch = spec.slots_per_epoch();
         let mut before = self.shared_view(&shared).await;
         loop {
-            let _shown = self.refresh(&shared, Freshness::Watch).await;
+            if let Ok(session) = self.session(&shared).await {
+                let validator = self.read_validator(&shared, &session, Freshness::Watch).await;
+                let _shown = self.refresh_safe(&shared, validator, Freshness::Watch).await;
+            }
             let view = self.shared_view(&shared).await;
             let is_moving = expects_change(&view) || view.balance_wei != before.balance_wei;
             let pause = if is_moving { SOON_SLOTS.min(epoch) } else { epoch };
@@ -76,12 +78,20 @@ impl<H: Host> StakeService<H> {
         shared: &Shared,
         freshness: Freshness,
     ) -> Result<(Session, SafeReader), Refusal> {
+        // The queue can take minutes, so the Safe comes second.
+        let validator = Box::pin(self.validator_for_command(shared, freshness)).await?;
+        self.refresh_safe(shared, validator, freshness).await
+    }
+
+    async fn refresh_safe(
+        &self,
+        shared: &Shared,
+        ValidatorReading { stake, against_exit }: ValidatorReading,
+        freshness: Freshness,
+    ) -> Result<(Session, SafeReader), Refusal> {
         Box::pin(async {
             let mut reads = shared.reads.lock().await;
             let before = self.session(shared).await?;
-            // The queue can take minutes, so the Safe comes second.
-            let ValidatorReading { stake, against_exit } =
-                self.read_validator(&before, &mut reads, freshness).await;
             let known = reads.blocks.take();
             let known = if freshness == Freshness::Watch { known } else { None };
             let read = self.read_safe(&before, stake, known, &mut reads.history).await;
@@ -116,10 +126,10 @@ impl<H: Host> StakeService<H> {
     }
 
     async fn try_reread(&self, shared: &Shared, history: &mut SafeHistory) -> Result<(), Refusal> {
+        let stake = self.validator_for_command(shared, Freshness::Watch).await?.stake;
         let mut reads = shared.reads.lock().await;
         reads.blocks = None;
         let blank = self.session(shared).await?.without_chain();
-        let stake = self.read_validator(&blank, &mut reads, Freshness::Watch).await.stake;
         let (read, _) = Box::pin(self.read_safe(&blank, stake, None, history)).await?;
         if read.reading.finalized_with_logs().is_none() {
             return Err(read.without_events.unwrap_or(Rule::NoFinalState.into()));
@@ -135,10 +145,29 @@ impl<H: Host> StakeService<H> {
         self.update(shared, replace).await.map(drop)
     }
 
+    /// A slow beacon node must not hold up a payout that doesn't depend on it. The last reading serves instead.
+    async fn validator_for_command(
+        &self,
+        shared: &Shared,
+        freshness: Freshness,
+    ) -> Result<ValidatorReading, Refusal> {
+        let session = self.session(shared).await?;
+        let read = self.read_validator(shared, &session, freshness);
+        if !session.state().is_fully_deposited() {
+            return Ok(read.await);
+        }
+        if let Ok(validator) = timeout(BEACON_WAIT, read).await {
+            return Ok(validator);
+        }
+
+        let stake = self.session(shared).await?.reading.map_or(Stake::Unknown, |last| last.stake);
+        Ok(ValidatorReading { stake, against_exit: None })
+    }
+
     async fn read_validator(
         &self,
+        shared: &Shared,
         session: &Session,
-        reads: &mut Reads,
         freshness: Freshness,
     ) -> ValidatorReading {
         let Some(beacons) = self.host.beacons() else { return ValidatorReading::UNKNOWN };
@@ -148,7 +177,7 @@ impl<H: Host> StakeService<H> {
             Some(reading) if reading.nonce() > 0 => SafeDeposits::Possible,
             _ => SafeDeposits::None,
         };
-        Box::pin(reads.validator.read(&beacons, subject, freshness, deposits)).await
+        Box::pin(shared.validator.lock().await.read(&beacons, subject, freshness, deposits)).await
     }
 
     /// Reads the Safe, and once more at the new head if a reorg or the scan of its logs has spoiled the first attempt.
