@@ -4,6 +4,8 @@ mod forks;
 mod log_scans;
 mod members;
 mod shared;
+mod shared_money;
+mod shared_payouts;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

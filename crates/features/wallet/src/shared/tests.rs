@@ -544,3 +544,37 @@ async fn server_hides_neither_the_check_of_the_first_deposit_nor_that_of_an_old_
     let sheet = app.prepare(&SharedAction::Sign { hash: reply.hash }, &reply).await.unwrap().sheet;
     assert!(sheet.warnings.contains(&text!("shared.caution.oldWallet", old = WALLETS[3])));
 }
+
+#[tokio::test]
+async fn claim_reaches_the_server_and_the_rest_is_paid_without_a_question() {
+    let mut app = App::confirmed().await;
+    let rest = Wei::from_milli_eth(2);
+    let amount_wei = Wei::from_eth(8).saturating_sub(rest);
+    app.reply = json!(SharedStakeView { claimed_wei: Some(amount_wei), ..app.view.clone() });
+    let claim = ChangeSharedRequest { cluster: Some(CLUSTER), change: SharedChange::Claim { amount_wei } };
+    assert_eq!(app.call("change_shared", json!(claim)).await.unwrap(), app.reply);
+
+    app.answers.doubt = false;
+    let got = app.prepare(&SharedAction::Pay, &paying(OWN, SAFE, rest.get())).await.unwrap();
+    assert_eq!((got.sheet.title.as_str(), got.asks), ("Pay 0.002 ETH into the Safe", None));
+}
+
+#[tokio::test]
+async fn signer_sees_the_assignment_of_either_deposit() {
+    let text = text!("shared.doubt.contributions");
+    let assigned = hearth_shared_stake::Warning::Assigned { wallet: address(OWN), wei: Wei::ETH }.to_string();
+    let [first, second] = [FIRST_DEPOSIT, hearth_types::Gwei::new(31_000_000_000)].map(|amount| {
+        let mut reply = proposing(&next(Action::Deposit { amount }));
+        reply.asks = Some(SharedQuestion::Doubt { text: text.clone() });
+        reply.sheet.warnings.push(assigned.clone());
+        reply
+    });
+
+    let mut app = App::confirmed().await;
+    let got = app.prepare(&propose(SharedIntent::Deposit), &first).await.unwrap();
+    assert_eq!((got.asks, got.sheet.warnings), (first.asks, first.sheet.warnings));
+
+    // The app has a question of its own here, so the server's becomes a warning.
+    let got = app.prepare(&propose(SharedIntent::Deposit), &second).await.unwrap();
+    assert_eq!(got.sheet.warnings, [assigned, text]);
+}

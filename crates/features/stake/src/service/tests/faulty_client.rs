@@ -1,8 +1,12 @@
-//! Execution client that refuses some requests, and passes the others to a simulated one.
+//! Clients that refuse some requests, and pass the others to a simulated one.
+
+use std::sync::Arc;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, copy};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Notify;
 
 /// Returns its address. It ends with the runtime of the test.
 pub(super) async fn refusing(
@@ -30,6 +34,32 @@ pub(super) async fn replying(
     own
 }
 
+/// Never replies to the chosen requests, and signals each of them.
+pub(super) async fn hanging(
+    url: &str,
+    hangs: impl Fn(&Value) -> bool + Clone + Send + 'static,
+) -> (String, Arc<Notify>) {
+    let is_hanging = Arc::new(Notify::new());
+    let notifier = Arc::clone(&is_hanging);
+    let signals = move |request: &Value| {
+        let is_chosen = hangs(request);
+        if is_chosen {
+            notifier.notify_one();
+        }
+        is_chosen
+    };
+    (replying(url, Value::Null, signals).await, is_hanging)
+}
+
+/// Moves the clock on once a request hangs.
+pub(super) async fn skip_wait(is_hanging: &Notify, wait: Duration) {
+    is_hanging.notified().await;
+    tokio::time::pause();
+    tokio::time::advance(wait).await;
+    tokio::time::resume();
+}
+
+/// A `GET` has no body, so `refuses` gets its head as a string.
 async fn answer(
     mut stream: TcpStream,
     real: String,
@@ -40,7 +70,8 @@ async fn answer(
     while stream.read_buf(&mut bytes).await? > 0 {
         let text = String::from_utf8_lossy(&bytes);
         let Some((head, body)) = text.split_once("\r\n\r\n") else { continue };
-        let Ok(request) = serde_json::from_str(body) else { continue };
+        let request = if head.starts_with("GET ") { Ok(json!(head)) } else { serde_json::from_str(body) };
+        let Ok(request) = request else { continue };
         if refuses(&request) {
             if reply.is_null() {
                 return std::future::pending().await;

@@ -8,13 +8,13 @@ use hearth_api::commands::StakeCommands;
 use hearth_api::shared_stake::{SharedAction, SharedIntent, SharedKind};
 use hearth_api::stake::{PrepareStakeRequest, StakeKind};
 use hearth_beacon::ExecutionClient;
+use hearth_shared_stake::event_topics;
 use hearth_sim::http::execution::block_of;
 use hearth_sim::http::execution_limits::{ExecutionLimits, RateLimit};
 use hearth_types::{ContractLog, ExecutionAddress, LogTopic, Slot, Wei};
 use serde_json::{Value, json};
-use tokio::sync::Notify;
 
-use super::faulty_client::{refusing, replying};
+use super::faulty_client::{refusing, replying, skip_wait};
 use super::members::Members;
 use crate::abi;
 use crate::contracts::Contracts;
@@ -69,13 +69,15 @@ async fn failed_scan_resumes_where_it_stopped() {
         let filter = &request["params"][0];
         let number = |name: &str| u64::from_str_radix(filter[name].as_str()?.strip_prefix("0x")?, 16).ok();
         let blocks = number("fromBlock")..=number("toBlock");
-        filter["topics"][1].is_null() && blocks.contains(&Some(block.load(Ordering::Relaxed)))
+        let asks_for_executions = filter["topics"][0].to_string().contains(&event_topics()[1].to_string());
+        asks_for_executions && blocks.contains(&Some(block.load(Ordering::Relaxed)))
     };
     let node = &mut all.nodes[0];
     let honest = node.service.host.execution_client.clone().unwrap();
     node.service.host.execution_client = Some(refusing(&honest, "busy", fails).await);
     node.restore();
-    assert!(node.explain(SharedAction::Propose { proposal: SharedIntent::Cancel }).await.is_err());
+    let deposit = node.explain(SharedAction::Propose { proposal: SharedIntent::Deposit }).await;
+    assert!(deposit.unwrap_err().contains("busy"));
 
     broken.store(paid_in + 20, Ordering::Relaxed);
     let view = node.view().await;
@@ -85,27 +87,11 @@ async fn failed_scan_resumes_where_it_stopped() {
 #[tokio::test]
 async fn hanging_scan_shows_its_progress_and_blocks_neither_kind_of_forced_exit() {
     let mut all = Members::new(true).await;
-    let is_hanging = Arc::new(Notify::new());
-    let notifier = Arc::clone(&is_hanging);
-    let hangs = move |request: &Value| {
-        let is_scan = request["method"] == "eth_getLogs";
-        if is_scan {
-            notifier.notify_one();
-        }
-        is_scan
-    };
     let node = &mut all.nodes[2];
-    let honest = node.service.host.execution_client.clone().unwrap();
-    node.service.host.execution_client = Some(replying(&honest, Value::Null, hangs).await);
-
-    let skip_the_wait = async {
-        is_hanging.notified().await;
-        tokio::time::pause();
-        tokio::time::advance(SCAN_WAIT).await;
-        tokio::time::resume();
-    };
-    let (payout, ()) = tokio::join!(node.explain(SharedAction::Propose { proposal: PAYOUT }), skip_the_wait);
-    assert!(payout.unwrap_err().contains("still scanning"));
+    let is_hanging = node.hang_log_scans().await;
+    let deposit = node.explain(SharedAction::Propose { proposal: SharedIntent::Deposit });
+    let (deposit, ()) = tokio::join!(deposit, skip_wait(&is_hanging, SCAN_WAIT));
+    assert!(deposit.unwrap_err().contains("still scanning"));
     assert!(node.view().await.allows(SharedKind::ForceExit));
 
     let direct = PrepareStakeRequest::new(StakeKind::ForceExit, &all.cluster.validator.to_string(), None);

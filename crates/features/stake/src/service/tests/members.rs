@@ -4,14 +4,16 @@ use hearth_api::commands::StakeCommands;
 use hearth_api::shared_stake::*;
 use hearth_cluster::{Blueprint, Creation, Keys, SharedCluster, VerifyOptions, create_cluster};
 use hearth_settings::Settings;
-use hearth_shared_stake::{Action, Member, Plan, Proposal};
+use hearth_shared_stake::{Action, Member, Note, Plan, Proposal};
 use hearth_sim::http::{Server, SharedChain, practice};
 use hearth_types::typed::PRACTICE_WALLETS;
-use hearth_types::{ChainSpec, ContractCall, MemberIndex, Root, UnixMillis};
+use hearth_types::{ChainSpec, ContractCall, MemberIndex, Root, UnixMillis, Wei};
 use serde_json::json;
 
 use super::announcements::forks_from;
+use super::faulty_client::hanging;
 use super::*;
+use crate::shared::session::Session;
 
 const SLOT_MS: u64 = 120_000;
 /// Slot of the clock. A validator with a deposit at genesis can exit by then.
@@ -22,7 +24,8 @@ pub(super) struct Members {
     pub(super) cluster: SharedCluster,
     /// By position.
     pub(super) nodes: Vec<Node>,
-    _parts: (Server, tempfile::TempDir),
+    pub(super) server: Server,
+    _home: tempfile::TempDir,
 }
 
 pub(super) struct Node {
@@ -43,6 +46,38 @@ fn advance(chain: &SharedChain, slots: u64) {
 impl Members {
     /// `is_staking`: the Safe exists, and the validator is active.
     pub(super) async fn new(is_staking: bool) -> Self {
+        Self::after(if is_staking { stake_directly } else { |_, _| {} }, NOW).await
+    }
+
+    /// The Safe itself has deposited the stake, and each node has read that.
+    pub(super) async fn deposited() -> Self {
+        let all = Self::after(stake_through_safe, NOW).await;
+        for node in &all.nodes {
+            assert_eq!(node.view().await.step, SharedStep::Staking);
+        }
+        all
+    }
+
+    /// The stake is back in the Safe after a forced exit, whose proposal the nodes know.
+    pub(super) async fn exited() -> Self {
+        const EXIT: Proposal = Proposal { nonce: 2, action: Action::ForceExit { fee_wei: Wei::new(1) } };
+        let history = |chain: &SharedChain, session: &Session| {
+            stake_through_safe(chain, session);
+            advance(chain, NOW);
+            execute_elsewhere(chain, session, &EXIT);
+        };
+        let all = Self::after(history, 2 * NOW).await;
+
+        let note = Note { executed: vec![EXIT], ..Note::default() };
+        all.nodes[0].service.host.send_shared_note(all.cluster.id, note.to_bytes()).await;
+        for node in &all.nodes {
+            assert_eq!(node.view().await.step, SharedStep::Exited);
+        }
+        all
+    }
+
+    /// `history` begins at genesis, and the clock stands at the slot `now`.
+    async fn after(history: fn(&SharedChain, &Session), now: u64) -> Self {
         let home = tempfile::tempdir().unwrap();
         let members = PRACTICE_WALLETS.map(|wallet| Member { wallet, part: Gwei::new(8 * ETH) });
         let plan = Plan::new(members[..4].to_vec(), 3, [0; 16]).unwrap();
@@ -60,13 +95,12 @@ impl Members {
         }
         let cluster = folders[0].cluster().unwrap();
 
-        let genesis = UnixMillis::new(clock::now().get() / 1_000 * 1_000 - NOW * SLOT_MS);
+        let genesis = UnixMillis::new(clock::now().get() / 1_000 * 1_000 - now * SLOT_MS);
         let spec = ChainSpec::new(genesis, Root::new([7; 32]), SLOT_MS, 1, forks_from(version)).unwrap();
         let chain = SharedChain::practice(spec);
-        if is_staking {
-            stake_directly(&chain, &folders[0]);
-        }
-        advance(&chain, NOW);
+        history(&chain, &open_session(&folders[0]));
+        let head = chain.lock().head().get();
+        advance(&chain, now - head);
         let server = Server::start(chain.clone()).await.unwrap();
         let urls = [server.url().parse().unwrap()];
         let (beacons, _) =
@@ -88,7 +122,7 @@ impl Members {
             service.add_folder(id, folder.clone());
             Node { service, folder, wallet: member.wallet, id, chain: chain.clone() }
         });
-        Self { nodes: nodes.collect(), chain, cluster, _parts: (server, home) }
+        Self { nodes: nodes.collect(), chain, cluster, server, _home: home }
     }
 
     pub(super) fn advance(&self, slots: u64) {
@@ -125,6 +159,13 @@ impl Members {
         self.finalize();
     }
 
+    /// The first three wallets sign and execute it without their nodes.
+    pub(super) fn execute_elsewhere(&self, proposal: &Proposal) -> ContractCall {
+        let call = execute_elsewhere(&self.chain, &open_session(&self.nodes[0].folder), proposal);
+        self.finalize();
+        call
+    }
+
     pub(super) fn balances(&self) -> Vec<u128> {
         self.nodes.iter().map(|node| self.chain.balance_of(node.wallet)).collect()
     }
@@ -134,9 +175,38 @@ impl Members {
     }
 }
 
-fn stake_directly(chain: &SharedChain, folder: &StakeFolder) {
-    let session =
-        folder.open(folder.cluster().unwrap(), hearth_sim::http::execution::DEPOSIT_CONTRACT).unwrap();
+fn open_session(folder: &StakeFolder) -> Session {
+    folder.open(folder.cluster().unwrap(), hearth_sim::http::execution::DEPOSIT_CONTRACT).unwrap()
+}
+
+fn stake_through_safe(chain: &SharedChain, session: &Session) {
+    let plan = session.state().plan();
+    chain.pay(&plan.setup().creation()).unwrap();
+    for member in plan.members() {
+        transfer(chain, member.wallet, plan.safe(), Wei::from_gwei(member.part));
+    }
+    for (nonce, amount) in (0..).zip([ETH, 31 * ETH].map(Gwei::new)) {
+        execute_elsewhere(chain, session, &Proposal { nonce, action: Action::Deposit { amount } });
+    }
+}
+
+pub(super) fn transfer(chain: &SharedChain, from: ExecutionAddress, to: ExecutionAddress, value_wei: Wei) {
+    chain.pay(&ContractCall { from: Some(from), to, value_wei, data: Vec::new() }).unwrap();
+}
+
+fn execute_elsewhere(chain: &SharedChain, session: &Session, proposal: &Proposal) -> ContractCall {
+    let roster = session.state().roster();
+    let transaction = proposal.transaction(roster.safe(), &session.cluster.validator);
+    let sign = |wallet| practice::sign(wallet, transaction.hash().as_bytes()).unwrap();
+    let data = transaction.execution_data(&Vec::from_iter(roster.wallets().into_iter().take(3).flat_map(sign)));
+
+    let call =
+        ContractCall { from: None, to: roster.plan().safe(), value_wei: proposal.action.executor_wei(), data };
+    chain.pay(&call).unwrap();
+    call
+}
+
+fn stake_directly(chain: &SharedChain, session: &Session) {
     chain.pay(&session.state().plan().setup().creation()).unwrap();
     for amount in [ETH, 31 * ETH].map(Gwei::new) {
         let proposal = Proposal { nonce: 0, action: Action::Deposit { amount } };
@@ -168,6 +238,13 @@ impl Node {
         let _missing = std::fs::remove_file(self.folder.state_file().path());
         self.service.host.notes = Arc::default();
         self.restart();
+    }
+
+    pub(super) async fn hang_log_scans(&mut self) -> Arc<Notify> {
+        let url = self.service.host.execution_client.as_mut().unwrap();
+        let (faulty, is_hanging) = hanging(url, |request| request["method"] == "eth_getLogs").await;
+        *url = faulty;
+        is_hanging
     }
 
     pub(super) async fn view(&self) -> SharedStakeView {

@@ -115,7 +115,7 @@ async fn restored_nodes_without_peers_exit_and_pay_out_by_text() {
 }
 
 #[tokio::test]
-async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_only_the_exit() {
+async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_the_way_out_open() {
     let mut all = Members::new(true).await;
     let safe = all.cluster.plan.safe();
     all.chain.fund(safe, 4 * ETH);
@@ -157,12 +157,11 @@ async fn part_of_a_rejecting_wallet_reaches_its_successor_and_a_module_leaves_on
     assert_eq!(all.gains_since(&before), [0, 0, 0, part]);
 
     all.chain.enable_module(safe, ExecutionAddress::new([9; 20]));
+    all.chain.fund(safe, ETH);
     all.advance(2);
     let node = &mut all.nodes[3];
-    assert_eq!(
-        node.explain(Propose { proposal: PAYOUT }).await,
-        Err(Rule::Changed(Change::Module).to_string())
-    );
+    assert_eq!(node.explain(Pay).await, Err(Rule::Changed(Change::Module).to_string()));
+    node.explain(Propose { proposal: PAYOUT }).await.unwrap();
     assert!(node.view().await.allows(SharedKind::ForceExit));
     node.service.host.execution_client = None;
     assert_eq!(obstacle(&node.view().await), Some(SharedObstacleKind::Changed));
@@ -410,8 +409,9 @@ async fn unknown_error_of_a_transfer_is_a_warning_and_allows_the_signature() {
 }
 
 #[tokio::test]
-async fn clients_without_events_allow_only_the_exit() {
+async fn clients_without_events_allow_only_the_way_out() {
     let mut all = Members::new(true).await;
+    all.chain.fund(all.cluster.plan.safe(), ETH);
     all.execute(SharedIntent::Cancel).await;
     let honest = all.nodes[0].service.host.execution_client.clone().unwrap();
     let faulty = refusing(&honest, "no such method", |request| request["method"] == "eth_getLogs").await;
@@ -421,7 +421,16 @@ async fn clients_without_events_allow_only_the_exit() {
     }
     let view = all.nodes[0].view().await;
     let offered = Vec::from_iter(view.offers.iter().filter(|it| it.refusal.is_none()).map(|it| it.kind));
-    assert_eq!(offered, [SharedKind::Trial, SharedKind::ForceExit]);
+    assert_eq!(
+        offered,
+        [
+            SharedKind::Trial,
+            SharedKind::Payout,
+            SharedKind::ForceExit,
+            SharedKind::ReplaceWallet,
+            SharedKind::Cancel
+        ]
+    );
     assert_eq!(obstacle(&view), Some(SharedObstacleKind::Unreadable));
 
     all.execute(SharedIntent::ForceExit).await;
