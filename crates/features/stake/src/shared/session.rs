@@ -7,6 +7,7 @@ use hearth_shared_stake::{
     Cluster, Kind, Note, Proposal, Reading, Refusal as Rule, Review, Rules, SafeTransaction, SharedStake,
     Signature, Stake, Step,
 };
+use hearth_text::text;
 use hearth_types::{ExecutionAddress, MemberIndex, Root, Wei};
 use serde::{Deserialize, Serialize};
 
@@ -214,7 +215,12 @@ impl Session {
             return Err(failure.clone());
         }
         let reading = self.reading.as_ref().ok_or(Refusal::SafeNotRead)?;
-        Ok(self.stored.state.claim(&self.cluster, reading, own)?)
+        self.stored.state.claim(&self.cluster, reading, own).map_err(|rule| match rule {
+            Rule::AssignmentNeeded { wei } => {
+                Refusal::Quoted(text!("shared.node.claimTooHigh", amount = wei.format_eth()))
+            }
+            rule => rule.into(),
+        })
     }
 
     /// This member's payment, until a block has it.

@@ -32,8 +32,8 @@ impl Summary {
     }
 }
 
-/// `stake`: `None` before the first reading.
-pub(super) fn summary(view: &SharedStakeView, stake: Option<Stake>) -> Summary {
+/// `stake`: `None` before the first reading. `due`: what this member can pay now.
+pub(super) fn summary(view: &SharedStakeView, stake: Option<Stake>, due: Option<Wei>) -> Summary {
     if view.shortfall.as_ref().is_some_and(|it| it.alert == Some(Severity::Critical)) {
         return Summary::headline(text!("shared.summary.missing"));
     }
@@ -66,7 +66,7 @@ pub(super) fn summary(view: &SharedStakeView, stake: Option<Stake>) -> Summary {
             text!("shared.summary.claim", amount = view.unknown_origin_wei.unwrap_or_default().format_eth()),
             text!("shared.detail.claim"),
         ),
-        None => of_step(view, stake),
+        None => of_step(view, stake, due),
     }
 }
 
@@ -80,7 +80,7 @@ pub(super) fn of_obstacle(kind: SharedObstacleKind) -> Summary {
     }
 }
 
-fn of_step(view: &SharedStakeView, stake: Stake) -> Summary {
+fn of_step(view: &SharedStakeView, stake: Stake, due: Option<Wei>) -> Summary {
     let refusal = |kind| view.offers.iter().find(|offer| offer.kind == kind).and_then(|it| it.refusal.clone());
     let owes = |member: &SharedMember| member.paid_wei.is_some_and(|paid| paid < Wei::from_gwei(member.part));
     // A payout leaves less than one wei for each member.
@@ -101,8 +101,9 @@ fn of_step(view: &SharedStakeView, stake: Stake) -> Summary {
         SharedStep::Pay if view.refunded => {
             Summary::new(text!("shared.summary.refunded"), text!("shared.detail.refunded"))
         }
-        SharedStep::Pay if view.claimed_wei.is_some() && view.allows(SharedKind::Pay) => {
-            Summary::new(text!("shared.summary.payRest"), text!("shared.detail.pay"))
+        SharedStep::Pay if view.claimed_wei.is_some() && due.is_some() => {
+            let amount = due.unwrap_or_default().format_eth();
+            Summary::new(text!("shared.summary.payRest", amount), text!("shared.detail.pay"))
         }
         SharedStep::Pay if !view.members.iter().any(owes) => {
             Summary::new(text!("shared.summary.short"), text!("shared.detail.short"))

@@ -11,8 +11,8 @@ use hearth_api::sheet::rounded_ether;
 use hearth_api::wallet::MIN_REQUEST_WEI;
 use hearth_shared_stake::{Action, Kind, OpenProposal, Refusal as Rule, Request, Rules, Scope, Shortfall};
 use hearth_text::text;
-use hearth_types::MemberIndex;
 use hearth_types::typed::checksum_address;
+use hearth_types::{MemberIndex, Wei};
 
 use super::session::Session;
 use super::sheet::title;
@@ -81,7 +81,11 @@ impl Session {
             view.proposals = waiting.map(|it| self.proposal(it, &rules)).collect();
             view.unknown_transaction = self.unknown_transaction(&rules);
         }
-        summary(&view, self.reading.as_ref().map(|reading| reading.stake)).add_to(view)
+        summary(&view, self.reading.as_ref().map(|reading| reading.stake), self.due_payment().ok()).add_to(view)
+    }
+
+    fn due_payment(&self) -> Result<Wei, Refusal> {
+        Ok(self.rules()?.verify()?.payment()?.wei())
     }
 
     /// The members without their money.
@@ -233,7 +237,7 @@ impl Session {
                 require(own.is_none_or(|own| !own.has_trial), Refusal::TrialPassed)
             }
             SharedKind::Create => Ok(self.rules()?.create(None).map(drop)?),
-            SharedKind::Pay => Ok(self.rules()?.verify()?.payment().map(drop)?),
+            SharedKind::Pay => self.due_payment().map(drop),
             SharedKind::Deposit => self.offer_proposal(&Request::Deposit),
             SharedKind::Refund => self.offer_proposal(&refund(Scope::All)),
             SharedKind::RefundExcess => self.offer_proposal(&refund(Scope::Excess)),

@@ -112,7 +112,7 @@ pub(super) fn overview(shared: &SharedStakeView, command: Complete<'_>) -> Strin
     lines.extend(
         shared.unknown_origin_wei.iter().map(|wei| format!("  Of unknown origin: {}", wei.format_eth())),
     );
-    lines.extend(shared.claimed_wei.map(|wei| format!("    You say that you sent {} of it", wei.format_eth())));
+    lines.extend(shared.claimed_wei.map(|wei| format!("    You have claimed {} of it", wei.format_eth())));
     if shared.step <= SharedStep::Pay {
         lines.extend([String::new(), shared.risk.clone()]);
     }
@@ -137,18 +137,18 @@ fn member_lines(member: &SharedMember, step: SharedStep, command: Complete<'_>) 
 /// The state, the proposals, and the command for the next step.
 pub(super) fn progress(shared: &SharedStakeView, command: Complete<'_>) -> String {
     let mut lines = vec![shared.summary.clone()];
-    let faults = shared
-        .obstacle
-        .iter()
-        .map(|it| &it.reason)
-        .chain(shared.unknown_transaction.iter().map(|it| &it.reason));
-    lines.extend(faults.map(|reason| format!("Warning: {reason}")));
     if let Some(shortfall) = &shared.shortfall {
         lines.push(format!("Warning: {}", shortfall.reason));
         if shortfall.alert.is_some() {
             lines.push(format!("To end this alert: {}", command("acknowledge")));
         }
     }
+    let faults = shared
+        .obstacle
+        .iter()
+        .map(|it| &it.reason)
+        .chain(shared.unknown_transaction.iter().map(|it| &it.reason));
+    lines.extend(faults.map(|reason| format!("Warning: {reason}")));
     if let Some(payment) = &shared.payment {
         let amount = payment.amount_wei.format_eth();
         lines.push(format!(

@@ -21,13 +21,17 @@ async fn exchange_payment_is_claimed_and_the_signers_of_the_deposit_confirm_it()
 
     for (node, amount_wei) in all.nodes.iter_mut().rev().zip([arrived, Wei::ZERO, Wei::ZERO, Wei::ZERO]) {
         assert_eq!(node.view().await.headline, Some(text!("shared.summary.claim", amount = "7.998 ETH")));
-        assert!(node.change(SharedChange::Claim { amount_wei: Wei::from_eth(8) }).await.is_err());
+        let too_high = node.change(SharedChange::Claim { amount_wei: Wei::from_eth(8) }).await;
+        assert_eq!(too_high, Err(text!("shared.node.claimTooHigh", amount = "7.998 ETH")));
         node.change(SharedChange::Claim { amount_wei }).await.unwrap();
         node.restart();
-        assert_eq!(node.view().await.headline, Some(text!("shared.summary.payRest")));
 
-        let paid = node.act(Pay).await;
         let rest = Wei::from_eth(8).saturating_sub(amount_wei);
+        assert_eq!(
+            node.view().await.headline,
+            Some(text!("shared.summary.payRest", amount = rest.format_eth()))
+        );
+        let paid = node.act(Pay).await;
         assert_eq!((paid.asks, paid.transaction.unwrap().value_wei), (None, rest));
     }
     all.finalize();
