@@ -180,7 +180,7 @@ const SCENES: Record<SharedScene, Scene> = {
     headline: "A proposal waits for your signature.",
     proposals: proposal("refund", [0]),
   },
-  claimed: { ...FROM_EXCHANGE, headline: "Pay what you still owe.", then: "deposit" },
+  claimed: { ...FROM_EXCHANGE, headline: "You still owe 0.002 ETH.", then: "deposit" },
   refunded: {
     step: "pay",
     headline: "All payments were refunded.",
