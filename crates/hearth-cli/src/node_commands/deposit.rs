@@ -21,7 +21,7 @@ use hearth_api::keys::KeysRequest;
 use hearth_api::payment::{CheckDepositRequest, DepositVerdict};
 use hearth_api::view::ClusterView;
 use hearth_types::typed::items;
-use hearth_types::{Gwei, ValidatorPubkey};
+use hearth_types::{Gwei, ValidatorPubkey, Wei};
 use overrides::ForkOverride;
 use serde_json::{Value, json};
 use start::StartArguments;
@@ -312,12 +312,9 @@ async fn ask(
 
 /// Amount from ETH.
 pub(super) fn gwei(text: &str) -> anyhow::Result<Gwei> {
-    let (whole, rest) = text.split_once('.').unwrap_or((text, ""));
-    let digits = format!("{whole}{rest:0<9}");
-    let is_amount = !whole.is_empty() && rest.len() <= 9 && digits.bytes().all(|digit| digit.is_ascii_digit());
-    match digits.parse() {
-        Ok(amount) if is_amount => Ok(Gwei::new(amount)),
-        _ => bail!("{text} is not an amount in ETH, such as 32 or 1.5"),
+    match Wei::parse_eth(text).and_then(Wei::to_gwei_exact) {
+        Some(amount) => Ok(amount),
+        None => bail!("{text} is not an amount in ETH, such as 32 or 1.5"),
     }
 }
 

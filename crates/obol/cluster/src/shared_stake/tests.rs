@@ -107,7 +107,7 @@ fn plan_wallet_and_state_survive_backup_export_and_import() {
         format!("Wallet: {OWN}\nPart: 8 ETH\nReserve: {}", checksum_address(&plan(0).reserves()[1])),
         checksum_address(&FACTORY),
         hex::encode(plan(0).setup().creation().data),
-        hex::encode(plan(0).reserve_setup(3).unwrap().creation().data),
+        hex::encode(plan(0).reserve_setup(hearth_types::MemberIndex::new(3)).unwrap().creation().data),
     ] {
         assert!(sheet.contains(&part), "{part} in {sheet}");
     }
