@@ -3,6 +3,7 @@
 mod arguments;
 mod confirmations;
 mod input;
+mod own_wallet;
 mod signing;
 mod text;
 

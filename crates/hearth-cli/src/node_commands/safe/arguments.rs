@@ -76,6 +76,9 @@ pub(super) enum WalletCommand {
     ///
     /// It signs a transaction that can never run, which costs nothing. Payments open only after all trials.
     Trial {
+        /// Your wallet, if this node doesn't know it yet, for example on a new seat.
+        #[arg(long, value_name = "ADDRESS", conflicts_with = "new_wallet")]
+        wallet: Option<String>,
         /// Prove another wallet, for: hearth safe replace-wallet
         #[arg(long, value_name = "ADDRESS")]
         new_wallet: Option<String>,

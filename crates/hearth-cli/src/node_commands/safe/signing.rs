@@ -17,6 +17,7 @@ use serde::Serialize;
 use super::arguments::{Reserved, Signing, WalletCommand};
 use super::confirmations::confirmations;
 use super::input::{Assignment, position, proposal};
+use super::own_wallet::choose_own_wallet;
 use super::{Target, text};
 use crate::node_commands::deposit::overrides::add_override_hint;
 use crate::node_commands::{agreed, answer};
@@ -47,7 +48,6 @@ pub(super) async fn run(
         shared.chain_id != Network::practice().chain_id,
         "a rehearsal uses only its practice wallet. For the next step, type next in the terminal of the rehearsal"
     );
-    let ask = |question: &str| if std::io::stdin().is_terminal() { answer(question) } else { None };
     let confirmations = confirmations(command, shared, explained.asks.as_ref(), ask)?;
     if !signing.yes && !agreed("Type yes to continue with your wallet:", "yes") {
         bail!("nothing was prepared");
@@ -70,6 +70,10 @@ pub(super) async fn run(
         output::stderr_line(format!("To see its effect: {}", target.command("")));
     }
     handed.map(exit_code)
+}
+
+fn ask(question: &str) -> Option<String> {
+    if std::io::stdin().is_terminal() { answer(question) } else { None }
 }
 
 async fn report_payment(result: WalletResult, target: &Target<'_>) {
@@ -137,7 +141,10 @@ pub(super) fn action<'a>(
         anyhow::Ok(SharedAssignment { position: position(shared, member)?, amount_wei: *wei })
     };
     Ok(match command {
-        WalletCommand::Trial { new_wallet, signing } => {
+        WalletCommand::Trial { wallet, new_wallet: None, signing } => {
+            (SharedAction::Trial { wallet: choose_own_wallet(shared, wallet.as_deref(), ask)? }, signing)
+        }
+        WalletCommand::Trial { new_wallet, signing, .. } => {
             (SharedAction::Trial { wallet: new_wallet.clone() }, signing)
         }
         WalletCommand::Create { reserve, signing } => {
