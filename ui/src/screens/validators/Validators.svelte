@@ -102,7 +102,7 @@
               {#if node.cluster(of)?.shared !== undefined}<p class="small muted">{t("shared.whole")}</p>{/if}
             </th>
             <td class="number">{index ?? "–"}</td>
-            <td>{t(`validator.stage.${stage}`).split(".")[0]}</td>
+            <td>{t(`validator.stageLabel.${stage}`)}</td>
             <td class="number">{figures === null || coin === null ? "–" : amount(figures.balance, coin)}</td>
             <td class="number">
               {figures === null || figures.earned === null || coin === null ? "–" : change(figures.earned, coin)}

@@ -1,0 +1,32 @@
+import { render, screen } from "@testing-library/svelte";
+import { assert, expect, test, vi } from "vitest";
+
+import { FakeBackend } from "../../src/backend/fake/backend";
+import { HeldClock, START_MS } from "../../src/backend/fake/clocks";
+import { SCENARIOS } from "../../src/backend/fake/scenarios";
+import { World } from "../../src/backend/fake/world";
+import SharedStake from "../../src/screens/shared/SharedStake.svelte";
+
+const useApp = vi.hoisted(() => vi.fn());
+vi.mock("../../src/model/app.svelte", () => ({ useApp }));
+
+const HEADLINE = "Waiting for Dr. Lee to pay.";
+
+test.each([
+  ["a current node", { summary: `${HEADLINE} Call them.`, headline: HEADLINE, detail: "Call them." }],
+  ["an older node", { summary: HEADLINE }],
+])("the headline from %s keeps a name with a period whole", async (_, texts) => {
+  const [world, clock] = [new World(), new HeldClock()];
+  SCENARIOS["shared-staking"](world);
+  const backend = new FakeBackend(world, clock);
+  useApp.mockReturnValue({ backend, clock, node: { stale: true } });
+
+  const [cluster] = world.view(START_MS).clusters;
+  assert(cluster !== undefined);
+  const shared = await backend.call("shared_stake", { cluster: null });
+  delete shared.headline;
+  delete shared.detail;
+
+  render(SharedStake, { cluster, shared: { ...shared, ...texts } });
+  expect(screen.queryByText(HEADLINE)).not.toBeNull();
+});
