@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::error::WalletError;
 
-/// A Safe needs 27,329 gas to receive ETH, and some wallets give each call without data 21,000. Unused gas is free.
+/// A Safe needs about 28,000 gas to receive ETH, and some wallets give each call without data 21,000. Unused gas is free.
 const PAYMENT_GAS: u64 = 100_000;
 /// Selector of the deposit contract's `deposit`, and the place of the withdrawal address in the data of that call.
 const DEPOSIT: [u8; 4] = [0x22, 0x89, 0x51, 0x18];
