@@ -57,6 +57,8 @@ pub(crate) const AFTER_DECISION: u64 = 0;
 pub(crate) const BUILDER_REQUEST: u64 = 9;
 /// Most requests of an operator to builders for one proposal that peers relay.
 pub const MAX_BUILDER_REQUESTS: usize = 8;
+/// Most preferences of an operator for one proposal that peers relay.
+pub(crate) const MAX_PREFERENCES: usize = 4;
 
 impl RunnerRole {
     /// All roles.

@@ -11,7 +11,7 @@ use hearth_qbft::{MessageKind, Round};
 use hearth_types::{ChainSpec, Slot, UnixMillis, ValidatorPubkey};
 use sent::Sent;
 
-use crate::address::{AFTER_DECISION, Executor, MessageId, RunnerRole};
+use crate::address::{AFTER_DECISION, BUILDER_REQUEST, Executor, MAX_BUILDER_REQUESTS, MessageId, RunnerRole};
 use crate::directory::{ChainFacts, Directory, Listed};
 use crate::message::{Body, Judged, ValidationResult, VerifiedMessage, ignore_if, reject_if};
 use crate::timing::{estimated_round, late_from, timely_from};
@@ -166,6 +166,7 @@ impl MessageValidator {
             RunnerRole::Committee => (2 * validators).min(validators + 512),
             RunnerRole::Contribution => 13,
             RunnerRole::Proposer if *kind == AFTER_DECISION && self.spec.is_gloas(*slot) => 2,
+            RunnerRole::Preferences if *kind == BUILDER_REQUEST => MAX_BUILDER_REQUESTS,
             _ => 1,
         };
         // The registries of two nodes may differ for some blocks, but this is the rule of the other programs.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hearth_qbft::MessageKind;
 use hearth_types::{ChainSpec, Epoch, Root, Slot, UnixMillis};
 
-use crate::address::{BUILDER_REQUEST, MAX_BUILDER_REQUESTS, MessageId, RunnerRole};
+use crate::address::{BUILDER_REQUEST, MAX_BUILDER_REQUESTS, MAX_PREFERENCES, MessageId, RunnerRole};
 use crate::message::{Body, Judged, ValidationResult, VerifiedMessage, hash, ignore_if};
 use crate::timing::EVENT_LIFE;
 use crate::wire::{Encode, SignedSsvMessage};
@@ -47,18 +47,19 @@ impl Kind {
     }
 }
 
-/// Signer, kind and mark of a message.
-fn describe(envelope: &SignedSsvMessage, body: &Body) -> (u64, Kind, u64) {
+/// Signer, kind and marks of a message. A batch of requests to builders has one mark for each root.
+fn describe(envelope: &SignedSsvMessage, body: &Body) -> (u64, Kind, BTreeSet<u64>) {
     let signer = envelope.signers.first().copied().unwrap_or(QUORUM);
     let short = |root: Root| root.as_bytes().first_chunk().copied().map_or(0, u64::from_le_bytes);
     match body {
         Body::Consensus(MessageKind::Decided, _) => {
-            (QUORUM, Kind::Decided, short(hash(&envelope.signers.as_ssz_bytes())))
+            (QUORUM, Kind::Decided, [short(hash(&envelope.signers.as_ssz_bytes()))].into())
         }
-        Body::Consensus(kind, qbft_message) => (signer, Kind::InRound(*kind, qbft_message.round), 0),
+        Body::Consensus(kind, qbft_message) => (signer, Kind::InRound(*kind, qbft_message.round), [0].into()),
         Body::Partials(partials) => {
-            let root = partials.items.first().map_or(0, |item| short(Root::new(*item.root.as_bytes())));
-            (signer, Kind::Partials(partials.kind), root)
+            let counted = if partials.kind == BUILDER_REQUEST { MAX_BUILDER_REQUESTS } else { 1 };
+            let roots = partials.items.iter().take(counted).map(|item| short(Root::new(*item.root.as_bytes())));
+            (signer, Kind::Partials(partials.kind), roots.collect())
         }
     }
 }
@@ -72,7 +73,7 @@ impl Sent {
         address: &MessageId,
         body: &Body,
     ) -> Judged {
-        let (signer, kind, mark) = describe(envelope, body);
+        let (signer, kind, mut marks) = describe(envelope, body);
         let slot = body.slot();
         let known = self.of_signer(address, signer);
         let in_slot = || known.iter().filter(|seen| seen.slot == slot);
@@ -82,11 +83,12 @@ impl Sent {
         let most = match (kind, address.role) {
             (Kind::Decided, _) => MAX_DECISIONS,
             (Kind::Partials(BUILDER_REQUEST), _) => MAX_BUILDER_REQUESTS,
-            (_, RunnerRole::Preferences) => 4,
+            (_, RunnerRole::Preferences) => MAX_PREFERENCES,
             _ => 1,
         };
         if most > 1 {
-            ignore_if(same.clone().count() >= most || same.any(|seen| seen.mark == mark), "repeated")?;
+            marks.retain(|mark| same.clone().all(|seen| seen.mark != *mark));
+            ignore_if(marks.is_empty() || same.count() + marks.len() > most, "repeated")?;
         } else if let Some(first) = same.next() {
             // Another peer cannot know of the first one, and must not suffer for a faulty signer.
             return Err(if first.peer == peer {
@@ -132,13 +134,19 @@ impl Sent {
             });
         }
 
-        let (signer, kind, mark) = describe(&message.envelope, &message.body);
+        let (signer, kind, mut marks) = describe(&message.envelope, &message.body);
         let slot = message.body.slot();
         let known = self.messages.entry(message.address).or_default();
         known
             .retain(|seen| !(seen.slot == slot && seen.signer == signer && seen.kind.is_of_round_before(kind)));
+        for seen in known.iter().filter(|seen| (seen.signer, seen.slot, seen.kind) == (signer, slot, kind)) {
+            marks.remove(&seen.mark);
+        }
+
         let position = known.partition_point(|seen| seen.signer <= signer);
-        known.insert(position, Seen { signer, slot, kind, mark, peer });
+        for mark in marks {
+            known.insert(position, Seen { signer, slot, kind, mark, peer });
+        }
     }
 
     fn of_signer(&self, address: &MessageId, signer: u64) -> &[Seen] {
