@@ -132,6 +132,9 @@ export function fixOf(kind: AlertKind): Fix {
     case "slashed":
     case "signed_elsewhere":
     case "doppelganger":
+    case "preferences_conflict":
+    case "preferences_missing":
+    case "wrong_fee_recipient":
     case "other_withdrawal_address":
     case "leaving":
       return "cluster";

@@ -356,7 +356,19 @@ export type AlertKind = { "code": "not_signing",
   /** Names of the operators that propose it. */
   names: Array<string>,
   /** Number of operators needed. */
-  needed: number, } | { "code": "change_requested",
+  needed: number, } | { "code": "preferences_conflict",
+  /** Names of these operators. */
+  names: Array<string>,
+  /** What differs, as in the log. */
+  detail: string, } | { "code": "preferences_missing",
+  /** Slot of the latest such block. */
+  slot: number, } | { "code": "wrong_fee_recipient",
+  /** Slot of the latest such block. */
+  slot: number,
+  /** The address in the block. */
+  paid: string,
+  /** The validator's fee recipient. */
+  expected: string, } | { "code": "change_requested",
   /** Number of the operator. */
   seat: number, name: string, } | { "code": "new_rules",
   /** Whole days until the upgrade. */

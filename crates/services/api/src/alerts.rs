@@ -374,6 +374,27 @@ pub enum AlertKind {
         /// Number of operators needed.
         needed: u8,
     },
+    /// Operators signed proposer preferences with another gas limit or fee recipient than this node.
+    PreferencesConflict {
+        /// Names of these operators.
+        names: Vec<String>,
+        /// What differs, as in the log.
+        detail: String,
+    },
+    /// Shortly before a block, no beacon node had accepted proposer preferences for it.
+    PreferencesMissing {
+        /// Slot of the latest such block.
+        slot: u64,
+    },
+    /// A block paid another address than the validator's fee recipient.
+    WrongFeeRecipient {
+        /// Slot of the latest such block.
+        slot: u64,
+        /// The address in the block.
+        paid: String,
+        /// The validator's fee recipient.
+        expected: String,
+    },
     /// Another operator asks this one to take part in a change of the cluster.
     ChangeRequested {
         /// Number of the operator.

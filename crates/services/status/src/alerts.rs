@@ -2,7 +2,7 @@
 //!
 //! Each cause has one alert: problems that follow from another one are suppressed while that one lasts.
 //!
-//! Alerts about sync committee duties and proposals are missing, because the node does not have the data.
+//! Alerts about sync committee duties are missing, because the node does not have the data.
 
 mod away;
 mod beacons;
@@ -14,6 +14,7 @@ mod definition;
 mod doppelganger;
 mod duties;
 mod engine;
+mod fees;
 mod finality;
 mod findings;
 mod forks;
@@ -34,6 +35,7 @@ mod why;
 pub use away::Absence;
 pub(crate) use definition::{Definition, Steps, Waiting};
 pub use engine::AlertEngine;
+pub use fees::FeeEvent;
 pub use signatures::withholds_signatures;
 pub use ssv::{SsvBalance, SsvCluster, SsvCopy, SsvOperator, SsvStatus};
 pub(crate) use table::definition;

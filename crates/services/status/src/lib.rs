@@ -53,8 +53,8 @@ mod restart;
 mod runbook;
 
 pub use alerts::{
-    Absence, AlertEngine, SsvBalance, SsvCluster, SsvCopy, SsvOperator, SsvStatus, Transition, utc_date,
-    withholds_signatures,
+    Absence, AlertEngine, FeeEvent, SsvBalance, SsvCluster, SsvCopy, SsvOperator, SsvStatus, Transition,
+    utc_date, withholds_signatures,
 };
 pub use charter::{describe_charters, describe_report};
 pub use checks::{Machine, check, checks};

@@ -83,6 +83,7 @@ pub fn waiting(kind: &AlertKind, now: &Situation<'_>) -> String {
         Waiting::Slashing => text!("runbook.wait.slashing"),
         Waiting::Doppelganger => text!("runbook.wait.doppelganger"),
         Waiting::Theft => text!("shared.runbook.waitTheft"),
+        Waiting::Fees => text!("runbook.wait.fees"),
         Waiting::Spare => text!("runbook.wait.spare"),
         Waiting::Upgrade => text!("runbook.wait.upgrade"),
         Waiting::UpgradeBlocks => text!("runbook.wait.upgradeBlocks"),

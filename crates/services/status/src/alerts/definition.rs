@@ -92,6 +92,8 @@ pub(crate) enum Waiting {
     /// The money in the Safe of a shared stake can be taken.
     Theft,
     Misses,
+    /// The next block or its fees can be lost.
+    Fees,
     /// A further failure can cost duties.
     Spare,
     /// All duties can stop at a network upgrade.

@@ -16,6 +16,7 @@ use hearth_types::{ClusterId, ShareIndex, ValidatorIndex};
 
 use super::away::{self, Absence};
 use super::duties::{DutyWatch, MissedStages};
+use super::fees::FeeWatch;
 use super::findings::{
     change_findings, channel_finding, fees_finding, key_findings, leaving_finding, left_out_finding,
     other_chain_finding, withdrawal_finding,
@@ -110,6 +111,9 @@ pub(super) enum Cause {
     OtherChain(ClusterId),
     Leaving(ClusterId),
     FeesWanted(ClusterId),
+    PreferencesConflict(ClusterId),
+    PreferencesMissing(ClusterId),
+    WrongFeeRecipient(ClusterId),
     ChangeRequested(ClusterId, u8),
     NoFinality,
     NewRules,
@@ -153,6 +157,7 @@ pub struct AlertEngine {
     pub(super) tracks: BTreeMap<Cause, Track>,
     duties: BTreeMap<ClusterId, DutyWatch>,
     pub(super) signatures: BTreeMap<ClusterId, SignatureWatch>,
+    pub(super) fees: BTreeMap<ClusterId, FeeWatch>,
     stages: BTreeMap<ClusterId, MissedStages>,
     /// Latest absence of this node.
     absence: Option<Absence>,
@@ -290,6 +295,7 @@ impl AlertEngine {
         let is_there = |cluster: &ClusterId| view.clusters.iter().any(|known| known.id == *cluster);
         self.duties.retain(|cluster, _| is_there(cluster));
         self.signatures.retain(|cluster, _| is_there(cluster));
+        self.fees.retain(|cluster, _| is_there(cluster));
         self.stages.retain(|cluster, _| is_there(cluster));
         self.pausing.retain(is_there);
         self.rejected.retain(|cluster, _| is_there(cluster));
@@ -377,6 +383,7 @@ impl AlertEngine {
             findings.push(doppelganger::finding(cluster, slot_ms));
             if cluster.for_customers {
                 findings.extend(customer_findings(cluster));
+                findings.extend(self.fee_findings(now_ms, cluster, own_part_is_down || misjudges));
                 continue;
             }
             findings.extend(key_findings(cluster));
@@ -411,6 +418,7 @@ impl AlertEngine {
             findings.extend(self.ssv.unread(cluster.id));
             findings.push(leaving_finding(now_ms, cluster));
             findings.push(fees_finding(cluster));
+            findings.extend(self.fee_findings(now_ms, cluster, may_be_explained || is_pausing));
             findings.extend(change_findings(cluster));
             findings.extend(gloas_findings(cluster));
             for seat in cluster.seats.iter().filter(|seat| !seat.me) {

@@ -4,7 +4,7 @@ use hearth_api::alerts::AlertKind;
 use hearth_api::beacons::{BeaconExcuse, BeaconState};
 use hearth_api::clients::{ClientExit, ClientsTopic};
 use hearth_api::ssv_directory::numbered_name;
-use hearth_text::{capitalized, text};
+use hearth_text::{capitalized, listed, text};
 use hearth_types::{ClockAccuracy, SSV_LOW_DAYS, SSV_URGENT_DAYS};
 
 use super::away::{AWAY_MINUTES, AWAY_MISSES};
@@ -395,6 +395,36 @@ pub(super) fn definition_with(kind: &AlertKind, cost: MissCost) -> Definition<'_
             rule: Rule::when(text!("condition.feeRecipientProposed")),
             steps: Steps::Action,
             waiting: Waiting::Nothing,
+            recall: Recall::Settled,
+        },
+        AlertKind::PreferencesConflict { names, detail } => Definition {
+            title: text!("alert.preferencesConflict.title"),
+            text: text!("alert.preferencesConflict.text", names = listed(names), detail),
+            action: Some(text!("alert.preferencesConflict.action")),
+            rule: Rule::when(text!("condition.preferencesConflict"))
+                .ends(End::Stated(text!("rule.endsWithPreferences"))),
+            steps: Steps::Action,
+            waiting: Waiting::Fees,
+            recall: Recall::Settled,
+        },
+        AlertKind::PreferencesMissing { slot } => Definition {
+            title: text!("alert.preferencesMissing.title"),
+            text: text!("alert.preferencesMissing.text", slot),
+            action: Some(text!("alert.preferencesMissing.action")),
+            rule: Rule::when(text!("condition.preferencesMissing"))
+                .ends(End::Stated(text!("rule.endsWithPreferences"))),
+            steps: Steps::Action,
+            waiting: Waiting::Fees,
+            recall: Recall::Settled,
+        },
+        AlertKind::WrongFeeRecipient { slot, paid, expected } => Definition {
+            title: text!("alert.wrongFeeRecipient.title"),
+            text: text!("alert.wrongFeeRecipient.text", slot, paid, expected),
+            action: Some(text!("alert.wrongFeeRecipient.action")),
+            rule: Rule::when(text!("condition.wrongFeeRecipient"))
+                .ends(End::Stated(text!("rule.endsAfterDay"))),
+            steps: Steps::Action,
+            waiting: Waiting::Fees,
             recall: Recall::Settled,
         },
         AlertKind::SignedElsewhere { validators } => Definition {

@@ -52,6 +52,9 @@ pub(crate) fn examples() -> Vec<AlertKind> {
         AlertKind::PeerSlow { seat, name: name.clone(), limit_ms: 235 },
         AlertKind::RelayOnly { seat, name: name.clone() },
         AlertKind::ChangeRequested { seat: 2, name: name.clone() },
+        AlertKind::WrongFeeRecipient { slot: 1234, paid: "0x…".into(), expected: "0x…".into() },
+        AlertKind::PreferencesMissing { slot: 1234 },
+        AlertKind::PreferencesConflict { names: vec![name.clone()], detail: reason.clone() },
         AlertKind::FeesWanted { fee_recipient: "0x…".into(), names: vec![name.clone()], needed },
     ];
     let url = || "http://127.0.0.1:5052".to_owned();

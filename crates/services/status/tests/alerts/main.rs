@@ -14,6 +14,7 @@ mod doppelganger;
 mod duties;
 #[path = "../fake_node/mod.rs"]
 mod fake_node;
+mod fees;
 mod health;
 mod operators;
 mod pauses;
