@@ -111,6 +111,7 @@ pub fn syncing_response(query: BeaconRequest) -> BeaconResponse {
         }
         BeaconRequest::PayloadStatus { slot } => BeaconResponse::PayloadStatus { slot, status: Err(syncing) },
         BeaconRequest::AttestationData { slot } => BeaconResponse::AttestationData { slot, data: Err(syncing) },
+        BeaconRequest::PayloadRecipient { .. } => BeaconResponse::PayloadRecipient(Err(syncing)),
         BeaconRequest::HeadRoot { slot } => BeaconResponse::HeadRoot { slot, root: Err(syncing) },
         BeaconRequest::Block { slot, .. } => BeaconResponse::Block { slot, proposal: Err(syncing) },
         BeaconRequest::Aggregates { data, .. } => {

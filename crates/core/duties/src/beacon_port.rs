@@ -61,6 +61,11 @@ pub enum BeaconRequest {
         /// The slot.
         slot: Slot,
     },
+    /// Fee recipient of the payload that was published in a slot. From Gloas on.
+    PayloadRecipient {
+        /// The slot.
+        slot: Slot,
+    },
     /// Head of the chain, for sync committee messages of a slot.
     HeadRoot {
         /// The slot.
@@ -158,7 +163,7 @@ pub enum Announcement {
     FeeRecipients(Vec<(ValidatorIndex, ExecutionAddress)>),
     /// Validator registrations for builders, as the cluster signed them last.
     Registrations(Vec<SignedObject<ValidatorRegistration>>),
-    /// Published preferences again, for a beacon node that has lost them.
+    /// Published preferences again, for a beacon node that has lost them. They are repeated until the deadline.
     Preferences(SignedObject<ProposerPreferences>),
     /// Terms for the builders of a later proposal, from Gloas on.
     Builders(Vec<BuilderPreferences>),
@@ -281,6 +286,8 @@ pub enum BeaconResponse {
         /// Data that the beacon node would attest to.
         data: Result<AttestationData, BeaconFailure>,
     },
+    /// To [`BeaconRequest::PayloadRecipient`]. `None`: the slot has no payload.
+    PayloadRecipient(Result<Option<ExecutionAddress>, BeaconFailure>),
     /// To [`BeaconRequest::HeadRoot`].
     HeadRoot {
         /// The requested slot.

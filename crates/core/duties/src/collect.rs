@@ -356,6 +356,13 @@ impl Collection {
         candidates.into_keys().collect()
     }
 
+    /// Verifies the partial signatures of a share.
+    pub(crate) fn has_valid(&self, cluster: &Cluster, share: ShareIndex) -> bool {
+        self.partials.keys().any(|member| {
+            self.stored(member, share).is_some_and(|stored| self.is_valid(cluster, member, stored))
+        })
+    }
+
     fn is_valid(&self, cluster: &Cluster, member: &DutyMember, stored: &Stored) -> bool {
         if stored.check == Check::Own || self.verified.contains(&stored.share) {
             return true;

@@ -1,7 +1,7 @@
 //! Events of duties for the owner of the node.
 
 use hearth_qbft::Round;
-use hearth_types::{Duty, OperatorIndex, ShareIndex, ValidatorIndex, ValidatorPubkey};
+use hearth_types::{Duty, ExecutionAddress, OperatorIndex, ShareIndex, ValidatorIndex, ValidatorPubkey};
 use serde::Serialize;
 
 use crate::{BeaconFailure, Equivocation, FailureCode};
@@ -128,6 +128,23 @@ pub enum DutyEvent {
         operator: OperatorIndex,
         /// Both values.
         reason: String,
+        /// Whether the settings probably differ, rather than the views of the chain.
+        #[serde(skip)]
+        is_conflict: bool,
+    },
+    /// A block is due within a few slots, and no beacon node has accepted proposer preferences for it.
+    PreferencesMissing {
+        /// The duty.
+        duty: Duty,
+    },
+    /// Enough operators signed a block that pays another address than the validator's fee recipient.
+    WrongFeeRecipient {
+        /// The duty.
+        duty: Duty,
+        /// The address in the block.
+        paid: ExecutionAddress,
+        /// The validator's fee recipient.
+        expected: ExecutionAddress,
     },
     /// This operator sent no PREPARE for a proposal. Others may.
     #[serde(rename = "withheld")]

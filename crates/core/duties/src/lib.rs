@@ -18,6 +18,7 @@ mod duty_event;
 mod duty_progress;
 mod equivocation;
 mod failure_code;
+mod fee_rules;
 mod heads;
 mod inbox;
 mod message;
@@ -45,6 +46,7 @@ pub use drill::{DRILL_MS, Drill, DrillEnd};
 pub use duty_event::{DutyEvent, ExitStage, Failure, Stage};
 pub use equivocation::{Equivocation, SignedData};
 pub use failure_code::FailureCode;
+pub use fee_rules::{are_preferences_overdue, visible_fee_recipient};
 pub use heads::STALLED_SLOTS;
 pub use hearth_qbft::{Arming, Round, Timer};
 pub use message::{

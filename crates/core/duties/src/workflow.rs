@@ -633,7 +633,7 @@ impl<D: DutyProtocol> Workflow<D> {
             BeaconResponse::Submitted { duty, validators, outcome } => {
                 self.record_submission(now, duty, validators, outcome, out);
             }
-            BeaconResponse::Announced(Ok(())) => {}
+            BeaconResponse::Announced(Ok(())) | BeaconResponse::PayloadRecipient(_) => {}
             BeaconResponse::Validators(Err(failure)) => out.push(error_event("validators", failure)),
             BeaconResponse::AttesterDuties { duties: Err(failure), .. } => {
                 out.push(error_event("attester duties", failure));

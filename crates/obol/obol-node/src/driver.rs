@@ -20,8 +20,8 @@ use drill::CurrentDrill;
 use hearth_beacon::BeaconNodes;
 use hearth_crypto::{Verified, complete_slot};
 use hearth_duties::{
-    Alarm, BeaconResponse, Combination, ConsensusDraft, ConsensusMessage, Deadlined, DutyEvent, Input, Output,
-    PartialSet, Workflow,
+    Alarm, Announcement, BeaconRequest, BeaconResponse, Combination, ConsensusDraft, ConsensusMessage,
+    Deadlined, DutyEvent, Input, Output, PartialSet, Workflow,
 };
 use hearth_home::clock;
 use hearth_monitor::metrics::Metrics;
@@ -378,7 +378,12 @@ impl Driver {
         let beacon = Arc::clone(&self.beacon);
         let results = self.results.sender.clone();
         tasks.spawn(async move {
-            let reply = beacon.answer(question, clock::now()).await;
+            // Preferences are repeated for a whole slot, which must not delay a shutdown.
+            let is_repeat = matches!(question.query, BeaconRequest::Announce(Announcement::Preferences(_)));
+            let reply = tokio::select! {
+                reply = beacon.answer(question, clock::now()) => reply,
+                () = results.closed(), if is_repeat => return,
+            };
             // Fails only if the event loop has ended.
             let _unheard = results.send(TaskResult::Input(Input::Chain(reply))).await;
         });
@@ -619,7 +624,13 @@ fn log(report: &DutyEvent) {
         DutyEvent::Finished { duty, signers, .. } => {
             tracing::debug!(%duty, signers = signers.len(), "duty done")
         }
-        DutyEvent::OtherPreferences { duty, operator, reason } => {
+        DutyEvent::PreferencesMissing { duty } => {
+            tracing::warn!(%duty, "no proposer preferences for upcoming block")
+        }
+        DutyEvent::WrongFeeRecipient { duty, paid, expected } => {
+            tracing::warn!(%duty, %paid, %expected, "block paid wrong fee recipient")
+        }
+        DutyEvent::OtherPreferences { duty, operator, reason, .. } => {
             tracing::warn!(%duty, peer = %operator, reason, "peer signed other proposer preferences");
         }
         DutyEvent::BuildersNotNotified { validators } => {

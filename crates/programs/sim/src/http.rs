@@ -616,7 +616,7 @@ async fn envelope(State(shared): State<SharedChain>, Path(slot): Path<Slot>) -> 
     let balances = shared.balances();
     balances.advance(&chain, &shared.deposits());
     let deducted_in = payloads::deducted_in(&chain, slot);
-    data(payloads::envelope(slot, &balances.withdrawals(deducted_in, &chain, &shared.deposits())))
+    data(payloads::envelope(&chain, slot, &balances.withdrawals(deducted_in, &chain, &shared.deposits())))
 }
 
 /// Aggregate of one committee in a block.

@@ -55,6 +55,8 @@ mod nodes;
 mod old_states;
 mod past;
 mod past_queries;
+mod payload_recipient;
+mod preferences;
 mod proxy;
 mod queue_entries;
 mod queue_reads;

@@ -15,7 +15,6 @@ use tokio_util::sync::CancellationToken;
 
 use crate::absent_routes::OptionalRoute;
 use crate::block_id::BlockId;
-use crate::error::{BeaconError, Problem};
 use crate::fallback::{ASK_ANOTHER, RequestErrors};
 use crate::node::{BeaconNode, BlockOrder, DUTIES};
 use crate::nodes::{BeaconNodes, Proposals};
@@ -133,6 +132,14 @@ impl BeaconNodes {
                 let ask = |node: Arc<BeaconNode>| async move { node.proposal_basis(epoch).await };
                 BeaconResponse::ProposalBasis { slot, basis: self.ask_until(deadline, Some(epoch), ask).await }
             }
+            BeaconRequest::PayloadRecipient { slot } => {
+                let ask =
+                    |node: Arc<BeaconNode>| async move { node.payload_recipient(spec.preset, slot).await };
+                let paid = timeout_at(deadline, Box::pin(self.query(None, ask))).await;
+                BeaconResponse::PayloadRecipient(
+                    paid.unwrap_or_else(|_| Err(RequestErrors::default().into_silence())),
+                )
+            }
             BeaconRequest::HeadRoot { slot } => {
                 let ask = |node: Arc<BeaconNode>| async move { node.head_root().await };
                 let root = self.ask_about_head((deadline, ASK_ANOTHER), slot, ask).await;
@@ -221,6 +228,10 @@ impl BeaconNodes {
         if matches!(announcement, Announcement::Registrations(_)) && !self.proposals.builder {
             return Ok(());
         }
+        if let Announcement::Preferences(signed) = announcement {
+            return self.repeat_preferences(deadline, signed).await;
+        }
+
         let announce_to = |node: Arc<BeaconNode>| async move {
             match announcement {
                 Announcement::Attesters(attesters) => node.subscribe_committees(attesters).await,
@@ -231,13 +242,7 @@ impl BeaconNodes {
                     node.if_present(route, Box::pin(node.prepare_proposers(paid))).await.map(|_| ())
                 }
                 Announcement::FeeRecipients(paid) => node.prepare_proposers(paid).await,
-                // A node that still has them refuses them.
-                Announcement::Preferences(signed) => {
-                    match node.submit_preferences(std::slice::from_ref(signed)).await {
-                        Ok(_) | Err(BeaconError { problem: Problem::Status { .. }, .. }) => Ok(()),
-                        Err(error) => Err(error),
-                    }
-                }
+                Announcement::Preferences(_) => Ok(()), // Handled above.
                 Announcement::Builders(builders) => node.submit_builder_preferences(builders).await,
                 Announcement::Registrations(registrations) => node.register_proposers(registrations).await,
             }

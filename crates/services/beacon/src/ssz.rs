@@ -3,8 +3,8 @@
 //! Source: consensus-specs, `beacon-chain.md` of electra and gloas, "Containers".
 
 use hearth_types::{
-    AttestationData, Checkpoint, CommitteeIndex, Epoch, ForkName, Gwei, Part, Preset, Root, Shape, ShapeError,
-    SignatureBytes, Slot, ValidatorIndex, ValidatorPubkey,
+    AttestationData, Checkpoint, CommitteeIndex, Epoch, ExecutionAddress, ForkName, Gwei, Part, Preset, Root,
+    Shape, ShapeError, SignatureBytes, Slot, ValidatorIndex, ValidatorPubkey,
 };
 
 use crate::queue_entries::{PendingConsolidation, PendingWithdrawal};
@@ -98,6 +98,12 @@ pub(crate) fn block(preset: &Preset, fork: ForkName, bytes: &[u8]) -> Result<Blo
 pub(crate) fn envelope(preset: &Preset, bytes: &[u8]) -> Result<(Root, Vec<Withdrawal>), ShapeError> {
     let payload = Shape::signed_envelope().part(preset, bytes, "message")?.part(preset, "payload")?;
     Ok((root(preset, payload, "block_hash")?, withdrawals(preset, payload)?))
+}
+
+/// Fee recipient of the payload in a signed envelope.
+pub(crate) fn envelope_recipient(preset: &Preset, bytes: &[u8]) -> Result<ExecutionAddress, ShapeError> {
+    let payload = Shape::signed_envelope().part(preset, bytes, "message")?.part(preset, "payload")?;
+    payload.part(preset, "fee_recipient")?.array().map(ExecutionAddress::new)
 }
 
 fn attestation(preset: &Preset, attestation: Part<'_>) -> Result<BlockAttestation, ShapeError> {

@@ -59,16 +59,18 @@ impl BeaconNode {
         asked: Root,
     ) -> Result<Vec<Withdrawal>, BeaconError> {
         let path = format!("/eth/v1/beacon/execution_payload_envelopes/{slot}");
-        let request =
-            LargeRequest { route: ENVELOPE, path: &path, time: TimeLimit::fixed(TIMEOUT), is_list: false };
         let from_ssz = move |_: ForkName, body: &[u8]| ssz::envelope(&preset, body).ok();
 
-        let (answered, withdrawals) = self.get_large(request, from_ssz, from_json).await?;
+        let (answered, withdrawals) = self.get_large(envelope_request(&path), from_ssz, from_json).await?;
         if answered != asked {
             return Err(self.wrong(ENVELOPE.name, WrongAnswer::Root { asked, answered }));
         }
         Ok(withdrawals)
     }
+}
+
+pub(crate) fn envelope_request(path: &str) -> LargeRequest<'_> {
+    LargeRequest { route: ENVELOPE, path, time: TimeLimit::fixed(TIMEOUT), is_list: false }
 }
 
 pub(crate) fn from_json(body: &[u8]) -> Result<(Root, Vec<Withdrawal>), Problem> {

@@ -340,6 +340,7 @@ impl StatusTask {
             {
                 self.alerts.unheard(id, unheard);
             }
+            ClusterEvent::Duty(report) => self.alerts.watch_fees(now.get(), id, report),
             _ => {}
         }
         let cluster = self.view.clusters.iter_mut().find(|cluster| cluster.id == id);

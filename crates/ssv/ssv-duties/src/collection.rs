@@ -63,6 +63,16 @@ impl PartialSigContainer {
         sent.map(|((_, root), _)| *root)
     }
 
+    /// The unverified partial signature that an operator has sent for a root.
+    pub(crate) fn signature(
+        &self,
+        validator: ValidatorIndex,
+        root: SigningRoot,
+        operator: OperatorId,
+    ) -> Option<&SignatureBytes> {
+        self.received.get(&(validator, root))?.get(&operator)
+    }
+
     /// Partial signature of an operator for a validator. If `me` has signed for it, only the same messages count.
     pub(crate) fn sample(
         &self,

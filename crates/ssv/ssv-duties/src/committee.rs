@@ -4,14 +4,16 @@
 
 mod chain;
 mod decisions;
+mod preferences;
 mod quorums;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
-use hearth_duties::{BeaconResponse, DutyEvent, Failure, Schedule, SignerSamples};
+use hearth_duties::{BeaconResponse, DutyEvent, Schedule, SignerSamples};
 use hearth_ssv::OperatorId;
 use hearth_types::{
-    ChainSpec, Duty, DutyKind, ShareIndex, SignatureBytes, SignedObject, Slot, UnixMillis, ValidatorIndex,
+    ChainSpec, DutyKind, ShareIndex, SignatureBytes, SignedObject, Slot, UnixMillis, ValidatorIndex,
     ValidatorPubkey, ValidatorRegistration, VoluntaryExit,
 };
 use quorums::QuorumWatch;
@@ -78,6 +80,8 @@ pub(crate) struct CommitteeWork {
     presence: Presence,
     /// Slot in which this node learned of the committee.
     since: Slot,
+    /// Slots since the latest start, pause or sleep.
+    online: RangeInclusive<Slot>,
 }
 
 impl CommitteeWork {
@@ -98,6 +102,7 @@ impl CommitteeWork {
             heard: BTreeMap::new(),
             presence: Presence::default(),
             since,
+            online: since..=since,
         }
     }
 
@@ -150,6 +155,7 @@ impl CommitteeWork {
         self.quorums.retain(is_kept);
         self.inbox.forget(|id| !id.may_begin(slot, spec.slots_per_epoch()));
         self.requests.retain(|(block, ..)| slot <= block.saturating_add(EVENT_DELAY + EVENT_LIFE));
+        self.watch_preferences(moment, out);
         self.begin_duties(moment, out);
         self.follow_chain(moment, out);
         self.report_absent(moment, out);
@@ -190,24 +196,6 @@ impl CommitteeWork {
                 self.report_other_preferences(*duty, failure.as_mut(), moment.spec, out);
             }
             out.push(Output::Report(result));
-        }
-    }
-
-    /// Reports each operator that has signed other preferences for a proposal, and adds it to the details of a miss.
-    fn report_other_preferences(
-        &self,
-        duty: Duty,
-        mut failure: Option<&mut Failure>,
-        spec: &ChainSpec,
-        out: &mut Vec<Output>,
-    ) {
-        let runs =
-            self.runs.iter().filter(|(id, _)| id.slot == duty.slot && id.role == RunnerRole::Preferences);
-        for (operator, reason) in runs.flat_map(|(_, run)| run.other_preferences(spec, &self.committee)) {
-            if let Some(failure) = &mut failure {
-                failure.detail.extend(["; ", reason.as_str()]);
-            }
-            out.push(Output::Report(DutyEvent::OtherPreferences { duty, operator, reason }));
         }
     }
 

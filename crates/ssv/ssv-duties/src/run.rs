@@ -3,9 +3,12 @@
 //! Source: ssv-network.md 7, 11.1.
 
 mod builders;
+mod fee_recipient;
 mod fetch;
 mod finish;
+mod gas_limit;
 mod other_preferences;
+mod preferences;
 mod value_check;
 
 use std::collections::BTreeMap;
@@ -14,11 +17,13 @@ use std::sync::Arc;
 use hearth_duties::{BeaconRequest, Deadlined, DutyEvent, DutyMessage, ProposalTerms, SignedDuty, Stage};
 use hearth_qbft::Round;
 use hearth_types::{
-    AttestationData, BuilderAuth, BuilderPreferences, ChainSpec, Duty, DutyKind, ProposerPreferences,
-    SignatureBytes, UnixMillis,
+    AttestationData, BuilderAuth, BuilderPreferences, ChainSpec, Duty, DutyKind, SignatureBytes, UnixMillis,
 };
+use preferences::PreferencesState;
 
-use crate::address::{AFTER_DECISION, BUILDER_REQUEST, MAX_BUILDER_REQUESTS, MessageId, RunnerRole};
+use crate::address::{
+    AFTER_DECISION, BUILDER_REQUEST, MAX_BUILDER_REQUESTS, MAX_PREFERENCES, MessageId, RunnerRole,
+};
 use crate::collection::PartialSigContainer;
 use crate::consensus::{Consensus, Step};
 use crate::message::{Body, Draft, VerifiedMessage};
@@ -30,9 +35,6 @@ use crate::task::{Item, Task, Who};
 use crate::timing::{early_end, round_end, selection_time};
 use crate::value::{Agreed, TargetCheck};
 use crate::wire::{PartialSignatureMessage, PartialSignatureMessages};
-
-/// Most preferences of an operator for one proposal that peers relay.
-const MAX_PREFERENCES: usize = 4;
 
 /// Settings of an operator.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -49,7 +51,7 @@ impl OperatorConfig {
     /// Gas limit of the other programs, unless their operators have set one.
     pub const USUAL_GAS_LIMIT: u64 = 36_000_000;
 
-    /// Gas limit of registrations and preferences.
+    /// Gas limit of registrations, before Gloas.
     pub(crate) fn gas_limit(&self) -> u64 {
         self.terms.gas_limit.unwrap_or(Self::USUAL_GAS_LIMIT)
     }
@@ -93,6 +95,8 @@ pub(crate) struct DutyRunner {
     sync_messages_at: Option<UnixMillis>,
     /// When to ask the beacon nodes.
     fetch_at: Option<UnixMillis>,
+    /// When to read whom the payload of another leader has paid.
+    payload_check_at: Option<UnixMillis>,
     /// Group signatures that the value needs: the RANDAO reveal, or selection proofs by subcommittee.
     proofs: BTreeMap<u64, SignatureBytes>,
     /// Value of our own beacon node.
@@ -100,8 +104,7 @@ pub(crate) struct DutyRunner {
     agreed: Option<Agreed>,
     /// Decided value until it is reported, also one that this operator does not sign.
     unreported: Option<Arc<[u8]>>,
-    /// Preferences that this operator has signed.
-    preferred: Vec<ProposerPreferences>,
+    preferences: PreferencesState,
     /// Partial signatures of the requests to builders, and their group signatures.
     builder_partials: PartialSigContainer,
     builder_signatures: BTreeMap<BuilderAuth, SignatureBytes>,
@@ -159,11 +162,12 @@ impl DutyRunner {
             postponed,
             sync_messages_at: None,
             fetch_at,
+            payload_check_at: None,
             proofs: BTreeMap::new(),
             own: None,
             agreed: None,
             unreported: None,
-            preferred: Vec::new(),
+            preferences: PreferencesState::default(),
             builder_partials: PartialSigContainer::default(),
             builder_signatures: BTreeMap::new(),
             publication: Publication::BlockPending { payload: None },
@@ -191,10 +195,17 @@ impl DutyRunner {
     /// Time at which [`Self::tick`] has work.
     pub(crate) fn next_tick(&self) -> Option<UnixMillis> {
         let select_at = self.postponed.as_ref().map(|selection| selection.until);
-        [select_at, self.sync_messages_at, self.fetch_at, self.leader_check_at, self.round_ends]
-            .into_iter()
-            .flatten()
-            .min()
+        [
+            select_at,
+            self.sync_messages_at,
+            self.fetch_at,
+            self.payload_check_at,
+            self.leader_check_at,
+            self.round_ends,
+        ]
+        .into_iter()
+        .flatten()
+        .min()
     }
 
     /// Asks the beacon nodes at once for the vote, because they have the block of its slot.
@@ -227,6 +238,9 @@ impl DutyRunner {
         }
         if self.fetch_at.take_if(|at| *at <= context.now).is_some() {
             self.fetch(results, context);
+        }
+        if self.payload_check_at.take_if(|at| *at <= context.now).is_some() {
+            self.fetch_payload_recipient(context);
         }
         if self.leader_check_at.take_if(|at| *at <= context.now).is_some() && self.lacks_leader(context) {
             self.agree(Consensus::time_out, context);
@@ -302,7 +316,7 @@ impl DutyRunner {
             }
         }
 
-        // Each request to a builder needs its own message.
+        // Peers that follow an earlier draft reject a message with several requests to builders.
         let per_message = if job.kind == BUILDER_REQUEST { 1 } else { usize::MAX };
         for items in items.chunks(per_message).map(<[_]>::to_vec) {
             let body = Body::Partials(PartialSignatureMessages { kind: job.kind, slot: self.id.slot, items });
@@ -415,17 +429,6 @@ impl DutyRunner {
         let messages = agreed.messages(self.id.slot, &self.task);
         self.agreed = Some(agreed);
         self.sign(AFTER_DECISION, messages, context);
-    }
-
-    /// Before Gloas, a builder's block pays in a transaction that operators cannot see.
-    fn report_recipient(&self, agreed: &Agreed, context: &mut Context<'_>) {
-        let (Agreed::Block(proposal, _), Some((validator, _))) = (agreed, self.task.who()) else { return };
-        let may_be_of_builder =
-            proposal.blinded && context.config.builders && !context.spec.is_gloas(self.id.slot);
-        let wanted = context.committee.validators.get(&validator).map(|member| member.fee_recipient);
-        if !may_be_of_builder && !proposal.lacks_payload && wanted != Some(proposal.fee_recipient) {
-            context.out.push(Output::OtherRecipient(self.id.slot, proposal.fee_recipient));
-        }
     }
 
     /// Makes this duty one with a result.

@@ -152,7 +152,7 @@ impl Task {
     }
 }
 
-/// Objects for the beacon nodes, one batch for each duty. Blocks, payloads and registrations are left out.
+/// Objects for the beacon nodes, one batch for each duty. Blocks, payloads, preferences and registrations are left out.
 pub(crate) fn batches(complete: Vec<(Item, SignatureBytes)>) -> Vec<(Duty, SignedDuty)> {
     let mut batches: Vec<(Duty, SignedDuty)> = Vec::new();
     for (Item { duty, message, .. }, signature) in complete {
@@ -187,7 +187,6 @@ pub(crate) fn batches(complete: Vec<(Item, SignatureBytes)>) -> Vec<(Duty, Signe
                     signature,
                 }])
             }
-            DutyMessage::Preferences(message) => SignedDuty::Preferences(SignedObject { message, signature }),
             DutyMessage::Exit(message) => SignedDuty::Exits(vec![SignedObject { message, signature }]),
             _ => continue,
         };

@@ -23,6 +23,13 @@ pub(crate) fn selection_time(spec: &ChainSpec, role: RunnerRole, slot: Slot) -> 
     Some(spec.due(Duty { slot, kind }).saturating_sub(spec.slot_ms() / 8))
 }
 
+/// The next middle of a slot before a proposal, if there is one.
+pub(crate) fn next_preferences_review(spec: &ChainSpec, proposal: Slot, now: UnixMillis) -> Option<UnixMillis> {
+    let current = spec.slot_at(now).unwrap_or_default();
+    let slots = [current, current.next()].into_iter().filter(|slot| *slot < proposal);
+    slots.map(|slot| spec.slot_start(slot).saturating_add(spec.slot_ms() / 2)).find(|at| *at > now)
+}
+
 /// End of a round that began at `now`.
 pub(crate) fn round_end(
     spec: &ChainSpec,

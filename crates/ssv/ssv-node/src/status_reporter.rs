@@ -309,7 +309,13 @@ fn log(report: &DutyEvent) {
         DutyEvent::Misbehaved { operator, reason } => {
             tracing::warn!(peer = %operator, reason, "rejected message")
         }
-        DutyEvent::OtherPreferences { duty, operator, reason } => {
+        DutyEvent::PreferencesMissing { duty } => {
+            tracing::warn!(%duty, "no proposer preferences for upcoming block")
+        }
+        DutyEvent::WrongFeeRecipient { duty, paid, expected } => {
+            tracing::warn!(%duty, %paid, %expected, "block paid wrong fee recipient")
+        }
+        DutyEvent::OtherPreferences { duty, operator, reason, .. } => {
             tracing::warn!(%duty, peer = %operator, reason, "peer signed other proposer preferences")
         }
         DutyEvent::ChainTrouble { about, failure } => {

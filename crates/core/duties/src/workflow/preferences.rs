@@ -14,7 +14,10 @@ use hearth_types::{
 use super::active_duty::ActiveDuty;
 use super::{Output, Workflow};
 use crate::collect::GroupSignature;
-use crate::{Announcement, BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, DutyProtocol, ProposalBasis};
+use crate::{
+    Announcement, BeaconFailure, BeaconRequest, DutyEvent, DutyMessage, DutyProtocol, ProposalBasis,
+    SignedDuty, are_preferences_overdue,
+};
 
 /// Gas limit that Charon signs unless its operators have set another.
 const CHARON_GAS_LIMIT: u64 = 200_000_000;
@@ -79,6 +82,17 @@ impl Preferred {
         self.published().or(self.own).map(|preferences| preferences.fee_recipient)
     }
 
+    pub(super) fn own_fee_recipient(&self) -> Option<ExecutionAddress> {
+        self.own.map(|preferences| preferences.fee_recipient)
+    }
+
+    /// The published preferences, unless the dependent root has changed since.
+    fn current(&self) -> Option<&SignedObject<ProposerPreferences>> {
+        let published = self.published.as_ref();
+        published
+            .filter(|signed| self.own.is_none_or(|own| own.dependent_root == signed.message.dependent_root))
+    }
+
     fn published(&self) -> Option<ProposerPreferences> {
         self.published.as_ref().map(|signed| signed.message)
     }
@@ -106,11 +120,32 @@ impl<D: DutyProtocol> Workflow<D> {
         }
     }
 
-    /// Asks in each slot what the preferences depend on. A late block changes it without a reorg.
+    /// Asks in each slot what the preferences depend on, because a late block changes it without a reorg. Also
+    /// retries a failed submission, and reports preferences that are overdue.
     pub(super) fn review_preferences(&self, out: &mut Vec<Output>) {
-        let is_coming = |duty: &&Duty| duty.kind == DutyKind::ProposerPreferences && duty.slot > self.now;
-        for Duty { slot, .. } in self.active_duties.keys().filter(is_coming) {
-            self.ask_within_slot(self.now, BeaconRequest::ProposalBasis { slot: *slot }, out);
+        let online_since = self.since.unwrap_or_else(|| self.epoch());
+        for (&duty, ActiveDuty { progress, members, .. }) in &self.active_duties {
+            if duty.kind != DutyKind::ProposerPreferences || duty.slot <= self.now {
+                continue;
+            }
+            self.ask_within_slot(self.now, BeaconRequest::ProposalBasis { slot: duty.slot }, out);
+
+            let current = self.settled.preferred.get(&duty.slot).and_then(Preferred::current);
+            let is_published = current.is_some() && progress.accepted > 0;
+            // After a reorg, the validator may no longer propose.
+            if is_published || *members != self.members(duty) {
+                continue;
+            }
+
+            if let Some(signed) = current
+                && progress.submit_error.is_some()
+            {
+                let finished = SignedDuty::Preferences(signed.clone());
+                self.ask_within_slot(self.now, BeaconRequest::Submit { duty, finished }, out);
+            }
+            if are_preferences_overdue(&self.spec, online_since, self.now, duty.slot) {
+                out.push(Output::Report(DutyEvent::PreferencesMissing { duty }));
+            }
         }
     }
 
@@ -160,22 +195,25 @@ impl<D: DutyProtocol> Workflow<D> {
 
     /// Gas limit without a setting: that of Charon if an operator runs it, or of the schedule, or the registered one.
     ///
-    /// Operators may know different things, for example after a restart while Charon is offline. So the first of
-    /// the three counts that more operators prefer than can be dishonest.
+    /// Operators may know different things, for example if only some beacon nodes have the latest schedule. So they
+    /// follow the highest limit that more operators prefer than can be dishonest. Charon's comes first, because Charon
+    /// follows no one.
     fn default_gas_limit(&self, duty: Duty, scheduled: Option<u64>, registered: u64) -> u64 {
-        let own = self.has_other_programs.then_some(CHARON_GAS_LIMIT).or(scheduled).unwrap_or(registered);
-        let others =
-            self.active_duties.get(&duty).map(|active| active.collection.of_others(self.cluster.me.share()));
-        let has_support = |limit: &u64| {
-            let signs_it = |signed: &&crate::PeerSignature| matches!(signed.message, DutyMessage::Preferences(other) if other.target_gas_limit == *limit);
-            others.iter().flatten().filter(signs_it).count() + usize::from(own == *limit)
-                > faulty_tolerated(self.cluster.operators)
-        };
-        [Some(CHARON_GAS_LIMIT), scheduled, Some(registered)]
-            .into_iter()
-            .flatten()
-            .find(has_support)
-            .unwrap_or(own)
+        let own = if self.has_other_programs { CHARON_GAS_LIMIT } else { scheduled.unwrap_or(registered) };
+        let Some(active) = self.active_duties.get(&duty) else { return own };
+
+        let mut supporters = BTreeMap::from([(own, 1)]);
+        for signed in active.collection.of_others(self.cluster.me.share()) {
+            if let DutyMessage::Preferences(other) = signed.message {
+                *supporters.entry(other.target_gas_limit).or_default() += 1;
+            }
+        }
+        supporters.retain(|_, count| *count > faulty_tolerated(self.cluster.operators));
+
+        if supporters.contains_key(&CHARON_GAS_LIMIT) {
+            return CHARON_GAS_LIMIT;
+        }
+        supporters.into_keys().next_back().unwrap_or(own)
     }
 
     /// Sends what was published for a proposal again. A beacon node that was restarted has lost it.
@@ -265,12 +303,17 @@ impl<D: DutyProtocol> Workflow<D> {
             } else {
                 continue;
             };
+            if !active.collection.has_valid(&self.cluster, signed.share) {
+                continue;
+            }
+
             let reason = format!("operator {} signed the {what} {theirs}, this one {ours}", signed.share.get());
             reasons.push(reason.clone());
             out.push(Output::Report(DutyEvent::OtherPreferences {
                 duty,
                 operator: signed.share.operator(),
                 reason,
+                is_conflict: true,
             }));
         }
         reasons

@@ -8,13 +8,15 @@ use hearth_types::{
 };
 
 use super::active_duty::{ActiveDuty, is_submitted, selected_by};
+use super::preferences::Preferred;
 use super::{LeaderMismatchPolicy, Output, Workflow};
 use crate::collect::{GroupSignature, SignatureCount};
 use crate::duty_progress::Codes;
 use crate::selection_gaps::receives_proofs;
+use crate::sign::PaymentRules;
 use crate::{
-    Agreement, BeaconFailure, BeaconRequest, Deadlined, DutyEvent, DutyMessage, DutyProtocol, Failure,
-    FailureCode, SignedDuty, Stage,
+    AgreedValue, Agreement, BeaconFailure, BeaconRequest, Deadlined, DutyEvent, DutyMessage, DutyProtocol,
+    Failure, FailureCode, SignedDuty, Stage, sign, visible_fee_recipient,
 };
 
 impl<D: DutyProtocol> Workflow<D> {
@@ -98,6 +100,10 @@ impl<D: DutyProtocol> Workflow<D> {
                 out.push(Output::Report(DutyEvent::Submitted { duty, validators, after_ms }));
                 match duty.kind {
                     DutyKind::Proposer => self.publish_payload(duty.slot, out),
+                    // They came too late for the repeats that begin with this slot.
+                    DutyKind::ProposerPreferences if duty.slot == self.now.next() => {
+                        self.repeat_preferences(duty.slot, out)
+                    }
                     DutyKind::Attester => self.sign_head(now, duty.slot, out),
                     _ => {}
                 }
@@ -227,6 +233,29 @@ impl<D: DutyProtocol> Workflow<D> {
         out
     }
 
+    /// The report about a block that enough operators signed although it pays the wrong address.
+    ///
+    /// Only the agreed block counts, because no signature covers the payload that comes with a partial signature.
+    fn wrong_fee_recipient(&self, duty: Duty) -> Option<DutyEvent> {
+        let active = self.active_duties.get(&duty)?;
+        let agreed = active.block.as_ref()?;
+        let (signed, _) = active.submitted.as_ref()?;
+        if signed.header != agreed.header {
+            return None;
+        }
+
+        let validator = active.first_member()?.0.validator;
+        let paid = visible_fee_recipient(agreed)?;
+        let expected = self.cluster.validators.get(&validator)?.fee_recipient?;
+
+        // Preferences excuse another address only if this operator signed it too.
+        let preferred = self.settled.preferred.get(&duty.slot).and_then(Preferred::own_fee_recipient);
+        let rules = PaymentRules { builders: true, preferred, ..self.payment_rules(duty.slot) };
+        let value = AgreedValue::Block(validator, Arc::clone(agreed));
+        sign::violation(&self.spec, &self.cluster, rules, &value)?;
+        Some(DutyEvent::WrongFeeRecipient { duty, paid, expected })
+    }
+
     /// Reports the result of a duty, once. Duties that are not submitted need no report.
     pub(super) fn report_result(&mut self, duty: Duty, out: &mut Vec<Output>) {
         if let Some(selected) = selected_by(duty.kind) {
@@ -239,6 +268,7 @@ impl<D: DutyProtocol> Workflow<D> {
         let Some(active) = active.filter(|active| !active.progress.closed) else { return };
         active.progress.closed = true;
         active.progress.preparation_failure = unready;
+        out.extend(self.wrong_fee_recipient(duty).map(Output::Report));
 
         let signers = self.confirm_signers(duty);
         let Some(active) = self.active_duties.get(&duty) else { return };

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use hearth_duties::{
-    AgreedValue, Alarm, Announcement, Arming, BeaconRequest, BeaconResponse, ConsensusMessage, DutyEvent,
-    DutyMessage, DutyProtocol as _, Input, Output, Partial, PartialSet, ProposalBasis, ProposalTerms, Round,
-    Signable, SignedDuty, Timer, Workflow,
+    AgreedValue, Alarm, Announcement, Arming, BeaconFailure, BeaconRequest, BeaconResponse, ConsensusMessage,
+    DutyEvent, DutyMessage, DutyProtocol as _, Input, Output, Partial, PartialSet, ProposalBasis,
+    ProposalTerms, Round, Signable, SignedDuty, Timer, Workflow,
 };
 use hearth_qbft::{Message, MessageKind};
 use hearth_types::{
@@ -15,8 +15,8 @@ use hearth_types::{
 use proptest::prelude::*;
 
 use crate::service::{
-    PAID, SLOT, about_block, before_proposal_of, block, blocks_asked, complete_with_peers, from_others, of,
-    proposer, randao, requests, value_of,
+    PAID, SLOT, about_block, before_proposal_of, block, blocks_asked, complete_with_peers,
+    finish_block_signed_by_others, from_others, of, proposer, randao, requests, value_of,
 };
 use crate::support::{
     self, Operator, Plain, alarms, cluster, group_signature_of, index, misbehaved, queries, record, sent_kinds,
@@ -36,6 +36,11 @@ fn spec() -> ChainSpec {
 
 /// An operator that knows of its validator's proposal in [`SLOT`] one slot before, and its outputs.
 fn before_proposal(terms: ProposalTerms) -> (Operator, Vec<Output>) {
+    before_proposal_in(&[SLOT - 1], terms)
+}
+
+/// The same for an operator that has run in these slots, and learns of the proposal in the last one.
+fn before_proposal_in(slots: &[u64], terms: ProposalTerms) -> (Operator, Vec<Output>) {
     let mut cluster = cluster(1);
     for validator in cluster.validators.values_mut() {
         validator.fee_recipient = Some(PAID);
@@ -43,7 +48,9 @@ fn before_proposal(terms: ProposalTerms) -> (Operator, Vec<Output>) {
     }
     let workflow = Workflow::new(cluster.clone(), spec(), Plain).on_builders(true).with_terms(terms);
     let mut operator = Operator { all_outputs: true, workflow, ..Operator::new(cluster) };
-    let _asked = operator.start_slot(SLOT - 1);
+    for number in slots {
+        let _asked = operator.start_slot(*number);
+    }
     let _asked = operator.receive(BeaconResponse::Validators(Ok(vec![record(0)])));
     let epoch = spec().epoch_of(slot(SLOT));
     let planned = operator.receive(BeaconResponse::ProposerDuties { epoch, duties: Ok(vec![proposer()]) });
@@ -144,16 +151,72 @@ fn new_dependent_root_gets_new_preferences_and_no_operator_is_blamed() {
 }
 
 #[test]
-fn default_gas_limit_follows_two_operators_but_not_one_and_never_to_another_value() {
-    for (others, limit, expected) in
-        [(2..=3, 200_000_000, 200_000_000), (2..=2, 200_000_000, 150_000_000), (2..=3, 99_000_000, 150_000_000)]
-    {
+fn default_gas_limit_follows_two_operators_but_not_one() {
+    for (others, limit, expected) in [
+        (2..=3, 200_000_000, 200_000_000),
+        (2..=2, 200_000_000, 150_000_000),
+        (2..=3, 99_000_000, 99_000_000),
+        (2..=2, 999_000_000, 150_000_000),
+    ] {
         let (mut operator, _) = before_proposal(ProposalTerms::default());
         others.for_each(|from| drop(operator.step(preferences_of(from, preferences(4, limit)))));
         let asked = requests(&operator.receive(basis(4, Some(150_000_000))), DutyKind::ProposerPreferences);
         let message = Signable::Free(NonSlashableMessage::ProposerPreferences(preferences(4, expected)));
         assert_eq!(asked[0].messages, [(validator(0), message)]);
     }
+}
+
+#[test]
+fn evenly_split_cluster_settles_on_charons_gas_limit_or_else_the_higher_one() {
+    for (ours, theirs, expected) in [(60, 150, 150), (150, 60, 150), (300, 200, 200)] {
+        let (mut operator, _) = before_proposal(ProposalTerms::default());
+        for (from, millions) in [(2, ours), (3, theirs), (4, theirs)] {
+            let _stored = operator.step(preferences_of(from, preferences(4, millions * 1_000_000)));
+        }
+
+        let asked =
+            requests(&operator.receive(basis(4, Some(ours * 1_000_000))), DutyKind::ProposerPreferences);
+        let message = NonSlashableMessage::ProposerPreferences(preferences(4, expected * 1_000_000));
+        assert_eq!(asked[0].messages, [(validator(0), Signable::Free(message))]);
+    }
+}
+
+#[test]
+fn unpublished_preferences_are_reported_before_the_block_but_not_after_a_start() {
+    let duty = of(DutyKind::ProposerPreferences);
+    let wanted = preferences(4, REGISTERED_GAS);
+    for (name, started, submission, is_missing) in [
+        ("no quorum", 0, None, true),
+        ("just started", 4, None, false),
+        ("accepted", 0, Some(Ok(())), false),
+        ("rejected", 0, Some(Err(BeaconFailure::Refused("no".into()))), true),
+    ] {
+        let (mut operator, _) = before_proposal_in(&[started, SLOT - 2], ProposalTerms::default());
+        let _signed = settle(&mut operator, Input::Chain(basis(4, None)));
+        if let Some(outcome) = submission.clone() {
+            for from in [2, 3] {
+                let _combined = settle(&mut operator, preferences_of(from, wanted));
+            }
+            let _noted = operator.receive(BeaconResponse::Submitted { duty, validators: 1, outcome });
+        }
+
+        let outputs = operator.start_slot(SLOT - 1);
+        let is_report =
+            |output: &Output| matches!(output, Output::Report(DutyEvent::PreferencesMissing { .. }));
+        assert_eq!(outputs.iter().any(is_report), is_missing, "{name}");
+        assert_eq!(published(&outputs) == [wanted], matches!(submission, Some(Err(_))), "retry: {name}");
+    }
+}
+
+#[test]
+fn other_preferences_with_an_invalid_signature_are_no_conflict() {
+    let (mut operator, _) = with_published_preferences();
+    let Input::Partials { from, mut set } = preferences_of(4, preferences(4, 1)) else { unreachable!() };
+    set.partials[0].message = DutyMessage::Preferences(preferences(4, 2));
+    let _stored = operator.step(Input::Partials { from, set });
+
+    let outputs = operator.fire(Alarm::Verdict(of(DutyKind::ProposerPreferences)));
+    assert!(matches!(outputs[..], [Output::Report(DutyEvent::Finished { .. })]), "{outputs:?}");
 }
 
 /// An operator whose cluster has published preferences for root 4.
@@ -164,7 +227,9 @@ fn with_published_preferences() -> (Operator, Vec<Output>) {
         let _sent = settle(&mut operator, input);
     }
     let duty = of(DutyKind::ProposerPreferences);
-    let _accepted = operator.receive(BeaconResponse::Submitted { duty, validators: 1, outcome: Ok(()) });
+    let accepted = operator.receive(BeaconResponse::Submitted { duty, validators: 1, outcome: Ok(()) });
+    let is_repeated = matches!(queries(&accepted)[..], [BeaconRequest::Announce(Announcement::Preferences(_))]);
+    assert!(is_repeated, "the block is in the next slot: {accepted:?}");
     (operator, planned)
 }
 
@@ -187,6 +252,24 @@ fn block_may_pay_the_address_of_its_preferences_after_a_change() {
     let _begun = operator.fire(Alarm::Due(of(DutyKind::Proposer)));
     let outputs = operator.step(about_block(MessageKind::PrePrepare, 2, &value_of(&block(SLOT, 1))));
     assert_eq!(sent_kinds(&outputs), [MessageKind::Prepare]);
+}
+
+#[test]
+fn block_that_follows_its_preferences_is_reported_unless_this_operator_signed_them_too() {
+    for has_signed in [true, false] {
+        let (mut operator, _) = before_proposal(ProposalTerms::default());
+        if has_signed {
+            let _signed = settle(&mut operator, Input::Chain(basis(4, None)));
+        }
+        for from in 2..=4 {
+            let _published = settle(&mut operator, preferences_of(from, preferences(4, REGISTERED_GAS)));
+        }
+        let _changed = operator.step(support::agreed(ExecutionAddress::new([9; 20])));
+
+        let outputs = finish_block_signed_by_others(&mut operator, 3);
+        let is_wrong = |output: &Output| matches!(output, Output::Report(DutyEvent::WrongFeeRecipient { .. }));
+        assert_eq!(outputs.iter().any(is_wrong), !has_signed);
+    }
 }
 
 #[test]

@@ -796,6 +796,44 @@ fn decided_block_with_wrong_fee_recipient_is_not_signed() {
     }
 }
 
+/// The other operators decide a block that pays [`PAID`], and this many sign it. Returns the outputs at its deadline.
+pub(crate) fn finish_block_signed_by_others(operator: &mut Operator, signers: usize) -> Vec<Output> {
+    let duty = of(DutyKind::Proposer);
+    let _started = operator.start_slot(SLOT);
+    let mut outputs = operator.fire(Alarm::Due(duty));
+
+    let agreed = block(SLOT, 1);
+    for from in [2, 3, 4] {
+        outputs.extend(operator.step(about_block(MessageKind::Commit, from, &value_of(&agreed))));
+    }
+    for from in (2..=4).take(signers) {
+        let signature = signature_of(from, 0, &agreed.header.signing_root(&spec()).unwrap());
+        let message = DutyMessage::Block(Arc::clone(&agreed));
+        let partials = vec![Partial { validator: validator(0), share: share(from), message, signature }];
+        let set = PartialSet { duty, partials };
+        outputs.extend(operator.step(Input::Partials { from: support::operator(from), set }));
+    }
+    let _submitted = operator.combine_all(outputs);
+    operator.fire(Alarm::Expired(duty))
+}
+
+#[test]
+fn wrong_fee_recipient_is_reported_once_enough_others_have_signed_the_block() {
+    let other_address = ExecutionAddress::new([8; 20]);
+    for (expected, signers, is_reported) in
+        [(other_address, 3, true), (other_address, 2, false), (PAID, 3, false)]
+    {
+        let mut cluster = cluster(1);
+        cluster.validators.values_mut().for_each(|validator| validator.fee_recipient = Some(expected));
+        let (mut operator, _) = before_proposal_of(cluster);
+
+        let wrong = DutyEvent::WrongFeeRecipient { duty: of(DutyKind::Proposer), paid: PAID, expected };
+        let outputs = finish_block_signed_by_others(&mut operator, signers);
+        let is_wrong = |output: &Output| matches!(output, Output::Report(report) if *report == wrong);
+        assert_eq!(outputs.iter().any(is_wrong), is_reported, "{expected}, {signers} signers");
+    }
+}
+
 /// Deadline for builders in the request for our block. `have_support`: the result of infosync, whether enough
 /// operators accept builders' blocks.
 fn builders_until(have_support: Option<bool>) -> Option<UnixMillis> {

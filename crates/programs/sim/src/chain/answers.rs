@@ -88,6 +88,9 @@ impl Chain {
             BeaconRequest::HeadRoot { slot } => {
                 BeaconResponse::HeadRoot { slot, root: Ok(self.root_at(self.head())) }
             }
+            BeaconRequest::PayloadRecipient { slot } => {
+                BeaconResponse::PayloadRecipient(Ok(self.paid_in(slot)))
+            }
             BeaconRequest::ProposerDuties { epoch } => {
                 BeaconResponse::ProposerDuties { epoch, duties: Ok(self.proposers(epoch)) }
             }

@@ -3,7 +3,7 @@
 //! A block has only a bid. After a withheld payload, the next bid has the same parent. Its block deducts no
 //! withdrawals, and its payload lists those of the withheld one.
 
-use hearth_types::Slot;
+use hearth_types::{ExecutionAddress, Slot};
 use serde_json::{Value, json};
 
 use crate::chain::Chain;
@@ -19,8 +19,12 @@ pub(super) fn bid(chain: &Chain, slot: Slot) -> Value {
     json!({ "message": { "parent_block_hash": block_hash(parent), "block_hash": block_hash(slot) } })
 }
 
-pub(super) fn envelope(slot: Slot, withdrawals: &Value) -> Value {
-    json!({ "message": { "payload": { "block_hash": block_hash(slot), "withdrawals": withdrawals } } })
+pub(super) fn envelope(chain: &Chain, slot: Slot, withdrawals: &Value) -> Value {
+    let preferred = chain.preferences(slot).map(|preferences| preferences.fee_recipient);
+    let fee_recipient = chain.paid_in(slot).or(preferred).unwrap_or(ExecutionAddress::new([0; 20]));
+    let payload =
+        json!({ "block_hash": block_hash(slot), "fee_recipient": fee_recipient, "withdrawals": withdrawals });
+    json!({ "message": { "payload": payload } })
 }
 
 fn block_hash(slot: Slot) -> String {

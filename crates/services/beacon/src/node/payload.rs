@@ -191,14 +191,21 @@ impl BeaconNode {
         self.if_present(OptionalRoute::BuilderPreferences, request.boxed()).await.map(|_| ())
     }
 
-    /// `POST validator/proposer_preferences`. Returns the rejected entries.
+    /// `POST validator/proposer_preferences`. Returns the rejected entries, except those that the node has already.
     ///
     /// Errors: no entry is known to be accepted.
     pub async fn submit_preferences(
         &self,
         preferences: &[SignedObject<ProposerPreferences>],
     ) -> Result<Vec<Rejection>, BeaconError> {
-        self.submit_batch(PREFERENCES, preferences, Some(ForkName::Gloas)).await
+        let mut rejections = match self.submit_batch(PREFERENCES, preferences, Some(ForkName::Gloas)).await {
+            Err(BeaconError { problem: Problem::Status { message, .. }, .. }) if is_duplicate(&message) => {
+                Vec::new()
+            }
+            outcome => outcome?,
+        };
+        rejections.retain(|rejection| !is_duplicate(&rejection.message));
+        Ok(rejections)
     }
 
     /// `GET validator/payload_attestation_data`: the node's view of the payload of a slot, or `None` without a
@@ -242,4 +249,11 @@ impl BeaconNode {
     ) -> Result<Vec<Rejection>, BeaconError> {
         self.submit_batch(VOTES, votes, Some(ForkName::Gloas)).await
     }
+}
+
+/// Whether a node rejected preferences because it has them already, for example from another operator's beacon node.
+/// The beacon API has no code for that.
+fn is_duplicate(rejection: &str) -> bool {
+    let words = rejection.to_ascii_lowercase().replace([' ', '_'], "");
+    ["alreadyknown", "alreadyseen", "duplicate"].iter().any(|phrase| words.contains(phrase))
 }

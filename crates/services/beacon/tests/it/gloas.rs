@@ -12,8 +12,8 @@ use hearth_crypto::{PublicKey, Signature};
 use hearth_duties::{Announcement, BeaconFailure, BeaconRequest, BeaconResponse, Deadlined, SignedDuty};
 use hearth_types::{
     ChainSpec, CommitteeIndex, Duty, DutyKind, Epoch, ExecutionAddress, ForkName, NonSlashableMessage,
-    PayloadAttestationMessage, Proposal, Root, SignatureBytes, SigningRoot, Slot, ValidatorIndex,
-    ValidatorPubkey,
+    PayloadAttestationMessage, Proposal, ProposerPreferences, Root, SignatureBytes, SignedObject, SigningRoot,
+    Slot, ValidatorIndex, ValidatorPubkey,
 };
 use serde_json::{Value, json};
 
@@ -140,6 +140,63 @@ async fn builders_are_named_only_in_the_request_that_the_own_block_does_not_wait
     expected["builders"][0]["min_bid"] = json!("0");
     let bodies: Vec<Value> = node.seen(blocks).into_iter().map(|seen| seen.body).collect();
     assert_eq!(bodies, [expected, json!({ "min_bid": "0", "builder_boost_factor": "0", "builders": [] })]);
+}
+
+const PREFERENCES: &str = "/eth/v1/validator/proposer_preferences";
+
+fn preferences() -> SignedObject<ProposerPreferences> {
+    let message = ProposerPreferences {
+        dependent_root: Root::new([1; 32]),
+        proposal_slot: Slot::new(77),
+        validator_index: ValidatorIndex::new(0),
+        fee_recipient: ExecutionAddress::new([9; 20]),
+        target_gas_limit: 60_000_000,
+    };
+    SignedObject { message, signature: SignatureBytes::new([5; 96]) }
+}
+
+#[tokio::test]
+async fn preferences_are_repeated_even_after_a_node_has_accepted_them() {
+    let node = node_of_gloas().await;
+    node.script(PREFERENCES, [Act::Say(200, String::new())]);
+    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+
+    ask(&nodes, 100, BeaconRequest::Announce(Announcement::Preferences(preferences()))).await;
+    nodes.finish().await;
+    assert_eq!(node.seen(PREFERENCES).len(), 3);
+}
+
+#[tokio::test]
+async fn preferences_that_a_node_has_from_gossip_count_as_accepted() {
+    let node = node_of_gloas().await;
+    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+    for (message, is_accepted) in [("PREFERENCES_ALREADY_KNOWN", true), ("invalid signature", false)] {
+        for failures in [json!([]), json!([{ "index": 0, "message": message }])] {
+            let body = json!({ "code": 400, "message": message, "failures": failures });
+            node.script(PREFERENCES, [respond(400, &body)]);
+
+            let duty = Duty { slot: Slot::new(77), kind: DutyKind::ProposerPreferences };
+            let query = BeaconRequest::Submit { duty, finished: SignedDuty::Preferences(preferences()) };
+            assert_eq!(answered(ask(&nodes, PLENTY_MS, query).await).is_ok(), is_accepted, "{body}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn fee_recipient_of_a_published_payload_is_read_from_ssz_or_json() {
+    let node = node_of_gloas().await;
+    let (nodes, _) = connected(&[node.url()], Timeouts::default()).await;
+    let paid = ExecutionAddress::new([9; 20]);
+    let in_json = json!({ "data": { "message": { "payload": { "fee_recipient": paid } } } });
+    for (act, expected) in [
+        (Act::Ssz("gloas", of_gloas("signed_envelope")), Some(paid)),
+        (respond(200, &in_json), Some(paid)),
+        (missing(), None),
+    ] {
+        node.script("/eth/v1/beacon/execution_payload_envelopes/77", [act]);
+        let response = ask(&nodes, PLENTY_MS, BeaconRequest::PayloadRecipient { slot: Slot::new(77) }).await;
+        assert_eq!(response, BeaconResponse::PayloadRecipient(Ok(expected)));
+    }
 }
 
 #[tokio::test]

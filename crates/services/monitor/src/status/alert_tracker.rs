@@ -8,10 +8,13 @@ use hearth_api::duty::DutyRecord;
 use hearth_api::error::UiError;
 use hearth_api::runbook::RunbookStep;
 use hearth_api::view::{NodeView, StartStep};
-use hearth_status::{Absence, AlertEngine, Situation, SsvCopy, SsvStatus, Transition, runbook, waiting};
+use hearth_duties::DutyEvent;
+use hearth_status::{
+    Absence, AlertEngine, FeeEvent, Situation, SsvCopy, SsvStatus, Transition, runbook, waiting,
+};
 use hearth_text::text;
 use hearth_types::system::System;
-use hearth_types::{ClusterId, ShareIndex, ValidatorIndex};
+use hearth_types::{ClusterId, DutyKind, ShareIndex, ValidatorIndex};
 
 /// Longest snooze: a week.
 const LONGEST_MS: u64 = 7 * 24 * 3_600_000;
@@ -61,6 +64,24 @@ impl AlertTracker {
     /// Records the peers that took no part in the failed consensus on an attestation.
     pub(super) fn unheard(&mut self, cluster: ClusterId, unheard: &[ShareIndex]) {
         self.engine.unheard(cluster, unheard);
+    }
+
+    /// Records an event if it is about proposer preferences or the fees of a block.
+    pub(super) fn watch_fees(&mut self, now_ms: u64, cluster: ClusterId, report: &DutyEvent) {
+        let (duty, event) = match report {
+            DutyEvent::OtherPreferences { duty, operator, reason, is_conflict: true } => {
+                (duty, FeeEvent::Conflict { seat: operator.share().get(), detail: reason.clone() })
+            }
+            DutyEvent::PreferencesMissing { duty } => (duty, FeeEvent::PreferencesMissing),
+            DutyEvent::Finished { duty, failure, .. } if duty.kind == DutyKind::ProposerPreferences => {
+                (duty, FeeEvent::PreferencesFinished { is_published: failure.is_none() })
+            }
+            DutyEvent::WrongFeeRecipient { duty, paid, expected } => {
+                (duty, FeeEvent::WrongRecipient { paid: *paid, expected: *expected })
+            }
+            _ => return,
+        };
+        self.engine.fee_event(now_ms, cluster, duty.slot, event);
     }
 
     /// Records why the signer refused an attestation.

@@ -151,6 +151,8 @@ impl DutyLog {
             | DutyEvent::Equivocated { .. }
             | DutyEvent::BuildersNotNotified { .. }
             | DutyEvent::OtherPreferences { .. }
+            | DutyEvent::PreferencesMissing { .. }
+            | DutyEvent::WrongFeeRecipient { .. }
             | DutyEvent::Leaving { .. }
             | DutyEvent::ChainTrouble { .. } => {}
         }

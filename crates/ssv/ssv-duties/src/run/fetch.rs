@@ -2,14 +2,13 @@
 
 use std::sync::Arc;
 
-use hearth_duties::{
-    BeaconFailure, BeaconRequest, BeaconResponse, DutyEvent, DutyMessage, ProposalBasis, Stage,
-};
-use hearth_types::{AggregateAndProof, ContributionAndProof, PayloadStatus, ProposerPreferences};
+use hearth_duties::{BeaconFailure, BeaconRequest, BeaconResponse, DutyEvent, DutyMessage, Stage};
+use hearth_types::{AggregateAndProof, ContributionAndProof, PayloadStatus};
 
-use super::{Context, DutyRunner, MAX_PREFERENCES, SlotResults};
+use super::{Context, DutyRunner, SlotResults};
 use crate::output::Output;
 use crate::task::Task;
+use crate::timing::next_preferences_review;
 use crate::value::Agreed;
 
 impl DutyRunner {
@@ -34,10 +33,8 @@ impl DutyRunner {
             }
             (Task::PayloadVote(_), ..) => BeaconRequest::PayloadStatus { slot },
             (Task::Preferences(_), ..) => {
-                // A late block changes the root that they depend on.
-                let next = context.spec.slot_at(now).unwrap_or_default().next();
-                self.fetch_at = (next < slot)
-                    .then(|| context.spec.slot_start(next).saturating_add(context.spec.slot_ms() / 2));
+                // A late block changes the root that they depend on, and peers may sign another gas limit.
+                self.fetch_at = next_preferences_review(context.spec, slot, now);
                 BeaconRequest::ProposalBasis { slot }
             }
             _ => return self.propose(Err(BeaconFailure::Unusable("the slot has no vote".into())), context),
@@ -75,7 +72,13 @@ impl DutyRunner {
                 Agreed::Contributions(all.into_iter().filter_map(whole).collect())
             }),
             BeaconResponse::PayloadStatus { status, .. } => return self.vote_on_payload(status, context),
-            BeaconResponse::ProposalBasis { basis, .. } => return self.prefer(basis, context),
+            BeaconResponse::ProposalBasis { basis: Ok(basis), .. } => {
+                return self.review_preferences(basis, context);
+            }
+            BeaconResponse::ProposalBasis { basis: Err(failure), .. } => {
+                return self.fail_to_fetch(failure, context);
+            }
+            BeaconResponse::PayloadRecipient(paid) => return self.check_payload(paid, context),
             BeaconResponse::Submitted { duty, validators, outcome } => {
                 return self.submitted(duty, validators, outcome, context);
             }
@@ -134,26 +137,5 @@ impl DutyRunner {
             ),
             Err(failure) => self.fail_to_fetch(failure, context),
         }
-    }
-
-    /// Signs the preferences, unless this operator has signed some for the same root.
-    fn prefer(&mut self, basis: Result<ProposalBasis, BeaconFailure>, context: &mut Context<'_>) {
-        let dependent_root = match basis {
-            Ok(basis) => basis.dependent_root,
-            Err(failure) => return self.fail_to_fetch(failure, context),
-        };
-        let Some(who @ (validator, validator_index)) = self.task.who() else { return };
-        let is_new = self.preferred.len() < MAX_PREFERENCES
-            && self.preferred.iter().all(|known| known.dependent_root != dependent_root);
-        let Some(member) = context.committee.validators.get(&validator).filter(|_| is_new) else { return };
-        let preferences = ProposerPreferences {
-            dependent_root,
-            proposal_slot: self.id.slot,
-            validator_index,
-            fee_recipient: member.fee_recipient,
-            target_gas_limit: context.config.gas_limit(),
-        };
-        self.preferred.push(preferences);
-        self.sign_pre_consensus(vec![(who, DutyMessage::Preferences(preferences))], context);
     }
 }

@@ -54,11 +54,16 @@ impl DutyRunner {
         }
         let signers: Vec<_> = self.collection(kind).signers().filter_map(|id| seats.position(id)).collect();
         self.note(context, |outcome| outcome.signers.extend(signers.iter().map(|operator| operator.share())));
+        if matches!(self.task, Task::Preferences(_)) {
+            return self.publish_preferences(&complete, context);
+        }
+
         for (Item { duty, message, .. }, signature) in &complete {
             match message {
                 DutyMessage::Block(agreed) => {
                     let block = Arc::clone(self.own_block().unwrap_or(agreed));
-                    self.submit(*duty, SignedDuty::Block(block, *signature), context);
+                    self.submit(*duty, SignedDuty::Block(Arc::clone(&block), *signature), context);
+                    self.check_signed_block(&block, context);
                 }
                 DutyMessage::Payload { .. } => {
                     if let Some(own) = self.own_block() {
@@ -145,7 +150,7 @@ impl DutyRunner {
         }
     }
 
-    fn submit(&self, duty: Duty, finished: SignedDuty, context: &mut Context<'_>) {
+    pub(super) fn submit(&self, duty: Duty, finished: SignedDuty, context: &mut Context<'_>) {
         if let Some(outcome) = context.outcomes.get(duty) {
             outcome.reach(Stage::Submit, None);
             let validators = finished.count();
@@ -180,6 +185,10 @@ impl DutyRunner {
         answer: Result<(), BeaconFailure>,
         context: &mut Context<'_>,
     ) {
+        if duty.kind == DutyKind::ProposerPreferences {
+            self.record_preferences_submission(answer.is_ok(), context);
+        }
+
         // The beacon node can complete a blinded block only if a builder made it. The chain shows whether the
         // operator with the payload has published it.
         let lacks_payload = matches!(&self.agreed, Some(Agreed::Block(agreed, _)) if agreed.blinded)

@@ -1,59 +1,116 @@
-//! Operators whose proposer preferences differ from ours. They are only reported: this operator follows no peer's value.
+//! The proposer preferences that other operators have signed. Only valid partial signatures count.
 //!
-//! A message has only the root of the preferences. So a gas limit is known only if one of the usual values gives that root.
+//! A message has only the root of the preferences. So a gas limit is known only if one of the usual values gives that
+//! root, together with our own fee recipient and dependent root.
 //!
 //! Source: ssv-network.md 11.1.
 
-use std::cell::LazyCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use hearth_duties::DutyMessage;
-use hearth_types::{ChainSpec, OperatorIndex, ProposerPreferences, SigningRoot};
+use hearth_duties::DutyEvent;
+use hearth_ssv::OperatorId;
+use hearth_types::{ChainSpec, Duty, ProposerPreferences, SigningRoot, faulty_tolerated};
 
 use super::DutyRunner;
+use super::preferences::with_gas_limit;
+use crate::collection::is_valid;
 use crate::seats::Committee;
-use crate::task::Item;
 
 /// The usual gas limits are the whole millions up to this number.
 const MAX_MILLIONS: u64 = 1_000;
 
 impl DutyRunner {
-    /// Operators that have signed other preferences and not our latest ones, each with a description of the difference.
-    pub(crate) fn other_preferences(
+    /// Gas limits that more other operators have signed than can be dishonest, with the number of those operators.
+    pub(super) fn supported_gas_limits(
         &self,
+        own: ProposerPreferences,
         spec: &ChainSpec,
         committee: &Committee,
-    ) -> Vec<(OperatorIndex, String)> {
-        let (Some(own), Some(who @ (_, validator))) = (self.preferred.last(), self.task.who()) else {
-            return Vec::new();
-        };
-        let root_of = |preferences: ProposerPreferences| {
-            Item::new(spec, self.id.slot, who, DutyMessage::Preferences(preferences)).ok().map(|item| item.root)
-        };
-        let own_roots: Vec<_> = self.preferred.iter().copied().filter_map(root_of).collect();
-        let gas_limits = LazyCell::new(|| {
-            let limits = (1..=MAX_MILLIONS).map(|millions| millions * 1_000_000);
-            let entry =
-                |limit| Some((root_of(ProposerPreferences { target_gas_limit: limit, ..*own })?, limit));
-            limits.filter_map(entry).collect::<BTreeMap<SigningRoot, u64>>()
-        });
-
-        let ours = own.target_gas_limit;
-        let difference = |id| {
-            let operator = committee.seats.position(id)?;
-            let roots: Vec<_> = self.first.roots(validator, id).collect();
-            let agrees = own_roots.last().is_some_and(|latest| roots.contains(latest));
-            if agrees || roots.iter().all(|root| own_roots.contains(root)) {
-                return None;
+    ) -> BTreeMap<u64, usize> {
+        let mut senders = BTreeMap::<SigningRoot, Vec<OperatorId>>::new();
+        for operator in self.first.signers().filter(|operator| *operator != committee.me) {
+            for root in self.first.roots(own.validator_index, operator) {
+                senders.entry(root).or_default().push(operator);
             }
-            let reason = match roots.iter().find_map(|root| gas_limits.get(root)) {
+        }
+
+        let faulty = faulty_tolerated(committee.seats.count());
+        let mut supported = BTreeMap::new();
+        for (root, operators) in senders.into_iter().filter(|(_, operators)| operators.len() > faulty) {
+            let Some(limit) = self.recover_gas_limit(own, &[root], spec) else { continue };
+            let signers =
+                operators.iter().filter(|operator| self.has_signed(**operator, root, committee)).count();
+            if signers > faulty {
+                supported.insert(limit, signers);
+            }
+        }
+        supported
+    }
+
+    /// A report for each operator that has signed other preferences, and none of ours for the current dependent root.
+    pub(crate) fn other_preferences(
+        &self,
+        duty: Duty,
+        spec: &ChainSpec,
+        committee: &Committee,
+    ) -> Vec<DutyEvent> {
+        let Some(default) = self.preferences.default else { return Vec::new() };
+        let all = &self.preferences.signed;
+        let current: Vec<_> =
+            all.iter().copied().filter(|own| own.dependent_root == default.dependent_root).collect();
+        let Some(own) = current.last() else { return Vec::new() };
+        let ours = own.target_gas_limit;
+        let current_roots = self.roots_of(&current, spec);
+        let all_roots = self.roots_of(all, spec);
+
+        let mut reports = Vec::new();
+        for id in self.first.signers().filter(|id| *id != committee.me) {
+            let Some(operator) = committee.seats.position(id) else { continue };
+            let mut roots: Vec<_> = self.first.roots(own.validator_index, id).collect();
+            if roots.iter().any(|root| current_roots.contains(root)) {
+                continue;
+            }
+            roots.retain(|root| !all_roots.contains(root) && self.has_signed(id, *root, committee));
+            if roots.is_empty() {
+                continue;
+            }
+
+            let theirs = self.recover_gas_limit(*own, &roots, spec);
+            let reason = match theirs {
                 Some(theirs) => format!("{operator} signed the gas limit {theirs}, this one {ours}"),
                 None => format!(
                     "{operator} signed another gas limit than {ours}, or another fee recipient or dependent root"
                 ),
             };
-            Some((operator, reason))
-        };
-        self.first.signers().filter_map(difference).collect()
+            // An unknown root may only mean that its beacon node was on another branch.
+            let is_conflict = theirs.is_some() || self.preferences.current().is_none();
+            reports.push(DutyEvent::OtherPreferences { duty, operator, reason, is_conflict });
+        }
+        reports
+    }
+
+    /// The gas limit with which our own preferences have one of these roots.
+    fn recover_gas_limit(
+        &self,
+        own: ProposerPreferences,
+        roots: &[SigningRoot],
+        spec: &ChainSpec,
+    ) -> Option<u64> {
+        let usual = (1..=MAX_MILLIONS).map(|millions| millions * 1_000_000);
+        [own.target_gas_limit].into_iter().chain(usual).find(|limit| {
+            self.preferences_item(spec, with_gas_limit(own, *limit))
+                .is_some_and(|item| roots.contains(&item.root))
+        })
+    }
+
+    fn roots_of(&self, all: &[ProposerPreferences], spec: &ChainSpec) -> BTreeSet<SigningRoot> {
+        all.iter().filter_map(|one| Some(self.preferences_item(spec, *one)?.root)).collect()
+    }
+
+    fn has_signed(&self, operator: OperatorId, root: SigningRoot, committee: &Committee) -> bool {
+        let Some((validator, index)) = self.task.who() else { return false };
+        let Some(member) = committee.validators.get(&validator) else { return false };
+        let signature = self.first.signature(index, root, operator);
+        signature.is_some_and(|signature| is_valid(committee, member, operator, &root, signature))
     }
 }

@@ -252,7 +252,7 @@ fn gloas_has_its_payloads_their_votes_and_preferences() {
 }
 
 #[test]
-fn other_gas_limit_is_reported_once_and_never_followed() {
+fn gas_limit_of_a_single_operator_is_reported_once_and_never_followed() {
     const USUAL: u64 = 36_000_000;
     const NAMED: &str = "operator 3 signed the gas limit 200000000, this one 36000000";
     const UNNAMED: &str =

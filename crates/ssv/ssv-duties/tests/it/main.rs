@@ -11,6 +11,7 @@ mod handover;
 mod keys;
 mod liar;
 mod operator;
+mod preferences;
 mod published;
 mod record;
 mod recorded;

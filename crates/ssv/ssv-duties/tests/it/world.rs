@@ -50,6 +50,12 @@ pub(crate) struct Program {
     marker: Option<hearth_slashing::RollbackMarker>,
     pub(crate) view: ChainView,
     pub(crate) clients: Clients,
+    /// Replaces the chain's scheduled gas limit at its beacon node.
+    pub(crate) scheduled_gas_limit: Option<u64>,
+    /// Replaces the dependent root at its beacon node.
+    pub(crate) dependent_root: Option<hearth_types::Root>,
+    /// The fee recipient that it finds in the registry.
+    pub(crate) fee_recipient: hearth_types::ExecutionAddress,
     /// Transactions that it has read since its start.
     read: Option<Vec<usize>>,
     /// Public key shares in its latest roster. The judge tries them first.
@@ -209,6 +215,9 @@ impl World {
             marker: None,
             view: ChainView { number: u8::try_from(self.programs.len()).unwrap(), ..ChainView::default() },
             clients: Clients::default(),
+            scheduled_gas_limit: None,
+            dependent_root: None,
+            fee_recipient: RECIPIENT,
             read: None,
             shares: BTreeMap::new(),
             reading: Some(IN_SYNC),
@@ -296,7 +305,7 @@ impl World {
         let state = self.contract.state(program.position, &included);
         let mut roster = select_roster(program.folder.path(), &state, next).unwrap();
         let members = roster.committees.iter_mut().flat_map(|committee| committee.validators.values_mut());
-        members.for_each(|member| member.fee_recipient = RECIPIENT);
+        members.for_each(|member| member.fee_recipient = program.fee_recipient);
         program.read = Some(included);
         program.shares.extend(roster.shares.iter().map(|(validator, share)| (*validator, share.public)));
 
@@ -441,8 +450,15 @@ impl World {
     }
 
     pub(crate) fn tell(&mut self, number: usize, news: News) {
-        let Program { operator: Some(operator), view, clients, is_asleep: false, .. } =
-            &mut self.programs[number]
+        let Program {
+            operator: Some(operator),
+            view,
+            clients,
+            scheduled_gas_limit,
+            dependent_root,
+            is_asleep: false,
+            ..
+        } = &mut self.programs[number]
         else {
             return;
         };
@@ -455,7 +471,11 @@ impl World {
                 if let BeaconRequest::Block { slot, builders, .. } = &query {
                     self.asked_builders.push((*slot, builders.clone()));
                 }
-                let response = answer(&mut self.chain, view, query, &mut self.of_gloas);
+                let mut response = answer(&mut self.chain, view, query, &mut self.of_gloas);
+                if let BeaconResponse::ProposalBasis { basis: Ok(basis), .. } = &mut response {
+                    basis.scheduled_gas_limit = scheduled_gas_limit.or(basis.scheduled_gas_limit);
+                    basis.dependent_root = dependent_root.unwrap_or(basis.dependent_root);
+                }
                 self.judge.see_response(number, &response);
                 (response, delay_ms)
             });

@@ -61,6 +61,8 @@ impl Metrics {
             | DutyEvent::Completed { .. }
             | DutyEvent::BuildersNotNotified { .. }
             | DutyEvent::OtherPreferences { .. }
+            | DutyEvent::PreferencesMissing { .. }
+            | DutyEvent::WrongFeeRecipient { .. }
             | DutyEvent::Leaving { .. }
             | DutyEvent::ChainTrouble { .. } => {}
         }

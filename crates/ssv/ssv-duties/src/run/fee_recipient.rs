@@ -1,0 +1,63 @@
+//! Checks whom a block pays. An operator signs the agreed block in any case, because a refusal would lose it.
+
+use hearth_duties::{BeaconFailure, BeaconRequest, DutyEvent, visible_fee_recipient};
+use hearth_types::{Duty, DutyKind, ExecutionAddress, Proposal};
+
+use super::{Context, DutyRunner};
+use crate::output::Output;
+use crate::value::Agreed;
+
+impl DutyRunner {
+    /// Warns of an agreed block that names another address. Before Gloas, that may be a builder's.
+    pub(super) fn report_recipient(&self, agreed: &Agreed, context: &mut Context<'_>) {
+        let Agreed::Block(proposal, _) = agreed else { return };
+        let may_be_of_builder =
+            proposal.blinded && context.config.builders && !context.spec.is_gloas(self.id.slot);
+        let wanted = self.fee_recipient(context);
+        if !may_be_of_builder && !proposal.lacks_payload && wanted != Some(proposal.fee_recipient) {
+            context.out.push(Output::OtherRecipient(self.id.slot, proposal.fee_recipient));
+        }
+    }
+
+    /// Checks a block that a quorum has signed. If only its leader has the payload, the chain shows it a slot later.
+    pub(super) fn check_signed_block(&mut self, block: &Proposal, context: &mut Context<'_>) {
+        if let Some(paid) = visible_fee_recipient(block) {
+            self.compare_recipient(paid, context);
+        } else if block.lacks_payload {
+            let next_slot = context.spec.slot_start(self.id.slot.next());
+            self.payload_check_at = Some(next_slot.saturating_add(context.spec.slot_ms() * 5 / 8));
+        }
+    }
+
+    pub(super) fn fetch_payload_recipient(&self, context: &mut Context<'_>) {
+        self.ask(BeaconRequest::PayloadRecipient { slot: self.id.slot }, 1, context);
+    }
+
+    pub(super) fn check_payload(
+        &self,
+        paid: Result<Option<ExecutionAddress>, BeaconFailure>,
+        context: &mut Context<'_>,
+    ) {
+        match paid {
+            Ok(Some(paid)) => self.compare_recipient(paid, context),
+            Ok(None) => {}
+            Err(failure) => {
+                let about = "fee recipient of a block";
+                context.out.push(Output::Report(DutyEvent::ChainTrouble { about, failure }));
+            }
+        }
+    }
+
+    fn compare_recipient(&self, paid: ExecutionAddress, context: &mut Context<'_>) {
+        let Some(expected) = self.fee_recipient(context) else { return };
+        if paid != expected {
+            let duty = Duty { slot: self.id.slot, kind: DutyKind::Proposer };
+            context.out.push(Output::Report(DutyEvent::WrongFeeRecipient { duty, paid, expected }));
+        }
+    }
+
+    fn fee_recipient(&self, context: &Context<'_>) -> Option<ExecutionAddress> {
+        let (validator, _) = self.task.who()?;
+        Some(context.committee.validators.get(&validator)?.fee_recipient)
+    }
+}

@@ -1,0 +1,196 @@
+//! Signs and publishes the proposer preferences for one proposal. They are reviewed in every slot before it.
+//!
+//! Invariant: this operator signs and publishes only preferences with the fee recipient in its own registry.
+//!
+//! Source: ssv-network.md 11.1.
+
+use hearth_duties::{Announcement, BeaconRequest, Deadlined, DutyMessage, ProposalBasis, SignedDuty};
+use hearth_types::{ChainSpec, Duty, DutyKind, ProposerPreferences, SignatureBytes, SignedObject};
+
+use super::gas_limit::{GasLimits, NextGasLimit};
+use super::{Context, DutyRunner, OperatorConfig};
+use crate::address::MAX_PREFERENCES;
+use crate::output::Output;
+use crate::task::Item;
+
+#[derive(Debug, Default)]
+pub(super) struct PreferencesState {
+    /// What this operator would sign without regard to peers, as of the latest review.
+    pub(super) default: Option<ProposerPreferences>,
+    /// Everything that it has signed, in order.
+    pub(super) signed: Vec<ProposerPreferences>,
+    /// A lower gas limit that it follows at the next review.
+    postponed_limit: Option<u64>,
+    /// The latest preferences with a group signature.
+    complete: Option<SignedObject<ProposerPreferences>>,
+    submission: Submission,
+}
+
+/// What the beacon nodes said about the latest complete preferences.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+enum Submission {
+    #[default]
+    Pending,
+    Accepted,
+    Failed,
+}
+
+impl PreferencesState {
+    /// The complete preferences for the current dependent root. The network takes no others after them.
+    pub(super) fn current(&self) -> Option<&SignedObject<ProposerPreferences>> {
+        let root = self.default?.dependent_root;
+        self.complete.as_ref().filter(|signed| signed.message.dependent_root == root)
+    }
+
+    /// Gas limits of the signed preferences that are otherwise the same as these.
+    fn signed_limits(&self, like: ProposerPreferences) -> Vec<u64> {
+        let alike =
+            self.signed.iter().filter(|signed| with_gas_limit(like, signed.target_gas_limit) == **signed);
+        alike.map(|signed| signed.target_gas_limit).collect()
+    }
+
+    /// Whether peers would relay one more signature. The last one is kept for another dependent root.
+    fn may_sign(&self, preferences: ProposerPreferences) -> bool {
+        let of_root = self.signed.iter().filter(|signed| signed.dependent_root == preferences.dependent_root);
+        let has_room = self.signed.len() < MAX_PREFERENCES && of_root.count() < MAX_PREFERENCES - 1;
+        has_room && !self.signed.contains(&preferences)
+    }
+
+    /// The gas limit to sign now, for an operator without a setting.
+    fn follow(&mut self, limits: &GasLimits, is_last_review: bool) -> Option<u64> {
+        let postponed = self.postponed_limit.take();
+        match limits.next() {
+            NextGasLimit::Nothing => None,
+            NextGasLimit::SignAfterWait(limit) if postponed.is_none() && !is_last_review => {
+                self.postponed_limit = Some(limit);
+                None
+            }
+            NextGasLimit::Sign(limit) | NextGasLimit::SignAfterWait(limit) => Some(limit),
+        }
+    }
+}
+
+impl DutyRunner {
+    /// Whether a beacon node has accepted preferences for the current dependent root.
+    pub(crate) fn has_published_preferences(&self) -> bool {
+        self.preferences.current().is_some() && self.preferences.submission == Submission::Accepted
+    }
+
+    /// Sends the preferences again, so that a restarted beacon node prepares its payload for the right address.
+    pub(crate) fn repeat_preferences(&self, context: &mut Context<'_>) {
+        if let Some(signed) = self.preferences.current() {
+            let query = BeaconRequest::Announce(Announcement::Preferences(signed.clone()));
+            let until = context.spec.slot_start(self.id.slot);
+            context.out.push(Output::Ask(Some(self.id), Deadlined { query, until }));
+        }
+    }
+
+    pub(super) fn review_preferences(&mut self, basis: ProposalBasis, context: &mut Context<'_>) {
+        let Some(default) = self.default_preferences(basis, context) else { return };
+        self.preferences.default = Some(default);
+        if self.preferences.current().is_some() {
+            if self.preferences.submission == Submission::Failed {
+                self.submit_preferences(context);
+            }
+            return;
+        }
+
+        let support = self.supported_gas_limits(default, context.spec, context.committee);
+        let quorum = context.committee.seats.quorum();
+        let with_quorum = support.iter().rfind(|(_, signers)| **signers >= quorum).map(|(limit, _)| *limit);
+        let limits = GasLimits {
+            default: default.target_gas_limit,
+            supported: support.into_keys().collect(),
+            signed: self.preferences.signed_limits(default),
+        };
+
+        let is_last_review = self.fetch_at.is_none();
+        let fixed = context.config.terms.gas_limit.or(with_quorum);
+        if let Some(limit) = fixed.or_else(|| self.preferences.follow(&limits, is_last_review)) {
+            self.sign_preferences(with_gas_limit(default, limit), context);
+        }
+
+        // Our beacon node needs the fee recipient even if the others reach a quorum on a limit that we don't sign.
+        let mut awaited = self.preferences.signed_limits(default);
+        awaited.extend(limits.supported);
+        self.await_preferences(default, &awaited, context);
+    }
+
+    /// Publishes the complete preferences with the highest gas limit, and stops waiting for others.
+    pub(super) fn publish_preferences(
+        &mut self,
+        complete: &[(Item, SignatureBytes)],
+        context: &mut Context<'_>,
+    ) {
+        let signed = complete.iter().filter_map(|(item, signature)| match item.message {
+            DutyMessage::Preferences(message) => Some(SignedObject { message, signature: *signature }),
+            _ => None,
+        });
+        let Some(highest) = signed.max_by_key(|signed| signed.message.target_gas_limit) else { return };
+
+        self.first.want(&[]);
+        self.preferences.complete = Some(highest);
+        self.submit_preferences(context);
+    }
+
+    pub(super) fn record_preferences_submission(&mut self, is_accepted: bool, context: &mut Context<'_>) {
+        self.preferences.submission = if is_accepted { Submission::Accepted } else { Submission::Failed };
+
+        // In the last slot before the block, they came too late for the repeats that begin with that slot.
+        if context.spec.slot_at(context.now).is_some_and(|now| now.next() == self.id.slot) {
+            self.repeat_preferences(context);
+        }
+    }
+
+    pub(super) fn preferences_item(&self, spec: &ChainSpec, preferences: ProposerPreferences) -> Option<Item> {
+        Item::new(spec, self.id.slot, self.task.who()?, DutyMessage::Preferences(preferences)).ok()
+    }
+
+    fn default_preferences(&self, basis: ProposalBasis, context: &Context<'_>) -> Option<ProposerPreferences> {
+        let (validator, validator_index) = self.task.who()?;
+        // After a change of the dependent root, starting over would use up the signatures that peers relay.
+        let agreed = self.preferences.complete.as_ref().map(|signed| signed.message.target_gas_limit);
+        let gas_limit = context.config.terms.gas_limit.or(agreed).or(basis.scheduled_gas_limit);
+
+        Some(ProposerPreferences {
+            dependent_root: basis.dependent_root,
+            proposal_slot: self.id.slot,
+            validator_index,
+            fee_recipient: context.committee.validators.get(&validator)?.fee_recipient,
+            target_gas_limit: gas_limit.unwrap_or(OperatorConfig::USUAL_GAS_LIMIT),
+        })
+    }
+
+    fn sign_preferences(&mut self, preferences: ProposerPreferences, context: &mut Context<'_>) {
+        let Some(who) = self.task.who() else { return };
+        if self.preferences.may_sign(preferences) {
+            self.preferences.signed.push(preferences);
+            self.sign_pre_consensus(vec![(who, DutyMessage::Preferences(preferences))], context);
+        }
+    }
+
+    /// Waits for a quorum on any of these gas limits, unless there is one already.
+    fn await_preferences(&mut self, default: ProposerPreferences, limits: &[u64], context: &mut Context<'_>) {
+        let Some(kind) = self.id.role.pre_consensus_type() else { return };
+        if self.preferences.current().is_some() {
+            return;
+        }
+
+        let variants = limits.iter().map(|limit| with_gas_limit(default, *limit));
+        let items: Vec<_> =
+            variants.filter_map(|variant| self.preferences_item(context.spec, variant)).collect();
+        self.first.want(&items);
+        self.combine(kind, context);
+    }
+
+    fn submit_preferences(&mut self, context: &mut Context<'_>) {
+        let Some(signed) = self.preferences.complete.clone() else { return };
+        self.preferences.submission = Submission::Pending;
+        let duty = Duty { slot: self.id.slot, kind: DutyKind::ProposerPreferences };
+        self.submit(duty, SignedDuty::Preferences(signed), context);
+    }
+}
+
+pub(super) const fn with_gas_limit(preferences: ProposerPreferences, limit: u64) -> ProposerPreferences {
+    ProposerPreferences { target_gas_limit: limit, ..preferences }
+}
