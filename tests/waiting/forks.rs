@@ -5,15 +5,18 @@
 use std::process::Command;
 
 use hearth_api::alerts::Severity;
+use hearth_api::deposit::{DepositCheck, DepositRequest, DepositStep};
 use hearth_api::duty::{DutyMark, Mark};
-use hearth_api::view::NodeView;
+use hearth_api::payment::{CheckDepositRequest, DepositVerdict};
+use hearth_api::view::{ClusterStage, NodeView};
 use hearth_sim::chain::Chain;
 use hearth_sim::http::{Server, SharedChain};
+use hearth_sim::requests::Constants;
 use hearth_testkit::LATE;
 use hearth_tests::{
     BURN_ADDRESS, ClusterPlan, GENESIS_FORK_VERSION, TestCluster, hearth, output_text, wait_for_view,
 };
-use hearth_types::{Epoch, ForkName, ForkSchedule, ForkVersion, ScheduledFork, Slot};
+use hearth_types::{Epoch, ForkName, ForkSchedule, ForkVersion, ScheduledFork, Slot, ValidatorIndex};
 
 const OPERATORS: [u8; 3] = [1, 2, 3];
 /// First epoch of a fork that the nodes know from their start.
@@ -37,9 +40,10 @@ fn fork(name: ForkName, epoch: Epoch) -> ScheduledFork {
     ScheduledFork { name, epoch, version: ForkVersion::new([number, 0, 0, 0x42]) }
 }
 
+// Shows: exit-after-unknown-fork, funded-stays-funded
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "waits for a chain: `cargo xtask test --long` runs it"]
-async fn nodes_sign_after_a_fork_that_was_scheduled_while_they_ran() {
+async fn nodes_sign_after_a_new_fork_and_exit_after_an_unknown_one() {
     let mut cluster = plan().create().await;
     cluster.start_with(|_, command| {
         // Operators attest as soon as a block arrives, which is not the default.
@@ -63,8 +67,81 @@ async fn nodes_sign_after_a_fork_that_was_scheduled_while_they_ran() {
     for log in OPERATORS.map(|number| cluster.log(number)) {
         assert!(log.contains("restarting clusters for new fork"), "{log}");
     }
-    cluster.stop(&OPERATORS);
+
+    exit_after_an_unknown_fork(&mut cluster).await;
+    cluster.stop(&[2, 3]);
+    lose_the_key(&mut cluster).await;
+    cluster.stop(&[1]);
     assert_eq!(cluster.chain.lock().slashable_pairs(), []);
+}
+
+/// Operator 1 runs through the fork, operator 2 restarts after it, and operator 3 is off until then.
+async fn exit_after_an_unknown_fork(cluster: &mut TestCluster) {
+    cluster.stop(&[3]);
+    let horizon = Epoch::new(cluster.head().get() + 1);
+    let known = cluster.chain.lock().spec().forks.forks().to_vec();
+    cluster.chain.lock().plan(ForkSchedule::new(known, horizon).expect("in order"));
+    cluster.chain.balances().set_constants(Constants { shard_committee_period: 0, ..Constants::default() });
+
+    let is_after_fork = |view: &NodeView| {
+        let from_ms = view.network.as_ref().and_then(|network| network.unknown_from_ms);
+        from_ms.is_some_and(|from_ms| from_ms <= view.at_ms)
+            && view.clusters.iter().any(|cluster| cluster.stage == ClusterStage::Active)
+    };
+    wait_for_view(&mut cluster.window(2).await, "the unknown fork", is_after_fork).await;
+    cluster.restart(&[2]);
+    cluster.start_again(&[3]);
+
+    for number in OPERATORS {
+        wait_for_view(&mut cluster.window(number).await, "the unknown fork", is_after_fork).await;
+        let is_prepared = |cluster: &TestCluster| {
+            cluster.ask(number, &["stake", "force-exit", "0", "--yes", "--json"]).contains("value_wei")
+        };
+        cluster.until("a forced exit", is_prepared).await;
+    }
+
+    // Two signatures are enough. These nodes haven't attested since their start.
+    let has_exited = |cluster: &TestCluster| {
+        for number in [2, 3] {
+            cluster.ask(number, &["exit", "all", "--yes"]);
+        }
+        cluster.chain.lock().leaves(ValidatorIndex::new(0)).is_some()
+    };
+    cluster.until("the voluntary exit", has_exited).await;
+}
+
+/// The beacon node no longer finds the validator by its key.
+async fn lose_the_key(cluster: &mut TestCluster) {
+    cluster.chain.deposits().expect(cluster.validators.clone());
+    let has_task =
+        |view: &NodeView, text| view.node.tasks.iter().flatten().any(|task| task.text.contains(text));
+    let overriding =
+        CheckDepositRequest { overrides: vec![DepositCheck::Fork], ..CheckDepositRequest::default() };
+
+    for restarts in [false, true] {
+        if restarts {
+            cluster.restart(&[1]);
+        }
+        let mut window = cluster.window(1).await;
+        let view = wait_for_view(&mut window, "the task", |view| has_task(view, "Don't deposit again")).await;
+        assert_eq!(view.clusters[0].deposit.step, DepositStep::Vanished);
+        assert_eq!(window.deposit(DepositRequest::default()).await.expect("a reply").files, []);
+
+        let verdict = window.check_deposit(overriding.clone()).await;
+        assert!(
+            matches!(&verdict, Ok(DepositVerdict::Refuse { reason, overridable: None }) if reason.contains("already funded")),
+            "{verdict:?}"
+        );
+    }
+
+    // A restored node doesn't remember the validator, which leaves the fork check.
+    cluster.while_stopped(&[1], |home| std::fs::remove_file(home.join("stake.json")).expect("it exists"));
+    let mut window = cluster.window(1).await;
+    wait_for_view(&mut window, "the task", |view| has_task(view, "Don't deposit until")).await;
+    let shown = cluster.ask(1, &["deposit"]);
+    assert!(shown.contains("--override-fork-check"), "{shown}");
+    let verdict = window.check_deposit(overriding).await;
+    assert!(matches!(verdict, Ok(DepositVerdict::Pay { .. })), "{verdict:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

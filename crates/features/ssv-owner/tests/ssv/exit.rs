@@ -1,4 +1,4 @@
-//! Exits while the log scan fails.
+//! Exits while the log scan fails, and after an unknown fork.
 
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
@@ -10,7 +10,7 @@ use hearth_home::Installation;
 use hearth_ssv_owner::commands::{ChainSource, ChangeOrder, Progress, Subject, prepare_change};
 use serde_json::json;
 
-use crate::ssv_world::beacon::{Rewards, serve_active};
+use crate::ssv_world::beacon::{Rewards, serve_active, serve_after_unknown_fork};
 use crate::ssv_world::{Contract, serve, split};
 
 #[test]
@@ -86,5 +86,33 @@ fn failed_scan_does_not_block_the_exit_of_a_known_validator() {
     for _ in 0..2 {
         assert_eq!(prepare(&with_gap, SsvChange::Exit, "state").unwrap().transaction, expected);
         assert!(prepare(&with_gap, SsvChange::Remove, "state").is_err());
+    }
+}
+
+// Shows: exit-after-unknown-fork
+#[test]
+fn validator_exits_and_is_removed_after_an_unknown_fork() {
+    let folder = tempfile::tempdir().unwrap();
+    let shares = split(folder.path(), "keyshares.json", (1, 0)).validators()[0].clone();
+    let mut contract = Contract::new();
+    contract.add_funded(&shares);
+    let url = serve(&Arc::new(Mutex::new(contract)));
+    let installation = Installation::at(folder.path().join("state"));
+
+    let found = [serve_after_unknown_fork(&[(shares.validator(), 32)])];
+    let vanished = [serve_after_unknown_fork(&[])];
+    for (change, beacon_nodes) in
+        [(SsvChange::Exit, &found), (SsvChange::Remove, &found), (SsvChange::Remove, &vanished)]
+    {
+        let source = ChainSource { execution_client: &url, installation: &installation, private: None };
+        let order = ChangeOrder {
+            subject: Subject::Validator(shares.validator()),
+            operators: &[],
+            change: &change,
+            beacon_nodes,
+            home: folder.path(),
+            on_wait: &|_, _| true,
+        };
+        prepare_change(order, source, &mut |_, _| true).unwrap();
     }
 }

@@ -96,6 +96,27 @@ fn owner_gets_an_exit_and_a_registration() {
     assert_eq!([first, second].map(|validator| world.chain.registered(validator)), [None, Some(RECIPIENT)]);
 }
 
+// Shows: exit-after-unknown-fork
+#[test]
+fn owner_gets_an_exit_after_an_unknown_fork_and_a_restart() {
+    let mut world = world(ForkName::Gloas, 4, 2, |mut chain| {
+        chain.plan(ForkSchedule::new(chain.spec().forks.forks().to_vec(), Epoch::new(3)).unwrap());
+        chain
+    });
+    world.run_to(13);
+    world.request(0, OwnerEvent::Exit);
+    world.run_to(25);
+    assert!(world.chain.leaves(ValidatorIndex::new(0)).is_some());
+
+    (0..4).for_each(|program| world.stop(program));
+    world.run_to(41);
+    (0..4).for_each(|program| world.start(program));
+    world.run_to(57);
+    world.request(1, OwnerEvent::Exit);
+    world.run_to(69);
+    assert!(world.chain.leaves(ValidatorIndex::new(1)).is_some());
+}
+
 #[test]
 fn validator_that_comes_or_goes_stops_no_other() {
     let mut world = world(ForkName::Gloas, 4, 2, |chain| chain);

@@ -33,18 +33,24 @@ pub(crate) fn serve_observed(
     pending: &[(ValidatorPubkey, u64)],
     on_queue: impl Fn() + Clone + Send + Sync + 'static,
 ) -> String {
-    start(active, pending, Rewards::Missed, on_queue)
+    start(active, pending, Rewards::Missed, u64::MAX, on_queue)
 }
 
 /// Starts a beacon node with active validators of 32 ETH that have these rewards.
 pub(crate) fn serve_active(validators: &[ValidatorPubkey], rewards: Rewards) -> String {
-    start(&Vec::from_iter(validators.iter().map(|key| (*key, 32))), &[], rewards, || {})
+    start(&Vec::from_iter(validators.iter().map(|key| (*key, 32))), &[], rewards, u64::MAX, || {})
+}
+
+/// Starts a beacon node with these active validators, after a fork that Hearth doesn't know.
+pub(crate) fn serve_after_unknown_fork(active: &[(ValidatorPubkey, u64)]) -> String {
+    start(active, &[], Rewards::Missed, AGE_EPOCHS - 10, || {})
 }
 
 fn start(
     active: &[(ValidatorPubkey, u64)],
     pending: &[(ValidatorPubkey, u64)],
     rewards: Rewards,
+    unknown_fork_epoch: u64,
     on_queue: impl Fn() + Clone + Send + Sync + 'static,
 ) -> String {
     let credentials = format!("0x02{}", "00".repeat(31));
@@ -73,6 +79,7 @@ fn start(
     let mut spec: Value = serde_json::from_str(&spec).unwrap();
     // Its validators are old enough to exit.
     spec["data"]["SHARD_COMMITTEE_PERIOD"] = json!("64");
+    spec["data"]["UNKNOWN_FORK_EPOCH"] = json!(unknown_fork_epoch.to_string());
     let genesis_time = clock::now().get() / 1_000 - AGE_EPOCHS * SLOTS_PER_EPOCH * SLOT_SECONDS;
     let genesis = json!({
         "genesis_time": genesis_time.to_string(),

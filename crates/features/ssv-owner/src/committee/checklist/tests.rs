@@ -140,6 +140,23 @@ fn no_payment_is_due_for_a_committee_that_has_lost_a_seat() {
     }
 }
 
+// Shows: funded-stays-funded
+#[test]
+fn paid_validator_that_the_beacon_node_no_longer_finds_needs_neither_a_deposit_nor_new_keys() {
+    let mut world = World::new(0);
+    for _ in 0..16 {
+        let shown = world.show(&world.facts());
+        if world.keys.is_some_and(|keys| keys.is_paid) {
+            let survey = Box::new(Survey { stake: Ok(StakeState::Empty), ..world.survey() });
+            let vanished = world.show(&Facts { chain: ChainRead::Current(survey), ..world.facts() });
+            assert!(vanished.due.is_none() && !vanished.can_change, "{vanished:?}");
+        }
+        world.act(&shown);
+        world.settle();
+    }
+    assert_eq!(world.plan.milestone, Milestone::Attested);
+}
+
 /// Truth about the latest keys.
 #[derive(Clone, Copy, Debug, Default)]
 struct TrueKeys {

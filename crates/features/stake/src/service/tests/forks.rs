@@ -3,7 +3,7 @@
 use hearth_api::commands::StakeCommands;
 use hearth_api::deposit::DepositCheck::{Checklist, Fork};
 use hearth_api::shared_stake::SharedAction::{Execute, Pay, Propose, Sign};
-use hearth_api::shared_stake::{PrepareSharedRequest, SharedAction, SharedIntent, SharedStep};
+use hearth_api::shared_stake::{PrepareSharedRequest, SharedAction, SharedIntent};
 use hearth_types::{Epoch, ForkSchedule};
 
 use super::members::{Members, Node};
@@ -64,7 +64,7 @@ async fn safe_forces_the_exit_with_nodes_that_start_after_an_unknown_fork() {
 
     all.execute(SharedIntent::ForceExit).await;
     all.advance(20);
-    assert_eq!(all.nodes[0].view().await.step, SharedStep::Exited);
+    assert!(all.chain.balance_of(all.cluster.plan.safe()) > 31 * u128::from(ETH) * 1_000_000_000);
 }
 
 // Shows: funded-stays-funded
