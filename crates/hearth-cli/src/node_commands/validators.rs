@@ -174,7 +174,7 @@ fn line(
 ) -> String {
     let state = match validator.stage {
         ValidatorStage::Unknown => "unknown",
-        ValidatorStage::NotDeposited => "not on the chain",
+        ValidatorStage::NotDeposited => "not found",
         ValidatorStage::Pending => "waiting",
         ValidatorStage::Active if validator.exit_ms.is_some() => "exiting",
         ValidatorStage::Active => "active",
