@@ -4,25 +4,21 @@
 //! due       the deposit on which all beacon nodes agree
 //! status    what the node has learned while those answers arrived
 //! terms     what Lido requires of the validators with its vault
-//! forks     whether enough operators support the scheduled forks
-//! concern   that check and the checklist, which the payer can override
 //! verdict   with the controller and other findings: pay, hand over, refuse or unknown
 //! payment   with the payer's proof of the address: a transaction, or a deposit file
 //! ```
 //!
 //! Invariant: the verdict does not know the way to pay, and only a verdict makes a [`Payment`].
 
-mod concern;
+mod activation;
 mod due;
-mod forks;
 mod payment;
 mod status;
 mod terms;
 mod verdict;
 
-pub(crate) use concern::Concern;
+pub(crate) use activation::estimate_activation_ms;
 pub(crate) use due::{Due, by_all, next_of_plan, room_of, top_up, unpaid};
-pub(crate) use forks::{Fork, ForkProblem, ForkRisk, ForkTimes, estimate_activation_ms, fork_risks};
 pub(crate) use payment::{Payment, Way, abbreviated};
 pub(crate) use status::{CheckedStakes, compare_status, stake_before_outside};
 pub(crate) use terms::check_terms;

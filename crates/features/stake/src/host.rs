@@ -11,11 +11,11 @@ use hearth_api::lido::LidoValidator;
 use hearth_api::payment::Objection;
 use hearth_api::shared_stake::SharedStakeView;
 use hearth_api::stake::{StakeAnnouncement, StakeView};
-use hearth_api::view::OperatorStatus;
 use hearth_beacon::BeaconNodes;
 use hearth_cluster::StakePlan;
 use hearth_types::{ClusterId, ExecutionAddress, Gwei, Network, ValidatorPubkey};
 
+use crate::concern::Operators;
 use crate::shared::folder::StakeFolder;
 
 /// Facts that other parts of the node own.
@@ -40,16 +40,6 @@ pub struct ClusterFacts {
     pub effectiveness: Option<u16>,
     /// By the numbers of the operators, for the start of a sentence.
     pub operator_names: BTreeMap<u8, String>,
-}
-
-/// Operators of a cluster or committee, as this node sees them.
-#[derive(Clone, Debug)]
-pub struct Operators {
-    pub seats: Vec<OperatorStatus>,
-    /// How many it takes to perform a duty.
-    pub needed: usize,
-    /// Numbers of those that support Gloas, but can't agree on its blocks with Hearth.
-    pub other_blocks: Vec<u8>,
 }
 
 /// The node, as the stake needs it.

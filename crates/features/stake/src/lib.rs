@@ -8,6 +8,7 @@
 //!         refusal         reasons against a transaction, and their sentences
 //!         check           a request becomes a transaction, or a refusal
 //!         deposit         the verdict about a deposit, and its payment
+//!         concern         the fork check and the checklist, which the payer can override
 //!         transaction     its data
 //!         abi             functions and events of contracts
 //!         explain         its effects, for people
@@ -36,6 +37,7 @@
 mod abi;
 mod book;
 mod check;
+mod concern;
 mod contracts;
 mod controller;
 mod deposit;
@@ -58,7 +60,8 @@ mod testing;
 mod transaction;
 mod watch;
 
-pub use host::{ClusterFacts, Host, NodeFacts, Operators};
+pub use concern::Operators;
+pub use host::{ClusterFacts, Host, NodeFacts};
 pub use service::{DepositWatch, StakeService, StartedCluster, exit_without_node};
 pub use shared::folder::StakeFolder;
 pub use shared::safe::read_safe;

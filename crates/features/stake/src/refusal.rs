@@ -1,6 +1,5 @@
 //! Reasons against a transaction. The rules return them as values, and only `words` has their sentences.
 
-mod concern_words;
 mod words;
 
 use std::path::PathBuf;
@@ -11,7 +10,7 @@ use hearth_api::lido::Lido;
 use hearth_types::typed::AddressError;
 use hearth_types::{ExecutionAddress, Gwei};
 
-use crate::deposit::Concern;
+use crate::concern::Concern;
 use crate::log_history::HistoryUnread;
 use crate::rules::Rule;
 use crate::state::ChainState;

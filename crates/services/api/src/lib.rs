@@ -79,6 +79,7 @@ pub mod commands;
 pub mod committee;
 pub mod contact;
 pub mod controller;
+pub mod deposit_checklist;
 pub mod diversity;
 pub mod drill;
 pub mod duty;

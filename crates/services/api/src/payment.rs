@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::controller::StakeAddressReply;
 use crate::deposit::{DepositCheck, DepositFile, DepositReply};
-use crate::view::OperatorStatus;
 
 /// Requests the verdict about the next deposit.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
@@ -66,39 +65,6 @@ impl DepositVerdict {
         reply.withheld = Some(reason);
         reply.overridable = overridable;
     }
-}
-
-/// Item of the checklist that a cluster completes before a deposit.
-#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub enum ChecklistItem {
-    /// This node has a tested backup.
-    OwnBackup,
-    /// Another operator has the same cluster lock, and its key share.
-    KeyShare,
-    /// Another operator has a tested backup.
-    Backup,
-    /// An operator is online and follows the chain.
-    Chain,
-}
-
-/// Lists the open items, each with the operator that it waits for.
-pub fn open_checklist_items(
-    seats: &[OperatorStatus],
-    has_tested_backup: bool,
-) -> Vec<(ChecklistItem, &OperatorStatus)> {
-    use ChecklistItem::{Backup, Chain, KeyShare, OwnBackup};
-
-    let mut open = Vec::new();
-    for item in [OwnBackup, KeyShare, Backup, Chain] {
-        let awaited = seats.iter().filter(|seat| match item {
-            OwnBackup => seat.me && !has_tested_backup,
-            KeyShare => !seat.me && !seat.lock.is_same(),
-            Backup => !seat.me && !seat.backup.is_done(),
-            Chain => seat.chain.prevents_deposit(),
-        });
-        open.extend(awaited.map(|seat| (item, seat)));
-    }
-    open
 }
 
 /// Deposit that is due. It lacks the withdrawal address, which the payer must take from a wallet.

@@ -13,6 +13,7 @@
   import { t } from "../../lib/messages";
   import { useApp } from "../../model/app.svelte";
   import { readDraft } from "../../model/draft.svelte";
+  import { hasGloas } from "../../model/forks";
   import { changeIn } from "../../model/key-shares";
   import Keystores from "../existing/Keystores.svelte";
   import MissingClient from "../shared/MissingClient.svelte";
@@ -150,7 +151,13 @@
     {/if}
     {#if reach !== null && isUnreached && !needsObol}{@render ways(forming)}{/if}
     {#if knowsSeats && forming.stage !== "formed" && forming.stage !== "refused" && forming.stage !== "defining"}
-      <Invitations {forming} {forCharon} {model} changed={app.node.cluster(change?.cluster ?? "")} />
+      <Invitations
+        {forming}
+        {forCharon}
+        offersCharon={!hasGloas(forming.plan.network, app.node.view)}
+        {model}
+        changed={app.node.cluster(change?.cluster ?? "")}
+      />
     {/if}
     {#if forming.stage !== "agreeing" && forming.stage !== "formed" && forming.stage !== "defining"}
       <Disclosure title={t("forming.plan")}><PlanFacts plan={forming.plan} isChange={change !== null} /></Disclosure>

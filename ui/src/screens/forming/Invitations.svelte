@@ -4,8 +4,6 @@
   import Button from "../../components/Button.svelte";
   import ShowFile from "../../components/ShowFile.svelte";
   import { t } from "../../lib/messages";
-  import { useApp } from "../../model/app.svelte";
-  import { hasGloas } from "../../model/forks";
   import type { FormingModel } from "../../model/forming.svelte";
   import { changeIn } from "../../model/key-shares";
   import AssignSeat from "./AssignSeat.svelte";
@@ -20,15 +18,15 @@
     model,
     changed = null,
     forCharon = [],
+    offersCharon = false,
   }: {
     forming: Forming;
     model: FormingModel;
     changed?: ClusterView | null;
     /** Seats that the plan has for operators who run Charon. */
     forCharon?: readonly number[];
+    offersCharon?: boolean;
   } = $props();
-  const { node } = useApp();
-  const offersCharon = $derived(!hasGloas(forming.plan.network, node.view));
   // The request contains the invitation, which needs a way to this node.
   const isUnsent = $derived(isOrganizer(forming) && ["none", "checking"].includes(reachOf(forming)?.way ?? ""));
   const asked = $derived(isUnsent ? t("seats.notAsked") : t("seats.asked"));

@@ -1,5 +1,6 @@
 //! Decides about a deposit.
 
+use hearth_api::deposit::DepositCheck;
 use hearth_api::lido::Lido;
 use hearth_api::payment::{DepositVerdict, NextDeposit};
 use hearth_shared_stake::SafeId;
@@ -7,6 +8,7 @@ use hearth_text::text;
 use hearth_types::ExecutionAddress;
 
 use super::Due;
+use crate::concern::Concern;
 use crate::controller::{Controller, Gap, Manager};
 use crate::refusal::{Objection, Refusal, require};
 
@@ -132,6 +134,20 @@ impl PaymentVerdict {
                 DepositVerdict::Unknown { reason: reason.to_string() }
             }
         }
+    }
+}
+
+impl Concern {
+    /// An override turns the refusal into a warning, so the confirmation still shows it.
+    pub(crate) fn into_finding(self, is_first_deposit: bool, overrides: &[DepositCheck]) -> Finding {
+        let can_block = match &self {
+            Self::Fork(risk) => risk.blocks_first_deposit(),
+            Self::Checklist(_) | Self::ChecklistUnknown => true,
+        };
+        if can_block && is_first_deposit && !overrides.contains(&self.check()) {
+            return Err(Objection::Refuse(Refusal::Overridable(self)));
+        }
+        Ok(Some(self.to_string()))
     }
 }
 

@@ -24,8 +24,9 @@ use hearth_types::{ForkName, Gwei};
 
 use super::*;
 use crate::StakeFolder;
+use crate::concern::Operators;
 use crate::deposit::tests::{create, network};
-use crate::host::{NodeFacts, Operators};
+use crate::host::NodeFacts;
 use crate::limits::ETH;
 use crate::testing::key;
 

@@ -17,9 +17,10 @@ use tokio::time::timeout;
 
 use super::{Clusters, Host, StakeService};
 use crate::book::Book;
+use crate::concern::{Concern, ForkTimes, fork_risks};
 use crate::deposit::{
-    Concern, Due, Finding, ForkTimes, PaymentVerdict, by_all, check_terms, compare_status,
-    estimate_activation_ms, fork_risks, next_of_plan, top_up,
+    Due, Finding, PaymentVerdict, by_all, check_terms, compare_status, estimate_activation_ms, next_of_plan,
+    top_up,
 };
 use crate::read::{QueueRead, Wanted, of_each};
 use crate::refusal::{Objection, Refusal};

@@ -3,8 +3,9 @@
 use hearth_api::deposit::{
     BackupCheck, ChainCheck, DepositStep, DepositWord, FetchDepositsReply, LockCheck, SignDepositsReply,
 };
+use hearth_api::deposit_checklist::{ChecklistItem, open_checklist_items};
 use hearth_api::earnings::Coin;
-use hearth_api::payment::{ChecklistItem, DepositVerdict, open_checklist_items};
+use hearth_api::payment::DepositVerdict;
 use hearth_api::view::{ClusterView, OperatorStatus};
 use hearth_types::Gwei;
 

@@ -7,7 +7,7 @@ use hearth_api::view::OperatorStatus;
 use hearth_types::ForkName;
 
 use super::*;
-use crate::host::Operators;
+use crate::concern::{Concern, ForkRisk, ForkTimes, Operators, fork_risks};
 
 const ACTIVE: Option<u64> = Some(100);
 const BEFORE_ACTIVATION: Option<u64> = Some(200);

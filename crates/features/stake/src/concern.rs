@@ -1,13 +1,24 @@
 //! Checks that can refuse a first deposit until the payer overrides them. For any later deposit they only warn, because
 //! a refusal would strand the first one.
 
-use hearth_api::deposit::DepositCheck;
-use hearth_api::payment::{ChecklistItem, open_checklist_items};
+mod forks;
+mod words;
 
-use super::Finding;
-use super::forks::ForkRisk;
-use crate::host::Operators;
-use crate::refusal::{Objection, Refusal};
+use hearth_api::deposit::DepositCheck;
+use hearth_api::deposit_checklist::{ChecklistItem, open_checklist_items};
+use hearth_api::view::OperatorStatus;
+
+pub(crate) use forks::{ForkRisk, ForkTimes, fork_risks};
+
+/// Operators of a cluster or committee, as this node sees them.
+#[derive(Clone, Debug)]
+pub struct Operators {
+    pub seats: Vec<OperatorStatus>,
+    /// How many it takes to perform a duty.
+    pub needed: usize,
+    /// Numbers of those that support Gloas, but can't agree on its blocks with Hearth.
+    pub other_blocks: Vec<u8>,
+}
 
 /// Reason to doubt that a funded validator would work.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -36,17 +47,5 @@ impl Concern {
             Self::Fork(_) => DepositCheck::Fork,
             Self::Checklist(_) | Self::ChecklistUnknown => DepositCheck::Checklist,
         }
-    }
-
-    /// An override turns the refusal into a warning, so the confirmation still shows it.
-    pub(crate) fn into_finding(self, is_first_deposit: bool, overrides: &[DepositCheck]) -> Finding {
-        let can_block = match &self {
-            Self::Fork(risk) => risk.blocks_first_deposit(),
-            Self::Checklist(_) | Self::ChecklistUnknown => true,
-        };
-        if can_block && is_first_deposit && !overrides.contains(&self.check()) {
-            return Err(Objection::Refuse(Refusal::Overridable(self)));
-        }
-        Ok(Some(self.to_string()))
     }
 }

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use hearth_api::payment::ChecklistItem;
+use hearth_api::deposit_checklist::ChecklistItem;
 use hearth_text::{listed, text};
 
-use crate::deposit::{Concern, Fork, ForkProblem, ForkRisk};
+use super::Concern;
+use super::forks::{Fork, ForkProblem, ForkRisk};
 use crate::state::about;
 
 impl fmt::Display for Concern {
