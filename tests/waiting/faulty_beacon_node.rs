@@ -319,7 +319,9 @@ impl FaultyProxy {
             let reason = failure.get("message").and_then(Value::as_str).unwrap_or(head);
             // Another operator was faster with the same block.
             let is_known = reason == "duplicate block";
-            if !is_known && !late.contains(reason) {
+            // A node that couldn't publish its block in time still sends the envelope, in case a peer could.
+            let is_block_late = reason == Rejection::Elsewhere("envelope's block").to_string();
+            if !is_known && !is_block_late && !late.contains(reason) {
                 let mut state = self.state();
                 let fault = state.fault;
                 state.rejected.push(format!("{line}: {reason} (fault: {fault:?})"));
