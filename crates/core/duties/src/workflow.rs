@@ -566,7 +566,7 @@ impl<D: DutyProtocol> Workflow<D> {
             (DutyKind::Aggregator, attests),
             (DutyKind::SyncContribution, votes),
             (DutyKind::PayloadAttestation, judges),
-            (DutyKind::BuilderRegistration, begins_epoch && !self.spec.is_gloas(slot)),
+            (DutyKind::BuilderRegistration, begins_epoch),
         ];
         let duties = planned.into_iter().filter(|(_, expected)| *expected).map(|(kind, _)| Duty { slot, kind });
         for duty in duties.filter(|duty| !self.begun.contains(duty)) {

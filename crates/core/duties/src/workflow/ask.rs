@@ -123,11 +123,17 @@ impl<D: DutyProtocol> Workflow<D> {
     pub(super) fn new_registrations(&self, duty: Duty) -> Vec<ValidatorRegistration> {
         let timestamp_s = self.spec.due(duty).get() / 1_000;
         let is_signed = |keys: &&ClusterValidator| {
-            keys.has_agreement() && (self.builders || keys.needs_registration(timestamp_s))
+            keys.has_agreement()
+                && (self.registers_with_builders(duty.slot) || keys.needs_registration(timestamp_s))
         };
         let agreed = self.cluster.validators.values().filter(is_signed);
         let wanted = agreed.filter_map(ClusterValidator::builder_registration);
         wanted.map(|wanted| ValidatorRegistration { timestamp_s, ..wanted }).collect()
+    }
+
+    /// From Gloas on, builders follow proposer preferences instead.
+    fn registers_with_builders(&self, slot: Slot) -> bool {
+        self.builders && !self.spec.is_gloas(slot)
     }
 
     fn sign_registrations(&mut self, duty: Duty, out: &mut Vec<Output>) {
@@ -365,7 +371,7 @@ impl<D: DutyProtocol> Workflow<D> {
             self.cluster.validators.get(&member.validator).is_some_and(|keys| !keys.is_signed_for_builders())
         };
         let not_notified = active.members.keys().filter(is_not_notified).count();
-        if self.builders && not_notified > 0 {
+        if self.registers_with_builders(duty.slot) && not_notified > 0 {
             out.push(Output::Report(DutyEvent::BuildersNotNotified { validators: not_notified }));
         }
         self.announce_fee_recipients(out);

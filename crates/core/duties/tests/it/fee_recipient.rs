@@ -96,7 +96,17 @@ fn new_fee_recipient_is_shown_once() {
 /// Charon learns of a change only from a registration.
 #[test]
 fn first_registration_after_a_change_is_signed_and_stored_without_builders() {
-    let workflow = Workflow::new(registered(), spec(), Plain);
+    assert_one_registration_is_stored(Workflow::new(registered(), spec(), Plain));
+}
+
+#[test]
+fn first_registration_after_a_change_is_also_stored_on_gloas() {
+    assert_one_registration_is_stored(
+        Workflow::new(registered(), crate::gloas::spec(), Plain).on_builders(true),
+    );
+}
+
+fn assert_one_registration_is_stored(workflow: Workflow<Plain>) {
     let mut operator = Operator { all_outputs: true, workflow, ..Operator::new(registered()) };
     let _asked = operator.start_slot(SLOT - 1);
     let _asked = operator.receive(BeaconResponse::Validators(Ok(vec![record(0)])));
@@ -105,7 +115,8 @@ fn first_registration_after_a_change_is_signed_and_stored_without_builders() {
     // An epoch has four slots.
     for first in [12, 16] {
         let duty = Duty { slot: slot(first), kind: DutyKind::BuilderRegistration };
-        let _started = operator.start_slot(first);
+        let started = operator.start_slot(first);
+        assert!(support::alarms(&started).contains_key(&Alarm::Due(duty)));
         operator.now = spec().due(duty);
         let begun = operator.fire(Alarm::Due(duty));
         let [request] = &requests(&begun, duty.kind)[..] else { continue };

@@ -26,7 +26,7 @@ use crate::support::{
 const REGISTERED_GAS: u64 = 36_000_000;
 
 /// The chain of the other tests with Gloas under the version of Fulu, because the test signer uses that.
-fn spec() -> ChainSpec {
+pub(crate) fn spec() -> ChainSpec {
     let mut spec = support::spec();
     let mut forks = spec.forks.forks().to_vec();
     forks.push(ScheduledFork { name: ForkName::Gloas, ..forks[2] });
