@@ -401,7 +401,8 @@ async fn attest(
     if has_newcomer {
         let signed = duties_signed_by(4, &nodes[3].log());
         println!("  signed by the new node: {signed:?}");
-        for kind in ["attester", "payload_vote", "sync_message"] {
+        // Without a signing history, it signs no attestation or block until after the end of this test.
+        for kind in ["aggregator", "payload_vote", "sync_message"] {
             assert!(signed.contains(kind), "{LATE} the new node signed no {kind}:\n{}", nodes[3].log());
         }
     }
