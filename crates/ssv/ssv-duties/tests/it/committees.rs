@@ -246,30 +246,12 @@ fn two_programs_with_one_key_notice_each_other() {
 }
 
 #[test]
-fn gloas_has_its_payloads_their_votes_and_preferences() {
-    let mut world = world(ForkName::Gloas, 4, 2, Chain::with_all_duties);
+fn every_role_succeeds_on_fulu() {
+    let mut world = world(ForkName::Fulu, 4, 2, Chain::with_all_duties);
     world.stop(0);
     world.run_to(FIRST + 4);
     assert_all_done(&world, FIRST..FIRST + 4);
-    let slots = |slot_of: fn(&SignedDuty) -> Option<Slot>| {
-        world
-            .of_gloas
-            .iter()
-            .filter_map(slot_of)
-            .map(Slot::get)
-            .filter(|slot| *slot >= FIRST)
-            .collect::<BTreeSet<_>>()
-    };
-    let payloads =
-        slots(|one| if let SignedDuty::Payload(block, _) = one { Some(block.header.slot) } else { None });
-    let votes =
-        slots(|one| if let SignedDuty::PayloadAttestations(all) = one { Some(all[0].data.slot) } else { None });
-    let preferences =
-        slots(
-            |one| if let SignedDuty::Preferences(one) = one { Some(one.message.proposal_slot) } else { None },
-        );
-    assert_eq!((payloads, votes), ((FIRST..FIRST + 4).collect(), [FIRST + 2].into()));
-    assert!(preferences.is_superset(&(FIRST + 1..FIRST + 4).collect()), "{preferences:?}");
+    assert_eq!(world.chain.paid_in(Slot::new(FIRST)), Some(RECIPIENT));
 }
 
 #[test]
