@@ -56,6 +56,8 @@ struct Ledger {
     is_frozen: bool,
     accounts: BTreeMap<ValidatorIndex, Account>,
     stakes: BTreeMap<ValidatorIndex, Stake>,
+    /// Blocks that followed a withheld payload. The withdrawal sweep pauses in them, and skips no validator.
+    paused_sweeps: u64,
     /// Epoch of the stakes, and the number of changes that they include.
     staked: Option<(Epoch, u64)>,
     /// State of the first slot of each epoch.
@@ -243,6 +245,8 @@ impl Ledger {
                 self.withdraw(slot, validator, gwei);
             }
             self.sweep(slot, &stakes);
+        } else if chain.has_block(slot) {
+            self.paused_sweeps += 1;
         }
         if chain.has_block(slot) {
             self.process_requests(slot, &stakes, chain, deposits);
@@ -341,7 +345,11 @@ impl Ledger {
     /// Pays out everything above the stake of the validator whose turn it is, or all after its exit.
     fn sweep(&mut self, slot: Slot, stakes: &BTreeMap<ValidatorIndex, Stake>) {
         let count = u64::try_from(stakes.len()).unwrap_or(u64::MAX);
-        let turn = slot.get().checked_rem(count).and_then(|turn| usize::try_from(turn).ok());
+        let turn = slot
+            .get()
+            .saturating_sub(self.paused_sweeps)
+            .checked_rem(count)
+            .and_then(|turn| usize::try_from(turn).ok());
         let Some(index) = turn.and_then(|turn| stakes.keys().nth(turn)) else { return };
         let Some((account, validator)) = self.accounts.get(index).zip(self.state.validators.get(index)) else {
             return;

@@ -117,7 +117,8 @@ fn validator_has_duties_only_from_its_activation_to_its_exit() {
 
     chain.lock().exit_by_request(FIRST);
     assert_eq!((pass(&chain, 9), state(&chain), spent(&chain)), (2, Some(("exited_unslashed", 32)), 32));
-    assert_eq!((pass(&chain, 21), state(&chain), spent(&chain)), (0, Some(("withdrawal_done", 0)), 0));
+    // A withheld payload delays the withdrawal by one slot.
+    assert_eq!((pass(&chain, 24), state(&chain), spent(&chain)), (0, Some(("withdrawal_done", 0)), 0));
     assert_eq!(
         chain.balances.paid_until(WALLET, chain.lock().head()),
         32 * ETHER + 7 * 81,
