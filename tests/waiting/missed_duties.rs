@@ -100,7 +100,7 @@ async fn duties_that_no_beacon_node_reports_have_their_results_from_the_chain() 
     let of_one = start_proxy(&cluster.url, Arc::clone(&one)).await;
     let of_others = start_proxy(&cluster.url, Arc::clone(&others)).await;
     cluster.start_at(|number| if number == 4 { &of_one } else { &of_others }, |_, _| {});
-    cluster.until("all sign", |cluster| cluster.ask(4, &["status"]).contains("ooo ")).await;
+    cluster.until("all sign", |cluster| cluster.ask(4, &["status"]).contains("ooo")).await;
     cluster.epochs_pass(3).await;
     let before = history(&cluster, 4).await.total;
     one.store(true, Ordering::Relaxed);
